@@ -19,6 +19,7 @@ services:
   job-tracker-2: *job-tracker
   task-tracker-1: *task-tracker
   task-tracker-2: *task-tracker
+  agent: *task-tracker
   job-client:
     environment: { LTS_ACCESS: /access }
     volumes: ["./access/gateway:/access:ro"]

@@ -15,6 +15,7 @@ services:
   task-tracker-1: *scraped
   task-tracker-2: *scraped
   job-client: *scraped
+  agent: *scraped
   console: *scraped
 
   prometheus:

@@ -1,4 +1,4 @@
-# A cluster with failover on PostgreSQL alone: two JobTrackers, a TaskTracker, a gateway and the console.
+# A cluster with failover on PostgreSQL alone: two JobTrackers, a TaskTracker, an agent, a gateway and the console.
 #
 #   echo "POSTGRES_PASSWORD=$(openssl rand -hex 24)" > deploy/.env
 #   docker compose -f deploy/compose.postgres.yaml up --build --wait
@@ -103,6 +103,19 @@ services:
     environment: { <<: *task-tracker-environment, LTS_NODE_ID: task-tracker-1 }
     volumes: ["task-tracker-1-data:/data"]
 
+  # Coordinates the workflows and shards of groups whose workers are in other languages.
+  agent:
+    <<: *lts
+    command: [agent]
+    environment:
+      LTS_COORDINATE: "*"
+      LTS_NODE_ID: agent
+      LTS_TRACKERS: job-tracker-1:7401,job-tracker-2:7401
+    volumes: ["agent-data:/data"]
+    healthcheck: *healthcheck
+    stop_grace_period: 30s
+    depends_on: *workers-need
+
   job-client:
     <<: *lts
     command: [job-client]
@@ -147,4 +160,5 @@ volumes:
   job-tracker-1-data: {}
   job-tracker-2-data: {}
   task-tracker-1-data: {}
+  agent-data: {}
   job-client-data: {}

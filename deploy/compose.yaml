@@ -1,5 +1,5 @@
-# The whole cluster on one Docker host: three ZooKeepers, PostgreSQL, two JobTrackers, two TaskTrackers, a gateway and
-# the console.
+# The whole cluster on one Docker host: three ZooKeepers, PostgreSQL, two JobTrackers, two TaskTrackers, an agent,
+# a gateway and the console.
 #
 #   echo "POSTGRES_PASSWORD=$(openssl rand -hex 24)" > deploy/.env
 #   docker compose -f deploy/compose.yaml up --build --wait
@@ -148,6 +148,19 @@ services:
     environment: { <<: *task-tracker-environment, LTS_NODE_ID: task-tracker-2 }
     volumes: ["task-tracker-2-data:/data"]
 
+  # Coordinates the workflows and shards of groups whose workers are in other languages.
+  agent:
+    <<: *lts
+    command: [agent]
+    environment:
+      LTS_COORDINATE: "*"
+      LTS_NODE_ID: agent
+      LTS_TRACKERS: job-tracker-1:7401,job-tracker-2:7401
+    volumes: ["agent-data:/data"]
+    healthcheck: *healthcheck
+    stop_grace_period: 30s
+    depends_on: *workers-need
+
   job-client:
     <<: *lts
     command: [job-client]
@@ -200,4 +213,5 @@ volumes:
   job-tracker-2-data: {}
   task-tracker-1-data: {}
   task-tracker-2-data: {}
+  agent-data: {}
   job-client-data: {}

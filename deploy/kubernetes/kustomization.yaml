@@ -12,6 +12,7 @@ resources:
   - job-client.yaml
   - console.yaml
   - task-tracker.yaml
+  - agent.yaml
   - network-policy.yaml
 images:
   - name: light-task-scheduler

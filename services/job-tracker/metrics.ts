@@ -87,7 +87,7 @@ export class TrackerMetrics {
 
   #addGroups(scrape: Scrape): void {
     const { groups, directory, clock } = this.#deps;
-    const workers = [...directory.all()];
+    const workers = [...directory.all()].filter(({ coordinator }) => !coordinator);
     const names = new Set([...groups.groups.keys(), ...workers.map(({ group }) => group)]);
     for (const name of names) {
       if (!this.#owns(groups.partitionOf(name))) {

@@ -226,6 +226,7 @@ export class Tracker {
     if (!this.#checking) void this.#checkStore();
     lost.sweep();
     this.deps.pollers.sweep();
+    this.deps.coordinators.sweep();
     this.deps.logs.sweep();
     delivery.sweep();
     repair.tick();

@@ -63,6 +63,7 @@ import { StoreClock } from './queue/store-clock.js';
 import { TrackerMetrics } from './metrics.js';
 import type { TrackerPorts } from './tracker-ports.js';
 import { type Users, wireUsers } from './users/wire-users.js';
+import { SharedCoordinators } from './catalog/shared-coordinators.js';
 import { SignalRelay } from './catalog/signal-relay.js';
 import { stateForTask, type TaskSignalDeps } from './dispatch/task-signals.js';
 
@@ -127,6 +128,7 @@ export interface TrackerDeps {
   drained: DrainedNodes;
   drain: NodeDrain;
   catalog: Catalog;
+  coordinators: SharedCoordinators;
   calendars: Calendars;
   lastRuns: LastRuns;
   catalogRequests: CatalogRequests;
@@ -226,7 +228,7 @@ function wireRuns(deps: TrackerDeps, ports: TrackerPorts, life: TrackerLife): vo
       slotsChanged: (name) => deps.dispatcher.slotsChanged(name),
       lost: (execution) => deps.lost.lost(execution),
       unstarted: (execution) => deps.lost.unstarted(execution),
-      left: (worker, graceful) => deps.problems.workerLeft(worker, graceful),
+      left: (worker, graceful) => (worker.coordinator ? undefined : deps.problems.workerLeft(worker, graceful)),
       repaired: repairs.count,
     },
     {
@@ -317,6 +319,7 @@ function wireRequests(deps: TrackerDeps, { config, registry, newId, log }: Track
   deps.backlog = new Backlog(config.backlogLimit);
   deps.searches = new Searches(clock);
   deps.catalog = new Catalog(deps.store.catalog, clock);
+  deps.coordinators = new SharedCoordinators(deps);
   deps.calendars = new Calendars({ ...deps, log });
   deps.scheduler = new Scheduler({ ...deps, newId, log });
   const enrollment = new Enrollment(pipeline, deps.scheduler, clock);

@@ -11,8 +11,8 @@ import { type RunningJobClient, startJobClient } from '../job-client/app.js';
 import { jobClientSettings } from '../job-client/config.js';
 import { type RunningJobTracker, startJobTracker } from '../job-tracker/app.js';
 import { jobTrackerSettings } from '../job-tracker/config.js';
-import { startTaskTracker } from '../task-tracker/app.js';
-import { taskTrackerSettings } from '../task-tracker/config.js';
+import { startAgent, startTaskTracker } from '../task-tracker/app.js';
+import { agentSettings, taskTrackerSettings } from '../task-tracker/config.js';
 import { settingsFor, type StandaloneConfig } from './config.js';
 import { sampleRunners } from './sample-runners.js';
 import { joinMetrics } from '../../shared/metrics/scrape.js';
@@ -136,6 +136,10 @@ export async function startStandalone(config: StandaloneConfig, { log }: { log: 
         { log: log.child({ part: 'task-tracker' }) },
       ),
     );
+    if (config.coordinate !== 'none') {
+      const own = { trackers, group: undefined, namespace: undefined, disk: false, ...accessOf(config, 'worker') };
+      started.add(await startAgent(settingsFor(agentSettings, config, own), { log: log.child({ part: 'agent' }) }));
+    }
     return {
       address: gateway.address,
       trackerAddress: tracker.address,

@@ -19,7 +19,7 @@ import {
 import { consoleSettings } from '../console/config.js';
 import { jobClientSettings } from '../job-client/config.js';
 import { checkStore, jobTrackerSettings } from '../job-tracker/config.js';
-import { taskTrackerSettings } from '../task-tracker/config.js';
+import { agentSettings, taskTrackerSettings } from '../task-tracker/config.js';
 
 const tracker = jobTrackerSettings.fields;
 
@@ -125,6 +125,9 @@ export const standaloneSettings = defineSettings(
       description:
         'YAML file that names the secrets of the worker and of channels, each with its file or variable, and with the targets and programs that may get it.',
     },
+    coordinate: { ...agentSettings.fields.coordinate, default: '*' },
+    maxCoordinated: agentSettings.fields.maxCoordinated,
+    crossGroupSteps: agentSettings.fields.crossGroupSteps,
     consoleUrl: {
       ...tracker.consoleUrl,
       description:

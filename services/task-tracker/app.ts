@@ -7,6 +7,7 @@ import { allowedBy } from './built-in/allow-settings.js';
 import type { AgentConfig, TaskTrackerConfig } from './config.js';
 import type { TaskTrackerOptions } from './options.js';
 import { onlyWorkflows } from './run/runner-table.js';
+import type { RunningCoordinator } from './start-coordinator.js';
 import { TaskTracker } from './task-tracker.js';
 
 export { NotStarted } from './run/outcome.js';
@@ -82,7 +83,18 @@ export async function startTaskTracker(config: WorkerConfig, { log }: { log: Log
   };
 }
 
-/** Starts a worker that runs only workflows and cuts, and scripts and calls as far as its lists allow them. Throws like startTaskTracker. */
-export function startAgent(config: AgentConfig, deps: { log: Logger }): Promise<RunningTaskTracker> {
-  return startTaskTracker({ ...config, runners: onlyWorkflows, cutTypes: config.cut }, deps);
+/**
+ * Starts a worker without runners for its group, and the coordinator of further groups. Throws like startTaskTracker.
+ */
+export async function startAgent(
+  config: AgentConfig,
+  deps: { log: Logger },
+): Promise<RunningTaskTracker | RunningCoordinator> {
+  const { group, cut: cutTypes } = config;
+  const own = group && (await startTaskTracker({ ...config, group, runners: onlyWorkflows, cutTypes }, deps));
+  if (own && config.coordinate === 'none') return own;
+  const shared = (await import('./start-coordinator.js')).startCoordinator(config, deps.log);
+  if (!own) return shared;
+  const drain = async (): Promise<void> => void (await Promise.all([own.drain(), shared.drain()]));
+  return { ...own, lines: [...own.lines, ...shared.lines], drain };
 }

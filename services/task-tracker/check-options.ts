@@ -34,6 +34,7 @@ export type CheckedOptions = Required<Pick<TaskTrackerOptions, Defaulted | 'node
   nodeId: string | undefined;
   stopWaitMs: number | undefined;
   maxBlockedMs: number | undefined;
+  coordinator: TaskTrackerOptions['coordinator'] | undefined;
   log: TaskTrackerOptions['log'] | undefined;
   tracing: TaskTrackerOptions['tracing'] | undefined;
 };
@@ -58,6 +59,7 @@ export function checkOptions(options: TaskTrackerOptions): CheckedOptions {
     workThreads: options.workThreads ?? 64,
     tags: options.tags ?? [],
     cutTypes: options.cutTypes ?? [],
+    coordinator: options.coordinator,
     resources: {},
     release: options.release ?? '',
     dataDir: options.dataDir ?? './data',

@@ -1,7 +1,20 @@
 import { accessSetting, checkZookeeper, zookeeperTlsSetting } from '../../shared/access/access-setting.js';
-import { address, bool, duration, int, list, name, negatable, path, size, text } from '../../shared/config/kinds.js';
+import {
+  address,
+  bool,
+  duration,
+  int,
+  list,
+  name,
+  negatable,
+  orNone,
+  path,
+  size,
+  text,
+} from '../../shared/config/kinds.js';
 import { allowSettings } from './built-in/allow-settings.js';
 import { defineSettings, type SettingsOf } from '../../shared/config/settings.js';
+import { LtsError } from '../../shared/errors/lts-error.js';
 import { checkOffer, resourceList } from '../../shared/job/resources-setting.js';
 import { namespaceSetting } from '../../shared/namespace/setting.js';
 
@@ -122,7 +135,29 @@ const { runners: _runners, watch: _watch, ...withoutRunners } = taskTrackerSetti
 export const agentSettings = defineSettings(
   {
     ...withoutRunners,
-    group: { ...withoutRunners.group, description: 'Group whose jobs the agent runs.' },
+    group: {
+      schema: withoutRunners.group.schema,
+      description: 'Group whose jobs the agent runs. Required without --coordinate.',
+    },
+    coordinate: {
+      schema: orNone(
+        list(text({ pattern: /^(?:[\w.:-]{1,64}\*?|\*)$/, form: 'a group, or its start and *', word: 'pattern' })),
+      ),
+      default: 'none',
+      description:
+        'Groups, such as py-* or *, whose workflows, waits and shards are coordinated here if none of their workers can. They get no scripts, calls or secrets by this.',
+    },
+    maxCoordinated: {
+      schema: int({ min: 1, max: 1_000_000 }),
+      default: 10_000,
+      description: 'Maximum number of runs of one group that --coordinate holds at a time. Further ones stay READY.',
+    },
+    crossGroupSteps: {
+      schema: bool(),
+      default: false,
+      description:
+        'With --access, lets the workflows of --coordinate have steps in other groups. The token needs the role submit for those.',
+    },
     cut: {
       schema: list(text({ max: 128, word: 'type' })),
       default: [],
@@ -130,6 +165,10 @@ export const agentSettings = defineSettings(
         'Job types whose jobs the agent cuts into shards, for workers that poll. It runs no shard, and no `before` or `after`.',
     },
     workThreads: { ...withoutRunners.workThreads, default: 16 },
+  },
+  ({ group, coordinate }) => {
+    if (group === undefined && coordinate === 'none')
+      throw new LtsError('CONFIG_INVALID', 'the agent has no group; give --group (LTS_GROUP), --coordinate or both');
   },
   checkZookeeper,
   checkOffer,

@@ -39,6 +39,8 @@ export interface TaskTrackerOptions {
   tags?: readonly string[];
   /** Job types without a runner here, whose jobs this worker cuts into shards for workers that poll. Default: none. */
   cutTypes?: readonly string[];
+  /** Set by `lts agent --coordinate`: see SharedCoordinator in the contract. */
+  coordinator?: { max_runs: number; other_groups: boolean };
   /** Amounts that jobs can ask for in `placement.resources`, such as `{ cpu: 8, memory: '32GiB' }`. Default: none. */
   resources?: Readonly<Record<string, number | string>>;
   /** Release of your code, such as "2.3.1". The console shows which release introduced a failure. */

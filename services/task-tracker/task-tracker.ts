@@ -175,7 +175,7 @@ export class TaskTracker {
     const claims = new TaskClaims();
     const pool = (this.#pool = new RunnerPool({
       ...shared,
-      runners: withCuts(table, settings.cutTypes),
+      runners: withCuts(table, settings.coordinator ? 'any' : settings.cutTypes),
       claims,
       calls: this.#calls,
       tracer: api && new Tracer(api),

@@ -48,6 +48,8 @@ export const events = {
   'run.resent': 'The worker does not have an attempt, so it has not started: it is sent again under the same number.',
   'run.late': 'A result came after its attempt had ended; it changed nothing.',
   'result.odd': 'A worker reported the result of an attempt with an invalid value: check the library of the worker.',
+  'coordinator.failed':
+    'An agent with --coordinate could not ask a JobTracker for its groups, or not join one. It tries again.',
   'follower.missing':
     'A job has succeeded, but a schedule in its `followers` has ended or was never there: correct the job.',
   'follower.skipped': 'A job has succeeded, and a schedule in its `followers` has had the run for that period already.',

@@ -78,6 +78,6 @@ describe.each([
       for (const name of host.names.filter((one) => one.startsWith(prefix)))
         expect([name, await host.down(name)]).toEqual([name, 0]);
     };
-    for (const prefix of ['console', 'job-client', 'task-tracker', 'job-tracker']) await down(prefix);
+    for (const prefix of ['console', 'agent', 'job-client', 'task-tracker', 'job-tracker']) await down(prefix);
   });
 });

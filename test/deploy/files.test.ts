@@ -132,6 +132,7 @@ it('gives each service its own access folder with compose.access.yaml', () => {
     'job-tracker': ['./access/tracker:/access:ro'],
     'task-tracker': ['./access/worker:/access:ro'],
     'job-client': ['./access/gateway:/access:ro'],
+    agent: ['./access/worker:/access:ro'],
     console: ['./access/gateway:/access:ro'],
   });
 });

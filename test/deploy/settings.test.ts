@@ -66,7 +66,7 @@ const starts: [string, string[], Record<string, string>][] = [
     ),
   ),
   ...readManifests()
-    .filter(({ manifest }) => manifest.kind === 'StatefulSet')
+    .filter(({ manifest }) => ['StatefulSet', 'Deployment'].includes(manifest.kind))
     .map(({ manifest }) => fromManifest(manifest)),
   ...readdirSync(join(packageRoot, 'deploy/systemd')).map(fromUnit),
 ];
@@ -75,7 +75,7 @@ const otherKeys = serviceCommands.flatMap(({ settings }) => Object.keys(settings
 
 describe('what deploy/ starts', () => {
   it('is found', () => {
-    expect(starts.length).toBe(20);
+    expect(starts.length).toBe(24);
   });
 
   it.each(starts)('%s has valid settings for an existing service', (_name, args, env) => {

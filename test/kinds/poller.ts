@@ -1,3 +1,9 @@
+import { Client } from '@grpc/grpc-js';
+import { onTestFinished } from 'vitest';
+import { openClient } from '../../shared/grpc/channel.js';
+import type { ResponseOf } from '../../shared/grpc/methods.js';
+import { answerOf, startCall } from '../../shared/grpc/unary-call.js';
+
 /** A task as the console's JSON has it. */
 export interface JsonTask {
   instance_id: string;
@@ -52,4 +58,27 @@ export class Poller {
   named({ instance_id, attempt, fencing_token }: JsonTask): object {
     return { ...this.#node, instance_id, attempt, fencing_token };
   }
+}
+
+/** Lets the jobs and shards of the types resize and crop succeed, by gRPC. Returns the growing list of their tasks. */
+export function pollUntilEnd(address: string, group: string, access?: string): string[] {
+  const client = openClient(Client, address, access);
+  onTestFinished(() => client.close());
+  const done: string[] = [];
+  const name = 'TaskService/ExchangeTasks';
+  const exchange = async (ends: object[]): Promise<void> => {
+    const request = {
+      node_group: group,
+      node_id: 'poller',
+      poll: { types: ['resize', 'crop'], shards: true, wait: 200 },
+      ends,
+    };
+    const reply = await answerOf((answer) => startCall(client, { name, request }, Infinity, answer));
+    const { tasks } = reply as ResponseOf<typeof name>;
+    done.push(...tasks.map(({ job }) => job?.task_id ?? ''));
+    return exchange(tasks.map((task) => ({ ...task, outcome: 'ATTEMPT_OUTCOME_SUCCESS' })));
+  };
+  // The closed client ends the loop.
+  exchange([]).catch(() => undefined);
+  return done;
 }

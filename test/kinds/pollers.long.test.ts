@@ -7,7 +7,7 @@ import { stateOf, Suite, type Work } from './suite.js';
 
 describe.each(['sqlite', 'postgres'] as const)('workers that poll on %s', (store) => {
   const suite = new Suite();
-  beforeAll(() => suite.start(store, { hasConsole: true }));
+  beforeAll(() => suite.start(store, { hasConsole: true, settings: { coordinate: 'none' } }));
   afterAll(() => suite.stop());
 
   const poller = (group: string, nodeId = 'me'): Poller => new Poller(suite.consoleUrl, group, nodeId);

@@ -30,7 +30,7 @@ export class Suite {
   #services!: RunningStandalone;
   client!: JobClient;
 
-  async start(store: 'sqlite' | 'postgres', { hasConsole = false } = {}): Promise<void> {
+  async start(store: 'sqlite' | 'postgres', { hasConsole = false, settings = {} } = {}): Promise<void> {
     await this.witness.start();
     this.#postgres = store === 'postgres' ? await startPostgres() : undefined;
     const free = '127.0.0.1:0';
@@ -40,7 +40,7 @@ export class Suite {
       consoleListen: hasConsole ? free : 'none',
       dataDir: join(this.folder, 'data'),
     };
-    const flags = { ...places, store, ...(this.#postgres && { postgresUrl: this.#postgres.url }) };
+    const flags = { ...places, ...settings, store, ...(this.#postgres && { postgresUrl: this.#postgres.url }) };
     const { values } = loadSettings(standaloneSettings, { flags, env: {} });
     this.#services = await startStandalone(values, { log: silentLogger });
     this.client = new JobClient({ gateway: this.#services.address, nodeGroup: 'tests', submitTimeout: 120_000 });

@@ -64,6 +64,7 @@ export class FakeWorker {
       workflows: true,
       acks_in_tasks: false,
       cut_types: [],
+      coordinator: null,
       known_epochs: [],
       work_threads: slots,
       host: '',

@@ -89,7 +89,7 @@ function isUpward(from: string, to: string, typeOnly: boolean): boolean {
 const zooKeeperLink = 'shared/registry/registries/zookeeper/library-link.ts';
 
 /** The wiring of a thread may name implementations, like an app.ts. */
-const threadWirings = ['services/task-tracker/session/serve-worker.ts'];
+const threadWirings = ['services/task-tracker/session/cluster-watch.ts'];
 
 /** These modules run in browsers, where `shared/time/` has nothing to offer. */
 const browserCode = 'services/console/web/';

@@ -31,6 +31,8 @@ const node = (
   release: '',
   load: 0,
   last_seen: 0,
+  coordinator: false,
+  needs_coordinator: false,
   ...more,
 });
 

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Placement__Output } from '../../../shared/grpc/generated/lts/v1/Placement.js';
 import { isSchedule } from '../../../shared/job/check-schedule.js';
-import { demandedCapabilities } from '../../../shared/job/job-tree.js';
+import { demandedCapabilities, namedBy } from '../../../shared/job/job-tree.js';
 import { amountsOf } from '../../../shared/job/resources.js';
 import { secretTag } from '../../../shared/secrets/references.js';
 import { hashSlots, type NodeOrder, type PlacementRule, ruleOf, type StoredRule } from '../store/placement-rule.js';
@@ -14,6 +14,9 @@ const countingOrders: ReadonlySet<NodeOrder> = new Set(['TURN', 'LEAST_USED', 'L
 export function placementOf(job: Job__Output): PlacementRule | undefined {
   const rule: StoredRule = job.sharding || job.shard ? { shards: true, [job.sharding ? 'cut' : 'piece']: true } : {};
   if (job.workflow) rule.workflows = true;
+  if ((job.workflow || job.sharding) && (job.parent || job.root_run)) rule.inner = true;
+  if (job.workflow && namedBy(job).groups.some(({ field, name }) => field === 'node_group' && name !== job.node_group))
+    rule.elsewhere = true;
   // Any worker can cut the job into shards. The placement is for them.
   if (job.placement && !job.sharding) Object.assign(rule, chosenBy(job.placement, job));
   const tags = [...demandedCapabilities(job), ...(job.sharding ? [] : job.secrets.map(secretTag))];

@@ -31,6 +31,7 @@ export function chooseWorker(
     worker.credits > 0 &&
     allows?.(worker) !== false &&
     !isFull(rule, worker, usage) &&
+    !isAtRunLimit(rule, worker) &&
     (rule.resources === undefined || usage.resources.hasRoom(rule.resources, worker));
   const fitting = workers.filter((worker) => worker.available && mayRun(rule, worker));
   if (rule.wait !== true) return firstOf(rule, fitting.filter(hasRoom), usage);
@@ -87,7 +88,7 @@ function firstOf(rule: PlacementRule, among: readonly Worker[], usage: NodeUsage
 
 /** Whether the rule allows the node. */
 export function mayRun(
-  { nodes, onlyNodes, notNodes, tags, shards, piece, workflows, resources }: StoredRule,
+  { nodes, onlyNodes, notNodes, tags, shards, piece, workflows, elsewhere, resources }: StoredRule,
   {
     identity,
     tags: has,
@@ -95,7 +96,9 @@ export function mayRun(
     runsShards,
     runsWorkflows,
     polls,
-  }: Pick<Worker, 'identity' | 'tags' | 'offer' | 'runsShards' | 'runsWorkflows' | 'polls'>,
+    coordinator,
+  }: Partial<Pick<Worker, 'coordinator'>> &
+    Pick<Worker, 'identity' | 'tags' | 'offer' | 'runsShards' | 'runsWorkflows' | 'polls'>,
 ): boolean {
   return (
     notNodes?.includes(identity.nodeId) !== true &&
@@ -103,8 +106,18 @@ export function mayRun(
     (tags === undefined || tags.every((tag) => has.has(tag))) &&
     (resources === undefined || resources.every(([name, need]) => need <= (offer.get(name)?.amount ?? 0))) &&
     (shards !== true || (runsShards && (piece === true || !polls))) &&
-    (workflows !== true || runsWorkflows)
+    (workflows !== true || runsWorkflows) &&
+    (elsewhere !== true || coordinator?.other_groups !== false)
   );
+}
+
+/** Whether a shared coordinator has no room for the job. Steps always fit, or its runs could never end. */
+export function isAtRunLimit(
+  { workflows, cut, inner }: StoredRule,
+  { coordinator, executions, session }: Worker,
+): boolean {
+  if (!coordinator || inner || !(workflows ?? cut)) return false;
+  return executions.size + (session?.reserved ?? 0) >= coordinator.max_runs;
 }
 
 /** Whether the node already runs as many jobs with the key as the rule allows. */

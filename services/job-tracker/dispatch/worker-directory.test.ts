@@ -91,6 +91,7 @@ class Fixture {
       workflows: true,
       acks_in_tasks: false,
       cut_types: [],
+      coordinator: null,
       known_epochs: [],
       work_threads: 4,
       host: '',

@@ -224,6 +224,7 @@ export class WorkerDirectory {
       } else if (execution.cancelling) this.cancel(execution);
     }
     this.#losePredecessors(worker, listed);
+    if (worker.coordinator) return;
     this.masters.joined(worker.group, worker, masterToken);
     this.masters.claims(worker.group, worker, masterToken);
   }

@@ -56,6 +56,8 @@ export class Worker {
   cutTypes: ReadonlySet<string> = new Set();
   /** Whether it can run workflows. */
   runsWorkflows = false;
+  /** Set if it is no worker of its group, but only coordinates: see `shared-coordinators.ts`. */
+  coordinator: Hello__Output['coordinator'] = null;
   /** Ended processes whose FailStore the worker holds and whose results it reports. */
   predecessors: ReadonlySet<string> = new Set();
   /** Processes whose results the worker has brought: it has taken over their FailStore, or begun to. */
@@ -111,6 +113,7 @@ export class Worker {
       cut_types: cutTypes,
       workflows,
       predecessors,
+      coordinator,
     }: Hello__Output,
     address: string,
   ): void {
@@ -127,6 +130,7 @@ export class Worker {
     this.runsShards = shards;
     this.cutTypes = new Set(cutTypes);
     this.runsWorkflows = workflows;
+    this.coordinator = coordinator;
     this.predecessors = new Set(predecessors);
   }
 
@@ -195,20 +199,20 @@ export class Worker {
   }
 
   get runsEveryType(): boolean {
-    return this.types.size === 0 && this.runsWorkflows;
+    return this.types.size === 0 && this.runsWorkflows && !this.coordinator;
   }
 
   /** Whether it has the code for a job of this type and rule. */
   runs(type: string, rule?: StoredRule): boolean {
     // A worker without the Node.js library would pass a script or a call to its own code, and report a success.
-    if (this.types.size === 0) return this.runsWorkflows || !builtIn.has(type);
+    if (this.types.size === 0 && !this.coordinator) return this.runsWorkflows || !builtIn.has(type);
     return this.types.has(type) || (rule?.cut === true && this.cutTypes.has(type));
   }
 }
 
 /** Counts the free slots of a worker. Attempts that only wait for their parts need none. */
-export function freeSlotsOf({ session, available, isBlocked, info, executions }: Worker): number {
-  if (session === undefined || !available || isBlocked) return 0;
+export function freeSlotsOf({ session, available, isBlocked, info, executions, coordinator }: Worker): number {
+  if (session === undefined || !available || isBlocked || coordinator) return 0;
   let busy = session.givenUp;
   for (const { waitsForParts } of executions) if (!waitsForParts) busy++;
   return Math.max(0, info.workThreads - busy);

@@ -70,7 +70,7 @@ export class PartitionWatch {
     const reportOf = (partition: number): PartitionReport => stored.get(String(partition))?.value ?? noReport;
     const ofStore = groups.hasChores ? await this.#storeFindings(reportOf(0).problems) : undefined;
     const ofRuns = await this.#runFindings(partitions.flatMap(({ partition }) => reportOf(partition).problems));
-    const workers = [...directory.all()];
+    const workers = [...directory.all()].filter(({ coordinator }) => !coordinator);
     const ofQueues = [...groups.groups.values()].flatMap((group) =>
       queueFindings(group, directory.ofGroup(group.name), clock),
     );

@@ -13,6 +13,7 @@ import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
 import { isId } from '../../../shared/ids.js';
 import type { AuditTrail } from '../audit/audit-trail.js';
 import type { RevokedTokens } from '../audit/revoked-tokens.js';
+import type { SharedCoordinators } from '../catalog/shared-coordinators.js';
 import type { FeedbackDelivery } from '../feedback/feedback-delivery.js';
 import type { LimitSetting } from '../manage/limit-setting.js';
 import type { NodeDrain } from '../manage/node-drain.js';
@@ -31,13 +32,14 @@ import { listInstances } from '../status/list-instances.js';
 import { listKeys } from '../status/limits/list-keys.js';
 import { listLogs } from '../status/list-logs.js';
 import { listQueues, type QueueDeps } from '../status/list-queues.js';
-import { listNodes, trackerFacts } from '../status/nodes/node-list.js';
+import { listNodes, toNode, trackerFacts } from '../status/nodes/node-list.js';
 import type { ProblemWatch } from '../problems/problem-watch.js';
 import type { LoginKeys } from '../users/login-keys.js';
 import { storedKeyOf } from '../store/key-store.js';
 
 export interface AdminDeps extends ClusterDeps, ExplainDeps, QueueDeps {
   ownership: ClusterDeps['ownership'];
+  coordinators: SharedCoordinators;
   store: ClusterDeps['store'];
   drain: NodeDrain;
   problems: Pick<ProblemWatch, 'goneNodes'>;
@@ -140,9 +142,18 @@ async function resendFeedback(
 async function answerNodes(
   deps: AdminDeps,
   gateways: GatewayList,
-  { may_run: instanceId, with_gone: withGone, with_gateways: withGateways }: ReceivedOf<'AdminService/ListNodes'>,
+  {
+    may_run: instanceId,
+    with_gone: withGone,
+    with_gateways: withGateways,
+    to_coordinate,
+  }: ReceivedOf<'AdminService/ListNodes'>,
   missing: string[],
 ): Promise<ListNodesResponse> {
+  if (to_coordinate) {
+    const needing = deps.coordinators.toCoordinate().map((worker) => toNode(worker, deps.directory, deps.clock));
+    return { nodes: needing.map((node) => ({ ...node, needs_coordinator: true })), missing };
+  }
   const nodes = listNodes({ ...deps, trackers: trackerFacts(deps) });
   if (instanceId === '') {
     const gone = withGone ? deps.problems.goneNodes() : [];

@@ -15,6 +15,7 @@ import { resourcesCheck } from '../../../shared/job/resources.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 import { type LogIntake, recordProgress } from '../complete/take-logs.js';
+import type { SharedCoordinators } from '../catalog/shared-coordinators.js';
 import type { RunParts } from '../complete/run-parts.js';
 import type { ResultIntake } from '../complete/take-results.js';
 import type { Worker } from '../dispatch/worker.js';
@@ -29,6 +30,7 @@ import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 
 export interface WorkerDeps {
   directory: WorkerDirectory;
+  coordinators: SharedCoordinators;
   releases: Releases;
   results: ResultIntake;
   logs: LogIntake;
@@ -205,6 +207,7 @@ class WorkStream {
     this.#helloTimer.cancel();
     if (hello.acks_in_tasks) this.#session.putAcksInTasks(this.#deps.clock);
     this.#worker = this.#deps.directory.open(hello, this.#call.getPeer(), this.#session);
+    this.#deps.coordinators.joined(this.#worker);
     this.#worker.laterEpoch = this.#deps.rewinds.claimed(hello.node_group, hello.known_epochs);
     this.#deps.releases.seen(hello.node_group, this.#worker.info.release);
   }

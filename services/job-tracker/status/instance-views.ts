@@ -91,7 +91,9 @@ export function toQueue(
 ): Queue {
   const group = groups.groups.get(name);
   const limits = toLimits(group);
-  const workers = [...directory.ofGroup(name).all].filter((worker) => worker.session !== undefined);
+  const workers = [...directory.ofGroup(name).all].filter(
+    (worker) => worker.session !== undefined && !worker.coordinator,
+  );
   return {
     node_group: name,
     waiting: group?.waiting ?? 0,

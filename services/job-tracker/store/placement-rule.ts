@@ -34,6 +34,10 @@ export interface StoredRule {
   piece?: true;
   /** Whether the worker must be able to run workflows. */
   workflows?: true;
+  /** With `workflows` or `cut`: a run that has begun waits for the job. */
+  inner?: true;
+  /** With `workflows`: it has a step in another group, at any depth. */
+  elsewhere?: true;
   maxPerNode?: number;
   /** Amounts that the job needs on its node. */
   resources?: Amounts;

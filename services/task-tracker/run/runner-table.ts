@@ -84,13 +84,14 @@ export function makeRunnerTable(
 }
 
 /** Lets a table accept the jobs of types that the worker only cuts. A job with shards never calls its runner. */
-export function withCuts(table: RunnerTable, cutTypes: readonly string[]): RunnerTable {
+export function withCuts(table: RunnerTable, cutTypes: readonly string[] | 'any'): RunnerTable {
   const onlyCuts: Perform = (_context, { job }) => {
     throw new Error(`no runner for type ${job.type}; this worker only cuts its jobs into shards`);
   };
   return {
     ...table,
-    find: (type) => table.find(type) ?? (cutTypes.includes(type || 'default') ? onlyCuts : undefined),
+    find: (type) =>
+      table.find(type) ?? (cutTypes === 'any' || cutTypes.includes(type || 'default') ? onlyCuts : undefined),
   };
 }
 

@@ -95,6 +95,7 @@ export interface ThreadSettings {
   incarnation: string;
   types: readonly string[];
   cutTypes: readonly string[];
+  coordinator?: { max_runs: number; other_groups: boolean } | undefined;
   workThreads: number;
   tags: readonly string[];
   resources: Record<string, string>;

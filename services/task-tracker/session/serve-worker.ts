@@ -1,11 +1,10 @@
 import { availableParallelism, freemem, hostname, loadavg, totalmem } from 'node:os';
-import { ClusterWatcher } from '../../../shared/discovery/cluster-watcher.js';
+import type { ClusterWatcher } from '../../../shared/discovery/cluster-watcher.js';
 import { messageOf, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { Logger } from '../../../shared/log/logger.js';
-import { ZooKeeperRegistry } from '../../../shared/registry/registries/zookeeper/zookeeper-registry.js';
 import { openHealthSocket } from '../../../shared/health-socket/health-socket.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import { withDeadline } from '../../../shared/time/deadline.js';
+import { clusterWatchOf } from './cluster-watch.js';
 import { leave } from './leave.js';
 import type { ThreadSettings, ToMain, ToStream } from './messages.js';
 import { type NodeStore, openNodeStore } from './node-store.js';
@@ -13,9 +12,6 @@ import { streamLogger } from './port-logger.js';
 import { TaskClaims } from './task-claims.js';
 import { openWorkCall } from './work-call.js';
 import { WorkerNode } from './worker-node.js';
-
-/** Maximum wait at shutdown for the registry, in which a worker has nothing to remove. */
-const registryCloseTimeoutMs = 2_000;
 
 /** Sends a message to the side of the runners. The last one is 'left'. */
 export type Post = (message: ToMain, transfer?: readonly ArrayBuffer[]) => void;
@@ -96,28 +92,11 @@ interface OpenWorker {
 }
 
 function open(settings: ThreadSettings, clock: Clock, post: Post, log: Logger): OpenWorker {
-  const {
-    access,
-    zookeeper,
-    zookeeperTls: tls,
-    cluster,
-    trackers,
-    nodeGroup,
-    incarnation,
-    types,
-    workThreads,
-    tags,
-    release,
-    version,
-  } = settings;
-  // The registry is created first, because it throws for an invalid connection string and no resource is held yet.
-  const registry =
-    zookeeper === undefined
-      ? undefined
-      : new ZooKeeperRegistry({ connect: zookeeper, tls, cluster, log, keepTrying: true });
+  const { access, trackers, nodeGroup, incarnation, types, workThreads, tags, release, version } = settings;
+  // This comes first, because it throws for an invalid connection string and no resource is held yet.
+  const watch = clusterWatchOf(settings, log, clock);
   const store = openNodeStore(settings, log);
-  registry?.start().catch((error: unknown) => log.warn('registry.failed', { error }));
-  const owners = new ClusterWatcher({ trackers, log, access, clock, ...(registry && { registry }) });
+  const { owners, close } = watch();
   const node = new WorkerNode({
     hello: {
       node_id: store.nodeId,
@@ -131,6 +110,7 @@ function open(settings: ThreadSettings, clock: Clock, post: Post, log: Logger): 
       shards: true,
       cut_types: [...settings.cutTypes],
       workflows: true,
+      ...(settings.coordinator && { coordinator: settings.coordinator }),
       host: hostname(),
       pid: process.pid,
       version,
@@ -149,17 +129,11 @@ function open(settings: ThreadSettings, clock: Clock, post: Post, log: Logger): 
     log,
   });
   const stop = async (): Promise<void> => {
-    owners.close();
+    const closing = close();
     store.close();
-    if (registry !== undefined) await closeRegistry(registry, log);
+    await closing;
   };
   return { store, node, owners, stop };
-}
-
-function closeRegistry(registry: ZooKeeperRegistry, log: Logger): Promise<void> {
-  return withDeadline(registry.close(), registryCloseTimeoutMs, 'leaving ZooKeeper').catch((error: unknown) =>
-    log.warn('registry.failed', { error }),
-  );
 }
 
 /** Returns the reason why the worker accepts no tasks now, or '' if it does. */

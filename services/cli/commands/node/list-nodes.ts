@@ -58,7 +58,7 @@ function printNodes(nodes: Node__Output[], output: Output): void {
       ...(hasGateways ? ['stored'] : []),
     ],
     rows: nodes.map((node) => [
-      shortName(node.kind, 'NODE_KIND'),
+      node.coordinator ? 'COORDINATOR' : shortName(node.kind, 'NODE_KIND'),
       node.node_id,
       node.node_group,
       shortName(node.state, 'NODE_STATE') + (node.last_seen > 0 ? `, last seen ${formatTime(node.last_seen)}` : ''),

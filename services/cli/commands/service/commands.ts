@@ -40,7 +40,7 @@ export const serviceCommands: readonly ServiceCommand[] = [
   }),
   service({
     name: 'agent',
-    description: 'Runs scripts, calls and workflows for the jobs of one group, without a module of runners.',
+    description: 'Runs scripts, calls and workflows for one group, or coordinates the workflows of many.',
     settings: agentSettings,
     verb: 'works as',
     load: async () => (await import('../../../task-tracker/app.js')).startAgent,

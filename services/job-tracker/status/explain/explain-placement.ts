@@ -4,7 +4,7 @@ import { capabilityTags } from '../../../../shared/job/job-tree.js';
 import { secretOfTag } from '../../../../shared/secrets/references.js';
 import { counted } from '../../../../shared/text/counted.js';
 import { shellWord } from '../../../../shared/text/shell-word.js';
-import { claimableWorkers, firstNode, isFull, mayRun } from '../../dispatch/choose-worker.js';
+import { claimableWorkers, firstNode, isAtRunLimit, isFull, mayRun } from '../../dispatch/choose-worker.js';
 import type { GroupWorkers } from '../../dispatch/group-workers.js';
 import type { Worker } from '../../dispatch/worker.js';
 import type { PlacementRule, StoredRule } from '../../store/placement-rule.js';
@@ -38,6 +38,8 @@ function whyNoneFits(
   nodeGroup: string,
   type: string,
 ): string {
+  if (rule.elsewhere && able.every(({ coordinator }) => coordinator?.other_groups === false))
+    return 'the workflow has a step in another group; give the coordinating agent or standalone --cross-group-steps, and a token with the role submit for that group';
   const allowed = able.filter((worker) => mayRun(rule, worker));
   if (resources !== undefined && allowed.length > 0) return whichOfferLacks(resources, allowed);
   const { nodes = [], onlyNodes, tags = [] } = rule;
@@ -99,6 +101,8 @@ function whyBusy(rule: PlacementRule, fitting: readonly Worker[], workers: Group
   const first = wait === true ? firstNode(rule, fitting, workers.usage) : undefined;
   const among = first === undefined ? fitting : [first];
   const names = named(among.map(({ identity }) => identity.nodeId));
+  if (among.every((worker) => isAtRunLimit(rule, worker)))
+    return `the agent ${names} coordinates as many runs of this group as its --max-coordinated allows; raise that, or start another`;
   const isAtLimit = among.every((worker) => isFull(rule, worker, workers.usage));
   const why = isAtLimit
     ? `${among.length === 1 ? 'has' : 'have'} ${counted(maxPerNode, 'running job')} with the key ${key}, as many as max_per_node allows`

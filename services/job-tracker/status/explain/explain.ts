@@ -92,7 +92,9 @@ export function explainReady(
   workers: GroupWorkers,
   ahead: Iterable<ReadyRow> = [],
 ): WaitCause[] {
-  const all = [...workers.all].filter((worker) => !worker.leaving);
+  const all = [...workers.all].filter(
+    (worker) => !worker.leaving && (!worker.coordinator || worker.runs(instance.type, placement)),
+  );
   const connected = all.filter((worker) => worker.confirmed);
   const online = connected.filter((worker) => worker.available);
   const causes: WaitCause[] = [];

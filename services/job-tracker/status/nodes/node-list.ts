@@ -52,7 +52,7 @@ export function listNodes({ trackers, directory, delivery, clientMasters, clock 
   ];
 }
 
-function toNode(worker: Worker, directory: WorkerDirectory, clock: Clock): Node {
+export function toNode(worker: Worker, directory: WorkerDirectory, clock: Clock): Node {
   const { resources } = directory.ofGroup(worker.group).usage;
   const offset = worker.session?.clock.against(clock);
   const givenUp = worker.session?.givenUp ?? 0;
@@ -77,6 +77,7 @@ function toNode(worker: Worker, directory: WorkerDirectory, clock: Clock): Node 
       used: formatAmount(resources.used(worker.identity.nodeId, name), text),
     })),
     release: worker.info.release,
+    coordinator: Boolean(worker.coordinator),
     // The load is rounded, so that the list of many workers does not change with every heartbeat.
     load: Math.round((worker.session?.load ?? 0) * 20) / 20,
     ...(offset === undefined ? {} : { clock_offset: offset }),

@@ -1,0 +1,105 @@
+import { Client } from '@grpc/grpc-js';
+import type { ClusterWatcher } from '../../shared/discovery/cluster-watcher.js';
+import { fromGrpcError } from '../../shared/errors/grpc-status.js';
+import { openClient } from '../../shared/grpc/channel.js';
+import type { ResponseOf } from '../../shared/grpc/methods.js';
+import { answerOf, startCall } from '../../shared/grpc/unary-call.js';
+import { LogThrottle } from '../../shared/log/log-throttle.js';
+import type { Logger } from '../../shared/log/logger.js';
+import { systemClock as clock, type Timer } from '../../shared/time/clock.js';
+import type { TaskTracker } from './task-tracker.js';
+
+export interface CoordinatedDeps {
+  trackers: Pick<ClusterWatcher, 'live'>;
+  access: string | undefined;
+  /** Makes the coordinator of a group. Undefined if the group is not for this agent. */
+  workerFor: (group: string) => TaskTracker | undefined;
+  log: Logger;
+}
+
+const roundMs = 1_000;
+const callTimeoutMs = 5_000;
+/** Time for which an idle coordinator stays in a group that does not need it. */
+const lingerMs = 60_000;
+
+/** Keeps a coordinator in each group for which a tracker wants one. The tracker decides which jobs it gets. */
+export class CoordinatedGroups {
+  readonly #deps: CoordinatedDeps;
+  readonly #groups = new Map<string, { worker: TaskTracker; neededAt: number }>();
+  readonly #clients = new Map<string, Client>();
+  readonly #throttle = new LogThrottle(clock);
+  #timer: Timer;
+  #isDraining = false;
+  #hasAnswer = false;
+
+  constructor(deps: CoordinatedDeps) {
+    this.#deps = deps;
+    this.#timer = clock.after(roundMs, () => void this.#round());
+  }
+
+  get state(): { leaving: boolean; unready: string } {
+    return { leaving: this.#isDraining, unready: this.#hasAnswer ? '' : 'no JobTracker answers' };
+  }
+
+  async drain(): Promise<void> {
+    this.#isDraining = true;
+    this.#timer.cancel();
+    for (const client of this.#clients.values()) client.close();
+    await Promise.all(Array.from(this.#groups.values(), ({ worker }) => worker.drain()));
+  }
+
+  async #round(): Promise<void> {
+    const { live } = this.#deps.trackers;
+    for (const [address, client] of this.#clients)
+      if (!live.includes(address) && this.#clients.delete(address)) client.close();
+    const answers = await Promise.all(live.map((address) => this.#neededAt(address)));
+    if (this.#isDraining) return;
+    this.#hasAnswer = answers.some(Boolean);
+    for (const group of answers.flatMap((groups) => groups ?? [])) this.#keep(group);
+    for (const { worker, neededAt } of this.#groups.values())
+      if (worker.running === 0 && clock.monotonic() - neededAt > lingerMs) void worker.drain();
+    this.#timer = clock.after(roundMs, () => void this.#round());
+  }
+
+  async #neededAt(address: string): Promise<string[] | undefined> {
+    const call = { name: 'AdminService/ListNodes', request: { to_coordinate: true } } as const;
+    try {
+      const client = this.#clients.get(address) ?? openClient(Client, address, this.#deps.access);
+      this.#clients.set(address, client);
+      const answer = await answerOf((done) => startCall(client, call, clock.now() + callTimeoutMs, done));
+      const { nodes } = answer as ResponseOf<typeof call.name>;
+      return nodes.flatMap((node) => (node.needs_coordinator ? node.node_group : []));
+    } catch (error) {
+      this.#warn({ address }, error);
+      return undefined;
+    }
+  }
+
+  #keep(group: string): void {
+    const known = this.#groups.get(group)?.worker;
+    try {
+      const worker = known ?? this.#deps.workerFor(group);
+      if (worker === undefined) return;
+      this.#groups.set(group, { worker, neededAt: clock.monotonic() });
+      if (known === undefined) void this.#run(group, worker);
+    } catch (error) {
+      this.#warn({ group }, error);
+    }
+  }
+
+  async #run(group: string, worker: TaskTracker): Promise<void> {
+    try {
+      await worker.start();
+      await worker.closed;
+    } catch (error) {
+      this.#warn({ group }, error);
+    }
+    this.#groups.delete(group);
+  }
+
+  #warn(fields: object, error: unknown): void {
+    const { message } = fromGrpcError(error);
+    if (!this.#isDraining && this.#throttle.shouldLog(message))
+      this.#deps.log.warn('coordinator.failed', { ...fields, why: message });
+  }
+}

@@ -1,0 +1,33 @@
+import { ClusterWatcher } from '../../../shared/discovery/cluster-watcher.js';
+import type { Logger } from '../../../shared/log/logger.js';
+import type { Clock } from '../../../shared/time/clock.js';
+import { ZooKeeperRegistry } from '../../../shared/registry/registries/zookeeper/zookeeper-registry.js';
+import { withDeadline } from '../../../shared/time/deadline.js';
+import type { ThreadSettings } from './messages.js';
+
+/** Maximum wait at shutdown for the registry, in which a worker has nothing to remove. */
+const registryCloseTimeoutMs = 2_000;
+
+type WatchSettings = Pick<ThreadSettings, 'trackers' | 'access' | 'zookeeper' | 'zookeeperTls' | 'cluster'>;
+
+/** Checks the settings, and returns the function that starts to follow the trackers of the cluster. */
+export function clusterWatchOf(
+  { trackers, access, zookeeper, zookeeperTls: tls, cluster }: WatchSettings,
+  log: Logger,
+  clock: Clock,
+): () => { owners: ClusterWatcher; close: () => Promise<void> } {
+  const registry =
+    zookeeper === undefined
+      ? undefined
+      : new ZooKeeperRegistry({ connect: zookeeper, tls, cluster, log, keepTrying: true });
+  const warn = (error: unknown): void => log.warn('registry.failed', { error });
+  return () => {
+    registry?.start().catch(warn);
+    const owners = new ClusterWatcher({ trackers, log, access, clock, ...(registry && { registry }) });
+    const close = async (): Promise<void> => {
+      owners.close();
+      if (registry) await withDeadline(registry.close(), registryCloseTimeoutMs, 'leaving ZooKeeper').catch(warn);
+    };
+    return { owners, close };
+  };
+}

@@ -1,0 +1,61 @@
+import { randomBytes } from 'node:crypto';
+import { hostname } from 'node:os';
+import { GroupSet } from '../../shared/access/group-set.js';
+import { requireOwnRole } from '../../shared/access/own-role.js';
+import { formatAddress } from '../../shared/config/address.js';
+import { openHealthSocket } from '../../shared/health-socket/health-socket.js';
+import type { Logger } from '../../shared/log/logger.js';
+import { inNamespace } from '../../shared/namespace/names.js';
+import { systemClock } from '../../shared/time/clock.js';
+import type { AgentConfig } from './config.js';
+import { CoordinatedGroups } from './coordinated-groups.js';
+import { onlyWorkflows } from './run/runner-table.js';
+import { clusterWatchOf } from './session/cluster-watch.js';
+import { TaskTracker } from './task-tracker.js';
+
+/** The running coordinator of the groups of `--coordinate`. */
+export interface RunningCoordinator {
+  /** The node id. */
+  address: string;
+  lines: readonly string[];
+  drain(): Promise<void>;
+}
+
+/** Starts to coordinate groups. Their workflows keep all state in the store, so this needs no FailStore. */
+export function startCoordinator(config: AgentConfig, log: Logger): RunningCoordinator {
+  const { access, coordinate, dataDir, zookeeper, zookeeperTls, cluster, namespace = '' } = config;
+  const groups = new GroupSet(coordinate === 'none' ? [] : coordinate.map((each) => inNamespace(namespace, each)));
+  const nodeId = `coordinator-${(config.nodeId ?? `${hostname()}-${randomBytes(4).toString('hex')}`).slice(-100)}`;
+  const trackers = config.trackers.map(formatAddress);
+  const { owners, close } = clusterWatchOf({ trackers, access, zookeeper, zookeeperTls, cluster }, log, systemClock)();
+  const coordinator = { max_runs: config.maxCoordinated, other_groups: access === undefined || config.crossGroupSteps };
+  const workerFor = (nodeGroup: string): TaskTracker | undefined => {
+    if (!groups.has(nodeGroup)) return undefined;
+    if (access !== undefined) requireOwnRole(access, 'this coordinator', 'work', nodeGroup);
+    return new TaskTracker({
+      // Without addresses that last, each group needs ZooKeeper itself.
+      ...(trackers.length === 0 && zookeeper
+        ? { zookeeper, cluster, ...(zookeeperTls && { zookeeperTls }) }
+        : { trackers }),
+      ...(access && { access }),
+      nodeGroup,
+      nodeId,
+      coordinator,
+      runners: onlyWorkflows,
+      dataDir: false,
+      streamThread: false,
+      graceMs: 0,
+      log,
+    });
+  };
+  const coordinated = new CoordinatedGroups({ trackers: owners, access, workerFor, log });
+  const socket = config.disk
+    ? openHealthSocket({ dataDir, service: 'agent', state: () => ({ nodeId, address: '', ...coordinated.state }), log })
+    : undefined;
+  const drain = async (): Promise<void> => {
+    await coordinated.drain();
+    await close();
+    socket?.close();
+  };
+  return { address: nodeId, lines: [`coordinates the groups ${groups.toString()}`], drain };
+}
