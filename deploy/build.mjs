@@ -25,6 +25,7 @@ const sourceFiles = [
   'deploy/generate.mjs',
   'deploy/build.mjs',
   'deploy/commonjs.mjs',
+  'deploy/python-file.mjs',
 ];
 const generated = join(root, 'shared/grpc/generated');
 const pages = join(root, 'services/console/web');
@@ -45,6 +46,7 @@ function fingerprint() {
   for (const path of [
     ...sourceFiles.map((name) => join(root, name)),
     ...sourceFolders.flatMap((name) => filesIn(join(root, name))),
+    ...filesIn(join(root, 'clients/python/light_task_scheduler')).filter((file) => file.endsWith('.py')),
   ].toSorted((a, b) => (a < b ? -1 : 1))) {
     const { mtimeMs, size } = statSync(path);
     hash.update(`${relative(root, path)} ${mtimeMs} ${size}\n`);
@@ -94,6 +96,7 @@ export function build() {
   rmSync(stampFile, { force: true });
   for (const args of [
     [join(root, 'deploy/generate.mjs')],
+    [join(root, 'deploy/python-file.mjs')],
     [compiler, '-p', root],
     [compiler, '-p', pages],
     [join(root, 'node_modules/vite/bin/vite.js'), 'build', pages, '--logLevel', 'warn'],

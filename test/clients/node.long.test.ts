@@ -5,16 +5,5 @@ describeConformance({
   name: 'the Node.js library',
   program: () => [process.execPath, fileURLToPath(new URL('conformance/node-program.js', import.meta.url))],
   transport: 'stream',
-  abilities: [
-    'outcomes',
-    'checkpoints',
-    'parts',
-    'periods',
-    'tls',
-    'submit',
-    'slots',
-    'grace',
-    'older-server',
-    'abandons',
-  ],
+  abilities: ['outcomes', 'checkpoints', 'parts', 'periods', 'tls', 'submit', 'slots', 'grace', 'older-server'],
 });

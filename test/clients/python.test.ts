@@ -27,7 +27,8 @@ describe('the Python library', () => {
     pythonWorker({ client: { url: suite.consoleUrl }, group, ...options });
 
   it('passes flake8 and strict mypy, and has the version of the package', async () => {
-    const files = [join(pythonFolder, 'light_task_scheduler'), join(packageRoot, 'test/clients/runners.py')];
+    const programs = ['runners.py', 'conformance/program.py'].map((name) => join(packageRoot, 'test/clients', name));
+    const files = [join(pythonFolder, 'light_task_scheduler'), ...programs];
     const types = new Program(systemPart('mypy'), [
       '--strict',
       '--python-version=3.9',
@@ -35,7 +36,10 @@ describe('the Python library', () => {
       ...files,
     ]);
     expect(await new Program(systemPart('flake8'), ['--max-line-length=120', ...files]).result()).toBe('');
-    expect(await types.result()).toContain('no issues found in 2 source files');
+    expect(await types.result()).toContain('no issues found');
+    expect(readFileSync(join(pythonFolder, 'light_task_scheduler/_exchange.py'), 'utf8')).toContain(
+      `VERSION = "${version}"`,
+    );
     expect(readFileSync(join(pythonFolder, 'pyproject.toml'), 'utf8')).toContain(`version = "${version}"`);
   });
 
@@ -125,4 +129,84 @@ fails(worker.run)`;
       'INVALID_ARGUMENT',
     ]);
   });
+});
+
+describe('the Python client', () => {
+  const head = `
+import socket, sys, uuid
+from datetime import datetime, timedelta
+from light_task_scheduler import *
+client = Client(sys.argv[1])
+def fails(call):
+    try: call()
+    except LtsError as error: return error
+`;
+  const printed = (code: string): Promise<string> => python('-c', head + code, suite.consoleUrl).result();
+
+  it('writes times, durations and steps, and warns of the forms that are misread', async () => {
+    const output = await printed(`
+steps = [dict(name='a', job=dict(payload=b'\\xff', execution_timeout=timedelta(minutes=1))),
+         dict(name='b', after=['a'], job=dict(payload_json=[uuid.UUID(int=1)]))]
+client.submit(task_id='flow', node_group='forms', delay=timedelta(hours=1), workflow=dict(steps=steps))
+client.submit(node_group='forms', trigger_time='2099-01-01T00:00:00Z', payload_text='a')
+print(fails(lambda: client.submit(node_group='forms', cron_expression='0 3 * * *')))
+client.submit(task_id='naive', node_group='forms', trigger_time=datetime(2099, 1, 1), execution_timeout=30)`);
+    for (const text of ['need a task_id', 'execution_timeout is milliseconds', 'trigger_time has no time zone'])
+      expect(output).toContain(text);
+    const flow = await suite.client.get({ task_id: 'flow', node_group: 'forms' });
+    expect(Math.round((flow.due_at - flow.created_at) / 600_000)).toBe(6);
+    expect(flow.job?.workflow?.steps.map(({ job }) => job)).toMatchObject([
+      { payload: Buffer.of(0xff), execution_timeout: 60_000 },
+      { payload: Buffer.from('["00000000-0000-0000-0000-000000000001"]'), content_type: 'application/json' },
+    ]);
+  });
+
+  it('submits batches, and raises if one job is refused', async () => {
+    const output = await printed(`
+print(len(client.submit_many(dict(node_group='batch') for _ in range(1001))))
+error = fails(lambda: client.submit_many([dict(node_group='batch'), dict(node_group='no group')]))
+print(error.reason, *[each['outcome'] for each in error.results])`);
+    expect(output).toBe('1001\nINVALID_ARGUMENT SUBMIT_OUTCOME_ACCEPTED SUBMIT_OUTCOME_REJECTED\n');
+    expect(await suite.client.counts('batch')).toMatchObject({ ready: 1_002 });
+  });
+
+  it('stays in its namespace', async () => {
+    pythonWorker({ client: { url: suite.consoleUrl, namespace: 'test' }, group: 'shop' });
+    const output = await printed(`
+own = Client(sys.argv[1], namespace='test')
+print(own.run(node_group='shop', type='async')['job']['node_group'])
+flow = own.submit(node_group='shop', delay='1h', workflow=dict(steps=[dict(name='a', job=dict(node_group='far'))]))
+print(own.get(flow['instance_id'])['job']['workflow']['steps'][0]['job']['node_group'])
+print(fails(lambda: own.cancel(client.submit(node_group='shop')['instance_id'])).reason)`);
+    expect(output).toBe('test:shop\ntest:far\nINSTANCE_NOT_FOUND\n');
+  });
+
+  it('gives up on a silent console at its timeout, and recognizes the port of a gateway', async () => {
+    const output = await printed(`
+silent = socket.create_server(('127.0.0.1', 0))
+url = f'http://127.0.0.1:{silent.getsockname()[1]}'
+print(fails(lambda: Client(url, timeout=0.1).submit(node_group='a')).reason)
+print(fails(lambda: Client(url, timeout=3600).submit(node_group='a', timeout=0.1)).reason)
+print(fails(lambda: Client('http://${suite.address}').submit(node_group='a')))`);
+    expect(output).toMatch(/^UNREACHABLE\nUNREACHABLE\nCONFIG_INVALID: .* speaks gRPC/);
+  });
+});
+
+it('the single file of the Python library defines each name once, and runs the examples', async () => {
+  const PYTHONPATH = join(packageRoot, 'dist/python');
+  const file = join(PYTHONPATH, 'light_task_scheduler.py');
+  const names =
+    readFileSync(file, 'utf8').match(
+      /(?<=^(?:def|class|(?:from \S+ )?import) )\w+(?=[(:\n])|^\w+(?=:? .*=)(?= =|:)/gm,
+    ) ?? [];
+  expect(names).toContain('Worker');
+  expect(names).toEqual([...new Set(names)]);
+  const start = (example: string): Program =>
+    new Program(
+      systemPart('python'),
+      ['-S', '-B', '-c', exampleOf(example, suite.consoleUrl).replace('"py"', '"single"')],
+      { PYTHONPATH },
+    );
+  start('worker.py');
+  expect(await start('submit.py').result()).toBe('{"resized":2}\n');
 });

@@ -171,6 +171,20 @@ export const systemParts = {
     otherwise: 'python3 -m venv VENV && VENV/bin/pip install setuptools wheel',
     longOnly: true,
   },
+  django: {
+    title: 'Python with Django and psycopg2',
+    findIn: working('python3', '-c', 'import django, psycopg2'),
+    packages: { 'apt-get': 'python3-django python3-psycopg2', dnf: 'python3-django python3-psycopg2' },
+    otherwise: 'python3 -m venv VENV && VENV/bin/pip install django psycopg2-binary',
+    longOnly: true,
+  },
+  celery: {
+    title: 'Python with Celery and its Redis client',
+    findIn: working('python3', '-c', 'import celery, redis'),
+    packages: { 'apt-get': 'python3-celery python3-redis', dnf: 'python3-celery python3-redis' },
+    otherwise: 'python3 -m venv VENV && VENV/bin/pip install celery redis',
+    longOnly: true,
+  },
   jq: { title: 'jq', findIn: file('jq'), packages: everywhere('jq'), longOnly: true },
   go: {
     title: 'Go',

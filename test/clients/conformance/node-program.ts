@@ -68,7 +68,6 @@ if (process.argv[2] === 'submit') {
     runners,
     workThreads: slots,
     graceMs: grace,
-    stopWaitMs: 10_000,
     dataDir: false,
   }).run();
 }

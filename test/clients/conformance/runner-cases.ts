@@ -1,12 +1,22 @@
 // Cases in which network and server work.
 import { expect } from 'vitest';
 import type { Case } from './case.js';
+import type { Stage } from './stage.js';
 
 const retry = { max_retry_times: 1, retry_policy: { delay: 1 } };
 const text = 'grüße 日本 🙂 "a"\\\n';
 const echoed = (payload: string | Buffer): string => `SUCCEEDED: ${Buffer.from(payload).toString('hex')}`;
 const good = { do: 'return', text: 'good' };
 const bad = { do: 'fail', text: 'bad' };
+
+async function runPeriod(stage: Stage): Promise<void> {
+  const schedule = { cron_expression: '0 3 1 1 *', time_zone: 'Europe/Berlin' };
+  await stage.submit('bills', { do: 'period' }, { ...schedule, data_period: { unit: 'MONTH' } });
+  const name = ['--task-id', 'bills', '--group', stage.group];
+  await stage.server.lts('schedule', 'trigger', ...name, '--at', '2026-01-01T03:00:00+01:00');
+  const bounds = ['2025-12-01T00:00+01:00', '2026-01-01T00:00+01:00'].map((at) => Date.parse(at));
+  expect(await stage.ended('bills')).toBe(`SUCCEEDED: ${bounds.join(' ')} 2025-12-01`);
+}
 
 export const runnerCases: readonly Case[] = [
   {
@@ -115,13 +125,18 @@ export const runnerCases: readonly Case[] = [
   {
     name: 'a run gets the bounds of its period',
     needs: ['periods'],
+    play: runPeriod,
+  },
+  {
+    name: 'a worker gets periods after its older server was updated',
+    needs: ['periods', 'older-server'],
+    isLong: true,
+    setup: { server: 'older' },
     play: async (stage) => {
-      const schedule = { cron_expression: '0 3 1 1 *', time_zone: 'Europe/Berlin' };
-      await stage.submit('bills', { do: 'period' }, { ...schedule, data_period: { unit: 'MONTH' } });
-      const name = ['--task-id', 'bills', '--group', stage.group];
-      await stage.server.lts('schedule', 'trigger', ...name, '--at', '2026-01-01T03:00:00+01:00');
-      const bounds = ['2025-12-01T00:00+01:00', '2026-01-01T00:00+01:00'].map((at) => Date.parse(at));
-      expect(await stage.ended('bills')).toBe(`SUCCEEDED: ${bounds.join(' ')} 2025-12-01`);
+      expect(await stage.run('before', good)).toBe('SUCCEEDED: good');
+      await stage.server.kill();
+      await stage.server.launch('plain');
+      await runPeriod(stage);
     },
   },
 ];

@@ -35,11 +35,11 @@ export class Server {
     this.client = new JobClient({ gateway: this.addresses.grpc, access, submitTimeout: 120_000 });
   }
 
-  async launch(): Promise<void> {
+  async launch(kind = this.#kind): Promise<void> {
     const { json, grpc, stream } = this.addresses;
     const words = ['standalone', '--listen', grpc, '--tracker-listen', stream, '--console-listen', json];
     words.push('--data-dir', join(this.folder, 'data'), ...(this.access ? ['--access', this.access] : []));
-    this.#process = new ServiceProcess(words, {}, this.#kind === 'older' ? buildRelease('f7e2bae0') : undefined);
+    this.#process = new ServiceProcess(words, {}, kind === 'older' ? buildRelease('f7e2bae0') : undefined);
     await this.#process.says('Ctrl+C');
   }
 

@@ -1,0 +1,63 @@
+"""The worker's record of one attempt, from its lease to its stored result. Times are monotonic."""
+
+from __future__ import annotations
+
+import math
+import time
+from typing import Any
+
+from ._values import Json, encode
+
+_MAX_WAITING_LINES = 10_000
+# Longest pause between two extensions, and so the time until a runner learns of a cancel.
+MAX_EXTEND_PAUSE = 2.0
+
+
+class Attempt:
+    def __init__(self, task: Json, lease: float, leased_at: float) -> None:
+        self.task, self.lease = task, lease
+        self.instance_id: str = task["instance_id"]
+        self.type: str = task["job"].get("type") or "default"
+        self.name = {key: task[key] for key in ("instance_id", "attempt", "fencing_token")}
+        self.limit_at = time.monotonic() + (int(task["job"].get("execution_timeout", 0)) / 1000 or math.inf)
+        self.renewed_at = leased_at
+        self.extend_at = self.end_at = 0.0
+        self.plan_extension(leased_at)
+        #: The server's reason to stop, and the reason that the runner was given.
+        self.server_stop = self.stop_reason = ""
+        self.stopped_at = math.inf
+        #: Type of a part that the runner waits for. Once it is set, the attempt takes no slot.
+        self.awaited_type = ""
+        self.progress: Json = {}
+        self.lines: list[Json] = []
+        self.lines_in_flight = 0
+        self.end: Json | None = None
+        #: Reports that have failed in a row, and those of them that had log lines.
+        self.failures = self.log_failures = 0
+
+    def plan_extension(self, now: float) -> None:
+        self.extend_at = now + min(self.lease / 5, MAX_EXTEND_PAUSE)
+        if now < self.limit_at:
+            self.extend_at = min(self.extend_at, self.limit_at)
+
+    def note(self, kind: str, value: Any) -> None:
+        """Records a report of the runner."""
+        if kind == "progress":
+            self.progress = value
+        elif kind == "waiting":
+            if not self.awaited_type:
+                self.extend_at = 0
+            self.awaited_type = value
+        elif len(self.lines) < _MAX_WAITING_LINES:
+            self.lines.append(value)
+        else:
+            self.lines[-1]["truncated"] = True
+
+    def first_lines(self, max_bytes: int) -> list[Json]:
+        """Returns the oldest lines that fit into one report, and at least one if there is any."""
+        lines = self.lines[:1_000]
+        for count, line in enumerate(lines):
+            max_bytes -= len(encode(line))
+            if max_bytes < 0:
+                return lines[:count or 1]
+        return lines

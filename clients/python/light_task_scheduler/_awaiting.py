@@ -1,0 +1,101 @@
+"""Runs awaitables on the one event loop of the process, so that they can share connections and locks."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import inspect
+import os
+import queue
+import threading
+from collections.abc import Awaitable
+from concurrent.futures import Future, ThreadPoolExecutor, wait as wait_for_futures
+from typing import Any
+
+from ._link import Link, current_link
+
+_LOOP_THREAD = "lts-asyncio"
+# All slots share the executor, and runs that wait for parts must not use it up.
+_MAX_EXECUTOR_THREADS = 1_000
+# By process id, because a fork does not copy the thread of a loop.
+_event_loops: dict[int, asyncio.AbstractEventLoop] = {}
+
+
+def is_on_event_loop() -> bool:
+    return threading.current_thread().name == _LOOP_THREAD
+
+
+def resolve(value: object, link: Link) -> object:
+    """Waits for a value until it is neither awaitable nor a future. Raises it if it is an exception."""
+    while inspect.isawaitable(value) or isinstance(value, Future):
+        if isinstance(value, Future):
+            value = value.result()
+        else:
+            outcome: queue.SimpleQueue[object] = queue.SimpleQueue()
+            asyncio.run_coroutine_threadsafe(_await_into(outcome, value, link), _event_loop())
+            value = outcome.get()
+            # A cancel does not stop a call of asyncio.to_thread, which must not run beside the next attempt.
+            wait_for_futures(link.thread_calls.copy())
+    if isinstance(value, BaseException):
+        raise value
+    return value
+
+
+async def _await_into(outcome: queue.SimpleQueue[object], value: Awaitable[object], link: Link) -> None:
+    """Cancels the awaitable at a stop. The outcome comes only after its clean-up."""
+    loop, running = asyncio.get_running_loop(), asyncio.current_task()
+
+    def cancel() -> None:
+        if running and not link.saw_stop and running.cancel():
+            link.saw_stop = True
+
+    link.on_stop = lambda: loop.call_soon_threadsafe(cancel)
+    if link.stop_reason:
+        loop.call_soon(cancel)
+    try:
+        outcome.put(await value)
+    except BaseException as error:
+        # After a failure, asyncio.gather leaves its other tasks running.
+        try:
+            if others := [each for each in link.asyncio_tasks if each is not running and each.cancel()]:
+                await asyncio.wait(others)
+        finally:
+            outcome.put(error)
+
+
+def _tracked_task(loop: asyncio.AbstractEventLoop, coroutine: Any, **options: Any) -> asyncio.Task[Any]:
+    task = asyncio.Task(coroutine, loop=loop, **options)
+    if link := current_link.get():
+        link.asyncio_tasks.add(task)
+        task.add_done_callback(link.asyncio_tasks.discard)
+    return task
+
+
+class _TrackedExecutor(ThreadPoolExecutor):
+    def submit(self, *call: Any, **options: Any) -> Future[Any]:
+        future = super().submit(*call, **options)
+        if link := current_link.get():
+            link.thread_calls.add(future)
+            future.add_done_callback(link.thread_calls.discard)
+        return future
+
+
+def _event_loop() -> asyncio.AbstractEventLoop:
+    pid = os.getpid()
+    if pid not in _event_loops:
+        loop = asyncio.new_event_loop()
+        if _event_loops.setdefault(pid, loop) is loop:
+            threading.Thread(target=_keep_running, args=(loop,), name=_LOOP_THREAD, daemon=True).start()
+        else:
+            loop.close()
+    return _event_loops[pid]
+
+
+def _keep_running(loop: asyncio.AbstractEventLoop) -> None:
+    asyncio.set_event_loop(loop)
+    loop.set_task_factory(_tracked_task)
+    loop.set_default_executor(_TrackedExecutor(_MAX_EXECUTOR_THREADS))
+    while True:
+        # An exit in one task must not stop the others.
+        with contextlib.suppress(SystemExit, KeyboardInterrupt):
+            loop.run_forever()

@@ -1,0 +1,152 @@
+"""The client: submits, reads and cancels jobs."""
+
+from __future__ import annotations
+
+import itertools
+import math
+import os
+import time
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
+
+from ._errors import BatchFailed, JobFailed, LtsError
+from ._http import CALL_TIMEOUT, Consoles, retry_pause
+from ._jobs import batches, is_schedule, new_job
+from ._namespace import check_namespace, in_namespace, require_own_run
+from ._values import Json, encode
+
+
+def is_refused(result: Json) -> bool:
+    return result["outcome"] in ("SUBMIT_OUTCOME_REJECTED", "SUBMIT_OUTCOME_NOT_OWNER")
+
+
+def may_repeat(result: Json) -> bool:
+    """Whether a job was refused for a temporary reason. Older servers tell that only by the code UNAVAILABLE."""
+    return is_refused(result) and bool(result.get("may_repeat") or result.get("code") == 14)
+
+
+class Client:
+    """Calls the API through one or several consoles. Threads and forked processes may share it.
+
+    `access` is a folder with `token` and `ca.crt`, as `lts token create` makes it. `token` and `ca_file` replace them.
+    `timeout` limits each call with its repetitions. `namespace` is put before each group, also by workers.
+    """
+
+    def __init__(
+        self,
+        url: str | Sequence[str] = "http://127.0.0.1:7480",
+        *,
+        access: str | os.PathLike[str] | None = None,
+        token: str | None = None,
+        ca_file: str | os.PathLike[str] | None = None,
+        timeout: float = CALL_TIMEOUT,
+        namespace: str = "",
+    ) -> None:
+        if not timeout > 0:
+            raise ValueError("timeout must be above 0 seconds")
+        self._consoles = Consoles(url, access, token, ca_file)
+        self._timeout, self._namespace = timeout, check_namespace(namespace)
+
+    def submit(self, *, timeout: float | None = None, **job: Any) -> Json:
+        """Submits a job, and returns the result with `instance_id` and `outcome` once the job is durable.
+
+        `payload` is text or bytes, and `payload_json` any JSON value. After an LtsError that `is_transient`, the job
+        may run: to send it again safely, give `instance_id=new_id()` yourself, and a `trigger_time` for a `delay`.
+        """
+        result: Json = self.call("JobService/SubmitJob", {"job": new_job(job)}, retry_for=timeout)["result"]
+        return result
+
+    def submit_many(self, jobs: Iterable[Mapping[str, Any]], *, timeout: float | None = None) -> list[Json]:
+        """Submits jobs in batches, and returns their results in order. Raises BatchFailed unless all are durable."""
+        written = [new_job(job) for job in jobs]
+        results = [{"instance_id": job["instance_id"], "outcome": "SUBMIT_OUTCOME_REJECTED"} for job in written]
+        rest = iter(results)
+        try:
+            for batch in batches(written, 1_000):
+                self._submit_batch(list(zip(batch, rest)), self._timeout if timeout is None else timeout)
+        except LtsError as error:
+            raise BatchFailed(error.reason, error.message, error.status, results) from error
+        if refused := [each for each in results if is_refused(each)]:
+            message = f"{len(refused)} of {len(results)} jobs were refused; the first: {refused[0].get('message')}"
+            status = 503 if all(map(may_repeat, refused)) else 400
+            raise BatchFailed(refused[0].get("reason", "NOT_OWNER"), message, status, results)
+        return results
+
+    def run(self, *, timeout: float | None = None, **job: Any) -> Json:
+        """Submits a job and waits for it, as `wait` does. Raises DUPLICATE_IGNORED if a job of its task waits."""
+        if is_schedule(job):
+            raise LtsError("INVALID_ARGUMENT", "a schedule has no end; submit it")
+        result = self.submit(**job)
+        if result["outcome"] == "SUBMIT_OUTCOME_DUPLICATE_IGNORED":
+            raise LtsError("DUPLICATE_IGNORED", f"{result.get('existing_instance_id')} has this task_id already")
+        return self._wait(result["instance_id"], timeout, result["outcome"] == "SUBMIT_OUTCOME_STORED_LOCALLY")
+
+    def wait(self, instance_id: str, timeout: float | None = None) -> Json:
+        """Returns a run once it has SUCCEEDED; its `message` is the result. Raises JobFailed, or TimeoutError."""
+        return self._wait(instance_id, timeout, False)
+
+    def get(self, instance_id: str) -> Json:
+        """Returns a run. Fields with their default value are left out."""
+        instance: Json = self.call("AdminService/GetInstance", {"instance_id": instance_id})["instance"]
+        return instance
+
+    def cancel(self, instance_id: str) -> Json:
+        """Cancels a run."""
+        group = self.get(instance_id)["job"]["node_group"]
+        return self.call("JobService/CancelJob", {"instance_id": instance_id, "node_group": group})
+
+    def call(self, method: str, request: Json, *, retry_for: float | None = None, timeout: float | None = None) -> Json:
+        """Calls any unary method, and repeats it after transient errors for `retry_for`. `timeout` limits one try."""
+        body = encode(in_namespace(self._namespace, request))
+        until = time.monotonic() + (self._timeout if retry_for is None else retry_for)
+        for failures in itertools.count():
+            left = self._timeout if retry_for == 0 else min(max(until - time.monotonic(), 0.05), CALL_TIMEOUT)
+            try:
+                reply = self._consoles.post(method, body, left if timeout is None else timeout)
+                break
+            except LtsError as error:
+                pause = retry_pause(failures)
+                if not error.is_transient or error.status == 413 or time.monotonic() + pause > until:
+                    raise
+            time.sleep(pause)
+        if method == "AdminService/GetInstance":
+            require_own_run(self._namespace, reply["instance"])
+        return reply
+
+    def _submit_batch(self, unsent: list[tuple[Json, Json]], timeout: float) -> None:
+        """Sends each job, and fills in the result beside it."""
+        until = time.monotonic() + timeout
+        for failures in itertools.count():
+            doubts = [result.get("may_be_stored") for _, result in unsent]
+            for _, result in unsent:
+                result["may_be_stored"] = True
+            request = {"jobs": [job for job, _ in unsent]}
+            answers = self.call("JobService/SubmitJobs", request, retry_for=until - time.monotonic())["results"]
+            for (job, result), answer, had_doubt in zip(unsent, answers, doubts):
+                result.clear()
+                result.update({"instance_id": job["instance_id"], **answer})
+                if had_doubt and is_refused(result):
+                    result["may_be_stored"] = True
+            unsent, pause = [pair for pair in unsent if may_repeat(pair[1])], retry_pause(failures)
+            if not unsent or time.monotonic() + pause > until:
+                return
+            time.sleep(pause)
+
+    def _wait(self, instance_id: str, timeout: float | None, is_stored: bool) -> Json:
+        until = math.inf if timeout is None else time.monotonic() + timeout
+        while True:
+            wait_ms = int(max(0.0, min(1.5, self._timeout / 2, until - time.monotonic())) * 1000)
+            request = {"instance_id": instance_id, "without_payload": True, "wait": wait_ms}
+            try:
+                instance: Json = self.call("AdminService/GetInstance", request, retry_for=0)["instance"]
+                if instance["state"] == "INSTANCE_STATE_SUCCEEDED":
+                    return instance
+                if "ended_at" in instance:
+                    raise JobFailed(instance)
+            except LtsError as error:
+                # A job in the FailStore of a gateway cannot be found before it is sent on.
+                if not (error.is_transient or is_stored and error.reason == "INSTANCE_NOT_FOUND"):
+                    raise
+                time.sleep(0.5)
+            if time.monotonic() >= until:
+                raise TimeoutError(f"run {instance_id} has not ended within {timeout} s; it continues")

@@ -1,0 +1,68 @@
+"""The exceptions that the library raises, and those by which runners choose an outcome."""
+
+from __future__ import annotations
+
+import math
+
+from ._values import Json
+
+
+class LtsError(Exception):
+    """A refusal or a failed call. `reason` is stable, such as INVALID_ARGUMENT; `status` is 0 without a reply."""
+
+    def __init__(self, reason: str, message: str, status: int = 0) -> None:
+        super().__init__(reason, message, status)
+        self.reason, self.message, self.status = reason, message, status
+
+    def __str__(self) -> str:
+        return f"{self.reason}: {self.message}"
+
+    @property
+    def is_transient(self) -> bool:
+        """Whether the same call may succeed later. It may also have taken effect."""
+        reasons = ("UNREACHABLE", "BAD_REPLY", "STALE_EPOCH")
+        return self.reason in reasons or self.status in (408, 429, 499, 500, 502, 503, 504)
+
+
+class JobFailed(Exception):
+    """The run that `Client.run` or `Client.wait` waited for has ended in another state than SUCCEEDED."""
+
+    def __init__(self, instance: Json) -> None:
+        super().__init__(instance)
+        self.instance = instance
+
+    def __str__(self) -> str:
+        return f"run {self.instance['instance_id']} ended {self.instance['state']}: {self.instance.get('message', '')}"
+
+
+class DoNotRetry(Exception):
+    """Raise it in a runner to end the job as FAILED, without a retry."""
+
+
+class RetryLater(Exception):
+    """Raise it in a runner to use a retry after `seconds`, or by the job's retry policy."""
+
+    def __init__(self, seconds: float | None = None, message: str = "asked to run again later") -> None:
+        super().__init__(message)
+        if seconds is not None and not 0 <= seconds <= 366 * 86_400:
+            raise ValueError(f"{seconds} seconds are not between 0 and 366 days")
+        self.delay_ms = 0 if seconds is None else max(1, math.ceil(seconds * 1000))
+
+
+class Sleep(RetryLater):
+    """Raise it in a runner to begin again after `seconds` or at a new signal, without using a retry."""
+
+    def __init__(self, seconds: float | None = None, message: str = "asked to sleep") -> None:
+        super().__init__(seconds, message)
+
+
+class Stopped(BaseException):
+    """Raised by `Task.sleep` when the attempt must stop. Like KeyboardInterrupt, it passes `except Exception`."""
+
+
+class BatchFailed(LtsError):
+    """`Client.submit_many` has not stored all jobs. `results` has an entry for each job, with its `instance_id`."""
+
+    def __init__(self, reason: str, message: str, status: int = 0, results: list[Json] | None = None) -> None:
+        super().__init__(reason, message, status)
+        self.results = results or []

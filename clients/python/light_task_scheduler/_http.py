@@ -1,0 +1,123 @@
+"""Posts single calls to the consoles."""
+
+from __future__ import annotations
+
+import contextlib
+import http.client
+import json
+import os
+import random
+import ssl
+import threading
+import time
+from collections.abc import Sequence
+from pathlib import Path
+from urllib.parse import urlsplit
+
+from ._errors import LtsError
+from ._values import Json
+
+CALL_TIMEOUT = 30.0
+
+
+def retry_pause(failures: int) -> float:
+    """Returns the seconds before the next try."""
+    return min(0.05 * 2.0 ** min(failures, 6), 2.0) * random.uniform(0.5, 1)
+
+
+class _ConsoleResponse(http.client.HTTPResponse):
+    """Recognizes a gRPC port by its first frame, which has no line end to wait for."""
+
+    def begin(self) -> None:
+        if self.fp.peek(1).startswith(b"\0"):
+            raise http.client.UnknownProtocol("HTTP/2")
+        super().begin()
+
+
+class Consoles:
+    """Keeps connections to one console, and turns to the next when it fails."""
+
+    def __init__(
+        self,
+        url: str | Sequence[str],
+        access: str | os.PathLike[str] | None,
+        token: str | None,
+        ca_file: str | os.PathLike[str] | None,
+    ) -> None:
+        self._urls = [urlsplit(each) for each in ([url] if isinstance(url, str) else url)]
+        if not self._urls or any(each.scheme not in ("http", "https") or not each.hostname for each in self._urls):
+            raise ValueError(f"{url!r} is not the address of a console, such as http://127.0.0.1:7480")
+        self._token_file = None if access is None or token is not None else Path(access, "token")
+        self._token = self._token_file.read_text().strip() if self._token_file else token
+        self._tls = None
+        if any(each.scheme == "https" for each in self._urls):
+            self._tls = ssl.create_default_context(cafile=ca_file)
+            if access is not None and ca_file is None:
+                self._tls.load_verify_locations(Path(access, "ca.crt"))
+        self._lock = threading.Lock()
+        self._current = 0
+        self._idle: list[tuple[http.client.HTTPConnection, float]] = []
+        self._pid = os.getpid()
+
+    def post(self, method: str, body: bytes, timeout: float) -> Json:
+        headers = {"content-type": "application/json"}
+        # The file is read each time, because tokens are renewed in place.
+        if self._token_file:
+            with contextlib.suppress(OSError):
+                self._token = self._token_file.read_text().strip() or self._token
+        if self._token:
+            headers["authorization"] = f"Bearer {self._token}"
+        index, connection = self._connection(timeout)
+        url = self._urls[index]
+        connection.response_class = _ConsoleResponse
+        try:
+            connection.request("POST", f"{url.path.rstrip('/')}/lts.v1.{method}", body, headers)
+            response = connection.getresponse()
+            status, text = response.status, response.read()
+        except (OSError, http.client.HTTPException) as error:
+            self._release(index, connection, has_failed=True)
+            if isinstance(error, http.client.UnknownProtocol):
+                advice = "give the address of a console, whose usual port is 7480"
+                raise LtsError("CONFIG_INVALID", f"{url.netloc} speaks gRPC; {advice}") from None
+            reason = "CONFIG_INVALID" if isinstance(error, ssl.SSLCertVerificationError) else "UNREACHABLE"
+            raise LtsError(reason, f"{url.scheme}://{url.netloc} does not answer: {error!r}") from error
+        try:
+            reply = json.loads(text)
+        except ValueError:
+            reply = None
+        refusal = response.getheader("lts-reason", "")
+        if not isinstance(reply, dict) or status != 200 and not refusal:
+            self._release(index, connection, has_failed=True)
+            raise LtsError("BAD_REPLY", f"{url.netloc} answers {status} from a proxy, or is no console", status)
+        self._release(index, connection, has_failed=status >= 500)
+        if status != 200:
+            raise LtsError(refusal, reply.get("message", f"status {status}"), status)
+        return reply
+
+    def _connection(self, timeout: float) -> tuple[int, http.client.HTTPConnection]:
+        # A forked process must share neither the sockets nor the lock of its parent.
+        if self._pid != os.getpid():
+            self._lock, self._idle, self._pid = threading.Lock(), [], os.getpid()
+        with self._lock:
+            # Proxies close idle connections, some after 5 s.
+            while self._idle and time.monotonic() - self._idle[0][1] > 3:
+                self._idle.pop(0)[0].close()
+            index = self._current
+            if self._idle and (connection := self._idle.pop()[0]).sock is not None:
+                connection.sock.settimeout(timeout)
+                return index, connection
+        url = self._urls[index]
+        if url.scheme == "https":
+            return index, http.client.HTTPSConnection(url.netloc, timeout=timeout, context=self._tls)
+        return index, http.client.HTTPConnection(url.netloc, timeout=timeout)
+
+    def _release(self, index: int, connection: http.client.HTTPConnection, has_failed: bool) -> None:
+        """Keeps a connection for the next call, or turns to the next console."""
+        with self._lock:
+            if index == self._current and not has_failed:
+                return self._idle.append((connection, time.monotonic()))
+            connection.close()
+            if index == self._current:
+                self._current = (index + 1) % len(self._urls)
+                while self._idle:
+                    self._idle.pop()[0].close()

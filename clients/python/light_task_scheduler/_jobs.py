@@ -1,0 +1,97 @@
+"""Writes jobs in the JSON of the contract."""
+
+from __future__ import annotations
+
+import base64
+import os
+import re
+import time
+import uuid
+import warnings
+from collections.abc import Iterable, Iterator, Mapping
+from datetime import datetime, timedelta
+from typing import Any
+
+from ._errors import LtsError
+from ._values import Json, encode, plain
+
+# Half of what nginx accepts by default.
+MAX_CALL_BYTES = 500_000
+_UNIT_MS = {"ms": 1, "s": 1_000, "m": 60_000, "h": 3_600_000, "d": 86_400_000}
+_DURATION_TERM = r"(\d+(?:\.\d+)?)(ms|s|m|h|d)"
+_TEXT_MAPS = ("ext_params", "environment", "headers", "metadata", "inputs", "resources")
+
+
+def new_id() -> str:
+    """Returns a UUIDv7 (RFC 9562), as `instance_id` needs it."""
+    rest = int.from_bytes(os.urandom(10), "big")
+    return str(uuid.UUID(int=time.time_ns() // 1_000_000 << 80 | 7 << 76 | rest >> 68 << 64 | 2 << 62 | rest % 2**62))
+
+
+def is_schedule(job: Mapping[str, Any]) -> bool:
+    return any(job.get(name) for name in ("cron_expression", "repeat_interval", "cronExpression", "repeatInterval"))
+
+
+def new_job(given: Mapping[str, Any]) -> Json:
+    """Returns a job that is safe to send twice: it has an id, and a fixed time in place of a delay."""
+    job = written_job(given)
+    job["instance_id"] = job.get("instance_id") or new_id()
+    if job.get("task_id") is None and "taskId" not in job:
+        if is_schedule(job) or job.get("replace_on_exist") or job.get("ignore_on_exist"):
+            raise LtsError("INVALID_ARGUMENT", "schedules, replace_on_exist and ignore_on_exist need a task_id")
+        job["task_id"] = job["instance_id"]
+    delay = job.get("delay")
+    if isinstance(delay, str) and re.fullmatch(f"(?:{_DURATION_TERM})+", delay):
+        delay = sum(float(count) * _UNIT_MS[unit] for count, unit in re.findall(_DURATION_TERM, delay))
+    # The server explains what is wrong with any other delay.
+    if isinstance(delay, (int, float)) and 0 <= delay < 1e12 and not (job.get("trigger_time") or is_schedule(job)):
+        job["trigger_time"] = round(time.time() * 1000 + delay)
+        del job["delay"]
+    return job
+
+
+def written_job(given: Mapping[str, Any]) -> Json:
+    """Returns the JSON of a job, a step or a part."""
+    job = dict(given)
+    if "payload_json" in job and not job.get("payload"):
+        job["payload"] = encode(plain(job.pop("payload_json"), "payload_json"))
+        if "contentType" not in job:
+            job.setdefault("content_type", "application/json")
+    if (payload := job.get("payload")) is not None:
+        if not isinstance(payload, (str, bytes, bytearray, memoryview)):
+            raise TypeError(f"payload is a {type(payload).__name__}; give text or bytes, or use payload_json")
+        job["payload"] = base64.b64encode(payload.encode() if isinstance(payload, str) else payload).decode()
+    for name in ("execution_timeout", "start_within", "delay", "repeat_interval"):
+        if isinstance(job.get(name), (int, float)) and 0 < job[name] < 1_000:
+            warnings.warn(f'a number as {name} is milliseconds; give a timedelta or a text such as "30s"')
+    return {name: _written_field(name, value) for name, value in job.items()}
+
+
+def _written_field(name: str, value: object) -> object:
+    if isinstance(value, datetime):
+        if value.utcoffset() is None:
+            warnings.warn(f"{name} has no time zone and is read as local time; use datetime.now(timezone.utc)")
+        return round(value.timestamp() * 1000)
+    if isinstance(value, timedelta):
+        # Rounds up, because 0 means no limit.
+        return -(-value // timedelta(milliseconds=1))
+    if isinstance(value, Mapping) and name not in _TEXT_MAPS:
+        return written_job(value) if name == "job" else {key: _written_field(key, each) for key, each in value.items()}
+    if isinstance(value, (list, tuple)):
+        return [_written_field(name, each) for each in value]
+    return plain(value, name)
+
+
+def batches(jobs: Iterable[Json], max_count: int) -> Iterator[list[Json]]:
+    """Cuts jobs into the lists of single calls."""
+    batch: list[Json] = []
+    total = 0
+    for job in jobs:
+        size = len(encode(job))
+        if batch and (len(batch) == max_count or total + size > MAX_CALL_BYTES):
+            yield batch
+            batch, total = [], 0
+        batch.append(job)
+        total += size
+    if batch:
+        yield batch

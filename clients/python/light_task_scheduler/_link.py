@@ -1,0 +1,59 @@
+"""The connection of a running attempt to its worker."""
+
+from __future__ import annotations
+
+import asyncio
+import threading
+import time
+from concurrent.futures import Future
+from contextvars import ContextVar
+from typing import Any, Callable
+
+from ._errors import Stopped
+from ._values import Json, sendable
+
+#: Sends a kind of message and its value to the worker: ready, log, progress, waiting or end.
+Emit = Callable[[str, Any], None]
+
+
+def interruption(reason: str, detail: str = "") -> Json:
+    """Returns the end of an attempt that was stopped for this reason."""
+    outcome = {"CANCELLED": "CANCELLED", "TIMEOUT": "EXCEPTION"}.get(reason, "INTERRUPTED")
+    text = "timed out" if reason == "TIMEOUT" else reason.lower()
+    return {"outcome": outcome, "message": f"stopped: {text}{detail and '; '}{detail}"}
+
+
+class Link:
+    """Carries reports from the runner, and a request to stop to it."""
+
+    def __init__(self) -> None:
+        self.emit: Emit | None = None
+        self.on_stop: Callable[[], object] | None = None
+        self.stop_reason = ""
+        #: Whether the runner has learned of the stop, so that its work may be incomplete.
+        self.saw_stop = False
+        #: Unfinished work that the runner has started on the event loop.
+        self.asyncio_tasks: set[asyncio.Task[Any]] = set()
+        self.thread_calls: set[Future[Any]] = set()
+        self._stop = threading.Event()
+
+    def send(self, kind: str, value: object) -> None:
+        if emit := self.emit:
+            emit(kind, value)
+
+    def log(self, text: str, level: str) -> None:
+        self.send("log", {"at": time.time_ns() // 1_000_000, "level": f"LOG_LEVEL_{level}", "text": sendable(text)})
+
+    def ask_to_stop(self, reason: str) -> None:
+        self.stop_reason = reason
+        self._stop.set()
+        if on_stop := self.on_stop:
+            on_stop()
+
+    def sleep(self, seconds: float) -> None:
+        if self._stop.wait(seconds):
+            self.saw_stop = True
+            raise Stopped()
+
+
+current_link: ContextVar[Link | None] = ContextVar("current_link", default=None)

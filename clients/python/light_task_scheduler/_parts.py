@@ -1,0 +1,182 @@
+"""The parts that one attempt adds and waits for."""
+
+from __future__ import annotations
+
+import itertools
+import json
+import time
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any, Callable, NamedTuple
+
+from ._client import Client, is_refused, may_repeat
+from ._errors import DoNotRetry, LtsError, Stopped
+from ._http import CALL_TIMEOUT, retry_pause
+from ._jobs import batches, written_job
+from ._link import Link, interruption
+from ._values import Json, encode
+
+_LIVE_STATES = ["WAITING", "READY", "EXECUTING", "CANCELLING"]
+_FAILED_STATES = ["FAILED", "LOST", "CANCELLED"]
+# Other jobs of the group wait for the commit of a batch.
+_MAX_BATCH_PARTS = 125
+# Start of the message in which an interrupted attempt keeps its result. The Node.js library writes the same.
+_KEPT_PREFIX = "the worker stopped during the wait for the parts; the runner had returned "
+_KEPT_OUTCOME = "ATTEMPT_OUTCOME_SUCCESS"
+
+
+class PartResult(NamedTuple):
+    """The end of one part. `result` is its result or its error."""
+
+    name: str
+    instance_id: str
+    succeeded: bool
+    result: str
+    truncated: bool
+
+
+class EndedParts(NamedTuple):
+    """`failed` counts the parts that did not succeed. `results()` lists all in the order in which they were stored."""
+
+    failed: int
+    results: Callable[[], list[PartResult]]
+
+
+class Parts:
+    """A part has a name within its run, so a later attempt that adds it again finds the first one."""
+
+    def __init__(self, client: Client, link: Link, task: Json) -> None:
+        self._client, self._link, self._task, self._job = client, link, task, task["job"]
+        self._is_part = "parent" in self._job and not self._job["parent"].get("step")
+        self._signals = len(task.get("run_state", {}).get("signals", {}))
+        self._must_wait = bool(task.get("has_parts"))
+        self._seen_failures = 0
+        self._newest_id = ""
+
+    def add(self, parts: Iterable[Mapping[str, Any]]) -> int:
+        count = 0
+        for batch in batches(map(self._job_of, parts), _MAX_BATCH_PARTS):
+            self._must_wait = True
+            self._send(batch)
+            count += len(batch)
+        return count
+
+    def wait(self) -> EndedParts:
+        if self._is_part:
+            raise DoNotRetry("a part cannot wait for parts; the run that it belongs to waits for all")
+        self._must_wait, began_at = True, time.monotonic()
+        while live := next(self._list(states=_LIVE_STATES, page_size=1), None):
+            self._link.send("waiting", live["job"].get("type") or "default")
+            self._link.sleep(min(max(0.1, (time.monotonic() - began_at) / 10), 2.0))
+        failures = sum(1 for _ in self._list(states=_FAILED_STATES, page_size=1_000))
+        # Parts that a restored store has lost would pass for ended ones. The newest is lost first.
+        if self._newest_id:
+            self._read(self._newest_id)
+        # A cancel ends the parts before the worker learns of it.
+        if failures and self._read(self._task["instance_id"])["state"] == "INSTANCE_STATE_CANCELLING":
+            self._link.ask_to_stop("CANCELLED")
+            self._link.sleep(0)
+        self._must_wait, self._seen_failures = False, failures
+        return EndedParts(failures, self._results)
+
+    def finish(self, result: str) -> Json:
+        """Returns the end of a runner that has returned, after the parts that it has not waited for."""
+        seen = self._seen_failures
+        try:
+            unseen = self.wait().failed - seen if self._must_wait and not self._is_part else 0
+        except Stopped:
+            end = interruption(self._link.stop_reason)
+            if end["outcome"] == "INTERRUPTED":
+                kept = dict(outcome=_KEPT_OUTCOME, retryAt=0, signals=self._signals, failures=seen, message=result)
+                end["message"] = _KEPT_PREFIX + encode(kept).decode()
+            return end
+        if unseen > 0:
+            raise DoNotRetry(f"{unseen} {'part' if unseen == 1 else 'parts'} did not succeed")
+        return {"outcome": "SUCCESS", "message": result}
+
+    def kept_result(self) -> str | None:
+        """Returns the result that `finish` has kept in an earlier attempt, or None if the runner must be called."""
+        for attempt in reversed(self._earlier_attempts() if self._must_wait else []):
+            outcome, message = attempt.get("outcome"), attempt.get("message", "")
+            if outcome not in ("ATTEMPT_OUTCOME_INTERRUPTED", "ATTEMPT_OUTCOME_LOST") or attempt.get("truncated"):
+                break
+            if message.startswith(_KEPT_PREFIX):
+                kept = json.loads(message.removeprefix(_KEPT_PREFIX))
+                # The tracker counts a new signal as seen by this attempt, so the runner must get it.
+                if kept["outcome"] != _KEPT_OUTCOME or kept["signals"] < self._signals:
+                    break
+                self._seen_failures = kept["failures"]
+                return str(kept["message"])
+        return None
+
+    def _earlier_attempts(self) -> list[Json]:
+        try:
+            reply = self._call("AdminService/ListAttempts", {"instance_id": self._task["instance_id"]})
+        except LtsError as error:
+            # Servers before 0.23.0 show no attempts to workers.
+            if error.reason == "NOT_PERMITTED":
+                return []
+            raise
+        return [each for each in reply.get("attempts", []) if each["attempt"] < self._task["attempt"]]
+
+    def _job_of(self, part: Mapping[str, Any]) -> Json:
+        job = written_job(part)
+        if job.get("name") in (None, ""):
+            raise DoNotRetry("a part has no name; give each one that is unique in its run and the same in each attempt")
+        for field in ("task_id", "node_group", "limit_key", "delay"):
+            if field in job:
+                raise DoNotRetry(f"part {job['name']} has a {field}, which parts cannot have")
+        job.update({key: self._job[key] for key in ("node_group", "trace_parent", "trace_state") if key in self._job})
+        job["parent"] = {key: self._task[key] for key in ("instance_id", "fencing_token")}
+        job["task_id"] = str(job.pop("name"))
+        return job
+
+    def _send(self, jobs: list[Json]) -> None:
+        for failures in itertools.count():
+            results = self._call("JobService/SubmitJobs", {"jobs": jobs, "no_fail_store": True})["results"]
+            for job, result in zip(jobs, results):
+                if not is_refused(result):
+                    self._newest_id = result["instance_id"]
+                elif result.get("reason") == "INSTANCE_ID_CONFLICT":
+                    raise LtsError(result["reason"], f"part {job['task_id']} was added before with other content")
+                elif not may_repeat(result):
+                    raise LtsError(result["reason"], f"part {job['task_id']} was refused: {result.get('message')}")
+            jobs = [job for job, result in zip(jobs, results) if is_refused(result)]
+            if not jobs:
+                return
+            self._link.sleep(retry_pause(failures))
+
+    def _results(self) -> list[PartResult]:
+        results = []
+        for part in self._list(by_arrival=True, page_size=100):
+            name, is_cut = part["job"]["task_id"], bool(part.get("truncated"))
+            if is_cut:
+                self._link.log(f"the result of part {name} is truncated", "WARN")
+            succeeded = part["state"] == "INSTANCE_STATE_SUCCEEDED"
+            results.append(PartResult(name, part["instance_id"], succeeded, part.get("message", ""), is_cut))
+        return results[::-1]
+
+    def _read(self, instance_id: str) -> Json:
+        request = {"instance_id": instance_id, "node_group": self._job["node_group"], "without_payload": True}
+        instance: Json = self._call("AdminService/GetInstance", request)["instance"]
+        return instance
+
+    def _list(self, **request: object) -> Iterator[Json]:
+        request.update(node_group=self._job["node_group"], parent=self._task["instance_id"])
+        while True:
+            page = self._call("AdminService/ListInstances", request)
+            yield from page.get("instances", [])
+            if not page.get("next_page_token"):
+                return
+            request["page_token"] = page["next_page_token"]
+
+    def _call(self, method: str, request: Json) -> Json:
+        """Repeats a call for as long as the attempt may run."""
+        failures = 0
+        while True:
+            self._link.sleep(failures and retry_pause(failures))
+            try:
+                return self._client.call(method, request, retry_for=0, timeout=CALL_TIMEOUT)
+            except LtsError as error:
+                if not error.is_transient or error.status == 413:
+                    raise
+            failures += 1

@@ -1,0 +1,144 @@
+"""Keeps the slots of a worker filled, and stops the runners that must stop."""
+
+from __future__ import annotations
+
+import math
+import time
+from collections import deque
+from typing import Any, Callable
+
+from ._attempt import MAX_EXTEND_PAUSE, Attempt
+from ._link import interruption
+from ._logs import logger
+from ._slots import OnMessage, Slot
+from ._values import Json
+
+# Longest time that runners get to stop at a shutdown or before their lease ends.
+STOP_TIMEOUT = 5.0
+# Runs that may wait for parts, each in a thread or process, before the worker takes no more of their types.
+_MAX_WAITING_RUNS = 16
+
+
+class Pool:
+    def __init__(self, size: int, new_slot: Callable[[OnMessage], Slot], stop_wait: float) -> None:
+        self._size, self._new_slot, self._stop_wait = size, new_slot, stop_wait
+        self.slots: set[Slot] = set()
+        #: Attempts whose end is not stored yet, the oldest first.
+        self.ended: dict[Attempt, None] = {}
+        self.running: dict[Slot, Attempt] = {}
+        self.is_closing = False
+        #: Time at which a shutdown asks the runners to stop.
+        self.grace_until = math.inf
+        self._starting: set[Slot] = set()
+        self._idle: list[Slot] = []
+        self._waiting: set[Attempt] = set()
+        self._queued: deque[Attempt] = deque()
+        self._has_started = False
+        self._refill_at = 0.0
+
+    @property
+    def free(self) -> int:
+        """Number of attempts that could begin at once."""
+        unused = min(len(self._idle), self._size - len(self.running) + len(self._waiting))
+        return 0 if self.is_closing else unused - len(self._queued)
+
+    def unwanted_types(self) -> set[str]:
+        """Returns the types of which enough runs wait. A type that one of them waits for is always wanted."""
+        if len(self._waiting) < max(self._size, _MAX_WAITING_RUNS):
+            return set()
+        return {each.type for each in self._waiting} - {each.awaited_type for each in self._waiting}
+
+    def take(self, attempt: Attempt) -> None:
+        self._queued.append(attempt)
+        self._begin_queued(time.monotonic())
+
+    def supervise(self, now: float) -> None:
+        self._begin_queued(now)
+        for slot, attempt in list(self.running.items()):
+            if not attempt.stop_reason and (reason := self._stop_reason(attempt, now)):
+                attempt.stop_reason, attempt.stopped_at = reason, now
+                slot.ask_to_stop(reason)
+            if attempt.stop_reason and now >= self._kill_time(slot, attempt):
+                slot.kill()
+        # Spare slots remain from runs that have waited, and serve the next such runs.
+        while len(self._idle) > (0 if self.is_closing else 2 * self._size):
+            self._idle.pop(0).retire()
+        self._refill(now)
+
+    def _stop_reason(self, attempt: Attempt, now: float) -> str:
+        if attempt.server_stop:
+            return attempt.server_stop
+        if now >= attempt.limit_at + MAX_EXTEND_PAUSE:
+            return "TIMEOUT"
+        if now >= attempt.renewed_at + attempt.lease - min(attempt.lease / 5, STOP_TIMEOUT):
+            return "LEASE LOST"
+        return "SHUTDOWN" if now >= self.grace_until else ""
+
+    def _kill_time(self, slot: Slot, attempt: Attempt) -> float:
+        usual = min(attempt.stopped_at + self._stop_wait, self.grace_until + STOP_TIMEOUT)
+        if not slot.can_kill:
+            return usual
+        return 0 if attempt.server_stop == "OVER" else min(usual, attempt.renewed_at + attempt.lease - 0.5)
+
+    def _begin_queued(self, now: float) -> None:
+        while self._queued:
+            if self.is_closing or self._stop_reason(self._queued[0], now):
+                end = {"outcome": "INTERRUPTED", "message": "the worker could not begin it", "not_begun": True}
+                self._end(self._queued.popleft(), end)
+            elif self._idle:
+                slot = self._idle.pop()
+                self.running[slot] = self._queued.popleft()
+                slot.begin(self.running[slot].task)
+            else:
+                return
+
+    def _refill(self, now: float) -> None:
+        if self.is_closing or now < self._refill_at:
+            return
+        for _ in range(self._size + len(self._waiting) - len(self._starting) - len(self._idle) - len(self.running)):
+            try:
+                slot = self._new_slot(self._on_message)
+            except (OSError, RuntimeError) as error:
+                return self._on_failed_start(str(error))
+            self.slots.add(slot)
+            self._starting.add(slot)
+
+    def _on_failed_start(self, cause: str) -> None:
+        if not self._has_started:
+            raise RuntimeError(f"the worker cannot start: {cause}")
+        logger.error("a slot cannot start: %s", cause)
+        self._refill_at = time.monotonic() + 1
+
+    def _on_message(self, slot: Slot, kind: str, value: Any) -> None:
+        if kind == "gone":
+            self._on_gone(slot, value)
+        elif kind == "ready":
+            self._has_started = True
+            self._starting.remove(slot)
+            self._idle.append(slot)
+        elif kind == "end" and slot in self.running:
+            self._end(self.running.pop(slot), value)
+            self._idle.append(slot)
+        elif slot in self.running:
+            self.running[slot].note(kind, value)
+            if kind == "waiting":
+                self._waiting.add(self.running[slot])
+                self._refill(time.monotonic())
+
+    def _on_gone(self, slot: Slot, cause: str) -> None:
+        self.slots.discard(slot)
+        if slot in self._idle:
+            self._idle.remove(slot)
+        elif slot in self._starting:
+            self._starting.remove(slot)
+            self._on_failed_start(cause)
+        elif attempt := self.running.pop(slot, None):
+            reason = attempt.stop_reason
+            end = interruption(reason, cause) if reason else {"outcome": "EXCEPTION", "message": cause}
+            logger.error("run %s: %s", attempt.instance_id, end["message"])
+            self._end(attempt, end)
+
+    def _end(self, attempt: Attempt, end: Json) -> None:
+        attempt.end = end
+        self._waiting.discard(attempt)
+        self.ended[attempt] = None

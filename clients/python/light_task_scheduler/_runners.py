@@ -1,0 +1,98 @@
+"""Calls the application's runners and hooks, and turns what they do into outcomes."""
+
+from __future__ import annotations
+
+import contextlib
+import traceback
+from typing import Any, Callable, ContextManager
+
+from ._awaiting import resolve
+from ._errors import DoNotRetry, RetryLater, Sleep, Stopped
+from ._link import Emit, Link, current_link, interruption
+from ._logs import logger
+from ._task import Task
+from ._values import Json, encode, plain, sendable
+
+
+class Runners:
+    """The code that a worker runs in its slots."""
+
+    def __init__(self) -> None:
+        self.by_type: dict[str, Callable[[Task], object]] = {}
+        self.start_hooks: list[Callable[[], object]] = []
+        self.around_hooks: list[Callable[[Task], ContextManager[object]]] = []
+        self.stop_hooks: list[Callable[[], object]] = []
+
+    def start(self) -> None:
+        for hook in self.start_hooks:
+            resolve(hook(), Link())
+
+    def stop(self) -> None:
+        for hook in reversed(self.stop_hooks):
+            try:
+                resolve(hook(), Link())
+            except Exception:
+                logger.exception("a stop hook has failed")
+
+    def perform(self, task: Task, emit: Emit) -> None:
+        """Runs one attempt, and emits its end."""
+        task._link.emit = emit
+        try:
+            end = self._end_of(task)
+        except BaseException:
+            end = {"outcome": "EXCEPTION", "message": "the error cannot be printed"}
+        # Threads that the runner has left behind must not write to the next run.
+        task._link.emit = None
+        emit("end", {**end, "message": sendable(end["message"])})
+
+    def _end_of(self, task: Task) -> Json:
+        try:
+            kept = task._parts.kept_result()
+            return task._parts.finish(self._call(task) if kept is None else kept)
+        except DoNotRetry as error:
+            logger.error("run %s has failed: %s", task.instance_id, sendable(str(error)))
+            return {"outcome": "FAILED", "message": str(error)}
+        except RetryLater as error:
+            outcome = "SLEEPS" if isinstance(error, Sleep) else "LATER"
+            return {"outcome": outcome, "message": str(error), "delay": error.delay_ms}
+        except BaseException as error:
+            if task._link.saw_stop:
+                return interruption(task._link.stop_reason)
+            logger.exception("attempt %d of run %s has raised an exception", task.attempt, task.instance_id)
+            # Lists show the first line of a message.
+            return {"outcome": "EXCEPTION", "message": f"{type(error).__name__}: {error}\n{traceback.format_exc()}"}
+
+    def _call(self, task: Task) -> str:
+        """Calls the runner within its hooks. They see each failure, but cannot turn one into a success."""
+        with contextlib.ExitStack() as hooks:
+            hooks.callback(current_link.reset, current_link.set(task._link))
+            for hook in self.around_hooks:
+                hooks.enter_context(_Unsuppressed(hook(task)))
+            result = resolve(self.by_type[task.job.get("type") or "default"](task), task._link)
+            if task._link.saw_stop:
+                raise Stopped()
+            text = _result_text(result)
+        return text
+
+
+class _Unsuppressed:
+    """A context manager that passes on each exception, even if the wrapped one swallows it."""
+
+    def __init__(self, wrapped: ContextManager[object]) -> None:
+        self._wrapped = wrapped
+
+    def __enter__(self) -> None:
+        self._wrapped.__enter__()
+
+    def __exit__(self, *failure: Any) -> None:
+        self._wrapped.__exit__(*failure)
+
+
+def _result_text(result: object) -> str:
+    if result is None or isinstance(result, str):
+        return result or ""
+    try:
+        return encode(plain(result, "result", nan_is_null=True)).decode()
+    except Exception as error:
+        # The work may be done, so such a result must not cause a retry.
+        raise DoNotRetry(f"the runner has returned, but its result cannot be stored: {error}") from error

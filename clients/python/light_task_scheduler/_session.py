@@ -1,0 +1,212 @@
+"""Decides what a worker sends and when.
+
+Three lanes each have at most one call open, so that none delays another: ends, which also take tasks for the slots that
+they free; extensions; and the poll of idle slots. An end is repeated until it is answered. After a failure, the next
+report of an attempt has no log lines, so that they never cost a lease or a result. Lines that are left follow the end.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterable
+from functools import partial
+
+from ._attempt import Attempt
+from ._errors import LtsError
+from ._exchange import Exchange
+from ._http import CALL_TIMEOUT, retry_pause
+from ._jobs import MAX_CALL_BYTES
+from ._logs import logger
+from ._pool import Pool
+from ._reactor import Lane, Reactor
+from ._values import Json, encode
+
+# A shutdown waits for the open poll, because tasks whose reply is dropped would be lost until their lease ends.
+_POLL_WAIT = 2.0
+# Time for which ends wait for attempts that began together with them, so that short jobs share a call.
+_GATHER_SECONDS = 0.003
+_MIN_CALL_BYTES = 4_096
+_MAX_ITEMS = 1_000
+# Failed tries after which log lines, or a result that is too large for a proxy, are given up.
+_MAX_TRIES = 5
+
+
+class Session:
+    def __init__(self, reactor: Reactor, exchange: Exchange, pool: Pool, offer: Json) -> None:
+        self._exchange, self._pool, self._offer = exchange, pool, offer
+        self._lease: float = offer["lease"] / 1000
+        self._lanes = {kind: Lane(reactor) for kind in ("ends", "extends", "poll")}
+        #: The refusal of a poll, which ends the worker.
+        self.refusal: LtsError | None = None
+        self.gather_until = 0.0
+        # Attempts whose end is stored, but not all their log lines.
+        self._trailing: set[Attempt] = set()
+        # Tasks that open calls have asked for, and the ends whose slots are among them.
+        self._asked = self._ends_with_poll = 0
+        self._max_bytes = MAX_CALL_BYTES
+        self._poll_failures = 0
+        self._poll_at = self._warn_at = 0.0
+
+    @property
+    def is_idle(self) -> bool:
+        return not (self._pool.ended or self._trailing or self._asked)
+
+    def end_and_take(self, now: float) -> None:
+        pool = self._pool
+        if not self._lanes["ends"].open_calls and (now >= self.gather_until or not pool.running):
+            if items := self._items("ends", (each for each in pool.ended if self._can_end(each, now))):
+                poll = None if any(each.failures for each in items) else self._poll(len(items))
+                self._ends_with_poll = len(items) if poll else 0
+                self._start("ends", items, poll)
+        if not self._lanes["poll"].open_calls and now >= self._poll_at and (poll := self._poll(self._ends_with_poll)):
+            self._start("poll", {}, poll)
+
+    def extend(self, now: float) -> None:
+        if self._lanes["extends"].open_calls:
+            return
+        due = [each for each in (*self._pool.running.values(), *self._trailing) if now >= each.extend_at]
+        due += [each for each in self._pool.ended if each.lines and not each.failures and not each.lines_in_flight]
+        if items := self._items("extends", sorted(due, key=lambda each: each.renewed_at)):
+            self._start("extends", items, None)
+
+    def _can_end(self, attempt: Attempt, now: float) -> bool:
+        """Whether an end is due. While calls work and the lease is safe, the log lines go first."""
+        if now < attempt.end_at:
+            return False
+        if not attempt.lines or attempt.failures or now > min(attempt.renewed_at + self._lease / 2, attempt.limit_at):
+            return True
+        return not attempt.lines_in_flight and len(attempt.first_lines(self._max_bytes // 2)) == len(attempt.lines)
+
+    def _poll(self, ends: int) -> Json | None:
+        """Returns a poll for the free slots. A result keeps its slot until it is sent, so that none pile up."""
+        count = min(self._pool.free - self._asked - len(self._pool.ended) + ends, 100)
+        if count <= 0:
+            return None
+        unwanted = self._pool.unwanted_types()
+        types = [each for each in self._offer["types"] if each not in unwanted]
+        if unwanted and not types:
+            return None
+        # The other types may soon be wanted again.
+        wait = _POLL_WAIT / 10 if unwanted else _POLL_WAIT
+        return {**self._offer, "types": types, "max_tasks": count, "wait": round(wait * 1000)}
+
+    def _items(self, kind: str, attempts: Iterable[Attempt]) -> dict[Attempt, Json]:
+        """Returns the reports that fit into one call. Log lines get at most half of it."""
+        items: dict[Attempt, Json] = {}
+        size = 0
+        for attempt in attempts:
+            if kind == "ends" and attempt.end:
+                item = {**attempt.name, **attempt.end}
+            else:
+                item = {**attempt.name, **attempt.progress, "waiting": bool(attempt.awaited_type)}
+            room = self._max_bytes // 2 - size
+            if attempt.lines and room > 0 and not (attempt.failures or attempt.lines_in_flight):
+                item["logs"] = attempt.first_lines(room)
+            size += len(encode(item))
+            if items and (size > self._max_bytes or len(items) == _MAX_ITEMS):
+                break
+            attempt.lines_in_flight += len(item.get("logs", ()))
+            items[attempt] = item
+        return items
+
+    def _start(self, kind: str, items: dict[Attempt, Json], poll: Json | None) -> None:
+        request: Json = {kind: list(items.values())} if items else {}
+        if poll:
+            request["poll"] = poll
+        asked = poll["max_tasks"] if poll else 0
+        self._asked += asked
+        # A console that hangs must leave time to reach the next one within the lease.
+        timeout = min(self._lease / 3, CALL_TIMEOUT) if items else CALL_TIMEOUT
+        then = partial(self._on_reply, kind, items, asked, time.monotonic())
+        self._lanes[kind].start(partial(self._exchange.call, request, timeout), then)
+
+    def _on_reply(self, kind: str, items: dict[Attempt, Json], asked: int, at: float, reply: Json | Exception) -> None:
+        now = time.monotonic()
+        self._asked -= asked
+        if kind == "ends":
+            self._ends_with_poll, self.gather_until = 0, now + _GATHER_SECONDS
+        if isinstance(reply, Exception):
+            return self._on_failure(kind, items, reply)
+        self._poll_failures = 0
+        self._max_bytes = min(self._max_bytes + 256, MAX_CALL_BYTES)
+        for (attempt, item), answer in zip(items.items(), reply.get(kind, ())):
+            error = answer.get("error")
+            if error and error.get("retryable"):
+                self._plan_retry(attempt, item)
+                if attempt.failures >= _MAX_TRIES:
+                    self._warn(error)
+            else:
+                self._on_answer(kind, attempt, item, answer, at)
+        # A late reply may have used up a part of its leases.
+        leased_at = min(now, at + _POLL_WAIT) if kind == "poll" else at
+        for task in reply.get("tasks", ()):
+            self._pool.take(Attempt(task, self._lease, leased_at))
+
+    def _on_answer(self, kind: str, attempt: Attempt, item: Json, answer: Json, sent_at: float) -> None:
+        if "logs" in item:
+            self._drop_sent_lines(attempt)
+        if kind == "ends":
+            del self._pool.ended[attempt]
+            if "error" in answer or answer.get("was_over") and not attempt.failures:
+                cause = answer.get("error", "its attempt was over")
+                logger.error("the result of run %s does not count: %s", attempt.instance_id, cause)
+            if attempt.lines:
+                self._trailing.add(attempt)
+        else:
+            stop = "OVER" if "error" in answer else answer.get("stop", "").removeprefix("STOP_REASON_")
+            attempt.server_stop = stop or attempt.server_stop
+            if stop in ("", "CANCELLED"):
+                attempt.renewed_at = sent_at
+            attempt.plan_extension(sent_at)
+        attempt.failures = 0
+        has_backlog = len(attempt.lines) > (0 if attempt.end else 100)
+        if has_backlog or attempt.awaited_type and not item.get("waiting"):
+            attempt.extend_at = 0
+
+    def _on_failure(self, kind: str, items: dict[Attempt, Json], error: Exception) -> None:
+        if kind == "poll":
+            self._poll_failures += 1
+            self._poll_at = time.monotonic() + retry_pause(self._poll_failures)
+            if isinstance(error, LtsError) and not error.is_transient:
+                self.refusal = error
+                return
+        self._warn(error)
+        if isinstance(error, LtsError) and error.status == 413:
+            self._shrink(items)
+        for attempt, item in items.items():
+            self._plan_retry(attempt, item)
+
+    def _shrink(self, items: dict[Attempt, Json]) -> None:
+        """Adapts to a proxy that refuses large requests."""
+        size = len(encode(list(items.values())))
+        if size <= _MIN_CALL_BYTES:
+            return
+        self._max_bytes = max(size // 4, _MIN_CALL_BYTES)
+        for attempt, item in items.items():
+            if len(items) == 1 and "outcome" in item and attempt.end and attempt.failures >= _MAX_TRIES:
+                outcome = "FAILED" if item["outcome"] == "SUCCESS" else item["outcome"]
+                message = f"a proxy refuses the result of {size} bytes, which begins: {item['message'][:200]}"
+                attempt.end.update(outcome=outcome, message=message)
+
+    def _plan_retry(self, attempt: Attempt, item: Json) -> None:
+        attempt.extend_at = time.monotonic() + min(retry_pause(attempt.failures), self._lease / 10)
+        attempt.failures += 1
+        if "outcome" in item:
+            attempt.end_at = attempt.extend_at
+        if "logs" in item:
+            attempt.log_failures += 1
+            if attempt.log_failures >= _MAX_TRIES:
+                logger.warning("%d log lines of run %s are dropped", attempt.lines_in_flight, attempt.instance_id)
+                self._drop_sent_lines(attempt)
+            attempt.lines_in_flight = 0
+
+    def _drop_sent_lines(self, attempt: Attempt) -> None:
+        del attempt.lines[:attempt.lines_in_flight]
+        attempt.lines_in_flight = attempt.log_failures = 0
+        if not attempt.lines:
+            self._trailing.discard(attempt)
+
+    def _warn(self, error: object) -> None:
+        if time.monotonic() >= self._warn_at:
+            self._warn_at = time.monotonic() + 30
+            logger.warning("a call has failed and will be repeated: %s", error)

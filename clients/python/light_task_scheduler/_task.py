@@ -1,0 +1,126 @@
+"""One attempt, as its runner sees it."""
+
+from __future__ import annotations
+
+import base64
+import json
+import threading
+from collections.abc import Iterable, Mapping
+from datetime import datetime, timezone
+from typing import Any, NamedTuple
+
+from ._awaiting import is_on_event_loop
+from ._client import Client
+from ._errors import DoNotRetry
+from ._http import CALL_TIMEOUT
+from ._link import Link
+from ._parts import EndedParts, Parts
+from ._values import Json, sendable
+
+
+def _utc(milliseconds: int | str) -> datetime:
+    return datetime.fromtimestamp(int(milliseconds) / 1000, timezone.utc)
+
+
+class Period(NamedTuple):
+    """The data period of a run, without `until` itself. `date` is its first day in the zone of the schedule."""
+
+    start: datetime
+    until: datetime
+    date: str
+
+
+class Shard(NamedTuple):
+    """One shard of a job. A job without shards is number 0 of 1."""
+
+    number: int
+    total: int
+    parameter: str
+
+
+class Task:
+    """One attempt of a job, as its runner gets it."""
+
+    def __init__(self, client: Client, node: Json, task: Json) -> None:
+        self._client = client
+        #: The job with the fields of the contract. Those with their default value are left out.
+        self.job: Json = task["job"]
+        self.instance_id: str = task["instance_id"]
+        self.attempt: int = task["attempt"]
+        #: Grows with every attempt of the same task. Store it with your writes, and refuse smaller ones.
+        self.fencing_token = int(task["fencing_token"])
+        self.scheduled_time = _utc(task.get("scheduled_time", 0))
+        self.payload = base64.b64decode(self.job.get("payload", ""))
+        #: Results of the steps before this one, by name.
+        self.inputs: dict[str, str] = self.job.get("inputs", {})
+        shard, state = self.job.get("shard", {}), task.get("run_state", {})
+        self.shard = Shard(shard.get("index", 0), shard.get("count", 1), shard.get("parameter", ""))
+        #: Values of the signals that the run had when this attempt began, by name.
+        self.signals: dict[str, str] = state.get("signals", {})
+        self._checkpoint: str = state.get("checkpoint", "null")
+        self._name = {**node, **{key: task[key] for key in ("instance_id", "attempt", "fencing_token")}}
+        self._lock = threading.Lock()
+        self._saves = 0
+        self._link = Link()
+        self._parts = Parts(client, self._link, task)
+
+    @property
+    def period(self) -> Period | None:
+        """The data period, or None if the job has none."""
+        bounds = self.job.get("data_period")
+        return Period(_utc(bounds.get("from", 0)), _utc(bounds["until"]), bounds["date"]) if bounds else None
+
+    def text(self) -> str:
+        """Returns the payload as text."""
+        return self.payload.decode("utf-8-sig")
+
+    def json(self) -> Any:
+        """Returns the payload as a JSON value, or None if it is empty."""
+        return json.loads(self.text() or "null")
+
+    @property
+    def checkpoint(self) -> Any:
+        """The last value that an earlier attempt has saved, or None."""
+        return json.loads(self._checkpoint)
+
+    def save(self, value: object) -> None:
+        """Saves a JSON value of at most 64 KiB for later attempts. Raises ATTEMPT_OVER if another one has the run."""
+        with self._lock:
+            self._saves += 1
+            request = {key: self._name[key] for key in ("instance_id", "node_group", "fencing_token")}
+            request.update(sequence=self._saves, value=json.dumps(value, allow_nan=False, ensure_ascii=False))
+        self._client.call("JobService/SaveCheckpoint", request, retry_for=CALL_TIMEOUT)
+
+    def log(self, text: object, level: str = "INFO") -> None:
+        """Adds a line to the log of the run. `level` is DEBUG, INFO, WARN or ERROR."""
+        if level not in ("DEBUG", "INFO", "WARN", "ERROR"):
+            raise ValueError(f"level is {level!r}; use DEBUG, INFO, WARN or ERROR")
+        self._link.log(str(text), level)
+
+    def progress(self, fraction: float, text: str = "") -> None:
+        """Reports progress from 0 to 1."""
+        done = min(float(fraction), 1) if fraction > 0 else 0
+        self._link.send("progress", {"progress": done, "text": sendable(text[:1024])})
+
+    @property
+    def stopped(self) -> bool:
+        """Whether to stop: after a cancel, the time limit, a lost lease or at a shutdown.
+
+        Once this has been True for the runner, whatever it returns is no success.
+        """
+        self._link.saw_stop = bool(self._link.stop_reason)
+        return self._link.saw_stop
+
+    def sleep(self, seconds: float) -> None:
+        """Like time.sleep, but raises Stopped as soon as the attempt must stop."""
+        self._link.sleep(seconds)
+
+    def add_parts(self, parts: Iterable[Mapping[str, Any]]) -> int:
+        """Stores parts, each with a `name` and the fields of a job, and returns their number."""
+        return self._parts.add(parts)
+
+    def wait_for_parts(self) -> EndedParts:
+        """Frees the slot, and waits until all parts have ended. Their failures are then the runner's to handle."""
+        if is_on_event_loop():
+            raise DoNotRetry("the wait would block the event loop; use await asyncio.to_thread(task.wait_for_parts)")
+        return self._parts.wait()

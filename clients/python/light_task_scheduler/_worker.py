@@ -1,0 +1,153 @@
+"""The worker: its options, its runners and hooks, and its life cycle."""
+
+from __future__ import annotations
+
+import contextlib
+import inspect
+import mmap
+import os
+import socket
+import time
+from collections.abc import Mapping, Sequence
+from functools import partial
+from typing import Any, Callable, TypeVar
+
+from ._client import Client
+from ._exchange import Exchange
+from ._forker import Forker
+from ._logs import logger
+from ._pool import STOP_TIMEOUT, Pool
+from ._processes import ProcessSlot, serve_slot
+from ._reactor import Lane, Reactor
+from ._runners import Runners
+from ._session import Session
+from ._signals import on_termination
+from ._slots import ThreadSlot
+from ._task import Task
+from ._values import Json
+
+_Runner = TypeVar("_Runner", bound="Callable[[Task], Any]")
+_Hook = TypeVar("_Hook", bound="Callable[[], object]")
+# Pause between two checks of leases, time limits and the shutdown.
+_TICK = 0.05
+
+
+class Worker:
+    """Runs the jobs of one group in lasting `processes` or `threads`, by default 8 threads, and extends their leases.
+
+    `lease` is the time after which the jobs of a dead worker run again, and `grace` the time that running jobs get at
+    a shutdown. A runner that was asked to stop gets `stop_wait`: then its process is killed (default 2), or its thread
+    abandoned (default 60). With `shards`, all runners must honour `task.shard`.
+    """
+
+    def __init__(
+        self,
+        client: Client,
+        group: str,
+        *,
+        processes: int | None = None,
+        threads: int | None = None,
+        lease: float = 60.0,
+        grace: float = 10.0,
+        stop_wait: float | None = None,
+        node_id: str | None = None,
+        tags: Sequence[str] = (),
+        resources: Mapping[str, object] | None = None,
+        shards: bool = False,
+        release: str = "",
+    ) -> None:
+        sizes = [each for each in (processes, threads) if each is not None] or [8]
+        if len(sizes) > 1 or sizes[0] < 1 or isinstance(tags, str):
+            raise ValueError("give either processes or threads, at least 1, and tags as a list")
+        if processes and not hasattr(os, "fork"):
+            raise ValueError("this system cannot fork; use threads")
+        self._client, self._group, self._node_id, self._grace = client, group, node_id, grace
+        self._size, self._forks = sizes[0], processes is not None
+        self._stop_wait = (2.0 if processes else 60.0) if stop_wait is None else stop_wait
+        offered = {name: str(amount) for name, amount in (resources or {}).items()}
+        self._offer = {"tags": list(tags), "resources": offered, "shards": shards, "release": release}
+        self._offer["lease"] = round(lease * 1000) or 60_000
+        self._runners = Runners()
+        self._stop_flag: bytearray | mmap.mmap = bytearray(1)
+        self._tick_at = 0.0
+
+    def runner(self, job_type: str = "default") -> Callable[[_Runner], _Runner]:
+        """Registers a function for a job type. It returns the result: None, text or a JSON value."""
+        if not isinstance(job_type, str) or job_type in self._runners.by_type:
+            raise ValueError('give each runner a job type of its own, as in @worker.runner("resize")')
+
+        def register(run: _Runner) -> _Runner:
+            self._runners.by_type[job_type] = run
+            return run
+
+        return register
+
+    def on_start(self, hook: _Hook) -> _Hook:
+        """Registers a function that each process with runners calls before its first job. It may be async."""
+        self._runners.start_hooks.append(hook)
+        return hook
+
+    def on_stop(self, hook: _Hook) -> _Hook:
+        """Registers a function that each such process calls at its end, unless it is killed. It may be async."""
+        self._runners.stop_hooks.append(hook)
+        return hook
+
+    def around(self, hook: _Runner) -> _Runner:
+        """Registers a function that gets each task, and yields once for its runner or returns a context manager."""
+        if inspect.iscoroutinefunction(hook) or inspect.isasyncgenfunction(hook):
+            raise ValueError("an around hook cannot be async; a plain one also surrounds async runners")
+        enter: Callable[[Task], Any] = hook
+        if inspect.isgeneratorfunction(hook):
+            enter = contextlib.contextmanager(enter)
+        self._runners.around_hooks.append(enter)
+        return hook
+
+    def run(self) -> None:
+        """Works until stop(), or on the main thread until SIGTERM or SIGINT. Raises LtsError if polls are refused."""
+        node = {"node_group": self._group, "node_id": self._node_id or f"{socket.gethostname()[:100]}-{os.getpid()}"}
+        types = list(self._runners.by_type)
+        with contextlib.ExitStack() as opened:
+            reactor, pool = self._open(node, opened)
+            session = Session(reactor, Exchange(self._client, node), pool, {**self._offer, "types": types})
+            slots = f"{self._size} {'processes' if self._forks else 'threads'}"
+            with on_termination(self.stop):
+                logger.info("worker %s of group %s runs %s in %s", node["node_id"], self._group, types, slots)
+                while not (self._stop_flag[0] or session.refusal):
+                    self._turn(reactor, pool, session)
+            # From here on, a second signal has its former effect.
+            logger.info("worker %s stops; %d running jobs get %g s", node["node_id"], len(pool.running), self._grace)
+            pool.is_closing, pool.grace_until = True, time.monotonic() + self._grace
+            while (pool.slots or not session.is_idle) and time.monotonic() < pool.grace_until + 2 * STOP_TIMEOUT:
+                self._turn(reactor, pool, session)
+            for attempt in pool.ended:
+                logger.error("the result of run %s is lost, so it may run again", attempt.instance_id)
+        if session.refusal:
+            raise session.refusal
+
+    def stop(self) -> None:
+        """Takes no more jobs, and asks runners to stop after the grace time. Any thread or runner may call it."""
+        self._stop_flag[0] = 1
+
+    def _open(self, node: Json, opened: contextlib.ExitStack) -> tuple[Reactor, Pool]:
+        task_of = partial(Task, self._client, node)
+        if self._forks:
+            # Shared memory, so that stop() also works in a runner's process.
+            former, self._stop_flag = self._stop_flag, mmap.mmap(-1, 1)
+            if former[0]:
+                self.stop()
+            forker = opened.enter_context(contextlib.closing(Forker(partial(serve_slot, self._runners, task_of))))
+            reactor = opened.enter_context(contextlib.closing(Reactor()))
+            return reactor, Pool(self._size, partial(ProcessSlot, forker, Lane(reactor), reactor), self._stop_wait)
+        self._runners.start()
+        opened.callback(self._runners.stop)
+        reactor = opened.enter_context(contextlib.closing(Reactor()))
+        return reactor, Pool(self._size, partial(ThreadSlot, self._runners, task_of, reactor), self._stop_wait)
+
+    def _turn(self, reactor: Reactor, pool: Pool, session: Session) -> None:
+        now = time.monotonic()
+        session.end_and_take(now)
+        if now >= self._tick_at:
+            self._tick_at = now + _TICK
+            pool.supervise(now)
+            session.extend(now)
+        reactor.turn((session.gather_until if session.gather_until > now else self._tick_at) - now)

@@ -1,0 +1,30 @@
+// Joins the modules of the Python library into dist/python/light_task_scheduler.py, for users who copy one file.
+// The modules import each other only by lines `from ._name import …`, and no two define the same name.
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+
+const source = new URL('../clients/python/light_task_scheduler/', import.meta.url);
+const target = new URL('../dist/python/', import.meta.url);
+const importLine = /^(?:from (\S+) )?import (.+)\n/gm;
+const imports = new Set();
+const modules = new Map();
+
+/** Adds a module after those that it imports. */
+function add(name) {
+  if (modules.has(name)) return;
+  const [, head, code] = /^("""[^]*?""")([^]*)$/.exec(readFileSync(new URL(`${name}.py`, source), 'utf8'));
+  for (const [line, from, names] of code.matchAll(importLine)) {
+    if (from === undefined) imports.add(line.trim());
+    else if (from.startsWith('.')) add(from.slice(1));
+    else for (const each of names.split(', ')) imports.add(`from ${from} import ${each}`);
+  }
+  modules.set(name, { head, code: code.replace(importLine, '').trim() });
+}
+
+add('__init__');
+const sections = [
+  `# Generated from clients/python/light_task_scheduler. License: Apache-2.0.\n${modules.get('__init__').head}`,
+  [...imports].toSorted((a, b) => (a < b ? -1 : 1)).join('\n'),
+  ...[...modules].map(([name, { code }]) => `# ${name}.py\n${code}`),
+];
+mkdirSync(target, { recursive: true });
+writeFileSync(new URL('light_task_scheduler.py', target), `${sections.join('\n\n\n')}\n`);

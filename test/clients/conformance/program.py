@@ -1,0 +1,93 @@
+"""The test program of the Python library, as suite.ts specifies it. Its first argument is processes or threads."""
+
+import json
+import os
+import signal
+import subprocess
+import sys
+import time
+from typing import Any, Callable, NoReturn
+
+from light_task_scheduler import Client, DoNotRetry, RetryLater, Sleep, Task, Worker
+
+kind, mode, options = sys.argv[1], sys.argv[2], json.loads(sys.argv[3])
+
+
+def note(event: str, task: Task) -> None:
+    with open(options["effects"], "a") as effects:
+        effects.write(f"{event} {task.job['task_id']} {task.attempt}\n")
+
+
+def throw(error: BaseException) -> NoReturn:
+    raise error
+
+
+def hold(task: Task, sleep: Callable[[float], None]) -> str:
+    while not os.path.exists(f"{options['effects']}.{task.job['task_id']}"):
+        note("tick", task)
+        sleep(0.1)
+    return "released"
+
+
+def save(task: Task, action: Any) -> object:
+    if task.checkpoint is None:
+        task.save(action["text"])
+        raise Sleep(0.001)
+    return task.checkpoint
+
+
+def log(task: Task, action: Any) -> str:
+    for number in range(action["count"]):
+        task.log(f"{number} {action['text']}")
+    task.progress(0.5)
+    return hold(task, task.sleep)
+
+
+def parts(task: Task, action: Any) -> str:
+    task.add_parts({"name": name, "type": "obey", "payload_json": each} for name, each in action["parts"].items())
+    if not action.get("wait"):
+        return "added"
+    return ",".join(sorted(f"{part.name}={part.result}" for part in task.wait_for_parts().results()))
+
+
+def period(task: Task, action: Any) -> str:
+    assert task.period
+    start, until, date = task.period
+    return f"{start.timestamp() * 1000:.0f} {until.timestamp() * 1000:.0f} {date}"
+
+
+actions: dict[str, Callable[[Task, Any], object]] = {
+    "return": lambda task, action: action.get("text"),
+    "throw": lambda task, action: throw(ValueError(action["text"] * action["count"])),
+    "crash": lambda task, action: sys.exit(3),
+    "hold": lambda task, action: hold(task, task.sleep),
+    "block": lambda task, action: hold(task, time.sleep),
+    "fail": lambda task, action: throw(DoNotRetry(action["text"])),
+    "later": lambda task, action: throw(RetryLater(0.001)) if task.attempt == 1 else "again",
+    "spawn": lambda task, action: subprocess.check_call(["/bin/sh", "-c", action["text"]]),
+    "die": lambda task, action: os.kill(os.getpid(), signal.SIGKILL),
+    "save": save,
+    "log": log,
+    "parts": parts,
+    "period": period,
+}
+
+
+def run(task: Task) -> object:
+    note("start", task)
+    result = task.payload.hex() if task.job["type"] == "echo" else actions[task.json()["do"]](task, task.json())
+    note("done", task)
+    return result
+
+
+client = Client(options["address"], access=options.get("access"))
+if mode == "submit":
+    client.submit(**json.load(sys.stdin.buffer))
+else:
+    settings = {kind: options["slots"], "lease": options["lease"] / 1000, "grace": options["grace"] / 1000}
+    if kind == "threads":
+        settings["stop_wait"] = 15
+    worker = Worker(client, options["group"], **settings)
+    worker.runner("echo")(run)
+    worker.runner("obey")(run)
+    worker.run()

@@ -1,0 +1,43 @@
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
+import { packageRoot } from '../../shared/package-root.js';
+import { Suite } from '../kinds/suite.js';
+import { startPostgres } from '../kit/postgres.js';
+import { systemPart } from '../kit/system-parts.js';
+import { exampleOf, Program, pythonFolder } from './programs.js';
+
+let suite: Suite;
+beforeEach(() => (suite = new Suite()).start('sqlite', { hasConsole: true }));
+afterEach(() => suite.stop());
+
+const billing = `
+import sys, django
+django.setup()
+from light_task_scheduler import Client
+from shop.models import Invoice
+client, first, retries = Client(sys.argv[1]), int(sys.argv[2]), int(sys.argv[3])
+job = dict(node_group='shop', type='bill', max_retry_times=retries, retry_policy={'delay': '1ms'})
+for each in client.submit_many(dict(job, task_id=f'o{n}', payload_json=n) for n in range(first, first + 300)):
+    client.wait(each['instance_id'])
+new = Invoice.objects.filter(order__gte=first)
+print(new.count(), new.values('backend').distinct().count())`;
+
+it.each(['processes', 'threads'])(
+  'the Django worker of the guide keeps a connection for each of its %s, and outlasts a restart of PostgreSQL',
+  async (kind) => {
+    const postgres = await startPostgres({ settings: { max_connections: '15' } });
+    onTestFinished(() => postgres.stop());
+    const PYTHONPATH = `${pythonFolder}:${join(packageRoot, 'test/clients/django')}`;
+    const env = { PYTHONPATH, DJANGO_SETTINGS_MODULE: 'shop.settings', DATABASE_URL: postgres.url };
+    const start = (...args: string[]): Program => new Program(systemPart('django'), ['-B', ...args], env);
+    await start('-m', 'django', 'migrate', '--run-syncdb').result();
+    const worker = start('-c', exampleOf('django_worker.py', suite.consoleUrl).replace('processes=', `${kind}=`));
+    expect(await start('-c', billing, suite.consoleUrl, '0', '0').result()).toMatch(/^300 [1-4]\n$/);
+    expect(await suite.lts('job', 'logs', '--task-id', 'o7', '--group', 'shop')).toContain('billed order 7');
+    await postgres.kill('SIGQUIT');
+    await postgres.restart();
+    expect(await start('-c', billing, suite.consoleUrl, '300', '4').result()).toMatch(/^300 [1-4]\n$/);
+    worker.child.kill('SIGTERM');
+    await worker.result();
+  },
+);

@@ -1,0 +1,151 @@
+// System parts: python.
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { stateOf, Suite, type Work } from '../kinds/suite.js';
+import { eventually } from '../kit/eventually.js';
+import { sized } from '../kit/sized.js';
+import { FaultyProxy } from './conformance/faulty-proxy.js';
+import { exampleOf, type Program, python } from './programs.js';
+
+const suite = new Suite();
+beforeAll(() => suite.start('sqlite', { hasConsole: true }));
+afterAll(() => suite.stop());
+
+/** Starts a worker with this code. Its default runner evaluates the payload. */
+function start(group: string, options: string, code = '', url = suite.consoleUrl): Program {
+  return python(
+    '-c',
+    `
+import array, asyncio, ctypes, dataclasses, datetime, logging, os, signal, threading, time
+from light_task_scheduler import *
+worker = Worker(Client('${url}'), '${group}', ${options})
+worker.runner()(lambda task: eval(task.text()))
+def say(text): os.write(1, f'{text}\\n'.encode())
+${code}
+worker.run()`,
+  );
+}
+
+let runs = 0;
+async function run(group: string, payload: string, work: Work = {}): Promise<string> {
+  const ended = await suite.run(`t${runs++}`, { node_group: group, payload, ...work });
+  return `${stateOf(ended)}: ${ended.message}`;
+}
+
+it('converts results of known types, and fails for others without a retry', async () => {
+  start('values', 'threads=1', `Row = dataclasses.make_dataclass('Row', ['rows'])`);
+  const known = `[Row(5), float('nan'), {datetime.date(2026, 1, 2): {1}}, array.array('i', [1, 2])]`;
+  expect(await run('values', known)).toBe('SUCCEEDED: [{"rows":5},null,{"2026-01-02":[1]},[1,2]]');
+  const work = { max_retry_times: 9 };
+  expect(await run('values', `{'a': [object()]}`, work)).toMatch(/^FAILED.*result\['a'\]\[0\] is of type object/);
+  expect(await run('values', `{1: 0, '1': 0}`, work)).toMatch(/^FAILED.*two keys/);
+  expect(await run('values', '[asyncio.sleep(0)]', work)).toMatch(/^FAILED.*result\[0\] is of type coroutine/);
+});
+
+it('awaits any awaitable on one loop, and leaves no work of a failed coroutine behind', async () => {
+  const code = `
+loops, events = set(), []
+async def gathers():
+    loops.add(asyncio.get_running_loop())
+    return asyncio.gather(asyncio.sleep(0.01, len(loops)))
+async def waits():
+    try: await asyncio.sleep(3600)
+    finally: events.append('cancelled')
+def blocks(begun):
+    begun.set(); time.sleep(0.5); events.append('thread')
+async def fails(begun):
+    begun.wait(); raise KeyError()
+async def all_three(begun): await asyncio.gather(waits(), asyncio.to_thread(blocks, begun), fails(begun))`;
+  start('awaits', 'threads=2', code);
+  for (let round = 0; round < 2; round++) expect(await run('awaits', 'gathers()')).toBe('SUCCEEDED: [1]');
+  expect(await run('awaits', 'all_three(threading.Event())')).toMatch(/^FAILED: KeyError/);
+  expect(await run('awaits', 'sorted(events)')).toBe('SUCCEEDED: ["cancelled","thread"]');
+  expect(await run('awaits', 'waits()', { execution_timeout: 300 })).toMatch(/^FAILED.*timed out$/);
+});
+
+describe.each(['processes', 'threads'])('with %s', (kind) => {
+  it('slots last, hooks run and hide no failure, and logging reaches the run', async () => {
+    const code = `
+logging.basicConfig(level=logging.INFO)
+logging.getLogger().addHandler(TaskLogHandler())
+@worker.on_start
+async def opens(): say('hook start')
+worker.on_stop(lambda: say('hook stop'))
+@worker.around
+def swallows(task):
+    try: yield
+    except Exception: say('hook around')
+async def talks(): logging.warning('from %s', 'logging')`;
+    const worker = start(kind, `${kind}=1`, code);
+    expect(await run(kind, 'threading.get_native_id()')).toBe(await run(kind, 'threading.get_native_id()'));
+    expect(await run(kind, '1 / 0')).toMatch(/^FAILED: ZeroDivisionError/);
+    expect(await run(kind, `len('${'x'.repeat(900_000)}')`)).toBe('SUCCEEDED: 900000');
+    await run(kind, 'talks()', { task_id: 'talks' });
+    expect(await suite.lts('job', 'logs', '--task-id', 'talks', '--group', kind)).toMatch(/WARN.*from logging/);
+    expect(await suite.lts('node', 'list')).toMatch(new RegExp(`-${worker.child.pid}\\b.* \\d+\\.\\d+\\.\\d+\\s`));
+    expect(await run(kind, 'worker.stop()')).toBe('SUCCEEDED: ');
+    const output = await worker.result();
+    expect(output.match(/hook \w+/g)).toEqual(['hook start', 'hook around', 'hook stop']);
+    expect(output).toMatch(/runs \['default'\] in 1 [^]*has raised an exception[^]*ZeroDivisionError/);
+  });
+
+  it('a failed start hook ends the worker', async () => {
+    await expect(start('broken', `${kind}=2`, 'worker.on_start(lambda: 1 / 0)').result()).rejects.toThrow(
+      'ZeroDivision',
+    );
+  });
+});
+
+it('a process that holds the GIL delays no other job, and is killed at a cancel', async () => {
+  const worker = start('gil', 'processes=2, stop_wait=0');
+  const id = await suite.submit('holds', {
+    node_group: 'gil',
+    payload: `say('holds'), ctypes.PyDLL(None).sleep(3600)`,
+  });
+  await worker.says('holds');
+  expect(await run('gil', 'signal.signal(signal.SIGALRM, print)')).toBe('SUCCEEDED: 0');
+  await suite.client.cancel({ instance_id: id });
+  expect(await suite.ended(id)).toMatchObject({ state: 'INSTANCE_STATE_CANCELLED', lost_times: 0 });
+});
+
+it('a result that a proxy will never pass fails the run, instead of repeating it', async () => {
+  const proxy = new FaultyProxy();
+  proxy.maxBodyBytes = 16_384;
+  onTestFinished(() => proxy.close());
+  start('strict', 'threads=1', '', `http://${await proxy.start(new URL(suite.consoleUrl).host, false)}`);
+  expect(await run('strict', `'x' * 30000`)).toMatch(/^FAILED: a proxy refuses the result/);
+});
+
+describe('parts', () => {
+  it('the example of the guide counts words', async () => {
+    python('-c', exampleOf('words.py', suite.consoleUrl));
+    const count = sized(3, 300);
+    const texts = Object.fromEntries(Array.from({ length: count }, (_, n) => [`text-${n}`, 'two words']));
+    expect(await run('library', JSON.stringify(texts), { type: 'words' })).toBe(`SUCCEEDED: ${2 * count}`);
+  });
+
+  it('a backlog of runs with parts needs a bounded number of threads', async () => {
+    const payload = `task.add_parts([dict(name='a', type='part')]) and threading.active_count()`;
+    const ids = await Promise.all(
+      Array.from({ length: 40 }, (_, n) => suite.submit(`r${n}`, { node_group: 'wide', payload })),
+    );
+    start('wide', 'threads=2', `worker.runner('part')(lambda task: None)`);
+    for (const id of ids) expect(Number((await suite.ended(id)).message)).toBeLessThan(32);
+    expect(await run('wide', `task.add_parts([dict(type='part')])`)).toMatch(/^FAILED: a part has no name/);
+  });
+
+  it.each([
+    ['None', 'SUCCEEDED', '[null,1]'],
+    ['1 / 0', 'FAILED', '1 part did not succeed'],
+  ])('after a deployment, a runner that had returned is not called again (part: %s)', async (part, state, message) => {
+    const first = start(state, 'processes=1, grace=0, stop_wait=60');
+    const payload = `say('called'), task.add_parts([dict(name='a', type='part')])`;
+    const parent = await suite.submit('t', { node_group: state, payload });
+    await eventually(async () => (await suite.client.list({ parent })).instances.length === 1);
+    // The only slot is free once the run waits.
+    await run(state, 'worker.stop()');
+    await first.result();
+    const second = start(state, 'processes=1', `worker.runner('part')(lambda task: ${part})`);
+    expect(await suite.ended(parent)).toMatchObject({ state: `INSTANCE_STATE_${state}`, message, attempt: 2 });
+    expect(second.output).not.toContain('called');
+  });
+});
