@@ -16,6 +16,7 @@ import { imports } from './scenarios/imports.js';
 import { latency } from './scenarios/latency.js';
 import { application, backlog, manyWorkers } from './scenarios/loads.js';
 import { pollers } from './scenarios/pollers.js';
+import { python } from './scenarios/python.js';
 import { retention } from './scenarios/retention.js';
 import { rules } from './scenarios/rules.js';
 import { subtasks } from './scenarios/subtasks.js';
@@ -34,6 +35,7 @@ const scenarios: Record<ScenarioName, (options: Options) => Promise<Report>> = {
   waiting,
   sleepers,
   pollers,
+  python,
   growth,
   retention,
   subtasks,

@@ -6,9 +6,14 @@ import { ConnectionPool } from '../../../shared/grpc/connection-pool.js';
 import { answerOf, startCall } from '../../../shared/grpc/unary-call.js';
 
 /** Calls a method of TaskService. */
-export type TaskCall = (method: 'TakeTasks' | 'EndTask', request: object, signal: AbortSignal) => Promise<unknown>;
+export type TaskCall = (
+  method: 'TakeTasks' | 'ExchangeTasks',
+  request: object,
+  signal: AbortSignal,
+) => Promise<unknown>;
 
 type Task = { instance_id: string; attempt: number; fencing_token: number | string };
+type Exchanged = { tasks?: Task[]; ends?: { error?: { retryable?: boolean } | null }[] };
 
 /** Calls a gateway by gRPC. */
 export function grpcCalls(gateway: string): TaskCall {
@@ -45,31 +50,37 @@ export function jsonCalls(address: string): TaskCall {
     });
 }
 
-/** Starts loops that each take one task and end it at once. Returns a function that stops them, and throws their error. */
-export function startPollers(call: TaskCall, group: string, count: number, onTask: () => void): () => Promise<void> {
-  const loop = async (nodeId: string, signal: AbortSignal): Promise<void> => {
-    const node = { node_group: group, node_id: nodeId };
-    while (!signal.aborted) {
-      const { tasks = [] } = (await call('TakeTasks', { ...node, types: ['default'] }, signal)) as { tasks?: Task[] };
-      for (const { instance_id, attempt, fencing_token } of tasks) {
+/** Starts a worker whose every call ends the tasks of the last one. Returns a function that stops it, and throws its error. */
+export function startExchanges(
+  call: TaskCall,
+  group: string,
+  slots: number,
+  onTask: () => void,
+  nodeId = 'poller',
+): () => Promise<void> {
+  const stop = new AbortController();
+  const fields = { node_group: group, node_id: nodeId, poll: { types: ['default'], max_tasks: slots } };
+  const loop = async (): Promise<void> => {
+    for (let ends: object[] = []; !stop.signal.aborted;) {
+      const reply = (await call('ExchangeTasks', { ...fields, ends }, stop.signal)) as Exchanged;
+      ends = ends.filter((_, index) => reply.ends?.[index]?.error?.retryable);
+      for (const { instance_id, attempt, fencing_token } of reply.tasks ?? []) {
         onTask();
-        await call(
-          'EndTask',
-          { ...node, instance_id, attempt, fencing_token, outcome: 'ATTEMPT_OUTCOME_SUCCESS' },
-          signal,
-        );
+        ends.push({ instance_id, attempt, fencing_token, outcome: 'ATTEMPT_OUTCOME_SUCCESS' });
       }
     }
   };
-  // A signal for each loop, because removing a listener takes time by their number.
-  const stops = Array.from({ length: count }, () => new AbortController());
   const failures: unknown[] = [];
-  const loops = stops.map(({ signal }, n) =>
-    loop(`poller-${n}`, signal).catch((error) => signal.aborted || failures.push(error)),
-  );
+  const ended = loop().catch((error) => stop.signal.aborted || failures.push(error));
   return async () => {
-    for (const stop of stops) stop.abort();
-    await Promise.all(loops);
+    stop.abort();
+    await ended;
     if (failures.length > 0) throw failures[0];
   };
+}
+
+/** Starts workers with one slot each. Returns a function that stops them. */
+export function startPollers(call: TaskCall, group: string, count: number, onTask: () => void): () => Promise<void> {
+  const stops = Array.from({ length: count }, (_, n) => startExchanges(call, group, 1, onTask, `poller-${n}`));
+  return async () => void (await Promise.all(stops.map((stop) => stop())));
 }

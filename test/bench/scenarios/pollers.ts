@@ -7,13 +7,10 @@ import { newId } from '../../../shared/ids.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { Admin } from '../../cluster/admin.js';
 import { eventually } from '../../kit/eventually.js';
-import { type OwnServer, serverFolder } from '../../kit/own-server.js';
-import { lastingPort } from '../../kit/ports.js';
-import { storeParent } from '../frame/disk.js';
 import { median } from '../frame/statistics.js';
 import type { Options } from '../options.js';
-import { grpcCalls, jsonCalls, startPollers, type TaskCall } from '../ours/polling-workers.js';
-import { reachable, serviceOf, startTrackers } from '../ours/servers.js';
+import { grpcCalls, jsonCalls, startExchanges, startPollers, type TaskCall } from '../ours/polling-workers.js';
+import { startPollServers } from '../ours/poll-servers.js';
 import { type Report, roundMs, table } from '../report.js';
 import { decimals, ratio, whole } from './numbers.js';
 
@@ -26,17 +23,8 @@ type StartWorker = (group: string, onTask: () => void) => () => Promise<void>;
 
 /** Measures workers that poll against the stream, and submits beside idle polls. */
 export async function pollers({ store, jobs, rounds }: Options): Promise<Report> {
-  const trackers = await startTrackers({ parent: storeParent(), store, trackers: 1 });
-  const [tracker = ''] = trackers.addresses;
-  const servers: OwnServer[] = [];
-  const serve = async (name: string, args: (folder: string) => string[]): Promise<string> => {
-    const [port, folder] = [await lastingPort(), serverFolder(`lts-${name}`, storeParent())];
-    servers.push(serviceOf(name, port, folder, args(folder)));
-    await servers.at(-1)?.ready(() => reachable(port));
-    return `127.0.0.1:${port}`;
-  };
-  const gateway = await serve('job-client', (folder) => ['--trackers', tracker, '--data-dir', folder]);
-  const pages = await serve('console', () => ['--target', gateway]);
+  const servers = await startPollServers(store);
+  const { tracker, gateway, pages } = servers;
   const [client, admin] = [new JobClient({ gateway, submitTimeout: 120_000 }), new Admin(tracker)];
   const [byGrpc, byJson] = [grpcCalls(gateway), jsonCalls(pages)];
   const ways: Record<string, StartWorker> = {
@@ -45,8 +33,8 @@ export async function pollers({ store, jobs, rounds }: Options): Promise<Report>
       const started = worker.start();
       return () => started.then(() => worker.drain());
     },
-    'polls by gRPC': (group, onTask) => startPollers(byGrpc, group, slots, onTask),
-    'polls by JSON': (group, onTask) => startPollers(byJson, group, slots, onTask),
+    'polls by gRPC': (group, onTask) => startExchanges(byGrpc, group, slots, onTask),
+    'polls by JSON': (group, onTask) => startExchanges(byJson, group, slots, onTask),
   };
   try {
     const measured = Object.keys(ways).map((way) => ({ way, rates: [] as number[], latencies: [] as number[] }));
@@ -59,10 +47,10 @@ export async function pollers({ store, jobs, rounds }: Options): Promise<Report>
         measured[at]?.latencies.push(latencyMs);
         repeated += extra;
       }
-      submits.alone.push(await submitRate(client, 4 * jobs));
+      submits.alone.push(await submitRate(client, jobs));
       const stop = startPollers(byGrpc, 'idle', idlePolls, () => undefined);
       await eventually(async () => (await queueOf(admin, 'idle'))?.free_slots === idlePolls, { everyMs: 100 });
-      submits.beside.push(await submitRate(client, 4 * jobs));
+      submits.beside.push(await submitRate(client, jobs));
       await stop();
     }
     const refusalMs = await timeRefusal(byGrpc, admin);
@@ -98,8 +86,7 @@ export async function pollers({ store, jobs, rounds }: Options): Promise<Report>
   } finally {
     admin.close();
     await client.close();
-    for (const server of servers.toReversed()) await server.stop();
-    await trackers.stop();
+    await servers.stop();
   }
 }
 

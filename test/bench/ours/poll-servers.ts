@@ -1,0 +1,33 @@
+import { type OwnServer, serverFolder } from '../../kit/own-server.js';
+import { lastingPort } from '../../kit/ports.js';
+import { storeParent } from '../frame/disk.js';
+import type { Options } from '../options.js';
+import { reachable, serviceOf, startTrackers } from './servers.js';
+
+/** The addresses of a tracker, a gateway and a console. */
+export interface PollServers {
+  tracker: string;
+  gateway: string;
+  pages: string;
+  stop(): Promise<void>;
+}
+
+/** Starts the servers of workers that poll, each in a process of its own. */
+export async function startPollServers(store: Options['store']): Promise<PollServers> {
+  const trackers = await startTrackers({ parent: storeParent(), store, trackers: 1 });
+  const [tracker = ''] = trackers.addresses;
+  const servers: OwnServer[] = [];
+  const serve = async (name: string, args: (folder: string) => string[]): Promise<string> => {
+    const [port, folder] = [await lastingPort(), serverFolder(`lts-${name}`, storeParent())];
+    servers.push(serviceOf(name, port, folder, args(folder)));
+    await servers.at(-1)?.ready(() => reachable(port));
+    return `127.0.0.1:${port}`;
+  };
+  const gateway = await serve('job-client', (folder) => ['--trackers', tracker, '--data-dir', folder]);
+  const pages = await serve('console', () => ['--target', gateway]);
+  const stop = async (): Promise<void> => {
+    for (const server of servers.toReversed()) await server.stop();
+    await trackers.stop();
+  };
+  return { tracker, gateway, pages, stop };
+}
