@@ -46,6 +46,21 @@ function tickingChild({ effectsFile: file }: Stage, task: string): object {
   return { do: 'spawn', text: `trap '' TERM; ${loop}` };
 }
 
+async function stopWithChild(stage: Stage, signal: NodeJS.Signals): Promise<void> {
+  await stage.begin('parent', tickingChild(stage, 'parent'));
+  await stage.stopWorker(signal);
+  await stage.silent('parent');
+  expect(stage.count('done', 'parent')).toBe(0);
+  stage.release('parent');
+  stage.startWorker();
+}
+
+async function cancelRunning(stage: Stage): Promise<void> {
+  await stage.begin('cancelled');
+  await stage.client.cancel(stage.nameOf('cancelled'));
+  expect(await stage.ended('cancelled')).toMatch(/^CANCELLED/);
+}
+
 export const faultCases: readonly Case[] = [
   {
     name: 'a result outlasts a proxy that hangs',
@@ -149,14 +164,7 @@ export const faultCases: readonly Case[] = [
     name: `no child process outlives a worker that gets ${signal}`,
     needs: ['kills'],
     setup: { grace: 0, slots: 1 },
-    play: async (stage) => {
-      await stage.begin('parent', tickingChild(stage, 'parent'));
-      await stage.stopWorker(signal);
-      await stage.silent('parent');
-      expect(stage.count('done', 'parent')).toBe(0);
-      stage.release('parent');
-      stage.startWorker();
-    },
+    play: (stage) => stopWithChild(stage, signal),
   })),
   {
     name: 'a runner whose process dies fails alone',
@@ -187,10 +195,6 @@ export const faultCases: readonly Case[] = [
     needs: [server === 'tls' ? 'tls' : 'older-server'],
     isLong: true,
     setup: { server },
-    play: async (stage) => {
-      await stage.begin('cancelled');
-      await stage.client.cancel(stage.nameOf('cancelled'));
-      expect(await stage.ended('cancelled')).toMatch(/^CANCELLED/);
-    },
+    play: cancelRunning,
   })),
 ];

@@ -53,7 +53,7 @@ function applies({ needs = [], isLong, setup }: Case, { abilities, transport }: 
 
 /** Declares a test for each case that the library has the abilities for. */
 export function describeConformance(library: Library): void {
-  describe(`conformance of ${library.name}`, () => {
+  describe('conformance', () => {
     const servers: Server[] = [];
     const stages: Stage[] = [];
     const usual = new Server();
@@ -76,7 +76,7 @@ export function describeConformance(library: Library): void {
     });
 
     for (const { name, setup, play } of [...faultCases, ...runnerCases].filter((each) => applies(each, library)))
-      it.concurrent(name, async ({ onTestFailed }) => {
+      it.concurrent(`${library.name}: ${name}`, async ({ onTestFailed }) => {
         const stage = await (setup ? open(setup) : (shared ??= open()));
         onTestFailed(() => void process.stderr.write(`Output of the worker in "${name}":\n${stage.output}\n`));
         await play(stage);
