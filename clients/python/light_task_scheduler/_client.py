@@ -51,7 +51,7 @@ class Client:
         """Submits a job, and returns the result with `instance_id` and `outcome` once the job is durable.
 
         `payload` is text or bytes, and `payload_json` any JSON value. After an LtsError that `is_transient`, the job
-        may run: to send it again safely, give `instance_id=new_id()` yourself, and a `trigger_time` for a `delay`.
+        may run: to send it again safely, give `instance_id=new_id()` yourself.
         """
         result: Json = self.call("JobService/SubmitJob", {"job": new_job(job)}, retry_for=timeout)["result"]
         return result

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import base64
 import os
-import re
 import time
 import uuid
 import warnings
@@ -17,8 +16,6 @@ from ._values import Json, encode, plain
 
 # Half of what nginx accepts by default.
 MAX_CALL_BYTES = 500_000
-_UNIT_MS = {"ms": 1, "s": 1_000, "m": 60_000, "h": 3_600_000, "d": 86_400_000}
-_DURATION_TERM = r"(\d+(?:\.\d+)?)(ms|s|m|h|d)"
 _TEXT_MAPS = ("ext_params", "environment", "headers", "metadata", "inputs", "resources")
 
 
@@ -33,20 +30,13 @@ def is_schedule(job: Mapping[str, Any]) -> bool:
 
 
 def new_job(given: Mapping[str, Any]) -> Json:
-    """Returns a job that is safe to send twice: it has an id, and a fixed time in place of a delay."""
+    """Returns a job that is safe to send twice, because it has an id."""
     job = written_job(given)
     job["instance_id"] = job.get("instance_id") or new_id()
     if job.get("task_id") is None and "taskId" not in job:
         if is_schedule(job) or job.get("replace_on_exist") or job.get("ignore_on_exist"):
             raise LtsError("INVALID_ARGUMENT", "schedules, replace_on_exist and ignore_on_exist need a task_id")
         job["task_id"] = job["instance_id"]
-    delay = job.get("delay")
-    if isinstance(delay, str) and re.fullmatch(f"(?:{_DURATION_TERM})+", delay):
-        delay = sum(float(count) * _UNIT_MS[unit] for count, unit in re.findall(_DURATION_TERM, delay))
-    # The server explains what is wrong with any other delay.
-    if isinstance(delay, (int, float)) and 0 <= delay < 1e12 and not (job.get("trigger_time") or is_schedule(job)):
-        job["trigger_time"] = round(time.time() * 1000 + delay)
-        del job["delay"]
     return job
 
 

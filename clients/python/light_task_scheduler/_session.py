@@ -23,8 +23,9 @@ from ._values import Json, encode
 
 # A shutdown waits for the open poll, because tasks whose reply is dropped would be lost until their lease ends.
 _POLL_WAIT = 2.0
-# Time for which ends wait for attempts that began together with them, so that short jobs share a call.
-_GATHER_SECONDS = 0.003
+# Ends wait for the attempts that the last call has taken, so that short jobs share the next one. They wait as long as
+# that call took, up to this time.
+_MAX_GATHER_SECONDS = 0.02
 _MIN_CALL_BYTES = 4_096
 _MAX_ITEMS = 1_000
 # Failed tries after which log lines, or a result that is too large for a proxy, are given up.
@@ -39,6 +40,7 @@ class Session:
         #: The refusal of a poll, which ends the worker.
         self.refusal: LtsError | None = None
         self.gather_until = 0.0
+        self._last_taken: list[Attempt] = []
         # Attempts whose end is stored, but not all their log lines.
         self._trailing: set[Attempt] = set()
         # Tasks that open calls have asked for, and the ends whose slots are among them.
@@ -53,7 +55,8 @@ class Session:
 
     def end_and_take(self, now: float) -> None:
         pool = self._pool
-        if not self._lanes["ends"].open_calls and (now >= self.gather_until or not pool.running):
+        is_gathering = now < self.gather_until and not all(each.end for each in self._last_taken)
+        if not (self._lanes["ends"].open_calls or is_gathering):
             if items := self._items("ends", (each for each in pool.ended if self._can_end(each, now))):
                 poll = None if any(each.failures for each in items) else self._poll(len(items))
                 self._ends_with_poll = len(items) if poll else 0
@@ -124,7 +127,7 @@ class Session:
         now = time.monotonic()
         self._asked -= asked
         if kind == "ends":
-            self._ends_with_poll, self.gather_until = 0, now + _GATHER_SECONDS
+            self._ends_with_poll, self.gather_until = 0, now + min(now - at, _MAX_GATHER_SECONDS)
         if isinstance(reply, Exception):
             return self._on_failure(kind, items, reply)
         self._poll_failures = 0
@@ -139,8 +142,11 @@ class Session:
                 self._on_answer(kind, attempt, item, answer, at)
         # A late reply may have used up a part of its leases.
         leased_at = min(now, at + _POLL_WAIT) if kind == "poll" else at
-        for task in reply.get("tasks", ()):
-            self._pool.take(Attempt(task, self._lease, leased_at))
+        taken = [Attempt(task, self._lease, leased_at) for task in reply.get("tasks", ())]
+        for attempt in taken:
+            self._pool.take(attempt)
+        if kind == "ends":
+            self._last_taken = taken
 
     def _on_answer(self, kind: str, attempt: Attempt, item: Json, answer: Json, sent_at: float) -> None:
         if "logs" in item:
