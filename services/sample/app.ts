@@ -11,6 +11,7 @@ import { TaskTracker } from '../task-tracker/index.js';
 import { playHistory } from './history.js';
 import { jobsOfMinute, minuteMs } from './orders.js';
 import { liveWorkers, newRelease, runnersOf } from './workers.js';
+import { startAlerts } from './alerts.js';
 
 /** Longest step of a runner in real time, so that one sees at once what a click does. */
 const maxLiveStepMs = 300;
@@ -27,6 +28,7 @@ export async function startSample(config: StandaloneConfig, { log }: { log: Logg
   const started = new Started();
   try {
     const suite = started.add(await startStandalone({ ...config, dataDir }, { log }));
+    await startAlerts(suite.address, config.access && join(config.access, 'admin'), started);
     await openShop(suite, config.access, started);
     const about = `This is a made-up shop. To begin it anew, delete ${dataDir}.`;
     return { ...suite, lines: [...suite.lines, about], drain: () => started.drain() };

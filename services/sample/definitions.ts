@@ -32,7 +32,6 @@ const restock: Workflow = {
       name: 'order',
       job: { type: 'supplier/order' },
       after: [{ step: 'ask-prices' }, { step: 'ask-manager' }],
-      any: true,
     },
     { name: 'update-stock', job: { type: 'cleanup' }, after: [{ step: 'order' }] },
     {
@@ -115,8 +114,16 @@ export const schedules: readonly JobInput[] = [
   }),
 ];
 
+/** The key of a supplier whose server takes few requests. */
+export const supplierKey = { node_group: 'warehouse', limit_key: 'supplier-norte' };
+
 /** The jobs that people have submitted in the last hour. */
 export const jobsByHand: readonly JobInput[] = [
+  ...Array.from({ length: 12 }, (_, page) => ({
+    task_id: `price-list/${page + 1}`,
+    ...supplierKey,
+    type: 'echo',
+  })),
   { task_id: 'restock-by-hand', node_group: 'warehouse', workflow: restock },
   { task_id: 'refund/5120', node_group: 'shop', title: 'Damaged canoe', workflow: refund },
   {

@@ -1,7 +1,7 @@
 import { TestClock } from '../../shared/time/test-clock.js';
 import { type PlayedScheduler, startTestScheduler } from '../embedded/app.js';
 import { TaskTracker } from '../task-tracker/index.js';
-import { jobsByHand, schedules, workingDays } from './definitions.js';
+import { jobsByHand, schedules, supplierKey, workingDays } from './definitions.js';
 import { hourMs, jobsOfMinute, jobsOfOrder, jobsOfQuarter, minuteMs } from './orders.js';
 import { billingWorker, liveWorkers, newRelease, oldRelease, runnersOf, type ShopWorker } from './workers.js';
 
@@ -16,6 +16,7 @@ export async function playHistory(folder: string, end: number): Promise<void> {
   try {
     await fleet.start([...liveWorkers, billingWorker].map((worker) => ({ ...worker, release: oldRelease })));
     await lts.call('CatalogService/PutCatalogEntry', { name: 'working-days', value: { calendar: workingDays } });
+    await lts.call('AdminService/SetKeyLimits', { ...supplierKey, limits: { starts_per_second: 0.001 } });
     for (const schedule of schedules) await lts.client.submit(schedule);
     const events = [...ordersOf(lts, start, end), ...incidentsOf(lts, fleet, end)];
     for (const [at, happen] of events.toSorted(([a], [b]) => a - b)) {

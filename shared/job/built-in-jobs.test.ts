@@ -1,10 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import type { Job } from '../grpc/generated/lts/v1/Job.js';
 import { encodeJob } from '../grpc/codecs/job-codec.js';
-import { withoutSecrets } from './built-in-jobs.js';
+import { checkBuiltIn, withoutSecrets } from './built-in-jobs.js';
 import { withSecretsOf } from './kept-values.js';
 import { checkJob } from './check-job.js';
 import { readJob } from './read-job.js';
+import { demandedCapabilities, versionedFields, withoutInspected } from './job-tree.js';
 
 const check = (job: Job): Job => checkJob({ task_id: 't', node_group: 'g', ...job });
 
@@ -62,5 +63,34 @@ describe('a job that needs no runner of the user', () => {
     expect(() => check(shown)).toThrow('a list of jobs has hidden the value; give the real one');
     expect(withSecretsOf(shown, job)).toEqual(job);
     expect(withSecretsOf(shown, check({ script: { program: 'sh' } }))).toEqual(shown);
+  });
+});
+
+describe('plain variables', () => {
+  const withPlain = { program: 'sh', environment: { REGION: 'eu', KEY: 'k' }, plain_variables: ['REGION'] };
+  const flow = { workflow: { steps: [{ name: 'a', job: { script: withPlain } }] } };
+
+  it('shows a plain variable only to those who may inspect', () => {
+    const shown = [withoutSecrets(flow), withoutInspected(withoutSecrets(flow))];
+    expect(shown.map(({ workflow }) => workflow.steps[0]?.job.script.environment)).toEqual([
+      { REGION: 'eu', KEY: '(hidden)' },
+      { REGION: '(hidden)', KEY: '(hidden)' },
+    ]);
+  });
+
+  it('does not make a stored value plain', () => {
+    const marked = { script: { ...withoutSecrets({ script: withPlain }).script, plain_variables: ['KEY'] } };
+    expect(() => withSecretsOf(marked, { script: withPlain })).toThrow('becomes plain, so give the value again');
+  });
+
+  it('keeps no mark without a variable', () => {
+    const job = { type: 'lts.script', script: { ...withPlain, environment: {} } };
+    expect(() => checkBuiltIn(job)).toThrow('script.plain_variables[0]');
+    expect(withSecretsOf(job, { script: withPlain }).script.plain_variables).toEqual([]);
+  });
+
+  it('needs new trackers for plain variables, but no new workers', () => {
+    expect(versionedFields(flow)).toContainEqual({ name: 'script.plain_variables', since: '0.23.0' });
+    expect(demandedCapabilities(flow)).toEqual([]);
   });
 });

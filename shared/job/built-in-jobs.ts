@@ -1,7 +1,7 @@
 import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.js';
 import { isBareReference } from '../secrets/references.js';
 import { withJobs } from '../workflow/with-jobs.js';
-import { type FieldCheck, flag, matching, message, milliseconds, refuse, whole } from './field-checks.js';
+import { type FieldCheck, flag, listOf, matching, message, milliseconds, refuse, whole } from './field-checks.js';
 import { hiddenValue } from './hidden-value.js';
 
 /** The fields of built-in jobs, which need no user code, with the job type that each requires. */
@@ -34,6 +34,7 @@ export const builtInFields: Record<Exclude<BuiltInField, 'workflow' | 'wait'>, F
     folder: matching(/^\/[^\0]{0,1023}$/, 'give an absolute path, such as /opt/jobs', true),
     user: matching(/^[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}$/, 'give the name of a user', true),
     encoding: encodingCheck,
+    plain_variables: listOf(text(128), 64),
   }),
   web_call: message({
     url: urlCheck,
@@ -72,6 +73,9 @@ export function checkBuiltIn(job: Job | Job__Output): void {
     refuse('type', job.type ?? '', `a job with ${name} has the type ${builtInTypes[name]}`);
   const { script, web_call: webCall, grpc_call: grpcCall } = job;
   if (script && !script.program) refuse('script.program', script.program ?? '', 'name the program that runs');
+  for (const [index, plain] of script?.plain_variables?.entries() ?? [])
+    if (!Object.hasOwn(script?.environment ?? {}, plain))
+      refuse(`script.plain_variables[${index}]`, undefined, 'give only the name of a variable of script.environment');
   if (webCall && !webCall.url) refuse('web_call.url', webCall.url ?? '', 'give the address to call');
   if (grpcCall && !grpcCall.address) refuse('grpc_call.address', grpcCall.address ?? '', 'give host:port');
   if (grpcCall && !grpcCall.method) refuse('grpc_call.method', grpcCall.method ?? '', 'give package.Service/Method');
@@ -85,14 +89,17 @@ function refuseBareType(type: string): void {
 /** The job with `change` applied to each value that may be a secret. `path` is such as workflow.load.script.environment.PATH. */
 export function mapSecrets<T extends Job | Job__Output>(
   job: T,
-  change: (value: string, path: string) => string,
+  change: (value: string, path: string, isPlain: boolean) => string,
   prefix = '',
 ): T {
   const { script, web_call: webCall, grpc_call: grpcCall, workflow } = job;
   if (!script && !webCall && !grpcCall && !workflow) return job;
   const changed = (field: string, values: Readonly<Record<string, string>> = {}): Record<string, string> =>
     Object.fromEntries(
-      Object.entries(values).map(([name, value]) => [name, change(value, `${prefix}${field}.${name}`)]),
+      Object.entries(values).map(([name, value]) => [
+        name,
+        change(value, `${prefix}${field}.${name}`, script?.plain_variables?.includes(name) === true),
+      ]),
     );
   return {
     ...job,
@@ -123,9 +130,9 @@ export function changedSecrets(before: Job | Job__Output, after: Job | Job__Outp
   );
 }
 
-/** The job without the values of environment variables, headers and metadata, which may be secrets. References stay. */
+/** The job without the values of environment variables, headers and metadata, which may be secrets. References and plain variables stay. */
 export function withoutSecrets<T extends Job | Job__Output>(job: T): T {
-  return mapSecrets(job, (value) => (isBareReference(value) ? value : hiddenValue));
+  return mapSecrets(job, (value, _path, isPlain) => (isPlain || isBareReference(value) ? value : hiddenValue));
 }
 
 function text(maxLength: number): FieldCheck {

@@ -201,8 +201,15 @@ export const jobFields: JobFields = {
     ...contentField,
     check: builtInFields.script,
     form: 'message',
+    laterMembers: { plain_variables: { since: '0.23.0' } },
     hide: (script) => ({
       ...script,
+      ...(script.plain_variables?.length && {
+        environment: {
+          ...script.environment,
+          ...Object.fromEntries(script.plain_variables.map((name) => [name, hiddenValue])),
+        },
+      }),
       ...(script.text && { text: hiddenValue }),
       ...(script.arguments && { arguments: script.arguments.map(() => hiddenValue) }),
     }),

@@ -112,12 +112,19 @@ export const tagOf = ({ capability }: { capability?: string }): string => `lts.c
 
 /** The tags by which a worker of this release announces the fields that it knows. */
 export const capabilityTags: readonly string[] = [
-  ...new Set([...rowsWithCapability.map(([, row]) => row), ...laterMembers].map(tagOf)),
+  ...new Set(
+    [...rowsWithCapability.map(([, row]) => row), ...laterMembers.filter(({ capability }) => capability)].map(tagOf),
+  ),
 ];
 
 /** The tags among `capabilityTags` that the worker of a job must have. */
 export function demandedCapabilities(job: AnyJob): string[] {
   const tags = setFields(job, rowsWithCapability).map(({ row }) => tagOf(row));
-  if (job.sharding || job.workflow) tags.push(...setMembers(job).map(tagOf));
+  if (job.sharding || job.workflow)
+    tags.push(
+      ...setMembers(job)
+        .filter(({ capability }) => capability)
+        .map(tagOf),
+    );
   return [...new Set(tags)];
 }

@@ -7,7 +7,7 @@ type Texts = Readonly<Record<string, string>>;
 
 /**
  * The job with its hidden values replaced by those that `known` has under the same names. A caller who may not read a value
- * must not send it elsewhere, so this throws INVALID_ARGUMENT if its receiver has changed.
+ * must not send it elsewhere, so this throws INVALID_ARGUMENT if its receiver has changed, or if it becomes plain.
  */
 export function withSecretsOf<T extends AnyJob>(job: T, known: AnyJob, prefix = '', isMoved = false): T {
   const { script, web_call: webCall, grpc_call: grpcCall, workflow } = job;
@@ -16,6 +16,8 @@ export function withSecretsOf<T extends AnyJob>(job: T, known: AnyJob, prefix = 
   const kept = (field: string, values: Texts = {}, stored: Texts = {}): Texts => {
     const real = (name: string, value: string): string => {
       if (value !== hiddenValue || !Object.hasOwn(stored, name)) return value;
+      if (script?.plain_variables?.includes(name) && !known.script?.plain_variables?.includes(name))
+        refuse(`${prefix}${field}.${name}`, value, 'the variable becomes plain, so give the value again');
       if (!hasMoved && receiverOf(job, known) === receiverOf(known, known)) return stored[name] ?? value;
       const what = hasMoved ? 'group' : script ? 'program or script' : 'address';
       return refuse(`${prefix}${field}.${name}`, value, `the ${what} changes, so give the value again`);
@@ -29,7 +31,14 @@ export function withSecretsOf<T extends AnyJob>(job: T, known: AnyJob, prefix = 
     ...job,
     ...(workflow && { workflow: withJobs(workflow, ofStep) }),
     ...(script && {
-      script: { ...script, environment: kept('script.environment', script.environment, known.script?.environment) },
+      script: {
+        ...script,
+        environment: kept('script.environment', script.environment, known.script?.environment),
+        // The mark goes with its variable.
+        ...(script.plain_variables && {
+          plain_variables: script.plain_variables.filter((name) => Object.hasOwn(script.environment ?? {}, name)),
+        }),
+      },
     }),
     ...(webCall && {
       web_call: { ...webCall, headers: kept('web_call.headers', webCall.headers, known.web_call?.headers) },

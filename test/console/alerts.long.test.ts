@@ -15,6 +15,7 @@ import { lts } from '../kit/lts.js';
 import { openPage, startBrowser } from './browser.js';
 import { type ConsoleCluster, startEmptyCluster, startSampleCluster } from './clusters.js';
 import { fill } from './making/desk.js';
+import { pollUntilEnd } from '../kinds/poller.js';
 
 let browser: Browser;
 let cluster: ConsoleCluster;
@@ -70,12 +71,14 @@ it('adds, changes and deletes entries on the plain page of a kind', async () => 
   const page = await open(`${cluster.url}catalog`);
   await page.getByRole('link', { name: 'Rules' }).click();
   await page.getByRole('button', { name: 'Add' }).click();
-  const fields = { 'entry-name': 'slow', on: 'RUNS_LONG, FAILED', node_groups: 'etl-*', after: '90', min_count: '3' };
+  for (const kind of ['RUNS_LONG', 'FAILED']) await page.getByRole('checkbox', { name: kind }).check();
+  const fields = { 'entry-name': 'slow', node_groups: 'etl-*', after: '90', min_count: '3' };
   for (const [name, text] of Object.entries(fields)) await page.locator(`[name=${name}]`).fill(text);
   await confirm(page, 'Save');
   await page.getByText('After: "90" is not a duration').waitFor();
   await page.locator('[name=after]').fill('90m');
   await confirm(page, 'Save');
+  await page.getByRole('dialog', { name: 'Is this what' }).getByRole('button', { name: 'Save' }).click();
   await rowOf(page, 'slow').getByText('1 h 30 min').waitFor();
   const rule = { on: ['RUNS_LONG', 'FAILED'], node_groups: ['etl-*'], after: '5400000', min_count: 3 };
   expect(await valueOf('alert', 'slow')).toEqual(rule);
@@ -87,6 +90,7 @@ it('adds, changes and deletes entries on the plain page of a kind', async () => 
   await page.getByRole('dialog').getByRole('alert').waitFor();
   expect(await valueOf('alert', 'slow')).toEqual({ ...rule, min_count: 4 });
   await confirm(page, 'Back');
+  await confirm(page, 'Discard and leave');
   await rowOf(page, 'slow').getByText('4', { exact: true }).waitFor();
   await rowOf(page, 'slow').getByRole('button', { name: 'Delete' }).click();
   await confirm(page, 'Delete');
@@ -119,7 +123,7 @@ it('lists what was sent and what was refused, and keeps the hidden address of an
     channels.getByRole('row', { name: 'refuses' }),
   ];
   await takes.getByRole('button', { name: 'Edit' }).click();
-  await page.locator('[name=language]').fill('zh-CN');
+  await page.locator('[name=language]').selectOption('zh-CN');
   await confirm(page, 'Save');
   await takes.getByText('zh-CN').waitFor();
   await takes.getByRole('button', { name: 'Send a test' }).click();
@@ -198,6 +202,20 @@ it('lists a worker that went without a Goodbye, and does not count it', async ()
   await page.getByRole('row', { name: /^Gone goes etl.*last seen \d\d:/ }).waitFor();
   expect(await page.getByRole('heading', { name: 'Workers' }).textContent()).toBe('Workers 1');
   expect(await rowOf(page, 'goes').getByRole('button').count()).toBe(0);
+});
+
+it('lists a shared coordinator, and does not count it', async () => {
+  const own = await startEmptyCluster();
+  onTestFinished(() => own.stop());
+  pollUntilEnd(own.suite.trackerAddress, 'py');
+  await own.client.run({
+    task_id: 'flow',
+    node_group: 'py',
+    workflow: { steps: [{ name: 'a', job: { type: 'resize' } }] },
+  });
+  const page = await open(`${own.url}nodes?group=py`);
+  await page.locator('.tag', { hasText: /^coordinator$/ }).waitFor();
+  expect(await page.getByRole('heading', { name: 'Workers' }).textContent()).toBe('Workers 1');
 });
 
 it.each([

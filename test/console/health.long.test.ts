@@ -100,6 +100,7 @@ describe('schedules', () => {
       'moody',
       'compare-prices',
       'sales-report',
+      'publish-catalogue',
     ]);
     const list = await open('schedules?group=demo');
     await rowOf(list, /Failing.*moody/).waitFor();
@@ -186,6 +187,63 @@ it('has no English sentence of its own on Chinese pages', async () => {
   expect(texts.join('\n').match(/.*(no worker|\d+ of \d+ (steps|shards)|start one|have ended).*/gi)).toBeNull();
 });
 
+describe('the sample', () => {
+  it.each([1440, 1024])('has readable steps in the editor at %i pixels', async (width) => {
+    const page = await open('schedules/warehouse/restock/edit', { width });
+    await page.locator(width === 1440 ? '.drawing' : '.graph .listed').waitFor();
+    const name = page.locator('.step-name', { hasText: 'update-stock' });
+    const [own, frame] = [await name.boundingBox(), await page.locator('.graph').boundingBox()];
+    expect(own?.height).toBeGreaterThan(15);
+    expect((own?.x ?? width) + (own?.width ?? 0)).toBeLessThan((frame?.x ?? 0) + (frame?.width ?? 0));
+  });
+
+  it('names the schedule of a failed step, and calls no schedule active before its runs are read', async () => {
+    const page = await open('failures');
+    await rowOf(page, /3 articles have no price.*publish-catalogue/).waitFor();
+    await page.route(/ListInstances/, () => undefined);
+    await page.goto(`${cluster.url}schedules`);
+    expect(await rowOf(page, 'sales-report').locator('.state-cell').textContent()).toBe('Loading…');
+  });
+
+  it('names the workflow of an approval on its page and in its question', async () => {
+    const page = await open('');
+    await page.getByRole('link', { name: /waits for an approval/ }).click();
+    await page.locator('.facts').getByRole('link', { name: 'refund/5120 (Damaged canoe)' }).waitFor();
+    await page.getByRole('button', { name: 'Approve' }).click();
+    expect(await page.locator('dialog h2').textContent()).toBe('Approve refund/5120 (Damaged canoe), step approve?');
+  });
+
+  it('says what its numbers and times mean', async () => {
+    const page = await open('');
+    expect(await rowOf(page, 'refund/5120').textContent()).toMatch(/Accepted \d+ min ago/);
+    for (const text of [/\d+ of \d+ slots free/, /known for/, /Results to deliver/])
+      await page.getByText(text).first().waitFor();
+  });
+
+  it('has the buttons of schedules where they are expected', async () => {
+    const page = await open('schedules/reports/sales-report');
+    expect(await page.locator('.page-head .buttons').textContent()).toMatch(/EditDuplicateDelete$/);
+    await page.goto(`${cluster.url}calendars`);
+    expect(await page.locator('.pages [aria-current]').textContent()).toBe('Schedules');
+    const phone = await open('schedules', { width: 390 });
+    await phone.getByRole('button', { name: 'Suspend all' }).waitFor();
+    expect(await phone.locator('.choices a:visible').allTextContents()).toEqual([
+      'List',
+      'Through the day',
+      'Calendars',
+      'All',
+    ]);
+  });
+
+  it('has a key, a rule and a notice', async () => {
+    const page = await open('groups');
+    await rowOf(page, 'supplier-norte').waitFor();
+    await page.goto(`${cluster.url}alerts`);
+    await rowOf(page, 'sample-on-call').waitFor();
+    expect(await page.locator('.sent-notices [data-row]').first().textContent()).toMatch(/^Sent.*sample-chat/);
+  });
+});
+
 describe('a phone', () => {
   const phone = { width: 390 };
   /** Taps a control that is large enough for a thumb. With `isLow`, it must be in the lower half of the screen. */
@@ -211,15 +269,16 @@ describe('a phone', () => {
     const line = await page.locator('.line .text', { hasText: 'ECONNREFUSED' }).boundingBox();
     expect(line?.width).toBeGreaterThan(320);
     await tap(page.getByRole('button', { name: 'Run again' }), true);
+    await tap(page.getByRole('dialog').getByRole('button', { name: 'Run again' }), true);
     await page.getByText('The job starts again.').waitFor();
   });
 
-  it('holds a group, and approves a step', async () => {
+  it('pauses a group, and approves a step', async () => {
     const page = await open('', phone);
     await tap(tab(page, 'Groups'), true);
-    await tap(rowOf(page, 'finance').getByRole('button', { name: 'Hold' }));
-    await tap(page.getByRole('dialog').getByRole('button', { name: 'Hold' }), true);
-    await page.getByText('finance is on hold.').waitFor();
+    await tap(rowOf(page, 'finance').getByRole('button', { name: 'Pause' }));
+    await tap(page.getByRole('dialog').getByRole('button', { name: 'Pause' }), true);
+    await page.getByText('finance is paused.').waitFor();
     await tap(tab(page, 'Home'), true);
     await page.getByRole('link', { name: /waits for an approval/ }).click();
     await tap(page.getByRole('button', { name: 'Approve' }));

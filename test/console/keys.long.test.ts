@@ -118,7 +118,7 @@ it('pauses and resumes a key, and sets and removes its own limits', async () => 
   await page.getByText('set the limits of key new of group demo').first().waitFor();
 });
 
-it('sends only those limits for each key that were changed', async () => {
+it('sends only the limits that were changed', async () => {
   const tab = await openPage(browser);
   const { page } = tab;
   await page.goto(`${cluster.url}groups`);
@@ -129,14 +129,12 @@ it('sends only those limits for each key that were changed', async () => {
     const [request] = await Promise.all([page.waitForRequest(/SetGroupLimits/), confirm(page)]);
     return (request.postDataJSON() as { limits: unknown }).limits;
   };
-  const ofGroup = { max_running: -1, starts_per_second: -1, backlog: 500 };
-  expect(await save(() => page.locator('[name=backlog]').fill('500'))).toEqual(ofGroup);
+  expect(await save(() => page.locator('[name=backlog]').fill('500'))).toEqual({ backlog: 500 });
   const sent = await save(async () => {
-    await page.locator('[name=backlog]').fill('500');
     await page.locator('[name=key_starts_per_second]').fill('2.5');
     await page.locator('[name=key_in_order]').check();
   });
-  expect(sent).toEqual({ ...ofGroup, key_starts_per_second: 2.5, key_in_order: true });
+  expect(sent).toEqual({ key_starts_per_second: 2.5, key_in_order: true });
   const { keys } = await cluster.client.limits.listKeys({ node_group: 'mail', limit_key: 'tenant-1' });
   expect(keys[0]?.limits).toMatchObject({ starts_per_second: 2.5, in_order: true });
 });
@@ -145,6 +143,7 @@ it('runs a waiting job now, or says why it still waits', async () => {
   const { page } = await openPage(browser);
   await page.goto(`${cluster.url}runs/${await idOf('invoice')}`);
   await page.getByRole('button', { name: 'Run now' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Run now' }).click();
   await page.getByText('It still waits: Its key is paused.').waitFor();
   await page.reload();
   await page.getByText('Its key is paused').waitFor();
@@ -154,6 +153,7 @@ it('runs a waiting job now, or says why it still waits', async () => {
   await page.goto(`${cluster.url}runs/${await idOf('acme-4')}`);
   await page.getByText('Its key has reached its limit').waitFor();
   await page.getByRole('button', { name: 'Run now' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Run now' }).click();
   await page.getByText('The run was moved ahead.').waitFor();
   await eventually(
     async () => (await cluster.client.get({ ...group, task_id: 'acme-4' })).state === 'INSTANCE_STATE_EXECUTING',

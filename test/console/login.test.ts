@@ -48,7 +48,7 @@ it('the console takes a token, lets each person do what it allows, and offers to
   await page.getByRole('button', { name: 'Log in with a password' }).click();
   await logIn(tokenOf('reader'));
   await page.getByRole('heading', { name: 'Groups' }).waitFor();
-  const hold = page.getByRole('button', { name: 'Hold' }).first();
+  const hold = page.getByRole('button', { name: 'Pause' }).first();
   expect(await hold.getAttribute('aria-disabled')).toBe('true');
   expect(await hold.getAttribute('title')).toContain('operate');
   const [cookie] = await context.cookies();

@@ -60,7 +60,7 @@ describe('the console', () => {
     ['schedules/reports/sales-report', ['Next times', 'Run now', 'Versions', 'As it was made']],
     ['schedules/reports/sales-report/edit', ['every day at 06:30', 'Next times']],
     ['schedules/warehouse/restock', ['find-missing', 'worth > 10000', 'any end']],
-    ['failures', ['cannot read table', 'First in this time']],
+    ['failures', ['cannot read table', 'Earliest failure shown']],
     ['types', ['invoice/render', 'mail/send']],
     ['types/reports/=report%2Fsales?range=24h', ['Why runs failed', 'Last runs']],
     ['groups', ['warehouse', 'No worker is connected']],
@@ -80,7 +80,6 @@ describe('the console', () => {
     onTestFinished(() => receiver.stop());
     const confirm = (name: string): Promise<void> => page.getByRole('dialog').getByRole('button', { name }).click();
     await page.goto(`${cluster.url}alerts`);
-    await shows('npx lts alert setup');
     const problem = page.getByRole('listitem').filter({ hasText: 'group billing' });
     await problem.getByRole('button', { name: 'Silence' }).click();
     await page.getByLabel('Reason').fill('moving <b>house');
@@ -95,10 +94,11 @@ describe('the console', () => {
 
     await page.getByRole('region', { name: 'Channels' }).getByRole('button', { name: 'Add' }).click();
     await page.getByLabel('Name').fill('ops');
-    await page.getByLabel('Format').fill('webhook');
+    await page.getByLabel('Format').selectOption('webhook');
     await page.getByLabel('Address').fill(receiver.url);
+    await page.getByLabel('Send the built-in problems').uncheck();
     await confirm('Save');
-    await page.getByRole('button', { name: 'Send a test' }).click();
+    await page.getByRole('row', { name: /^ops/ }).getByRole('button', { name: 'Send a test' }).click();
     await shows('The test notice was delivered to ops.', `${new URL(receiver.url).origin}/(hidden)`);
     expect(receiver.accepted).toHaveLength(1);
   });
@@ -127,6 +127,9 @@ describe('the console', () => {
     const focused = (): Promise<string> =>
       page.evaluate(`document.activeElement.matches('button') ? document.activeElement.textContent : ''`);
     while (!(await focused()).includes('Run again')) await page.keyboard.press('Tab');
+    await page.keyboard.press('Enter');
+    await shows('Only what failed');
+    await page.keyboard.press('Tab');
     await page.keyboard.press('Enter');
     await shows('The job starts again.');
     await page.getByRole('link', { name: 'Open the run' }).first().press('Enter');
@@ -181,6 +184,7 @@ describe('the console', () => {
       .filter({ hasText: /order.*Counts as succeeded/ })
       .waitFor();
     await page.getByRole('button', { name: 'Release' }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Release' }).click();
     await shows('removed 12 files');
     expect(await idOf('warehouse', 'asks')).toBe(new URL(page.url()).pathname.split('/').at(-1));
   });
@@ -258,6 +262,7 @@ describe('the console', () => {
     await page.getByRole('dialog').getByRole('button', { name: 'Suspend' }).click();
     await shows('heartbeat is suspended.');
     await page.getByRole('button', { name: 'Resume' }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Resume' }).click();
     await shows('heartbeat fires again.');
     await page.getByRole('button', { name: 'Run a period' }).click();
     const yesterday = new Date(systemClock.now() - 86_400_000).toISOString().slice(0, 10);

@@ -91,7 +91,7 @@ it('a person of many groups logs in through a provider in two tabs, with the map
   await finish(page, 'u1');
   await page.waitForURL(`${home}groups?text=demo`);
   await page.goto(`${home}groups`);
-  expect(await page.getByRole('button', { name: 'Hold' }).first().getAttribute('aria-disabled')).toBe('true');
+  expect(await page.getByRole('button', { name: 'Pause' }).first().getAttribute('aria-disabled')).toBe('true');
   await finish(second, 'u1');
   await second.getByRole('cell', { name: 'this one' }).waitFor();
   expect(await second.getByRole('table', { name: 'Sessions' }).getByText('staff/anna@example.com').count()).toBe(2);

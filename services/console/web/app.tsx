@@ -14,6 +14,7 @@ import {
   WithNodes,
   WithReruns,
   WithRun,
+  WithScheduleForm,
   WithSchedules,
   WithSettings,
 } from './components/on-demand.js';
@@ -47,7 +48,9 @@ function pageAt(path: string): { title: string; page: JSX.Element } {
         title: third,
         page:
           fourth === 'edit' ? (
-            <WithJobForms>{({ EditSchedule }) => <EditSchedule key={key} group={second} task={third} />}</WithJobForms>
+            <WithScheduleForm>
+              {({ EditSchedule }) => <EditSchedule key={key} group={second} task={third} />}
+            </WithScheduleForm>
           ) : (
             <WithSchedules>{({ Schedule }) => <Schedule key={key} group={second} task={third} />}</WithSchedules>
           ),

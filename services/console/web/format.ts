@@ -137,3 +137,10 @@ export function shortened(text: string, length = 300): string {
     .trim();
   return line.length <= length ? line : `${line.slice(0, length)}…`;
 }
+
+/** Returns the short name of the console's zone after a blank, if its clock differs from that of another zone. */
+export function zoneMark(at: number, other: string): string {
+  if (formatOf(other, clock).format(at) === formatOf(undefined, clock).format(at)) return '';
+  const parts = formatOf(undefined, { timeZoneName: 'short' }).formatToParts(at);
+  return ` ${parts.find(({ type }) => type === 'timeZoneName')?.value ?? ''}`;
+}

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import { isEmptyValue } from '../../../shared/grpc/empty-value.js';
@@ -54,6 +55,17 @@ export function changedJob(job: Job__Output, change: Job__Output, fields: readon
   const needsZone = (values: Values): boolean => zonedFields.some((name) => !isEmptyValue(values[name]));
   if (needsZone(job as unknown as Values) && !needsZone(changed)) clear(['time_zone']);
   return { job: withSecretsOf(changed as unknown as Job__Output, job), names };
+}
+
+/** Returns the job with all changeable fields of an earlier definition. */
+export function restoredJob(job: Job__Output, earlier: Job__Output): ChangedJob {
+  const [now, then] = [job, earlier] as unknown as [Values, Values];
+  const names = new Set(changeableFields.filter((name) => !isDeepStrictEqual(now[name], then[name])));
+  const entries = [
+    ...Object.entries(now).filter(([name]) => !names.has(name)),
+    ...Object.entries(then).filter(([name]) => names.has(name)),
+  ];
+  return { job: Object.fromEntries(entries) as unknown as Job__Output, names };
 }
 
 /** Returns a copy of a message with one field taken from the change. */

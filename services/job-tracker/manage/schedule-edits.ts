@@ -19,7 +19,7 @@ import type { Ownership } from '../lead/ownership.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { QueueStore } from '../store/queue-store.js';
 import type { Alter, Enroll, EnrollOutcome, ScheduleRow } from '../store/schedule-store.js';
-import { changedJob } from './changed-job.js';
+import { changedJob, restoredJob } from './changed-job.js';
 import { changedPlan } from './changed-plan.js';
 import { taskName } from '../schedule/guarded-runs.js';
 import type { Scheduler } from '../schedule/scheduler.js';
@@ -35,6 +35,8 @@ export interface UpdateOrder {
   change: Job__Output;
   /** Names of the fields to change. None means all that are set. */
   fields: readonly string[];
+  /** Whether `change` is an earlier definition, which replaces all fields. */
+  isRestore?: boolean;
   /** Expected version of the schedule. 0 means any. */
   version: number;
   /** The check of the jobs that the caller may start. It gets the job as it would be after the change. */
@@ -177,9 +179,11 @@ export class ScheduleEdits {
   #enrollOf(partition: number, order: UpdateOrder, { row, job: old }: Read): Enroll {
     const { instanceId: id, change, fields, checkStart } = order;
     const now = this.#deps.clock.now();
-    refuseTimesInSeconds(change);
-    checkHeaders(change);
-    const changed = changedJob(old, change, fields);
+    if (!order.isRestore) {
+      refuseTimesInSeconds(change);
+      checkHeaders(change);
+    }
+    const changed = order.isRestore ? restoredJob(old, change) : changedJob(old, change, fields);
     const bytes = encodeJob({ ...changed.job, instance_id: id });
     const job = readJob(bytes, true);
     checkStart?.(job);

@@ -33,7 +33,7 @@ import type { ScheduleQueries } from '../store/schedule-store.js';
 import { backfill, type BackfillDeps } from '../manage/backfill.js';
 import { forecastSchedules } from '../status/forecast-schedules.js';
 import { previewCalendar, previewSchedule } from '../schedule/preview-times.js';
-import { listVersions } from '../status/schedule-versions.js';
+import { findVersion, listVersions } from '../status/schedule-versions.js';
 import type { ScheduleControl, ScheduleName, StartedSchedule, StoppedRuns } from '../manage/schedule-control.js';
 import { listSchedules } from '../status/list-schedules.js';
 import { toLastRun, toPastSchedule, toSchedule } from '../status/schedule-views.js';
@@ -46,7 +46,9 @@ export interface ScheduleDeps extends BackfillDeps {
   catalog: Catalog;
   audit: Pick<AuditTrail, 'recordChange'>;
   lastRuns: LastRuns;
-  store: BackfillDeps['store'] & WithStatus<keyof ScheduleQueries> & WithAudit<'listAudit'>;
+  store: BackfillDeps['store'] &
+    WithStatus<keyof ScheduleQueries | 'findInstance' | 'listByIds'> &
+    WithAudit<'listAudit'>;
   ownership: Pick<Ownership, 'requireAccepting' | 'require'>;
   clock: Clock;
 }
@@ -93,7 +95,7 @@ export function scheduleService(handlers: Handlers, deps: ScheduleDeps): Record<
       });
       return { instance_id: run.instanceId, waits: run.waits };
     },
-    UpdateSchedule: (request, call) => updateSchedule(schedules, request, call),
+    UpdateSchedule: (request, call) => updateSchedule(deps, request, call),
     CompareSchedule: (request) => compareSchedule(schedules, request),
     BackfillSchedule: (request, call) => {
       nameIn(request);
@@ -110,7 +112,7 @@ export function scheduleService(handlers: Handlers, deps: ScheduleDeps): Record<
       return forecastSchedules({ store, plans: deps.scheduler.plans, calendars, clock }, request);
     },
     PreviewSchedule: (request) => {
-      const { namespace: _namespace, ...preview } = request;
+      const { namespace: _namespace, spread_by: _spread, ...preview } = request;
       checkPreview(preview);
       return previewSchedule(calendars, request, clock);
     },
@@ -143,18 +145,23 @@ function applyDefinitions(
 }
 
 async function updateSchedule(
-  schedules: ScheduleControl,
+  { schedules, store, ownership }: ScheduleDeps,
   request: UpdateScheduleRequest__Output,
   call: IncomingCall,
 ): Promise<UpdateScheduleResponse> {
   refuseUnknown(unknownJobField(request));
-  const { instance_id: instanceId, job, fields, version } = request;
+  const { instance_id: instanceId, job, fields, version, restore_version: restored } = request;
+  const isRestore = restored !== 0;
   const name = startedBy(call, request);
-  if (job === null && fields.length === 0)
+  if (isRestore && (job !== null || fields.length > 0))
+    throw new LtsError('INVALID_ARGUMENT', 'restore_version restores the whole job; give neither job nor fields');
+  if (!isRestore && job === null && fields.length === 0)
     throw new LtsError('INVALID_ARGUMENT', 'job is missing; give the new values in it');
   if (version < 0 || !Number.isSafeInteger(version))
     throw new LtsError('INVALID_ARGUMENT', `version is ${version}; use that of GetSchedule, or 0 for any`);
-  const order = { ...name, instanceId, change: job ?? noJob, fields, version };
+  if (isRestore) ownership.require(name.nodeGroup);
+  const change = isRestore ? await findVersion(store, name, restored) : (job ?? noJob);
+  const order = { ...name, instanceId, change, fields, version, isRestore };
   const { schedule, nextTimes, warnings } = await schedules.update(order);
   return { schedule: toSchedule(schedule, nextTimes), warnings };
 }

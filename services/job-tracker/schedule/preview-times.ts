@@ -2,7 +2,7 @@ import { formatRange } from '../../../shared/calendar/day-ranges.js';
 import { OpenTimetable } from '../../../shared/calendar/open-timetable.js';
 import { entryNameCheck } from '../../../shared/catalog/field-checks.js';
 import type { ReceivedOf, ReplyOf } from '../../../shared/grpc/methods.js';
-import { refuse } from '../../../shared/job/field-checks.js';
+import { refuse, text } from '../../../shared/job/field-checks.js';
 import { calendarPlanOf } from '../../../shared/schedule/calendar-plan.js';
 import { formatDate, monthLength, parseDate, toCivilDate } from '../../../shared/schedule/civil-date.js';
 import { cron } from '../../../shared/schedule/cron.js';
@@ -12,15 +12,16 @@ import type { Clock } from '../../../shared/time/clock.js';
 import { timeSlices } from '../../../shared/time/time-slices.js';
 import type { Calendars } from './calendars.js';
 
-/** Returns the next times of an expression. The preview has no task, so H spreads by the empty text. */
+/** Returns the next times of an expression. */
 export async function previewSchedule(
   calendars: Calendars,
   request: ReceivedOf<'ScheduleService/PreviewSchedule'>,
   clock: Clock,
 ): Promise<ReplyOf<'ScheduleService/PreviewSchedule'>> {
-  const { from, count, calendar: use } = request;
+  const { from, count, calendar: use, spread_by: spread } = request;
+  text(512)(spread, 'spread_by');
   const times = cronTimes(request);
-  const candidates = cron({ ...times, spread: '' });
+  const candidates = cron({ ...times, spread });
   const calendar = use && calendarPlanOf(use, times.zone, times.expression, candidates);
   const timetable = calendar
     ? new OpenTimetable(
@@ -36,6 +37,7 @@ export async function previewSchedule(
     await giveWay();
   }
   return {
+    spread: spread !== '',
     fire_times: fires.map(({ at }) => at),
     shifted_fire_times: fires.filter(({ remark }) => remark !== '').map(({ at }) => at),
   };

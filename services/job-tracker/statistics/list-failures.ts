@@ -13,9 +13,10 @@ import { type Evidence, evidenceOf } from './release-evidence.js';
 import { toRelease } from './series.js';
 import { partAt, partsOfRange, type TimeRange, timeRange } from './time-range.js';
 import { enclosingRunOf } from '../status/enclosing-run.js';
+import { partSchedules } from '../status/part-schedules.js';
 
 export interface FailureDeps {
-  store: WithStatus<'listInstances' | 'findJobs'> & { statistics: StatisticsStore };
+  store: WithStatus<'listInstances' | 'findJobs' | 'findInstance'> & { statistics: StatisticsStore };
   searches: Searches;
 }
 
@@ -62,11 +63,19 @@ export async function listFailures(
     limit: Math.min(max, pageRows),
   };
   const tally = new CauseTally(range);
+  const scheduleOf = partSchedules(store);
   let before: number | undefined;
   let searchedAfter = 0;
   for (let pages = 1; ; pages++) {
     const page = await searches.run(() => store.status.listInstances({ ...filter, before }));
-    for (const row of page.rows) tally.add({ ...row, parent: await enclosingRunOf(store, row) });
+    for (const row of page.rows) {
+      const parent = await enclosingRunOf(store, row);
+      tally.add({
+        ...row,
+        parent,
+        schedule: parent === undefined && row.scheduledAt > 0 ? row.taskId : await scheduleOf(row),
+      });
+    }
     before = page.nextBefore;
     if (before === undefined) break;
     searchedAfter = page.rows.at(-1)?.createdAt ?? searchedAfter;
@@ -95,8 +104,11 @@ export async function listFailures(
   };
 }
 
+/** A failed run or part with the task of its schedule, if it has one. */
+type FailedRow = InstanceRow & { schedule: string };
+
 /** A failed run with the id of its cause, which follows from its message before that is cut. */
-type CausedRow = InstanceRow & { cause: string };
+type CausedRow = FailedRow & { cause: string };
 
 /** Sorts failed runs by their causes. A part that has failed its run counts only with that run. */
 class CauseTally {
@@ -111,7 +123,7 @@ class CauseTally {
     this.#range = range;
   }
 
-  add(row: InstanceRow): void {
+  add(row: FailedRow): void {
     if (isFailureOfParts(row.message)) this.#errors.set(row.id, commonText(row.message));
     if (row.parent === undefined) add(this.#causes, { ...row, cause: causeOf(row) }, this.#range);
     else this.#parts.push({ ...row, cause: causeOf(row), message: fitText(row.message, maxMessage) });
@@ -148,9 +160,8 @@ function add(causes: Map<string, Cause>, row: CausedRow, range: TimeRange): void
   const type = `${row.nodeGroup}\n${row.type}`;
   if (row.parent === undefined) cause.ofWholeRuns.add(type);
   cause.types.set(type, (cause.types.get(type) ?? 0) + 1);
-  const schedule = `${row.nodeGroup}\n${row.taskId}`;
-  if (row.scheduledAt > 0 && row.parent === undefined)
-    cause.schedules.set(schedule, (cause.schedules.get(schedule) ?? 0) + 1);
+  const schedule = `${row.nodeGroup}\n${row.schedule}`;
+  if (row.schedule !== '') cause.schedules.set(schedule, (cause.schedules.get(schedule) ?? 0) + 1);
   const part = partAt(range, row.endedAt);
   counts[part] = (counts[part] ?? 0) + 1;
 }

@@ -5,8 +5,10 @@ import type { GroupChoice } from '../store/group-choice.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { failedStates } from './failure-cause.js';
+import { partSchedules } from './part-schedules.js';
+import { stepCountsOf } from './step-counts.js';
 
-type Store = WithStatus<'listInstances' | 'findSchedule'>;
+type Store = WithStatus<'listInstances' | 'findSchedule' | 'findInstance' | 'findJobs' | 'listByIds'>;
 
 /** Maximum pages of a thousand failed runs that are read, and of runs in which one success is searched. */
 const [maxFailurePages, maxSuccessPages] = [30, 20];
@@ -14,25 +16,35 @@ const [maxFailurePages, maxSuccessPages] = [30, 20];
 /** Ids of failed runs that a success has followed. That stays true, so each is searched for once. */
 const overcome = new LRUCache<string, true>({ max: 50_000 });
 
-/** Returns the schedules whose task has not succeeded since its newest failed run, without their jobs, in any order. */
+/**
+ * Returns the schedules whose task has not succeeded since its newest failed run, or only with a failed step. They are
+ * without their jobs, in any order.
+ */
 export async function failingSchedules(store: Store, nodeGroup: GroupChoice): Promise<ScheduleRow[]> {
   const newest = new Map<string, InstanceRow>();
+  const scheduleOf = partSchedules(store);
   let pages = 0;
-  for await (const runs of runPages(store, { nodeGroup, states: failedStates })) {
+  for await (const runs of runPages(store, { nodeGroup, states: failedStates }, 1_000, { withParts: true })) {
     for (const run of runs) {
-      const key = `${run.nodeGroup} ${run.taskId}`;
-      if (run.scheduledAt > 0 && !newest.has(key)) newest.set(key, { ...run, message: '' });
+      const isPart = run.parent !== undefined;
+      const taskId = !isPart && run.scheduledAt > 0 ? run.taskId : await scheduleOf(run);
+      const key = `${run.nodeGroup} ${taskId} ${isPart}`;
+      if (taskId !== '' && !newest.has(key)) newest.set(key, { ...run, taskId, message: '' });
     }
     if (++pages === maxFailurePages) break;
   }
-  const failing: ScheduleRow[] = [];
+  const failing = new Map<string, ScheduleRow>();
   for (const run of newest.values()) {
     const schedule = overcome.has(run.id) ? undefined : await store.status.findSchedule(run.nodeGroup, run.taskId);
     if (schedule === undefined) continue;
-    const filter = { nodeGroup: run.nodeGroup, taskId: run.taskId, states: ['SUCCEEDED'] as const, from: run.endedAt };
+    // The run of a failed part may still go on, and then the one before it counts.
+    const from = run.parent === undefined ? run.endedAt : 0;
+    const filter = { nodeGroup: run.nodeGroup, taskId: run.taskId, states: ['SUCCEEDED'] as const, from };
     const [success] = await newestRuns(store, filter, 1, maxSuccessPages);
-    if (success !== undefined && success.seq > run.seq) overcome.set(run.id, true);
-    else failing.push({ ...schedule, job: undefined });
+    const isPartial = success !== undefined && Boolean((await stepCountsOf(store, success)).failed_steps);
+    if (success !== undefined && success.seq > run.seq && !isPartial) overcome.set(run.id, true);
+    else if (isPartial || run.parent === undefined)
+      failing.set(`${run.nodeGroup} ${run.taskId}`, { ...schedule, job: undefined });
   }
-  return failing;
+  return [...failing.values()];
 }

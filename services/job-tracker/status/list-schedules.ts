@@ -14,7 +14,9 @@ import { TextSearch } from './text-search.js';
 import { type JobTexts, schedulesWithTexts } from './titles.js';
 import { listed, withJobs } from './with-jobs.js';
 
-type Store = WithStatus<'listSchedules' | 'listNextSchedules' | 'findSchedule' | 'listInstances'>;
+type Store = WithStatus<
+  'listSchedules' | 'listNextSchedules' | 'findSchedule' | 'listInstances' | 'findInstance' | 'findJobs' | 'listByIds'
+>;
 
 /** Maximum pages that one call reads to skip unwanted rows, and their size. */
 const maxPages = 20;

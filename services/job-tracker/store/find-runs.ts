@@ -2,16 +2,17 @@ import type { InstanceFilter, InstanceRow, WithStatus } from './status-store.js'
 
 export type RunFilter = Pick<InstanceFilter, 'nodeGroup' | 'states'> & Partial<InstanceFilter>;
 
-/** Reads all runs that a filter selects, the newest arrival first, page by page. Leaves out parts. */
+/** Reads all runs that a filter selects, the newest arrival first, page by page. Leaves out parts by default. */
 export async function* runPages(
   store: WithStatus<'listInstances'>,
   filter: RunFilter,
   limit = 1_000,
+  { withParts = false } = {},
 ): AsyncGenerator<InstanceRow[]> {
   let { before } = filter;
   do {
     const page = await store.status.listInstances({ taskId: '', ...filter, before, limit });
-    yield page.rows.filter(({ parent }) => parent === undefined);
+    yield page.rows.filter(({ parent }) => withParts || parent === undefined);
     before = page.nextBefore;
   } while (before !== undefined);
 }

@@ -60,6 +60,11 @@ export function button(page: Page | Locator, name: string): Locator {
   return page.getByRole('button', { name, exact: true });
 }
 
+/** Presses a button of the dialog that has this text. */
+export function confirm(page: Page, text: string | RegExp, name: string): Promise<void> {
+  return button(page.getByRole('dialog').filter({ hasText: text }), name).click();
+}
+
 /** Returns the place of an input, after opening its section. */
 export async function placeOf(page: Page, name: string): Promise<Locator> {
   const place = page.locator(`[data-path="${name}"]`);

@@ -11,7 +11,7 @@ import { echoMethod } from '../../kit/echo-servers.js';
 import { eventually } from '../../kit/eventually.js';
 import { openPage, type WatchedPage } from '../browser.js';
 import { faultsOf } from '../page-faults.js';
-import { button, Desk, type Exported, fill, placeOf, type Typed } from './desk.js';
+import { button, confirm, Desk, type Exported, fill, placeOf, type Typed } from './desk.js';
 
 const desk = new Desk();
 let tab: WatchedPage;
@@ -119,8 +119,8 @@ const runner = (): Kind => ({
     rely_on_prev_cycle: false,
     misfire_policy: { action: 'MISFIRE_ACTION_FIRE_ALL', threshold: 5_000, newest: 7, window: 259_200_000 },
     blocking_policy: { strategy: 'BLOCKING_STRATEGY_CONCURRENT', limit: 2 },
-    start_time: Date.UTC(2026, 0, 1),
-    end_time: Date.UTC(2099, 0, 1),
+    start_time: Date.parse('2026-01-01T00:00+08:00'),
+    end_time: Date.parse('2099-01-01T00:00+08:00'),
     calendar: { name: 'work', shift: 'CALENDAR_SHIFT_NEXT' },
     data_period: { unit: 'PERIOD_UNIT_MONTH', offset: 0, length: 3 },
     followers: ['a, b'],
@@ -471,6 +471,7 @@ it.each(Object.entries({ runner, script, webCall, grpcCall, shards, workflow }))
     expect(await faultsOf(tab)).toEqual([]);
 
     await button(page, 'Run once').click();
+    await confirm(page, 'Runs the work once', 'Run once');
     const dialog = page.getByRole('dialog');
     await dialog.locator('[role=status] :is(.state-succeeded, .state-failed)').waitFor();
     expect(await dialog.textContent()).toContain('Succeeded');

@@ -100,6 +100,7 @@ it.each(views)('has forms without faults at $width px, $theme, in $language', as
   await fill(page, { task_id: 'try', node_group: 'shop', execution_timeout: '', _kind: 'script' });
   await fill(page, { 'script.program': 'sh', 'script.text': 'echo "counted 12 orders"' });
   await press(1);
+  await page.locator('dialog [type=submit]').click();
   await page.locator('dialog [role=status] .state-succeeded').waitFor();
   await look('run-once', 'dialog .line');
   await press(2);

@@ -219,6 +219,8 @@ it('makes, tries and submits a workflow with a script by keyboard alone', async 
   await type(`${first}job.max_retry_times`, '2');
   await press('_when', 'ArrowRight', 'ArrowRight');
   await press('Run once', 'Enter');
+  await hasFocus('Back');
+  await press('Run once', 'Enter');
   await page.locator('dialog .state-succeeded').first().waitFor();
   await keyboard.press('Escape');
   await hasFocus('Run once');

@@ -406,6 +406,7 @@ export const requestRpcs: Record<string, RequestRpc> = {
     cases: [
       ...badNames.map((each) => ({ ...each, request: { ...each.request, job: { priority: 7 } } })),
       refused('no change', yearlyName, /job is missing/),
+      refused('a version and a job', { ...yearlyName, job: {}, restore_version: 1 }, /give neither job nor fields/),
       refused('an empty change', { ...yearlyName, job: {} }, /name what changes/),
       refused('a field that cannot change', { ...yearlyName, job: {}, fields: ['task_id'] }, /fields has "task_id"/),
       refused('a part of a text', { ...yearlyName, job: {}, fields: ['type.x'] }, /fields has "type.x"/),

@@ -1,5 +1,6 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { AlertRule } from '../../../../shared/grpc/generated/lts/v1/AlertRule.js';
+import { firstRules } from '../../../../shared/catalog/first-rules.js';
 import { kindNamed } from '../../../../shared/catalog/kinds.js';
 import { inNamespace } from '../../../../shared/namespace/names.js';
 import type { ClientCall, ClientHandler } from '../../command.js';
@@ -8,9 +9,6 @@ import { formatTime } from '../../output/output.js';
 import type { Target } from '../../target.js';
 import { allEntries } from '../catalog/entries.js';
 import type { setupOptions } from './options.js';
-
-/** The rules that `lts alert setup` makes, by name. */
-const firstRules: Readonly<Record<string, AlertRule>> = { all: {}, failed: { on: ['FAILED'] } };
 
 /** lts alert setup. The channel and the rules stay after a failed test, so that a receiver may be started later. */
 export const setUpChannel: ClientHandler<ValuesOf<typeof setupOptions>> = async (call) => {

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Entry } from '../catalog/entry-form.js';
+import type { Entry } from '../catalog/kind-view.js';
 import { type Deletion, EntryList, type EntryListProps } from '../catalog/entry-list.js';
 import { kindNamed } from '../catalog/kinds.js';
 import { errorText } from '../components/dialog.js';
@@ -17,6 +17,7 @@ import { now } from '../state/time.js';
 import { t } from '../texts/texts.js';
 import { Problems } from './problems.js';
 import { SilenceButton } from './silence.js';
+import { changeTexts } from '../texts/change-texts.js';
 
 export { CatalogPage } from '../catalog/entry-list.js';
 
@@ -142,7 +143,11 @@ export function Alerts(): JSX.Element {
       <Problems buttonsOf={(problem) => <SilenceButton problem={problem} />} />
       <SentNotices />
       <Entries of="channel" whenEmpty={<NoChannel />} buttonsOf={({ name }) => <TestButton name={name} />} />
-      <Entries of="alert" whenEmpty={<p class="hint">{t.alerts.noRules}</p>} />
+      <Entries
+        of="alert"
+        noteOf={(rules) => rules.every(({ values }) => !values['to']) && <p class="warn">{changeTexts.noRuleSends}</p>}
+        whenEmpty={<p class="hint">{t.alerts.noRules}</p>}
+      />
       <Entries of="silence" deletionOf={earlyEndOf} />
     </>
   );

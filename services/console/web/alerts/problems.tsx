@@ -30,7 +30,9 @@ export function describeProblem(problem: Problem): { headline: string; href: str
 }
 
 function Age({ since }: { since: number }): JSX.Element | null {
-  return since === 0 ? null : <span title={formatFullTime(since)}>{t.for(formatDistance(now.value - since))}</span>;
+  return since === 0 ? null : (
+    <span title={formatFullTime(since)}>{t.knownFor(formatDistance(now.value - since))}</span>
+  );
 }
 
 /** Maximum number of further problems of one cause that a line names. */

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { problemKind } from '../../../../shared/problems/problem-kinds.js';
-import { parseField } from '../catalog/entry-form.js';
+import { parseDuration } from '../../../../shared/time/duration.js';
 import { mayWrite } from '../catalog/kind-view.js';
 import { kindNamed } from '../catalog/kinds.js';
 import { ask } from '../components/dialog.js';
@@ -30,7 +30,7 @@ function askSilence(problem: Problem): void {
     body: <SilenceFields typed={typed} headline={describeProblem(problem).headline} />,
     button: t.alerts.silence,
     run: async () => {
-      const durationMs = Number(parseField('duration', t.alerts.duration, typed.duration));
+      const durationMs = parseDuration(typed.duration) ?? 0;
       if (durationMs === 0) throw new Error(t.badDuration(t.alerts.duration, typed.duration));
       const until = now.value + durationMs;
       const silence = { kind, node_group, subject, until, reason: typed.reason.trim() };

@@ -1,12 +1,14 @@
 import type { JSX } from 'preact';
 import { Loaded } from '../components/loaded.js';
 import { addressOf, route } from '../state/address.js';
-import type { Response } from '../state/calls.js';
+import { num, type Response } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { preferences } from '../state/preferences.js';
 import { t } from '../texts/texts.js';
-import { EntryList } from './entry-list.js';
+import { askEntry, EntryList } from './entry-list.js';
 import { kindNamed } from './kinds.js';
+import { changeTexts } from '../texts/change-texts.js';
+import { mayWrite } from './kind-view.js';
 
 type Day = NonNullable<Response<'ScheduleService/PreviewCalendar'>['days']>[number];
 
@@ -23,7 +25,31 @@ function monthAfter(month: string, count: number): string {
   return first.toISOString().slice(0, 7);
 }
 
-function DayCell({ date = '', open_hours: hours = [], notes = [] }: Day): JSX.Element {
+type SetDay = (date: string, isOpen: boolean) => void;
+
+/** Returns the function that opens the form of a calendar with a rule for one day, if the user may change it. */
+function useSetDay(name: string): SetDay | undefined {
+  const kind = kindNamed('calendar');
+  const { entries } = useWatch('CatalogService/ListCatalog', { kind: 'calendar', prefix: name }).data ?? {};
+  const stored = entries?.find((entry) => entry.name === name);
+  if (kind === undefined || stored === undefined || !mayWrite(kind)) return undefined;
+  const values = stored.value?.calendar ?? {};
+  return (date, isOpen) => {
+    const others = values.rules?.filter(({ days }) => days?.join() !== date) ?? [];
+    askEntry(
+      kind,
+      { name, revision: num(stored.revision), values },
+      { rules: [...others, { days: [date], open: isOpen }] },
+    );
+  };
+}
+
+function DayCell({
+  date = '',
+  open_hours: hours = [],
+  notes = [],
+  set,
+}: Day & { set: SetDay | undefined }): JSX.Element {
   const isWhole = hours[0] === '00:00-24:00';
   const column = new Date(date).getUTCDay() || 7;
   const state = hours.length === 0 ? t.calendars.closed : isWhole ? t.calendars.open : hours.slice(0, 4).join(', ');
@@ -37,12 +63,20 @@ function DayCell({ date = '', open_hours: hours = [], notes = [] }: Day): JSX.El
         {hours.length > 4 && ', …'}
       </span>
       <span>{notes.join(', ')}</span>
+      {set && (
+        <button
+          type="button"
+          aria-label={(hours.length === 0 ? changeTexts.openDay : changeTexts.closeDay)(date)}
+          onClick={() => set(date, hours.length === 0)}
+        />
+      )}
     </li>
   );
 }
 
 function Month({ name, month }: { name: string; month: string }): JSX.Element {
   const found = useWatch('ScheduleService/PreviewCalendar', { name, month });
+  const setDay = useSetDay(name);
   const title = `${name}: ${formatDate(`${month}-01`, { year: 'numeric', month: 'long' })}`;
   return (
     <section aria-label={title}>
@@ -53,6 +87,7 @@ function Month({ name, month }: { name: string; month: string }): JSX.Element {
           <a href={addressOf('calendars', { name, month: monthAfter(month, 1) })}>{t.calendars.later}</a>
         </nav>
       </div>
+      {setDay && <p class="hint">{changeTexts.dayHelp}</p>}
       <Loaded watched={found}>
         {({ days = [] }) => (
           <ol class="month">
@@ -62,7 +97,7 @@ function Month({ name, month }: { name: string; month: string }): JSX.Element {
               </li>
             ))}
             {days.map((day) => (
-              <DayCell key={day.date} {...day} />
+              <DayCell key={day.date} {...day} set={setDay} />
             ))}
           </ol>
         )}

@@ -1,103 +1,153 @@
-import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
-import { formatDuration, parseDuration } from '../../../../shared/time/duration.js';
-import { ask } from '../components/dialog.js';
-import { TextField } from '../components/field.js';
-import { minuteText, timeOf } from '../components/run-filters.js';
-import { call } from '../state/call.js';
+import { type JSX, render } from 'preact';
+import { useRef, useState } from 'preact/hooks';
+import { ask, Dialog, errorText } from '../components/dialog.js';
+import { notify } from '../components/notice.js';
+import { focusInput, ignoreEnter } from '../forms/form-state.js';
+import { Note } from '../forms/inputs.js';
+import { askToLeave, useLeaveGuard } from '../forms/leave-guard.js';
+import type { Problem } from '../forms/problems.js';
+import { isSame, listAt, withValue } from '../forms/values.js';
+import { call, CallError } from '../state/call.js';
+import { session } from '../state/session.js';
+import { changeTexts } from '../texts/change-texts.js';
+import { f } from '../texts/form-texts.js';
 import { t } from '../texts/texts.js';
-import type { FieldForm, KindView, Values } from './kind-view.js';
+import { addToFirstRules } from './channel-rules.js';
+import { fieldsOf, nameField, nameKey, placeOfRefusal, problemsOf, valuesOf } from './entry-draft.js';
+import { EntryInput } from './entry-inputs.js';
+import type { Entry, FieldView, KindView, Values } from './kind-view.js';
 import { titleOfField, titleOfKind } from './kinds.js';
+import '../style/forms.css';
+import '../style/entry-form.css';
 
-/** A stored entry. */
-export interface Entry {
-  name: string;
-  revision: number;
-  values: Values;
+interface FormProps {
+  kind: KindView;
+  entry: Entry | undefined;
+  /** Changes with which the form opens. */
+  changes: Values;
 }
 
-/** The typed texts, by the name of the field. */
-type Typed = Record<string, string>;
+/** The offer of rules for a new channel. */
+const rulesField: FieldView = { name: 'first-rules', form: 'flag' };
 
-/** Key of the entry's name among the typed texts. No field can have it. */
-const nameKey = 'entry-name';
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
+/** Opens the dialog that changes an entry, or adds one. It has a root of its own, so that questions open above it. */
+export function openEntryForm(props: FormProps): void {
+  // A double click asks twice while this module loads.
+  if (document.querySelector('dialog[open]') !== null) return;
+  const host = document.body.appendChild(document.createElement('div'));
+  const remove = (): void => {
+    render(null, host);
+    host.remove();
+  };
+  render(<EntryForm {...props} onClose={remove} />, host);
+  const { length } = listAt(props.changes, 'rules');
+  if (length > 0) focusInput(`rules.${length - 1}`);
 }
 
-/** The text of a value in a form, and its inverse, which returns undefined for a wrong text. */
-const textForms: Record<FieldForm, { format: (value: unknown) => string; parse: (text: string) => unknown }> = {
-  text: { format: String, parse: (text) => text },
-  list: {
-    format: (value) => (value as string[]).join(', '),
-    parse: (text) => text.split(/[,，]/).flatMap((part) => part.trim() || []),
-  },
-  number: { format: String, parse: (text) => (/^-?\d+(\.\d+)?$/.test(text) ? Number(text) : undefined) },
-  duration: { format: (value) => formatDuration(Number(value)), parse: parseDuration },
-  time: { format: (value) => minuteText(Number(value)), parse: (text) => timeOf(text) || undefined },
-  json: { format: (value) => JSON.stringify(value), parse: parseJson },
-};
-
-/** Parses the text of a field. Throws an error for the user. */
-export function parseField(form: FieldForm, label: string, text: string): unknown {
-  const value = textForms[form].parse(text);
-  if (value !== undefined) return value;
-  if (form === 'duration') throw new Error(t.badDuration(label, text));
-  throw new Error(form === 'number' ? t.badNumber(label, text) : t.catalog.badValue(label, text));
+function inputsOf({ kind, entry }: FormProps, draft: Values): FieldView[] {
+  const fields = fieldsOf(kind, draft);
+  // A stored calendar cannot become local or shared.
+  if (entry !== undefined) return fields.filter(({ name }) => name !== 'local');
+  return [nameField, ...fields, ...(kind.name === 'channel' && draft['format'] !== 'heartbeat' ? [rulesField] : [])];
 }
 
-/** Opens the dialog that changes an entry, or adds one. Fields that the user does not touch keep their exact values. */
-export function askEntry(kind: KindView, entry?: Entry): void {
-  const stored = entry?.values ?? {};
-  const before: Typed = Object.fromEntries(
-    kind.fields.map(({ name, form }) => [name, stored[name] === undefined ? '' : textForms[form].format(stored[name])]),
-  );
-  const typed: Typed = { ...before, [nameKey]: entry?.name ?? '' };
-  ask({
-    title: entry === undefined ? t.catalog.addTitle(titleOfKind(kind)) : t.catalog.editTitle(entry.name),
-    body: <EntryFields kind={kind} typed={typed} isNew={entry === undefined} />,
-    button: t.save,
-    run: async () => {
-      const values = kind.fields.map(({ name, form }) => {
-        if (typed[name] === before[name]) return [name, stored[name]];
-        const text = typed[name]?.trim() ?? '';
-        return [name, text === '' ? undefined : parseField(form, titleOfField(kind, name), text)];
-      });
-      const { created, changed_fields: changed } = await call('CatalogService/PutCatalogEntry', {
-        name: typed[nameKey]?.trim() ?? '',
-        value: { [kind.name]: Object.fromEntries(values) },
-        expected_revision: entry?.revision ?? 0,
-      });
-      return { text: created || changed ? t.saved : t.nothingChanged };
-    },
-  });
+function problemOf(error: unknown, props: FormProps, draft: Values): Problem {
+  const text = errorText(error);
+  if (!(error instanceof CallError)) return { path: '', text };
+  if (error.failure.reason !== 'VERSION_CONFLICT')
+    return { path: placeOfRefusal(error.failure, inputsOf(props, draft)), text };
+  return props.entry ? { path: '', text } : { path: nameKey, text: changeTexts.nameTaken(draft[nameKey] as string) };
 }
 
-function EntryFields({ kind, typed, isNew }: { kind: KindView; typed: Typed; isNew: boolean }): JSX.Element {
-  const [shown, show] = useState(typed);
-  const bound = (name: string): { name: string; value: string; onChange: (text: string) => void } => ({
-    name,
-    value: shown[name] ?? '',
-    onChange: (text) => show({ ...Object.assign(typed, { [name]: text }) }),
-  });
-  const hints: Partial<Record<FieldForm, string>> = { list: t.catalog.list, duration: t.durationHint, json: 'JSON' };
+/** Returns the function that saves a draft, after the user has confirmed the warnings of a dry run. */
+function useSave(props: FormProps, draft: Values, show: (problems: Problem[]) => void, close: () => void): () => void {
+  const { kind, entry } = props;
+  const isBusy = useRef(false);
+  const name = draft[nameKey] as string;
+  const request = { name, value: { [kind.name]: valuesOf(kind, draft) }, expected_revision: entry?.revision ?? 0 };
+  const attempt = async (action: () => Promise<void>): Promise<void> => {
+    if (isBusy.current) return;
+    isBusy.current = true;
+    const found = problemsOf(kind, draft);
+    if (found.length === 0) await action().catch((error: unknown) => found.push(problemOf(error, props, draft)));
+    isBusy.current = false;
+    show(found);
+    if (found[0]) focusInput(found[0].path);
+  };
+  const store = async (): Promise<void> => {
+    const { created, changed_fields: changed } = await call('CatalogService/PutCatalogEntry', request);
+    const getsRules = draft[rulesField.name] && inputsOf(props, draft).includes(rulesField);
+    const failure = getsRules ? await addToFirstRules(name).catch(errorText) : undefined;
+    close();
+    if (failure) notify({ text: changeTexts.rulesFailed(failure), isBad: true });
+    else notify({ text: created || changed ? t.saved : t.nothingChanged });
+  };
+  const review = async (): Promise<void> => {
+    const { warnings = [] } = await call('CatalogService/PutCatalogEntry', { ...request, dry_run: true });
+    if (kind.name === 'alert' && draft['to'] === undefined) warnings.push(changeTexts.noChannel);
+    if (warnings.length === 0) return store();
+    const body = warnings.map((text) => (
+      <p key={text} class="entry-warning">
+        {text}
+      </p>
+    ));
+    ask({ title: f.areYouSure, body, button: t.save, run: () => Promise.resolve(void attempt(store)) });
+  };
+  return () => void attempt(review);
+}
+
+function EntryForm(props: FormProps & { onClose: () => void }): JSX.Element | null {
+  const { kind, entry } = props;
+  const start = entry ? { ...entry.values, [nameKey]: entry.name } : { [rulesField.name]: true };
+  const [draft, setDraft] = useState<Values>({ ...start, ...props.changes });
+  const [problems, setProblems] = useState<Problem[]>([]);
+  const form = useRef<HTMLFormElement>(null);
+  const close = (): void => form.current?.closest('dialog')?.close();
+  const save = useSave(props, draft, setProblems, close);
+  const isChanged = !isSame(draft, start);
+  useLeaveGuard(isChanged);
+  const mayClose = (): boolean => {
+    if (isChanged) askToLeave(close);
+    return !isChanged;
+  };
+  const set = (name: string, value: unknown): void => {
+    setDraft((known) => withValue(known, name, value));
+    setProblems(problems.filter(({ path }) => path.split('.')[0] !== name));
+  };
+  // The draft waits behind the login page.
+  if (session.value === undefined) return null;
+  const title = entry ? t.catalog.editTitle(entry.name) : t.catalog.addTitle(titleOfKind(kind));
+  const labels: Record<string, string> = { [nameKey]: t.catalog.name, [rulesField.name]: changeTexts.firstRules };
   return (
-    <div class="entry-form">
-      {isNew && <TextField {...bound(nameKey)} label={t.catalog.name} isRequired />}
-      {kind.fields.map(({ name, form }) => (
-        <TextField
-          key={name}
-          {...bound(name)}
-          label={titleOfField(kind, name)}
-          type={form === 'time' ? 'datetime-local' : 'text'}
-          hint={t.catalog.kinds[kind.name]?.fields[name]?.[1] ?? hints[form]}
-        />
-      ))}
-    </div>
+    <Dialog label={title} onClose={props.onClose} mayDismiss={mayClose}>
+      <form ref={form} noValidate onKeyDown={ignoreEnter} onSubmit={(event) => (event.preventDefault(), save())}>
+        <h2>{title}</h2>
+        <div class="job-form entry-form">
+          {inputsOf(props, draft).map((field) => (
+            <EntryInput
+              key={field.name}
+              field={field}
+              except={field.refersTo === kind.name ? entry?.name : undefined}
+              label={labels[field.name] ?? titleOfField(kind, field.name)}
+              hint={t.catalog.kinds[kind.name]?.fields[field.name]?.[1]}
+              value={draft[field.name]}
+              set={(value) => set(field.name, value)}
+              problems={problems}
+            />
+          ))}
+          <div data-path="" tabIndex={-1}>
+            <Note id="entry-note" problem={problems.find(({ path }) => path === '')?.text} />
+          </div>
+        </div>
+        <div class="buttons">
+          <button type="button" onClick={() => mayClose() && close()}>
+            {t.back}
+          </button>
+          <button type="submit" class="primary">
+            {t.save}
+          </button>
+        </div>
+      </form>
+    </Dialog>
   );
 }

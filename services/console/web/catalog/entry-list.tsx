@@ -1,6 +1,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { ask, type Confirmation } from '../components/dialog.js';
+import type { CalendarRule } from '../../../../shared/grpc/generated/lts/v1/CalendarRule.js';
+import { ask, type Confirmation, errorText } from '../components/dialog.js';
 import { Loaded } from '../components/loaded.js';
 import { type Column, Table } from '../components/table.js';
 import { RelativeTime, Time } from '../components/text.js';
@@ -9,9 +10,9 @@ import { call } from '../state/call.js';
 import { num } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
-import { askEntry, type Entry } from './entry-form.js';
-import { type FieldForm, type KindView, mayWrite, type Values } from './kind-view.js';
+import { type Entry, type FieldForm, type KindView, mayWrite, type Values } from './kind-view.js';
 import { allKinds, kindNamed, titleOfField, titleOfKind } from './kinds.js';
+import { notify } from '../components/notice.js';
 
 export interface EntryListProps {
   kind: KindView;
@@ -19,6 +20,8 @@ export interface EntryListProps {
   isPage?: boolean;
   /** Shown in place of an empty list. */
   whenEmpty?: ComponentChildren;
+  /** Returns a note below a complete list. */
+  noteOf?: (entries: readonly Entry[]) => ComponentChildren;
   /** Returns further buttons of a row. */
   buttonsOf?: (entry: Entry) => ComponentChildren;
   /** Returns the wording of a deletion, if it means more than that. */
@@ -27,8 +30,36 @@ export interface EntryListProps {
 
 export type Deletion = Pick<Confirmation, 'title' | 'button'> & { help: string; done: string };
 
+const maxListedRules = 5;
+
+/** Loads and opens the form of an entry, or of a new one. */
+export function askEntry(kind: KindView, entry?: Entry, changes: Values = {}): void {
+  import('./entry-form.js').then(
+    ({ openEntryForm }) => openEntryForm({ kind, entry, changes }),
+    (error: unknown) => notify({ text: errorText(error), isBad: true }),
+  );
+}
+
+function CalendarRules({ rules }: { rules: readonly CalendarRule[] }): JSX.Element {
+  return (
+    <>
+      {rules.slice(0, maxListedRules).map(({ open, days, hours, cron, note }, index) => (
+        <div key={index}>
+          {shortened([days?.join(', '), hours, cron].join(' '), 100)} {open ? t.calendars.open : t.calendars.closed}{' '}
+          <span class="soft">{note}</span>
+        </div>
+      ))}
+      {rules.length > maxListedRules && t.andMore(rules.length - maxListedRules)}
+    </>
+  );
+}
+
 const cells: Record<FieldForm, (value: unknown) => ComponentChildren> = {
   text: (value) => shortened(String(value), 500),
+  area: (value) => shortened(String(value)),
+  flag: () => '✓',
+  pairs: (value) => shortened(Object.keys(value as object).join(', ')),
+  rules: (value) => <CalendarRules rules={value as CalendarRule[]} />,
   list: (value) => shortened((value as string[]).join(', '), 500),
   number: (value) => formatCount(Number(value)),
   duration: (value) => formatDuration(Number(value)),
@@ -124,7 +155,12 @@ export function EntryList(props: EntryListProps): JSX.Element {
             revision: num(revision),
             values: (value as Record<string, Values> | undefined)?.[kind.name] ?? {},
           }));
-          return <EntryTable {...props} entries={rows} />;
+          return (
+            <>
+              <EntryTable {...props} entries={rows} />
+              {pageToken === '' && next === undefined && props.noteOf?.(rows)}
+            </>
+          );
         }}
       </Loaded>
       {(pageToken !== '' || next !== undefined) && (

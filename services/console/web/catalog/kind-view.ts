@@ -1,9 +1,15 @@
 /** How a field is shown and typed. `json` is for all values that have no form of their own. */
-export type FieldForm = 'text' | 'list' | 'number' | 'duration' | 'time' | 'json';
+export type FieldForm = 'text' | 'list' | 'number' | 'duration' | 'time' | 'json' | 'area' | 'flag' | 'pairs' | 'rules';
 
 export interface FieldView {
   name: string;
   form: FieldForm;
+  isRequired?: boolean;
+  choices?: readonly string[];
+  /** The kind whose entries are its choices. */
+  refersTo?: string | undefined;
+  /** The field applies only while another one has one of these values. */
+  needs?: { field: string; values: readonly string[] };
 }
 
 /** A kind of the catalog, as the console describes it in the session. */
@@ -18,6 +24,13 @@ export interface KindView {
 
 /** The fields of an entry in their JSON form, without those that have default values. */
 export type Values = Readonly<Record<string, unknown>>;
+
+/** A stored entry. */
+export interface Entry {
+  name: string;
+  revision: number;
+  values: Values;
+}
 
 /**
  * Whether to offer the change of an entry, or without one, a new entry. It judges by the fields `node_group` and

@@ -6,9 +6,10 @@ import { num } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 import { ask, errorText } from './dialog.js';
 import { TextField } from './field.js';
-import { minuteText, timeOf } from './run-filters.js';
+import { parseWallTime, wallTime } from '../zones.js';
 
 interface Period {
+  zone: string;
   from: string;
   to: string;
   atOnce: string;
@@ -17,20 +18,26 @@ interface Period {
 
 const day = 86_400_000;
 
-function requestOf(which: { node_group: string; task_id: string }, { from, to, atOnce, again }: Period) {
+function requestOf(which: { node_group: string; task_id: string }, { zone, from, to, atOnce, again }: Period) {
   return {
     ...which,
-    time_from: timeOf(from),
-    time_before: Math.min(timeOf(to) || Date.now(), Date.now()),
+    time_from: parseWallTime(from, zone) || 0,
+    time_before: Math.min(parseWallTime(to, zone) || Date.now(), Date.now()),
     at_once: Number(atOnce) || 1,
     again,
   };
 }
 
 /** Opens a dialog for a period, and runs its scheduled times. */
-export function askBackfill(which: { node_group: string; task_id: string }, overlaps: boolean): void {
-  const midnight = new Date().setHours(0, 0, 0, 0);
-  const period: Period = { from: minuteText(midnight - day), to: minuteText(midnight), atOnce: '1', again: false };
+export function askBackfill(which: { node_group: string; task_id: string }, zone: string, overlaps: boolean): void {
+  const today = `${wallTime(Date.now(), zone).slice(0, 10)}T00:00`;
+  const period: Period = {
+    zone,
+    from: wallTime(Date.parse(`${today}Z`) - day, 'UTC'),
+    to: today,
+    atOnce: '1',
+    again: false,
+  };
   ask({
     title: t.backfillTitle(which.task_id),
     body: <Fields which={which} period={period} overlaps={overlaps} />,
@@ -60,7 +67,9 @@ function Fields(props: {
     call('ScheduleService/BackfillSchedule', { ...requestOf(which, shown), dry_run: true }).then(
       ({ scheduled_times: times = [], skipped, warnings = [] }) => {
         if (isOld) return;
-        const [first, last] = [times[0], times.at(-1)].map((at) => (at === undefined ? '' : formatFullTime(num(at))));
+        const [first, last] = [times[0], times.at(-1)].map((at) =>
+          at === undefined ? '' : formatFullTime(num(at), shown.zone),
+        );
         setFound(
           [t.wouldRun(times.length, first ?? '', last ?? '', formatCount(num(skipped))), ...warnings].join(' · '),
         );
@@ -77,6 +86,7 @@ function Fields(props: {
         name="from"
         type="datetime-local"
         label={t.from}
+        hint={shown.zone}
         value={shown.from}
         onChange={(from) => change({ from })}
       />

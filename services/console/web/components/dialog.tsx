@@ -40,6 +40,8 @@ export function Dialog(props: {
   label: string;
   class?: string;
   onClose: () => void;
+  /** Decides whether Esc or a click beside the dialog closes it. */
+  mayDismiss?: (by: 'key' | 'click') => boolean;
   children: ComponentChildren;
 }): JSX.Element {
   const element = useRef<HTMLDialogElement>(null);
@@ -58,8 +60,15 @@ export function Dialog(props: {
       class={props.class ?? ''}
       aria-label={props.label}
       onClose={props.onClose}
+      onKeyDown={(event) => event.key === 'Escape' && props.mayDismiss?.('key') === false && event.preventDefault()}
+      onCancel={(event) => props.mayDismiss?.('key') === false && event.preventDefault()}
       // Ignore the second click of a double click on the opening button, which lands on the backdrop.
-      onClick={(event) => event.detail < 2 && event.target === element.current && element.current?.close()}
+      onClick={(event) =>
+        event.detail < 2 &&
+        event.target === element.current &&
+        props.mayDismiss?.('click') !== false &&
+        element.current?.close()
+      }
     >
       <div class="dialog-body">{props.children}</div>
     </dialog>
@@ -75,6 +84,7 @@ export function ConfirmHost(): JSX.Element | null {
 function ConfirmDialog({ question }: { question: Confirmation }): JSX.Element {
   const [state, setState] = useState<{ isBusy: boolean; failure: string }>({ isBusy: false, failure: '' });
   const form = useRef<HTMLFormElement>(null);
+  const hasInput = useRef(false);
   // Closing the dialog gives the focus back, which removing it does not.
   const close = (): void => form.current?.closest('dialog')?.close();
   const run = async (): Promise<void> => {
@@ -89,9 +99,14 @@ function ConfirmDialog({ question }: { question: Confirmation }): JSX.Element {
     }
   };
   return (
-    <Dialog label={question.title} onClose={() => (currentConfirmation.value = undefined)}>
+    <Dialog
+      label={question.title}
+      mayDismiss={(by) => by === 'key' || !hasInput.current}
+      onClose={() => (currentConfirmation.value = undefined)}
+    >
       <form
         ref={form}
+        onInput={() => (hasInput.current = true)}
         onSubmit={(event) => {
           event.preventDefault();
           void run();

@@ -29,7 +29,8 @@ const icons = {
 const tabs: readonly string[] = ['home', 'runs', 'failures', 'groups'];
 
 function PageLinks({ pages }: { pages: readonly (typeof mainPages)[number][] }): JSX.Element {
-  const here = route.value.path.split('/')[0];
+  const [first] = route.value.path.split('/');
+  const here = first === 'calendars' ? 'schedules' : first;
   return (
     <>
       {pages.map(([name, path]) => (

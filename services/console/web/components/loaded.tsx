@@ -51,3 +51,8 @@ export function Loaded<T>({
     </>
   );
 }
+
+/** Keeps a form open when later reads of its job fail. */
+export function onceLoaded<T>(found: Watched<T>): Watched<T> {
+  return found.data === undefined ? found : { ...found, failure: undefined };
+}

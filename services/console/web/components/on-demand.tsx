@@ -32,3 +32,4 @@ export const WithCalendars = onDemand(() => import('../catalog/calendars.js'));
 export const WithNodes = onDemand(() => import('../pages/nodes.js'));
 export const WithGroups = onDemand(() => import('../pages/groups.js'));
 export const WithSchedules = onDemand(() => import('../schedules/pages.js'));
+export const WithScheduleForm = onDemand(() => import('../forms/edit.js'));

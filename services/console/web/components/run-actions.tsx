@@ -109,6 +109,9 @@ export function runSeveralAgain(
     body: (
       <>
         {names}
+        {!runs.every(hasFailed) && (
+          <p class="warn">{t.repeatsSucceeded(runs.filter((run) => !hasFailed(run)).length)}</p>
+        )}
         {runs.some(hasFailed) && <AgainChoice isFromStart={isFromStart} />}
       </>
     ),

@@ -1,28 +1,37 @@
 import type { JSX } from 'preact';
 import { formatCount } from '../format.js';
-import { startedRuns } from '../schedules/recent-runs.js';
-import { navigate, runAddress, scheduleAddress } from '../state/address.js';
+import { navigate, scheduleAddress } from '../state/address.js';
 import { call } from '../state/call.js';
 import { num, type Schedule } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 import { askBackfill } from './backfill.js';
 import { ActionButton, ask, errorText } from './dialog.js';
 import { notify } from './notice.js';
+import { changeTexts } from '../texts/change-texts.js';
+import { DuplicateLink } from './duplicate-link.js';
+import { inputZone } from '../zones.js';
 
 interface ScheduleKey {
   node_group: string;
   task_id: string;
 }
 
-async function trigger(which: ScheduleKey): Promise<void> {
-  const { instance_id: id = '', waits } = await call('ScheduleService/TriggerSchedule', which);
-  startedRuns.value += 1;
-  notify({ text: waits === true ? t.startsAfter : t.started, link: { href: runAddress(id), text: t.openRun } });
+function trigger(which: ScheduleKey): void {
+  import('../schedules/trigger.js')
+    .then(({ askTrigger }) => askTrigger(which))
+    .catch((error: unknown) => notify({ text: errorText(error), isBad: true }));
 }
 
-async function resume(which: ScheduleKey): Promise<void> {
-  await call('ScheduleService/ResumeSchedule', which);
-  notify({ text: t.resumed(which.task_id) });
+function resume(which: ScheduleKey): void {
+  ask({
+    title: changeTexts.resumeTitle(which.task_id),
+    body: <p>{changeTexts.resumeHelp}</p>,
+    button: t.resume,
+    run: async () => {
+      await call('ScheduleService/ResumeSchedule', which);
+      return { text: t.resumed(which.task_id) };
+    },
+  });
 }
 
 function suspend(which: ScheduleKey): void {
@@ -41,11 +50,16 @@ function suspend(which: ScheduleKey): void {
   });
 }
 
-function remove(which: ScheduleKey): void {
+function remove(which: ScheduleKey, owner: string | undefined): void {
   const name = which.task_id;
   ask({
     title: t.deleteTitle(name),
-    body: <p>{t.deleteHelp}</p>,
+    body: (
+      <>
+        <p>{t.deleteHelp}</p>
+        {owner && <p class="warn">{changeTexts.ownedDelete(owner)}</p>}
+      </>
+    ),
     button: t.delete,
     isDangerous: true,
     run: async () => {
@@ -59,33 +73,22 @@ function remove(which: ScheduleKey): void {
 /** Action buttons of a schedule. */
 export function ScheduleButtons({ schedule, isSmall = false }: { schedule: Schedule; isSmall?: boolean }): JSX.Element {
   const which = { node_group: schedule.job?.node_group ?? '', task_id: schedule.job?.task_id ?? '' };
+  const group = which.node_group;
   const isSuspended = schedule.state === 'SCHEDULE_STATE_SUSPENDED';
-  const attempt = (run: (which: ScheduleKey) => Promise<void>) => (): void =>
-    void run(which).catch((error: unknown) => notify({ text: errorText(error), isBad: true }));
   const size = isSmall ? 'small' : '';
   return (
     <div class="buttons">
-      <ActionButton
-        method="ScheduleService/TriggerSchedule"
-        group={which.node_group}
-        class={size}
-        onClick={attempt(trigger)}
-      >
+      <ActionButton method="ScheduleService/TriggerSchedule" group={group} class={size} onClick={() => trigger(which)}>
         {t.runNow}
       </ActionButton>
       {isSuspended ? (
-        <ActionButton
-          method="ScheduleService/ResumeSchedule"
-          group={which.node_group}
-          class={size}
-          onClick={attempt(resume)}
-        >
+        <ActionButton method="ScheduleService/ResumeSchedule" group={group} class={size} onClick={() => resume(which)}>
           {t.resume}
         </ActionButton>
       ) : (
         <ActionButton
           method="ScheduleService/SuspendSchedule"
-          group={which.node_group}
+          group={group}
           class={size}
           onClick={() => suspend(which)}
         >
@@ -96,20 +99,25 @@ export function ScheduleButtons({ schedule, isSmall = false }: { schedule: Sched
         <>
           <ActionButton
             method="ScheduleService/BackfillSchedule"
-            group={which.node_group}
-            onClick={() => askBackfill(which, schedule.job?.rely_on_prev_cycle === false)}
+            group={group}
+            onClick={() => askBackfill(which, inputZone(schedule.job), schedule.job?.rely_on_prev_cycle === false)}
           >
             {t.backfill}
           </ActionButton>
-          <ActionButton method="ScheduleService/DeleteSchedule" group={which.node_group} onClick={() => remove(which)}>
-            {t.delete}
-          </ActionButton>
           <ActionButton
             method="ScheduleService/UpdateSchedule"
-            group={which.node_group}
+            group={group}
             onClick={() => navigate(`${scheduleAddress(which.node_group, which.task_id)}/edit`)}
           >
             {t.edit}
+          </ActionButton>
+          <DuplicateLink job={schedule.job} />
+          <ActionButton
+            method="ScheduleService/DeleteSchedule"
+            group={group}
+            onClick={() => remove(which, schedule.owner)}
+          >
+            {t.delete}
           </ActionButton>
         </>
       )}

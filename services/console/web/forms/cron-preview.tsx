@@ -1,6 +1,5 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { CronDialect } from '../../../../shared/schedule/cron-dialect.js';
 import { errorText } from '../components/dialog.js';
 import { Icon } from '../components/icon.js';
 import { RelativeTime } from '../components/text.js';
@@ -13,6 +12,9 @@ import { t } from '../texts/texts.js';
 import { jobOf } from './draft.js';
 import { useForm } from './form-state.js';
 import { namespaceOf } from '../../../../shared/namespace/names.js';
+import { changeTexts } from '../texts/change-texts.js';
+import { firesWhen } from '../firing.js';
+import { isSpread, spreadOf } from '../../../../shared/schedule/spread.js';
 
 /** Common expressions, offered as starting points. */
 const examples = ['*/5 * * * *', '0 * * * *', '0 3 * * *', '30 8 * * MON-FRI', '0 6 1 * *'];
@@ -21,25 +23,35 @@ const previewedFields = /^(cron_\w+|time_zone|dst_\w+|calendar)$/;
 
 type Preview = { isFor: string; zone?: string; found?: Response<'ScheduleService/PreviewSchedule'>; failure?: string };
 
+function requestOf(job: Job, needsSpread: boolean): object {
+  const from = Math.max(Number(job.start_time) || 0, Number(job.trigger_time) || 0);
+  return {
+    ...Object.fromEntries(Object.entries(job).filter(([name]) => previewedFields.test(name))),
+    namespace: namespaceOf(job.node_group ?? ''),
+    from: from > Date.now() ? from : 0,
+    count: 5,
+    ...(needsSpread && { spread_by: spreadOf(job.node_group ?? '', job.task_id ?? '') }),
+  };
+}
+
 /** Examples of cron expressions, and the next fire times of the draft as the cluster computes them. */
 export function CronPreview(): JSX.Element {
   const { draft, problems } = useForm();
   const job = jobOf({ ...draft, _kind: 'runner' }) as Job;
-  const from = Math.max(Number(job.start_time) || 0, Number(job.trigger_time) || 0);
-  const fields = Object.fromEntries(Object.entries(job).filter(([name]) => previewedFields.test(name)));
-  const key = JSON.stringify({
-    ...fields,
-    namespace: namespaceOf(job.node_group ?? ''),
-    from: from > Date.now() ? from : 0,
-    count: 5,
-  });
+  const needsSpread = isSpread(job.cron_expression ?? '');
+  const key = JSON.stringify(requestOf(job, needsSpread));
   const [preview, setPreview] = useState<Preview>({ isFor: '' });
   useEffect(() => {
     let show = setPreview;
     const timer = setTimeout(() => {
       if (job.cron_expression === undefined) return show({ isFor: key });
       call('ScheduleService/PreviewSchedule', JSON.parse(key) as object).then(
-        (found) => show({ isFor: key, zone: job.time_zone ?? 'UTC', found }),
+        (found) =>
+          show(
+            needsSpread && !found.spread
+              ? { isFor: key, failure: changeTexts.noSpread }
+              : { isFor: key, zone: job.time_zone ?? 'UTC', found },
+          ),
         (error: unknown) => show({ isFor: key, failure: errorText(error) }),
       );
     }, debounceMs);
@@ -80,12 +92,10 @@ export function CronPreview(): JSX.Element {
 /** The expression in words, and others to choose. */
 function Words({ job }: { job: Job }): JSX.Element {
   const { set } = useForm();
-  const dialect = job.cron_dialect?.replace('CRON_DIALECT_', '') as CronDialect | undefined;
+  const { text, isCode } = firesWhen(job);
   return (
     <>
-      <strong class="wide">
-        {cronInWords(job.cron_expression ?? '', dialect, `${job.node_group}/${job.task_id}`)}
-      </strong>
+      <strong class="wide">{job.cron_expression !== undefined && !isCode && text}</strong>
       <div class="choices wide" role="group" aria-label={f.examples}>
         {examples.map((example) => (
           <button

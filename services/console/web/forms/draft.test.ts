@@ -6,6 +6,8 @@ import { type Values, withValue } from './values.js';
 
 vi.mock('../state/preferences.js', () => ({ preferences: { value: { language: 'en' } } }));
 
+const editOf = (from: Values, to: Values): ReturnType<typeof changesOf> => changesOf(jobOf(from), jobOf(to));
+
 const job = {
   task_id: 'report',
   node_group: 'reports',
@@ -27,9 +29,9 @@ const edited = (changes: Values, draft = before): Values =>
 describe('an edit of a schedule', () => {
   it('changes nothing that was not touched, also what the form does not know', () => {
     expect(jobOf(before)).toEqual(job);
-    expect(changesOf(before, edited({ 'retry_policy.delay': 60_000 }))).toEqual({ job: {}, fields: [] });
+    expect(editOf(before, edited({ 'retry_policy.delay': 60_000 }))).toEqual({ job: {}, fields: [] });
     const after = edited({ 'misfire_policy.action': 'MISFIRE_ACTION_FIRE_ALL', 'retry_policy.delay': 120_000 });
-    const { job: changed, fields } = changesOf(before, after);
+    const { job: changed, fields } = editOf(before, after);
     expect(changed).toEqual({
       misfire_policy: { action: 'MISFIRE_ACTION_FIRE_ALL', threshold: '5000' },
       retry_policy: { ...job.retry_policy, delay: 120_000 },
@@ -51,7 +53,7 @@ describe('an edit of a schedule', () => {
 
   it('names what is removed, so that it gets its default', () => {
     const after = edited({ repeat_interval: 90_000, type: undefined }, withMode(before, '_when', 'every'));
-    const { job: changed, fields } = changesOf(before, after);
+    const { job: changed, fields } = editOf(before, after);
     expect(changed).toEqual({ repeat_interval: 90_000, repeat_count: -1 });
     expect(fields.toSorted()).toEqual(['cron_expression', 'repeat_count', 'repeat_interval', 'time_zone', 'type']);
   });
@@ -60,7 +62,7 @@ describe('an edit of a schedule', () => {
     'keeps the zone of %j when an interval replaces the expression',
     (fields) => {
       const zoned = draftOf({ ...job, ...fields });
-      expect(changesOf(zoned, withMode(zoned, '_when', 'every')).fields).not.toContain('time_zone');
+      expect(editOf(zoned, withMode(zoned, '_when', 'every')).fields).not.toContain('time_zone');
     },
   );
 

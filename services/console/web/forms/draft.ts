@@ -114,9 +114,8 @@ function stepsOf(drafts: readonly Values[]): Values[] {
   });
 }
 
-/** Returns the paths of the edited fields, and a job with their new values. An update leaves all others as they are. */
-export function changesOf(before: Values, after: Values): { job: Values; fields: string[] } {
-  const [old, now] = [jobOf(before), jobOf(after)];
+/** Returns the paths in which two jobs differ, and a job with the new values. An update leaves all others as they are. */
+export function changesOf(old: Values, now: Values): { job: Values; fields: string[] } {
   const names = differing(old, now);
   const fields = names.flatMap((name) => {
     const [from, to] = [old[name], now[name]];

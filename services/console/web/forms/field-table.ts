@@ -275,6 +275,7 @@ export const derivedFields: Readonly<Record<string, FieldName>> = {
   rely_on_prev_cycle: 'blocking_policy.strategy',
   'sharding.broadcast': '_shards',
   'wait.approval': '_wait',
+  'script.plain_variables': 'script.environment',
 };
 
 /** Fields that no form has, each with the reason. An edit leaves them as they are, and a duplicate drops them. */

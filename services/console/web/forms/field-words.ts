@@ -1,10 +1,11 @@
 import { formatFullTime } from '../format.js';
 import { preferences } from '../state/preferences.js';
 import { f } from '../texts/form-texts.js';
-import { draftOf, pairsOf, sentValue } from './draft.js';
+import { draftOf, jobOf, pairsOf, sentValue } from './draft.js';
 import { type Field, jobTable } from './field-table.js';
 import { formatValue, isNotation } from './notation.js';
-import { Unparsed } from './values.js';
+import { Unparsed, type Values } from './values.js';
+import { inputZone } from '../zones.js';
 
 const workflow = draftOf({ workflow: {} });
 
@@ -30,12 +31,13 @@ export function weekdayName(day: number): string {
   return new Date(2024, 0, day).toLocaleDateString(preferences.value.language, { weekday: 'short' });
 }
 
-/** Returns the lines in which a value is shown. An unset value has none, and a flag has one empty line. */
-export function linesOf(field: Field, given: unknown): string[] {
+/** Returns the lines in which a value is shown. An unset value has none, and a flag has one empty line. Times are in the zone of the draft `job`. */
+export function linesOf(field: Field, given: unknown, job?: Values): string[] {
   const { input } = field;
   const value = sentValue(field, given);
   if (value === undefined || value === false) return [];
-  if (input === 'time' && !(value instanceof Unparsed)) return [formatFullTime(Number(value))];
+  if (input === 'time' && !(value instanceof Unparsed))
+    return [formatFullTime(Number(value), job && inputZone(jobOf(job)))];
   if (isNotation(input)) return [formatValue(input, value)];
   if (input === 'flag') return [''];
   if (input === 'pairs') return pairsOf(value).map(([name, text]) => `${name} = ${text}`);

@@ -36,3 +36,8 @@ export function focusInput(path: string, framesLeft = 120): void {
     place.scrollIntoView({ block: 'center' });
   });
 }
+
+/** Keeps Enter in a field from submitting the form. */
+export function ignoreEnter(event: KeyboardEvent): void {
+  if (event.key === 'Enter' && (event.target as Element).matches('input, select')) event.preventDefault();
+}

@@ -5,16 +5,17 @@ import { payloadHint } from '../components/payload.js';
 import { fromBase64, jsonProblem, textOfBytes, toBase64 } from '../payload.js';
 import { f } from '../texts/form-texts.js';
 import { CodeInput } from './code-input.js';
-import { withMode } from './draft.js';
+import { jobOf, withMode } from './draft.js';
 import type { Field } from './field-table.js';
 import { choicesOf, textsOf, weekdayName } from './field-words.js';
 import { useForm } from './form-state.js';
 import { formatValue, isNotation, type NotationName, parseText, withLineEndsOf } from './notation.js';
 import { isRequired } from './problems.js';
-import { Rows } from './rows.js';
+import { Rows, Variables } from './rows.js';
 import { hasHiddenValues, nameOf } from './step-drafts.js';
 import { type Suggestions, useSuggestions } from './suggestions.js';
 import { isSame, listAt, Unparsed, valueAt, type Values } from './values.js';
+import { inputZone } from '../zones.js';
 
 /** The properties that a control gets from its field. */
 export interface Control {
@@ -41,7 +42,8 @@ export function Input({ field, base }: { field: Field; base: string }): JSX.Elem
   const problem = form.problems.find((each) => each.path === path)?.text;
   const attributes = { id: path, name: path, 'aria-describedby': `${path}-note`, 'aria-invalid': Boolean(problem) };
   const control = { field, path, label, value, owner, attributes, set: (next: unknown) => form.set(path, next) };
-  const notes = { hint, ...notesOf(control, form.isEdit) };
+  const zone = field.input === 'time' ? inputZone(jobOf(form.draft)) : undefined;
+  const notes = { hint: [zone, hint].filter(Boolean).join(' · '), ...notesOf(control, form.isEdit) };
   const warning = suggestions.warning ?? notes.warning;
   const isGroup = ['mode', 'names', 'texts', 'pairs', 'weekdays', 'code'].includes(field.input);
   const isNarrow = isNotation(field.input) && !field.isWide;
@@ -55,7 +57,7 @@ export function Input({ field, base }: { field: Field; base: string }): JSX.Elem
         </label>
       )}
       {isNotation(field.input) ? (
-        <TextInput {...control} suggestions={suggestions} isDisabled={isFixed(control, form.isEdit)} />
+        <TextInput {...control} zone={zone} suggestions={suggestions} isDisabled={isFixed(control, form.isEdit)} />
       ) : (
         <OtherInput {...control} />
       )}
@@ -105,23 +107,25 @@ function notesOf(control: Control, isEdit: boolean): Suggestions {
   return jsonProblem(text) === undefined ? { hint: payloadHint(text) } : { warning: payloadHint(text) };
 }
 
-function TextInput(props: Control & { suggestions: Suggestions; isDisabled: boolean }): JSX.Element {
-  const { field, path, value, owner, set, attributes, suggestions } = props;
+function TextInput(
+  props: Control & { suggestions: Suggestions; isDisabled: boolean; zone: string | undefined },
+): JSX.Element {
+  const { field, path, value, owner, set, attributes, suggestions, zone } = props;
   const notation = field.input as NotationName;
   const [typed, setTyped] = useState<string | undefined>(undefined);
-  const isCurrent = typed !== undefined && isSame(parseText(notation, typed), value);
+  const isCurrent = typed !== undefined && isSame(parseText(notation, typed, zone), value);
   const required = isRequired(field, path, owner);
   const read = ({ currentTarget: input }: { currentTarget: HTMLInputElement }): void => {
     setTyped(input.value);
     // A time that is half typed has no value, and must not count as none.
-    set(input.validity.badInput ? new Unparsed('') : parseText(notation, input.value));
+    set(input.validity.badInput ? new Unparsed('') : parseText(notation, input.value, zone));
   };
   return (
     <>
       <input
         {...attributes}
         type={notation === 'time' ? 'datetime-local' : 'text'}
-        value={isCurrent ? typed : formatValue(notation, value)}
+        value={isCurrent ? typed : formatValue(notation, value, zone)}
         placeholder={required ? '' : textsOf(field, path !== field.path).empty}
         aria-required={required}
         disabled={props.isDisabled}
@@ -168,7 +172,7 @@ function OtherInput(props: Control): JSX.Element {
     case 'payload':
       return <Area {...props} />;
     default:
-      return <Rows {...props} />;
+      return field.name === 'script.environment' ? <Variables {...props} /> : <Rows {...props} />;
   }
 }
 

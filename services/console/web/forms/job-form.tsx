@@ -7,11 +7,10 @@ import { session } from '../state/session.js';
 import { f } from '../texts/form-texts.js';
 import { jobOf, trialOf } from './draft.js';
 import { isRecurring } from './field-table.js';
-import { focusInput, FormContext, type FormState, useForm } from './form-state.js';
+import { focusInput, FormContext, type FormState, ignoreEnter, useForm } from './form-state.js';
 import { Note } from './inputs.js';
-import { showJobText } from './job-text.js';
 import { useLeaveGuard } from './leave-guard.js';
-import { type Problem, problemOfRefusal, problemsOf, warningsFor } from './problems.js';
+import { type Problem, problemOfRefusal, problemsOf } from './problems.js';
 import { Card, Folded, FoldedSections, Inputs } from './sections.js';
 import { isSame, type Values, withValue } from './values.js';
 import '../style/forms.css';
@@ -28,6 +27,8 @@ interface JobFormProps {
   button: string;
   /** Warning that must be confirmed before the form is submitted. */
   warning?: string | undefined;
+  /** Returns further effects of a draft that must be confirmed. */
+  review?: (draft: Values) => Promise<string[]>;
   /** Resolves with a problem if the cluster has taken no action. */
   submit: (draft: Values) => Promise<Problem | undefined>;
 }
@@ -87,17 +88,18 @@ function useUnmount(action: () => void): void {
   useLayoutEffect(() => () => latest.current(), []);
 }
 
-/** Keeps Enter in a field from submitting the form. */
-function ignoreEnter(event: KeyboardEvent): void {
-  if (event.key === 'Enter' && (event.target as Element).matches('input, select')) event.preventDefault();
-}
-
 /** A form for a job or a schedule. Only its buttons send it. */
 export function JobForm(props: JobFormProps): JSX.Element {
   const form = useDraft(props);
   const { draft, attempt } = form;
-  const confirmed = (button: string, warnings: readonly string[], action: () => Promise<Problem | undefined>): void =>
-    void attempt(() => {
+  const confirmed = (
+    button: string,
+    effects: () => Promise<string[]>,
+    action: () => Promise<Problem | undefined>,
+  ): void =>
+    void attempt(async () => {
+      const { warningsFor } = await import('./warnings.js');
+      const warnings = [...warningsFor(draft, props.start, Date.now()), ...(await effects())];
       if (warnings.length === 0) return action();
       const body = warnings.map((warning) => <p key={warning}>{warning}</p>);
       // The dialog closes first, so that a problem can take the focus.
@@ -105,14 +107,19 @@ export function JobForm(props: JobFormProps): JSX.Element {
     });
   const submit = (event: Event): void => {
     event.preventDefault();
-    const warnings = [...warningsFor(draft, props.start, Date.now()), ...(props.warning ? [props.warning] : [])];
-    confirmed(props.button, warnings, () => props.submit(draft));
+    const effects = async (): Promise<string[]> => [props.warning ?? [], (await props.review?.(draft)) ?? []].flat();
+    confirmed(props.button, effects, () => props.submit(draft));
   };
   const runOnce = (): void =>
-    confirmed(f.runOnce, warningsFor(draft, props.start, Date.now()), async () => {
-      const { runTrial } = await import('./trial.js');
-      return runTrial(trialOf(draft, `@once-${Date.now().toString(36)}`));
-    });
+    confirmed(
+      f.runOnce,
+      () => Promise.resolve([f.runOnceHelp]),
+      async () => {
+        const { runTrial } = await import('./trial.js');
+        return runTrial(trialOf(draft, `@once-${Date.now().toString(36)}`));
+      },
+    );
+  const showText = async (): Promise<void> => (await import('./job-text.js')).showJobText(jobOf(draft));
   return (
     <FormContext.Provider value={form}>
       <form class="job-form" noValidate onSubmit={submit} onKeyDown={ignoreEnter}>
@@ -127,7 +134,7 @@ export function JobForm(props: JobFormProps): JSX.Element {
                 {f.runOnce}
               </button>
             )}
-            <button type="button" onClick={() => void attempt(() => showJobText(jobOf(draft)))}>
+            <button type="button" onClick={() => void attempt(showText)}>
               {f.asText}
             </button>
           </div>

@@ -4,7 +4,6 @@ import { errorText } from '../components/dialog.js';
 import { notify } from '../components/notice.js';
 import { Payload } from '../components/payload.js';
 import { Block, CopyButton } from '../components/text.js';
-import { addressOf } from '../state/address.js';
 import type { Job, Schedule } from '../state/calls.js';
 import { denialReason } from '../state/session.js';
 import { f } from '../texts/form-texts.js';
@@ -17,10 +16,9 @@ import { policiesOf, statedFields } from './policies.js';
 import { valueAt, type Values } from './values.js';
 import '../style/job-view.css';
 
-/** A job with the run, the schedule or the step that has it. */
+/** A job with the schedule or the step that has it. */
 export interface JobViewProps {
   job: Job;
-  run?: string;
   schedule?: Schedule;
   step?: Step;
 }
@@ -60,7 +58,7 @@ export function JobView(props: JobViewProps): JSX.Element {
   const work = fieldsOf(jobTable, draft, 'work', 'options');
   const ofStep = fieldsOf(stepTable, { ...step }, 'begins');
   return (
-    <section class="details job-view">
+    <section class={schedule ? 'details job-view stacked' : 'details job-view'}>
       <div>
         {work.length > 0 && <h2>{f.choices._kind[kind]}</h2>}
         <Pairs fields={work} values={draft} />
@@ -103,7 +101,7 @@ function Pairs({ fields, values }: { fields: readonly Field[]; values: Values })
         <div key={field.path} data-field={field.name}>
           <dt>{textsOf(field).label}</dt>
           <dd>
-            {linesOf(field, valueAt(values, field.path)).map((line, index) => (
+            {linesOf(field, valueAt(values, field.path), values).map((line, index) => (
               <div key={index}>{field.input === 'flag' ? f.yes : line}</div>
             ))}
           </dd>
@@ -130,17 +128,13 @@ function Parameters({ job }: { job: Job }): JSX.Element | null {
   );
 }
 
-/** Buttons that copy a job. They need all of it, so only users who may see its payload get them. */
-function JobButtons({ job, run, schedule }: JobViewProps): JSX.Element {
-  const source = run === undefined ? { group: job.node_group, schedule: job.task_id } : { run };
+/** Button that copies a job. It needs all of it, so only users who may see its payload get it. */
+function JobButtons({ job, schedule }: JobViewProps): JSX.Element {
   const defined = { ...job, ...(schedule?.state === 'SCHEDULE_STATE_SUSPENDED' && { suspended: true }) };
   const showText = (): void =>
     void showJobText(defined).catch((error: unknown) => notify({ text: errorText(error), isBad: true }));
   return (
     <div class="buttons">
-      <a class="button" href={addressOf('new', source)}>
-        {f.duplicate}
-      </a>
       <button type="button" onClick={({ detail: clicks }) => clicks < 2 && showText()}>
         {f.asText}
       </button>

@@ -11,22 +11,26 @@ export function releaseGuard(): void {
   removeEventListener('beforeunload', askBrowser);
 }
 
+/** Asks whether the changes of a form may be lost. */
+export function askToLeave(leave: () => void): void {
+  ask({
+    title: f.leaveTitle,
+    body: <p>{f.leaveHelp}</p>,
+    button: f.leave,
+    isDangerous: true,
+    run: () => {
+      releaseGuard();
+      leave();
+      return Promise.resolve(undefined);
+    },
+  });
+}
+
 /** Asks before a link, a shortcut, the back button or a reload leaves a form that has changes. */
 export function useLeaveGuard(isChanged: boolean): void {
   useLayoutEffect(() => {
     if (!isChanged) return undefined;
-    leaveGuard.ask = (leave) =>
-      ask({
-        title: f.leaveTitle,
-        body: <p>{f.leaveHelp}</p>,
-        button: f.leave,
-        isDangerous: true,
-        run: () => {
-          releaseGuard();
-          leave();
-          return Promise.resolve(undefined);
-        },
-      });
+    leaveGuard.ask = askToLeave;
     addEventListener('beforeunload', askBrowser);
     return releaseGuard;
   }, [isChanged]);

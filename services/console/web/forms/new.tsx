@@ -1,22 +1,23 @@
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import { Loaded } from '../components/loaded.js';
+import { Loaded, onceLoaded } from '../components/loaded.js';
 import { notify } from '../components/notice.js';
 import { navigate, route, runAddress, scheduleAddress } from '../state/address.js';
 import { call } from '../state/call.js';
-import type { Job, Schedule } from '../state/calls.js';
-import { useWatch, type Watched } from '../state/live.js';
+import type { Job } from '../state/calls.js';
+import { useWatch } from '../state/live.js';
 import { namespace } from '../state/namespace.js';
 import { denialReason } from '../state/session.js';
 import { now } from '../state/time.js';
 import { f } from '../texts/form-texts.js';
 import { t } from '../texts/texts.js';
-import { changesOf, differing, draftOf, duplicateOf, jobOf, withMode } from './draft.js';
+import { draftOf, duplicateOf, jobOf, withMode } from './draft.js';
 import { isRecurring } from './field-table.js';
 import { JobForm } from './job-form.js';
 import { releaseGuard } from './leave-guard.js';
 import type { Problem } from './problems.js';
 import { isSame, type Values } from './values.js';
+import { newId } from '../state/new-id.js';
 
 /** Page that creates a job or a schedule: from nothing, or as a duplicate of the `run` or `schedule` in its address. */
 export function NewJobPage(): JSX.Element {
@@ -43,11 +44,6 @@ export function NewJobPage(): JSX.Element {
   );
 }
 
-/** Keeps a form open when later reads of its job fail. */
-function onceLoaded<T>(found: Watched<T>): Watched<T> {
-  return found.data === undefined ? found : { ...found, failure: undefined };
-}
-
 function Duplicate({ run, group, task }: { run: string | undefined; group: string; task: string }): JSX.Element {
   const ofRun = useWatch('AdminService/GetInstance', run === undefined ? undefined : { instance_id: run });
   const ofSchedule = useWatch(
@@ -66,13 +62,6 @@ function Duplicate({ run, group, task }: { run: string | undefined; group: strin
       {() => (why === undefined ? <NewJob start={duplicateOf(job, now.peek())} /> : <p class="failure">{why}</p>)}
     </Loaded>
   );
-}
-
-/** Returns a UUIDv7 by the clock of the console. `crypto.randomUUID` would need HTTPS. */
-function newId(): string {
-  const random = [...crypto.getRandomValues(new Uint8Array(18))].map((byte) => (byte % 16).toString(16)).join('');
-  const digits = Math.floor(now.peek()).toString(16).padStart(12, '0') + random;
-  return digits.replace(/(.{8})(.{4})(.{3})(.{3})/, '$1-$2-7$3-8$4-');
 }
 
 function NewJob(props: { start: Values }): JSX.Element {
@@ -95,51 +84,4 @@ function NewJob(props: { start: Values }): JSX.Element {
     return undefined;
   };
   return <JobForm start={start} button={f.submit} submit={submit} />;
-}
-
-/** Page that edits a schedule. It never overwrites a concurrent change without a confirmation. */
-export function EditSchedule({ group, task }: { group: string; task: string }): JSX.Element {
-  const found = useWatch('ScheduleService/GetSchedule', { node_group: group, task_id: task, live_only: true });
-  return (
-    <>
-      <header class="page-head">
-        <h1>
-          {t.edit}: <span class="name">{task}</span>
-        </h1>
-        <a class="button" href={scheduleAddress(group, task)}>
-          {t.back}
-        </a>
-      </header>
-      <Loaded watched={onceLoaded(found)}>
-        {({ schedule = {} }) =>
-          schedule.payloads_hidden === true ? (
-            <p class="failure">{denialReason('payloads', group)}</p>
-          ) : (
-            <ScheduleEditor schedule={schedule} group={group} task={task} />
-          )
-        }
-      </Loaded>
-    </>
-  );
-}
-
-function ScheduleEditor(props: { schedule: Schedule; group: string; task: string }): JSX.Element {
-  const { group, task } = props;
-  // Keep the schedule as it was when the form was opened.
-  const [schedule] = useState(props.schedule);
-  const [before] = useState(() => draftOf(schedule.job ?? {}));
-  const submit = async (draft: Values): Promise<Problem | undefined> => {
-    const { job, fields } = changesOf(before, draft);
-    if (fields.length === 0) return { path: '', text: t.nothingChanged };
-    // The tracker refuses to overwrite a version of which the form has not warned.
-    const request = { node_group: group, task_id: task, job, fields, version: props.schedule.version ?? 0 };
-    const { warnings = [] } = await call('ScheduleService/UpdateSchedule', request);
-    releaseGuard();
-    notify({ text: [t.saved, ...warnings].join(' · ') });
-    navigate(scheduleAddress(group, task));
-    return undefined;
-  };
-  const changed = differing(schedule.job ?? {}, props.schedule.job ?? {}).filter((name) => name !== 'instance_id');
-  const warning = props.schedule.version === schedule.version ? undefined : f.changedMeanwhile(changed.join(', '));
-  return <JobForm start={before} warning={warning} isEdit button={t.save} submit={submit} />;
 }

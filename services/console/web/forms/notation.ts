@@ -1,11 +1,12 @@
 import { formatDuration, parseDuration } from '../../../../shared/time/duration.js';
 import { Unparsed } from './values.js';
+import { parseWallTime, wallTime } from '../zones.js';
 
 /** The way in which a value is written in a text input. */
 interface Notation {
   /** Returns undefined if the text is no value. */
-  parse: (text: string) => unknown;
-  format: (value: never) => string;
+  parse: (text: string, zone: string) => unknown;
+  format: (value: never, zone: string) => string;
 }
 
 const whole: Notation = {
@@ -19,19 +20,12 @@ const duration: Notation = {
 
 function listOf({ parse, format }: Notation): Notation {
   return {
-    parse: (text) => {
-      const values = (text.match(/[^\s,，]+/g) ?? []).map(parse);
+    parse: (text, zone) => {
+      const values = (text.match(/[^\s,，]+/g) ?? []).map((each) => parse(each, zone));
       return values.includes(undefined) ? undefined : values;
     },
-    format: (values: never[]) => values.map((value) => format(value)).join(', '),
+    format: (values: never[], zone) => values.map((value) => format(value, zone)).join(', '),
   };
-}
-
-/** Formats a time for an input of the type datetime-local, by the clock of the browser. */
-function localTime(ms: string): string {
-  const time = new Date(Number(ms));
-  const local = new Date(time.getTime() - time.getTimezoneOffset() * 60_000);
-  return local.toISOString().slice(0, local.getUTCSeconds() === 0 ? 16 : 19);
 }
 
 const text: Notation = { parse: String, format: String };
@@ -45,7 +39,10 @@ const notations = {
   wholes: listOf(whole),
   duration,
   durations: listOf(duration),
-  time: { parse: (typed) => [Date.parse(typed)].find(Number.isFinite), format: localTime },
+  time: {
+    parse: (typed, zone) => [parseWallTime(typed, zone)].find(Number.isFinite),
+    format: (ms: string, zone) => wallTime(Number(ms), zone),
+  },
 } satisfies Record<string, Notation>;
 
 export type NotationName = keyof typeof notations;
@@ -55,14 +52,14 @@ export function isNotation(name: string): name is NotationName {
 }
 
 /** Converts typed text to a value, to Unparsed, or to undefined if there is no text. */
-export function parseText(name: NotationName, typed: string): unknown {
+export function parseText(name: NotationName, typed: string, zone = 'UTC'): unknown {
   const given = name === 'exact' ? typed : typed.trim();
-  return given === '' ? undefined : (notations[name].parse(given) ?? new Unparsed(typed));
+  return given === '' ? undefined : (notations[name].parse(given, zone) ?? new Unparsed(typed));
 }
 
-export function formatValue(name: NotationName, value: unknown): string {
+export function formatValue(name: NotationName, value: unknown, zone = 'UTC'): string {
   if (value instanceof Unparsed) return value.text;
-  return value === undefined ? '' : notations[name].format(value as never);
+  return value === undefined ? '' : notations[name].format(value as never, zone);
 }
 
 /** Gives an edited text the CRLF of its original, which a textarea turns into LF. */

@@ -1,10 +1,7 @@
-import { voidSettings } from '../../../../shared/job/warnings/void-settings.js';
-import { fromBase64, jsonProblem, textOfBytes } from '../payload.js';
 import type { Failure } from '../state/call.js';
 import { f } from '../texts/form-texts.js';
-import { t } from '../texts/texts.js';
-import { filledPairs, jobOf } from './draft.js';
-import { conditionTable, edgeTable, type Field, isRecurring, isShown, jobTable, stepTable } from './field-table.js';
+import { filledPairs } from './draft.js';
+import { conditionTable, edgeTable, type Field, isShown, jobTable, stepTable } from './field-table.js';
 import { cycleOf, nameOf } from './step-drafts.js';
 import { listAt, Unparsed, valueAt, type Values } from './values.js';
 
@@ -30,7 +27,7 @@ function placesIn(table: readonly Field[], draft: Values, base: string, step?: V
   return table.filter((field) => isShown(field, draft, step)).map((field) => ({ path: base + field.path, field }));
 }
 
-function placesOf(job: Values, base = '', parent?: Values): Place[] {
+export function placesOf(job: Values, base = '', parent?: Values): Place[] {
   const own = placesIn(jobTable, job, base, parent);
   if (job['_kind'] !== 'workflow') return own;
   const ofSteps = listAt(job, 'workflow.steps').flatMap((step, index) => {
@@ -64,7 +61,11 @@ function problemAt(draft: Values, { path, field }: Place): string | undefined {
     const steps = listAt(draft, path.replace(/\d+\.name$/, ''));
     return steps.find((step) => step['name'] === value) === owner ? undefined : f.sameStep(value as string);
   }
-  if (field.input !== 'pairs' || !Array.isArray(value)) return undefined;
+  return field.input === 'pairs' && Array.isArray(value) ? pairsProblem(value) : undefined;
+}
+
+/** Returns why these rows are no map, if a name is missing or repeated. */
+export function pairsProblem(value: unknown): string | undefined {
   const names = filledPairs(value).map(([name]) => name);
   const repeated = names.find((name, index) => names.indexOf(name) < index);
   return names.includes('') ? f.noName : repeated && f.sameName(repeated);
@@ -83,22 +84,6 @@ export function problemsOf(draft: Values): Problem[] {
     const text = problemAt(draft, place);
     return text === undefined ? [] : [{ path: place.path, text }];
   });
-}
-
-/** Returns warnings for values that are valid but probably mistakes. */
-export function warningsFor(draft: Values, before: Values, now: number): string[] {
-  const payloadsOf = (job: Values): unknown[] =>
-    placesOf(job).flatMap(({ path, field }) => (field?.input === 'payload' ? [valueAt(job, path) ?? ''] : []));
-  const known = new Set(payloadsOf(before));
-  const broken = payloadsOf(draft)
-    .filter((payload) => !known.has(payload))
-    .flatMap((payload) => jsonProblem(textOfBytes(fromBase64(payload as string)) ?? '') ?? []);
-  const hasPassed = draft['_when'] === 'at' && !isRecurring(draft) && Number(draft['trigger_time']) < now;
-  return [
-    ...broken.map((why) => t.invalidJson(why)),
-    ...(hasPassed ? [f.timeHasPassed] : []),
-    ...voidSettings(jobOf(draft)),
-  ];
 }
 
 /** Writes the ways in which messages name a step as paths with its index. */

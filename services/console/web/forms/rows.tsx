@@ -4,9 +4,43 @@ import { f } from '../texts/form-texts.js';
 import { pairsOf } from './draft.js';
 import type { Control } from './inputs.js';
 import { withLineEndsOf } from './notation.js';
+import { useForm } from './form-state.js';
+import { valueAt } from './values.js';
+
+interface RowsProps extends Pick<Control, 'path' | 'label' | 'value' | 'set'> {
+  field: Pick<Control['field'], 'input'>;
+  attributes?: Control['attributes'];
+  /** Renders a further control of a row. */
+  extraOf?: (name: string, index: number) => JSX.Element;
+}
+
+/** The variables of a script, each with its mark as plain. */
+export function Variables(props: Control): JSX.Element {
+  const form = useForm();
+  const path = props.path.replace(/environment$/, 'plain_variables');
+  const plain = (valueAt(form.draft, path) ?? []) as string[];
+  const mark = (names: string[]): void => form.set(path, names.length === 0 ? undefined : names);
+  const set = (rows: unknown): void => {
+    props.set(rows);
+    mark(plain.filter((name) => pairsOf(rows).some(([each]) => each === name)));
+  };
+  const extraOf = (name: string, index: number): JSX.Element => (
+    <label class="check">
+      <input
+        type="checkbox"
+        aria-label={`${props.label} ${index + 1} ${f.plain}`}
+        disabled={name === ''}
+        checked={plain.includes(name)}
+        onChange={() => mark(plain.includes(name) ? plain.filter((each) => each !== name) : [...plain, name])}
+      />
+      {f.plain}
+    </label>
+  );
+  return <Rows {...props} set={set} extraOf={extraOf} />;
+}
 
 /** Input of a list or a map, with a row for each entry. So an entry may have any character, also a line break. */
-export function Rows({ field, path, label, value, set, attributes }: Control): JSX.Element {
+export function Rows({ field, path, label, value, set, attributes, extraOf }: RowsProps): JSX.Element {
   const isMap = field.input === 'pairs';
   const rows: (readonly string[])[] = isMap ? pairsOf(value) : ((value ?? []) as string[]).map((text) => [text]);
   const change = (next: (readonly string[])[]): void => set(next.length === 0 ? undefined : isMap ? next : next.flat());
@@ -41,6 +75,7 @@ export function Rows({ field, path, label, value, set, attributes }: Control): J
             const isName = isMap ? column === 0 : field.input === 'names';
             return isName ? <input key={id} {...cell} autocomplete="off" /> : <textarea key={id} {...cell} rows={1} />;
           })}
+          {extraOf?.(row[0] ?? '', index)}
           <button
             type="button"
             class="quiet icon-only"

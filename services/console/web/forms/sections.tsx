@@ -58,7 +58,7 @@ export function Folded(
   const [title, standard] = f.sections[section];
   const values = fields.flatMap((field) => {
     const value = valueAt(draft, base + field.path);
-    const lines = value === 'none' && field.input === 'mode' ? [] : linesOf(field, value);
+    const lines = value === 'none' && field.input === 'mode' ? [] : linesOf(field, value, draft);
     const { label } = textsOf(field);
     if (lines.length === 0) return [];
     if (field.input === 'mode') return draft['_when'] === 'cron' && field.name === '_when' ? [] : lines;

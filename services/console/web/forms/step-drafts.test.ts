@@ -1,10 +1,13 @@
 import { describe, expect, it, vi } from 'vitest';
 import { changesOf, draftOf, jobOf } from './draft.js';
 import { problemsOf } from './problems.js';
-import { hasHiddenValues, withNewStep, withoutStep } from './step-drafts.js';
+import { hasHiddenValues, withNewStep } from './step-drafts.js';
 import { listAt, type Values, withValue } from './values.js';
+import { lostConditions, withoutStep } from './step-order.js';
 
 vi.mock('../state/preferences.js', () => ({ preferences: { value: { language: 'en' } } }));
+
+const editOf = (from: Values, to: Values): ReturnType<typeof changesOf> => changesOf(jobOf(from), jobOf(to));
 
 const job = {
   task_id: 'nightly',
@@ -45,12 +48,12 @@ const job = {
 const before = draftOf(job);
 const steps = listAt(before, 'workflow.steps');
 const withSteps = (changed: readonly Values[]): Values => withValue(before, 'workflow.steps', changed);
-const saved = (draft: Values): unknown => changesOf(before, draft).job['workflow'];
+const saved = (draft: Values): unknown => editOf(before, draft).job['workflow'];
 const renamed = (draft: Values, name: string | undefined): Values => withValue(draft, 'workflow.steps.0.name', name);
 
 describe('an edit of a workflow', () => {
   it('changes nothing that was not touched', () => {
-    expect(changesOf(before, { ...before })).toEqual({ job: {}, fields: [] });
+    expect(editOf(before, { ...before })).toEqual({ job: {}, fields: [] });
     expect(jobOf(before)).toEqual(job);
   });
 
@@ -70,6 +73,24 @@ describe('an edit of a workflow', () => {
     const workflow = saved(withSteps(withoutStep(steps, 'load')));
     expect(workflow).toMatchObject({ steps: [{ name: 'call' }, { name: 'check', after: [{ step: 'call' }] }] });
     expect(JSON.stringify(workflow)).not.toMatch(/load|for_each/);
+  });
+
+  const [a, b, gone] = [{ step: 'a' }, { step: 'b' }, { step: 'gone' }];
+  const always = { when: 'EDGE_WHEN_ALWAYS' };
+  const large = { ...a, conditions: [{ above: 1 }] };
+  it.each<[removed: Values, next: Values, then: Values, warnings: number]>([
+    [{ after: [large] }, { after: [gone] }, { after: [large] }, 0],
+    [{ after: [a, b] }, { after: [gone], any: true }, { after: [a, b] }, 0],
+    [{ after: [a, b], any: true }, { after: [gone] }, { after: [a, b], any: true }, 0],
+    [{ after: [a] }, { after: [gone, { ...a, ...always }] }, { after: [a] }, 0],
+    [{ after: [large] }, { after: [{ ...gone, ...always }] }, { after: [{ ...a, ...always }] }, 0],
+    [{ after: [a] }, { after: [{ ...gone, when: 'EDGE_WHEN_FAILURE' }] }, { after: [a] }, 1],
+    [{ after: [a] }, { after: [gone], input: 'gone' }, { after: [a] }, 1],
+    [{ after: [large] }, { after: [gone, b] }, { after: [b, large] }, 1],
+  ])('passes %j on to %j', (removed, next, then, warnings) => {
+    const both = [{ _key: 'gone', ...removed }, next] as const;
+    expect(withoutStep(both, 'gone')).toEqual([then]);
+    expect(lostConditions(both, both[0])).toHaveLength(warnings);
   });
 
   it('adds a step after another one', () => {

@@ -30,11 +30,6 @@ export function withNewStep(steps: readonly Values[], before?: number): Values[]
   return steps.toSpliced((before ?? steps.length) + 1, 0, added);
 }
 
-/** Removes a step, and the edges that lead to it. */
-export function withoutStep(steps: readonly Values[], key: string): Values[] {
-  return steps.filter((step) => keyOf(step) !== key).map((step) => withoutEdge(step, key));
-}
-
 /** Removes the edge from `before` to this step, and the input or the items that came along it. */
 export function withoutEdge(step: Values, before: string): Values {
   const after = listAt(step, 'after').filter((edge) => edge['step'] !== before);

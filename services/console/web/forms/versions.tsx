@@ -12,6 +12,7 @@ import { ActionButton, ask } from '../components/dialog.js';
 import { Time } from '../components/text.js';
 import { SideBySide } from './side-by-side.js';
 import { listAt, valueAt, type Values, withValue } from './values.js';
+import { changeTexts } from '../texts/change-texts.js';
 
 /** Decodes the payload of a job to text, for comparison. */
 function withTextPayload({ payload = '', ...job }: Job): object {
@@ -33,8 +34,15 @@ function withoutScripts(job: Values, texts: Map<string, string>, prefix = ''): V
   return withValue({ ...job, ...(text !== undefined && { script }) }, 'workflow.steps', steps[0] && steps);
 }
 
-/** Lists what differs between two versions. Scripts stand side by side. */
-function Changes({ before, after, isOpen }: { before: Job; after: Job; isOpen: boolean }): JSX.Element {
+/** Lists what differs between two versions. Scripts stand side by side, and the paths in `values` get the `note`. */
+function Changes(props: {
+  before: Job;
+  after: Job;
+  isOpen: boolean;
+  values: readonly string[];
+  note: string;
+}): JSX.Element {
+  const { before, after, isOpen, values, note } = props;
   const [old, now] = [new Map<string, string>(), new Map<string, string>()];
   const fields = changesOf(withoutScripts(before, old), withoutScripts(after, now));
   const scripts = [...new Set([...old.keys(), ...now.keys()])].filter((path) => old.get(path) !== now.get(path));
@@ -47,6 +55,12 @@ function Changes({ before, after, isOpen }: { before: Job; after: Job; isOpen: b
             <dd>
               {from !== '' && <del>{shortened(from, 200)}</del>} {to !== '' && <ins>{shortened(to, 200)}</ins>}
             </dd>
+          </div>
+        ))}
+        {values.map((path) => (
+          <div key={path}>
+            <dt class="code">{path}</dt>
+            <dd>{note}</dd>
           </div>
         ))}
       </dl>
@@ -70,22 +84,26 @@ function ScriptChange(props: { label: string; from: string; to: string; isOpen: 
 /** Version history of a schedule, with authors and a button to revert. */
 export function VersionList({ schedule }: { schedule: Schedule }): JSX.Element | null {
   const { node_group: group = '', task_id: task = '' } = schedule.job ?? {};
-  const found = useWatch('ScheduleService/ListScheduleVersions', { node_group: group, task_id: task });
+  const which = { node_group: group, task_id: task };
+  const found = useWatch('ScheduleService/ListScheduleVersions', which);
   const versions = found.data?.versions ?? [];
   const [current] = versions;
   if (current?.job === undefined || versions.length < 2) return null;
   const now = current.job;
-  const goBack = (job: Job): void => {
-    const fields = changesOf(now, job);
+  const goBack = (job: Job, index: number): void => {
+    const values = new Set(versions.slice(0, index).flatMap((each) => each.changed_values ?? []));
     ask({
       title: t.backTitle(task),
-      body: <Changes before={now} after={job} isOpen />,
+      body: (
+        <>
+          <Changes before={now} after={job} isOpen values={[...values]} note={changeTexts.valueRestored} />
+          {schedule.owner && <p class="warn">{changeTexts.owned(schedule.owner)}</p>}
+        </>
+      ),
       button: t.backToThis,
       run: async () => {
-        // Steps are shown one by one, but only a whole workflow can be updated.
-        const names = [...new Set(fields.map(({ name }) => name.replace(/\..*/, '')))];
-        const request = { node_group: group, task_id: task, fields: names, version: schedule.version ?? 0 };
-        const { warnings = [] } = await call('ScheduleService/UpdateSchedule', { ...request, job: job as object });
+        const numbers = { version: num(current.version), restore_version: num(versions[index]?.version) };
+        const { warnings = [] } = await call('ScheduleService/UpdateSchedule', { ...which, ...numbers });
         return { text: [t.saved, ...warnings].join(' · ') };
       },
     });
@@ -94,7 +112,7 @@ export function VersionList({ schedule }: { schedule: Schedule }): JSX.Element |
     <section>
       <h2>{t.versions}</h2>
       <ol class="versions">
-        {versions.map(({ version, created_at: at, caller = '', job = {} }, i) => {
+        {versions.map(({ version, created_at: at, caller = '', job = {}, changed_values: values = [] }, i) => {
           const before = versions[i + 1]?.job;
           return (
             <li key={version}>
@@ -104,14 +122,14 @@ export function VersionList({ schedule }: { schedule: Schedule }): JSX.Element |
               {before === undefined ? (
                 <span class="soft">{i === versions.length - 1 ? t.firstVersion : ''}</span>
               ) : (
-                <Changes before={before} after={job} isOpen={i === 0} />
+                <Changes before={before} after={job} isOpen={i === 0} values={values} note={changeTexts.valueChanged} />
               )}
               {i > 0 && (
                 <ActionButton
                   method="ScheduleService/UpdateSchedule"
                   group={group}
                   class="small"
-                  onClick={() => goBack(job)}
+                  onClick={() => goBack(job, i)}
                 >
                   {t.backToThis}…
                 </ActionButton>

@@ -7,9 +7,10 @@ import { Steps } from '../workflow/steps-view.js';
 import { focusInput, useForm } from './form-state.js';
 import { Note } from './inputs.js';
 import { stepsProblem } from './problems.js';
-import { cycleOf, drawnStep, keyOf, nameOf, withNewStep, withoutStep } from './step-drafts.js';
+import { cycleOf, drawnStep, keyOf, nameOf, withNewStep } from './step-drafts.js';
 import { StepForm } from './step-form.js';
-import { listAt, valueAt } from './values.js';
+import { listAt, valueAt, type Values } from './values.js';
+import { changedWaits, lostConditions, withoutStep } from './step-order.js';
 
 /** Edits the steps of a workflow: one at a time, beside a drawing of all. A nested workflow takes the place of its own. */
 export function WorkflowForm(): JSX.Element {
@@ -26,7 +27,13 @@ export function WorkflowForm(): JSX.Element {
     return Promise.resolve(undefined);
   };
   const askRemove = (key: string): void =>
-    ask({ title: f.removeTitle(name), body: null, button: f.removeStep, isDangerous: true, run: () => remove(key) });
+    ask({
+      title: f.removeTitle(name),
+      body: <Removal steps={steps} step={current ?? {}} />,
+      button: f.removeStep,
+      isDangerous: true,
+      run: () => remove(key),
+    });
   const problem = problems.find((each) => each.path === path)?.text ?? (current && stepsProblem(steps));
   return (
     <>
@@ -41,6 +48,7 @@ export function WorkflowForm(): JSX.Element {
             opened={current === undefined ? '' : keyOf(current)}
             nameOf={(key) => nameOf(steps, key)}
             cycle={cycleOf(steps)}
+            mustFit
           />
         )}
         <div class="field" data-path={path} tabIndex={-1}>
@@ -58,6 +66,22 @@ export function WorkflowForm(): JSX.Element {
       ) : (
         <p class="card step-form hint">{f.stepsHelp}</p>
       )}
+    </>
+  );
+}
+
+/** Says what the removal of a step does to those after it. */
+function Removal({ steps, step }: { steps: readonly Values[]; step: Values }): JSX.Element {
+  return (
+    <>
+      {changedWaits(steps, withoutStep(steps, keyOf(step))).map((text) => (
+        <p key={text}>{text}</p>
+      ))}
+      {lostConditions(steps, step).map((text) => (
+        <p key={text} class="warn">
+          {text}
+        </p>
+      ))}
     </>
   );
 }

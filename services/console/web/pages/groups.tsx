@@ -114,13 +114,13 @@ function Buttons({ queue }: { queue: Queue }): JSX.Element {
   const set = async (): Promise<{ text: string }> => {
     const limits = { paused: !wasHeld, ...(queue.limits?.max_running === 0 ? { max_running: -1 } : {}) };
     await call('AdminService/SetGroupLimits', { node_group: name, limits });
-    return { text: wasHeld ? t.isReleased(name) : t.isHeld(name) };
+    return { text: wasHeld ? t.groupResumed(name) : t.groupPaused(name) };
   };
   const toggle = (): void =>
     ask({
-      title: wasHeld ? t.releaseTitle(name) : t.holdTitle(name),
-      body: <p>{wasHeld ? t.releaseHelp(formatCount(num(queue.ready))) : t.holdHelp}</p>,
-      button: wasHeld ? t.release : t.hold,
+      title: wasHeld ? t.resumeGroupTitle(name) : t.pauseGroupTitle(name),
+      body: <p>{wasHeld ? t.resumeGroupHelp(formatCount(num(queue.ready))) : t.pauseGroupHelp}</p>,
+      button: wasHeld ? t.resume : t.pause,
       run: set,
     });
   return (
@@ -134,7 +134,7 @@ function Buttons({ queue }: { queue: Queue }): JSX.Element {
         {t.limits}
       </ActionButton>
       <ActionButton method="AdminService/SetGroupLimits" group={name} class="small" onClick={toggle}>
-        {wasHeld ? t.release : t.hold}
+        {wasHeld ? t.resume : t.pause}
       </ActionButton>
     </div>
   );

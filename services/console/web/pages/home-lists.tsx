@@ -93,7 +93,14 @@ export function RunningNow(): JSX.Element {
             </a>
             <Progress run={run} />
             <span class="soft">
-              <RunDuration run={run} />
+              {/* A workflow gets a new attempt with each restart of its worker. */}
+              {run.job?.type === 'lts.workflow' ? (
+                <>
+                  {t.accepted} <RelativeTime at={num(run.created_at)} />
+                </>
+              ) : (
+                <RunDuration run={run} />
+              )}
             </span>
           </li>
         ))}

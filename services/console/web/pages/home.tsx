@@ -67,7 +67,7 @@ function Cards({ queues, nodes }: { queues: readonly Queue[]; nodes: readonly No
   const failed = useFailedLastHour();
   const sum = (field: 'ready' | 'executing' | 'free_slots' | 'workers' | 'feedback'): number =>
     queues.reduce((all, queue) => all + num(queue[field]), 0);
-  const threads = nodes.reduce((all, node) => all + num(node.work_threads), 0);
+  const threads = nodes.reduce((all, node) => all + (node.coordinator ? 0 : num(node.work_threads)), 0);
   const cards = [
     {
       title: t.failedLastHour,
@@ -88,14 +88,14 @@ function Cards({ queues, nodes }: { queues: readonly Queue[]; nodes: readonly No
       value: formatCount(sum('executing')),
       href: addressOf('runs', { state: 'running' }),
       isBad: false,
-      hint: t.ofSlots(formatCount(threads)),
+      hint: t.withWorkflows,
     },
     {
       title: t.workers,
       value: formatCount(sum('workers')),
       href: 'nodes',
       isBad: sum('workers') === 0 && queues.length > 0,
-      hint: t.freeSlots(formatCount(sum('free_slots'))),
+      hint: t.freeOfSlots(formatCount(sum('free_slots')), formatCount(threads)),
     },
     { title: t.owed, value: formatCount(sum('feedback')), href: 'groups', isBad: false, hint: '' },
   ];

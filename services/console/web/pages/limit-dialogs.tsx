@@ -7,11 +7,19 @@ import { call, CallError } from '../state/call.js';
 import type { Key, Queue } from '../state/calls.js';
 import { keyTexts } from '../texts/key-texts.js';
 import { t } from '../texts/texts.js';
+import { overwriteGuard } from '../state/overwrite-guard.js';
 
 /** The limits of a dialog as typed, by field. */
 type Typed = Record<string, string>;
 
 const textOf = (value: number | string | boolean | undefined): string => (value === undefined ? '' : String(value));
+
+function textsOf<Name extends string>(
+  limits: Partial<Record<Name, number | string | boolean>> = {},
+  names: readonly Name[],
+): Typed {
+  return Object.fromEntries(names.map((field) => [field, textOf(limits[field])]));
+}
 
 /** Parses a limit. An empty field removes it. */
 function limitOf(typed = ''): number {
@@ -25,7 +33,8 @@ function limitOf(typed = ''): number {
 export function askGroupLimits({ node_group: name = '', limits = {} }: Queue): void {
   const labels = { ...t.limitNames, ...keyTexts().limitNames };
   const names = Object.keys(labels) as (keyof typeof labels)[];
-  const before: Typed = Object.fromEntries(names.map((field) => [field, textOf(limits[field])]));
+  const before = textsOf(limits, names);
+  const requireUnchanged = overwriteGuard(before, labels);
   const typed = { ...before };
   const flagLabels = { key_in_order: keyTexts().eachInOrder, even_starts: keyTexts().evenStarts };
   const flags: Partial<Record<keyof typeof flagLabels, boolean>> = {};
@@ -49,8 +58,10 @@ export function askGroupLimits({ node_group: name = '', limits = {} }: Queue): v
     ),
     button: t.save,
     run: async () => {
-      // Limits for each key are refused while an older tracker is registered, so only changed ones are sent.
-      const sent = names.filter((field) => field in t.limitNames || typed[field] !== before[field]);
+      const sent = names.filter((field) => typed[field] !== before[field]);
+      if (sent.length + Object.keys(flags).length === 0) return { text: t.nothingChanged };
+      const { queues = [] } = await call('AdminService/ListQueues', {});
+      requireUnchanged(textsOf(queues.find((queue) => queue.node_group === name)?.limits, names), sent);
       const change = {
         ...Object.fromEntries(sent.map((field) => [field, limitOf(typed[field])])),
         ...flags,
@@ -66,8 +77,10 @@ export function askGroupLimits({ node_group: name = '', limits = {} }: Queue): v
 export function askKeyLimits(group: string, { limit_key: key = '', own_limits: own = {} }: Key): void {
   const texts = keyTexts();
   const labels = { max_running: t.limitNames.max_running, starts_per_second: t.limitNames.starts_per_second };
-  const typed: Typed = { max_running: textOf(own.max_running), starts_per_second: textOf(own.starts_per_second) };
-  let order = textOf(own.in_order);
+  const names = ['max_running', 'starts_per_second', 'in_order'] as const;
+  const before = textsOf(own, names);
+  const typed = { ...before };
+  const requireUnchanged = overwriteGuard(before, { ...labels, in_order: texts.order });
   const orders = { '': texts.asEachKey, true: texts.inOrder, false: texts.anyOrder };
   ask({
     title: t.limitsTitle(key),
@@ -76,9 +89,9 @@ export function askKeyLimits(group: string, { limit_key: key = '', own_limits: o
         <LimitFields labels={labels} typed={typed} hint={texts.emptyLimit} />
         <label>
           <span>{texts.order}</span>
-          <select name="in_order" onChange={({ currentTarget }) => (order = currentTarget.value)}>
+          <select name="in_order" onChange={({ currentTarget }) => (typed['in_order'] = currentTarget.value)}>
             {Object.entries(orders).map(([value, text]) => (
-              <option key={value} value={value} selected={value === order}>
+              <option key={value} value={value} selected={value === before['in_order']}>
                 {text}
               </option>
             ))}
@@ -88,13 +101,19 @@ export function askKeyLimits(group: string, { limit_key: key = '', own_limits: o
     ),
     button: t.save,
     run: async () => {
+      const which = { node_group: group, limit_key: key };
+      const sent = names.filter((field) => typed[field] !== before[field]);
+      if (sent.length === 0) return { text: t.nothingChanged };
+      const stored = textsOf((await call('AdminService/ListKeys', which)).keys?.[0]?.own_limits, names);
+      requireUnchanged(stored, sent);
+      // Only `clear` removes an own order. It removes the other limits too, so they are sent again.
+      const clear = sent.includes('in_order') && typed['in_order'] === '';
+      const { in_order: order, ...numbers } = { ...(clear && stored), ...textsOf(typed, sent) };
       const limits = {
-        ...Object.fromEntries(Object.entries(typed).map(([field, text]) => [field, limitOf(text)])),
-        ...(order === '' ? {} : { in_order: order === 'true' }),
+        ...Object.fromEntries(Object.entries(numbers).map(([field, text]) => [field, limitOf(text)])),
+        ...(order && { in_order: order === 'true' }),
       };
-      // Only `clear` removes an own order.
-      const clear = order === '' && own.in_order !== undefined;
-      await call('AdminService/SetKeyLimits', { node_group: group, limit_key: key, limits, clear });
+      await call('AdminService/SetKeyLimits', { ...which, limits, clear });
       return { text: t.saved };
     },
   });

@@ -50,7 +50,7 @@ function NodeState({ node }: { node: Node }): JSX.Element {
 
 function Load({ node }: { node: Node }): JSX.Element | null {
   const threads = num(node.work_threads);
-  if (threads === 0) return null;
+  if (threads === 0 || node.coordinator) return null;
   return (
     <a class="load soft" href={addressOf('runs', { worker: node.node_id, state: 'running' })}>
       <meter value={num(node.running)} max={threads} aria-label={t.busySlots} /> {num(node.running)} / {threads}
@@ -69,6 +69,7 @@ function NodeDetails({ node }: { node: Node }): JSX.Element {
         </span>
       )}
       {node.release !== undefined && <span class="tag">{t.runsRelease(node.release)}</span>}
+      {node.coordinator && <span class="tag">{t.coordinator}</span>}
       {node.master && <span class="tag">{t.master}</span>}
       {node.tags?.map((tag) => (
         <span key={tag} class="tag">
@@ -165,7 +166,7 @@ function NodeList({ title, nodes }: { title: string; nodes: readonly Node[] }): 
   return (
     <section>
       <h2>
-        {title} <span class="soft">{nodes.filter((node) => !isGone(node)).length}</span>
+        {title} <span class="soft">{nodes.filter((node) => !isGone(node) && !node.coordinator).length}</span>
       </h2>
       <Table
         label={title}

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 import { formatCount } from '../format.js';
 import { CauseName } from '../components/cause-name.js';
-import { ActionButton, errorText } from '../components/dialog.js';
+import { ActionButton, ask, errorText } from '../components/dialog.js';
 import { Loaded } from '../components/loaded.js';
 import { notify } from '../components/notice.js';
 import { minuteText } from '../components/run-filters.js';
@@ -182,10 +182,17 @@ function RemainingRetries({ rerun, left, refused }: { rerun: Rerun; left: number
     void startRuns(rerun, waiting > 0 ? { TASK_WAITS: waiting } : {}).catch((error: unknown) =>
       notify({ text: errorText(error), isBad: true }),
     );
+  const confirm = (): void =>
+    ask({
+      title: t.againTitle(left),
+      body: <p>{rerun.isFromStart ? t.rerun.fromStart : t.rerun.onlyFailed}</p>,
+      button: t.runAgain,
+      run: () => (goOn(), Promise.resolve(undefined)),
+    });
   return (
     <p class="hint">
       {t.rerun.left(formatCount(left))}{' '}
-      <ActionButton method="JobService/RetryJobs" class="small" onClick={goOn}>
+      <ActionButton method="JobService/RetryJobs" class="small" onClick={confirm}>
         {t.rerun.goOn}
       </ActionButton>
     </p>

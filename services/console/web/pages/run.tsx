@@ -1,12 +1,11 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { formatFullTime, formatType } from '../format.js';
-import { ActionButton, ask, errorText } from '../components/dialog.js';
+import { ActionButton, ask } from '../components/dialog.js';
 import { Icon } from '../components/icon.js';
 import { Fact } from '../components/fact.js';
 import { Loaded } from '../components/loaded.js';
 import { Log } from '../components/log.js';
-import { notify } from '../components/notice.js';
 import { JobDetails } from '../components/job-details.js';
 import { PayloadField } from '../components/payload.js';
 import { cancelRuns, runAgain, runNow } from '../components/run-actions.js';
@@ -24,6 +23,9 @@ import { fromBase64, textOfBytes, toBase64 } from '../payload.js';
 import { denialReason } from '../state/session.js';
 import { t } from '../texts/texts.js';
 import { decisionOf, RunState, WaitCard } from '../workflow/waits.js';
+import { changeTexts } from '../texts/change-texts.js';
+import { OuterName } from '../workflow/outer-run.js';
+import { DuplicateLink } from '../components/duplicate-link.js';
 
 /** Page of one run: wait causes, attempts, log and actions. */
 export function Run({ id }: { id: string }): JSX.Element {
@@ -73,7 +75,7 @@ function RunDetails({ run }: { run: RunData }): JSX.Element {
       {!isWorkflow && num(run.attempt) > 0 && denialReason('AdminService/ListLogs', job.node_group) === undefined && (
         <Log key={id} id={id} attempts={num(run.attempt)} isLive={isLive(run)} />
       )}
-      <JobDetails job={job} run={id} />
+      <JobDetails job={job} />
     </>
   );
 }
@@ -109,7 +111,9 @@ function Facts({ run }: { run: RunData }): JSX.Element {
       )}
       {run.parent !== undefined && (
         <Fact name={t.partOf}>
-          <a href={runAddress(run.parent)}>{t.openRun}</a>
+          <a href={runAddress(run.parent)}>
+            <OuterName id={run.parent} />
+          </a>
         </Fact>
       )}
       {run.retried_as !== undefined && (
@@ -146,7 +150,24 @@ function Progress({ run }: { run: RunData }): JSX.Element | null {
   );
 }
 
-const notifyFailure = (error: unknown): void => notify({ text: errorText(error), isBad: true });
+function askRunNow(run: RunData): void {
+  const title = changeTexts.runNowTitle(run.job?.task_id ?? '');
+  ask({ title, body: <p>{changeTexts.hurryHelp}</p>, button: t.runNow, run: () => runNow(run) });
+}
+
+function RepeatWarning({ run }: { run: RunData }): JSX.Element {
+  return <p class="warn">{stateOf(run) === 'SUCCEEDED' ? changeTexts.repeatsSuccess : changeTexts.repeatsAll}</p>;
+}
+
+function askAgain(run: RunData, isOnlyFailed: boolean): void {
+  ask({
+    title: changeTexts.againTitle(run.job?.task_id ?? ''),
+    body: isOnlyFailed ? <p>{t.rerun.onlyFailed}</p> : <RepeatWarning run={run} />,
+    button: t.runAgain,
+    isDangerous: !isOnlyFailed,
+    run: () => runAgain(run, { only_failed: isOnlyFailed }),
+  });
+}
 
 function Buttons({ run }: { run: RunData }): JSX.Element {
   const { approval, signal } = run.job?.wait ?? {};
@@ -156,30 +177,24 @@ function Buttons({ run }: { run: RunData }): JSX.Element {
     return (
       <div class="buttons">
         {mayHurry && (
-          <ActionButton
-            method="JobService/RunNow"
-            group={run.job?.node_group}
-            onClick={() => void runNow(run).then(notify, notifyFailure)}
-          >
+          <ActionButton method="JobService/RunNow" group={run.job?.node_group} onClick={() => askRunNow(run)}>
             {t.runNow}
           </ActionButton>
         )}
         <ActionButton method="JobService/CancelJob" group={run.job?.node_group} onClick={() => cancelRuns([run])}>
           {t.cancel}
         </ActionButton>
+        <DuplicateLink job={run.job} run={run.instance_id} />
       </div>
     );
-  const again = (change: Parameters<typeof runAgain>[1] = {}): void => {
-    runAgain(run, change).then(notify, notifyFailure);
-  };
   const hasFailed = stateOf(run) !== 'SUCCEEDED';
   return (
     <div class="buttons">
       <ActionButton
         method="JobService/RetryJobs"
         group={run.job?.node_group}
-        class="primary"
-        onClick={() => again({ only_failed: hasFailed })}
+        class={hasFailed ? 'primary' : ''}
+        onClick={() => askAgain(run, hasFailed)}
         title={hasFailed ? t.rerun.onlyFailed : t.rerun.fromStart}
       >
         <Icon name="again" />
@@ -189,7 +204,7 @@ function Buttons({ run }: { run: RunData }): JSX.Element {
         <ActionButton
           method="JobService/RetryJobs"
           group={run.job?.node_group}
-          onClick={() => again()}
+          onClick={() => askAgain(run, false)}
           title={t.rerun.fromStart}
         >
           {t.rerun.startOver}
@@ -198,6 +213,7 @@ function Buttons({ run }: { run: RunData }): JSX.Element {
       <ActionButton method="JobService/RetryJobs" group={run.job?.node_group} onClick={() => askPayload(run)}>
         {t.withOtherPayload}
       </ActionButton>
+      <DuplicateLink job={run.job} run={run.instance_id} />
     </div>
   );
 }
@@ -208,7 +224,12 @@ function askPayload(run: RunData): void {
   const chosen = { text: text ?? '' };
   ask({
     title: t.withOtherPayload,
-    body: <PayloadEditor chosen={chosen} isBinary={text === undefined} />,
+    body: (
+      <>
+        <RepeatWarning run={run} />
+        <PayloadEditor chosen={chosen} isBinary={text === undefined} />
+      </>
+    ),
     button: t.runAgain,
     run: () => runAgain(run, { payload: toBase64(chosen.text) }),
   });

@@ -7,6 +7,7 @@ import { type ChosenRights, toChoice, toRoles } from '../rights.js';
 import { call } from '../state/call.js';
 import type { Response } from '../state/calls.js';
 import { t } from '../texts/texts.js';
+import { overwriteGuard } from '../state/overwrite-guard.js';
 
 export type User = NonNullable<Response<'UserService/ListUsers'>['users']>[number];
 
@@ -39,15 +40,18 @@ export function askNewUser({ isFirst = false } = {}): void {
 /** Opens the dialog that edits a user. */
 export function askEditUser({ name = '', roles = [] }: User): void {
   const chosen: UserFormValues = { name, password: '', ...toChoice(roles) };
+  const requireUnchanged = overwriteGuard({ roles: roles.join(' ') }, { roles: t.rights });
   ask({
     title: t.changeUserTitle(name),
     body: <UserFields chosen={chosen} isNew={false} />,
     button: t.save,
     run: async () => {
       const change = toRoles(chosen);
-      const isSame = chosen.password === '' && change.toSorted().join(' ') === roles.toSorted().join(' ');
-      if (isSame) return { text: t.nothingChanged };
-      await call('UserService/SetUser', { name, password: chosen.password, roles: change });
+      const isSame = change.toSorted().join(' ') === roles.toSorted().join(' ');
+      if (isSame && chosen.password === '') return { text: t.nothingChanged };
+      const stored = (await call('UserService/ListUsers', {})).users?.find((user) => user.name === name);
+      requireUnchanged({ roles: stored?.roles?.join(' ') ?? '' }, isSame ? [] : ['roles']);
+      await call('UserService/SetUser', { name, password: chosen.password, roles: isSame ? [] : change });
       return { text: t.userChanged(name) };
     },
   });

@@ -19,6 +19,9 @@ const pauseMs = { live: 3_000, idle: 20_000 };
 /** Maximum number of schedules whose runs are kept. */
 const maxKept = 1_000;
 
+/** Stands for runs that have not been read yet. */
+export const unread: readonly Run[] = [];
+
 const kept = new Map<string, Signal<readonly Run[]>>();
 session.subscribe((who) => who === undefined && kept.clear());
 /** Queue that serializes the searches, so that a long list does not flood the cluster. */
@@ -26,10 +29,10 @@ let queue: Promise<unknown> = Promise.resolve();
 /** Number of runs that the user has started on this page. Each makes the rows in view read again. */
 export const startedRuns = signal(0);
 
-/** Returns the last runs of a schedule, the newest first. Empty until its row has been in view. */
+/** Returns the last runs of a schedule, the newest first. `unread` until its row has been in view. */
 export function recentRunsOf({ job }: Schedule): Signal<readonly Run[]> {
   const key = `${job?.node_group} ${job?.task_id}`;
-  const runs = kept.get(key) ?? signal<readonly Run[]>([]);
+  const runs = kept.get(key) ?? signal<readonly Run[]>(unread);
   kept.delete(key);
   kept.set(key, runs);
   if (kept.size > maxKept) kept.delete(kept.keys().next().value ?? '');
@@ -79,7 +82,7 @@ export function ScheduleMark({ schedule, runs }: { schedule: Schedule; runs: rea
     );
   return (
     <Mark {...(last === undefined ? { colour: 'WAITING', icon: 'clock' } : lookOf(last))}>
-      {t.scheduleStates.ACTIVE}
+      {runs === unread ? `${t.loading}…` : num(last?.failed_steps) > 0 ? t.failing : t.scheduleStates.ACTIVE}
     </Mark>
   );
 }

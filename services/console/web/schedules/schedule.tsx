@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { formatCount, formatFire, formatTime, formatType } from '../format.js';
+import { formatCount, formatFire, formatTime, formatType, zoneMark } from '../format.js';
 import { firesWhen } from '../firing.js';
 import { JobDetails } from '../components/job-details.js';
 import { Fact } from '../components/fact.js';
@@ -16,11 +16,14 @@ import { num, type Job, type Run, type Schedule as ScheduleData } from '../state
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
 import { isOverdue } from './choices.js';
-import { ScheduleMark } from './recent-runs.js';
+import { ScheduleMark, unread } from './recent-runs.js';
+import { inputZone } from '../zones.js';
+import { DuplicateLink } from '../components/duplicate-link.js';
 
 /** Formats the scheduled time of a run, or its due time. */
-function timeOf(run: Run): string {
-  return formatTime(num(run.scheduled_time) || num(run.due_at));
+function timeOf(run: Run, { job }: ScheduleData): string {
+  const at = num(run.scheduled_time) || num(run.due_at);
+  return formatTime(at) + zoneMark(at, inputZone(job));
 }
 
 /** Page of one schedule: last runs, next fire times and versions. */
@@ -40,11 +43,19 @@ export function Schedule({ group, task }: { group: string; task: string }): JSX.
             <h1>
               <ScheduleMark
                 schedule={schedule}
-                runs={[...(runs.data?.instances ?? []), ...(schedule.last_runs ?? [])]}
+                runs={
+                  runs.data === undefined && runs.failure === undefined
+                    ? unread
+                    : [...(runs.data?.instances ?? []), ...(schedule.last_runs ?? [])]
+                }
               />
               <span class="name">{task}</span>
             </h1>
-            {num(schedule.ended_at) === 0 && <ScheduleButtons schedule={schedule} />}
+            {num(schedule.ended_at) === 0 ? (
+              <ScheduleButtons schedule={schedule} />
+            ) : (
+              <DuplicateLink job={schedule.job} />
+            )}
           </header>
           <About job={schedule.job} />
           <Facts schedule={schedule} group={group} />
@@ -77,14 +88,16 @@ function LastRuns({ runs, schedule }: { runs: readonly Run[]; schedule: Schedule
   if (runs.length + gone.length === 0) return <p class="hint">{t.neverRan}</p>;
   return (
     <>
-      {runs.length > 0 && <RunTable runs={runs} label={t.lastRuns} title={t.scheduledFor} nameOf={timeOf} />}
+      {runs.length > 0 && (
+        <RunTable runs={runs} label={t.lastRuns} title={t.scheduledFor} nameOf={(run) => timeOf(run, schedule)} />
+      )}
       {gone.length > 0 && (
         <>
           <p class="hint">{t.onlyEndsKept}</p>
           <ol class="times">
             {gone.map((run) => (
               <li key={run.instance_id}>
-                <StateMark run={run} /> {timeOf(run)}
+                <StateMark run={run} /> {timeOf(run, schedule)}
               </li>
             ))}
           </ol>

@@ -16,6 +16,8 @@ import { type Filter, isOverdue, scheduleChoices } from './choices.js';
 import { DayView } from './day.js';
 import { isFailing, RecentRuns, recentRunsOf, ScheduleMark } from './recent-runs.js';
 import { t } from '../texts/texts.js';
+import { zoneMark } from '../format.js';
+import { inputZone, viewerZone } from '../zones.js';
 
 const pageSize = 200;
 
@@ -53,7 +55,7 @@ const columns: () => Column<Schedule>[] = () => [
       return (
         <>
           <span class={isCode ? 'code' : ''}>{text}</span>
-          {job.time_zone !== undefined && <small>{job.time_zone}</small>}
+          {(job.time_zone !== undefined || inputZone(job) !== viewerZone()) && <small>{inputZone(job)}</small>}
         </>
       );
     },
@@ -66,7 +68,9 @@ const columns: () => Column<Schedule>[] = () => [
       if (next === 0) return <span class="soft">{t.noNextTime}</span>;
       return (
         <span class={isOverdue(schedule) ? 'warn' : ''}>
-          <Time at={next} /> <small>{isOverdue(schedule) ? t.overdue : <RelativeTime at={next} />}</small>
+          <Time at={next} />
+          {zoneMark(next, inputZone(schedule.job))}{' '}
+          <small>{isOverdue(schedule) ? t.overdue : <RelativeTime at={next} />}</small>
         </span>
       );
     },
@@ -95,10 +99,10 @@ export function Schedules(): JSX.Element {
             </a>
           ))}
           <a href="calendars">{t.calendars.title}</a>
-          <a class="button" href="new?when=cron">
-            {t.newSchedule}
-          </a>
         </nav>
+        <a class="button primary" href="new?when=cron">
+          {t.newSchedule}
+        </a>
       </header>
       {isDay ? <DayView /> : <List />}
     </>
@@ -125,6 +129,13 @@ function List(): JSX.Element {
       <Loaded watched={found}>
         {({ schedules = [], next_page_token: next }) => <ScheduleResults schedules={schedules} next={next} />}
       </Loaded>
+      {/* An older tracker would ignore the filter, and all would be changed. */}
+      {!filter.failing && found.data?.schedules !== undefined && (
+        <div class="buttons">
+          <ChangeAllButton change="suspend" filter={filter} />
+          <ChangeAllButton change="resume" filter={filter} />
+        </div>
+      )}
     </>
   );
 }
@@ -165,7 +176,7 @@ function ScheduleFilters({ filter }: { filter: Filter }): JSX.Element {
   const chosen = query.get('state') ?? '';
   const rest = { ...Object.fromEntries(query), after: undefined };
   return (
-    <div class="filters">
+    <div class="filters folded-choices">
       <nav class="choices" aria-label={t.state}>
         {scheduleChoices().map(({ name: state, title }) => (
           <a
@@ -180,9 +191,6 @@ function ScheduleFilters({ filter }: { filter: Filter }): JSX.Element {
       <FilterForm>
         <Field name="text" label={t.search.contains} hint={t.search.inSchedules} isSearch />
         <Field name="group" label={t.group} />
-        {/* An older tracker would ignore the filter, and all would be changed. */}
-        {!filter.failing && <ChangeAllButton change="suspend" filter={filter} />}
-        {!filter.failing && <ChangeAllButton change="resume" filter={filter} />}
         {(filter.text || filter.node_group) && (
           <a class="quiet" href={addressOf('runs', { text: filter.text, group: filter.node_group })}>
             {t.search.itsRuns}

@@ -153,8 +153,13 @@ export function loadPrefetched(): void {
     applyAnswer(watchOf(key, JSON.parse(key) as [Method, unknown]), answer);
 }
 
-/** Polls a call while the component is mounted. An undefined request makes no call. */
-export function useWatch<M extends Method>(method: M, request: Request<M> | undefined): Watched<Response<M>> {
+/** Polls a call while the component is mounted. An undefined request makes no call. A cached answer comes first. */
+export function useWatch<M extends Method>(
+  method: M,
+  request: Request<M> | undefined,
+  // A growing log would leave many large pages behind.
+  { isCached = method !== 'AdminService/ListLogs' } = {},
+): Watched<Response<M>> {
   const call: [Method, unknown] = [method, request && narrowRequest(method, request)];
   const key = request === undefined ? '' : JSON.stringify(call);
   const last = useRef<unknown>(undefined);
@@ -166,8 +171,7 @@ export function useWatch<M extends Method>(method: M, request: Request<M> | unde
     scheduleConnect();
     return () => {
       watch.subscribers -= 1;
-      // Do not cache log pages: a growing log leaves many large ones behind.
-      if (watch.subscribers === 0 && method === 'AdminService/ListLogs') watches.delete(key);
+      if (watch.subscribers === 0 && !isCached) watches.delete(key);
       scheduleConnect();
     };
   }, [key]);

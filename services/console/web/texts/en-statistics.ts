@@ -13,7 +13,7 @@ export const enStatistics = {
   chooseLess: 'Choose a shorter time or a group to see all.',
   afterRelease: (duration: string, name: string, group: string, type: string): string =>
     `${duration} after release ${name} of ${group}, with which no ${type} has succeeded`,
-  firstInTime: 'First in this time:',
+  firstInTime: 'Earliest failure shown:',
   succeededSince: (count: string, type: string): string => `${count} of ${type} have succeeded since`,
   partsSucceededSince: (count: string, type: string): string => `${count} parts of ${type} have succeeded since`,
   typesWithParts: 'Shards, steps and other parts count like runs here.',

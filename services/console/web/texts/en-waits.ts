@@ -12,6 +12,7 @@ export const enWaits = {
   reject: 'Reject',
   approveTitle: (name: string): string => `Approve ${name}?`,
   rejectTitle: (name: string): string => `Reject ${name}?`,
+  stepOf: (step: string, workflow: string): string => `${workflow}, step ${step}`,
   comment: 'Comment',
   isFinal: 'The decision cannot be changed. It is recorded with the comment.',
   approved: (by: string): string => (by === '' ? 'Approved' : `Approved by ${by}`),

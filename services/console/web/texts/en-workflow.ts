@@ -28,17 +28,19 @@ export const enWorkflow = {
     // Actions after a failure.
     fromHere: 'Run again from here',
     assume: 'Mark as succeeded and go on',
-    passOver: 'Pass over',
-    passOverHelp: 'What only follows its success does not run either',
+    skip: 'Skip',
+    skipHelp: 'What only follows its success does not run either',
     fromHereTitle: (step: string): string => `Run again from ${step}?`,
     assumeTitle: (step: string): string => `Mark ${step} as succeeded?`,
-    passOverTitle: (step: string): string => `Pass over ${step}?`,
+    skipTitle: (step: string): string => `Skip ${step}?`,
     willRun: (count: number): string =>
       `${count === 1 ? 'This step runs' : `These ${counted(count, 'step')} run`}, if all goes well:`,
     nothingRuns: 'No step runs then.',
     keepsResults: 'The others keep their results.',
     changed: 'The run is changed.',
     waitsForDecision: 'The workflow waits until somebody decides about the failed steps.',
+    hold: 'Hold',
+    release: 'Release',
     isHeld: 'On hold: no further step begins',
     holdHelp: 'While a workflow is on hold, no further step begins. Steps that run go on',
 

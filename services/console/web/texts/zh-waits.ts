@@ -14,6 +14,7 @@ export const zhWaits: typeof enWaits = {
   reject: '驳回',
   approveTitle: (name) => `批准 ${name}？`,
   rejectTitle: (name) => `驳回 ${name}？`,
+  stepOf: (step, workflow) => `${workflow} 的步骤 ${step}`,
   comment: '审批意见',
   isFinal: '审批结果无法更改，并会连同意见一起记录。',
   approved: (by) => (by === '' ? '已批准' : `已由 ${by} 批准`),

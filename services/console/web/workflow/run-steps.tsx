@@ -4,7 +4,7 @@ import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
 import { onlyStepElsewhere } from '../../../../shared/workflow/step-elsewhere.js';
 import { withItemSteps } from '../../../../shared/workflow/step-items.js';
-import { ActionButton, errorText } from '../components/dialog.js';
+import { ActionButton, ask, errorText } from '../components/dialog.js';
 import { Icon } from '../components/icon.js';
 import { Loaded } from '../components/loaded.js';
 import { notify } from '../components/notice.js';
@@ -23,6 +23,7 @@ import { StepLogs } from './step-logs.js';
 import { StepTimeline } from './step-timeline.js';
 import { StepLimit, Steps } from './steps-view.js';
 import { decisionOf, WaitCard, waitOf } from './waits.js';
+import { changeTexts } from '../texts/change-texts.js';
 
 /** Maximum pages of parts. Long results can fill a page before its row limit. */
 const maxPartPages = 4;
@@ -165,6 +166,13 @@ function Tally({ run, known: { runs, isHeld } }: { run: Run; known: KnownSteps }
   for (const each of runs.values()) byState.set(stateOf(each), [...(byState.get(stateOf(each)) ?? []), each]);
   const change = isHeld ? 'WORKFLOW_CHANGE_RELEASE' : 'WORKFLOW_CHANGE_HOLD';
   const toggle = (): void => {
+    if (isHeld)
+      return ask({
+        title: changeTexts.releaseTitle(run.job?.task_id ?? ''),
+        body: <p>{changeTexts.releaseHelp}</p>,
+        button: t.workflow.release,
+        run: () => changeWorkflow(run, { change }),
+      });
     changeWorkflow(run, { change }).then(notify, (error: unknown) => notify({ text: errorText(error), isBad: true }));
   };
   return (
@@ -184,7 +192,7 @@ function Tally({ run, known: { runs, isHeld } }: { run: Run; known: KnownSteps }
           title={t.workflow.holdHelp}
           onClick={toggle}
         >
-          {isHeld ? t.release : t.hold}
+          {isHeld ? t.workflow.release : t.workflow.hold}
         </ActionButton>
       )}
     </div>
@@ -204,12 +212,12 @@ function Failure({ shown, run, decide }: DecideProps & { shown: ShownStep }): JS
       )}
       {decide && (
         <div class="buttons">
-          {(['fromHere', 'assume', 'passOver'] as const).map((choice) => (
+          {(['fromHere', 'assume', 'skip'] as const).map((choice) => (
             <ActionButton
               key={choice}
               method={methodFor(run)}
               group={run.job?.node_group}
-              title={choice === 'passOver' ? t.workflow.passOverHelp : ''}
+              title={choice === 'skip' ? t.workflow.skipHelp : ''}
               onClick={() => decide(choice, name)}
             >
               {t.workflow[choice]}…

@@ -13,7 +13,7 @@ import { stepsOfRetry, remainingSteps } from './predict-steps.js';
 const choices = {
   fromHere: { field: 'from_steps', change: 'WORKFLOW_CHANGE_RUN_STEP' },
   assume: { field: 'succeeded_steps', change: 'WORKFLOW_CHANGE_STEP_SUCCEEDED' },
-  passOver: { field: 'skipped_steps', change: 'WORKFLOW_CHANGE_SKIP_STEP' },
+  skip: { field: 'skipped_steps', change: 'WORKFLOW_CHANGE_SKIP_STEP' },
 } as const;
 export type StepChoice = keyof typeof choices;
 

@@ -1,5 +1,5 @@
 import type { JSX, RefObject } from 'preact';
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Edge } from '../../../../shared/grpc/generated/lts/v1/Edge.js';
 import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
 import { escapeInvisible, formatType, shortened } from '../format.js';
@@ -21,6 +21,10 @@ const maxLabelLength = 17;
 const minDrawingWidthPx = 760;
 /** Smallest scale to which a drawing shrinks. A wider one scrolls. */
 const minZoom = 0.6;
+/** Smallest scale at which the letters are easy to read. */
+const minReadableZoom = 0.8;
+/** Most columns of a drawing beside which a form has room. */
+const maxNarrowColumns = 3;
 
 interface StepsProps {
   steps: readonly ShownStep[];
@@ -28,6 +32,8 @@ interface StepsProps {
   open: (shown: ShownStep) => void;
   /** Name of the selected step, in views that have a selection. */
   opened?: string | undefined;
+  /** Shows the list in place of a drawing that is too wide to read, until the user chooses a view. */
+  mustFit?: boolean;
   /** Steps that form a cycle. */
   cycle?: readonly string[];
   /** Maps the original name of a step to its current name. */
@@ -41,7 +47,9 @@ export function Steps(props: StepsProps): JSX.Element {
   const { steps } = props;
   const lines = steps.reduce((sum, { step }) => sum + (step.after?.length ?? 0), 0);
   const isTooLarge = steps.length > maxDrawingSize.steps || lines > maxDrawingSize.lines;
-  const [view, choose] = useState<'drawing' | 'list'>(innerWidth < minDrawingWidthPx ? 'list' : 'drawing');
+  const [chosen, choose] = useState<'drawing' | 'list' | undefined>(undefined);
+  const [isNarrow, setNarrow] = useState(innerWidth < minDrawingWidthPx);
+  const view = chosen ?? (isNarrow ? 'list' : 'drawing');
   return (
     <>
       {isTooLarge ? (
@@ -62,7 +70,7 @@ export function Steps(props: StepsProps): JSX.Element {
           ))}
         </ol>
       ) : (
-        <Drawing {...props} />
+        <Drawing {...props} onTooWide={() => props.mustFit && setNarrow(true)} />
       )}
     </>
   );
@@ -85,7 +93,7 @@ function useWidth(): [RefObject<HTMLDivElement | null>, number] {
   return [element, width];
 }
 
-function Drawing(props: StepsProps): JSX.Element {
+function Drawing(props: StepsProps & { onTooWide: () => void }): JSX.Element {
   const { steps, cycle = [] } = props;
   const shape = JSON.stringify(steps.map(({ step }) => [step.name, step.after?.map((edge) => edge.step)]));
   const layout = useMemo(() => layOut(steps.map(({ step }) => step)), [shape]);
@@ -95,9 +103,13 @@ function Drawing(props: StepsProps): JSX.Element {
   const isInCycle = ({ from, to }: Line): boolean => cycle.some((name, i) => name === from && cycle[i + 1] === to);
   const [frame, room] = useWidth();
   const zoom = Math.max(minZoom, Math.min(1, room / (layout.width + 2 * margin)));
+  const columns = new Set([...layout.boxes.values()].map(({ x }) => x)).size;
+  useLayoutEffect(() => {
+    if ((frame.current?.clientWidth ?? Infinity) < minReadableZoom * (layout.width + 2 * margin)) props.onTooWide();
+  }, [layout, room]);
   const size = { inlineSize: `${layout.width + 2 * margin}px`, blockSize: `${layout.height}px`, '--zoom': zoom };
   return (
-    <div class="drawing" ref={frame}>
+    <div class={columns > maxNarrowColumns ? 'drawing broad' : 'drawing'} ref={frame}>
       <div class="canvas" style={size}>
         <svg width={layout.width + 2 * margin} height={layout.height} aria-hidden="true">
           <g transform={`translate(${margin} 0)`}>

@@ -13,6 +13,7 @@ import { denialReason } from '../state/session.js';
 import { waitTexts } from '../texts/wait-texts.js';
 import { DurableSteps } from './durable-steps.js';
 import type { ShownStep } from './shown-steps.js';
+import { outerName } from './outer-run.js';
 
 type Wait = NonNullable<Job['wait']>;
 
@@ -86,7 +87,7 @@ function Buttons({ run, wait, name }: { run: Run; wait: Wait; name: string }): J
           key={choice}
           type="button"
           class={choice === 'approve' ? 'primary' : ''}
-          onClick={() => confirmDecision(run, wait, name, choice)}
+          onClick={({ detail: clicks }) => clicks < 2 && void confirmDecision(run, wait, name, choice)}
         >
           {waitTexts()[choice]}…
         </button>
@@ -107,12 +108,13 @@ function Deadline({ at, wait }: { at: number; wait: Wait }): JSX.Element {
 }
 
 /** Asks for a comment, and decides about the very run that the page shows. */
-function confirmDecision(run: Run, wait: Wait, name: string, choice: 'approve' | 'reject'): void {
+async function confirmDecision(run: Run, wait: Wait, name: string, choice: 'approve' | 'reject'): Promise<void> {
+  const workflow = await outerName(run.parent);
   const words = waitTexts();
   const isApproved = choice === 'approve';
   let comment = '';
   ask({
-    title: words[`${choice}Title`](name),
+    title: words[`${choice}Title`](workflow === '' ? name : words.stepOf(name, workflow)),
     body: (
       <>
         {wait.text && <p class="question">{wait.text}</p>}

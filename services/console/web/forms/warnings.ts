@@ -1,0 +1,24 @@
+import { voidSettings } from '../../../../shared/job/warnings/void-settings.js';
+import { fromBase64, jsonProblem, textOfBytes } from '../payload.js';
+import { f } from '../texts/form-texts.js';
+import { t } from '../texts/texts.js';
+import { jobOf } from './draft.js';
+import { isRecurring } from './field-table.js';
+import { placesOf } from './problems.js';
+import { valueAt, type Values } from './values.js';
+
+/** Returns warnings for values that are valid but probably mistakes. */
+export function warningsFor(draft: Values, before: Values, now: number): string[] {
+  const payloadsOf = (job: Values): unknown[] =>
+    placesOf(job).flatMap(({ path, field }) => (field?.input === 'payload' ? [valueAt(job, path) ?? ''] : []));
+  const known = new Set(payloadsOf(before));
+  const broken = payloadsOf(draft)
+    .filter((payload) => !known.has(payload))
+    .flatMap((payload) => jsonProblem(textOfBytes(fromBase64(payload as string)) ?? '') ?? []);
+  const hasPassed = draft['_when'] === 'at' && !isRecurring(draft) && Number(draft['trigger_time']) < now;
+  return [
+    ...broken.map((why) => t.invalidJson(why)),
+    ...(hasPassed ? [f.timeHasPassed] : []),
+    ...voidSettings(jobOf(draft)),
+  ];
+}

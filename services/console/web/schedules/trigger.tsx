@@ -1,0 +1,68 @@
+import { type Signal, signal } from '@preact/signals';
+import type { JSX } from 'preact';
+import { ask } from '../components/dialog.js';
+import { PayloadField } from '../components/payload.js';
+import { filledPairs } from '../forms/draft.js';
+import { withLineEndsOf } from '../forms/notation.js';
+import { pairsProblem } from '../forms/problems.js';
+import { Rows } from '../forms/rows.js';
+import { isSame } from '../forms/values.js';
+import { fromBase64, textOfBytes, toBase64 } from '../payload.js';
+import { runAddress } from '../state/address.js';
+import { call } from '../state/call.js';
+import { newId } from '../state/new-id.js';
+import { changeTexts } from '../texts/change-texts.js';
+import { t } from '../texts/texts.js';
+import { startedRuns } from './recent-runs.js';
+import { ignoreEnter } from '../forms/form-state.js';
+import '../style/forms.css';
+
+/** Opens the dialog that runs a schedule once more, with its own or another payload and parameters. */
+export async function askTrigger(which: { node_group: string; task_id: string }): Promise<void> {
+  // Lists have only a part of each job.
+  const { job = {} } = (await call('ScheduleService/GetSchedule', { ...which, live_only: true })).schedule ?? {};
+  const stored = textOfBytes(fromBase64(job.payload ?? ''));
+  const [payload, parameters] = [signal(stored ?? ''), signal<unknown>(job.ext_params)];
+  // Chosen once, so that a second try after a lost answer makes no second run.
+  let id: string | undefined;
+  ask({
+    title: changeTexts.runNowTitle(which.task_id),
+    body: <Fields payload={payload} parameters={parameters} isBinary={stored === undefined} />,
+    button: t.runNow,
+    run: async () => {
+      const params = Object.fromEntries(filledPairs(parameters.value));
+      const isChanged = !isSame(params, job.ext_params ?? {});
+      const problem = isChanged && isSame(params, {}) ? changeTexts.keepParameter : pairsProblem(parameters.value);
+      if (problem !== undefined) throw new Error(problem);
+      const { instance_id: run = '', waits } = await call('ScheduleService/TriggerSchedule', {
+        ...which,
+        instance_id: (id ??= newId()),
+        ...(isChanged && { ext_params: params }),
+        ...(payload.value !== (stored ?? '') && { payload: toBase64(withLineEndsOf(stored ?? '', payload.value)) }),
+      });
+      startedRuns.value += 1;
+      return { text: waits === true ? t.startsAfter : t.started, link: { href: runAddress(run), text: t.openRun } };
+    },
+  });
+}
+
+function Fields(props: { payload: Signal<string>; parameters: Signal<unknown>; isBinary: boolean }): JSX.Element {
+  const { payload, parameters, isBinary } = props;
+  return (
+    <div class="job-form" onKeyDown={ignoreEnter}>
+      <p>{changeTexts.triggerHelp}</p>
+      {isBinary && <p class="hint">{t.binaryPayload}</p>}
+      <PayloadField value={payload.value} onChange={(text) => (payload.value = text)} />
+      <div class="field">
+        <span class="label">{t.parameters}</span>
+        <Rows
+          field={{ input: 'pairs' }}
+          path="ext_params"
+          label={t.parameters}
+          value={parameters.value}
+          set={(rows) => (parameters.value = rows)}
+        />
+      </div>
+    </div>
+  );
+}

@@ -1,0 +1,36 @@
+import type { enChanges } from './en-changes.js';
+
+/** Simplified Chinese texts of the questions before changes, and of the forms of the catalog. */
+export const zhChanges: typeof enChanges = {
+  againTitle: (task) => `再次运行 ${task}？`,
+  repeatsSuccess: '这次运行已经成功。它的全部工作将再执行一遍。',
+  repeatsAll: '将从头开始，已成功的工作也会再执行一遍。',
+  runNowTitle: (task) => `立即运行 ${task}？`,
+  hurryHelp: '它不再等待预定时间，并排到其他任务之前。',
+  triggerHelp: '将在计划之外多运行一次。此处的修改仅用于这次运行。',
+  keepParameter: '请至少保留一个参数：没有参数时将使用定时计划的参数。',
+  resumeTitle: (task) => `恢复 ${task}？`,
+  resumeHelp: '它将重新按时触发，休眠中的运行会继续。已过去的时间不会补跑。',
+  releaseTitle: (task) => `放行 ${task}？`,
+  releaseHelp: '已就绪的步骤将立即开始。',
+  owned: (owner) => `此定时计划由应用 ${owner} 声明。它下次应用定义时会撤销此修改，请同时修改代码。`,
+  ownedDelete: (owner) => `此定时计划由应用 ${owner} 声明，可能被重新创建。请同时从代码中移除。`,
+  changedMeanwhile: (fields) => `此定时计划已被他人修改${fields && `：${fields}`}。保存时将合并双方的修改。`,
+  conflicts: (fields) => `双方都修改了 ${fields}。保存将丢弃对方在这些位置的修改。`,
+  willBegin: (step, after) => `${step} 的开始时机将变为：${after || '立即'}。`,
+  losesCondition: (step, removed) =>
+    `${step} 对 ${removed} 的结果的依赖无法保留，它的运行条件可能与之前不同。请在保存前检查。`,
+  valueChanged: '已更改',
+  valueRestored: '恢复为该版本的值',
+  noSpread: '无法得知触发时间：网关或 JobTracker 的版本低于 0.23.0。',
+  nameTaken: (name) => `名称 ${name} 已被使用，请换一个。`,
+  noChannel: '此规则没有通道，因此不会发送通知。',
+  noRuleSends: '所有规则都没有通道，因此不会发送通知。',
+  firstRules: '把内置问题和失败的任务发送到这里（规则 all 和 failed）',
+  rulesFailed: (why) => `通道已保存，但部分规则未能保存：${why}`,
+  rule: (number) => `规则 ${number}`,
+  ruleFields: { open: '效果', days: '日期', hours: '时段', cron: '或 cron 表达式', note: '备注' },
+  openDay: (date) => `开放 ${date}`,
+  closeDay: (date) => `关闭 ${date}`,
+  dayHelp: '点击某一天即可关闭或开放。',
+};

@@ -1,0 +1,167 @@
+/** No slip in the console repeats work, starts it early, or discards a change. */
+import type { Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
+import type { Instance } from '../../services/job-client/index.js';
+import { schedules } from '../../services/sample/definitions.js';
+import type { Workflow } from '../../shared/grpc/generated/lts/v1/Workflow.js';
+import { planSteps } from '../../shared/workflow/plan-steps.js';
+import { post } from '../bench/console/start-console.js';
+import { openPage } from './browser.js';
+import { button, confirm, Desk, fill } from './making/desk.js';
+
+const desk = new Desk();
+const { suite } = desk;
+let page: Page;
+
+beforeAll(() => desk.start());
+afterAll(() => desk.stop());
+beforeEach(async () => {
+  ({ page } = await openPage(desk.browser));
+});
+afterEach(() => page.context().close());
+
+const yearly = { node_group: 'shop', cron_expression: '0 3 1 6 *', ext_params: {} };
+const nameOf = (task: string): { node_group: string; task_id: string } => ({ node_group: 'shop', task_id: task });
+const open = (path: string): Promise<unknown> => page.goto(desk.url + path);
+const shows = (text: string | RegExp): Promise<void> => page.getByText(text).first().waitFor();
+const runsOf = async (task: string): Promise<Instance[]> => (await suite.client.list(nameOf(task))).instances;
+
+it('asks before it repeats a run that has succeeded', async () => {
+  const { instance_id: id } = await suite.run('debit', { node_group: 'shop', type: 'nothing' });
+  await open(`runs/${id}`);
+  await button(page, 'Run again').click();
+  await shows('All its work is done a second time.');
+  expect(await runsOf('debit')).toHaveLength(1);
+  await confirm(page, 'Run debit again?', 'Run again');
+  await shows('The job starts again.');
+  expect(await runsOf('debit')).toHaveLength(2);
+});
+
+it('asks for the payload and the parameters of a run now, and starts it once if the answer is lost', async () => {
+  await suite.submit('collect', { ...yearly, type: 'nothing', payload: 'all', ext_params: { bank: 'a', day: '1' } });
+  await open('schedules?text=collect');
+  await button(page, 'Run now').click();
+  expect(await page.getByLabel('Payload').inputValue()).toBe('all');
+  await page.getByLabel('Payload').fill('one');
+  await page.getByLabel('Parameters 2 Value').fill('2');
+  expect(await runsOf('collect')).toEqual([]);
+  await page.route(/TriggerSchedule/, (route) => route.fetch().then(() => route.abort()), { times: 1 });
+  await confirm(page, 'Run collect now?', 'Run now');
+  await confirm(page, 'does not answer', 'Run now');
+  await shows('Open the run');
+  expect(await runsOf('collect')).toHaveLength(1);
+  const { job } = await suite.client.get(nameOf('collect'));
+  expect(job).toMatchObject({ payload: Buffer.from('one'), ext_params: { bank: 'a', day: '2' } });
+});
+
+it('lets a payment wait for its approval when the step between them is removed', async () => {
+  const steps = [
+    { name: 'approve', job: { wait: { approval: true } } },
+    { name: 'notify', job: { type: 'nothing' }, after: 'approve' },
+    { name: 'pay', job: { type: 'nothing' }, after: 'notify' },
+  ];
+  await suite.submit('refund', { ...yearly, workflow: { steps } });
+  await open('schedules/shop/refund/edit');
+  await page.getByRole('button', { name: /^notify/ }).click();
+  await button(page, 'Remove the step').click();
+  await confirm(page, 'pay will begin after approve.', 'Remove the step');
+  await button(page, 'Save').click();
+  await confirm(page, 'pay will begin after approve.', 'Save');
+  await shows('Saved.');
+  const { job } = await suite.client.schedules.get(nameOf('refund'));
+  expect(job?.workflow?.steps).toMatchObject([{ name: 'approve' }, { name: 'pay', after: [{ step: 'approve' }] }]);
+});
+
+it('merges two edits by step and entry, and names what both have changed', async () => {
+  const flow = (retries: number, DB: string) => ({
+    steps: [
+      { name: 'a', job: { script: { program: 'sh', environment: { DB } } } },
+      { name: 'b', job: { max_retry_times: retries } },
+    ],
+  });
+  await suite.submit('both', { ...yearly, workflow: flow(0, 'old') });
+  await open('schedules/shop/both/edit');
+  await fill(page, { ext_params: [['mine', '1']], 'workflow.steps.0.job.execution_timeout': '1m' });
+  await page.getByLabel('Variables 1 Value').fill('mine');
+  await post(desk.url, 'ScheduleService/UpdateSchedule', {
+    ...nameOf('both'),
+    job: { workflow: flow(5, 'theirs'), ext_params: { theirs: '2' } },
+  });
+  await shows('changed this schedule meanwhile');
+  await button(page, 'Save').click();
+  const question = await page.getByRole('dialog').textContent();
+  await confirm(page, 'meanwhile', 'Save');
+  await shows('Saved.');
+  expect((await suite.client.schedules.get(nameOf('both'))).job).toMatchObject({
+    ext_params: { mine: '1', theirs: '2' },
+    workflow: { steps: [{ job: { execution_timeout: 60_000 } }, { job: { max_retry_times: 5 } }] },
+  });
+  expect(question).toContain('You have both changed workflow.a.script.environment.DB. ');
+});
+
+it('saves only the changed limits, and names one that somebody else has changed', async () => {
+  await open('groups');
+  await button(page.locator('.groups [data-row]', { hasText: 'shop' }), 'Limits…').click();
+  await post(desk.url, 'AdminService/SetGroupLimits', { node_group: 'shop', limits: { max_running: 7, backlog: 500 } });
+  await page.locator('[name=backlog]').fill('900');
+  await confirm(page, 'Limits of shop', 'Save');
+  await confirm(page, 'meanwhile: Jobs that may wait (500).', 'Save');
+  await shows('Saved.');
+  const { queues } = JSON.parse(await post(desk.url, 'AdminService/ListQueues', {})) as {
+    queues: { node_group: string; limits: Record<string, unknown> }[];
+  };
+  const limits = queues.find((queue) => queue.node_group === 'shop')?.limits;
+  expect([limits?.['max_running'], limits?.['backlog']].map(Number)).toEqual([7, 900]);
+});
+
+it('restores a version with its hidden values, and says that they have changed', async () => {
+  const script = { program: 'sh', text: 'test "$DB" = good', environment: { DB: 'good' } };
+  await suite.submit('dump', { ...yearly, script });
+  const first = await desk.exported('dump');
+  await suite.client.schedules.update({
+    ...nameOf('dump'),
+    priority: 0,
+    cron_expression: '0 4 1 6 *',
+    script: { ...script, environment: { DB: 'bad' } },
+  });
+  await open('schedules/shop/dump');
+  await button(page, 'Back to this…').click();
+  await confirm(page, 'Change dump back?', 'Back to this');
+  await shows('Saved.');
+  const { instance_id: id } = await suite.client.schedules.trigger(nameOf('dump'));
+  expect((await suite.ended(id)).state).toBe('INSTANCE_STATE_SUCCEEDED');
+  expect(await desk.exported('dump')).toEqual(first);
+  expect(await page.locator('.versions').textContent()).toContain('script.environment.DBchanged');
+  await expect(
+    post(desk.url, 'ScheduleService/UpdateSchedule', { ...nameOf('dump'), restore_version: 99 }),
+  ).rejects.toThrow('no earlier version 99');
+});
+
+it('warns before it deletes or changes a schedule that code owns', async () => {
+  await suite.client.apply({ owner: 'billing-api', revision: 1, jobs: [{ ...yearly, task_id: 'owned' }] });
+  await open('schedules/shop/owned');
+  await button(page, 'Delete').click();
+  expect(await page.getByRole('dialog').textContent()).toContain('billing-api declares this schedule');
+  await confirm(page, 'Delete owned?', 'Back');
+  await button(page, 'Edit').click();
+  await shows('Its next apply undoes this change');
+  await fill(page, { priority: '5' });
+  await button(page, 'Save').click();
+  expect(await page.getByRole('dialog').textContent()).toContain('billing-api declares this schedule');
+});
+
+it.each([
+  [20_000, 'READY', 'WAITING'],
+  [5_000, 'SKIPPED', 'READY'],
+])('has a sample in which an order of %i euros has its approval %s, and is %s', (worth, ...expected) => {
+  const { workflow } = schedules.find(({ task_id: task }) => task === 'restock') ?? {};
+  const done = { end: 'SUCCEEDED', result: JSON.stringify({ worth }) } as const;
+  const { states } = planSteps(
+    workflow as Workflow,
+    new Map([
+      ['find-missing', done],
+      ['ask-prices', done],
+    ]),
+  );
+  expect([states.get('ask-manager'), states.get('order')]).toEqual(expected);
+});
