@@ -5,7 +5,7 @@ groups:
     rules:
       # Without `max by`, the alert would end and begin again whenever its group moves to another JobTracker.
       - alert: LtsProblem
-        expr: max by (kind, node_group, severity) (lts_problem{severity!="info"}) > 0
+        expr: max by (kind, node_group, severity) (lts_problem{severity!="info"} unless lts_problem == lts_problem_silenced) > 0
         for: 2m
         annotations:
           summary: "{{ $labels.kind }}{{ with $labels.node_group }} in group {{ . }}{{ end }}"

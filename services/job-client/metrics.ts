@@ -8,11 +8,20 @@ export function clientMetrics({
   submitter,
   outbox,
   clock,
-}: Pick<ClientDeps, 'submitter' | 'outbox' | 'clock'>): string {
+  relays,
+}: Pick<ClientDeps, 'relays' | 'submitter' | 'outbox' | 'clock'>): string {
   const scrape = new Scrape();
   for (const [outcome, count] of submitter.outcomes)
     scrape.add('lts_client_submits_total', [outcome.replace('SUBMIT_OUTCOME_', '').toLowerCase()], count);
   if (outbox !== undefined) addFailStore(scrape, outbox.store, clock.now());
+  const states = relays.states();
+  for (const { waiting, refused, isFailing } of states) {
+    scrape.add('lts_outbox_rows', ['waiting'], waiting);
+    scrape.add('lts_outbox_rows', ['refused'], refused);
+    scrape.add('lts_outbox_failing', [], isFailing);
+  }
+  if (states.length > 0)
+    scrape.add('lts_outbox_oldest_age_seconds', [], Math.max(...states.map((each) => each.oldestAgeMs)) / 1_000);
   return scrape.text();
 }
 

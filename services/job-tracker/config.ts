@@ -128,6 +128,11 @@ export const jobTrackerSettings = defineSettings(
       default: 5_000_000,
       description: 'Maximum number of waiting and ready jobs per group. Further jobs are refused with BACKLOG_FULL.',
     },
+    stallAfter: {
+      schema: duration({ min: 1_000 }),
+      default: '10m',
+      description: 'Time without progress after which a blocked task, a blocked key or failing retries are a problem.',
+    },
     maxParts: {
       schema: int({ min: 1 }),
       default: 1_000_000,

@@ -28,7 +28,7 @@ export interface MetricsDeps {
   counter: RunCounter;
   repairs: Repairs;
   /** Returns the open problems of the cluster. */
-  problems: () => readonly { kind: string; node_group: string; severity: string }[];
+  problems: () => readonly { kind: string; node_group: string; severity: string; silencedUntil?: number }[];
   /** Returns the numbers of notices since the process started. */
   notifications: () => readonly { channel: string; outcome: string; count: number }[];
 }
@@ -149,8 +149,10 @@ export class TrackerMetrics {
     scrape.add('lts_commits_fenced_total', [], pipeline.fencedCommits);
     for (const kind of Object.keys(repairKinds)) scrape.add('lts_repairs_total', [kind], 0);
     for (const { kind, count } of repairs.all()) scrape.add('lts_repairs_total', [kind], count);
-    for (const { kind, node_group: nodeGroup, severity } of problems())
+    for (const { kind, node_group: nodeGroup, severity, silencedUntil } of problems()) {
       scrape.add('lts_problem', [kind, nodeGroup, severity], 1);
+      if (silencedUntil) scrape.add('lts_problem_silenced', [kind, nodeGroup, severity], 1);
+    }
     for (const { channel, outcome, count } of notifications())
       scrape.add('lts_notifications_total', [channel, outcome], count);
     scrape.add('lts_partitions', [], groups.total);

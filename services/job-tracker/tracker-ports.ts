@@ -17,6 +17,7 @@ export interface TrackerPorts {
     | 'pingInterval'
     | 'backlogLimit'
     | 'maxParts'
+    | 'stallAfter'
     | 'readyInMemory'
     | 'retention'
     | 'retentionSize'

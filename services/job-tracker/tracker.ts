@@ -188,6 +188,7 @@ export class Tracker {
       this.deps.audit.saveCounts(Number.POSITIVE_INFINITY),
       this.deps.counter.save(),
       this.deps.problems.saveDepartures(),
+      this.#ports.alone || this.#lead === undefined || inTime('store.failed', this.deps.problems.saveLeave()),
       new Promise<void>((resolve) => delivery.whenSettled(resolve)),
     ]);
     await inTime('store.failed', saved);

@@ -66,6 +66,7 @@ import { type Users, wireUsers } from './users/wire-users.js';
 import { SharedCoordinators } from './catalog/shared-coordinators.js';
 import { SignalRelay } from './catalog/signal-relay.js';
 import { stateForTask, type TaskSignalDeps } from './dispatch/task-signals.js';
+import { GatewayList } from './status/nodes/gateway-list.js';
 
 /** Callbacks of a tracker's life cycle for its components. */
 export interface TrackerLife extends OwnershipEvents {
@@ -146,6 +147,7 @@ export interface TrackerDeps {
   unclaimed: UnclaimedFeedback;
   repair: SelfRepair;
 
+  gateways: GatewayList;
   problems: ProblemWatch;
   alerts: Alerts;
   metrics: TrackerMetrics;
@@ -283,8 +285,9 @@ function commitListener(deps: TrackerDeps): CommitListener {
     },
     queuedEnded: (id) => wake(deps.runParts.runOf(id)),
     stepEnded: (...end) => announceStep(groups, directory, ...end),
-    attemptEnded: (execution) => {
+    attemptEnded: (execution, isRetried) => {
       directory.ended(execution);
+      deps.problems.attemptEnded(execution, isRetried);
       const { parent, step } = execution.policy;
       if (parent === undefined || step) return;
       if (!groups.runningParts.has(parent) || addsShardsInTurns(groups.executions.get(parent))) wake(parent);
@@ -374,7 +377,8 @@ function wireUpkeep(deps: TrackerDeps, { config, registry, log }: TrackerPorts):
 /** Creates the components that find problems and send notices. */
 function wireAlerts(deps: TrackerDeps, ports: TrackerPorts, life: TrackerLife): void {
   const { config, incarnation, newId, log, sendNotice, consoleUrl = () => '' } = ports;
-  deps.problems = new ProblemWatch({ ...deps, graceMs: config.grace, log });
+  deps.gateways = new GatewayList(deps.clock);
+  deps.problems = new ProblemWatch({ ...deps, stallMs: config.stallAfter, graceMs: config.grace, log });
   const isLive = (each: string): boolean => life.isLive(each);
   deps.alerts = new Alerts({ ...deps, incarnation, isLive, newId, sendNotice, consoleUrl, log });
   deps.problems.onRound(() => {

@@ -78,6 +78,7 @@ export const standaloneSettings = defineSettings(
     retention: tracker.retention,
     retentionSize: tracker.retentionSize,
     backlogLimit: tracker.backlogLimit,
+    stallAfter: tracker.stallAfter,
     maxParts: tracker.maxParts,
     readyInMemory: tracker.readyInMemory,
     diskReserve: tracker.diskReserve,

@@ -1,16 +1,32 @@
 import { LtsError } from '../errors/lts-error.js';
 import type { Channel__Output } from '../grpc/generated/lts/v1/Channel.js';
+import { headerForm } from '../job/check-headers.js';
 import { type FieldCheck, listOf, matching, refuse } from '../job/field-checks.js';
 import { hiddenValue } from '../job/hidden-value.js';
 import { languages } from '../problems/problem-texts.js';
-import { referencesIn, replaceReferences } from '../secrets/references.js';
+import { isBareReference, referencesIn, replaceReferences } from '../secrets/references.js';
+import { fillTemplate } from './body-template.js';
 import { orEmpty, word } from './field-checks.js';
 import type { CatalogKind } from './kind.js';
 
-export const channelFormats = ['mail', 'webhook', 'slack', 'dingtalk', 'wecom', 'feishu', 'heartbeat'] as const;
+export const channelFormats = [
+  'mail',
+  'webhook',
+  'alertmanager',
+  'slack',
+  'dingtalk',
+  'wecom',
+  'feishu',
+  'heartbeat',
+] as const;
 export type ChannelFormat = (typeof channelFormats)[number];
 
-const signedFormats: readonly string[] = ['webhook', 'dingtalk', 'feishu'];
+/** Whether a program gets the notices of a format, and follows incidents by their keys. */
+export const isWebhook = (format: string): boolean => format === 'webhook' || format === 'alertmanager';
+
+const ownHeader = /^(?:host|connection|content-length|transfer-encoding|idempotency-key|lts-signature)$/i;
+
+const signedFormats: readonly string[] = ['webhook', 'alertmanager', 'dingtalk', 'feishu'];
 
 const mailAddressCheck = matching(
   /^[^\s\p{Cc}"(),:;<>@[\\\]]{1,64}@[\p{L}\p{N}][\p{L}\p{N}._-]{0,252}$/u,
@@ -23,6 +39,28 @@ const secretCheck: FieldCheck = (value, field) => {
   if (typeof value === 'string' && value.length <= 4_096 && !/\p{Cc}/u.test(value)) return value;
   throw new LtsError('INVALID_ARGUMENT', `${field} is no text of one line with at most 4,096 characters`);
 };
+
+const headersCheck: FieldCheck = (value, field) => {
+  const isMap = typeof value === 'object' && value !== null && !Array.isArray(value) && Object.keys(value).length <= 20;
+  if (!isMap) return refuse(field, hiddenValue, 'give at most 20 values by name');
+  for (const [name, text] of Object.entries(value)) {
+    if (!/^[\w-]{1,100}$/.test(name)) refuse(`a name in ${field}`, hiddenValue, 'use A-Z a-z 0-9 _ -');
+    if (ownHeader.test(name)) refuse(`a name in ${field}`, name, 'the tracker sets that header');
+    if (!headerForm.test(secretCheck(text, `${field}.${name}`) as string))
+      refuse(`${field}.${name}`, hiddenValue, 'use printable characters of Latin-1');
+  }
+  return Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)));
+};
+
+const templateCheck: FieldCheck = (value, field) => {
+  if (typeof value !== 'string' || value.length > 16_384)
+    return refuse(field, hiddenValue, 'give JSON as a text of at most 16,384 characters');
+  if (value !== '' && value !== hiddenValue) fillTemplate(value, {}, () => '');
+  return value;
+};
+
+const hasOwnRequest = ({ headers, body_template: template }: Channel__Output): boolean =>
+  Object.keys(headers).length > 0 || template !== '';
 
 const isReference = (text: string): boolean =>
   referencesIn(text).length === 1 && replaceReferences(text, () => '') === '';
@@ -41,7 +79,10 @@ export function channelUrl(format: string, text: string): URL {
   throw new LtsError('INVALID_ARGUMENT', `url is no address of a ${format} channel; give ${form}`);
 }
 
-function check({ format, url, mail_to: mailTo, mail_from: mailFrom, sign_with: signWith }: Channel__Output): void {
+function check(value: Channel__Output): void {
+  const { format, url, mail_to: mailTo, mail_from: mailFrom, sign_with: signWith } = value;
+  if (hasOwnRequest(value) && !isWebhook(format))
+    refuse('format', format, 'headers and body_template need webhook or alertmanager');
   if (referencesIn(url).length === 0) channelUrl(format, url);
   if (format === 'mail' && mailTo.length === 0) refuse('mail_to', mailTo, 'give at least one address');
   if (format !== 'mail' && (mailTo.length > 0 || mailFrom !== ''))
@@ -62,6 +103,7 @@ export const channel: CatalogKind<Channel__Output> = {
   list: 'channels',
   plural: 'channels',
   since: '0.20.0',
+  sinceFor: (value) => (hasOwnRequest(value) || value.format === 'alertmanager' ? '0.23.0' : undefined),
   maxEntries: 200,
   read: ['read'],
   write: ['administer'],
@@ -72,7 +114,15 @@ export const channel: CatalogKind<Channel__Output> = {
     mail_from: orEmpty(mailAddressCheck),
     sign_with: secretCheck,
     language: orEmpty(word(languages)),
+    headers: headersCheck,
+    body_template: templateCheck,
   },
   check,
-  hidden: { url: hideUrl, sign_with: (key) => (isReference(key) ? key : hiddenValue) },
+  hidden: {
+    url: hideUrl,
+    sign_with: (key) => (isReference(key) ? key : hiddenValue),
+    headers: (text) => (isBareReference(text) ? text : hiddenValue),
+    // Some receivers take their key in the body.
+    body_template: () => hiddenValue,
+  },
 };

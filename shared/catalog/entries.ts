@@ -39,9 +39,18 @@ export function checkedEntry(kind: NamedKind, name: unknown, given: Values): Val
   return value;
 }
 
+/** Converts a text, or each value of a map. */
+function mapTexts(value: unknown, convert: (text: string, name?: string) => unknown): unknown {
+  if (typeof value !== 'object' || value === null) return convert(value as string);
+  return Object.fromEntries(Object.entries(value).map(([name, text]) => [name, convert(text as string, name)]));
+}
+
 /** Returns a value as callers and the audit see it. */
 export function withSecretsHidden({ hidden = {} }: NamedKind, value: Values): Values {
-  const shown = Object.entries(hidden).map(([field, hide]) => [field, value[field] && hide?.(value[field] as string)]);
+  const shown = Object.entries(hidden).map(([field, hide]) => [
+    field,
+    mapTexts(value[field], (text) => text && hide?.(text)),
+  ]);
   return { ...value, ...Object.fromEntries(shown) };
 }
 
@@ -56,10 +65,15 @@ export function withValueHidden(request: Values): Values {
 /** Replaces the hidden forms in a new value by the stored secrets. Throws INVALID_ARGUMENT if there is none. */
 export function withSecretsKept(kind: NamedKind, value: Values, stored: Values | undefined): Values {
   const shown = stored && withSecretsHidden(kind, stored);
-  const kept = Object.keys(kind.hidden ?? {}).flatMap((field) => {
-    if (!String(value[field]).includes(hiddenValue)) return [];
-    if (shown?.[field] === value[field]) return [[field, stored?.[field]]];
-    return refuse(field, hiddenValue, 'there is no such stored value to keep; give the real one');
+  const kept = Object.keys(kind.hidden ?? {}).map((field) => {
+    const keep = (text: string, name?: string): unknown => {
+      const of = (entry?: Values): unknown =>
+        name === undefined ? entry?.[field] : (entry?.[field] as Values | undefined)?.[name];
+      if (!text.includes(hiddenValue)) return text;
+      if (of(shown) === text) return of(stored);
+      return refuse(field, hiddenValue, 'there is no such stored value to keep; give the real one');
+    };
+    return [field, mapTexts(value[field], keep)];
   });
   return { ...value, ...Object.fromEntries(kept) };
 }

@@ -14,6 +14,8 @@ export interface CatalogKind<Value = Record<string, unknown>> {
   plural: string;
   /** First release whose JobTrackers act on this kind. */
   since: string;
+  /** Returns a later release that this value needs. */
+  sinceFor?(value: Value): string | undefined;
   /** Maximum number of entries in each namespace, and outside them. */
   maxEntries: number;
   /** The roles of which a caller needs one, in all groups of an entry. */
@@ -33,7 +35,7 @@ export interface CatalogKind<Value = Record<string, unknown>> {
   fields: Record<keyof Value, FieldCheck>;
   /** Checks the fields together. Throws an LtsError. */
   check?(value: Value): void;
-  /** Fields with secrets, each with the function that returns its hidden form. */
+  /** Fields with secrets, each with the function that returns its hidden form, or that of each value of a map. */
   hidden?: Partial<Record<keyof Value, (secret: string) => string>>;
   /** Fields in milliseconds that files and commands write as text. */
   asText?: Partial<Record<keyof Value, 'duration' | 'time'>>;

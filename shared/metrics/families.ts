@@ -54,6 +54,7 @@ const tracker = {
     ['kind', 'node_group', 'severity'],
     'Open problems of the cluster. Every JobTracker reports all, and a gateway that of its FailStore.',
   ),
+  lts_problem_silenced: gauge(['kind', 'node_group', 'severity'], 'Those of the open problems that a silence covers.'),
   lts_notifications_total: counter(['channel', 'outcome'], 'Tries to send a notice, by outcome.'),
   lts_partitions: gauge([], 'Partitions of the store.'),
   lts_partitions_owned: gauge([], 'Partitions that this JobTracker owns. 0 while its store is down.'),
@@ -76,6 +77,9 @@ const client = {
   lts_failstore_entries: gauge(['state'], 'Submits and cancels in the FailStore by state: pending or dead.'),
   lts_failstore_bytes: gauge([], 'Size of the FailStore that counts against its limit.'),
   lts_failstore_oldest_age_seconds: gauge([], 'Time since the first pending entry was stored. 0 without any.'),
+  lts_outbox_rows: gauge(['state'], 'Rows of the transactional outboxes of the relays by state: waiting or refused.'),
+  lts_outbox_oldest_age_seconds: gauge([], 'Age of the oldest waiting row. 0 without any.'),
+  lts_outbox_failing: gauge([], 'Relays whose last queries have failed. Their rows are then not known.'),
 };
 
 const worker = {

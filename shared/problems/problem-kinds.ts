@@ -10,6 +10,10 @@ export interface ProblemKind {
   byRule?: true;
   /** Set if the problem counts ends of runs. It is told even if it is over before its notice, and again when it grows. */
   countsEnds?: true;
+  /** Set if it is told even if it is over before its notice, although it counts no ends. */
+  isBreach?: true;
+  /** Set if its end does not show that the work was done. */
+  mayEndBadly?: true;
   /** Set if each run is a problem of its own, also among the runs of one task. */
   perRun?: true;
   /** Kinds that follow from this one in the same group, and are left out beside it. */
@@ -21,6 +25,11 @@ const critical = (alarmAfterMs: number): ProblemKind => ({ severity: 'critical',
 const warning = (alarmAfterMs = 5 * minuteMs): ProblemKind => ({ severity: 'warning', alarmAfterMs });
 const byRule = true;
 const countsEnds = true;
+const mayEndBadly = true;
+const longPause: ProblemKind = { severity: 'info', alarmAfterMs: 60 * minuteMs };
+
+/** Time after which a node that went without a shutdown is forgotten. */
+export const goneKeptMs = 86_400_000;
 
 /** All kinds of problems. A test compares this table with the one in docs/operations/alerts.md. */
 export const problemKinds = {
@@ -49,10 +58,19 @@ export const problemKinds = {
   CHANNEL_FAILING: warning(),
   CALENDAR_ENDS: warning(0),
   FAILSTORE_OLD: { severity: 'warning' },
+  GATEWAY_CUT_OFF: { severity: 'critical' },
+  GATEWAY_BACKLOG: { ...warning(0), mayEndBadly },
+  GATEWAY_GONE: warning(2 * minuteMs),
+  TRACKER_GONE: warning(2 * minuteMs),
 
   NO_WORKER: { ...critical(2 * minuteMs), mutes: ['BACKLOG_OLD'] },
   BACKLOG_OLD: warning(),
-  PAUSED: { severity: 'info' },
+  PAUSED: { ...longPause, mutes: ['NO_WORKER', 'BACKLOG_OLD'] },
+  KEY_PAUSED: longPause,
+  TASK_BLOCKED: warning(0),
+  KEY_BLOCKED: warning(0),
+  RETRIES_FAILING: { ...warning(0), mayEndBadly },
+  CRASH_LOOP: { ...warning(0), mayEndBadly },
   NODE_SICK: warning(),
   WORKER_GONE: warning(2 * minuteMs),
   SCHEDULE_OVERDUE: critical(2 * minuteMs),
@@ -61,14 +79,14 @@ export const problemKinds = {
   WORKFLOW_HELD: warning(0),
   APPROVAL_WAITS: { severity: 'info', alarmAfterMs: 0, perRun: true },
   RESULTS_STUCK: warning(10 * minuteMs),
-  FAILURE_RATE: warning(0),
-  RUNS_LOST: warning(0),
+  FAILURE_RATE: { ...warning(0), mayEndBadly },
+  RUNS_LOST: { ...warning(0), mayEndBadly },
 
   FAILED: { ...warning(0), byRule, countsEnds },
   TIMED_OUT: { ...warning(0), byRule, countsEnds },
   SUCCEEDED: { severity: 'info', alarmAfterMs: 0, byRule, countsEnds },
   STARTS_LATE: { ...warning(0), byRule },
-  RUNS_LONG: { ...warning(0), byRule },
+  RUNS_LONG: { ...warning(0), byRule, mayEndBadly, isBreach: true },
   NOT_SUCCEEDED: { ...critical(0), byRule },
 } satisfies Record<string, ProblemKind>;
 

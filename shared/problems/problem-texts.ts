@@ -71,6 +71,27 @@ const headlines: Record<ProblemKindName, readonly [Headline, Headline]> = {
     (w) => `Gateway ${w.subject} keeps ${counted(w.count, 'request')} that it could not send`,
     (w) => `网关 ${w.subject} 积压了 ${w.count} 个未能发送的请求`,
   ],
+  GATEWAY_CUT_OFF: [(w) => `Gateway ${w.subject} reaches no tracker`, (w) => `网关 ${w.subject} 无法连接 JobTracker`],
+  GATEWAY_BACKLOG: [
+    (w) => `Gateway ${w.subject} cannot pass on ${counted(w.count, 'request')}`,
+    (w) => `网关 ${w.subject} 有 ${w.count} 个请求无法转发`,
+  ],
+  GATEWAY_GONE: [(w) => `The cluster has lost ${counted(w.count, 'gateway')}`, (w) => `集群失去了 ${w.count} 个网关`],
+  TRACKER_GONE: [
+    (w) => `The cluster has lost ${counted(w.count, 'tracker')}`,
+    (w) => `集群失去了 ${w.count} 个 JobTracker`,
+  ],
+  TASK_BLOCKED: [(w) => `Due runs of ${w.jobs} are blocked`, (w) => `${w.jobs} 的到期运行被阻塞`],
+  KEY_BLOCKED: [
+    (w) => `Key ${w.subject} of group ${w.group} is blocked; ${w.count} waiting`,
+    (w) => `分组 ${w.group} 的键 ${w.subject} 被阻塞；${w.count} 个在等待`,
+  ],
+  KEY_PAUSED: [
+    (w) => `Key ${w.subject} of group ${w.group} is paused; ${w.count} waiting`,
+    (w) => `分组 ${w.group} 的键 ${w.subject} 已暂停；${w.count} 个在等待`,
+  ],
+  RETRIES_FAILING: [(w) => `Retries of ${w.jobs} keep failing`, (w) => `${w.jobs} 的重试持续失败`],
+  CRASH_LOOP: [(w) => `Workers of group ${w.group} keep crashing`, (w) => `分组 ${w.group} 的执行节点反复崩溃`],
   NO_WORKER: [
     (w) => `No worker can run the next job of group ${w.group}; ${w.count} ready`,
     (w) => `没有执行节点能执行分组 ${w.group} 的下一个任务；${w.count} 个就绪`,
@@ -81,7 +102,7 @@ const headlines: Record<ProblemKindName, readonly [Headline, Headline]> = {
   ],
   PAUSED: [
     (w) => `Group ${w.group} is paused${w.count > 0 ? `; ${w.count} ready` : ''}`,
-    (w) => `分组 ${w.group} 已挂起${w.count > 0 ? `；${w.count} 个就绪` : ''}`,
+    (w) => `分组 ${w.group} 已暂停${w.count > 0 ? `；${w.count} 个就绪` : ''}`,
   ],
   NODE_SICK: [
     (w) => `Worker ${w.subject} of group ${w.group} does not respond`,
@@ -159,7 +180,8 @@ export function pageOf({ kind, node_group: group, subject, count, values, instan
   };
   const runs = (state: string): string => page('runs', { group, [values['of'] ?? 'task']: subject, state });
   if (kind === 'NO_WORKER' || kind === 'BACKLOG_OLD') return runs('ready');
-  if (kind === 'PAUSED' || kind === 'HANDLERS_HELD' || kind === 'RESULTS_STUCK') return 'groups';
+  if (kind === 'KEY_BLOCKED') return `runs/${id}`;
+  if (kind.endsWith('PAUSED') || kind === 'HANDLERS_HELD' || kind === 'RESULTS_STUCK') return 'groups';
   if (kind === 'SCHEDULE_OVERDUE') return page('schedules', { group, state: 'overdue' });
   if (kind === 'CHANNEL_FAILING') return 'alerts';
   if (kind === 'CALENDAR_ENDS') return page('calendars', { name: subject });

@@ -149,6 +149,13 @@ export const systemParts = {
     service: 'prometheus',
     longOnly: true,
   },
+  alertmanager: {
+    title: 'Alertmanager',
+    findIn: file('prometheus-alertmanager', 'alertmanager'),
+    packages: { 'apt-get': 'prometheus-alertmanager' },
+    otherwise: 'unpack a release of prometheus.io',
+    service: 'prometheus-alertmanager',
+  },
   chromium: {
     title: 'Chromium or Chrome',
     findIn: file('chromium', 'chromium-browser', 'google-chrome', 'Chromium', 'Google Chrome'),

@@ -147,6 +147,7 @@ export class RepairFixture {
       pingInterval: 1_000,
       backlogLimit: 100_000,
       maxParts: 1_000,
+      stallAfter: 600_000,
       readyInMemory: 10_000,
       retention: 86_400_000,
       retentionSize: undefined,

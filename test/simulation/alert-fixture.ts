@@ -51,16 +51,24 @@ export class AlertFixture {
   }
 
   /** Does what `lts alert setup ops` does. */
-  async setUp(): Promise<this> {
-    await this.put('channel', 'ops', { format: 'webhook', url: 'http://127.0.0.1/' });
+  async setUp(format = 'slack'): Promise<this> {
+    await this.put('channel', 'ops', { format, url: 'http://127.0.0.1/' });
     await this.put('alert', 'all', { to: ['ops'] });
     await this.put('alert', 'failed', { on: ['FAILED'], to: ['ops'] });
     return this;
   }
 
-  async put(kind: KindName, name: string, given: Record<string, unknown>, tracker = this.ownerOf(0)): Promise<void> {
+  /** Returns the warnings. */
+  async put(
+    kind: KindName,
+    name: string,
+    given: Record<string, unknown>,
+    tracker = this.ownerOf(0),
+  ): Promise<string[]> {
     const value = { kind, [kind]: checkedEntry(kindNamed(kind), name, given) };
-    await this.answer(tracker.parts.catalogRequests.put({ name, value, dry_run: false }, undefined));
+    return (
+      (await this.answer(tracker.parts.catalogRequests.put({ name, value, dry_run: false }, undefined))).warnings ?? []
+    );
   }
 
   /** Submits jobs to the owner of their group, which is group-1 by default. Their runs follow `plans`. */

@@ -56,6 +56,7 @@ export class SimTracker {
         pingInterval: 2_000,
         backlogLimit: settings.backlogLimit,
         maxParts: 1_000,
+        stallAfter: 600_000,
         readyInMemory: 64,
         retention: 7 * 86_400_000,
         retentionSize: undefined,

@@ -32,3 +32,15 @@ export function failStoreProblems(store: FailStore | undefined, now: number): Pr
     },
   ];
 }
+
+export function cutOffProblem(store: FailStore, why: string): Problem {
+  const [kind, count] = ['GATEWAY_CUT_OFF', store.counts.entries] as const;
+  const problem = { kind, node_group: '', subject: hostname(), count, values: {}, instance_id: '' };
+  return {
+    ...problem,
+    severity: problemKinds[kind].severity,
+    since: store.pending(0, 1)[0]?.storedAt ?? 0,
+    message: headlineOf(problem, 'en') ?? '',
+    cause: `its FailStore keeps ${count}, and the problems of the cluster are not known: ${why}`,
+  };
+}

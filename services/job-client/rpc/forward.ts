@@ -13,7 +13,7 @@ import { mergeNodes, mergeQueues } from './merge-status.js';
 import { passedMetadata } from './passed-metadata.js';
 import type { FailStore } from '../../../shared/failstore/fail-store.js';
 import type { GatewayReports } from '../gateway-reports.js';
-import { failStoreProblems } from '../outbox/old-entries.js';
+import { cutOffProblem, failStoreProblems } from '../outbox/old-entries.js';
 
 /*
  * Calls that the gateway passes on as bytes, by the routes of the table of RPCs. Requests are only read for where they
@@ -66,16 +66,23 @@ export function addForwarded(server: Server, handlers: Handlers, deps: ForwardDe
         signal: mayWait(rpc) ? callerLeft(call) : undefined,
         isNewer: unknownJobField(request) !== undefined,
       });
-      if (rpc.name !== 'AlertService/ListProblems') return answer;
-      const own = methodNamed(rpc.name).responseSerialize({
-        problems: failStoreProblems(deps.outbox?.store, deps.clock.now()),
-      });
-      // Appending a message to another joins their lists.
-      return answer.then((ofCluster) => Buffer.concat([ofCluster, own]));
+      return rpc.name === 'AlertService/ListProblems' ? withOwnProblems(deps, answer) : answer;
     });
     const bytesOnly = { ...methodNamed(rpc.name), requestDeserialize: same, responseSerialize: same };
     server.addService({ [rpc.method]: bytesOnly }, { [rpc.method]: forward as UntypedHandleCall });
   }
+}
+
+/** Adds the problems of this gateway. If it keeps jobs and reaches no tracker, it lists that in place of an error. */
+async function withOwnProblems({ outbox, clock }: ForwardDeps, answer: Promise<Buffer>): Promise<Buffer> {
+  const { responseSerialize } = methodNamed('AlertService/ListProblems');
+  const ofCluster = await answer.catch((error: unknown) => {
+    const { reason, message } = toLtsError(error);
+    if (reason !== 'NO_TRACKER' || !outbox?.store.counts.entries) throw error;
+    return responseSerialize({ problems: [cutOffProblem(outbox.store, message)] });
+  });
+  // Appending a message to another joins their lists.
+  return Buffer.concat([ofCluster, responseSerialize({ problems: failStoreProblems(outbox?.store, clock.now()) })]);
 }
 
 /**

@@ -28,7 +28,11 @@ export async function withSendSpan<T extends SubmitResult__Output | SubmitResult
     const refused = results.find(({ outcome }) => outcome === 'SUBMIT_OUTCOME_REJECTED');
     const { instance_id: id, outcome } = (jobs.length === 1 ? results[0] : undefined) ?? {};
     span?.end(
-      { 'messaging.message.id': id, 'lts.outcome': outcome?.replace('SUBMIT_OUTCOME_', '') },
+      {
+        'messaging.batch.message_count': Array.isArray(answer) ? answer.length : undefined,
+        'messaging.message.id': id,
+        'lts.outcome': outcome?.replace('SUBMIT_OUTCOME_', ''),
+      },
       refused && { type: refused.reason, message: refused.message },
     );
     return answer;

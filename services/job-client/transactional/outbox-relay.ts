@@ -23,6 +23,8 @@ export interface RelayDeps extends SendDeps {
   log: Logger;
 }
 
+export type RelayState = Omit<OutboxStatus, 'refusedRows'> & { isFailing: boolean };
+
 const pollMs = 200;
 /** Interval of polls while another relay has the lease, or while each poll must skip the rows of a postponed group. */
 const slowPollMs = 1_000;
@@ -46,6 +48,8 @@ export class OutboxRelay implements Relay {
   #timer: Timer;
   #lease: 'none' | 'own' | 'foreign' = 'none';
   #failures = 0;
+  #counts = { waiting: 0, refused: 0, oldestAgeMs: 0 };
+  #wantsCounts = false;
   #warnedAt = -Infinity;
   #closed: Promise<void> | undefined;
 
@@ -69,6 +73,12 @@ export class OutboxRelay implements Relay {
 
   status(): Promise<OutboxStatus> {
     return this.#table.status();
+  }
+
+  /** Returns the counts from after the last call. So a relay whose metrics nobody reads counts nothing. */
+  state(): RelayState {
+    this.#wantsCounts = true;
+    return { ...this.#counts, isFailing: this.#failures > 0 };
   }
 
   async resend(ids: readonly string[]): Promise<Map<string, string>> {
@@ -103,6 +113,8 @@ export class OutboxRelay implements Relay {
     if (this.#closing.signal.aborted) return;
     let delayMs: number;
     try {
+      if (this.#wantsCounts) this.#counts = await this.#table.counts();
+      this.#wantsCounts = false;
       const now = this.#deps.clock.monotonic();
       const skipped = [...this.#backoffs].filter(([, { until }]) => until > now).map(([group]) => group);
       if (this.#lease === 'foreign') this.#lease = 'none';

@@ -61,15 +61,15 @@ export class OutboxTable {
     return this.#run('findRefused', JSON.stringify(ids));
   }
 
-  async status(): Promise<OutboxStatus> {
+  async counts(): Promise<Omit<OutboxStatus, 'refusedRows'>> {
     const { waiting, refused, age } = onlyRow(await this.#run('count'), 'waiting');
+    return { waiting: Number(waiting), oldestAgeMs: Math.max(0, Number(age)), refused: Number(refused) };
+  }
+
+  async status(): Promise<OutboxStatus> {
+    const counts = await this.counts();
     const rows = await this.#run<RefusedRow>('listRefused');
-    return {
-      waiting: Number(waiting),
-      oldestAgeMs: Math.max(0, Number(age)),
-      refused: Number(refused),
-      refusedRows: rows.map((row) => ({ ...namesOf(row), error: row.error })),
-    };
+    return { ...counts, refusedRows: rows.map((row) => ({ ...namesOf(row), error: row.error })) };
   }
 
   /** Takes or renews the lease. Returns false if another relay has it. */

@@ -1,7 +1,7 @@
 import { unknownOptions } from '../../../shared/config/unknown-options.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { refuse } from '../../../shared/job/field-checks.js';
-import { OutboxRelay, type RelayDeps } from './outbox-relay.js';
+import { OutboxRelay, type RelayDeps, type RelayState } from './outbox-relay.js';
 import { OutboxTable } from './outbox-table.js';
 import { idClocks } from './sql-outbox.js';
 import { dialectNames } from './statements.js';
@@ -12,7 +12,7 @@ const known = ['query', 'onRefused', 'onDuplicate'] satisfies (keyof RelayOption
 /** The open relays of a client. */
 export class Relays {
   readonly #deps: RelayDeps;
-  readonly #open = new Set<Relay>();
+  readonly #open = new Set<OutboxRelay>();
 
   constructor(deps: RelayDeps) {
     this.#deps = deps;
@@ -33,9 +33,13 @@ export class Relays {
     if (problems.length > 0) throw new LtsError('INVALID_ARGUMENT', problems.join('\n'));
     idClocks.set(outbox, clock);
     const table = new OutboxTable(outbox.dialect, options.query);
-    const relay: Relay = new OutboxRelay(this.#deps, table, options, () => this.#open.delete(relay));
+    const relay: OutboxRelay = new OutboxRelay(this.#deps, table, options, () => this.#open.delete(relay));
     this.#open.add(relay);
     return relay;
+  }
+
+  states(): RelayState[] {
+    return Array.from(this.#open, (relay) => relay.state());
   }
 
   async close(): Promise<void> {

@@ -2,6 +2,7 @@
  * Sends the notices of the cluster. The owner of partition 0 does so after each round of its problem watch. The state of
  * each channel is a document under the fence of that partition, so a successor goes on where its predecessor stopped.
  */
+import { isWebhook } from '../../../shared/catalog/channel.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { Channel__Output } from '../../../shared/grpc/generated/lts/v1/Channel.js';
@@ -76,7 +77,10 @@ export class Alerts {
     if (!groups.hasChores || clock.monotonic() - this.#takenAt < successorWaitMs) return;
     for (const [channel, route] of routes)
       this.#turn(channel, minDistanceMs, () => this.#tell(channel, route, problems));
-    for (const channel of watch.isComplete ? channels : [])
+    const used = [...new Set(rules.flatMap(({ to }) => to))];
+    const failures = used.map((name) => catalog.documents<ChannelState>(channelStates).get(name)?.value.failure);
+    const isMute = used.length > 0 && failures.every((failure) => failure && !failure.isPartial);
+    for (const channel of watch.isComplete && !isMute ? channels : [])
       if (channel.value.format === 'heartbeat') this.#turn(channel, heartbeatMs, () => this.#beat(channel));
   }
 
@@ -85,10 +89,14 @@ export class Alerts {
     const channel = await this.#deps.catalog.find<Channel__Output>('channel', name.replaceAll('\0', ''));
     if (channel === undefined)
       throw new LtsError('NOT_FOUND', `there is no channel ${quoted(name)}; see "lts channel list"`);
-    const { retryAfterMs: _retryAfterMs, ...delivery } = await this.sender.send(
-      channel,
-      testNotice(this.sender.envelope(channel)),
-    );
+    const notice = testNotice(this.sender.envelope(channel));
+    const { delivery } = await this.sender.send(channel, notice);
+    // The test must not leave an incident open.
+    if (delivery.error === '' && isWebhook(channel.value.format)) {
+      const { id, at } = this.sender.envelope(channel);
+      const items = notice.items.map((item) => ({ ...item, solvedAt: at }));
+      await this.sender.send(channel, { ...notice, id, level: 'solved', items });
+    }
     await this.#record(name, delivery).catch(() => undefined);
     return delivery.error;
   }
@@ -97,7 +105,11 @@ export class Alerts {
   notices(): SentNotice[] {
     return [...this.#deps.catalog.documents<ChannelState>(channelStates).values()]
       .flatMap(({ name, value }) =>
-        value.history.map(({ id, ...delivery }) => ({ ...delivery, notice_id: id, channel: name })),
+        value.history.map(({ id, isPartial: _isPartial, ...delivery }) => ({
+          ...delivery,
+          notice_id: id,
+          channel: name,
+        })),
       )
       .toSorted((a, b) => b.at - a.at);
   }
@@ -116,7 +128,7 @@ export class Alerts {
   /** Calls a heartbeat channel. Only a change between success and failure is recorded. */
   async #beat(channel: Channel): Promise<void> {
     const notice = { ...testNotice(this.sender.envelope(channel)), title: 'Heartbeat', items: [] };
-    const { retryAfterMs: _retryAfterMs, ...delivery } = await this.sender.send(channel, notice);
+    const { delivery } = await this.sender.send(channel, notice);
     const [last] = this.#deps.catalog.documents<ChannelState>(channelStates).get(channel.name)?.value.history ?? [];
     if (last?.error !== delivery.error) await this.#record(channel.name, delivery);
   }

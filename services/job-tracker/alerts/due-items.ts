@@ -3,8 +3,9 @@
  *
  * A problem is told when it has lasted for the time of its kind, and at least 30 s, so that its like are gathered. Further
  * news of the same rule, kind and group wait five minutes, and more of the same failures an hour unless their number has
- * doubled. An open problem is told again after four hours if it is critical, and else after a day. Its end is told once,
- * after it has held for 30 s.
+ * doubled. An open problem is told again after four hours if it is critical, and else after a day. A reason that was not told
+ * yet is news too. Its end is told once it has held for 30 s; longer for failures of a task, and after a relapse, so that a
+ * flapping problem stays one incident.
  */
 import { problemKind } from '../../../shared/problems/problem-kinds.js';
 import type { ShownProblem } from '../problems/overview.js';
@@ -15,7 +16,9 @@ export interface Item {
   key: string;
   /** The problem as it was last seen. */
   problem: ShownProblem;
-  told?: { at: number; count: number; isSolved: boolean; threadId: string } | undefined;
+  told?: { at: number; count: number; isSolved: boolean; threadId: string; reasons?: string[] } | undefined;
+  /** Whether the problem has come back after an end. */
+  hasRelapsed?: boolean;
 }
 
 /** The state in which a notice tells an item. */
@@ -23,10 +26,13 @@ export interface Mark {
   key: string;
   count: number;
   isSolved: boolean;
+  reason?: string;
 }
 
 const gatherMs = 30_000;
 const newsMs = 300_000;
+/** Shorter than the time for which a solved tally is kept, so that the next failure continues it. */
+const relapseHoldMs = 540_000;
 const slowGrowthMs = 3_600_000;
 const repeatMs = { critical: 4 * 3_600_000, warning: 86_400_000, info: Infinity };
 /**
@@ -36,6 +42,12 @@ const repeatMs = { critical: 4 * 3_600_000, warning: 86_400_000, info: Infinity 
 const maxItems = 1_000;
 
 const countsEnds = ({ kind }: ShownProblem): boolean => problemKind(kind).countsEnds === true;
+
+/** Whether a problem is told even if it is over by then. */
+const isLasting = (problem: ShownProblem): boolean =>
+  countsEnds(problem) || problemKind(problem.kind).isBreach === true;
+
+const reasonOf = ({ values }: ShownProblem): string => values['reason'] ?? '';
 
 const bundleOf = ({ rule, kind, node_group: group }: ShownProblem): string => `${rule} ${kind} ${group}`;
 
@@ -50,10 +62,10 @@ export function isAlarming(problem: ShownProblem, now: number): boolean {
   const afterMs = problemKind(kind).alarmAfterMs ?? Infinity;
   // Times in the future are left by a clock that was set back.
   const isOld = Math.abs(now - since) >= afterMs && Math.abs(now - seenAt) >= (kind === 'DISK_LOW' ? 0 : gatherMs);
-  return isOld && (!isStale || countsEnds(problem));
+  return isOld && (kind !== 'PAUSED' || problem.count > 0) && (!isStale || countsEnds(problem));
 }
 
-const isQuiet = ({ isMuted, silencedUntil }: ShownProblem): boolean => isMuted || silencedUntil > 0;
+export const isQuiet = ({ isMuted, silencedUntil }: ShownProblem): boolean => isMuted || silencedUntil > 0;
 
 /**
  * Brings the items of a channel up to date.
@@ -70,11 +82,15 @@ export function nextItems(
   const items = before.flatMap((item): Item[] => {
     const problem = byKey.get(item.key);
     byKey.delete(item.key);
-    if (problem !== undefined) return [{ ...item, problem }];
+    const hasRelapsed = item.problem.solvedAt > 0 && problem?.solvedAt === 0;
+    if (problem !== undefined) return [{ ...item, problem, ...(hasRelapsed && { hasRelapsed }) }];
     const { told } = item;
-    const isOwed = countsEnds(item.problem) && item.problem.count > (told?.count ?? 0) && !isQuiet(item.problem);
+    const isUntold = countsEnds(item.problem) ? item.problem.count > (told?.count ?? 0) : told === undefined;
+    const isOwed = isLasting(item.problem) && isUntold && !isQuiet(item.problem);
     const needsEnd =
-      told !== undefined && item.problem.kind !== 'SUCCEEDED' && (!told.isSolved || Math.abs(now - told.at) < newsMs);
+      told !== undefined &&
+      item.problem.kind !== 'SUCCEEDED' &&
+      (!told.isSolved || Math.abs(now - told.at) < relapseHoldMs);
     if (!isRouted(item.problem) || !(isOwed || needsEnd)) return [];
     const solvedAt = item.problem.kind === 'SUCCEEDED' ? 0 : item.problem.solvedAt || now;
     return [{ ...item, problem: { ...item.problem, solvedAt } }];
@@ -83,7 +99,7 @@ export function nextItems(
   for (const [key, problem] of byKey) {
     const isFirst = !bundles.has(bundleOf(problem)) && (items.length < 2 * maxItems || problem.severity === 'critical');
     if (!(items.length < maxItems || isFirst)) continue;
-    if (!countsEnds(problem) && (!isAlarming(problem, now) || isQuiet(problem))) continue;
+    if (!isLasting(problem) && (!isAlarming(problem, now) || isQuiet(problem))) continue;
     items.push({ key, problem });
     bundles.add(bundleOf(problem));
   }
@@ -107,21 +123,37 @@ export function dueItems(items: readonly Item[], now: number): Item[] {
     !isQuiet(problem) &&
     !toldLately.has(bundleOf(problem)) &&
     (told === undefined ||
+      hasNewReason(problem, told) ||
       (countsEnds(problem) ? problem.count > told.count : told.isSolved && problem.solvedAt === 0));
   const isDue = (item: Item): boolean => {
     const { problem, told } = item;
-    if (told?.isSolved === false && problem.solvedAt > 0) return Math.abs(now - problem.solvedAt) >= gatherMs;
+    if (told?.isSolved === false && problem.solvedAt > 0) return Math.abs(now - problem.solvedAt) >= holdOf(item);
     const openMs = told?.isSolved === false ? Math.abs(now - told.at) : undefined;
     const isRepeated = openMs !== undefined && openMs >= repeatMs[problem.severity] && !isQuiet(problem);
     const isMoreOfSame =
-      problem.kind !== 'SUCCEEDED' && (openMs ?? Infinity) < slowGrowthMs && problem.count < 2 * (told?.count ?? 0);
+      countsEnds(problem) &&
+      problem.kind !== 'SUCCEEDED' &&
+      (openMs ?? Infinity) < slowGrowthMs &&
+      problem.count < 2 * (told?.count ?? 0);
     return ((hasNews(item) && !isMoreOfSame) || isRepeated) && isAlarming(problem, now);
   };
   return items.some(isDue) ? items.filter((item) => isDue(item) || (countsEnds(item.problem) && hasNews(item))) : [];
 }
 
+/** A reason counts once in each incident, so reasons that alternate are no noise. */
+function hasNewReason(problem: ShownProblem, { reasons }: NonNullable<Item['told']>): boolean {
+  return problem.solvedAt === 0 && reasonOf(problem) !== '' && reasons?.includes(reasonOf(problem)) === false;
+}
+
+/** Returns the time for which an end must hold. */
+function holdOf({ problem, hasRelapsed }: Item): number {
+  const by = problem.values['solved_by'];
+  if (by === 'quiet' || problem.kind === 'STORE_AWAY') return gatherMs;
+  return hasRelapsed ? relapseHoldMs : by === 'success' || problem.kind === 'RUNS_LONG' ? newsMs : gatherMs;
+}
+
 export function markOf({ key, problem }: Item): Mark {
-  return { key, count: problem.count, isSolved: problem.solvedAt > 0 };
+  return { key, count: problem.count, isSolved: problem.solvedAt > 0, reason: reasonOf(problem) };
 }
 
 /** Records that a notice was delivered. */
@@ -130,6 +162,8 @@ export function withTold(items: readonly Item[], marks: readonly Mark[], noticeI
   return items.map((item) => {
     const mark = byKey.get(item.key);
     const threadId = item.told?.threadId || noticeId;
-    return mark ? { ...item, told: { at: now, count: mark.count, isSolved: mark.isSolved, threadId } } : item;
+    if (mark === undefined) return item;
+    const reasons = [...new Set([...(item.told?.reasons ?? []), mark.reason ?? ''])];
+    return { ...item, told: { at: now, count: mark.count, isSolved: mark.isSolved, threadId, reasons } };
   });
 }

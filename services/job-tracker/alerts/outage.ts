@@ -1,7 +1,7 @@
 /**
  * Tells that the store is away. Nothing can be stored then, so each tracker that is cut off may speak, from the channels
  * and rules in its memory. A document in the registry names the one that does, and holds what it has told. Another
- * tracker takes over when that one has ended. Without the registry, all speak.
+ * tracker takes over when that one has ended. Without the registry, all speak, and each ends what it began.
  */
 import { toLtsError } from '../../../shared/errors/lts-error.js';
 import type { Registry, RegistryDocument } from '../../../shared/registry/registry.js';
@@ -30,6 +30,9 @@ export class Outage {
   readonly #document: RegistryDocument;
   /** The states of the channels, while this tracker speaks. */
   #states = new Map<string, ChannelState>();
+  /** Whether its states have notices that it sent without the registry, and whether another tracker has the claim since. */
+  #isUnclaimed = false;
+  #isBeside = false;
   #version: number | 'create' = 'create';
   #writing: Promise<unknown> = Promise.resolve();
   /** The deliveries that the history in the store lacks, by channel and id. */
@@ -71,7 +74,9 @@ export class Outage {
     const { speaker, states } = value
       ? (JSON.parse(Buffer.from(value.data).toString()) as Claim)
       : { speaker: '', states: [] };
-    if (speaker === incarnation || states.length === 0) return true;
+    this.#isUnclaimed &&= this.#states.size > 0;
+    this.#isBeside = this.#isUnclaimed && speaker !== incarnation && states.length > 0;
+    if (this.#isBeside || speaker === incarnation || states.length === 0) return true;
     const isTaken = this.#deps.isLive(speaker);
     this.#states = new Map(isTaken ? [] : states);
     return !isTaken;
@@ -83,13 +88,15 @@ export class Outage {
     if (state.items.length === 0 && !this.#states.has(channel)) return Promise.resolve(true);
     if (state.items.length === 0) this.#states.delete(channel);
     else this.#states.set(channel, { ...state, history: [] });
+    if (this.#isBeside) return Promise.resolve(true);
     const written = this.#writing.then(async () => {
       const claim: Claim = { speaker: this.#deps.incarnation, states: [...this.#states] };
       try {
         this.#version = await this.#document.write(Buffer.from(JSON.stringify(claim)), this.#version);
         return true;
       } catch (error) {
-        return toLtsError(error).reason !== 'VERSION_CONFLICT';
+        this.#isUnclaimed ||= toLtsError(error).reason !== 'VERSION_CONFLICT';
+        return this.#isUnclaimed;
       }
     });
     this.#writing = written;

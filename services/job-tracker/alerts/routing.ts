@@ -42,7 +42,18 @@ export class Route {
       ['', `${summary.values['of']} ${summary.subject}`]
         .flatMap((jobs) => [...(counting.get(`${summary.node_group} ${jobs}`) ?? [])])
         .some((rule) => asksFor(this.#byName.get(rule), { ...summary, kind: 'FAILED' }));
-    return own.map((problem) => (isTold(problem) ? { ...problem, isMuted: true } : problem));
+    // Several rules may count the same runs. The problems come the worst first.
+    const counted = new Set<string>();
+    const isDouble = ({ kind, rule, instance_id: id, count, silencedUntil }: ShownProblem): boolean => {
+      if (rule === '' || id === '' || silencedUntil > 0) return false;
+      const runs = `${kind} ${id} ${count}`;
+      return counted.has(runs) || !counted.add(runs);
+    };
+    return own.map((problem) =>
+      isTold(problem) || (problemKind(problem.kind).countsEnds && isDouble(problem))
+        ? { ...problem, isMuted: true }
+        : problem,
+    );
   }
 }
 

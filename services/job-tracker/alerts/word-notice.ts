@@ -1,20 +1,23 @@
 /** Puts items into words, in the language of their channel. */
 import { createHash } from 'node:crypto';
+import { goneKeptMs, problemKind } from '../../../shared/problems/problem-kinds.js';
 import { formatInstant, headlineOf, type Language, pageOf } from '../../../shared/problems/problem-texts.js';
 import { roughDuration } from '../../../shared/time/duration.js';
 import type { Notice, NoticeItem } from '../channels/notice.js';
-import { keyOf, worstFirst } from '../problems/problem.js';
+import { keyOf } from '../problems/problem.js';
+import { type Batch, maxNoticeItems, openFirst } from './batches.js';
 import type { Item } from './due-items.js';
 
 /** The parts of a notice that do not depend on its items. */
 export type Envelope = Pick<Notice, 'id' | 'at' | 'cluster' | 'channel' | 'consoleUrl'> & { language: Language };
 
-const maxItems = 50;
-
 const words = {
   en: {
     solved: 'Solved: ',
     over: 'Already over: ',
+    ended: 'Ended: ',
+    stopped: 'No further failures: ',
+    refused: 'left out, because the receiver refused the text; see lts problem list',
     more: (count: number) => ` (and ${count} more)`,
     since: 'Since',
     lasted: 'Lasted',
@@ -25,12 +28,15 @@ const words = {
     run: 'Run',
     end: 'End',
     success: 'a later run has succeeded',
-    quiet: 'no further run has failed for a while',
+    quiet: 'no further run has failed for a while; these stay failed unless they are retried',
     test: (channel: string) => `Test of channel ${channel}: notices arrive here`,
   },
   'zh-CN': {
     solved: '已恢复：',
     over: '已结束：',
+    ended: '已结束：',
+    stopped: '没有新的失败：',
+    refused: '接收方拒绝了原文，已省略；请查看 lts problem list',
     more: (count: number) => `（另有 ${count} 项）`,
     since: '开始时间',
     lasted: '持续时间',
@@ -41,20 +47,27 @@ const words = {
     run: '运行',
     end: '结束原因',
     success: '之后的运行已成功',
-    quiet: '一段时间内没有再失败',
+    quiet: '一段时间内没有再失败；这些运行在重试前仍为失败',
     test: (channel: string) => `通道 ${channel} 的测试：通知会发到这里`,
   },
 } as const;
 
-export function wordNotice(due: readonly Item[], { language, ...envelope }: Envelope): Notice {
-  const sorted = due.toSorted(
-    ({ problem: a }, { problem: b }) => Number(a.solvedAt > 0) - Number(b.solvedAt > 0) || worstFirst(a, b),
-  );
-  const items = sorted.slice(0, maxItems).map((item) => toNoticeItem(item, language, envelope.consoleUrl));
-  const [{ problem, told }] = sorted as [Item];
+/** @param isWhole whether the notice has all items, each with labels that no other has */
+export function wordNotice(
+  { items: due, others }: Batch,
+  { language, ...envelope }: Envelope,
+  isWhole: boolean,
+): Notice {
+  const sorted = due.toSorted(openFirst);
+  const items = sorted.slice(0, isWhole ? Infinity : maxNoticeItems).map((item) => {
+    const worded = toNoticeItem(item, language, envelope.consoleUrl);
+    const { kind, instance_id: run } = item.problem;
+    return isWhole && run && problemKind(kind).perRun ? { ...worded, labels: { ...worded.labels, run } } : worded;
+  });
+  const [{ problem }] = [...sorted, ...others].toSorted(openFirst) as [Item];
   return {
     ...envelope,
-    threadId: told?.threadId || envelope.id,
+    threadId: sorted[0]?.told?.threadId || envelope.id,
     title: `${items[0]?.headline}${due.length > 1 ? words[language].more(due.length - 1) : ''}`,
     level: problem.solvedAt > 0 ? 'solved' : problem.severity,
     items,
@@ -62,10 +75,34 @@ export function wordNotice(due: readonly Item[], { language, ...envelope }: Enve
   };
 }
 
-function toNoticeItem({ problem, told }: Item, language: Language, consoleUrl: string): NoticeItem {
+/** Returns the forms of a notice for a receiver that refuses its text: without causes, and without any text of jobs. */
+export function plainerNotices(notice: Notice, language: Language): Notice[] {
+  const t = words[language];
+  const short = notice.items.map((item): NoticeItem => ({ ...item, facts: [[t.cause, t.refused]] }));
+  const bare = short.map((item): NoticeItem => {
+    const { kind = '', subject: _subject, ...labels } = item.labels;
+    const headline = `${item.solvedAt > 0 ? t.ended : ''}${kind}`;
+    return { ...item, headline, labels: { kind, ...labels }, url: notice.consoleUrl };
+  });
+  return [
+    { ...notice, items: short },
+    { ...notice, title: bare[0]?.headline ?? '', items: bare },
+  ];
+}
+
+/** Returns the word for an end. It is "solved" only if the fault is known to be gone. */
+function endOf({ problem: { kind, values, since, solvedAt }, told }: Item): 'over' | 'stopped' | 'ended' | 'solved' {
+  if (told?.isSolved !== false) return 'over';
+  if (values['solved_by'] === 'quiet') return 'stopped';
+  const isForgotten = kind.endsWith('_GONE') && solvedAt - since >= goneKeptMs;
+  return isForgotten || problemKind(kind).mayEndBadly ? 'ended' : 'solved';
+}
+
+function toNoticeItem(item: Item, language: Language, consoleUrl: string): NoticeItem {
+  const { problem } = item;
   const { kind, node_group, subject, rule, severity, since, count, cause, values, solvedAt } = problem;
   const t = words[language];
-  const prefix = solvedAt === 0 ? '' : told?.isSolved === false ? t.solved : t.over;
+  const prefix = solvedAt === 0 ? '' : t[endOf(item)];
   const by = values['solved_by'] as 'success' | 'quiet' | undefined;
   const isApproval = kind === 'APPROVAL_WAITS';
   const facts = [

@@ -31,6 +31,8 @@ import { keepHandlerStart } from './failure-handlers.js';
 import { storedCalendarName } from '../../../shared/calendar/open-times.js';
 import { localCalendarsSince } from '../../../shared/catalog/calendar.js';
 import { namespaceOfEntry } from '../../../shared/namespace/groups.js';
+import { newestRuns } from '../store/find-runs.js';
+import type { WithStatus } from '../store/status-store.js';
 
 const [maxPageEntries, maxPageBytes] = [1_000, 1024 * 1024];
 
@@ -39,6 +41,7 @@ type CallerRights = Rights | undefined;
 type NamedValue = { name: string; value: Values };
 
 export interface CatalogRequestDeps extends CalendarChangeDeps {
+  store: CalendarChangeDeps['store'] & WithStatus<'listInstances' | 'listNextSchedules'>;
   view: Pick<ClusterView, 'versions'>;
 }
 
@@ -101,12 +104,15 @@ export class CatalogRequests {
     const changes = {
       created: before === undefined,
       changed_fields: before ? changedFields(before.value, value) : [],
-      warnings: kind.name === 'calendar' ? await checkCalendarChange(this.#deps, name, value, rights) : [],
+      warnings:
+        kind.name === 'calendar'
+          ? await checkCalendarChange(this.#deps, name, value, rights)
+          : await this.#unknownGroups(kind, value, before?.value),
       local: value['local'] === true,
     };
     const unchanged = { ...changes, entry: before === undefined ? null : toCatalogEntry(kind, before) };
     if (before !== undefined && changes.changed_fields.length === 0) return unchanged;
-    requireVersion(`the ${kind.name}`, kind.since, this.#deps.view.versions);
+    requireVersion(`the ${kind.name}`, kind.sinceFor?.(value) ?? kind.since, this.#deps.view.versions);
     if (changes.local) requireVersion('a calendar of a namespace', localCalendarsSince, this.#deps.view.versions);
     if (!isDryRun) await this.#requireReferred(kind, { name, value });
     const [group = ''] = ownersOf(kind, name, value);
@@ -157,6 +163,22 @@ export class CatalogRequests {
       value?.[kind.name] as Values | undefined,
     ];
     return coveringGroup(values.flatMap((each) => (each ? ownersOf(kind, name, each) : [])));
+  }
+
+  /** Warns of the new groups of an alert rule that have neither runs nor schedules, since they may be mistyped. */
+  async #unknownGroups(kind: NamedKind, value: Values, before: Values | undefined): Promise<string[]> {
+    const groupsOf = (rule?: Values): string[] => (rule?.['node_groups'] as string[] | undefined) ?? [];
+    const added = kind.name === 'alert' ? groupsOf(value).filter((each) => !groupsOf(before).includes(each)) : [];
+    const { store } = this.#deps;
+    const warnings: string[] = [];
+    for (const nodeGroup of added.filter((each) => !each.endsWith('*'))) {
+      const found = [
+        ...(await newestRuns(store, { nodeGroup, states: [] }, 1, 20)),
+        ...(await store.status.listNextSchedules(nodeGroup, { nextAt: 0, sched: 0 }, 1)),
+      ];
+      if (found.length === 0) warnings.push(`group ${nodeGroup} has no recent jobs; check its spelling`);
+    }
+    return warnings;
   }
 
   /** Checks what a change does to other groups. Names and references that are already stored stay valid. */

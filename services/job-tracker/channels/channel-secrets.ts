@@ -1,6 +1,7 @@
 import { unescape as percentDecoded } from 'node:querystring';
 import type { Route } from '../../../shared/calls/routes.js';
 import { Targets } from '../../../shared/calls/targets.js';
+import { fillTemplate } from '../../../shared/catalog/body-template.js';
 import { channelUrl } from '../../../shared/catalog/channel.js';
 import { messageOf } from '../../../shared/errors/lts-error.js';
 import type { Channel__Output } from '../../../shared/grpc/generated/lts/v1/Channel.js';
@@ -32,13 +33,17 @@ export class ChannelSecrets {
    * Reads the secrets to which the channel refers. The file is read only now, so a tracker starts even if it shares
    * LTS_SECRETS with workers and lacks their file. Throws an Error without a secret.
    */
-  constructor({ format, url, sign_with: signWith, language }: Channel__Output, file: string | undefined) {
-    const names = [...referencesIn(url), ...referencesIn(signWith)];
+  constructor(channel: Channel__Output, file: string | undefined) {
+    const { format, url, sign_with: signWith, language, body_template: template } = channel;
+    const names = [url, signWith, template, ...Object.values(channel.headers)].flatMap(referencesIn);
     const known = names.length === 0 || file === undefined ? undefined : readSecrets(file);
     this.#secrets = names.map((name) => read(name, known));
     const valueOf = (name: string): string => this.#secrets.find((each) => each.name === name)?.value ?? '';
     const [first, ...others] = referencesIn(url);
     this.#addressSecret = others.length === 0 && replaceReferences(url, () => '') === '' ? first : undefined;
+    const headers = Object.entries(channel.headers).map(
+      ([name, text]) => [name.toLowerCase(), replaceReferences(text, valueOf)] as const,
+    );
     this.receiver = {
       url:
         this.#addressSecret === undefined
@@ -46,8 +51,15 @@ export class ChannelSecrets {
           : channelUrl(format, valueOf(this.#addressSecret)),
       signWith: replaceReferences(signWith, valueOf),
       language,
+      headers: Object.fromEntries(headers),
+      fill: template === '' ? undefined : (values) => fillTemplate(template, values, valueOf),
     };
-    const values = this.#secrets.map(({ value }) => value);
+    const values = [
+      ...this.#secrets.map(({ value }) => value),
+      ...headers.flatMap(([, text]) => [text, text.split(' ').at(-1) ?? '']),
+      // Long words of a template may be keys.
+      ...(template.match(/[\w-]{20,}/g) ?? []),
+    ];
     this.#hidden = [...values, this.receiver.signWith, ...secretPartsOf(this.receiver.url)];
   }
 

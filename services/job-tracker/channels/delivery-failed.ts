@@ -1,17 +1,21 @@
+import type { FailureDetails } from './notice.js';
+
 /** Error of a notice that was not delivered. */
 export class DeliveryFailed extends Error {
   /** The remedy. Empty if the message has it. */
   readonly remedy: string;
   /** Text of the receiver. It may repeat secrets, so it is kept apart until they are masked. */
   readonly answer: string;
-  /** Delay for which the receiver has asked. */
-  readonly retryAfterMs: number | undefined;
+  readonly details: FailureDetails;
 
-  constructor(message: string, details: { remedy?: string; answer?: string; retryAfterMs?: number | undefined } = {}) {
+  constructor(
+    message: string,
+    { remedy = '', answer = '', ...details }: FailureDetails & { remedy?: string; answer?: string } = {},
+  ) {
     super(message);
     this.name = 'DeliveryFailed';
-    this.remedy = details.remedy ?? '';
-    this.answer = details.answer ?? '';
-    this.retryAfterMs = details.retryAfterMs;
+    this.remedy = remedy;
+    this.answer = answer;
+    this.details = details;
   }
 }

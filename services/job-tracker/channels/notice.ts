@@ -29,7 +29,7 @@ export interface Notice {
   channel: string;
   /** One line that sums the notice up. */
   title: string;
-  /** The worst severity of the open items, or "solved" if none is open. */
+  /** The worst severity of the open items, for a webhook also of others in the thread, or "solved" if none is open. */
   level: 'critical' | 'warning' | 'info' | 'solved';
   /** The items, the worst first. None for a heartbeat. */
   items: readonly NoticeItem[];
@@ -39,8 +39,15 @@ export interface Notice {
   consoleUrl: string;
 }
 
-/**
- * Delivers a notice within 10 seconds, or rejects with an error whose message has no secret. Its `retryAfterMs`, if
- * any, is the delay for which the receiver has asked.
- */
+/** The members that the error of a delivery may have. */
+export interface FailureDetails {
+  /** Delay for which the receiver has asked. */
+  retryAfterMs?: number | undefined;
+  /** Whether the receiver may have refused the notice for its text. */
+  mayBeText?: boolean | undefined;
+  /** Set if some recipients have got the mail: those of the others that were refused only for now. */
+  laterTo?: readonly string[] | undefined;
+}
+
+/** Delivers a notice, or rejects with an error that has FailureDetails, and no secret in its message. */
 export type SendNotice = (channel: Channel__Output, notice: Notice) => Promise<void>;

@@ -11,6 +11,8 @@ import { type FormattedRequest, type HttpFormat, rateLimited, type Refusal } fro
 
 /** Maximum size of an answer that is read. */
 const maxAnswerBytes = 64 * 1024;
+/** The statuses with which receivers and their firewalls refuse a text. */
+const textStatuses: readonly number[] = [400, 403, 406, 413, 422, 451, 500];
 
 /** Sends a notice with one request. Redirects are not followed. */
 export async function sendHttp(format: HttpFormat, delivery: Delivery): Promise<void> {
@@ -30,7 +32,8 @@ export async function sendHttp(format: HttpFormat, delivery: Delivery): Promise<
   if (refusal === undefined) return;
   const what = isAccepted ? 'has not accepted the notice' : `answers ${status} ${STATUS_CODES[status] ?? ''}`.trim();
   const retryAfterMs = retryDelayOf(headers['retry-after'] ?? '', now) ?? refusal.retryAfterMs;
-  throw new DeliveryFailed(`${url.host} ${what}`, { answer, remedy: refusal.remedy, retryAfterMs });
+  const mayBeText = retryAfterMs === undefined && (isAccepted || textStatuses.includes(status));
+  throw new DeliveryFailed(`${url.host} ${what}`, { answer, remedy: refusal.remedy, retryAfterMs, mayBeText });
 }
 
 function requestOf(address: URL, { body, headers, query = {} }: FormattedRequest, id: string): HttpRequest {

@@ -127,7 +127,9 @@ describe('a mail channel', () => {
     const channel = sampleChannel('mail', server.url, {
       mail_to: ['ada@example.com', 'unknown@example.com', 'bob@example.com'],
     });
-    await noticeSender({}, { clock, log: { ...log, warn } })(channel, sampleNotice());
+    await expect(noticeSender({}, { clock, log: { ...log, warn } })(channel, sampleNotice())).rejects.toMatchObject({
+      laterTo: [],
+    });
     expect(server.mails[0]?.to).toEqual(['ada@example.com', 'bob@example.com']);
     expect(warn).toHaveBeenCalledWith('notice.recipients_refused', {
       channel: 'ops',
@@ -138,6 +140,14 @@ describe('a mail channel', () => {
     await expect(send({ ...channel, mail_to: ['unknown@example.com'] }, sampleNotice())).rejects.toThrow(
       'check mail_to',
     );
+  });
+
+  it('waits minutes for the confirmation of a body', async () => {
+    const [server, virtual] = [await serverWith(), new VirtualClock()];
+    server.confirmed = eventually(() => server.mails.length > 0).then(() => virtual.advance(300_000));
+    await expect(
+      noticeSender({}, { clock: virtual, log })(sampleChannel('mail', server.url), sampleNotice()),
+    ).resolves.toBeUndefined();
   });
 
   it('keeps to --channel-targets', async () => {

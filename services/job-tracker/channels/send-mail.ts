@@ -5,12 +5,12 @@ import { formatAddress } from '../../../shared/config/address.js';
 import { messageOf } from '../../../shared/errors/lts-error.js';
 import { isLoopback } from '../../../shared/grpc/listen.js';
 import { DeliveryFailed } from './delivery-failed.js';
-import { type Delivery, deliveryTimeoutMs } from './delivery.js';
+import { confirmTimeoutMs, type Delivery, deliveryTimeoutMs } from './delivery.js';
 import type { Mail } from './formats/mail.js';
 import { type MailServer, mailServerOf } from './mail-server.js';
 
 /** Sends a mail. Returns the recipients that the server has refused, if it has accepted others. */
-export async function sendMail(mail: Mail, delivery: Delivery): Promise<string[]> {
+export async function sendMail(mail: Mail, delivery: Delivery): Promise<{ address: string; isTemporary: boolean }[]> {
   const server = mailServerOf(delivery.secrets.receiver.url);
   const authority = authorityOf(server);
   const { createTransport } = await import('nodemailer');
@@ -34,16 +34,27 @@ export async function sendMail(mail: Mail, delivery: Delivery): Promise<string[]
     // The try has its own limit. These end nodemailer's timers soon after it.
     connectionTimeout: 2 * deliveryTimeoutMs,
     greetingTimeout: 2 * deliveryTimeoutMs,
-    socketTimeout: 2 * deliveryTimeoutMs,
+    socketTimeout: confirmTimeoutMs + deliveryTimeoutMs,
     disableFileAccess: true,
     disableUrlAccess: true,
   });
+  transport.use('stream', ({ message }, done) => {
+    message.processFunc((body) => body.once('end', delivery.awaitConfirmation));
+    done();
+  });
   try {
-    return (await transport.sendMail(mail)).rejected.map(String);
+    const { envelope, rejectedErrors = [] } = await transport.sendMail(mail);
+    // The envelope has the addresses in their order, with domains in ASCII.
+    const given = [...new Set(mail.to.map(({ address }) => address))];
+    return (rejectedErrors as SmtpError[]).map(({ recipient = '', responseCode = 0 }) => ({
+      address: given[envelope.to.indexOf(recipient)] ?? recipient,
+      isTemporary: responseCode < 500,
+    }));
   } catch (error) {
     throw new DeliveryFailed(`${formatAddress(server)} has not accepted the mail`, {
       answer: messageOf(error),
       remedy: remedyOf(error as SmtpError, server),
+      mayBeText: (error as SmtpError).command === 'DATA',
     });
   }
 }
@@ -62,6 +73,7 @@ const isOnThisHost = ({ addresses, proxy }: Route): boolean => proxy === undefin
 interface SmtpError extends Error {
   code?: string;
   command?: string;
+  recipient?: string;
   response?: string;
   responseCode?: number;
 }

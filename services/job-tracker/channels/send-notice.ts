@@ -14,7 +14,7 @@ import { capText } from '../../../shared/text/cap-text.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { ChannelSecrets } from './channel-secrets.js';
 import { DeliveryFailed } from './delivery-failed.js';
-import { type Delivery, deliveryTimeoutMs } from './delivery.js';
+import { confirmTimeoutMs, type Delivery, deliveryTimeoutMs } from './delivery.js';
 import { dingtalk } from './formats/dingtalk.js';
 import { feishu } from './formats/feishu.js';
 import type { HttpFormat } from './formats/format.js';
@@ -22,9 +22,9 @@ import { heartbeat } from './formats/heartbeat.js';
 import { mailOf } from './formats/mail.js';
 import { slack } from './formats/slack.js';
 import { oneLine } from './formats/texts.js';
-import { webhook } from './formats/webhook.js';
+import { alertmanager, webhook } from './formats/webhook.js';
 import { wecom } from './formats/wecom.js';
-import type { SendNotice } from './notice.js';
+import type { FailureDetails, SendNotice } from './notice.js';
 import { sendHttp } from './send-http.js';
 import { sendMail } from './send-mail.js';
 
@@ -43,6 +43,7 @@ export interface NoticeSenderDeps {
 
 const httpFormats: Readonly<Record<Exclude<ChannelFormat, 'mail'>, HttpFormat>> = {
   webhook,
+  alertmanager,
   slack,
   dingtalk,
   wecom,
@@ -70,19 +71,26 @@ export function noticeSender(
   return async (channel, notice) => {
     const over = new AbortController();
     const { signal } = over;
-    const timer = clock.after(deliveryTimeoutMs, () => over.abort());
+    let timeoutMs = deliveryTimeoutMs;
+    let timer = clock.after(timeoutMs, () => over.abort());
+    const awaitConfirmation = (): void => {
+      // The caller of a test waits for its answer.
+      if (signal.aborted || notice.items[0]?.labels['kind'] === 'TEST') return;
+      timer.cancel();
+      timer = clock.after((timeoutMs = confirmTimeoutMs), () => over.abort(), { unref: true });
+    };
     let secrets: ChannelSecrets | undefined;
     try {
       secrets = new ChannelSecrets(channel, settings.secrets);
       const connect = connector(routes, secrets, signal);
       // The race also ends what no signal can abort, such as the search for an address.
       await Promise.race([
-        deliver(channel, { notice, secrets, now: clock.now(), signal, connect }, log),
+        deliver(channel, { notice, secrets, now: clock.now(), signal, connect, awaitConfirmation }, log),
         once(signal, 'abort'),
       ]);
       signal.throwIfAborted();
     } catch (error) {
-      throw toShown(signal.aborted ? timedOut(secrets?.receiver.url) : error, secrets?.mask);
+      throw toShown(signal.aborted ? timedOut(secrets?.receiver.url, timeoutMs) : error, secrets?.mask);
     } finally {
       timer.cancel();
       over.abort();
@@ -113,31 +121,28 @@ async function deliver(channel: Channel__Output, delivery: Delivery, log: Logger
   }
   const refused = await sendMail(mailOf(channel, notice, now), delivery);
   if (refused.length === 0) return;
-  // A failure would make the sender repeat the notice to the other recipients without end. A test is not repeated.
-  if (notice.items[0]?.labels['kind'] !== 'TEST')
-    return log.warn('notice.recipients_refused', { channel: notice.channel, recipients: refused });
-  throw new DeliveryFailed(`the mail server has refused ${refused.join(', ')}, and accepted the other recipients`, {
+  const recipients = refused.map(({ address }) => address);
+  log.warn('notice.recipients_refused', { channel: notice.channel, recipients });
+  throw new DeliveryFailed(`the mail server has refused ${recipients.join(', ')}, and accepted the other recipients`, {
     remedy: 'check mail_to',
+    laterTo: refused.flatMap(({ address, isTemporary }) => (isTemporary ? address : [])),
   });
 }
 
-function timedOut(url: URL | undefined): DeliveryFailed {
+function timedOut(url: URL | undefined, timeoutMs: number): DeliveryFailed {
   const hint = url?.protocol === 'smtp:' ? '; a port with TLS from the start, such as 465, needs smtps://' : '';
-  return new DeliveryFailed(`${url?.host} has not answered in full within ${deliveryTimeoutMs / 1_000} s`, {
+  return new DeliveryFailed(`${url?.host} has not answered in full within ${timeoutMs / 1_000} s`, {
     remedy: `check the receiver, and that no firewall is in the way${hint}`,
   });
 }
 
 /** Turns any error into one with a bounded message of one line, without secrets and without a cause. */
-function toShown(error: unknown, mask: Mask | undefined): Error & { retryAfterMs?: number } {
-  const { message, answer, remedy, retryAfterMs } = toDeliveryFailed(error);
+function toShown(error: unknown, mask: Mask | undefined): Error & FailureDetails {
+  const { message, answer, remedy, details } = toDeliveryFailed(error);
   const masked = (answer.length < longAnswerCharacters ? mask?.hide(answer) : mask?.hideBeginning(answer)) ?? answer;
   const cut = (text: string, maxBytes: number): string => capText(oneLine(text), maxBytes, '…').text;
   const cause = [cut(message, maxCauseBytes), cut(masked, maxAnswerBytes)].filter((part) => part !== '').join(': ');
-  return Object.assign(
-    new Error(remedy === '' ? cause : `${cause}; ${remedy}`),
-    retryAfterMs === undefined ? {} : { retryAfterMs },
-  );
+  return Object.assign(new Error(remedy === '' ? cause : `${cause}; ${remedy}`), details);
 }
 
 function toDeliveryFailed(error: unknown): DeliveryFailed {

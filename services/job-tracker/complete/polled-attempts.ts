@@ -45,7 +45,9 @@ export async function extendTask(deps: PolledDeps, request: ExtendTaskRequest__O
   }
   const { execution, lease } = held;
   if (!leases.renew(lease)) lease.knowsTimeout = true;
-  if (request.progress !== 0 || request.text !== '') recordProgress(execution, request);
+  // Libraries repeat the last report in each extension.
+  const isNew = request.progress !== execution.progress || request.text !== execution.progressText;
+  if (isNew && (request.progress !== 0 || request.text !== '')) recordProgress(execution, request);
   if (request.waiting && !execution.waitsForParts) {
     deps.runParts.waits(execution);
     deps.directory.find(execution.worker)?.executions.unbook(execution);

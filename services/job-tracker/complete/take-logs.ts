@@ -122,6 +122,7 @@ export class LogIntake {
 export function recordProgress(execution: Execution, { progress, text }: { progress: number; text: string }): void {
   execution.progress = Math.min(Math.max(Number(progress) || 0, 0), 1);
   execution.progressText = text.slice(0, 1_024);
+  execution.hasProgressed = true;
 }
 
 function toRow(line: Logs__Output['lines'][number]): LogRow {

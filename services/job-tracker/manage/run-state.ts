@@ -44,7 +44,9 @@ export async function saveCheckpoint(deps: RunStateDeps, request: SaveCheckpoint
       `the attempt that saves is not the current one of run ${id} in group ${nodeGroup}`,
     );
   const execution = deps.groups.executions.get(id);
-  if (execution?.fence === fence && value.startsWith(journalPrefix)) execution.lostTimes = 0;
+  if (execution?.fence !== fence) return;
+  execution.hasProgressed = true;
+  if (value.startsWith(journalPrefix)) execution.lostTimes = 0;
 }
 
 /** Stores a signal in a run, and passes it on to its parts. Returns the id of the run. */

@@ -2,7 +2,7 @@
 import type { DocumentKind } from '../catalog/catalog.js';
 import type { Deadline } from './deadlines.js';
 import type { Tally } from './end-tallies.js';
-import type { WorkerRecord } from './gone-workers.js';
+import type { Departure, WorkerRecord } from './gone-workers.js';
 import type { Problem } from './problem.js';
 
 /** The conditions of the groups of a partition. That of partition 0 also has those of the whole store. */
@@ -11,6 +11,9 @@ export interface PartitionReport {
   /** Whether there are more problems than fit. */
   isTruncated: boolean;
   workers: WorkerRecord;
+  crashes?: Departure[] | undefined;
+  /** The trackers and gateways, for partition 0. */
+  servers?: WorkerRecord | undefined;
 }
 
 /** The results of reading the ended runs of a partition. They are stored with the time up to which they are complete. */
@@ -26,11 +29,13 @@ export interface TrackerReport {
   /** The partitions whose documents it keeps up to date. */
   partitions: number[];
   problems: Problem[];
+  /** Its incarnation, if that has shut down. */
+  left?: string;
 }
 
 /** The part of a channel's state that is a problem. */
 export interface ChannelHealth {
-  failure?: { since: number; error: string } | undefined;
+  failure?: { since: number; error: string; isPartial?: boolean } | undefined;
 }
 
 /** By the number of the partition. */

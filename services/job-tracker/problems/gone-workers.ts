@@ -3,6 +3,7 @@
  * that died together with the former one.
  */
 import type { Node } from '../../../shared/grpc/generated/lts/v1/Node.js';
+import { goneKeptMs } from '../../../shared/problems/problem-kinds.js';
 import type { Worker } from '../dispatch/worker.js';
 import type { Finding } from './problem.js';
 
@@ -35,7 +36,6 @@ export interface Departure extends KnownWorker {
 
 export const noWorkers: WorkerRecord = { connected: [], gone: [] };
 
-const keptMs = 86_400_000;
 const maxGone = 200;
 
 export function toKnown({ group, identity, info, since }: Worker): KnownWorker {
@@ -77,7 +77,7 @@ export function nextRecord(
     })
     .filter(({ group, nodeId, incarnation, lastSeen, needed }) => {
       const isRestarted = needed === 0 && connected.some((each) => each.nodeId === nodeId && each.group === group);
-      return !present.has(incarnation) && !isRestarted && now - lastSeen < keptMs;
+      return !present.has(incarnation) && !isRestarted && now - lastSeen < goneKeptMs;
     });
   const awaited = takenAt === undefined ? unheard : [];
   // A newcomer may have replaced a worker that is still awaited, so the two must not count as two.

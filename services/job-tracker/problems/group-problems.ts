@@ -9,7 +9,7 @@ import { explainSeparation } from '../status/explain/explain-separation.js';
 import { explainReady, holdingLimit } from '../status/explain/explain.js';
 import { stateOf } from '../status/nodes/node-list.js';
 import { splitPause } from '../store/group-limits.js';
-import type { Finding } from './problem.js';
+import type { Finding, Problem } from './problem.js';
 
 /** Wait of the oldest ready run from which a group has a problem. */
 const stuckMs = 10_000;
@@ -22,10 +22,23 @@ const workerReasons: readonly string[] = [
   'WAIT_REASON_NO_NODE_FITS',
 ];
 
-export function queueFindings(group: GroupQueue, workers: GroupWorkers, clock: Clock): Finding[] {
+export function queueFindings(
+  group: GroupQueue,
+  workers: GroupWorkers,
+  clock: Clock,
+  before: readonly Problem[],
+): Finding[] {
   const { name, readyCount: count } = group;
   const { isPaused, maxRunning } = splitPause(group.gate.limits);
-  if (isPaused || maxRunning === 0) return [{ kind: 'PAUSED', node_group: name, count }];
+  const found = waitFindings(group, workers, clock);
+  if (!isPaused && maxRunning !== 0) return found;
+  // A pause solves nothing, so open problems stay, muted.
+  const open = found.filter(({ kind }) => before.some((each) => each.kind === kind && each.node_group === name));
+  return [{ kind: 'PAUSED', node_group: name, count }, ...open];
+}
+
+function waitFindings(group: GroupQueue, workers: GroupWorkers, clock: Clock): Finding[] {
+  const { name, readyCount: count } = group;
   const since = oldestReadyAt(group);
   if (since === undefined || clock.now() - since <= stuckMs) return [];
   const [aside] = group.ready.aside.firstRows();
@@ -33,6 +46,9 @@ export function queueFindings(group: GroupQueue, workers: GroupWorkers, clock: C
   const causes = first && explainReady({ ...first, nodeGroup: name }, first.policy.placement, workers);
   const { reason = '', message = '' } =
     causes?.[0] ?? holdingLimit(group, clock) ?? explainSeparation(aside, workers) ?? {};
+  // The rate may have a start left at this moment.
+  if (reason === 'WAIT_REASON_START_RATE' || (reason === '' && group.gate.limits.startsPerSecond !== undefined))
+    return [];
   const found = {
     node_group: name,
     count,

@@ -5,6 +5,7 @@ import type { Clock } from '../../../shared/time/clock.js';
 import { formatDuration } from '../../../shared/time/duration.js';
 import { oldestReadyAt } from '../queue/oldest-ready.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
+import { ownsParts } from '../queue/running-parts.js';
 import { explainHolds } from '../status/explain/explain-workflow.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { newestRuns, type RunFilter } from '../store/find-runs.js';
@@ -22,15 +23,26 @@ export interface LiveRunDeps {
 const maxLateRuns = 100;
 /** Maximum number of workflows whose steps are read in one round, and the time between two reads of one. */
 const [maxWorkflowReads, workflowReadMs] = [20, 30_000];
+/** Number of ended long attempts that still count, and for how long, so that the sender of notices sees them. */
+const [maxEndedLong, endedLongMs] = [1_000, 25_000];
 
 export class LiveRuns {
   readonly #deps: LiveRunDeps;
   /** The rows of attempts. Memory does not have their tasks. */
   readonly #rows = new WeakMap<Execution, InstanceRow>();
   readonly #workflows = new WeakMap<Execution, { readAt: number; finding: Finding | undefined }>();
+  /** Long attempts that have ended lately, with that time. */
+  readonly #endedLong = new Map<Execution, number>();
+  #minLongMs = Infinity;
 
   constructor(deps: LiveRunDeps) {
     this.#deps = deps;
+  }
+
+  attemptEnded(execution: Execution): void {
+    if (this.#minLongMs === Infinity || this.#endedLong.size >= maxEndedLong || !ownsParts(execution)) return;
+    const now = this.#deps.clock.now();
+    if (now - execution.assignedAt > this.#minLongMs) this.#endedLong.set(execution, now);
   }
 
   async startsLate(rules: readonly Rule[]): Promise<Finding[]> {
@@ -70,13 +82,18 @@ export class LiveRuns {
     const { groups, clock } = this.#deps;
     const found = new Map<string, Finding>();
     const [now, minMs] = [clock.now(), Math.min(...rules.map(({ after }) => after))];
-    for (const execution of rules.length === 0 ? [] : [...groups.executions.values()]) {
-      const ranMs = now - execution.assignedAt;
-      if (ranMs <= minMs || execution.policy.parent !== undefined) continue;
+    this.#minLongMs = minMs;
+    for (const [execution, at] of this.#endedLong)
+      if (Math.abs(now - at) > endedLongMs) this.#endedLong.delete(execution);
+    for (const execution of rules.length === 0 ? [] : [...groups.executions.values(), ...this.#endedLong.keys()]) {
+      const ranMs = (this.#endedLong.get(execution) ?? now) - execution.assignedAt;
+      if (ranMs <= minMs || !ownsParts(execution)) continue;
       for (const rule of rules) {
         if (ranMs <= rule.after || !rule.groups.has(execution.nodeGroup)) continue;
         const run = await this.#rowOf(execution);
-        if (run && covers(rule, run)) await this.#count(found, 'RUNS_LONG', rule, run, execution.assignedAt, false);
+        // A step counts for the rules of its type.
+        if (run && covers(rule, rule.type !== '' && rule.task_id === '' ? { ...run, parent: undefined } : run))
+          await this.#count(found, 'RUNS_LONG', rule, run, execution.assignedAt, false);
       }
     }
     return [...found.values()];

@@ -4,21 +4,26 @@ import { type ApprovalDeps, Approvals } from './approvals.js';
 import { calendarFindings } from './calendar-problems.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { Worker } from '../dispatch/worker.js';
-import type { OwnedPartition } from '../queue/owned-groups.js';
+import type { Execution, OwnedPartition } from '../queue/owned-groups.js';
 import type { StoreChores } from '../recover/store-chores.js';
 import { rewindWarnings } from '../lead/rewind-warnings.js';
 import type { CatalogStore } from '../store/catalog-store.js';
 import { type PartitionReport, partitionReports } from './documents.js';
-import { type Departure, goneFindings, nextRecord, noWorkers, toKnown } from './gone-workers.js';
+import { type Departure, goneFindings, type KnownWorker, nextRecord, noWorkers, toKnown } from './gone-workers.js';
 import { queueFindings, workerFindings } from './group-problems.js';
 import { type LiveRunDeps, LiveRuns } from './live-runs.js';
 import { continued, type Finding, keyOf, maxProblems, type Problem } from './problem.js';
 import { rulesOf } from './rules.js';
 import { overdueFindings, rateFindings, resultFindings, type StoreProblemDeps } from './store-problems.js';
 import { warningFindings } from './tracker-problems.js';
+import { crashFindings, nextCrashes } from './crash-loops.js';
+import { nextServers, type ServerDeps, serverFindings } from './gone-servers.js';
+import { type StandstillDeps, Standstills } from './standstills.js';
 
 export type PartitionWatchDeps = LiveRunDeps &
   ApprovalDeps &
+  StandstillDeps &
+  ServerDeps &
   StoreProblemDeps & {
     catalog: Catalog;
     store: { catalog: CatalogStore };
@@ -31,6 +36,10 @@ export type PartitionWatchDeps = LiveRunDeps &
 const noReport: PartitionReport = { problems: [], isTruncated: false, workers: noWorkers };
 /** Time after a takeover in which failing chores would have failed often enough again. */
 const choresKnownMs = 240_000;
+/** Time after a takeover in which all trackers and gateways have shown up. */
+const serversKnownMs = 15_000;
+/** Least time without a crash that ends a loop. Kubernetes waits up to five minutes before a restart. */
+const minCrashQuietMs = 420_000;
 /** Time for which the end of a stream is remembered, which must cover a store that is away. */
 const departureKeptMs = 86_400_000;
 
@@ -39,6 +48,7 @@ export class PartitionWatch {
   readonly #deps: PartitionWatchDeps;
   readonly #liveRuns: LiveRuns;
   readonly #approvals: Approvals;
+  readonly #standstills: Standstills;
   /** The streams that have ended since the last stored round, by incarnation. */
   readonly #departures = new Map<string, Departure>();
   readonly #takenAt = new Map<number, { at: number; monotonic: number }>();
@@ -47,6 +57,12 @@ export class PartitionWatch {
     this.#deps = deps;
     this.#liveRuns = new LiveRuns(deps);
     this.#approvals = new Approvals(deps);
+    this.#standstills = new Standstills(deps);
+  }
+
+  attemptEnded(execution: Execution, isRetried: boolean): void {
+    if (isRetried) this.#standstills.retried(execution);
+    this.#liveRuns.attemptEnded(execution);
   }
 
   adopted(partition: number): void {
@@ -72,7 +88,7 @@ export class PartitionWatch {
     const ofRuns = await this.#runFindings(partitions.flatMap(({ partition }) => reportOf(partition).problems));
     const workers = [...directory.all()].filter(({ coordinator }) => !coordinator);
     const ofQueues = [...groups.groups.values()].flatMap((group) =>
-      queueFindings(group, directory.ofGroup(group.name), clock),
+      queueFindings(group, directory.ofGroup(group.name), clock, reportOf(group.partition).problems),
     );
     const findings = this.#byPartition(
       [...ofQueues, ...workers.flatMap(workerFindings), ...ofRuns],
@@ -89,23 +105,13 @@ export class PartitionWatch {
       const { partition } = owned;
       const [before, taken] = [reportOf(partition), this.#takenAt.get(partition)];
       if (taken === undefined || (partition === 0 && ofStore === undefined)) continue;
-      const ownedMs = clock.monotonic() - taken.monotonic;
-      const isSettled = ownedMs >= this.#deps.graceMs;
       const left = new Map((departures.get(partition) ?? []).map((each) => [each.incarnation, each]));
-      const record = nextRecord(
-        before.workers,
-        connected.get(partition) ?? [],
+      const found = [...(findings.get(partition) ?? []), ...(partition === 0 ? (ofStore ?? []) : [])];
+      const report = await this.#nextReport(partition, before, taken, {
+        found,
         left,
-        isSettled ? taken.at : undefined,
-        now,
-      );
-      const found = [
-        ...(findings.get(partition) ?? []),
-        ...goneFindings(record, (worker) => directory.find(worker) !== undefined),
-        ...(partition === 0 ? (ofStore ?? []) : []),
-      ];
-      const problems = continued(withUnsettled(found, before.problems, isSettled, ownedMs), before.problems, now);
-      const report = { ...withinLimit(problems, before.problems), workers: record };
+        connected: connected.get(partition) ?? [],
+      });
       const isSame = JSON.stringify(report) === JSON.stringify(before);
       if (
         !isSame &&
@@ -119,6 +125,36 @@ export class PartitionWatch {
     return done;
   }
 
+  async #nextReport(
+    partition: number,
+    before: PartitionReport,
+    taken: { at: number; monotonic: number },
+    { found, left, connected }: { found: Finding[]; left: Map<string, Departure>; connected: KnownWorker[] },
+  ): Promise<PartitionReport> {
+    const { clock, directory, graceMs, stallMs } = this.#deps;
+    const [now, ownedMs] = [clock.now(), clock.monotonic() - taken.monotonic];
+    const isSettled = ownedMs >= graceMs;
+    const workers = nextRecord(before.workers, connected, left, isSettled ? taken.at : undefined, now);
+    const crashes = nextCrashes(before.crashes ?? [], left.values(), connected, now);
+    const servers =
+      partition === 0
+        ? await nextServers(this.#deps, before.servers ?? noWorkers, ownedMs >= serversKnownMs, now)
+        : undefined;
+    const all = [
+      ...found,
+      ...goneFindings(workers, (worker) => directory.find(worker) !== undefined),
+      ...crashFindings(crashes, Math.max(stallMs, minCrashQuietMs), now),
+      ...(servers ? serverFindings(this.#deps, servers, before.problems) : []),
+    ];
+    const problems = continued(withUnsettled(all, before.problems, isSettled, ownedMs), before.problems, now);
+    return {
+      ...withinLimit(problems, before.problems),
+      workers,
+      crashes: crashes.length > 0 ? crashes : undefined,
+      servers,
+    };
+  }
+
   async #runFindings(before: readonly Problem[]): Promise<Finding[]> {
     const { catalog } = this.#deps;
     return [
@@ -127,6 +163,7 @@ export class PartitionWatch {
       ...this.#deps.failureHandlers
         .held()
         .map(({ nodeGroup, refusal }): Finding => ({ kind: 'HANDLERS_HELD', node_group: nodeGroup, cause: refusal })),
+      ...(await this.#standstills.find(before)),
       ...(await this.#approvals.find(before)),
       ...(await this.#liveRuns.heldWorkflows(before, this.#approvals.workflows())),
     ];
@@ -172,7 +209,7 @@ function withUnsettled(
   ownedMs: number,
 ): Finding[] {
   const needsWorkers = ({ kind }: { kind: string }): boolean =>
-    !isSettled && (kind === 'NO_WORKER' || kind === 'NODE_SICK');
+    !isSettled && ['NO_WORKER', 'NODE_SICK', 'TASK_BLOCKED', 'KEY_BLOCKED', 'GATEWAY_BACKLOG'].includes(kind);
   const kept = before.filter((each) => needsWorkers(each) || (each.kind === 'CHORE_FAILS' && ownedMs < choresKnownMs));
   return [...(kept as Finding[]), ...found.filter((each) => !needsWorkers(each))];
 }

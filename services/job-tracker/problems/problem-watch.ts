@@ -13,11 +13,12 @@ import { formatRanges } from '../../../shared/ranges.js';
 import { isGood } from '../../../shared/registry/registry.js';
 import { withDeadline } from '../../../shared/time/deadline.js';
 import type { Worker } from '../dispatch/worker.js';
-import type { OwnedPartition } from '../queue/owned-groups.js';
+import type { Execution, OwnedPartition } from '../queue/owned-groups.js';
 import { type ClusterDeps, storeStateOf, warningsOf } from '../status/cluster-status.js';
 import { partitionReports, trackerReports } from './documents.js';
 import { type EndsDeps, EndsReader } from './ends-reader.js';
-import { toGoneNode } from './gone-workers.js';
+import { goneTrackers } from './gone-servers.js';
+import { noWorkers, toGoneNode } from './gone-workers.js';
 import { type Overview, overviewOf } from './overview.js';
 import { PartitionWatch, type PartitionWatchDeps } from './partition-watch.js';
 import { continued, type Finding, type Problem } from './problem.js';
@@ -55,6 +56,7 @@ export class ProblemWatch {
   readonly #errors = new Map<Step, string>();
   #roundAt = -Infinity;
   #isHurried = false;
+  #isLeaving = false;
   #onRound: () => void = () => undefined;
 
   constructor(deps: ProblemWatchDeps) {
@@ -78,6 +80,10 @@ export class ProblemWatch {
   workerLeft(worker: Worker, isGraceful: boolean): void {
     this.#partitions.workerLeft(worker, isGraceful);
     this.#isHurried = true;
+  }
+
+  attemptEnded(execution: Execution, isRetried: boolean): void {
+    this.#partitions.attemptEnded(execution, isRetried);
   }
 
   /** Begins a round when one is due. Call this every second. */
@@ -109,13 +115,32 @@ export class ProblemWatch {
     await withDeadline(save(), lastRoundMs, 'a last round', this.#deps.clock).catch(() => undefined);
   }
 
-  /** Returns the workers of the owned groups that went without a Goodbye within the last day. */
+  /** Stores that this tracker shuts down, so that the others do not miss it. */
+  async saveLeave(): Promise<void> {
+    const { catalog, clock, member } = this.#deps;
+    this.#isLeaving = true;
+    await this.#running.get('report');
+    const stored = await catalog.find(trackerReports, this.#nodeId);
+    const report = {
+      partitions: [],
+      problems: [],
+      ...stored?.value,
+      at: clock.now(),
+      left: member()?.incarnation ?? '',
+    };
+    await catalog.put(trackerReports, this.#nodeId, report, stored);
+  }
+
+  /** Returns the trackers, and the workers of the owned groups, that went without a Goodbye within the last day. */
   goneNodes(): Node[] {
     const { catalog, groups, directory } = this.#deps;
     return [...groups.partitions.keys()]
       .flatMap((partition) => catalog.documents(partitionReports).get(String(partition))?.value.workers.gone ?? [])
       .filter((worker) => directory.find(worker) === undefined)
-      .map(toGoneNode);
+      .map(toGoneNode)
+      .concat(
+        goneTrackers((groups.hasChores && catalog.documents(partitionReports).get('0')?.value.servers) || noWorkers),
+      );
   }
 
   /** Whether the last round has checked everything that this tracker owns. */
@@ -221,6 +246,7 @@ export class ProblemWatch {
 
   /** Stores the document of this tracker. The owner of partition 0 also deletes those of former owners. */
   async #report(): Promise<void> {
+    if (this.#isLeaving) return;
     const { catalog, groups, clock } = this.#deps;
     const now = clock.now();
     const stored = catalog.documents(trackerReports).get(this.#nodeId);

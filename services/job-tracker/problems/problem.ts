@@ -19,6 +19,8 @@ export interface Problem extends WordedProblem {
   seenAt: number;
   /** Time at which a problem that counts ends was solved. It is kept for a while, so that no notice misses it. */
   solvedAt: number;
+  /** Name of the check that has found it, if that does not run in each round. */
+  check?: string;
 }
 
 /** A problem that was just found. Without `since`, it began when it was first found. */

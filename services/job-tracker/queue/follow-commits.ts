@@ -40,7 +40,7 @@ export interface CommitListener {
   /** Called when a step of a workflow has reached its final state. */
   stepEnded(execution: Execution, state: FinalState, message: string): void;
   /** Called when an attempt has ended and its slot is free. */
-  attemptEnded(execution: Execution): void;
+  attemptEnded(execution: Execution, isRetried: boolean): void;
   /** Called when a row of the partition waits until this time. */
   waitsUntil(partition: number, at: number): void;
   /** Called when a result is owed to the JobClient group, with the attempt if that has ended the run. */
@@ -146,7 +146,7 @@ export class FollowCommits {
   finished(execution: Execution, { next, at, end }: Pick<Finish, 'next' | 'at' | 'end'>, outcome: FinishOutcome): void {
     const group = this.#groups.group(execution.nodeGroup, execution.partition);
     this.#groups.end(execution);
-    this.#listener.attemptEnded(execution);
+    this.#listener.attemptEnded(execution, !('state' in next) && ['EXCEPTION', 'LATER', 'LOST'].includes(end.outcome));
     if (outcome.owedTo !== undefined) this.#listener.resultOwed(outcome.owedTo, execution, { next, at, end });
     // `waiting` already counts the next run of the task, which was blocked. It does not count the run whose attempt has just ended.
     const runsAgain = !('state' in next);

@@ -82,6 +82,8 @@ export interface Execution extends Omit<ExecutingRow, 'taskId'> {
   knownSince?: number | undefined;
   progress: number;
   progressText: string;
+  /** Whether it has reported progress or saved a checkpoint since the last search for standstills. */
+  hasProgressed?: boolean;
   /**
    * The wait for a run that was asked to stop and whose code has not ended: its start and deadline, in monotonic
    * milliseconds.

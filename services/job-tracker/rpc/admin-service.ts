@@ -24,7 +24,7 @@ import { type ExplainDeps, explainTarget } from '../status/explain/explain-insta
 import { findInstance, getInstance } from '../status/find-instance.js';
 import { textLimit } from '../status/fit-texts.js';
 import { fittingWorkers } from '../status/fitting-workers.js';
-import { GatewayList } from '../status/nodes/gateway-list.js';
+import type { GatewayList } from '../status/nodes/gateway-list.js';
 import { toAttempt } from '../status/instance-views.js';
 import { toKeyLimitChange, toKeyLimits, toLimitChange } from '../status/limits/limit-views.js';
 import { listFeedback } from '../status/list-feedback.js';
@@ -40,6 +40,7 @@ import { storedKeyOf } from '../store/key-store.js';
 export interface AdminDeps extends ClusterDeps, ExplainDeps, QueueDeps {
   ownership: ClusterDeps['ownership'];
   coordinators: SharedCoordinators;
+  gateways: GatewayList;
   store: ClusterDeps['store'];
   drain: NodeDrain;
   problems: Pick<ProblemWatch, 'goneNodes'>;
@@ -58,7 +59,6 @@ export interface AdminDeps extends ClusterDeps, ExplainDeps, QueueDeps {
  */
 export function adminService(handlers: Handlers, deps: AdminDeps): Record<string, UntypedHandleCall> {
   const { limits, drain } = deps;
-  const gateways = new GatewayList(deps.clock);
   /** Addresses of the other owners, whose facts are missing in this reply. */
   const missing = (): string[] => deps.view.ownersBeside(deps.member()?.nodeId ?? '');
   return unaryHandlers<'AdminService'>(handlers, {
@@ -78,9 +78,9 @@ export function adminService(handlers: Handlers, deps: AdminDeps): Record<string
       return { limits: toKeyLimits(own) ?? {}, warning: limits.warningOf(request.node_group, own) };
     },
     ListKeys: (request) => listKeys(deps, request),
-    ListNodes: (request) => answerNodes(deps, gateways, request, missing()),
+    ListNodes: (request) => answerNodes(deps, request, missing()),
     ReportGateway: (request) => {
-      gateways.report(request);
+      deps.gateways.report(request);
       return {};
     },
     DrainNode: async ({ node_id }) => ({ changed: await drain.drain(node_id) }),
@@ -141,7 +141,6 @@ async function resendFeedback(
 
 async function answerNodes(
   deps: AdminDeps,
-  gateways: GatewayList,
   {
     may_run: instanceId,
     with_gone: withGone,
@@ -157,7 +156,7 @@ async function answerNodes(
   const nodes = listNodes({ ...deps, trackers: trackerFacts(deps) });
   if (instanceId === '') {
     const gone = withGone ? deps.problems.goneNodes() : [];
-    return { nodes: [...nodes, ...gone, ...(withGateways ? gateways.list(withGone) : [])], missing };
+    return { nodes: [...nodes, ...gone, ...(withGateways ? deps.gateways.list(withGone) : [])], missing };
   }
   const fitting = new Set((await fittingWorkers(deps, instanceId)).map(({ identity }) => identity.incarnation));
   return { nodes: nodes.filter(({ incarnation = '' }) => fitting.has(incarnation)) };

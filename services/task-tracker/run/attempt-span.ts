@@ -14,7 +14,7 @@ export function startAttemptSpan(run: Run, tracer: Tracer): void {
     operation: 'process',
     group: job.nodeGroup,
     parent: tracer.contextOf(isLink ? undefined : trace),
-    link: isLink ? run.trace : undefined,
+    link: isLink ? run.trace : trace,
     attributes: {
       'messaging.message.id': facts.instanceId,
       'lts.task_id': job.taskId,

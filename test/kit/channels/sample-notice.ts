@@ -34,5 +34,7 @@ export const sampleChannel = (format: string, url: string, fields: Partial<Chann
   mail_from: '',
   sign_with: '',
   language: '',
+  headers: {},
+  body_template: '',
   ...fields,
 });

@@ -28,6 +28,10 @@ export interface SmtpServerFixture {
   logins: string[];
   /** While it is set, each mail is refused with this code, such as 451. */
   refuseWith: number | undefined;
+  /** Recipients that get 451. */
+  busy: string[];
+  /** The server confirms each mail only after this. */
+  confirmed?: Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -72,7 +76,13 @@ export async function startSmtpServer({
     onMailFrom: (_address, { hostNameAppearsAs: name }, done) =>
       done(helo === undefined || name === helo ? null : refusal(554, `<${name}>: Helo command rejected`)),
     onRcptTo: ({ address }, _session, done) =>
-      done(address.startsWith('unknown') ? refusal(550, 'no such user') : null),
+      done(
+        address.startsWith('unknown')
+          ? refusal(550, 'no such user')
+          : fixture.busy.includes(address)
+            ? refusal(451, 'later')
+            : null,
+      ),
     onData(stream, { envelope: { mailFrom, rcptTo }, secure }, done) {
       const chunks: Buffer[] = [];
       stream.on('data', (chunk: Buffer) => chunks.push(chunk));
@@ -84,7 +94,7 @@ export async function startSmtpServer({
           isEncrypted: secure,
           ...parseMail(Buffer.concat(chunks).toString('latin1')),
         });
-        done();
+        void Promise.resolve(fixture.confirmed).then(() => done());
       });
     },
   });
@@ -100,6 +110,7 @@ export async function startSmtpServer({
     caFile,
     mails: [],
     logins: [],
+    busy: [],
     refuseWith: undefined,
     async stop() {
       await new Promise<void>((resolve) => server.close(resolve));

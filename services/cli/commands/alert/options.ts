@@ -18,7 +18,7 @@ export const setupOptions = {
   mailFrom: { schema: text({ word: 'address' }), description: 'Sender of the mails. Default: the first recipient.' },
   signWith: {
     schema: secret({ word: 'key' }),
-    description: 'Key that signs the requests of webhook, dingtalk and feishu.',
+    description: 'Key that signs the requests of webhook, alertmanager, dingtalk and feishu.',
   },
   language: { schema: choice(languages), description: 'Language of the notices. Default: en.' },
 } as const;

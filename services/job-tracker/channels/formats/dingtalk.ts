@@ -14,12 +14,25 @@ const unknownRobot: Refusal = {
   remedy: 'the robot is removed or its access_token is mistyped; copy its address again',
 };
 
+const refusedText: Refusal = { remedy: 'it refuses a word or link; the notice follows with less text' };
+
 const refusals: Readonly<Record<number, Refusal>> = {
   130101: blocked,
   410100: blocked,
   300001: unknownRobot,
   300005: unknownRobot,
   400101: unknownRobot,
+  400102: { remedy: 'the robot is turned off; turn it on in the settings of the group' },
+  400106: unknownRobot,
+  400013: { remedy: 'the group of the robot is dissolved; add a robot to another one' },
+  90030: {
+    remedy: 'the organization has used up its quota of webhook calls; raise it, or use another channel',
+    retryAfterMs: 3_600_000,
+  },
+  430101: refusedText,
+  430102: refusedText,
+  430103: refusedText,
+  430104: refusedText,
   310000: {
     remedy:
       "check the robot's security settings: its secret belongs in sign_with, its keyword must be LTS, its address list needs the trackers, and their clocks must be right",

@@ -1,3 +1,4 @@
+import type { TemplateValues } from '../../../../shared/catalog/body-template.js';
 import type { Notice } from '../notice.js';
 
 /** A channel with its secrets filled in. */
@@ -7,6 +8,10 @@ export interface Receiver {
   signWith: string;
   /** Empty means English. */
   language: string;
+  /** Further headers of a webhook, with names in lower case. */
+  headers?: Readonly<Record<string, string>>;
+  /** Returns the body by the webhook's template. Undefined without one. */
+  fill?: ((values: TemplateValues) => string) | undefined;
 }
 
 /** The parts of a request that depend on the format. */

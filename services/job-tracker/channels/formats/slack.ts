@@ -2,7 +2,7 @@
 import type { Notice } from '../notice.js';
 import { fitNotice, hasAtMost } from './fit-notice.js';
 import { type HttpFormat, unexpectedAnswer } from './format.js';
-import { factLines, linkTarget, markOf, senderOf, withoutMentions, wordsOf } from './texts.js';
+import { factLines, linkTarget, markOf, senderOf, withoutMarkdown, wordsOf } from './texts.js';
 
 const maxBlockCharacters = 3_000;
 /** Slack names no limit for all blocks together, but refuses messages of about 13,000 characters. */
@@ -42,10 +42,18 @@ function messageOf(notice: Notice, language: string) {
     section([`${markOf(item)} ${item.headline}`, ...factLines(item, language)].join('\n')),
     ...(item.url === '' ? [] : [context(link(item.url, details))]),
   ]);
+  const [first] = notice.items;
   const rest = notice.omitted > 0 ? `${link(notice.consoleUrl, more(notice.omitted))} · ` : '';
   return {
-    // The text of the notification on a phone.
-    text: escape(withoutMentions(notice.title)),
+    // The text of the notification on a phone, and all that Mattermost shows.
+    text: escape(
+      [
+        ...[notice.title, ...(first ? factLines(first, language) : [])].map(withoutMarkdown),
+        linkTarget(first?.url ?? ''),
+      ]
+        .join('\n')
+        .trim(),
+    ),
     mrkdwn: false,
     unfurl_links: false,
     blocks: [...blocks, context(rest + senderOf(notice))],

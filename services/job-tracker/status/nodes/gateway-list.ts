@@ -14,7 +14,7 @@ const maxTextLength = 300;
 export class GatewayList {
   readonly #clock: Clock;
   /** Last reports by host and node id, oldest first. The default node id is the same on all hosts. */
-  readonly #reports = new Map<string, { node: Node; hasLeft: boolean; at: number }>();
+  readonly #reports = new Map<string, { node: Node; hasLeft: boolean; at: number; emptyAt: number }>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -27,11 +27,28 @@ export class GatewayList {
       if (length > maxTextLength)
         throw new LtsError('INVALID_ARGUMENT', `${field} has ${length} characters; give at most ${maxTextLength}`);
     const name = `${texts.host}\n${texts.node_id}`;
+    const at = this.#clock.monotonic();
+    const emptyAt = stored === 0 ? at : (this.#reports.get(name)?.emptyAt ?? at);
     this.#reports.delete(name);
     const [oldest = ''] = this.#reports.keys();
     if (this.#reports.size >= maxGateways) this.#reports.delete(oldest);
     const node: Node = { kind: 'NODE_KIND_GATEWAY', ...texts, pid, since, stored };
-    this.#reports.set(name, { node, hasLeft: stopped, at: this.#clock.monotonic() });
+    this.#reports.set(name, { node, hasLeft: stopped, at, emptyAt });
+  }
+
+  /** Whether a process has shut down with an empty FailStore. */
+  hasLeft(incarnation: string): boolean {
+    return [...this.#reports.values()].some(
+      ({ node, hasLeft }) => hasLeft && node.incarnation === incarnation && !node.stored,
+    );
+  }
+
+  /** Returns the running gateways with stored entries, and for how long they have had some. */
+  backlogs(): { node: Node; forMs: number }[] {
+    const now = this.#clock.monotonic();
+    return [...this.#reports.values()].flatMap(({ node, at, emptyAt }) =>
+      node.stored && now - at < goneAfterMs ? { node, forMs: at - emptyAt } : [],
+    );
   }
 
   list(withGone: boolean): Node[] {
