@@ -123,6 +123,25 @@ it('shows the fields of a format, and gives a new channel its rules', async () =
   ]);
 });
 
+it('saves the headers and the template of a webhook, and keeps them hidden over an edit', async () => {
+  await open('alerts');
+  await add('Channels');
+  await page.getByLabel('Name').fill('pager');
+  await page.getByLabel('Format').selectOption('alertmanager');
+  await page.getByLabel('Address').fill(`http://${desk.echo.web}/200`);
+  await fill(page, { headers: [['X-Key', 'k']], body_template: '{"text":"{{title}}"}', 'first-rules': false });
+  await button(page, 'Save').click();
+  const row = page.getByRole('row', { name: /^pager/ });
+  await button(row, 'Edit').click();
+  await page.getByRole('dialog').getByLabel('Language').selectOption('zh-CN');
+  await button(page, 'Save').click();
+  await row.getByText('zh-CN').waitFor();
+  expect(await valueOf('channel', 'pager')).toMatchObject({
+    headers: { 'X-Key': '(hidden)' },
+    body_template: '(hidden)',
+  });
+});
+
 it('previews H with the times that the schedule gets, and words its calendar', async () => {
   await suite.submit('spread', {
     ...yearly,
