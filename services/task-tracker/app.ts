@@ -1,3 +1,4 @@
+import { LtsError } from '../../shared/errors/lts-error.js';
 import { requireOwnRole } from '../../shared/access/own-role.js';
 import { formatAddress } from '../../shared/config/address.js';
 import { resourcesFromList } from '../../shared/job/resources-setting.js';
@@ -90,6 +91,8 @@ export async function startAgent(
   config: AgentConfig,
   deps: { log: Logger },
 ): Promise<RunningTaskTracker | RunningCoordinator> {
+  if (config.group === undefined && config.coordinate === 'none')
+    throw new LtsError('CONFIG_INVALID', 'the agent has no group; give --group (LTS_GROUP), --coordinate or both');
   const { group, cut: cutTypes } = config;
   const own = group && (await startTaskTracker({ ...config, group, runners: onlyWorkflows, cutTypes }, deps));
   if (own && config.coordinate === 'none') return own;

@@ -14,7 +14,6 @@ import {
 } from '../../shared/config/kinds.js';
 import { allowSettings } from './built-in/allow-settings.js';
 import { defineSettings, type SettingsOf } from '../../shared/config/settings.js';
-import { LtsError } from '../../shared/errors/lts-error.js';
 import { checkOffer, resourceList } from '../../shared/job/resources-setting.js';
 import { namespaceSetting } from '../../shared/namespace/setting.js';
 
@@ -165,10 +164,6 @@ export const agentSettings = defineSettings(
         'Job types whose jobs the agent cuts into shards, for workers that poll. It runs no shard, and no `before` or `after`.',
     },
     workThreads: { ...withoutRunners.workThreads, default: 16 },
-  },
-  ({ group, coordinate }) => {
-    if (group === undefined && coordinate === 'none')
-      throw new LtsError('CONFIG_INVALID', 'the agent has no group; give --group (LTS_GROUP), --coordinate or both');
   },
   checkZookeeper,
   checkOffer,
