@@ -33,7 +33,7 @@ it.each([
   ['channel', { format: 'slack', url: 'https://h/', sign_with: 's3cret' }, 'sign_with needs'],
   ['channel', { url: 'https://h/' }, 'give one of mail'],
   ['alert', { on: ['FAILURE'] }, 'give one of'],
-  ['alert', { on: ['PAUSED'] }, 'give one of'],
+  ['alert', { on: ['FAILSTORE_OLD'] }, 'give one of'],
   ['alert', { groups: ['etl'] }, 'there is no such field'],
   ['alert', { on: ['RUNS_LONG'] }, 'need it'],
   ['alert', { on: ['RUNS_LONG'], after: 45 }, 'milliseconds'],

@@ -69,7 +69,7 @@ export function withSecretsKept(kind: NamedKind, value: Values, stored: Values |
     const keep = (text: string, name?: string): unknown => {
       const of = (entry?: Values): unknown =>
         name === undefined ? entry?.[field] : (entry?.[field] as Values | undefined)?.[name];
-      if (!text.includes(hiddenValue)) return text;
+      if (typeof text !== 'string' || !text.includes(hiddenValue)) return text;
       if (of(shown) === text) return of(stored);
       return refuse(field, hiddenValue, 'there is no such stored value to keep; give the real one');
     };

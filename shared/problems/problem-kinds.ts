@@ -35,7 +35,7 @@ export const goneKeptMs = 86_400_000;
 export const problemKinds = {
   STORE_AWAY: critical(30_000),
   STORE_REWOUND: critical(0),
-  REGISTRY_AWAY: critical(minuteMs),
+  REGISTRY_AWAY: { ...critical(minuteMs), mutes: ['TRACKER_GONE'] },
   PARTITION_UNOWNED: critical(minuteMs),
   PARTITION_SILENT: warning(90_000),
   DISK_LOW: critical(0),

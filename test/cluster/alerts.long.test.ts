@@ -31,7 +31,7 @@ async function start(
   await cluster.startWorker('w1', { workThreads: 64 });
   await run(cluster, 'alert', 'setup', 'ops', '--format', 'webhook', '--url', hook.url, '--sign-with', 'key');
   const told = (): Told[] =>
-    hook.accepted.slice(1).map(({ headers, json }) => ({ ...(json as Told), id: String(headers['idempotency-key']) }));
+    hook.accepted.slice(2).map(({ headers, json }) => ({ ...(json as Told), id: String(headers['idempotency-key']) }));
   return { cluster, hook, told };
 }
 
@@ -135,7 +135,7 @@ it('a sender that is killed while its receiver hangs is followed by the same not
     '--param',
     `history=${cluster.history}`,
   );
-  const first = await eventually(() => hook.requests[1], { timeoutMs: 600_000 });
+  const first = await eventually(() => hook.requests[2], { timeoutMs: 600_000 });
   await (await cluster.ownerOf(group)).kill();
   cluster.workers[0]?.kill();
   hook.fault = undefined;

@@ -108,8 +108,9 @@ it.each([
   expect(fixture.told()).toEqual([[headline]]);
   for (const { lane } of world.runningTrackers) lane.refusing = undefined;
   await fixture.pass(3 * minute);
-  expect(fixture.told()).toEqual([[`Solved: ${headline}`]]);
-  expect(fixture.ownerOf(0).parts.alerts.notices()[0]?.title).toBe(`Solved: ${headline}`);
+  const titles = [`Solved: ${headline}`, ...(killsSpeaker ? ['The cluster has lost 1 tracker'] : [])];
+  expect(fixture.told()).toEqual(titles.map((title) => [title]));
+  expect(fixture.ownerOf(0).parts.alerts.notices()[0]?.title).toBe(titles.at(-1));
 });
 
 it('a rolling restart of trackers and workers says nothing, neither of new problems nor that an open one is solved', async () => {

@@ -99,8 +99,9 @@ const cases: KindCase[] = [
       const { world } = fixture;
       const site = world.workers[0] as WorkerSite;
       fixture.plans.set('mail', { durationMs: 10 * minute });
-      for (let i = 0; i < 3; i++) {
-        await fixture.submit({ type: 'mail', on_worker_loss: 'ON_WORKER_LOSS_FAIL' });
+      // A third crash would also be a CRASH_LOOP.
+      for (const jobs of [2, 1]) {
+        for (let i = 0; i < jobs; i++) await fixture.submit({ type: 'mail', on_worker_loss: 'ON_WORKER_LOSS_FAIL' });
         await fixture.pass(2_000);
         site.running?.crash(false);
         world.startWorker(site);

@@ -6,7 +6,7 @@ const everyMinute = { task_id: 'nightly', cron_expression: '* * * * *' };
 
 async function withRule(rule: Record<string, unknown>): Promise<AlertFixture> {
   const fixture = await AlertFixture.start();
-  await fixture.put('channel', 'ops', { format: 'webhook', url: 'http://127.0.0.1/' });
+  await fixture.put('channel', 'ops', { format: 'slack', url: 'http://127.0.0.1/' });
   await fixture.put('alert', 'rule', { to: ['ops'], ...rule });
   return fixture;
 }
@@ -29,7 +29,7 @@ it('tells of a failed job once, with its start and a link, and then that no more
   await fixture.pass(8 * minute);
   expect(fixture.told()).toEqual([]);
   await fixture.pass(14 * minute);
-  expect(fixture.told()).toEqual([['Solved: 1 run of type mail in group group-1 failed']]);
+  expect(fixture.told()).toEqual([['No further failures: 1 run of type mail in group group-1 failed']]);
   expect(fixture.problems()).toEqual([]);
 });
 
@@ -54,7 +54,7 @@ it('keeps the failure of a schedule open until it succeeds, and names its title'
   expect(fixture.told()).toEqual([['1 run of task nightly (月结) in group group-1 failed']]);
   fixture.plans.clear();
   await trigger();
-  await fixture.pass(minute);
+  await fixture.pass(6 * minute);
   expect(fixture.notices[0]?.items[0]?.facts).toContainEqual(['End', 'a later run has succeeded']);
   expect(fixture.told()).toEqual([['Solved: 1 run of task nightly (月结) in group group-1 failed']]);
 });
@@ -122,10 +122,10 @@ it('tells of runs that start late or run long, until they do not', async () => {
     '1 run of type import in group group-1 did not end within 20s',
     '1 run of type import in group group-1 did not start within 20s',
   ]);
-  await fixture.pass(3 * minute);
+  await fixture.pass(8 * minute);
   expect(fixture.told().flat()).toEqual([
     'Solved: 1 run of type import in group group-1 did not start within 20s',
-    'Solved: 1 run of type import in group group-1 did not end within 20s',
+    'Ended: 1 run of type import in group group-1 did not end within 20s',
   ]);
 });
 

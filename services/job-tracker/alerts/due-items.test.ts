@@ -63,11 +63,11 @@ it('tells growing failures when they have doubled or after an hour, but not a gr
   expect(play(30, growing('BACKLOG_OLD'))).toEqual(['5.0: BACKLOG_OLD 6']);
 });
 
-it('tells a task that fails and succeeds in turn at most twice in five minutes', () => {
+it('tells a task that fails and succeeds in turn as one incident from its relapse on', () => {
   const flapping = (at: number): ShownProblem[] => [
     shown({ kind: 'FAILED', count: 1 + Math.floor(at / 2), solvedAt: at % 2 >= 1 ? t0 + Math.floor(at) * minute : 0 }),
   ];
-  expect(play(10, flapping)).toEqual(['0.5: FAILED 1', '1.5: solved 1', '6.5: FAILED 4', '7.5: solved 4']);
+  expect(play(10, flapping)).toEqual(['0.5: FAILED 1', '1.5: solved 1', '6.5: FAILED 4']);
 });
 
 it('tells of another group and of a critical problem, however many failures are open', () => {

@@ -34,8 +34,13 @@ export type PartitionWatchDeps = LiveRunDeps &
   };
 
 const noReport: PartitionReport = { problems: [], isTruncated: false, workers: noWorkers };
-/** Time after a takeover in which failing chores would have failed often enough again. */
-const choresKnownMs = 240_000;
+/** Time after a takeover in which a problem of the former owner would have been found again. */
+const knownAfterMs: Record<string, number> = {
+  CHORE_FAILS: 240_000,
+  TASK_BLOCKED: 30_000,
+  KEY_BLOCKED: 30_000,
+  GATEWAY_BACKLOG: 30_000,
+};
 /** Time after a takeover in which all trackers and gateways have shown up. */
 const serversKnownMs = 15_000;
 /** Least time without a crash that ends a loop. Kubernetes waits up to five minutes before a restart. */
@@ -208,8 +213,10 @@ function withUnsettled(
   isSettled: boolean,
   ownedMs: number,
 ): Finding[] {
-  const needsWorkers = ({ kind }: { kind: string }): boolean =>
-    !isSettled && ['NO_WORKER', 'NODE_SICK', 'TASK_BLOCKED', 'KEY_BLOCKED', 'GATEWAY_BACKLOG'].includes(kind);
-  const kept = before.filter((each) => needsWorkers(each) || (each.kind === 'CHORE_FAILS' && ownedMs < choresKnownMs));
+  const needsWorkers = ({ kind }: { kind: string }): boolean => !isSettled && ['NO_WORKER', 'NODE_SICK'].includes(kind);
+  const keys = new Set(found.map(keyOf));
+  const kept = before.filter(
+    (each) => needsWorkers(each) || (ownedMs < (knownAfterMs[each.kind] ?? 0) && !keys.has(keyOf(each))),
+  );
   return [...(kept as Finding[]), ...found.filter((each) => !needsWorkers(each))];
 }

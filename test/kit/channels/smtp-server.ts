@@ -1,3 +1,4 @@
+import { callbackify } from 'node:util';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
@@ -94,7 +95,7 @@ export async function startSmtpServer({
           isEncrypted: secure,
           ...parseMail(Buffer.concat(chunks).toString('latin1')),
         });
-        void Promise.resolve(fixture.confirmed).then(() => done());
+        callbackify(async () => void (await fixture.confirmed))((error) => done(error));
       });
     },
   });

@@ -85,7 +85,7 @@ describe('the format webhook', () => {
       receiver: 'ops',
       status: 'firing',
       groupKey: expect.stringContaining('notice-1'),
-      groupLabels: { cluster: 'default' },
+      groupLabels: { cluster: 'default', alertname: 'FAILED' },
       commonLabels: { cluster: 'default', node_group: 'etl' },
       commonAnnotations: { summary: 'nightly_load has failed', description: 'Cause: exit code 1', count: '1' },
       externalURL: 'https://lts.example.com',
