@@ -20,6 +20,7 @@ import { isId, newId } from '../../shared/ids.js';
 import { silentLogger } from '../../shared/log/logger.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { eventually } from '../../test/kit/eventually.js';
+import { lts } from '../../test/kit/lts.js';
 import { lastingPort } from '../../test/kit/ports.js';
 import { type RunningJobClient, startJobClient } from './app.js';
 import { FakeTrackerForClients } from '../../test/kit/fake-tracker-for-clients.js';
@@ -188,6 +189,19 @@ describe('the gateway', () => {
       code: status.NOT_FOUND,
       reason: 'INSTANCE_NOT_FOUND',
     });
+  });
+
+  it('without a tracker, refuses a part and lists its stored jobs as a problem', async () => {
+    const { address } = await startGateway(await lastingPort());
+    const { job } = clientsOf(address);
+    const submit = (more: Job): Promise<SubmitJobResponse__Output> =>
+      call((options, answer) => job.submitJob({ job: { ...minimalJob, ...more } }, options, answer));
+    await expect(submit({ parent: { instance_id: newId(), fencing_token: 1 } })).rejects.toMatchObject({
+      code: status.UNAVAILABLE,
+    });
+    await submit({});
+    const { out } = await lts(['problem', 'list', '--target', address, '-o', 'json']);
+    expect(JSON.parse(out)).toMatchObject([{ kind: 'GATEWAY_CUT_OFF', count: 1 }]);
   });
 
   it('stores jobs while no tracker answers, lists them and sends them later; those refused for good can be resent', async () => {

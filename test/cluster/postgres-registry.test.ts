@@ -44,7 +44,7 @@ it('a database that is away for a minute moves no partition, and each tracker te
     const channel = ['ops', '--format', 'webhook', '--url', hook.url, '--sign-with', 'key'];
     expect(await lts(['alert', 'setup', ...channel, ...target])).toMatchObject({ code: 0 });
     const told = (): string[] =>
-      hook.accepted.slice(1).flatMap(({ json }) => {
+      hook.accepted.slice(2).flatMap(({ json }) => {
         const { alerts } = json as { alerts: { annotations: Record<string, string> }[] };
         return alerts.map(({ annotations }) => annotations['summary'] ?? '');
       });

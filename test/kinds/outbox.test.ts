@@ -71,6 +71,19 @@ describe.each(storesFor('sqlite'))('the outbox of an application on %s', (dialec
     expect(await relay.status()).toEqual({ waiting: 0, oldestAgeMs: 0, refused: 0, refusedRows: [] });
   });
 
+  it('has refused rows and a failing relay in the metrics of its client', async () => {
+    const shows = (line: string): Promise<boolean> =>
+      eventually(() => suite.client.metrics().split('\n').includes(line), { what: line });
+    await db.commit(outbox.insert([unserved('damaged')]), {
+      sql: "UPDATE lts_outbox SET job = 'not a job'",
+      values: [],
+    });
+    await shows('lts_outbox_rows{state="refused"} 1');
+    expect(suite.client.metrics()).toContain('lts_outbox_failing 0');
+    await db.exec('DROP TABLE lts_outbox');
+    await shows('lts_outbox_failing 1');
+  });
+
   it('takes delayed jobs, workflows and schedules', async () => {
     const delayed = echo.job({ order: 3, note: '' }, { delay: '1h' });
     const steps = [{ name: 'only', job: echo.step({ order: 4, note: '' }) }];

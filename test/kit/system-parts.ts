@@ -214,6 +214,7 @@ export const systemParts = {
         'protobuf',
         'perfmark',
         'netty',
+        'netty-tcnative',
         'guava',
         'google-gson',
         'jsr305',

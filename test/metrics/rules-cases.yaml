@@ -19,6 +19,15 @@ tests:
       - { eval_time: 5m, alertname: LtsProblem, exp_alerts: *noWorker }
       - { eval_time: 8m, alertname: LtsProblem, exp_alerts: [] }
 
+  - name: a problem is no alert while a silence covers all of its kind
+    interval: 1m
+    input_series:
+      - { series: 'lts_problem{instance="a",kind="NO_WORKER",node_group="mail",severity="critical"}', values: 1x4 2x4 }
+      - { series: 'lts_problem_silenced{instance="a",kind="NO_WORKER",node_group="mail",severity="critical"}', values: 1x9 }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: LtsProblem, exp_alerts: [] }
+      - { eval_time: 9m, alertname: LtsProblem, exp_alerts: *noWorker }
+
   - name: a problem of the whole cluster names no group
     interval: 1m
     input_series:

@@ -95,7 +95,7 @@ export async function startSmtpServer({
           isEncrypted: secure,
           ...parseMail(Buffer.concat(chunks).toString('latin1')),
         });
-        callbackify(async () => void (await fixture.confirmed))((error) => done(error));
+        callbackify(() => Promise.resolve(fixture.confirmed))((error) => done(error));
       });
     },
   });
