@@ -51,6 +51,35 @@ describe('the Python library', () => {
     expect(await worker.result()).toBe('');
   });
 
+  it('runs a workflow with shards and an approval, with no other worker or agent started', async () => {
+    const worker = python(
+      '-c',
+      `
+import os
+from light_task_scheduler import Client, Worker
+worker = Worker(Client('${suite.consoleUrl}'), 'payroll', processes=2, shards=True)
+worker.runner('check')(lambda task: os.write(1, b'did check\\n'))
+worker.runner('pay')(lambda task: os.write(1, b'did pay\\n'))
+worker.run()`,
+    );
+    const effects = (): string[] => worker.output.match(/(?<=^did )\w+/gm) ?? [];
+    const steps = [
+      { name: 'check', job: { type: 'check', sharding: { count: 3 } } },
+      { name: 'ok', after: 'check', job: { wait: { approval: true } } },
+      { name: 'pay', after: 'ok', job: { type: 'pay' } },
+    ];
+    const id = await suite.submit('june', { node_group: 'payroll', workflow: { steps } });
+    await eventually(async () => {
+      const { instances } = await suite.client.list({ parent: id, states: ['WAITING'] });
+      return instances.some(({ job }) => job?.task_id === 'ok') && effects().length >= 3;
+    });
+    expect(effects()).toEqual(['check', 'check', 'check']);
+    await suite.client.workflows.approve({ instance_id: id }, { step: 'ok' });
+    expect(stateOf(await suite.ended(id))).toBe('SUCCEEDED');
+    await worker.says('did pay');
+    expect(effects()).toEqual(['check', 'check', 'check', 'pay']);
+  });
+
   it('turns what runners return and raise into outcomes, in several threads', async () => {
     start('outcomes', { threads: 4 });
     const run = async (type: string, work: Work = {}): Promise<[string, string]> => {
