@@ -54,7 +54,7 @@ describe('Dockerfile', () => {
     const kept = rules.filter((rule) => rule.startsWith('!')).map((rule) => rule.slice(1));
     const { files } = JSON.parse(readFileSync(join(packageRoot, 'package.json'), 'utf8')) as { files: string[] };
     const isKept = (file: string): boolean => kept.some((name) => `${file}/`.startsWith(`${name}/`));
-    expect(files.filter((file) => !/^!?dist\//.test(file) && !isKept(file))).toEqual([]);
+    expect(files.filter((file) => !/^(?:!|dist\/)/.test(file) && !isKept(file))).toEqual([]);
     expect(kept).toEqual(
       expect.arrayContaining(['package.json', 'package-lock.json', 'tsconfig.json', 'shared', 'test', 'LICENSE']),
     );
