@@ -11,6 +11,8 @@ import { inNamespace, isInNamespace } from './names.js';
 
 /** The contract names all fields with groups alike, also those that no permission depends on. */
 const groupFieldForm = /(?:^|_)node_groups?$/;
+/** Fields whose messages name groups themselves. */
+const messageFields = new Set(['failure_handlers', 'poll', 'ends', 'extends']);
 
 /**
  * Makes a call within a namespace: groups get their prefix, and lists and runs of other namespaces are left out. Rejects
@@ -39,7 +41,7 @@ function groupRequest(namespace: string, request: Message): Message {
   const fullValue = (field: string, value: unknown): unknown => {
     if (Array.isArray(value)) return value.map((each) => fullValue(field, each));
     if (value && (field === 'job' || field === 'jobs')) return jobInNamespace(namespace, value as Job);
-    if (value && field === 'failure_handlers') return groupRequest(namespace, value as Message);
+    if (value && messageFields.has(field)) return groupRequest(namespace, value as Message);
     return typeof value === 'string' && groupFieldForm.test(field) ? groupInNamespace(namespace, value, field) : value;
   };
   return Object.fromEntries(Object.entries(request).map(([field, value]) => [field, fullValue(field, value)]));
