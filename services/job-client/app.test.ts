@@ -20,7 +20,6 @@ import { isId, newId } from '../../shared/ids.js';
 import { silentLogger } from '../../shared/log/logger.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { eventually } from '../../test/kit/eventually.js';
-import { lts } from '../../test/kit/lts.js';
 import { lastingPort } from '../../test/kit/ports.js';
 import { type RunningJobClient, startJobClient } from './app.js';
 import { FakeTrackerForClients } from '../../test/kit/fake-tracker-for-clients.js';
@@ -200,8 +199,11 @@ describe('the gateway', () => {
       code: status.UNAVAILABLE,
     });
     await submit({});
-    const { out } = await lts(['problem', 'list', '--target', address, '-o', 'json']);
-    expect(JSON.parse(out)).toMatchObject([{ kind: 'GATEWAY_CUT_OFF', count: 1 }]);
+    const alerts = new contract.AlertService(address, credentials.createInsecure(), clientOptions);
+    closing.push(alerts);
+    // Without a deadline: the gateway first looks for a tracker until its own timeout.
+    const listed = await call((_options, answer) => alerts.listProblems({}, answer));
+    expect(listed).toMatchObject({ problems: [{ kind: 'GATEWAY_CUT_OFF', count: 1 }] });
   });
 
   it('stores jobs while no tracker answers, lists them and sends them later; those refused for good can be resent', async () => {

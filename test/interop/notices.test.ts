@@ -1,17 +1,17 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
-import { checkedEntry, withSecretsHidden, withSecretsKept } from '../../../shared/catalog/entries.js';
-import { kindNamed } from '../../../shared/catalog/kinds.js';
-import type { Channel__Output } from '../../../shared/grpc/generated/lts/v1/Channel.js';
+import { checkedEntry, withSecretsHidden, withSecretsKept } from '../../shared/catalog/entries.js';
+import { kindNamed } from '../../shared/catalog/kinds.js';
+import type { Channel__Output } from '../../shared/grpc/generated/lts/v1/Channel.js';
 import {
   type NoticeReceiverFixture,
   type ReceiverFormat,
   startNoticeReceiver,
-} from '../../../test/kit/channels/notice-receiver.js';
-import { sampleChannel } from '../../../test/kit/channels/sample-notice.js';
-import { startSmtpServer } from '../../../test/kit/channels/smtp-server.js';
-import { failing, ToldChannel } from '../../../test/kit/channels/told-channel.js';
-import { blocksOf } from '../../../test/rules/blocks.js';
+} from '../kit/channels/notice-receiver.js';
+import { sampleChannel } from '../kit/channels/sample-notice.js';
+import { startSmtpServer } from '../kit/channels/smtp-server.js';
+import { failing, ToldChannel } from '../kit/channels/told-channel.js';
+import { blocksOf } from '../rules/blocks.js';
 
 async function channelOf(
   format: ReceiverFormat,
