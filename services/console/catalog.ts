@@ -14,7 +14,7 @@ const webhooks = ['webhook', 'alertmanager'];
 const forFormats = (...values: string[]): Partial<FieldView> => ({ needs: { field: 'format', values } });
 const forKinds = (...values: string[]): Partial<FieldView> => ({ needs: { field: 'on', values } });
 
-/** What the contract does not say about a field, by kind and name. */
+/** Choices and conditions of form fields, by kind and name. The contract does not have them. */
 const details: Readonly<Record<string, Partial<FieldView>>> = {
   'channel.format': { choices: channelFormats, isRequired: true },
   'channel.url': { isRequired: true },
