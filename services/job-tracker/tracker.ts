@@ -43,6 +43,8 @@ export class Tracker {
   #stopped = false;
   #checking = false;
   #probing = false;
+  /** `lastSentAt` of the pipeline at the last tick. */
+  #seenCommit = 0;
   readonly #reach: StoreReach;
 
   constructor(ports: TrackerPorts) {
@@ -223,7 +225,7 @@ export class Tracker {
 
   #tick(): void {
     const { lost, delivery, repair, dueTimer, scheduler } = this.deps;
-    if (this.#hasServer) this.#reach.tick();
+    if (this.#hasServer) this.#tickReach();
     if (!this.#checking) void this.#checkStore();
     lost.sweep();
     this.deps.pollers.sweep();
@@ -234,6 +236,14 @@ export class Tracker {
     void this.deps.oldestReady.refresh();
     dueTimer.arm();
     scheduler.timer.arm();
+  }
+
+  /** A check can wait behind the reads of a busy tracker. Its commits then show that it has the store. */
+  #tickReach(): void {
+    const { lastSentAt } = this.deps.pipeline;
+    if (this.#checking && lastSentAt !== this.#seenCommit) this.#reach.reached(lastSentAt);
+    this.#seenCommit = lastSentAt;
+    this.#reach.tick();
   }
 
   #dropped(partitions: readonly number[], notOwner: (nodeGroup: string) => LtsError): void {

@@ -8,16 +8,18 @@ import { Load } from './load.js';
 
 const groups = ['g1', 'g2', 'g3', 'g4', 'g5', 'g6'];
 
-/** Starts two trackers under load. Tracker a leads, and reaches the store through the returned proxy. */
-async function start(options: ClusterOptions): Promise<{ cluster: Cluster; load: Load; link: TcpProxy }> {
-  let link!: TcpProxy;
+type Links = Record<'a' | 'b', TcpProxy>;
+
+/** Starts two trackers under load, which reach the store through the returned proxies. Tracker a leads. */
+async function start(options: ClusterOptions): Promise<{ cluster: Cluster; load: Load; links: Links }> {
+  const links = {} as Links;
   const storeUrl: ClusterOptions['storeUrl'] = async ({ url, port }, name) =>
-    name === 'a' ? url.replace(`:${port}`, `:${(link = await TcpProxy.start(port)).port}`) : url;
+    url.replace(`:${port}`, `:${(links[name as keyof Links] = await TcpProxy.start(port)).port}`);
   const cluster = await Cluster.start({ trackers: 2, store: 'postgres', partitions: 4, storeUrl, ...options });
   const load = new Load(cluster);
   onTestFinished(async () => {
     await load.close();
-    await link.stop();
+    for (const link of Object.values(links)) await link.stop();
     await cluster.stop();
   });
   await cluster.startHost('h1', groups);
@@ -25,7 +27,7 @@ async function start(options: ClusterOptions): Promise<{ cluster: Cluster; load:
   load.receive();
   load.start(10, () => ({ node_group: groups[sent++ % groups.length] ?? '' }));
   await allGroupsWork(load, 'first');
-  return { cluster, load, link };
+  return { cluster, load, links };
 }
 
 async function allGroupsWork(load: Load, task: string): Promise<void> {
@@ -42,9 +44,9 @@ describe.each<[string, ClusterOptions]>([
   ['the registry in the store', { registry: 'postgres' }],
 ])('one tracker loses the store, with %s', (_name, options) => {
   it('hands over its partitions and the lead, comes back with the store, and stops without it', async () => {
-    const { cluster, load, link } = await start(options);
+    const { cluster, load, links } = await start(options);
     const [a, b] = [cluster.tracker('a'), cluster.tracker('b')];
-    link.refuse();
+    links.a.refuse();
     const hasAll = async (): Promise<boolean> => {
       const { owned, map } = await b.admin.cluster();
       return owned.length === 4 && map?.trackers.find(({ leader }) => leader)?.node_id === 'b';
@@ -53,15 +55,27 @@ describe.each<[string, ClusterOptions]>([
     await allGroupsWork(load, 'without-a');
     await eventually(async () => !(await isReady(a)), { everyMs: 200, what: 'a is not ready' });
 
-    link.heal();
+    links.a.heal();
     await cluster.evenly();
     await eventually(() => isReady(a), { everyMs: 200, what: 'a is ready again' });
 
     // Calls of the store have 30 s, which is the whole grace time of the deploy files.
-    link.blackhole();
+    links.a.blackhole();
     expect(await a.process.stop()).toBe(0);
     expect(a.process.output).toContain('a write of the shutdown');
     await allGroupsWork(load, 'after-the-stop');
     expect(await conclude(cluster, load)).toEqual([]);
   });
+});
+
+it('a tracker with a slow store takes over from one that has none', async () => {
+  const { cluster, load, links } = await start({});
+  // Its checks of the store then take several seconds each, as behind the reads of an overloaded tracker.
+  links.b.delay(400);
+  await allGroupsWork(load, 'slowly');
+  links.a.refuse();
+  const { process } = cluster.tracker('a');
+  await eventually(() => process.output.includes('lead.withdrawn'), { everyMs: 100, what: 'a gives up the lead' });
+  links.b.heal();
+  await allGroupsWork(load, 'without-a');
 });

@@ -26,6 +26,8 @@ it.each([
   ['reconnects later after a short outage of both', '.xxxx...', '.x......', false],
   ['is back while its entry is being written', '.xx.....', '........', false],
   ['stays without the store after an outage of both', '.xxxxxxxxxxxxx', '.x............', true],
+  ['has lost the store while the checks of the other often time out', '.xxxxxxxxxxxxxxxx', '.x...x...x...x...', true],
+  ['misses two short returns of the store', '.xxxxxxxxxxxxxxxx', '.xxx.xxxxxxxxxx..', false],
 ])('a tracker that %s', async (_name, first, second, expected) => {
   expect(await isEverExcluded(first, second)).toBe(expected);
 });

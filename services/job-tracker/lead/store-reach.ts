@@ -26,9 +26,9 @@ const reconnectMs = 8_000;
  *
  * A tracker that has not reached the store for most of a session timeout enters itself as `lost`, and removes its entry
  * when it does again. That alone moves nothing. Another tracker changes the entry to `alone` once it has reached the
- * store after seeing it, unless it has just had an outage itself. So nothing moves while the store is away for all,
- * whoever notices its loss or its return first. A tracker that is `alone` leaves the election and gets no partitions,
- * and nobody waits for it to release them.
+ * store after seeing it. If it has just missed the store itself, it first leaves the other the time to reconnect. So
+ * nothing moves while the store is away for all, whoever notices its loss or its return first. A tracker that is `alone`
+ * leaves the election and gets no partitions, and nobody waits for it to release them.
  */
 export class StoreReach {
   readonly #deps: StoreReachDeps;
@@ -37,6 +37,8 @@ export class StoreReach {
   #entries: Entries = {};
   /** Ticks are counted in place of time, so that a pause of this process is no outage. */
   #ticksWithoutStore = 0;
+  /** Time for which this tracker has had the store while each entry has stood. Its own misses do not reset it. */
+  readonly #aheadMs = new Map<string, number>();
   /** Monotonic times: of the document's last change, of the start of the last successful check, and of the last outage. */
   #seenAt = 0;
   #reachedAt = Number.NEGATIVE_INFINITY;
@@ -51,6 +53,7 @@ export class StoreReach {
   follow(): void {
     this.#document.watch((value) => {
       [this.#stored, this.#entries, this.#seenAt] = [value, decode(value), this.#deps.clock.monotonic()];
+      for (const each of this.#aheadMs.keys()) if (!(each in this.#entries)) this.#aheadMs.delete(each);
       this.#deps.onChange();
       this.#write();
     });
@@ -67,6 +70,8 @@ export class StoreReach {
   }
 
   tick(): void {
+    for (const each of this.#ticksWithoutStore === 0 ? Object.keys(this.#entries) : [])
+      this.#aheadMs.set(each, (this.#aheadMs.get(each) ?? 0) + this.#deps.tickMs);
     // One slow check is no outage.
     if (this.#ticksWithoutStore > 1) this.missed();
     this.#count(this.#ticksWithoutStore + 1);
@@ -77,9 +82,9 @@ export class StoreReach {
     this.#missedAt = this.#deps.clock.monotonic();
   }
 
-  /** Records a successful check of the store, with the monotonic time of its start. */
+  /** Records a successful check or commit, with the monotonic time of its start. */
   reached(askedAt: number): void {
-    this.#reachedAt = askedAt;
+    this.#reachedAt = Math.max(this.#reachedAt, askedAt);
     this.#count(0);
   }
 
@@ -93,9 +98,10 @@ export class StoreReach {
   /** A write that fails or meets another is repeated at the next tick or change of the document. */
   #write(): void {
     const { incarnation: own, registry } = this.#deps;
-    const mayConfirm = this.#reachedAt > Math.max(this.#seenAt, this.#missedAt + reconnectMs);
+    const isSteady = this.#reachedAt > Math.max(this.#seenAt, this.#missedAt + reconnectMs);
     const next: Entries = {};
     for (const [each, state] of Object.entries(this.#entries)) {
+      const mayConfirm = isSteady || (this.#aheadMs.get(each) ?? 0) > reconnectMs;
       if (each === own ? this.isLost : !mayConfirm) next[each] = state;
       else if (each !== own && this.#deps.isRegistered(each)) next[each] = 'alone';
     }
