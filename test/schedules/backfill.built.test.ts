@@ -1,4 +1,5 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { setTimeout } from 'node:timers/promises';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { backfill } from '../../services/job-tracker/manage/backfill.js';
 import { forecastSchedules } from '../../services/job-tracker/status/forecast-schedules.js';
 import type { BackfillScheduleRequest__Output } from '../../shared/grpc/generated/lts/v1/BackfillScheduleRequest.js';
@@ -52,6 +53,16 @@ describe('a backfill', () => {
     expect(new Set(fixture.worker.got).size).toBe(5);
     expect(await fill(5, { ...call, instance_id: '' })).toMatchObject({ scheduled_times: [], skipped: 5 });
     expect((await fill(5, { ...call, instance_id: '', again: true })).instance_ids).toHaveLength(5);
+  });
+
+  it('keeps the order of its times when the reads of the store answer in another', async () => {
+    await fixture.cron({ cron_expression: '0 * * * *' });
+    const { periods } = fixture.fixture.parts.scheduler;
+    const find = periods.find.bind(periods);
+    vi.spyOn(periods, 'find').mockImplementationOnce((row) => setTimeout(50).then(() => find(row)));
+    const made = await fill(3);
+    await work();
+    expect(fixture.worker.got).toEqual(made.instance_ids);
   });
 
   it('runs as many at once as it is told, if the schedule lets its runs overlap', async () => {

@@ -29,7 +29,7 @@ import {
 import { newSeries } from '../store/ran-record.js';
 import type { Searches } from '../status/searches.js';
 import type { Calendars } from '../schedule/calendars.js';
-import type { GuardedRuns } from '../schedule/guarded-runs.js';
+import { type GuardedRuns, taskName } from '../schedule/guarded-runs.js';
 import { RanTimes } from '../schedule/ran-times.js';
 import { resumedTime } from '../schedule/resumed-time.js';
 import { ScheduleEdits, type UpdateOrder } from './schedule-edits.js';
@@ -41,6 +41,7 @@ import { editWarnings } from '../schedule/periods/edit-warnings.js';
 import { timingOf } from '../schedule/periods/ledger.js';
 import { ledgerOf, type ManualPeriod } from '../schedule/periods/periods.js';
 import { jobFor } from '../schedule/periods/run-periods.js';
+import { type TriggerTurn, TriggerTurns } from './trigger-turns.js';
 
 /** The name of a schedule: its group and task. */
 export interface ScheduleName {
@@ -123,6 +124,7 @@ export class ScheduleControl {
   readonly #edits: ScheduleEdits;
   /** Manual runs that are being stored, by id. */
   readonly #triggering = new Map<string, Promise<unknown>>();
+  readonly #turns = new TriggerTurns();
 
   constructor(deps: ScheduleControlDeps) {
     this.#deps = deps;
@@ -233,7 +235,7 @@ export class ScheduleControl {
     // Concurrent repeats of a call take turns, so that the second finds the run of the first.
     for (let first = this.#triggering.get(instanceId); first !== undefined; first = this.#triggering.get(instanceId))
       await first.catch(() => undefined);
-    const made = this.#trigger(order);
+    const made = this.#turns.run(taskName(order.nodeGroup, order.taskId), (turn) => this.#trigger(order, turn));
     if (instanceId === '') return made;
     this.#triggering.set(instanceId, made);
     return made.finally(() => this.#triggering.delete(instanceId));
@@ -255,7 +257,7 @@ export class ScheduleControl {
     if (instanceId !== '') checkId(instanceId, now);
   }
 
-  async #trigger(order: TriggerOrder): Promise<{ instanceId: string; waits: boolean }> {
+  async #trigger(order: TriggerOrder, turn: TriggerTurn): Promise<{ instanceId: string; waits: boolean }> {
     const { nodeGroup, taskId, instanceId, scheduledTime, nominal, isOnlyFirst, mayBeEarly } = order;
     this.#require(order);
     const { clock, newId, scheduler, guarded, groups, backlog } = this.#deps;
@@ -276,16 +278,18 @@ export class ScheduleControl {
           `task ${taskId} of group ${nodeGroup} has ${runs} runs that have not ended, at most ${maxRunsForTrigger} are possible; wait, or cancel some`,
         );
       await this.#requireStart(order);
-      // With facts, the scheduler writes the nominal time. A further read would change the order of a backfill.
+      // With facts, the scheduler writes the nominal time.
       const job = await this.#jobOf(facts ? { ...order, nominal: undefined } : order);
       const runState =
         order.given && (await repeatedState(this.#deps.store, { ...order.given, node_group: nodeGroup }));
+      await turn.entered;
       const group = groups.group(nodeGroup, this.#require(order));
       if (backlog.room(group) <= 0) {
         if (instanceId !== '' && (await this.#deps.store.status.findInstance({ id })) !== undefined)
           return this.#again(order, id);
         throw backlog.refusal(group);
       }
+      turn.pass();
       const made = await scheduler.runManually(this.#require(order), row, {
         id,
         scheduledAt: scheduledTime === 0 ? now : scheduledTime,
@@ -301,6 +305,7 @@ export class ScheduleControl {
       if (made.again) return this.#again(order, id);
       if (made.forgotten) throw forgottenId(id);
       if (made.applied) return { instanceId: id, waits: made.held };
+      await turn.ended;
     }
     throw changedMeanwhile(order);
   }
