@@ -264,6 +264,9 @@ function checkCron(job: ScheduleFields, interval: number, count: number): void {
   const ofTimes = (['calendar', 'start_time', 'end_time', 'trigger_time'] as const).find((field) => isSet(job[field]));
   if (ofTimes !== undefined && isNever(expression ?? ''))
     refuse(`${ofTimes} is given, but @never has no times; leave it out`);
+  // Midnight of a leader in Berlin still lies in the former month in UTC.
+  if (job.data_period && !job.time_zone && isNever(expression ?? ''))
+    refuse('a data_period with @never needs a zone; give the time_zone of the schedule that it follows, or UTC');
   if (interval !== 0)
     refuse(`both cron_expression "${expression}" and repeat_interval ${interval} are given; give one of them`);
   if (count !== 0)

@@ -3,6 +3,7 @@ import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { derivedId, timeOfId } from '../../../shared/ids.js';
 import type { Logger } from '../../../shared/log/logger.js';
+import { isNever } from '../../../shared/schedule/never.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { ScheduleControl } from '../manage/schedule-control.js';
 import type { Execution } from '../queue/owned-groups.js';
@@ -80,10 +81,15 @@ export class Followers {
       withPeriod || isByPeriod
         ? { scheduledTime: Math.min(last.scheduledAt, clock.now()), nominal: last.nominal }
         : { scheduledTime: 0 };
+    const own = runPeriodOf(job, last.nominal);
     const once = isOncePerPeriod(schedule) && {
       mayBeEarly: true,
-      isOnlyFirst: !(await this.#mayRepeat(run, schedule, runPeriodOf(job, last.nominal))),
+      isOnlyFirst: !(await this.#mayRepeat(run, schedule, own, false)),
     };
+    // Without times it has no ledger, so its runs tell. A period that is not over yet gets a run each time.
+    const isPast = isNever(job.cron_expression) && own.period !== undefined && own.period.until <= last.nominal;
+    if (isPast && !(await this.#mayRepeat(run, schedule, own, true)))
+      return log.info('follower.skipped', { group: nodeGroup, task: taskId, instanceId: run.id });
     try {
       const order = { nodeGroup, taskId, instanceId, extParams: {}, payload: undefined, ...time, ...once };
       if ((await schedules().trigger(order)).instanceId === '')
@@ -97,13 +103,17 @@ export class Followers {
     }
   }
 
-  /** Whether a follower may run again for a period: its leader was repeated after a success, or its own runs have failed. */
-  async #mayRepeat(run: Leader, follower: ScheduleRow, own: RunPeriod): Promise<boolean> {
+  /**
+   * Whether a follower may run again for a period: its leader was repeated after a success, or its own runs have failed.
+   *
+   * @param ifUnknown whether it may run if it has no known run for the period
+   */
+  async #mayRepeat(run: Leader, follower: ScheduleRow, own: RunPeriod, ifUnknown: boolean): Promise<boolean> {
     const { store } = this.#ports;
     const { nodeGroup } = follower;
     const isOwn = ({ period }: RunPeriod): boolean => period?.from === own.period?.from;
     const done = await newest(store, follower, (each) => isOwn(each) && isDoneOrLive(each));
-    if (done === undefined && (await newest(store, follower, isOwn))) return true;
+    if (done === undefined && (ifUnknown || (await newest(store, follower, isOwn)))) return true;
     const leader = await store.status.findSchedule(nodeGroup, run.taskId);
     const isByPeriod = isOncePerPeriod(leader);
     const keyOf = ({ period, nominal }: RunPeriod): unknown => (isByPeriod ? period?.from : nominal);

@@ -350,9 +350,22 @@ it.each<[string, Fields, Fields]>([
   expect((await office.update(change)).warnings.join()).toContain(text);
 });
 
-it('a follower with a period and without a zone gets a warning', async () => {
-  const submitted = office.stage.client.submit({ ...name, cron_expression: '@never', ...month });
-  expect((await office.stage.during(submitted)).message).toContain(
-    'give the time_zone of the schedule that it follows',
-  );
+describe('a follower without times', () => {
+  const follower = { cron_expression: '@never', data_period: { unit: 'MONTH' } } as const;
+
+  it('must name the zone of its period', async () => {
+    const submitted = office.stage.client.submit({ ...name, ...follower });
+    await expect(office.stage.during(submitted)).rejects.toThrow('give the time_zone of the schedule that it follows');
+  });
+
+  it('bills a past period once, however often its leader runs, and a current one each time', async () => {
+    await office.until('02-01');
+    await office.submit({ task_id: 'load', cron_expression: '0 9 2,20 * *', followers: ['bill', 'report'] });
+    await office.submit(follower);
+    await office.submit({ ...follower, ...month, task_id: 'report' });
+    await office.until('02-15');
+    await office.purge();
+    await office.until('03-25');
+    expect([office.billed(), office.billed('report')]).toEqual([months(1, 2), months(2, 2, 3, 3)]);
+  });
 });
