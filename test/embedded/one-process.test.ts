@@ -67,6 +67,15 @@ describe.each([false, true])('embedded schedulers on one PostgreSQL (pooled: %s)
     for (const each of starts) if (each.status === 'fulfilled') expect(await bill(each.value)).toBe('billed');
   });
 
+  it('are refused while the first one reconnects', async () => {
+    await untilLocks(0);
+    const first = await start(settingsOf(isPooled));
+    await bill(first);
+    await db.query("SELECT pg_terminate_backend(pid, 60000) FROM pg_locks WHERE objid = x'6c747365'::int", []);
+    await expect(start(settingsOf(isPooled))).rejects.toMatchObject(refusal);
+    expect(await bill(first)).toBe('billed');
+  });
+
   it('start after a kill of the former one', async () => {
     const settings = { ...settingsOf(isPooled), lockWait: '2m' };
     const program = `import { Scheduler } from '${new URL('../../services/embedded/index.js', import.meta.url).href}';

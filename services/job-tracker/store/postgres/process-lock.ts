@@ -1,7 +1,7 @@
 /*
  * An advisory lock that keeps a second embedded scheduler from a database, as the lock of the data folder does for
  * SQLite. It has a connection of its own, so the server frees it when the process dies. After a lost connection it is
- * taken again. It is no fence: if another process was faster then, the epochs decide.
+ * taken again, and a new process leaves time for that if the store names an owner. It is no fence: the epochs are.
  */
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import type { Clock, Timer } from '../../../../shared/time/clock.js';
@@ -13,6 +13,8 @@ import { failureOf, PgFailure } from './pg-errors.js';
 const lockKey = 0x6c747365;
 const lockNotAvailable = '55P03';
 const checkEveryMs = 500;
+/** Time in which a live holder is back, once the server answers. */
+const returnMs = 6 * checkEveryMs;
 const answerTimeoutMs = 30_000;
 
 export interface ProcessLockOptions {
@@ -37,7 +39,7 @@ export class ProcessLock {
 
   /** Takes the lock and keeps it until release(). Rejects with STORE_LOCKED, or with the error of the connection. */
   take(): Promise<void> {
-    return (this.#taken ??= this.#lock().then(
+    return (this.#taken ??= this.#lock(true).then(
       () => this.#checkLater(),
       (error: LtsError) => {
         if (error.reason === 'STORE_LOCKED' && !(error instanceof PgFailure)) this.#options.onRefused(error);
@@ -53,7 +55,7 @@ export class ProcessLock {
     await this.#connection?.close();
   }
 
-  async #lock(): Promise<void> {
+  async #lock(isFirst = false): Promise<void> {
     const { url, who, pooled, waitMs, clock } = this.#options;
     const server = serverName(url);
     let isPooled = pooled;
@@ -63,6 +65,7 @@ export class ProcessLock {
     };
     try {
       this.#connection = await Connection.make({ url, who, pooled, what: 'lock', statementTimeoutMs: 0 }, clock, check);
+      if (isFirst && (await this.#mayHolderReturn())) await clock.sleep(returnMs);
       if (this.#isReleased) throw new Error('the store is closed');
       await this.#query(lockStatements(isPooled, waitMs));
     } catch (error) {
@@ -76,10 +79,19 @@ export class ProcessLock {
     }
   }
 
-  async #query(sql: string): Promise<void> {
+  /** Whether a process has neither released its partitions nor holds the lock: it was killed, or is reconnecting. */
+  async #mayHolderReturn(): Promise<boolean> {
+    if (!(await this.#query("SELECT 1 WHERE to_regclass('lts.ownership') IS NOT NULL"))) return false;
+    return this.#query(`SELECT 1 FROM lts.ownership WHERE incarnation <> '' AND NOT EXISTS (
+      SELECT 1 FROM pg_locks l JOIN pg_database d ON d.oid = l.database
+      WHERE locktype = 'advisory' AND objid = ${lockKey} AND datname = current_database())`);
+  }
+
+  /** Returns whether the statement has found a row. */
+  async #query(sql: string): Promise<boolean> {
     const { waitMs, clock } = this.#options;
     const answer = Promise.resolve(this.#connection?.query(sql, undefined));
-    await withDeadline(answer, waitMs + answerTimeoutMs, 'locking the store', clock);
+    return Boolean((await withDeadline(answer, waitMs + answerTimeoutMs, 'locking the store', clock))?.rowCount);
   }
 
   #checkLater(): void {
