@@ -163,10 +163,10 @@ it('a broadcast with a new coordinator fails if a user cancels the shard of a co
 it('a sleep that a shared queue makes in the context of another run does not fail that run', async () => {
   const queue: (() => void)[] = [];
   const { lts, stateOf } = await scene(() => ({
-    limited: () => new Promise((resolve) => queue.push(() => resolve(Outcome.sleep('1h')))),
+    limited: () =>
+      new Promise((resolve) => queue.push(() => resolve(Outcome.sleep('1h')))).finally(() => setTimeout(20)),
     charge: async () => {
       (await eventually(() => queue.shift()))();
-      await setTimeout(1);
     },
   }));
   const runs = await lts.client.submitMany(

@@ -14,7 +14,7 @@ import type { Run } from './run.js';
 import { settleReturned, settleThrown } from './settle.js';
 import { endAttemptSpan, startAttemptSpan } from './attempt-span.js';
 import { Outcome, Postpone } from './outcome.js';
-import { hasSleep, noteReturned, sleepUse } from './sleep-use.js';
+import { hasSleep, noteReturned, sleepUse, untilClaimed } from './sleep-use.js';
 
 export interface RunJobDeps {
   runners: RunnerTable;
@@ -27,6 +27,9 @@ export interface RunJobDeps {
   /** Called when the run no longer needs its slot. */
   onEnd: (run: Run) => void;
 }
+
+/** Number of unfinished runners in this thread, of all its workers. */
+let unfinished = 0;
 
 /*
  * The way of one task through this worker, over one record:
@@ -113,9 +116,10 @@ function startTimeout(run: Run, { outbox }: RunJobDeps): void {
 }
 
 function performLater(run: Run, returned: PromiseLike<unknown>, deps: RunJobDeps): void {
+  unfinished++;
   returned.then(
-    (value) => onValue(run, value, deps),
-    (error: unknown) => onThrown(run, error, deps),
+    (value) => (unfinished--, onValue(run, value, deps)),
+    (error: unknown) => (unfinished--, onThrown(run, error, deps)),
   );
 }
 
@@ -127,7 +131,8 @@ function onValue(run: Run, value: unknown, deps: RunJobDeps): void {
     return onThrown(run, error, deps);
   }
   if (isPromiseLike(result)) performLater(run, result, deps);
-  else onReturned(run, result, deps);
+  else if (result instanceof Outcome || !hasSleep(run, 'awaited')) onReturned(run, result, deps);
+  else void untilClaimed(run, () => unfinished > 0).then(() => onReturned(run, result, deps));
 }
 
 function onReturned(run: Run, value: unknown, deps: RunJobDeps): void {

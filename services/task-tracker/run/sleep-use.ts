@@ -1,4 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { systemClock } from '../../../shared/time/clock.js';
 
 /** The fate of one call of `Outcome.sleep`. */
 interface MadeSleep {
@@ -12,6 +13,9 @@ export interface SleepUse {
 
 /** A timer that an attempt has started keeps its context for ever. */
 const maxSleeps = 100;
+/** Maximum time from the making of a sleep in a shared queue to its return by its runner. */
+const maxClaimMs = 5_000;
+const claimPollMs = 10;
 
 const key: unique symbol = Symbol.for('light-task-scheduler.sleepUse');
 const shared = globalThis as { [key]?: AsyncLocalStorage<SleepUse> };
@@ -38,4 +42,10 @@ export function noteReturned(value: object): void {
 
 export function hasSleep(attempt: SleepUse | undefined, use: MadeSleep['use']): boolean {
   return attempt?.sleeps?.some((each) => each.use === use) ?? false;
+}
+
+/** Waits while another attempt may still return a sleep that this one seems to have dropped. */
+export async function untilClaimed(attempt: SleepUse, hasOthers: () => boolean): Promise<void> {
+  for (let ms = 0; ms < maxClaimMs && hasSleep(attempt, 'awaited') && hasOthers(); ms += claimPollMs)
+    await systemClock.sleep(claimPollMs);
 }
