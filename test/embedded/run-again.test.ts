@@ -191,7 +191,10 @@ describe('the checkpoint and the signals of a failed run', () => {
     made.broken.add('a');
     const run = await made.submit({ type: 'spread' });
     made.broken.clear();
-    expect([await made.stateOf(await again(made, run)), made.effects]).toEqual(['SUCCEEDED', ['b', 'a']]);
+    expect([await made.stateOf(await again(made, run, { force: true })), made.effects]).toEqual([
+      'SUCCEEDED',
+      ['b', 'a'],
+    ]);
   });
 
   it('do not bring back the parts of a payload that an edit has corrected', async () => {
@@ -287,21 +290,6 @@ it('a retry from a step keeps a signal that no wait has taken', async () => {
   expect(made.effects).toEqual(['a', 'ship']);
 });
 
-it('only_failed warns that a failure handler may have undone the work that it keeps', async () => {
-  const { lts, submit } = await scene(() => ({
-    order: ({ save }) => save('charged').then(() => Outcome.failed('no stock')),
-  }));
-  await lts.client.apply({
-    owner: 'o',
-    revision: 1,
-    jobs: [],
-    failure_handlers: [{ node_group: 'g', type: 'order', handler_type: 'echo' }],
-  });
-  const run = await submit({ type: 'order' });
-  await lts.advance('1m');
-  expect((await lts.client.retry({ ...run, only_failed: true })).jobs[0]?.message).toContain('failure handler');
-});
-
 it('only_failed pays nobody twice if the numbers of the parts have shifted', async () => {
   const customers = ['ann', 'bob', 'eve'];
   const made = await scene(() => ({ work: ({ addParts }) => addParts(customers.map((payload) => ({ payload }))) }));
@@ -329,10 +317,4 @@ it('only_failed with another payload begins without the checkpoint', async () =>
   await made.lts.client.schedules.update({ ...name, workflow: { steps } });
   await again(made, { instance_id, node_group: 'g' });
   expect(made.effects).toEqual(['head of a.csv', 'head of b.csv']);
-});
-
-it('only_failed warns of a step that has run after the failure whatever the outcome', async () => {
-  const steps = [step('reserve'), step('ship', 'reserve'), step('release', [{ step: 'ship', when: 'ALWAYS' }])];
-  const { lts, run } = await failed(steps, 'ship');
-  expect((await lts.client.retry({ ...run, only_failed: true })).jobs[0]?.message).toContain('step release');
 });

@@ -106,6 +106,7 @@ const retryFields: Record<Exclude<keyof RetryJobsRequest, '_payload'>, FieldChec
   page_token: pageToken,
   dry_run: flag,
   only_failed: flag,
+  force: flag,
   from_steps: stepNames,
   succeeded_steps: stepNames,
   skipped_steps: stepNames,

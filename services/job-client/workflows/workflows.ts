@@ -1,6 +1,6 @@
 import type { ChangeWorkflowRequest } from '../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.js';
 import type { WorkflowChange } from '../../../shared/grpc/generated/lts/v1/WorkflowChange.js';
-import { requestTime, text } from '../../../shared/job/field-checks.js';
+import { flag, requestTime, text } from '../../../shared/job/field-checks.js';
 import { type ListedStep, listSteps } from '../../../shared/workflow/list-steps.js';
 import { throwChangeError } from '../../../shared/workflow/older-tracker.js';
 import { stepNameCheck } from '../../../shared/workflow/workflow-fields.js';
@@ -59,9 +59,10 @@ export class Workflows {
     return this.#change(run, { change: 'WORKFLOW_CHANGE_RELEASE' });
   }
 
-  /** Runs a failed step again, and revokes an earlier decision about it. */
-  retryStep(run: JobName, step: string): Promise<void> {
-    return this.#changeStep(run, 'WORKFLOW_CHANGE_RUN_STEP', step);
+  /** Runs a failed step again, and revokes an earlier decision about it. `force` is that of `lts step retry`. */
+  async retryStep(run: JobName, step: string, options: { force?: boolean } = {}): Promise<void> {
+    stepNameCheck(step, 'step');
+    return this.#change(run, { ...checkRequest(options, { force: flag }), change: 'WORKFLOW_CHANGE_RUN_STEP', step });
   }
 
   /** Marks a step that has failed or not begun as succeeded, without a result. */

@@ -8,7 +8,7 @@ import { fieldsWhere } from '../../../shared/job/job-fields.js';
 import { maxRepeats } from '../../../shared/job/repeats.js';
 import { retryIdOf } from '../store/retry-id.js';
 import { numberForm, partIdOf } from '../store/part-id.js';
-import { partPages } from '../queue/part-pages.js';
+import { partsWithJobs } from '../queue/part-pages.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { RunState } from '../store/run-state-store.js';
 import { repeatedState, stateLeftBy } from './repeated-state.js';
@@ -111,7 +111,8 @@ export class KnownResults {
 
   async #addersOf(run: Pick<InstanceRow, 'id' | 'nodeGroup'>): Promise<ReadonlySet<string>> {
     const adders = new Set<string>();
-    for await (const { job } of this.#partsOf(run)) adders.add(readGivenFields(job).parent?.added_by ?? '');
+    for await (const { job } of partsWithJobs(this.#store, run))
+      adders.add(readGivenFields(job).parent?.added_by ?? '');
     return adders;
   }
 
@@ -132,7 +133,7 @@ export class KnownResults {
     const names = new Map<string, string>();
     const contents = new Set<string>();
     let highest = 0;
-    for await (const { row, job } of this.#partsOf(run)) {
+    for await (const { row, job } of partsWithJobs(this.#store, run)) {
       if (!numberForm.test(row.taskId)) continue;
       const hash = contentHashOf(decodeJob(job));
       if (row.state === 'SUCCEEDED') names.set(hash, row.taskId);
@@ -140,13 +141,6 @@ export class KnownResults {
       highest = Math.max(highest, Number(row.taskId));
     }
     return highest > 1 && contents.size === highest ? names : new Map();
-  }
-
-  async *#partsOf(run: Pick<InstanceRow, 'id' | 'nodeGroup'>): AsyncIterable<{ row: InstanceRow; job: Buffer }> {
-    for await (const rows of partPages(this.#store, run))
-      for (let at = 0; at < rows.length;)
-        for (const job of await this.#store.status.findJobs(rows.slice(at).map(({ id }) => id)))
-          yield { row: rows[at++] as InstanceRow, job };
   }
 }
 

@@ -18,6 +18,7 @@ import {
   repeatPart,
   type StoredSteps,
 } from '../../../shared/workflow/changed-steps.js';
+import { withFollowers } from '../../../shared/workflow/order-steps.js';
 import { planSteps } from '../../../shared/workflow/plan-steps.js';
 import { proxiedStep } from '../../../shared/workflow/step-elsewhere.js';
 import { withItemSteps } from '../../../shared/workflow/step-items.js';
@@ -33,12 +34,12 @@ import { jobOf, type RunStateDeps } from './run-state.js';
 import type { Cancellation } from './cancellation.js';
 import { type StepPart, storedSteps } from '../status/stored-steps.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
-import { obstacleOf } from './retry-plan.js';
+import { followsFailure, obstacleOf, type ObstacleStore, refuseUnforced, undoingText } from './retry-obstacles.js';
 
 export interface ChangeDeps {
   ownership: Pick<Ownership, 'require'>;
   groups: Pick<OwnedGroups, 'executions'>;
-  store: WithStatus<'findInstance' | 'listByIds'>;
+  store: ObstacleStore;
   admission: Pick<Admission, 'submit' | 'addPartTo'>;
   cancellation: Pick<Cancellation, 'cancel'>;
   directory: Pick<WorkerDirectory, 'find' | 'touched' | 'flush'>;
@@ -95,7 +96,7 @@ export async function changeWorkflow(
       throw new LtsError('INVALID_ARGUMENT', `step is ${quoted(request.step)}; the workflow has no such step`);
     const added =
       request.change === 'WORKFLOW_CHANGE_RUN_STEP'
-        ? await partsToRun(deps, workflow, request.step, steps)
+        ? await partsToRun(deps, workflow, request, steps)
         : partsToDecide(request, steps);
     for (const part of added) await add(deps, row, part);
   }
@@ -105,7 +106,7 @@ export async function changeWorkflow(
 
 /** Returns a run of an owned group with its job. Throws INVALID_ARGUMENT, NOT_OWNER or INSTANCE_NOT_FOUND. */
 export async function requireRun(
-  deps: Pick<ChangeDeps, 'ownership' | 'store'>,
+  deps: Pick<ChangeDeps, 'ownership'> & { store: WithStatus<'findInstance'> },
   group: string,
   id: string,
 ): Promise<InstanceRow> {
@@ -132,7 +133,7 @@ export async function requireNoRelease({ store, checkStart }: ChangeDeps, id: st
 async function partsToRun(
   { store }: ChangeDeps,
   workflow: Workflow,
-  step: string,
+  { step, force, instance_id: runId }: ChangeWorkflowRequest__Output,
   { newest, begun, rerun, decisionCounts }: StoredSteps<StepPart>,
 ): Promise<Job[]> {
   const { part, count = 0 } = newest.get(step) ?? {};
@@ -140,10 +141,13 @@ async function partsToRun(
   const isDecided = rerun.succeeded_steps.includes(step) || rerun.skipped_steps.includes(step);
   const undone = isDecided ? [waitingPart(decisionPart(step, 'undecided', decisions))] : [];
   if (part !== undefined && hasFailed(part)) {
-    const obstacle = await obstacleOf(store, part.id);
-    if (obstacle !== undefined)
-      throw new LtsError(
-        'NOT_CHANGEABLE',
+    const affected = withFollowers(workflow.steps ?? [], [step]);
+    const undoing = workflow.steps?.find(
+      (each) => each.name !== step && newest.has(each.name ?? '') && followsFailure(each, (name) => affected.has(name)),
+    );
+    const obstacle = undoing ? undoingText(undoing, runId) : await obstacleOf(store, part.id);
+    if (obstacle !== undefined && !force)
+      refuseUnforced(
         `step ${step} cannot go on: ${obstacle}; use lts step succeed, or end the run and retry it with --from-step ${step}`,
       );
     const job = jobOf(await store.status.findInstance({ id: part.id }));

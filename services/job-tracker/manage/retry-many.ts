@@ -37,7 +37,7 @@ const failedStates: readonly FinalState[] = ['FAILED', 'LOST', 'CANCELLED'];
 
 export interface RetryDeps {
   ownership: Pick<Ownership, 'require'>;
-  store: WithStatus<'findInstance' | 'findJobs' | 'listInstances' | 'listByIds' | 'findSchedule'>;
+  store: WithStatus<'findInstance' | 'findJobs' | 'listInstances' | 'listByIds' | 'findSchedule' | 'listAttempts'>;
   admission: Pick<Admission, 'retry'>;
   schedules: Pick<ScheduleControl, 'trigger'>;
   searches: Searches;

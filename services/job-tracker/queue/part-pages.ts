@@ -28,3 +28,14 @@ export async function hasParts(
   for await (const rows of partPages(store, run, states, 1)) if (rows.length > 0) return true;
   return false;
 }
+
+/** Reads all parts of a run with the bytes of their jobs. */
+export async function* partsWithJobs(
+  store: WithStatus<'listByIds' | 'findJobs'>,
+  run: Pick<InstanceRow, 'id' | 'nodeGroup'>,
+): AsyncIterable<{ row: InstanceRow; job: Buffer }> {
+  for await (const rows of partPages(store, run))
+    for (let at = 0; at < rows.length;)
+      for (const job of await store.status.findJobs(rows.slice(at).map(({ id }) => id)))
+        yield { row: rows[at++] as InstanceRow, job };
+}

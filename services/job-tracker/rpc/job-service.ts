@@ -59,7 +59,7 @@ export function jobService(handlers: Handlers, deps: JobDeps): Record<string, Un
     RunNow: (request, call) => runNow(deps, request, startCheckOf(call)),
     RetryJobs: async (request, call) => {
       const at = deps.clock.now();
-      // The plan warns of a failure handler, so none may start after it.
+      // The plan looks for a failure handler, so none may start after it.
       if (request.only_failed) await deps.failureHandlers.pass();
       const { retried, nextToken, skipped } = await retryMany({ ...deps, checkStart: startCheckOf(call) }, request);
       return {

@@ -1,6 +1,6 @@
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import { givenFields, submissionFields } from '../../../shared/job/given-fields.js';
-import { secretsOf } from '../../../shared/job/built-in-jobs.js';
+import { PartSurvey } from '../../../shared/job/part-survey.js';
 import { journalPrefix } from '../../../shared/workflow/journal.js';
 import { DoNotRetry } from '../run/outcome.js';
 import type { PartInput, RunnerContext } from '../run/runner.js';
@@ -40,7 +40,7 @@ export async function resumeEarlier(context: Context, earlierId: string): Promis
   // Another payload may need other parts.
   if (!isDurable && !context.job.payload.equals(earlier.job.payload)) return;
   const ids: string[] = [];
-  let [leastNumber, hasHidden] = [Infinity, false];
+  const survey = new PartSurvey();
   for await (const { instance_id: id, job } of context.parts.list([], {
     instanceId: earlierId,
     withJobs: true,
@@ -48,17 +48,12 @@ export async function resumeEarlier(context: Context, earlierId: string): Promis
   })) {
     // The part that has added this one does so again.
     if (!job || job.parent?.added_by) continue;
-    if (/^[1-9]\d*$/.test(job.task_id)) leastNumber = Math.min(leastNumber, Number(job.task_id));
-    hasHidden ||= secretsOf(job).size > 0;
+    survey.add(job);
     ids.push(id);
   }
-  if (isDurable && hasHidden)
-    throw new DoNotRetry('the parts of the earlier run have hidden values; run all of it again');
-  // A part without a name gets its position, which begins anew in each attempt. Hidden values cannot be read.
-  if ((leastNumber <= ids.length && !isDurable) || hasHidden)
-    return context.log.warn(
-      'the runner begins without its checkpoint, because its parts are numbered or have hidden values',
-    );
+  const obstacle = survey.obstacle(checkpoint);
+  if (obstacle && isDurable) throw new DoNotRetry(`the earlier run cannot go on: ${obstacle}; run all of it again`);
+  if (obstacle) return context.log.warn(`the runner begins without its checkpoint, because ${obstacle}`);
   async function* copies(): AsyncIterable<PartInput> {
     for (const id of ids.toReversed()) {
       const job = (await read(id))?.job;

@@ -19,10 +19,6 @@ export function voidSettings(job: AnyJob): string[] {
   const found: string[] = [];
   const ofDays = job.cron_expression ? bothDayFields(job) : undefined;
   if (ofDays !== undefined) found.push(ofDays);
-  if (job.cron_expression === '@never' && !job.time_zone && !isEmptyValue(job.data_period?.unit))
-    found.push(
-      'its data_period is in UTC, and may be another than that of its leader; give the time_zone of the schedule that it follows',
-    );
   collect(job, outermost, (text) => found.length < maxWarnings && found.push(text));
   return found;
 }
@@ -58,10 +54,7 @@ function collect(job: AnyJob, { limitMs, key }: Around, warn: Warn): void {
   const innerMs = Math.min(limitMs, Number(job.execution_timeout) || Infinity, Number(total) || Infinity);
   const inner = { limitMs: innerMs, key: key || (job.limit_key ?? '') };
   const early = job.workflow.on_failure === 'FAILURE_ACTION_HOLD' && steps.find((step) => step.on_any_failure);
-  if (early)
-    warn(
-      `with HOLD, step ${early.name} runs before the decision, and the run can still succeed; it must not undo work`,
-    );
+  if (early) warn(`with HOLD, step ${early.name} runs before the decision, so lts step retry then needs --force`);
   for (const { name, job: step } of steps) if (step) collect(step, inner, (text) => warn(`step ${name}: ${text}`));
 }
 

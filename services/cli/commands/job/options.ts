@@ -74,6 +74,11 @@ export const retryOptions = {
     default: false,
     description: 'Keeps the work that is done: checkpoints, signals, and succeeded steps, shards and parts.',
   },
+  force: {
+    schema: bool(),
+    default: false,
+    description: 'With --only-failed: goes on although the kept work may have been undone, or some may be repeated.',
+  },
   fromStep: {
     schema: list(text({ max: 64, word: 'step' })),
     description:

@@ -56,6 +56,7 @@ async function retryOne(id: string, { options, target, output }: ClientCall<Retr
     instance_id: id,
     dry_run: options.dryRun,
     only_failed: options.onlyFailed,
+    force: options.force,
     from_steps: options.fromStep ?? [],
     succeeded_steps: options.succeededStep ?? [],
     skipped_steps: options.skipStep ?? [],
@@ -112,6 +113,7 @@ async function retryMatching({ options, repeated, target, output }: ClientCall<R
     ended_before: period.time_before,
     dry_run: dryRun,
     only_failed: options.onlyFailed,
+    force: options.force,
     ...payloadOf(options),
   };
   let [skipped, accepted, undecided] = [0, 0, 0];

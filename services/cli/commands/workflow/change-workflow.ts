@@ -18,8 +18,8 @@ export const holdWorkflow: ClientHandler<ValuesOf<typeof holdOptions>> = (call) 
 };
 
 /** Returns the handler of `lts workflow release` or an `lts step` command. */
-export function changeWorkflow(what: WorkflowChange): ClientHandler<object> {
-  return (call) => change(call, { change: what, step: call.args[1] ?? '' });
+export function changeWorkflow(what: WorkflowChange): ClientHandler<{ force?: unknown }> {
+  return (call) => change(call, { change: what, step: call.args[1] ?? '', force: call.options.force === true });
 }
 
 /** Returns the handler of `lts step approve` or `lts step reject`. */

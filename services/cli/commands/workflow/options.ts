@@ -1,9 +1,17 @@
-import { text, verbatim } from '../../../../shared/config/kinds.js';
+import { bool, text, verbatim } from '../../../../shared/config/kinds.js';
 
 export const holdOptions = {
   until: {
     schema: text({ word: 'time' }),
     description: 'Time at which the run goes on by itself: 2026-12-31T23:00:00Z, +2h, or milliseconds since 1970.',
+  },
+} as const;
+
+export const retryOptions = {
+  force: {
+    schema: bool(),
+    default: false,
+    description: 'Runs the step although earlier work may have been undone, or some of its own may be repeated.',
   },
 } as const;
 

@@ -1,0 +1,122 @@
+/* Finds the reasons for which a retry that keeps work could build on work that was undone, or repeat work that is done. */
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
+import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
+import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
+import { PartSurvey } from '../../../shared/job/part-survey.js';
+import { compensationIn } from '../../../shared/workflow/journal.js';
+import { planAgain } from '../../../shared/workflow/plan-again.js';
+import { proxiedStep, taskOfStep, unknownEnd } from '../../../shared/workflow/step-elsewhere.js';
+import { withItemSteps } from '../../../shared/workflow/step-items.js';
+import { leaseMsOf } from '../dispatch/poll-incarnation.js';
+import { hasParts, partPages, partsWithJobs } from '../queue/part-pages.js';
+import { storedSteps } from '../status/stored-steps.js';
+import { retryIdOf } from '../store/retry-id.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
+import { jobOf } from './run-state.js';
+
+export type ObstacleStore = WithStatus<'findInstance' | 'listByIds' | 'findJobs' | 'listAttempts'>;
+
+/** Number of parts from which reading them all in pages is cheaper. */
+const maxSingleReads = 200;
+
+export function refuseUnforced(obstacle: string): never {
+  throw new LtsError('NOT_CHANGEABLE', `${obstacle}; to go on all the same, add --force`);
+}
+
+/** Returns a text if a failure handler may have undone work that a retry would keep. */
+export async function handlerOf(store: ObstacleStore, row: InstanceRow): Promise<string | undefined> {
+  const handler = await store.status.findInstance({ nodeGroup: row.nodeGroup, taskId: `failure:${row.id}` });
+  if (!handler || !(row.runState?.checkpoint || (await hasParts(store, row, ['SUCCEEDED'])))) return undefined;
+  return `its failure handler ${handler.id} may have undone work that the new run keeps`;
+}
+
+/** Whether a step can begin after the failure of one of the matching steps. */
+export function followsFailure(
+  { after = [], on_any_failure: isForAny }: Step,
+  matches: (name: string) => boolean,
+): boolean {
+  const edges = after.filter(({ when }) => when === 'EDGE_WHEN_FAILURE' || when === 'EDGE_WHEN_ALWAYS');
+  return isForAny === true || edges.some(({ step = '' }) => matches(step));
+}
+
+export function undoingText({ name }: Step, runId: string): string {
+  return `step ${name} of run ${runId} has run after a failure, and may have undone earlier work`;
+}
+
+/** Returns the runs of the steps that would go on by name, and a text if another step may have undone earlier work. */
+export async function stepsOf(
+  store: ObstacleStore,
+  row: InstanceRow,
+  rerun: Rerun | null,
+): Promise<{ resumed: Map<string, string>; undoing: string | undefined }> {
+  const job = jobOf(row);
+  const { steps = [] } = withItemSteps<Workflow>(job.workflow ?? {});
+  const { parts, begun } = await storedSteps(store, row, job.rerun);
+  const plan = planAgain(steps, begun, rerun);
+  const decided = new Set([...(rerun?.succeeded_steps ?? []), ...(rerun?.skipped_steps ?? [])]);
+  const resumed = [...parts].filter(([name]) => plan.get(name) === 'RESUME' && !decided.has(name));
+  // A handler that is kept or goes on still has the failure that it is for.
+  const undoing = steps
+    .filter(({ name = '' }) => parts.has(name) && plan.get(name) === 'WHOLE')
+    .find((step) => followsFailure(step, (name) => begun.get(name)?.end !== 'SUCCEEDED'));
+  return {
+    resumed: new Map(resumed.map(([name, { id }]) => [name, id])),
+    undoing: undoing && undoingText(undoing, row.id),
+  };
+}
+
+/** Returns why the failed run of a step cannot go on where it was, at any depth. Undefined if it can. */
+export async function obstacleOf(store: ObstacleStore, id: string): Promise<string | undefined> {
+  const row = await store.status.findInstance({ id });
+  if (row === undefined) return undefined;
+  if (row.message.startsWith(unknownEnd)) return row.message;
+  for (let last: InstanceRow | undefined = row; last !== undefined;) {
+    if (last.endedAt === 0 || last.state === 'SUCCEEDED')
+      return `its work runs or has succeeded by itself, as ${last.id}`;
+    last = await store.status.findInstance({ id: retryIdOf(last) });
+  }
+  const job = jobOf(row);
+  const { name = '', job: elsewhere } = proxiedStep(job) ?? {};
+  if (elsewhere) {
+    const task = { nodeGroup: elsewhere.node_group ?? '', taskId: taskOfStep(row.parent ?? '', name) };
+    const there = await store.status.findInstance(task);
+    return there && obstacleOf(store, there.id);
+  }
+  if (!job.workflow) return compensationIn(row.runState?.checkpoint) ?? lostCheckpoint(store, row);
+  const { resumed, undoing } = await stepsOf(store, row, null);
+  let obstacle = undoing;
+  for (const inner of resumed.values()) obstacle ??= await obstacleOf(store, inner);
+  return obstacle;
+}
+
+/** Returns a text if a run that is no workflow, or one of its parts, would begin without its checkpoint. */
+export async function lostCheckpoint(store: ObstacleStore, row: InstanceRow): Promise<string | undefined> {
+  const checkpoint = row.state === 'SUCCEEDED' ? '' : row.runState?.checkpoint;
+  const [survey, adders] = [new PartSurvey(), new Set<string>()];
+  if (!checkpoint && !(await hasFailedCheckpoint(store, row))) return undefined;
+  for await (const { job: bytes } of partsWithJobs(store, row)) {
+    const job = decodeJob(bytes);
+    if (job.parent?.added_by) adders.add(job.parent.added_by);
+    else survey.add(job);
+  }
+  for (const id of adders) {
+    const part = await store.status.findInstance({ id });
+    if (part?.runState?.checkpoint && part.state !== 'SUCCEEDED')
+      return `part ${part.taskId} would begin without its checkpoint, because it must add its parts again`;
+  }
+  if (!checkpoint || survey.count === 0) return undefined;
+  const wasPolled = leaseMsOf((await store.status.listAttempts(row.id)).at(-1)?.incarnation ?? '') !== undefined;
+  const why = wasPolled ? 'only the Node.js library takes over parts' : survey.obstacle(checkpoint);
+  return why && `run ${row.id} would begin without its checkpoint, because ${why}`;
+}
+
+/** Whether a failed part may have a checkpoint. This spares most runs the reading of all their parts. */
+async function hasFailedCheckpoint(store: ObstacleStore, run: InstanceRow): Promise<boolean> {
+  let reads = 0;
+  for await (const rows of partPages(store, run, ['FAILED', 'LOST', 'CANCELLED']))
+    for (const { id } of rows.filter(({ attempts }) => attempts > 0))
+      if (++reads > maxSingleReads || (await store.status.findInstance({ id }))?.runState?.checkpoint) return true;
+  return false;
+}

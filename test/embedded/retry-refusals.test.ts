@@ -1,0 +1,94 @@
+import { describe, expect, it } from 'vitest';
+import type { JobInput } from '../../services/job-client/index.js';
+import { Outcome, type Runner } from '../../services/task-tracker/index.js';
+import { type RunRef, type Scene, scene, step } from './scene.js';
+
+const order = [step('charge'), step('ship', 'charge')];
+
+/** Requires that only_failed is refused for a reason and changes nothing. Returns the effects of a forced retry. */
+async function forced({ lts, effects, broken }: Scene, run: RunRef, reason: string): Promise<string[]> {
+  broken.clear();
+  const before = effects.length;
+  const refusal = { reason: 'NOT_CHANGEABLE', message: expect.stringMatching(new RegExp(`${reason}.*--force`)) };
+  await expect(lts.client.retry({ ...run, only_failed: true })).rejects.toMatchObject(refusal);
+  await lts.advance('1m');
+  expect(effects).toHaveLength(before);
+  await lts.client.retry({ ...run, only_failed: true, force: true });
+  await lts.advance('1m');
+  return effects.slice(before);
+}
+
+describe('an order is not shipped after its refund', () => {
+  it('by a failure handler, even one that has not started yet', async () => {
+    const made = await scene();
+    const handler = { node_group: 'g', type: '*', handler_type: 'echo' };
+    await made.lts.client.apply({ owner: 'o', revision: 1, jobs: [], failure_handlers: [handler] });
+    made.broken.add('ship');
+    const run = await made.submit({ workflow: { steps: order } });
+    expect(await forced(made, run, 'failure handler')).toEqual(['ship']);
+  });
+
+  it('by a step for any end', async () => {
+    const made = await scene();
+    made.broken.add('ship');
+    const run = await made.submit({
+      workflow: { steps: [...order, step('settle', [{ step: 'ship', when: 'ALWAYS' }])] },
+    });
+    expect(await forced(made, run, 'step settle')).toEqual(['ship', 'settle']);
+  });
+
+  it('in a held workflow', async () => {
+    const { lts, submit, broken, effects } = await scene();
+    broken.add('ship');
+    const steps = [...order, step('refund', [], { on_any_failure: true })];
+    const run = await submit({ workflow: { steps, on_failure: 'HOLD' } });
+    broken.clear();
+    await expect(lts.client.workflows.retryStep(run, 'ship')).rejects.toThrow(/step refund.*--force/);
+    await lts.client.workflows.retryStep(run, 'ship', { force: true });
+    await lts.advance('1m');
+    expect(effects).toEqual(['charge', 'refund', 'ship']);
+  });
+});
+
+it('force repeats only the failed items, if one of them has a step for its failure', async () => {
+  const made = await scene((effects) => ({
+    pay: () => (effects.push('pay') === 2 ? Outcome.failed('the bank is down') : undefined),
+  }));
+  const inner = [step('pay', [], { job: { type: 'pay' } }), step('tell', [], { on_any_failure: true })];
+  const steps = [
+    step('list', [], { job: { type: 'echo', payload: '[1,2]' } }),
+    step('each', 'list', { for_each: { step: 'list', max_parallel: 1 }, job: { workflow: { steps: inner } } }),
+  ];
+  expect(await forced(made, await made.submit({ workflow: { steps } }), 'step tell')).toEqual(['pay']);
+});
+
+it.each<[string, Partial<JobInput>]>([
+  ['a run with numbered parts', { type: 'bill' }],
+  ['a step with numbered parts', { workflow: { steps: [step('a', [], { job: { type: 'bill' } })] } }],
+  ['a shard that has added parts', { type: 'billAndFail', sharding: { count: 1 } }],
+])('%s does not lose its checkpoint unasked', async (_, job) => {
+  const made = await scene((effects) => {
+    const bill: Runner = async ({ checkpoint, save, addParts }) => {
+      if (!checkpoint) await save(effects.push('charge'));
+      await addParts([{ payload: 'mail' }]);
+    };
+    return { bill, billAndFail: async (context) => (await bill(context), Outcome.failed('no stock')) };
+  });
+  made.broken.add('mail');
+  expect(await forced(made, await made.submit(job), 'without its checkpoint')).toEqual(['charge', 'mail']);
+});
+
+it('a retried job with a trigger time keeps its place in an ordered key', async () => {
+  const { lts, submit, broken, effects } = await scene();
+  await lts.client.limits.setGroup({ node_group: 'g', key_in_order: true });
+  const names = ['a', 'b', 'c', 'd'];
+  for (const [i, name] of names.entries()) {
+    broken.add(name);
+    await submit({ task_id: name, payload: name, limit_key: 'k', ...(i % 2 === 1 && { delay: '1s' }) });
+    await lts.advance('1m');
+  }
+  broken.clear();
+  await lts.client.retry({ node_group: 'g', states: ['INSTANCE_STATE_FAILED'] });
+  await lts.advance('1m');
+  expect(effects).toEqual(names);
+});
