@@ -115,6 +115,13 @@ describe('with an SDK', () => {
     expect(await suite.lts('job', 'get', runId)).toMatch(new RegExp(`^trace id +${id}$`, 'm'));
   });
 
+  it('a bulk of one job has its count, and the attempt links to it', async () => {
+    const id = await request(() => client.submitMany([jobOf('alone')]));
+    const [send] = await otlp.received(1, (span) => span.traceId === id && span.name === 'send shop');
+    expect(send?.attributes['messaging.batch.message_count']).toBe(1);
+    expect((await attemptsOf('alone'))[0]?.links).toMatchObject([{ traceId: id, spanId: send?.spanId }]);
+  });
+
   it('a bulk has one span, which shows a refusal', async () => {
     const id = await request(() => client.submitMany([jobOf('a'), jobOf('b'), jobOf('', {})]));
     expect((await pathsOf(id, 6)).slice(-2)).toEqual(
