@@ -131,7 +131,8 @@ export const jobTrackerSettings = defineSettings(
     stallAfter: {
       schema: duration({ min: 1_000 }),
       default: '10m',
-      description: 'Time without progress after which a blocked task, a blocked key or failing retries are a problem.',
+      description:
+        'Time without progress after which a run, a blocked task, a blocked key or failing retries are a problem.',
     },
     maxParts: {
       schema: int({ min: 1 }),

@@ -14,6 +14,8 @@ export interface ProblemKind {
   isBreach?: true;
   /** Set if its end does not show that the work was done. */
   mayEndBadly?: true;
+  /** Set if it can come and go without a repair, so that its end must hold for longer. */
+  flaps?: true;
   /** Set if each run is a problem of its own, also among the runs of one task. */
   perRun?: true;
   /** Kinds that follow from this one in the same group, and are left out beside it. */
@@ -26,6 +28,7 @@ const warning = (alarmAfterMs = 5 * minuteMs): ProblemKind => ({ severity: 'warn
 const byRule = true;
 const countsEnds = true;
 const mayEndBadly = true;
+const flaps = true;
 const longPause: ProblemKind = { severity: 'info', alarmAfterMs: 60 * minuteMs };
 
 /** Time after which a node that went without a shutdown is forgotten. */
@@ -38,13 +41,13 @@ export const problemKinds = {
   REGISTRY_AWAY: { ...critical(minuteMs), mutes: ['TRACKER_GONE'] },
   PARTITION_UNOWNED: critical(minuteMs),
   PARTITION_SILENT: warning(90_000),
-  DISK_LOW: critical(0),
-  DISK_FILLS: warning(),
+  DISK_LOW: { ...critical(0), flaps },
+  DISK_FILLS: { ...warning(), flaps },
   CHORE_FAILS: warning(),
   ACKS_NOT_DURABLE: warning(),
   ACKS_NOT_REPLICATED: warning(),
   LONG_SNAPSHOT: warning(),
-  CLOCK_OFFSET: warning(),
+  CLOCK_OFFSET: { ...warning(), flaps },
   CLOCK_JUMPED: warning(),
   PLAIN_TEXT_OPEN: warning(),
   ACCESS_EXPIRES: warning(),
@@ -54,7 +57,7 @@ export const problemKinds = {
   NODE_ID_SHARED: warning(),
   TZDATA_DIFFERS: warning(),
   DRAIN_IGNORED: warning(),
-  TRACKER_SLOW: warning(),
+  TRACKER_SLOW: { ...warning(), flaps },
   CHANNEL_FAILING: warning(),
   CALENDAR_ENDS: warning(0),
   FAILSTORE_OLD: { severity: 'warning' },
@@ -64,18 +67,19 @@ export const problemKinds = {
   TRACKER_GONE: warning(2 * minuteMs),
 
   NO_WORKER: { ...critical(2 * minuteMs), mutes: ['BACKLOG_OLD'] },
-  BACKLOG_OLD: warning(),
+  BACKLOG_OLD: { ...warning(), flaps },
   PAUSED: { ...longPause, mutes: ['NO_WORKER', 'BACKLOG_OLD'] },
   KEY_PAUSED: longPause,
-  TASK_BLOCKED: warning(0),
-  KEY_BLOCKED: warning(0),
-  RETRIES_FAILING: { ...warning(0), mayEndBadly },
+  RUN_STALLED: { ...warning(0), mayEndBadly, flaps },
+  TASK_BLOCKED: { ...warning(0), mayEndBadly, flaps },
+  KEY_BLOCKED: { ...warning(0), flaps },
+  RETRIES_FAILING: { ...warning(0), mayEndBadly, flaps },
   CRASH_LOOP: { ...warning(0), mayEndBadly },
-  NODE_SICK: warning(),
+  NODE_SICK: { ...warning(), flaps },
   WORKER_GONE: warning(2 * minuteMs),
   SCHEDULE_OVERDUE: critical(2 * minuteMs),
   SCHEDULE_FAILING: warning(0),
-  HANDLERS_HELD: warning(2 * minuteMs),
+  HANDLERS_HELD: { ...warning(2 * minuteMs), flaps },
   WORKFLOW_HELD: warning(0),
   APPROVAL_WAITS: { severity: 'info', alarmAfterMs: 0, perRun: true },
   RESULTS_STUCK: warning(10 * minuteMs),
@@ -85,8 +89,8 @@ export const problemKinds = {
   FAILED: { ...warning(0), byRule, countsEnds },
   TIMED_OUT: { ...warning(0), byRule, countsEnds },
   SUCCEEDED: { severity: 'info', alarmAfterMs: 0, byRule, countsEnds },
-  STARTS_LATE: { ...warning(0), byRule },
-  RUNS_LONG: { ...warning(0), byRule, mayEndBadly, isBreach: true },
+  STARTS_LATE: { ...warning(0), byRule, flaps },
+  RUNS_LONG: { ...warning(0), byRule, mayEndBadly, isBreach: true, flaps },
   NOT_SUCCEEDED: { ...critical(0), byRule },
 } satisfies Record<string, ProblemKind>;
 

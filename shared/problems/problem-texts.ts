@@ -81,6 +81,7 @@ const headlines: Record<ProblemKindName, readonly [Headline, Headline]> = {
     (w) => `The cluster has lost ${counted(w.count, 'tracker')}`,
     (w) => `集群失去了 ${w.count} 个 JobTracker`,
   ],
+  RUN_STALLED: [(w) => `A run of ${w.jobs} makes no progress`, (w) => `${w.jobs} 的运行没有进展`],
   TASK_BLOCKED: [(w) => `Due runs of ${w.jobs} are blocked`, (w) => `${w.jobs} 的到期运行被阻塞`],
   KEY_BLOCKED: [
     (w) => `Key ${w.subject} of group ${w.group} is blocked; ${w.count} waiting`,

@@ -43,6 +43,11 @@ export function readJournal(checkpoint: string | undefined): Journal | undefined
   }
 }
 
+/** Whether a checkpoint may have a step that has failed and is tried again. It is not parsed for this. */
+export function mayRetryStep(checkpoint: string): boolean {
+  return checkpoint.startsWith(journalPrefix) && /"tries":[1-9]\d*,"until":/.test(checkpoint);
+}
+
 export type EntryState = 'SUCCEEDED' | 'FAILED' | 'TIMED_OUT' | 'RETRYING' | 'SLEEPING' | 'WAITING';
 
 /** Start of the names under which waits for parts are stored, with the numbers `parts` and `failed` as value. */

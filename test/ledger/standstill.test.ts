@@ -1,7 +1,7 @@
 /** Work that stands still is reported, and work that waits on purpose is not. Each case has a group of its own. */
 import { expect, it, onTestFinished } from 'vitest';
 import type { JobInput } from '../../services/job-client/index.js';
-import { Outcome, type RunnerContext, type Runners } from '../../services/task-tracker/index.js';
+import { durable, Outcome, Postpone, type RunnerContext, type Runners } from '../../services/task-tracker/index.js';
 import type { RequestOf } from '../../shared/grpc/methods.js';
 import { sized } from '../kit/sized.js';
 import { Random } from '../simulation/random.js';
@@ -20,6 +20,18 @@ function runnersOf(host: Host): Runners {
     hangs: long(() => undefined),
     reports: long(({ progress }, round) => round % 4 === 0 && progress(0, `row ${round}`)),
     saves: long(({ save }, round) => round % 4 === 0 && save(round)),
+    repeats: long(({ progress }) => progress(0.3, 'waiting for the bank')),
+    rests: (context) => (
+      context.progress(0, '0 processed, 0 failed; rests until 2091'),
+      long(() => undefined)(context)
+    ),
+    idles: long(({ progress }) => progress(0, '0 processed, 0 failed')),
+    stepThrows: durable(({ step }) => step('a', () => Promise.reject(new Error('401')), { retries: 100, delay: '1m' })),
+    stepPostpones: durable(({ step }) => step('a', () => Promise.reject(new Postpone('1m')))),
+    stepsRecover: durable(async ({ step, attempt }) => {
+      for (let at = 1; at < 20; at++)
+        await step(`s${at}`, () => (attempt > 3 * at ? '' : Promise.reject(new Error('503'))), { delay: '1m' });
+    }),
     sleeps: () => Outcome.sleep('1d'),
     throws: () => Promise.reject(new Error('401')),
   };
@@ -41,7 +53,7 @@ const queues: [string, Work[]][] = [
   ['TASK_BLOCKED', [{ repeat_interval: '1m', repeat_mode: 'FIXED_DELAY' }]],
   ['TASK_BLOCKED', [{}, {}]],
   ['KEY_BLOCKED', ['a', 'b'].map((task_id) => ({ task_id, limit_key: 'k' }))],
-  ['', [{}]],
+  ['RUN_STALLED', [{}]],
 ];
 const retried = { type: 'throws', max_retry_times: 100 };
 
@@ -57,6 +69,14 @@ function casesOf(random: Random): Case[] {
     ]);
   const behind = (jobs: Work[], work: Work): Work[] => jobs.map((job) => ({ ...work, ...job }));
   return [
+    // The step of the second case hangs in the group of the first.
+    ['RUN_STALLED', []],
+    ['', [{ ...often, ...inStep({ type: 'hangs', node_group: 'g0' }) }]],
+    ['RUN_STALLED', [{ repeat_interval: '1d', ...wrapped({ type: 'hangs' }) }]],
+    ['TASK_BLOCKED', [{ ...often, type: 'repeats' }]],
+    ['RETRIES_FAILING', [{ type: 'stepThrows' }]],
+    ['', ['stepPostpones', 'stepsRecover', 'rests', 'idles'].map((type) => ({ type, task_id: type }))],
+    ['', [{ type: 'hangs', execution_timeout: '1h' }]],
     ...queues.map(([kind, jobs]): Case => [kind, behind(jobs, wrapped({ type: 'hangs' }))]),
     ...queues.map(([, jobs]): Case => ['', behind(jobs, intended())]),
     ['TASK_BLOCKED', [{ ...often, type: 'hangs', blocking_policy: { strategy: 'COVER_EARLY' } }]],
@@ -81,7 +101,7 @@ async function startGroup(office: Office, node_group: string, [, jobs, limits]: 
 }
 
 it.each(Array.from({ length: sized(2, 30) }, (_, i) => i + 1))(
-  'exactly the standstills of seed %i are problems',
+  'exactly the standstills of seed %i are problems, with restarts of the tracker if it is even',
   async (seed) => {
     const office = await Office.open();
     onTestFinished(() => office.stage.close());
@@ -93,6 +113,7 @@ it.each(Array.from({ length: sized(2, 30) }, (_, i) => i + 1))(
     const listed = new Set<string>();
     // The notice follows within a minute.
     for (let minutes = 0; minutes < 14; minutes++) {
+      if (seed % 2 === 0 && minutes % 5 === 3) await office.stage.restartTracker();
       await office.stage.advance(minuteMs);
       const { problems } = await office.call('AlertService/ListProblems', {});
       for (const { node_group: group, kind } of problems) if (group !== '') listed.add(`${group} ${kind}`);

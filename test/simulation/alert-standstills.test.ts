@@ -21,7 +21,18 @@ it('a hanging run that blocks its schedule is told once, also across a failover'
   fixture.plans.clear();
   fixture.kill(fixture.siteOf(fixture.ownerOf(0).parts.groups.partitionOf('group-1')));
   expect(await toldAfter(fixture, 4)).toEqual([]);
-  expect(await toldAfter(fixture, 2)).toEqual([`Solved: ${headline}`]);
+  expect(await toldAfter(fixture, 7)).toEqual([`Ended: ${headline}`]);
+});
+
+it('a batch is not told while it shrinks, but when it grows', async () => {
+  const fixture = await start();
+  const { parts } = fixture.ownerOf(fixture.ownerOf(0).parts.groups.partitionOf('group-1'));
+  await fixture.answer(parts.limits.set('group-1', { maxRunning: 1 }));
+  fixture.plans.set('default', { durationMs: 1.5 * minute });
+  await fixture.submit(...Array.from({ length: 10 }, () => ({})));
+  expect(await toldAfter(fixture, 7)).toEqual([]);
+  await fixture.submit({}, {}, {});
+  expect(await toldAfter(fixture, 2)).toEqual([expect.stringContaining('ready runs that wait')]);
 });
 
 it('a worker that keeps crashing is told', async () => {

@@ -50,6 +50,11 @@ it('does not call a problem solved that is missing for a moment, or hidden by an
   expect(play(20, (at) => [shown({ kind: 'BACKLOG_OLD' }, 0, { isMuted: at > 6 })])).toEqual(['5.0: BACKLOG_OLD 0']);
 });
 
+it('tells a condition that comes and goes as one incident', () => {
+  const flaps = (at: number): ShownProblem[] => (at < 9 && at % 4 < 1 ? [shown({ kind: 'KEY_BLOCKED' })] : []);
+  expect(play(30, flaps)).toEqual(['0.5: KEY_BLOCKED 0', '18.0: solved 0']);
+});
+
 it('tells growing failures when they have doubled or after an hour, but not a growing backlog', () => {
   const growing = (kind: 'FAILED' | 'BACKLOG_OLD') => (at: number) => [
     shown({ kind, count: Math.min(20, 1 + Math.floor(at)) }),

@@ -4,8 +4,8 @@
  * A problem is told when it has lasted for the time of its kind, and at least 30 s, so that its like are gathered. Further
  * news of the same rule, kind and group wait five minutes, and more of the same failures an hour unless their number has
  * doubled. An open problem is told again after four hours if it is critical, and else after a day. A reason that was not told
- * yet is news too. Its end is told once it has held for 30 s; longer for failures of a task, and after a relapse, so that a
- * flapping problem stays one incident.
+ * yet is news too. Its end is told once it has held for 30 s; longer for failures of a task, for kinds that flap and after a
+ * relapse, so that a flapping problem stays one incident.
  */
 import { problemKind } from '../../../shared/problems/problem-kinds.js';
 import type { ShownProblem } from '../problems/overview.js';
@@ -62,7 +62,8 @@ export function isAlarming(problem: ShownProblem, now: number): boolean {
   const afterMs = problemKind(kind).alarmAfterMs ?? Infinity;
   // Times in the future are left by a clock that was set back.
   const isOld = Math.abs(now - since) >= afterMs && Math.abs(now - seenAt) >= (kind === 'DISK_LOW' ? 0 : gatherMs);
-  return isOld && (kind !== 'PAUSED' || problem.count > 0) && (!isStale || countsEnds(problem));
+  const isHarmless = (kind === 'PAUSED' && problem.count === 0) || problem.values['shrinks'] !== undefined;
+  return isOld && !isHarmless && (!isStale || countsEnds(problem));
 }
 
 export const isQuiet = ({ isMuted, silencedUntil }: ShownProblem): boolean => isMuted || silencedUntil > 0;
@@ -149,7 +150,7 @@ function hasNewReason(problem: ShownProblem, { reasons }: NonNullable<Item['told
 function holdOf({ problem, hasRelapsed }: Item): number {
   const by = problem.values['solved_by'];
   if (by === 'quiet' || problem.kind === 'STORE_AWAY') return gatherMs;
-  return hasRelapsed ? relapseHoldMs : by === 'success' || problem.kind === 'RUNS_LONG' ? newsMs : gatherMs;
+  return hasRelapsed ? relapseHoldMs : by === 'success' || problemKind(problem.kind).flaps ? newsMs : gatherMs;
 }
 
 export function markOf({ key, problem }: Item): Mark {

@@ -120,9 +120,12 @@ export class LogIntake {
 
 /** Keeps a worker's report of progress. It is not stored. */
 export function recordProgress(execution: Execution, { progress, text }: { progress: number; text: string }): void {
+  const { progress: before, progressText: textBefore } = execution;
   execution.progress = Math.min(Math.max(Number(progress) || 0, 0), 1);
   execution.progressText = text.slice(0, 1_024);
-  execution.hasProgressed = true;
+  execution.hasReported ||= execution.progress !== before || execution.progressText !== textBefore;
+  // A stream without items repeats its counts at each fetch.
+  execution.hasProgressed ||= /^\d+ processed, \d+ failed$/.test(execution.progressText);
 }
 
 function toRow(line: Logs__Output['lines'][number]): LogRow {

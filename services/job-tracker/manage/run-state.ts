@@ -11,7 +11,7 @@ import { checkStateValue, maxSignals, runStateSince, signalNameCheck } from '../
 import { awaitedSignal } from '../../../shared/job/wait.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import { requireVersion } from '../lead/require-updated.js';
-import { journalPrefix } from '../../../shared/workflow/journal.js';
+import { journalPrefix, mayRetryStep } from '../../../shared/workflow/journal.js';
 import { requireConfirmed } from '../dispatch/require-confirmed.js';
 import { type FindDeps, findBegun } from '../status/find-instance.js';
 import { heldUntil } from '../store/schedule-store.js';
@@ -46,6 +46,7 @@ export async function saveCheckpoint(deps: RunStateDeps, request: SaveCheckpoint
   const execution = deps.groups.executions.get(id);
   if (execution?.fence !== fence) return;
   execution.hasProgressed = true;
+  execution.retriesStep = mayRetryStep(value);
   if (value.startsWith(journalPrefix)) execution.lostTimes = 0;
 }
 

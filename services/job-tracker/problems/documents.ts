@@ -4,6 +4,7 @@ import type { Deadline } from './deadlines.js';
 import type { Tally } from './end-tallies.js';
 import type { Departure, WorkerRecord } from './gone-workers.js';
 import type { Problem } from './problem.js';
+import type { Suspects } from './standstills.js';
 
 /** The conditions of the groups of a partition. That of partition 0 also has those of the whole store. */
 export interface PartitionReport {
@@ -11,6 +12,7 @@ export interface PartitionReport {
   /** Whether there are more problems than fit. */
   isTruncated: boolean;
   workers: WorkerRecord;
+  suspects?: Suspects | undefined;
   crashes?: Departure[] | undefined;
   /** The trackers and gateways, for partition 0. */
   servers?: WorkerRecord | undefined;

@@ -1,6 +1,7 @@
 import type { Catalog } from '../catalog/catalog.js';
 import type { FailureHandlers } from '../catalog/failure-handlers.js';
 import { type ApprovalDeps, Approvals } from './approvals.js';
+import { BacklogTrends } from './backlog-trends.js';
 import { calendarFindings } from './calendar-problems.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { Worker } from '../dispatch/worker.js';
@@ -54,6 +55,9 @@ export class PartitionWatch {
   readonly #liveRuns: LiveRuns;
   readonly #approvals: Approvals;
   readonly #standstills: Standstills;
+  readonly #trends: BacklogTrends;
+  /** The partitions whose stored suspects were read. A takeover replaces the object. */
+  readonly #resumed = new WeakSet<OwnedPartition>();
   /** The streams that have ended since the last stored round, by incarnation. */
   readonly #departures = new Map<string, Departure>();
   readonly #takenAt = new Map<number, { at: number; monotonic: number }>();
@@ -63,10 +67,11 @@ export class PartitionWatch {
     this.#liveRuns = new LiveRuns(deps);
     this.#approvals = new Approvals(deps);
     this.#standstills = new Standstills(deps);
+    this.#trends = new BacklogTrends(deps.clock, deps.stallMs);
   }
 
   attemptEnded(execution: Execution, isRetried: boolean): void {
-    if (isRetried) this.#standstills.retried(execution);
+    this.#standstills.attemptEnded(execution, isRetried);
     this.#liveRuns.attemptEnded(execution);
   }
 
@@ -89,12 +94,14 @@ export class PartitionWatch {
     const { catalog, groups, directory, clock } = this.#deps;
     const stored = new Map(catalog.documents(partitionReports));
     const reportOf = (partition: number): PartitionReport => stored.get(String(partition))?.value ?? noReport;
+    for (const owned of partitions) this.#resume(owned, reportOf(owned.partition));
     const ofStore = groups.hasChores ? await this.#storeFindings(reportOf(0).problems) : undefined;
     const ofRuns = await this.#runFindings(partitions.flatMap(({ partition }) => reportOf(partition).problems));
     const workers = [...directory.all()].filter(({ coordinator }) => !coordinator);
-    const ofQueues = [...groups.groups.values()].flatMap((group) =>
-      queueFindings(group, directory.ofGroup(group.name), clock, reportOf(group.partition).problems),
-    );
+    const ofQueues = [...groups.groups.values()].flatMap((group) => {
+      const { problems } = reportOf(group.partition);
+      return this.#trends.marked(group, queueFindings(group, directory.ofGroup(group.name), clock, problems), problems);
+    });
     const findings = this.#byPartition(
       [...ofQueues, ...workers.flatMap(workerFindings), ...ofRuns],
       (each) => each.node_group ?? '',
@@ -130,6 +137,11 @@ export class PartitionWatch {
     return done;
   }
 
+  #resume(owned: OwnedPartition, { suspects }: PartitionReport): void {
+    if (suspects && !this.#resumed.has(owned)) this.#standstills.resume(suspects);
+    this.#resumed.add(owned);
+  }
+
   async #nextReport(
     partition: number,
     before: PartitionReport,
@@ -155,6 +167,7 @@ export class PartitionWatch {
     return {
       ...withinLimit(problems, before.problems),
       workers,
+      suspects: this.#standstills.suspectsOf(partition),
       crashes: crashes.length > 0 ? crashes : undefined,
       servers,
     };

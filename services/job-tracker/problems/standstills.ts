@@ -1,6 +1,6 @@
 /**
- * Finds due work that waits behind a stalled run, a pause of its key, or retries that fail. A long run by itself is no
- * problem. Memory tells where to look, so a cluster in which all moves reads nothing.
+ * Finds stalled runs, retries that fail, and due work that waits behind those or a pause of its key.
+ * Memory tells where to look, so a cluster in which all moves reads nothing.
  */
 import { formatInstant } from '../../../shared/problems/problem-texts.js';
 import { planFromText } from '../../../shared/schedule/schedule-plan.js';
@@ -11,10 +11,11 @@ import { type GuardedRuns, type GuardedTask, taskName } from '../schedule/guarde
 import { explainKey } from '../status/explain/explain-key.js';
 import { newestRuns } from '../store/find-runs.js';
 import { keyTextOf, mainKeyOf, stepKeyOf } from '../store/key-store.js';
-import type { AttemptRow, WithStatus } from '../store/status-store.js';
-import { causeIn, type Finding, type Problem, subjectOf } from './problem.js';
+import type { WithStatus } from '../store/status-store.js';
+import { type Finding, keyOf, type Problem, type Subject, subjectOf } from './problem.js';
 import { type Check, Rechecks } from './rechecks.js';
-import { StalledRuns } from './stalled-runs.js';
+import { attemptFailures, type RetriedRun, RetriedRuns, stepFailures } from './retried-runs.js';
+import { type QuietAttempt, StalledRuns } from './stalled-runs.js';
 
 export interface StandstillDeps {
   store: WithStatus<'findInstance' | 'findSchedule' | 'listInstances' | 'listAttempts' | 'findKeys' | 'listKeys'>;
@@ -24,66 +25,120 @@ export interface StandstillDeps {
   clock: Clock;
 }
 
-/** The retried runs of a type that are followed. Those that end make room for others. */
-interface Retried {
-  nodeGroup: string;
-  ids: Set<string>;
+/** The runs of a partition that may become standstills. */
+export interface Suspects {
+  quiet: QuietAttempt[];
+  retried: RetriedRun[];
+  /** Schedules that have had a live run without a break, with the start of that time. */
+  busy: [string, number][];
 }
 
-const [maxRetriedTypes, maxRetriedRuns] = [2_000, 10];
+/** Maximum number of stalled runs whose tasks are read in one round. */
+const maxSubjectReads = 50;
+const maxStoredBusy = 100;
 const [maxCounted, maxLimitedKeys, maxPausedKeys] = [1_000, 1_000, 20];
-const hasFailed = ({ outcome = 'SUCCESS' }: AttemptRow): boolean => ['EXCEPTION', 'LATER', 'LOST'].includes(outcome);
+const isOfRetries = ({ check = '' }: Problem): boolean => check.startsWith('retries ');
 
 export class Standstills {
   readonly #deps: StandstillDeps;
   readonly #stalled: StalledRuns;
   readonly #rechecks: Rechecks;
-  /** By the names of their checks. */
-  readonly #retried = new Map<string, Retried>();
-  /** Monotonic times since which schedules have had a live run without a break. */
+  readonly #recheckMs: number;
+  readonly #retried: RetriedRuns;
+  readonly #subjects = new WeakMap<Execution, Subject>();
+  /** Times since which schedules have had a live run without a break. */
   readonly #busySince = new WeakMap<GuardedTask, number>();
 
   constructor(deps: StandstillDeps) {
     this.#deps = deps;
-    this.#stalled = new StalledRuns(deps.groups, deps.stallMs);
-    this.#rechecks = new Rechecks(deps.clock, Math.min(30_000, deps.stallMs / 4));
+    this.#stalled = new StalledRuns(deps.groups, deps.clock, deps.stallMs);
+    this.#retried = new RetriedRuns(deps.groups);
+    this.#recheckMs = Math.min(30_000, deps.stallMs / 4);
+    this.#rechecks = new Rechecks(deps.clock, this.#recheckMs);
   }
 
-  /** Notes a failed attempt whose run is tried again. */
-  retried({ id, nodeGroup, type }: Execution): void {
-    this.#follow(`retries ${nodeGroup} ${type}`, nodeGroup, id);
+  attemptEnded(execution: Execution, isRetried: boolean): void {
+    if (isRetried || execution.retriesStep) this.#retried.follow(execution);
   }
 
-  find(before: readonly Problem[]): Promise<Finding[]> {
+  /** Goes on with the suspects of a former owner. */
+  resume({ quiet, retried, busy }: Suspects): void {
+    const times = new Map(busy);
+    for (const task of this.#deps.guarded.all()) {
+      const since = times.get(taskName(task.nodeGroup, task.taskId));
+      if (since !== undefined) this.#busySince.set(task, since);
+    }
+
+    this.#stalled.resume(quiet);
+    for (const run of retried) this.#retried.follow(run);
+  }
+
+  suspectsOf(partition: number): Suspects | undefined {
+    const [quiet, retried] = [this.#stalled.toStore(partition), this.#retried.toStore(partition)];
+    const { guarded, clock, stallMs } = this.#deps;
+    const [busy, until] = [[] as Suspects['busy'], clock.now() - stallMs / 10];
+    for (const task of guarded.all()) {
+      const since = task.partition === partition ? (this.#busySince.get(task) ?? until) : until;
+      if (since < until && busy.push([taskName(task.nodeGroup, task.taskId), since]) === maxStoredBusy) break;
+    }
+    return quiet.length + retried.length + busy.length > 0 ? { quiet, retried, busy } : undefined;
+  }
+
+  async find(before: readonly Problem[]): Promise<Finding[]> {
     const { groups, guarded, clock, stallMs } = this.#deps;
-    const now = clock.monotonic();
-    const own = before.filter(({ check }) => check !== undefined);
-    const isOfRetries = ({ check = '' }: Problem): boolean => check.startsWith('retries ');
-    for (const each of own.filter(isOfRetries)) this.#follow(each.check ?? '', each.node_group, each.instance_id);
-    const stalled = this.#stalled.find(
-      now,
-      new Set(own.flatMap((each) => (isOfRetries(each) ? [] : each.instance_id))),
-    );
+    const now = clock.now();
+    const own = before.filter(({ check, kind }) => check !== undefined || kind === 'RUN_STALLED');
+    const stalled = this.#stalled.find(new Set(own.flatMap((each) => (isOfRetries(each) ? [] : each.instance_id))));
     const checks = this.#runChecks(stalled);
     const open = new Set(own.map(({ check }) => check));
     for (const task of guarded.all()) {
       const name = `schedule ${taskName(task.nodeGroup, task.taskId)}`;
       if (!this.#busySince.has(task)) this.#busySince.set(task, now);
-      if (now - (this.#busySince.get(task) ?? now) >= stallMs || open.has(name))
+      const isBusy = Math.abs(now - (this.#busySince.get(task) ?? now)) >= stallMs;
+      if (isBusy || open.has(name) || task.runs.some(({ id }) => stalled.has(id)))
         checks.set(name, () => this.#blockedSchedule(task, stalled));
     }
-    for (const [name, retried] of this.#retried)
-      if (retried.ids.size === 0 || !groups.groups.has(retried.nodeGroup)) this.#retried.delete(name);
-      else checks.set(name, (problems) => this.#failingRetries(retried, problems));
+    for (const [name, check] of this.#retryChecks(own)) checks.set(name, check);
     for (const { name, heldByKey } of groups.groups.values())
       if (heldByKey > 0) checks.set(`pauses ${name}`, () => this.#pausedKeys(name));
-    return this.#rechecks.run(checks, own);
+    const found = await this.#rechecks.run(checks, own);
+    return [...found, ...(await this.#stalledRuns(found, own))];
   }
 
-  #follow(name: string, nodeGroup: string, id: string): void {
-    const retried = this.#retried.get(name) ?? { nodeGroup, ids: new Set() };
-    if (retried.ids.size < maxRetriedRuns) retried.ids.add(id);
-    if (this.#retried.size < maxRetriedTypes) this.#retried.set(name, retried);
+  #retryChecks(open: readonly Problem[]): [string, Check][] {
+    for (const { check = '', node_group: nodeGroup, instance_id: id } of open.filter(isOfRetries))
+      this.#retried.follow({ id, nodeGroup, type: check.slice(`retries ${nodeGroup} `.length) });
+    for (const execution of this.#deps.groups.executions.values())
+      if (execution.retriesStep) this.#retried.follow(execution);
+    return Array.from(this.#retried.byType(), ([name, runs]) => [
+      `retries ${name}`,
+      (problems) => this.#failingRetries(runs, problems),
+    ]);
+  }
+
+  /** Finds the stalled runs that no timeout will end, and that no other problem has named first. */
+  async #stalledRuns(others: readonly Finding[], before: readonly Problem[]): Promise<Finding[]> {
+    const { store, groups } = this.#deps;
+    const outermost = (run: Execution): Execution => {
+      const parent = groups.executions.get(run.policy.parent ?? '');
+      return parent ? outermost(parent) : run;
+    };
+    const named = new Set(others.flatMap(({ instance_id: id = '' }) => groups.executions.get(id) ?? []).map(outermost));
+    const open = new Set(before.flatMap(({ kind, instance_id: id }) => (kind === 'RUN_STALLED' ? id : [])));
+    const found = new Map<string, Finding>();
+    let reads = 0;
+    // The checks for blocked work get their turn first.
+    for (const hanging of this.#stalled.stalledFor(2 * this.#recheckMs)) {
+      const run = outermost(hanging);
+      if (hanging.policy.timeoutMs > 0 || (named.has(run) && !open.has(hanging.id))) continue;
+      const row =
+        !this.#subjects.has(run) && reads++ < maxSubjectReads && (await store.status.findInstance({ id: run.id }));
+      if (row) this.#subjects.set(run, subjectOf(row));
+      const about = { kind: 'RUN_STALLED', ...this.#subjects.get(run) } as const;
+      if (this.#subjects.has(run) && !found.has(keyOf(about)))
+        found.set(keyOf(about), { ...about, ...this.#hangs(hanging) });
+    }
+    return [...found.values()];
   }
 
   /** Returns the checks for the keys whose runs have all stalled, and for the tasks of stalled runs. */
@@ -155,29 +210,24 @@ export class Standstills {
     return [{ kind: 'KEY_BLOCKED', node_group: nodeGroup, subject: keyTextOf(key), count: row.held, ...why }];
   }
 
-  async #failingRetries({ nodeGroup, ids }: Retried, open: readonly Problem[]): Promise<Finding[]> {
+  async #failingRetries(runs: Map<string, RetriedRun>, open: readonly Problem[]): Promise<Finding[]> {
     const { store, clock, stallMs } = this.#deps;
     const found: Finding[] = [];
-    for (const id of [...ids]) {
+    for (const [id, retried] of [...runs]) {
       const run = await store.status.findInstance({ id });
-      const attempts = run?.endedAt === 0 ? await store.status.listAttempts(id) : [];
-      const failed = attempts
-        .slice(attempts.findLastIndex(({ outcome }) => outcome === 'SLEEPS') + 1)
-        .filter(hasFailed);
-      const [first, last] = [failed[0], failed.at(-1)];
-      if (first === undefined) ids.delete(id);
-      if (!run || !first || !last || clock.now() - first.endedAt < stallMs) continue;
+      const failed =
+        run?.endedAt === 0 &&
+        (stepFailures(run, retried, clock.now()) ?? attemptFailures(await store.status.listAttempts(id)));
+      if (!failed) runs.delete(id);
+      if (!failed || clock.now() - failed.firstAt < stallMs) continue;
       // An attempt that has outlasted the failed ones may be the one that succeeds.
-      const isHopeful = run.state === 'EXECUTING' && last.endedAt - first.endedAt < stallMs;
+      const isHopeful = run.state === 'EXECUTING' && failed.lastAt - failed.firstAt < stallMs;
       if (isHopeful && !open.some(({ instance_id: each }) => each === id)) continue;
-      const why = {
-        cause: `attempt ${last.attempt} failed: ${causeIn({ ...last, state: 'FAILED' })}`,
-        instance_id: id,
-      };
-      const blocked = run.limitKey ? await this.#blockedKey(nodeGroup, run.limitKey, why, true) : [];
+      const why = { cause: failed.cause, instance_id: id };
+      const blocked = run.limitKey ? await this.#blockedKey(run.nodeGroup, run.limitKey, why, true) : [];
       found.push(...blocked);
-      if (failed.length > 1) found.push({ kind: 'RETRIES_FAILING', ...subjectOf(run), ...why });
-      else if (!run.limitKey) ids.delete(id);
+      if (failed.count > 1) found.push({ kind: 'RETRIES_FAILING', ...subjectOf(run), ...why });
+      else if (!run.limitKey) runs.delete(id);
     }
     return found;
   }

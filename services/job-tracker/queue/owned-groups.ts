@@ -82,8 +82,12 @@ export interface Execution extends Omit<ExecutingRow, 'taskId'> {
   knownSince?: number | undefined;
   progress: number;
   progressText: string;
-  /** Whether it has reported progress or saved a checkpoint since the last search for standstills. */
+  /** Whether it has saved a checkpoint, or fetched for a stream, since the last search for standstills. */
   hasProgressed?: boolean;
+  /** Whether its progress or its text has changed since then. */
+  hasReported?: boolean;
+  /** Whether its last checkpoint may have a durable step that is tried again. */
+  retriesStep?: boolean;
   /**
    * The wait for a run that was asked to stop and whose code has not ended: its start and deadline, in monotonic
    * milliseconds.
