@@ -45,7 +45,9 @@ export function recordOf(call: IncomingCall, at: number): CallRecord | undefined
   const field = rpc.target?.find((name) => targetText(request[name]) !== '');
   const groupField = typeof rpc.scope === 'string' ? undefined : rpc.scope.group;
   const shown = rpc.scope === 'entry' ? withValueHidden(request) : request;
-  const asked = Object.entries(shown).filter(([name]) => name !== field && name !== groupField);
+  const asked = Object.entries(shown).filter(
+    ([name]) => ![field, groupField, 'expected_limits', 'expected_roles'].includes(name),
+  );
   return {
     ...blankRecord,
     ...originOf(call),

@@ -1,28 +1,14 @@
 /** Plain variables, times in forms, and the forms of calendars, channels and rules. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { systemClock } from '../../shared/time/clock.js';
 import { post } from '../bench/console/start-console.js';
-import { openPage } from './browser.js';
-import { button, confirm, Desk, fill } from './making/desk.js';
+import { desk, nameOf, open, page, shows, suite, useDeskPage, yearly } from './making/desk-page.js';
+import { button, confirm, fill } from './making/desk.js';
 
-const desk = new Desk();
-const { suite } = desk;
-let page: Page;
+useDeskPage();
 
-beforeAll(() => desk.start());
-afterAll(() => desk.stop());
-beforeEach(async () => {
-  ({ page } = await openPage(desk.browser));
-});
-afterEach(() => page.context().close());
-
-const yearly = { node_group: 'shop', cron_expression: '0 3 1 6 *', ext_params: {} };
-const nameOf = (task: string): { node_group: string; task_id: string } => ({ node_group: 'shop', task_id: task });
-const open = (path: string): Promise<unknown> => page.goto(desk.url + path);
-const shows = (text: string | RegExp): Promise<void> => page.getByText(text).first().waitFor();
 const valueOf = async (kind: string, name: string): Promise<unknown> =>
   JSON.parse(await post(desk.url, 'CatalogService/GetCatalogEntry', { kind, name })).entry.value[kind];
 const add = (list: string): Promise<void> => button(page.getByRole('region', { name: list }), 'Add…').click();

@@ -1,29 +1,13 @@
 /** No slip in the console repeats work, starts it early, or discards a change. */
-import type { Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import type { Instance } from '../../services/job-client/index.js';
 import { schedules } from '../../services/sample/definitions.js';
-import type { Workflow } from '../../shared/grpc/generated/lts/v1/Workflow.js';
-import { planSteps } from '../../shared/workflow/plan-steps.js';
 import { post } from '../bench/console/start-console.js';
-import { openPage } from './browser.js';
-import { button, confirm, Desk, fill } from './making/desk.js';
+import { desk, nameOf, open, page, shows, suite, useDeskPage, yearly } from './making/desk-page.js';
+import { button, confirm, fill } from './making/desk.js';
 
-const desk = new Desk();
-const { suite } = desk;
-let page: Page;
+useDeskPage();
 
-beforeAll(() => desk.start());
-afterAll(() => desk.stop());
-beforeEach(async () => {
-  ({ page } = await openPage(desk.browser));
-});
-afterEach(() => page.context().close());
-
-const yearly = { node_group: 'shop', cron_expression: '0 3 1 6 *', ext_params: {} };
-const nameOf = (task: string): { node_group: string; task_id: string } => ({ node_group: 'shop', task_id: task });
-const open = (path: string): Promise<unknown> => page.goto(desk.url + path);
-const shows = (text: string | RegExp): Promise<void> => page.getByText(text).first().waitFor();
 const runsOf = async (task: string): Promise<Instance[]> => (await suite.client.list(nameOf(task))).instances;
 
 it('asks before it repeats a run that has succeeded', async () => {
@@ -150,18 +134,65 @@ it('warns before it deletes or changes a schedule that code owns', async () => {
   expect(await page.getByRole('dialog').textContent()).toContain('billing-api declares this schedule');
 });
 
-it.each([
-  [20_000, 'READY', 'WAITING'],
-  [5_000, 'SKIPPED', 'READY'],
-])('has a sample in which an order of %i euros has its approval %s, and is %s', (worth, ...expected) => {
+it('asks again before a run now if somebody else has just started one', async () => {
+  await suite.submit('twice', { ...yearly, type: 'nothing' });
+  await open('schedules/shop/twice');
+  await button(page, 'Run now').click();
+  await shows('Run twice now?');
+  await suite.ended((await suite.client.schedules.trigger(nameOf('twice'))).instance_id);
+  await confirm(page, 'Run twice now?', 'Run now');
+  await shows(/since this dialog opened|Open the run/);
+  expect(await runsOf('twice')).toHaveLength(1);
+  await confirm(page, 'since this dialog opened', 'Run now');
+  await shows('Open the run');
+  expect(await runsOf('twice')).toHaveLength(2);
+});
+
+it('keeps a limit that somebody else sets while the save is on its way', async () => {
+  await open('groups');
+  await button(page.locator('.groups [data-row]', { hasText: 'shop' }), 'Limits…').click();
+  await page.locator('[name=backlog]').fill('800');
+  const theirs = { node_group: 'shop', limits: { backlog: 600 } };
+  const overtake = (): Promise<string> => post(desk.url, 'AdminService/SetGroupLimits', theirs);
+  await page.route(/SetGroupLimits/, (route) => overtake().then(() => route.continue()), { times: 1 });
+  await confirm(page, 'Limits of shop', 'Save');
+  await shows(/has just changed|Saved\./);
+  expect(await post(desk.url, 'AdminService/ListQueues', {})).toMatch(/"backlog":"?600/);
+  const ofKey = { node_group: 'shop', limit_key: 'k', limits: { max_running: 2 }, expected_limits: {} };
+  await post(desk.url, 'AdminService/SetKeyLimits', ofKey);
+  await expect(post(desk.url, 'AdminService/SetKeyLimits', ofKey)).rejects.toThrow('has just changed');
+});
+
+it('shows the error of a run that waits for its retry', async () => {
+  const script = { program: 'sh', text: 'exit 7' };
+  await suite.submit('retried', { node_group: 'shop', script, max_retry_times: 1, retry_policy: { delay: 3_600_000 } });
+  await open(`runs/${(await runsOf('retried'))[0]?.instance_id}`);
+  await shows('Waits for its retry');
+  await page.locator('.timeline').getByText('Failed').first().waitFor();
+  expect(await page.locator('.timeline').textContent()).toContain('code 7');
+});
+
+it('has a sample in which only a large order waits for its approval', async () => {
   const { workflow } = schedules.find(({ task_id: task }) => task === 'restock') ?? {};
-  const done = { end: 'SUCCEEDED', result: JSON.stringify({ worth }) } as const;
-  const { states } = planSteps(
-    workflow as Workflow,
-    new Map([
-      ['find-missing', done],
-      ['ask-prices', done],
-    ]),
-  );
-  expect([states.get('ask-manager'), states.get('order')]).toEqual(expected);
+  const orders: number[] = [];
+  let worth = 5_000;
+  await suite.startWorker('warehouse-1', {
+    nodeGroup: 'warehouse',
+    runners: ({ job }) => (job.type === 'supplier/order' ? void orders.push(worth) : { worth }),
+  });
+  await suite.startWorker('mail-1', { nodeGroup: 'mail', runners: () => '' });
+  const restock = { node_group: 'warehouse', ...(workflow && { workflow }) };
+  await suite.client.run({ ...restock, task_id: 'small' });
+  worth = 20_000;
+  const { instance_id: id } = await suite.client.submit({ ...restock, task_id: 'large' });
+  await open(`runs/${id}`);
+  await page
+    .getByRole('link', { name: /^ask-prices.*Succeeded/ })
+    .first()
+    .waitFor();
+  await page.getByRole('button', { name: /^Approve/ }).click();
+  expect(orders).toEqual([5_000]);
+  await button(page.getByRole('dialog'), 'Approve').click();
+  await suite.ended(id);
+  expect(orders).toEqual([5_000, 20_000]);
 });

@@ -80,7 +80,9 @@ it('a change of a person ends the sessions, but not the one in which people chan
   expect(await endOf(logIn())).toContain('LOGIN_FAILED');
   await accounts.set({ name: 'anna', password: '', roles: ['operate:shop', 'read'], mustBeNew: false });
   expect(await endOf(sessions.renew(desk))).toBe('ok');
-  await accounts.set({ name: 'anna', password: '', roles: ['read'], mustBeNew: false });
+  const change = { name: 'anna', password: '', roles: ['read'], mustBeNew: false };
+  await expect(accounts.set({ ...change, expectedRoles: ['administer'] })).rejects.toThrow('has just changed');
+  await accounts.set({ ...change, expectedRoles: ['read', 'operate:shop'] });
   expect(await endOf(sessions.renew(desk))).toContain('NOT_FOUND');
   const { token } = await logIn({ password: 'another horse' });
   expect(decodeJwt(token)).toMatchObject({ roles: ['read'] });

@@ -1,5 +1,6 @@
 import type { GroupLimits as GroupLimitsView } from '../../../shared/grpc/generated/lts/v1/GroupLimits.js';
-import { toLimits } from '../status/limits/limit-views.js';
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import { toKeyLimits, toLimits } from '../status/limits/limit-views.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import type { Ownership } from '../lead/ownership.js';
 import { requireVersion } from '../lead/require-updated.js';
@@ -34,15 +35,20 @@ export class LimitSetting {
   }
 
   /** Returns the limits in force afterwards. */
-  set(nodeGroup: string, change: LimitChange): Promise<GroupLimitsView> {
-    return this.#inTurn(() => this.#set(this.#groupOf(nodeGroup), change));
+  set(nodeGroup: string, change: LimitChange, expected?: object | null): Promise<GroupLimitsView> {
+    return this.#inTurn(() => {
+      const group = this.#groupOf(nodeGroup);
+      requireExpected(expected, toLimits(group));
+      return this.#set(group, change);
+    });
   }
 
   /** Returns the own limits of the key afterwards. */
-  setKey(nodeGroup: string, key: string, change: KeyLimitChange): Promise<KeyLimits> {
+  setKey(nodeGroup: string, key: string, change: KeyLimitChange, expected?: object | null): Promise<KeyLimits> {
     return this.#inTurn(async () => {
       const { pipeline, store } = this.#deps;
       const [stored] = await store.status.findKeys(nodeGroup, [key], 0);
+      requireExpected(expected, toKeyLimits(stored?.ownLimits ?? {}));
       const transition = this.#limitKey(this.#groupOf(nodeGroup), key, stored?.ownLimits ?? {}, change);
       return new Promise((resolve, reject) => {
         pipeline.add(transition, (_outcome, error) => (error ? reject(error) : resolve(transition.limits)));
@@ -105,6 +111,18 @@ export class LimitSetting {
       endsRest: change.isPaused === null || undefined,
     };
   }
+}
+
+/** Throws VERSION_CONFLICT if the caller expects other limits than the stored ones. */
+function requireExpected(expected: object | null | undefined, stored: object = {}): void {
+  // A decoded message has `_name` beside each optional field.
+  const textOf = (limits: object): string =>
+    Object.entries(limits)
+      .flatMap(([name, value]) => (name.startsWith('_') || value === undefined ? [] : `${name} ${value}`))
+      .toSorted()
+      .join();
+  if (expected && textOf(expected) !== textOf(stored))
+    throw new LtsError('VERSION_CONFLICT', 'somebody else has just changed these limits; look again');
 }
 
 function changed(before: GroupLimits, change: LimitChange): GroupLimits {

@@ -71,10 +71,15 @@ export function adminService(handlers: Handlers, deps: AdminDeps): Record<string
       missing: missing(),
     }),
     SetGroupLimits: async (request) => ({
-      limits: await limits.set(request.node_group, toLimitChange(request)),
+      limits: await limits.set(request.node_group, toLimitChange(request), request.expected_limits),
     }),
     SetKeyLimits: async (request) => {
-      const own = await limits.setKey(request.node_group, storedKeyOf(request.limit_key), toKeyLimitChange(request));
+      const own = await limits.setKey(
+        request.node_group,
+        storedKeyOf(request.limit_key),
+        toKeyLimitChange(request),
+        request.expected_limits,
+      );
       return { limits: toKeyLimits(own) ?? {}, warning: limits.warningOf(request.node_group, own) };
     },
     ListKeys: (request) => listKeys(deps, request),

@@ -65,9 +65,11 @@ export function userService(handlers: Handlers, deps: UserDeps): Record<MethodsO
       return toOpened(opened);
     }),
     RenewSession: named(async (_request, requester) => toOpened(await sessions.renew(requester))),
-    SetUser: named(async ({ must_be_new: mustBeNew, ...request }: SetUserRequest__Output) => ({
-      user: toUser(await accounts.set({ ...request, mustBeNew })),
-    })),
+    SetUser: named(
+      async ({ must_be_new: mustBeNew, expected_roles: expectedRoles, ...request }: SetUserRequest__Output) => ({
+        user: toUser(await accounts.set({ ...request, mustBeNew, expectedRoles })),
+      }),
+    ),
     ListUsers: named(async () => ({ users: (await accounts.list()).map(toUser) })),
     DeleteUser: named(async ({ name }: DeleteUserRequest__Output) => {
       await accounts.delete(name);

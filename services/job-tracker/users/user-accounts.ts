@@ -20,6 +20,8 @@ export interface UserChange {
   /** New roles. Empty keeps the old ones. */
   roles: readonly string[];
   mustBeNew: boolean;
+  /** Roles that the user must have now. Empty means any. */
+  expectedRoles?: readonly string[];
 }
 
 /** The users who can log in. Each change ends the sessions of its user. */
@@ -38,10 +40,12 @@ export class UserAccounts {
   }
 
   /** Creates or changes a user. Throws INVALID_ARGUMENT. */
-  async set({ name, password, roles, mustBeNew }: UserChange): Promise<UserRow> {
+  async set({ name, password, roles, mustBeNew, expectedRoles = [] }: UserChange): Promise<UserRow> {
     checkName(name);
     checkRoles(roles);
     const known = await this.#store.findUser(name);
+    if (expectedRoles.length > 0 && expectedRoles.toSorted().join(' ') !== known?.roles)
+      throw new LtsError('VERSION_CONFLICT', `somebody else has just changed ${name}; look again`);
     if (known !== undefined && mustBeNew)
       throw new LtsError('INVALID_ARGUMENT', `there is a person ${name} already; choose another name`);
     if (known === undefined && (password === '' || roles.length === 0))

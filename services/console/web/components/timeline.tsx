@@ -23,6 +23,7 @@ export function Timeline({ run, attempts }: { run: Run; attempts: readonly Attem
   const firstBegan = num(shown[0]?.assigned_at);
   const from = isFirstShown ? Math.min(startOf(run), firstBegan) : firstBegan;
   const to = Math.max(num(run.ended_at) || now.value, ...shown.map((attempt) => num(attempt.ended_at)));
+  const lastEnded = shown.findLast((attempt) => num(attempt.ended_at) > 0);
   const span = Math.max(to - from, 1);
   return (
     <section>
@@ -37,7 +38,8 @@ export function Timeline({ run, attempts }: { run: Run; attempts: readonly Attem
           <Bar
             key={attempt.attempt}
             attempt={attempt}
-            known={run.message}
+            // Only an ended run has its message above the timeline.
+            known={num(run.ended_at) === 0 && attempt === lastEnded ? undefined : run.message}
             from={from}
             span={span}
             before={index === 0 ? (isFirstShown ? from : 0) : num(shown[index - 1]?.ended_at)}

@@ -61,12 +61,17 @@ export function askGroupLimits({ node_group: name = '', limits = {} }: Queue): v
       const sent = names.filter((field) => typed[field] !== before[field]);
       if (sent.length + Object.keys(flags).length === 0) return { text: t.nothingChanged };
       const { queues = [] } = await call('AdminService/ListQueues', {});
-      requireUnchanged(textsOf(queues.find((queue) => queue.node_group === name)?.limits, names), sent);
+      const expected = queues.find((queue) => queue.node_group === name)?.limits ?? {};
+      requireUnchanged(textsOf(expected, names), sent);
       const change = {
         ...Object.fromEntries(sent.map((field) => [field, limitOf(typed[field])])),
         ...flags,
       };
-      const stored = await call('AdminService/SetGroupLimits', { node_group: name, limits: change });
+      const stored = await call('AdminService/SetGroupLimits', {
+        node_group: name,
+        limits: change,
+        expected_limits: expected as object,
+      });
       requireKeyLimits(change, (stored.limits ?? {}) as typeof change);
       return { text: t.saved };
     },
@@ -104,7 +109,8 @@ export function askKeyLimits(group: string, { limit_key: key = '', own_limits: o
       const which = { node_group: group, limit_key: key };
       const sent = names.filter((field) => typed[field] !== before[field]);
       if (sent.length === 0) return { text: t.nothingChanged };
-      const stored = textsOf((await call('AdminService/ListKeys', which)).keys?.[0]?.own_limits, names);
+      const expected = (await call('AdminService/ListKeys', which)).keys?.[0]?.own_limits ?? {};
+      const stored = textsOf(expected, names);
       requireUnchanged(stored, sent);
       // Only `clear` removes an own order. It removes the other limits too, so they are sent again.
       const clear = sent.includes('in_order') && typed['in_order'] === '';
@@ -113,7 +119,7 @@ export function askKeyLimits(group: string, { limit_key: key = '', own_limits: o
         ...Object.fromEntries(Object.entries(numbers).map(([field, text]) => [field, limitOf(text)])),
         ...(order && { in_order: order === 'true' }),
       };
-      await call('AdminService/SetKeyLimits', { ...which, limits, clear });
+      await call('AdminService/SetKeyLimits', { ...which, limits, clear, expected_limits: expected as object });
       return { text: t.saved };
     },
   });

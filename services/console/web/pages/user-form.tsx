@@ -51,7 +51,12 @@ export function askEditUser({ name = '', roles = [] }: User): void {
       if (isSame && chosen.password === '') return { text: t.nothingChanged };
       const stored = (await call('UserService/ListUsers', {})).users?.find((user) => user.name === name);
       requireUnchanged({ roles: stored?.roles?.join(' ') ?? '' }, isSame ? [] : ['roles']);
-      await call('UserService/SetUser', { name, password: chosen.password, roles: isSame ? [] : change });
+      await call('UserService/SetUser', {
+        name,
+        password: chosen.password,
+        roles: isSame ? [] : change,
+        expected_roles: stored?.roles ?? roles,
+      });
       return { text: t.userChanged(name) };
     },
   });

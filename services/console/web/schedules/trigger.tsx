@@ -23,6 +23,9 @@ export async function askTrigger(which: { node_group: string; task_id: string })
   const { job = {} } = (await call('ScheduleService/GetSchedule', { ...which, live_only: true })).schedule ?? {};
   const stored = textOfBytes(fromBase64(job.payload ?? ''));
   const [payload, parameters] = [signal(stored ?? ''), signal<unknown>(job.ext_params)];
+  const newestRun = async (): Promise<string | undefined> =>
+    (await call('AdminService/ListInstances', { ...which, page_size: 1 })).instances?.[0]?.instance_id;
+  const seen = await newestRun();
   // Chosen once, so that a second try after a lost answer makes no second run.
   let id: string | undefined;
   ask({
@@ -34,9 +37,14 @@ export async function askTrigger(which: { node_group: string; task_id: string })
       const isChanged = !isSame(params, job.ext_params ?? {});
       const problem = isChanged && isSame(params, {}) ? changeTexts.keepParameter : pairsProblem(parameters.value);
       if (problem !== undefined) throw new Error(problem);
+      if (id === undefined) {
+        const isOvertaken = (await newestRun()) !== seen;
+        id = newId();
+        if (isOvertaken) throw new Error(changeTexts.startedMeanwhile);
+      }
       const { instance_id: run = '', waits } = await call('ScheduleService/TriggerSchedule', {
         ...which,
-        instance_id: (id ??= newId()),
+        instance_id: id,
         ...(isChanged && { ext_params: params }),
         ...(payload.value !== (stored ?? '') && { payload: toBase64(withLineEndsOf(stored ?? '', payload.value)) }),
       });

@@ -5,6 +5,7 @@ export const enChanges = {
   repeatsAll: 'It starts from the beginning. Work that has succeeded is done a second time.',
   runNowTitle: (task: string): string => `Run ${task} now?`,
   hurryHelp: 'It no longer waits for its time, and goes ahead of the other jobs.',
+  startedMeanwhile: 'This schedule has got a new run since this dialog opened. Confirm again to start one more.',
   triggerHelp: 'This starts one more run, beside the scheduled ones. Changes here apply to this run only.',
   keepParameter: 'Keep one parameter: a run without any gets those of the schedule.',
   resumeTitle: (task: string): string => `Resume ${task}?`,

@@ -7,6 +7,7 @@ export const zhChanges: typeof enChanges = {
   repeatsAll: '将从头开始，已成功的工作也会再执行一遍。',
   runNowTitle: (task) => `立即运行 ${task}？`,
   hurryHelp: '它不再等待预定时间，并排到其他任务之前。',
+  startedMeanwhile: '打开此对话框后，该计划已有新的运行。再次确认将再运行一次。',
   triggerHelp: '将在计划之外多运行一次。此处的修改仅用于这次运行。',
   keepParameter: '请至少保留一个参数：没有参数时将使用定时计划的参数。',
   resumeTitle: (task) => `恢复 ${task}？`,
