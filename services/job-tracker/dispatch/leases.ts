@@ -43,12 +43,14 @@ export class Leases {
     return lease;
   }
 
-  /** Renews a lease, unless its attempt has timed out. Returns whether it did. */
+  /**
+   * Renews a lease, and returns false if its attempt has timed out. The retry must wait for code that is still stopping;
+   * `lost-attempts.ts` limits that wait.
+   */
   renew(lease: Lease): boolean {
     const now = this.#clock.monotonic();
-    if (now >= lease.timesOutAt) return false;
     lease.until = Math.max(lease.until, now + lease.lengthMs);
-    return true;
+    return now < lease.timesOutAt;
   }
 
   /** Whether an owner whose epoch was last confirmed at this time knows that no successor ends a lease renewed now. */
