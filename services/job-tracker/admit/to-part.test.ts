@@ -8,7 +8,16 @@ import type { Admit } from '../store/transitions.js';
 import { toPart } from './to-part.js';
 
 const runId = newId();
-const run = { id: runId, nodeGroup: 'g', fence: 7, finishing: false, cancelling: false, priority: 100, policy: {} };
+const run = {
+  id: runId,
+  nodeGroup: 'g',
+  fence: 7,
+  finishing: false,
+  cancelling: false,
+  priority: 100,
+  policy: {},
+  worker: { nodeId: 'a', incarnation: newId() },
+};
 
 /** Adds a part by the attempt with this fencing token, while these runs go on. */
 function add(part: Job, fence: number, ...runs: object[]): Admit {

@@ -1,6 +1,7 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { asPartOf, decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import { leaseMsOf } from '../dispatch/poll-incarnation.js';
 import { requireConfirmed } from '../dispatch/require-confirmed.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 import { ownsParts } from '../queue/running-parts.js';
@@ -30,7 +31,19 @@ export function toPart(
   groups: Pick<OwnedGroups, 'executions' | 'isInDoubt'>,
   knownResult?: string,
 ): Admit {
-  return toPartOf(adderOf(job, groups), job, bytes, partition, now, knownResult);
+  const adder = adderOf(job, groups);
+  const part = toPartOf(adder, job, bytes, partition, now, knownResult);
+  if (!sharesPolls(adder, job)) return part;
+  return { ...part, priority: job.priority ?? Math.max(adder.priority - 1, firstPriority) };
+}
+
+/**
+ * Whether a worker that polls cannot ask for this part without asking for further runs like its own. Such a part goes
+ * first, or the whole backlog would begin and wait, each run in a thread or process.
+ */
+function sharesPolls(adder: Execution, job: Job__Output): boolean {
+  const isAlike = (job.type || 'default') === (adder.type || 'default');
+  return isAlike && ownsParts(adder) && leaseMsOf(adder.worker.incarnation) !== undefined;
 }
 
 /** The run that adds a part. */
