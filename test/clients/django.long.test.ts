@@ -41,3 +41,32 @@ it.each(['processes', 'threads'])(
     await worker.result();
   },
 );
+
+it('a worker without hooks shares no connection, and replaces a broken one, also for async runners', async () => {
+  const postgres = await startPostgres();
+  onTestFinished(() => postgres.stop());
+  const code = `
+import django
+from asgiref.sync import sync_to_async
+from light_task_scheduler import Client, Worker
+django.setup()
+from shop.models import backend_pid
+early = backend_pid()
+worker = Worker(Client('${suite.consoleUrl}'), 'bare', processes=1)
+worker.runner('plain')(lambda task: backend_pid() != early)
+worker.runner('async')(sync_to_async(lambda task: backend_pid() != early))
+worker.run()`;
+  const PYTHONPATH = `${pythonFolder}:${join(packageRoot, 'test/clients/django')}`;
+  const env = { PYTHONPATH, DJANGO_SETTINGS_MODULE: 'shop.settings', DATABASE_URL: postgres.url };
+  const worker = new Program(systemPart('django'), ['-B', '-c', code], env);
+  const runBoth = async (retries: number): Promise<void> => {
+    const work = { node_group: 'bare', max_retry_times: retries, retry_policy: { delay: 1 } };
+    for (const type of ['plain', 'async']) expect.soft((await suite.run(type, { ...work, type })).message).toBe('true');
+  };
+  await runBoth(0);
+  await postgres.kill('SIGQUIT');
+  await postgres.restart();
+  await runBoth(1);
+  worker.child.kill('SIGTERM');
+  await worker.result();
+});

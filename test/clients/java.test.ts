@@ -15,6 +15,7 @@ import { Server } from './conformance/server.js';
 import { Stage } from './conformance/stage.js';
 import { describeConformance } from './conformance/suite.js';
 import { addTls, compileWithStubs, javaCommand, pom } from './java-build.js';
+import { lonelyGateway } from './lonely-gateway.js';
 import { Program } from './programs.js';
 
 const server = new Server();
@@ -106,6 +107,15 @@ it('the client fails over, resends safely, declares schedules and names its erro
   ]);
 });
 
+it.runIf(sized(false, true))('the client awaits a job that is still in a FailStore', async () => {
+  const lonely = await lonelyGateway(join(server.folder, 'lonely'));
+  const program = java('StoredJob', `${lonely.grpc},${server.addresses.grpc}`);
+  await program.says('STORED_LOCALLY');
+  await lonely.kill();
+  program.child.stdin?.write('\n');
+  expect(await program.result()).toContain('await DEADLINE_PASSED');
+});
+
 describe('a runner in Java', () => {
   const stage = new Stage(library, server, 'java', { slots: 4, grace: 0 });
   beforeAll(() => stage.start());
@@ -116,6 +126,8 @@ describe('a runner in Java', () => {
     ['futures', 'result[0] is a java.util.concurrent.CompletableFuture'],
     ['lambda', 'result is a TestProgram'],
     ['nan', 'result.mean is NaN'],
+    ['raw', 'give a record or an array'],
+    ['unsaved', 'checkpoint is a java.lang.Object'],
     ['failed-future', 'bad'],
   ])('fails without a retry if it returns: %s', async (action, cause) => {
     expect(await stage.run(action, { do: action }, retry)).toMatch(/^FAILED/);
@@ -126,6 +138,25 @@ describe('a runner in Java', () => {
   it('returns records and dates as JSON', async () => {
     const json = '{"rows":5,"means":{"2026-01-31":1.0},"note":null}';
     expect(await stage.run('record', { do: 'record', day: '2026-01-31' })).toBe(`SUCCEEDED: ${json}`);
+  });
+
+  it.each([
+    [{ inCents: 990 }, 'lacks in_cents'],
+    [{ in_cents: 9.9 }, '9.9'],
+    [{ in_cents: 1, per: 'WEEKS' }, '"WEEKS" is no'],
+    [{ in_cents: 1, dry: 'yes' }, '"yes" is no'],
+  ])('gets no made-up value for %j', async (members, cause) => {
+    expect(await stage.run('misread', { do: 'charge', ...members })).toMatch(new RegExp(`^FAILED.*${cause}`));
+  });
+
+  it('reads what it has saved, and the times of Python', async () => {
+    const charge = { in_cents: 990, per: 'DAYS', dry: true, at: '2026-01-31 01:00:00+01:00', note: 'a' };
+    const json = JSON.stringify({ ...charge, at: '2026-01-31T00:00:00Z' });
+    expect(await stage.run('charge', { do: 'charge', ...charge })).toBe(`SUCCEEDED: ${json}`);
+  });
+
+  it('wakes at once from a sleep whose time has passed', async () => {
+    expect(await stage.run('past', { do: 'past' })).toBe('SUCCEEDED: woke');
   });
 
   it('is awaited if it returns a future', async () => {
@@ -140,11 +171,12 @@ describe('a runner in Java', () => {
     expect(line).toMatchObject({ text: 'low stock', level: 'LOG_LEVEL_WARN' });
   });
 
-  it('neither succeeds nor fails for good after an interrupt', async () => {
+  it('neither succeeds nor fails for good after an interrupt, unless it returns Done', async () => {
     expect(await stage.run('late', { do: 'swallow' }, { execution_timeout: 100 })).toMatch(/^FAILED.*timed out/);
     const actions = ['swallow', 'give-up', 'future'];
-    for (const action of actions) await stage.begin(action, { do: action });
+    for (const action of [...actions, 'complete']) await stage.begin(action, { do: action });
     await stage.stopWorker('SIGTERM');
+    expect(await stage.get('complete')).toMatchObject({ state: 'INSTANCE_STATE_SUCCEEDED', message: 'whole' });
     for (const action of actions) expect((await stage.get(action)).state).toBe('INSTANCE_STATE_READY');
   });
 });

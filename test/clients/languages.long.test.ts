@@ -9,6 +9,7 @@ import { Suite } from '../kinds/suite.js';
 import { createAccess } from '../kit/access-folder.js';
 import { ServiceProcess } from '../kit/service-process.js';
 import { systemPart } from '../kit/system-parts.js';
+import { lonelyGateway } from './lonely-gateway.js';
 import { exampleOf, Program, python, pythonFolder, pythonWorker } from './programs.js';
 
 const suite = new Suite();
@@ -26,6 +27,21 @@ it('the loop with curl and jq is a worker, and payloads stay text', async () => 
 });
 
 describe('the Python library', () => {
+  it('waits for a job that is still in a FailStore', async () => {
+    const lonely = await lonelyGateway(join(suite.folder, 'lonely'));
+    const code = `
+from light_task_scheduler import Client
+client = Client(['http://${lonely.json}', '${suite.consoleUrl}'])
+result = client.submit(node_group='stored')
+input(result['outcome'])
+client.wait(result['instance_id'], 3)`;
+    const program = python('-c', code);
+    await program.says('STORED_LOCALLY');
+    await lonely.kill();
+    program.child.stdin?.write('\n');
+    await expect(program.result()).rejects.toThrow('it continues');
+  });
+
   it('is installed by pip from its folder', async () => {
     const [source, target] = [join(suite.folder, 'source'), join(suite.folder, 'site')];
     cpSync(pythonFolder, source, { recursive: true });

@@ -115,7 +115,94 @@ it('a result that a proxy will never pass fails the run, instead of repeating it
   expect(await run('strict', `'x' * 30000`)).toMatch(/^FAILED: a proxy refuses the result/);
 });
 
+it('processes share no connection that was opened before them', async () => {
+  const code = `
+import socket
+server = socket.create_server(('127.0.0.1', 0))
+early = socket.create_connection(server.getsockname())
+server.accept()[0].sendall(b'row of another job')
+pair = socket.socketpair()`;
+  start('sockets', 'processes=1', code);
+  expect(await run('sockets', `early.recv(99), pair[0].send(b'a')`)).toBe('SUCCEEDED: ["",1]');
+});
+
+it('an attempt lasts until its calls in any executor have ended', async () => {
+  const code = `
+from concurrent.futures import ThreadPoolExecutor
+own, begun, events = ThreadPoolExecutor(), threading.Event(), []
+def blocks():
+    begun.set(); time.sleep(1); events.append('ended')
+async def fails():
+    asyncio.get_running_loop().run_in_executor(own, blocks); begun.wait(); raise KeyError()`;
+  start('executor', 'threads=1', code);
+  await run('executor', 'fails()');
+  expect(await run('executor', 'events')).toBe('SUCCEEDED: ["ended"]');
+});
+
+it('a shard has the names of the contract', async () => {
+  start('names', 'threads=1');
+  expect(await run('names', 'task.shard.index == 0, task.shard.count == 1')).toBe('SUCCEEDED: [true,true]');
+});
+
+it('a sleep takes a timedelta, and a time that has just passed', async () => {
+  start('naps', 'threads=1');
+  for (const length of ['datetime.timedelta(milliseconds=1)', '-0.5'])
+    expect(await run('naps', `Sleep(${length}) if task.attempt == 1 else 'woke'`)).toBe('SUCCEEDED: woke');
+});
+
+describe('a checkpoint', () => {
+  it('finds the numbers that were its keys', async () => {
+    const code = `
+billed = []
+def bills(task):
+    done = task.checkpoint or {}
+    for customer in range(task.attempt):
+        if customer not in done:
+            billed.append(customer); done[customer] = 'paid'; task.save(done)
+    return Sleep(0) if task.attempt < 3 else [billed, done[0], done.get(1), done['1']]`;
+    start('keys', 'threads=1', code);
+    expect(await run('keys', 'bills(task)')).toBe('SUCCEEDED: [[0,1,2],"paid","paid","paid"]');
+  });
+
+  it('causes no retry if it is no JSON, and a warning if it may be misread', async () => {
+    const worker = start('misread', 'threads=1');
+    const work = { node_group: 'misread', max_retry_times: 1, retry_policy: { delay: 1 } };
+    const ended = await suite.run('set', { ...work, payload: 'task.save({1})' });
+    expect([stateOf(ended), ended.attempt]).toEqual(['FAILED', 1]);
+    await run('misread', 'task.save([(1, 2)]), task.checkpoint');
+    for (const text of ['tuples as lists', 'does not follow']) await worker.says(text);
+  });
+
+  it('is saved after an outage that outlasts a call', async () => {
+    const proxy = new FaultyProxy();
+    onTestFinished(() => proxy.close());
+    const code = `
+import sys
+sys.modules[Task.__module__].CALL_TIMEOUT = 0
+def saves(task):
+    say('begun'); input(); threading.Timer(0.5, say, ['tried']).start(); task.save(1)`;
+    const url = `http://${await proxy.start(new URL(suite.consoleUrl).host, false)}`;
+    const worker = start('outage', 'threads=1, lease=600', code, url);
+    const ended = run('outage', 'saves(task)');
+    await worker.says('begun');
+    proxy.fault = 503;
+    worker.child.stdin?.write('\n');
+    await worker.says('tried');
+    proxy.fault = undefined;
+    expect(await ended).toBe('SUCCEEDED: ');
+  });
+});
+
 describe('parts', () => {
+  it('a backlog needs a bounded number of threads also if parts have the type of their run', async () => {
+    const payload = `task.add_parts([dict(name='a', payload='1')]) and threading.active_count()`;
+    const ids = await Promise.all(
+      Array.from({ length: 60 }, (_, n) => suite.submit(`r${n}`, { node_group: 'alike', payload })),
+    );
+    start('alike', 'threads=2');
+    for (const id of ids) expect(Number((await suite.ended(id)).message)).toBeLessThan(48);
+  });
+
   it('the example of the guide counts words', async () => {
     python('-c', exampleOf('words.py', suite.consoleUrl));
     const count = sized(3, 300);

@@ -74,7 +74,7 @@ worker.run()`,
       return instances.some(({ job }) => job?.task_id === 'ok') && effects().length >= 3;
     });
     expect(effects()).toEqual(['check', 'check', 'check']);
-    await suite.client.workflows.approve({ instance_id: id }, { step: 'ok' });
+    await python('-c', exampleOf('approve.py', suite.consoleUrl), id).result();
     expect(stateOf(await suite.ended(id))).toBe('SUCCEEDED');
     await worker.says('did pay');
     expect(effects()).toEqual(['check', 'check', 'check', 'pay']);
@@ -197,6 +197,19 @@ error = fails(lambda: client.submit_many([dict(node_group='batch'), dict(node_gr
 print(error.reason, *[each['outcome'] for each in error.results])`);
     expect(output).toBe('1001\nINVALID_ARGUMENT SUBMIT_OUTCOME_ACCEPTED SUBMIT_OUTCOME_REJECTED\n');
     expect(await suite.client.counts('batch')).toMatchObject({ ready: 1_002 });
+  });
+
+  it('leaves a silent console time for the next one', async () => {
+    const output = await printed(`
+silent = socket.create_server(('127.0.0.1', 0))
+urls = [f'http://127.0.0.1:{silent.getsockname()[1]}', 'http://${suite.address}']
+while fails(lambda: Client(urls, timeout=1).submit(node_group='a')).reason == 'UNREACHABLE': pass`);
+    expect(output).toBe('');
+  });
+
+  it('warns if a schedule is ignored', async () => {
+    const code = `for hour in 3, 4: client.submit(task_id='s', node_group='edits', cron_expression=f'0 {hour} 1 1 *')`;
+    expect(await printed(code)).toContain('replace_on_exist');
   });
 
   it('stays in its namespace', async () => {

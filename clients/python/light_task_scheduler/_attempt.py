@@ -19,7 +19,8 @@ class Attempt:
         self.instance_id: str = task["instance_id"]
         self.type: str = task["job"].get("type") or "default"
         self.name = {key: task[key] for key in ("instance_id", "attempt", "fencing_token")}
-        self.limit_at = time.monotonic() + (int(task["job"].get("execution_timeout", 0)) / 1000 or math.inf)
+        self.limit = int(task["job"].get("execution_timeout", 0)) / 1000
+        self.limit_at = time.monotonic() + (self.limit or math.inf)
         self.renewed_at = leased_at
         self.extend_at = self.end_at = 0.0
         self.plan_extension(leased_at)

@@ -9,9 +9,11 @@ import os
 import queue
 import threading
 from collections.abc import Awaitable
-from concurrent.futures import Future, ThreadPoolExecutor, wait as wait_for_futures
+from concurrent.futures import Executor, Future, ThreadPoolExecutor, wait as wait_for_futures
+from functools import partial
 from typing import Any
 
+from ._connections import drop_broken_django_connections
 from ._link import Link, current_link
 
 _LOOP_THREAD = "lts-asyncio"
@@ -71,13 +73,18 @@ def _tracked_task(loop: asyncio.AbstractEventLoop, coroutine: Any, **options: An
     return task
 
 
-class _TrackedExecutor(ThreadPoolExecutor):
-    def submit(self, *call: Any, **options: Any) -> Future[Any]:
-        future = super().submit(*call, **options)
-        if link := current_link.get():
-            link.thread_calls.add(future)
-            future.add_done_callback(link.thread_calls.discard)
-        return future
+def _tracked_call(default: Executor, executor: Executor | None, func: Any, *args: Any) -> asyncio.Future[Any]:
+    """Replaces run_in_executor, because libraries such as Django bring their own executors."""
+    def in_thread() -> object:
+        drop_broken_django_connections()
+        return func(*args)
+
+    executor = executor or default
+    future = executor.submit(in_thread) if isinstance(executor, ThreadPoolExecutor) else executor.submit(func, *args)
+    if link := current_link.get():
+        link.thread_calls.add(future)
+        future.add_done_callback(link.thread_calls.discard)
+    return asyncio.wrap_future(future)
 
 
 def _event_loop() -> asyncio.AbstractEventLoop:
@@ -94,7 +101,12 @@ def _event_loop() -> asyncio.AbstractEventLoop:
 def _keep_running(loop: asyncio.AbstractEventLoop) -> None:
     asyncio.set_event_loop(loop)
     loop.set_task_factory(_tracked_task)
-    loop.set_default_executor(_TrackedExecutor(_MAX_EXECUTOR_THREADS))
+
+    def set_default_executor(executor: Executor) -> None:
+        setattr(loop, "run_in_executor", partial(_tracked_call, executor))
+
+    setattr(loop, "set_default_executor", set_default_executor)
+    set_default_executor(ThreadPoolExecutor(_MAX_EXECUTOR_THREADS))
     while True:
         # An exit in one task must not stop the others.
         with contextlib.suppress(SystemExit, KeyboardInterrupt):

@@ -6,6 +6,8 @@ import itertools
 import math
 import os
 import time
+import warnings
+from collections import deque
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
@@ -46,6 +48,8 @@ class Client:
             raise ValueError("timeout must be above 0 seconds")
         self._consoles = Consoles(url, access, token, ca_file)
         self._timeout, self._namespace = timeout, check_namespace(namespace)
+        # Ids of the latest jobs that went to the FailStore of a gateway.
+        self._stored: deque[str] = deque(maxlen=100_000)
 
     def submit(self, *, timeout: float | None = None, **job: Any) -> Json:
         """Submits a job, and returns the result with `instance_id` and `outcome` once the job is durable.
@@ -54,6 +58,7 @@ class Client:
         may run: to send it again safely, give `instance_id=new_id()` yourself.
         """
         result: Json = self.call("JobService/SubmitJob", {"job": new_job(job)}, retry_for=timeout)["result"]
+        self._note(job, result)
         return result
 
     def submit_many(self, jobs: Iterable[Mapping[str, Any]], *, timeout: float | None = None) -> list[Json]:
@@ -79,11 +84,11 @@ class Client:
         result = self.submit(**job)
         if result["outcome"] == "SUBMIT_OUTCOME_DUPLICATE_IGNORED":
             raise LtsError("DUPLICATE_IGNORED", f"{result.get('existing_instance_id')} has this task_id already")
-        return self._wait(result["instance_id"], timeout, result["outcome"] == "SUBMIT_OUTCOME_STORED_LOCALLY")
+        return self.wait(result["instance_id"], timeout)
 
     def wait(self, instance_id: str, timeout: float | None = None) -> Json:
         """Returns a run once it has SUCCEEDED; its `message` is the result. Raises JobFailed, or TimeoutError."""
-        return self._wait(instance_id, timeout, False)
+        return self._wait(instance_id, timeout, instance_id in self._stored)
 
     def get(self, instance_id: str) -> Json:
         """Returns a run. Fields with their default value are left out."""
@@ -99,8 +104,10 @@ class Client:
         """Calls any unary method, and repeats it after transient errors for `retry_for`. `timeout` limits one try."""
         body = encode(in_namespace(self._namespace, request))
         until = time.monotonic() + (self._timeout if retry_for is None else retry_for)
+        # A console that hangs must leave time for another.
+        longest = min((until - time.monotonic()) / min(self._consoles.count, 2), CALL_TIMEOUT)
         for failures in itertools.count():
-            left = self._timeout if retry_for == 0 else min(max(until - time.monotonic(), 0.05), CALL_TIMEOUT)
+            left = self._timeout if retry_for == 0 else max(min(until - time.monotonic(), longest), 0.05)
             try:
                 reply = self._consoles.post(method, body, left if timeout is None else timeout)
                 break
@@ -112,6 +119,12 @@ class Client:
         if method == "AdminService/GetInstance":
             require_own_run(self._namespace, reply["instance"])
         return reply
+
+    def _note(self, job: Json, result: Json) -> None:
+        if result["outcome"] == "SUBMIT_OUTCOME_STORED_LOCALLY":
+            self._stored.append(result["instance_id"])
+        elif result["outcome"] == "SUBMIT_OUTCOME_DUPLICATE_IGNORED" and is_schedule(job):
+            warnings.warn(f"schedule {job.get('task_id')} exists and stays as it is; replace_on_exist changes it")
 
     def _submit_batch(self, unsent: list[tuple[Json, Json]], timeout: float) -> None:
         """Sends each job, and fills in the result beside it."""
@@ -125,6 +138,7 @@ class Client:
             for (job, result), answer, had_doubt in zip(unsent, answers, doubts):
                 result.clear()
                 result.update({"instance_id": job["instance_id"], **answer})
+                self._note(job, result)
                 if had_doubt and is_refused(result):
                     result["may_be_stored"] = True
             unsent, pause = [pair for pair in unsent if may_repeat(pair[1])], retry_pause(failures)

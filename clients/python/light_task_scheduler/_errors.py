@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from datetime import timedelta
 
 from ._values import Json
 
@@ -42,17 +43,20 @@ class DoNotRetry(Exception):
 class RetryLater(Exception):
     """Raise it in a runner to use a retry after `seconds`, or by the job's retry policy."""
 
-    def __init__(self, seconds: float | None = None, message: str = "asked to run again later") -> None:
+    def __init__(self, seconds: float | timedelta | None = None, message: str = "asked to run again later") -> None:
         super().__init__(message)
-        if seconds is not None and not 0 <= seconds <= 366 * 86_400:
-            raise ValueError(f"{seconds} seconds are not between 0 and 366 days")
+        if isinstance(seconds, timedelta):
+            seconds = seconds.total_seconds()
+        # The time until a deadline is negative once that has passed.
+        if seconds is not None and not seconds <= 366 * 86_400:
+            raise ValueError(f"{seconds} seconds are not within 366 days")
         self.delay_ms = 0 if seconds is None else max(1, math.ceil(seconds * 1000))
 
 
 class Sleep(RetryLater):
     """Raise it in a runner to begin again after `seconds` or at a new signal, without using a retry."""
 
-    def __init__(self, seconds: float | None = None, message: str = "asked to sleep") -> None:
+    def __init__(self, seconds: float | timedelta | None = None, message: str = "asked to sleep") -> None:
         super().__init__(seconds, message)
 
 

@@ -14,6 +14,7 @@ import struct
 import sys
 from typing import Callable
 
+from ._connections import close_django_connections, cut_inherited_connections
 from ._logs import logger
 from ._signals import on_termination
 
@@ -56,6 +57,7 @@ def _kill_group(pid: int) -> None:
 def _serve_forks(control: socket.socket, child_main: Callable[[socket.socket], None]) -> None:
     # A child is reaped only after its group was killed, so that its id cannot be given again before.
     signal.signal(signal.SIGCHLD, signal.SIG_DFL)
+    cut_inherited_connections()
     children: set[int] = set()
     try:
         while True:
@@ -82,6 +84,7 @@ class Forker:
     """The worker's end of that process. Its calls block, and must come from one thread."""
 
     def __init__(self, child_main: Callable[[socket.socket], None]) -> None:
+        close_django_connections()
         self._control, other = socket.socketpair()
         # The application may have set a default timeout for sockets.
         for each in (self._control, other):

@@ -47,6 +47,7 @@ class Consoles:
         self._urls = [urlsplit(each) for each in ([url] if isinstance(url, str) else url)]
         if not self._urls or any(each.scheme not in ("http", "https") or not each.hostname for each in self._urls):
             raise ValueError(f"{url!r} is not the address of a console, such as http://127.0.0.1:7480")
+        self.count = len(self._urls)
         self._token_file = None if access is None or token is not None else Path(access, "token")
         self._token = self._token_file.read_text().strip() if self._token_file else token
         self._tls = None

@@ -20,7 +20,7 @@ _MAX_WAITING_RUNS = 16
 
 
 class Pool:
-    def __init__(self, size: int, new_slot: Callable[[OnMessage], Slot], stop_wait: float) -> None:
+    def __init__(self, size: int, new_slot: Callable[[OnMessage], Slot], stop_wait: float | None) -> None:
         self._size, self._new_slot, self._stop_wait = size, new_slot, stop_wait
         self.slots: set[Slot] = set()
         #: Attempts whose end is not stored yet, the oldest first.
@@ -75,7 +75,8 @@ class Pool:
         return "SHUTDOWN" if now >= self.grace_until else ""
 
     def _kill_time(self, slot: Slot, attempt: Attempt) -> float:
-        usual = min(attempt.stopped_at + self._stop_wait, self.grace_until + STOP_TIMEOUT)
+        stop_wait = max(attempt.limit, 60.0) if self._stop_wait is None else self._stop_wait
+        usual = min(attempt.stopped_at + stop_wait, self.grace_until + STOP_TIMEOUT)
         if not slot.can_kill:
             return usual
         return 0 if attempt.server_stop == "OVER" else min(usual, attempt.renewed_at + attempt.lease - 0.5)

@@ -7,6 +7,7 @@ import traceback
 from typing import Any, Callable, ContextManager
 
 from ._awaiting import resolve
+from ._connections import drop_broken_django_connections
 from ._errors import DoNotRetry, RetryLater, Sleep, Stopped
 from ._link import Emit, Link, current_link, interruption
 from ._logs import logger
@@ -64,6 +65,10 @@ class Runners:
 
     def _call(self, task: Task) -> str:
         """Calls the runner within its hooks. They see each failure, but cannot turn one into a success."""
+        drop_broken_django_connections()
+        for name, result_of_step in task.inputs.items():
+            if result_of_step.endswith("… [truncated]"):
+                task.log(f"the result of step {name} in the inputs was truncated at 64 KiB", "WARN")
         with contextlib.ExitStack() as hooks:
             hooks.callback(current_link.reset, current_link.set(task._link))
             for hook in self.around_hooks:

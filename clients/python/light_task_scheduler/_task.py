@@ -5,13 +5,15 @@ from __future__ import annotations
 import base64
 import json
 import threading
+import warnings
 from collections.abc import Iterable, Mapping
 from datetime import datetime, timezone
 from typing import Any, NamedTuple
 
 from ._awaiting import is_on_event_loop
+from ._checkpoints import read_checkpoint, written_checkpoint
 from ._client import Client
-from ._errors import DoNotRetry
+from ._errors import DoNotRetry, LtsError
 from ._http import CALL_TIMEOUT
 from ._link import Link
 from ._parts import EndedParts, Parts
@@ -36,6 +38,15 @@ class Shard(NamedTuple):
     number: int
     total: int
     parameter: str
+
+    # The names of the contract. As methods of the tuple, they would silently equal no number.
+    @property
+    def index(self) -> int:  # type: ignore[override]
+        return self.number
+
+    @property
+    def count(self) -> int:  # type: ignore[override]
+        return self.total
 
 
 class Task:
@@ -81,15 +92,25 @@ class Task:
     @property
     def checkpoint(self) -> Any:
         """The last value that an earlier attempt has saved, or None."""
-        return json.loads(self._checkpoint)
+        if self._saves:
+            warnings.warn("task.checkpoint does not follow task.save; read it once, before any save", stacklevel=2)
+        return read_checkpoint(self._checkpoint)
 
     def save(self, value: object) -> None:
         """Saves a JSON value of at most 64 KiB for later attempts. Raises ATTEMPT_OVER if another one has the run."""
         with self._lock:
             self._saves += 1
             request = {key: self._name[key] for key in ("instance_id", "node_group", "fencing_token")}
-            request.update(sequence=self._saves, value=json.dumps(value, allow_nan=False, ensure_ascii=False))
-        self._client.call("JobService/SaveCheckpoint", request, retry_for=CALL_TIMEOUT)
+            request.update(sequence=self._saves, value=written_checkpoint(value))
+        # An outage must not fail an attempt that still has its lease.
+        while True:
+            try:
+                self._client.call("JobService/SaveCheckpoint", request, retry_for=CALL_TIMEOUT)
+                return
+            except LtsError as error:
+                if not error.is_transient or error.status == 413 or self._link.emit is None:
+                    raise
+            self._link.sleep(0.1)
 
     def log(self, text: object, level: str = "INFO") -> None:
         """Adds a line to the log of the run. `level` is DEBUG, INFO, WARN or ERROR."""

@@ -37,7 +37,8 @@ class Worker:
 
     `lease` is the time after which the jobs of a dead worker run again, and `grace` the time that running jobs get at
     a shutdown. A runner that was asked to stop gets `stop_wait`: then its process is killed (default 2), or its thread
-    abandoned (default 60). With `shards`, all runners must honour `task.shard`.
+    abandoned (default 60, or the job's time limit if that is longer).
+    With `shards`, all runners must honour `task.shard`.
     """
 
     def __init__(
@@ -63,7 +64,7 @@ class Worker:
             raise ValueError("this system cannot fork; use threads")
         self._client, self._group, self._node_id, self._grace = client, group, node_id, grace
         self._size, self._forks = sizes[0], processes is not None
-        self._stop_wait = (2.0 if processes else 60.0) if stop_wait is None else stop_wait
+        self._stop_wait = 2.0 if processes and stop_wait is None else stop_wait
         offered = {name: str(amount) for name, amount in (resources or {}).items()}
         self._offer = {"tags": list(tags), "resources": offered, "shards": shards, "release": release}
         self._offer["lease"] = round(lease * 1000) or 60_000

@@ -1,5 +1,6 @@
 // Cases in which network and server work.
 import { expect } from 'vitest';
+import { cutMark } from '../../../shared/text/truncated.js';
 import type { Case } from './case.js';
 import type { Stage } from './stage.js';
 
@@ -52,6 +53,15 @@ export const runnerCases: readonly Case[] = [
     name: 'a checkpoint outlasts a sleep',
     needs: ['checkpoints'],
     play: async (stage) => expect(await stage.run('saves', { do: 'save', text })).toBe(`SUCCEEDED: ${text}`),
+  },
+  {
+    name: 'a step is warned of a truncated input',
+    needs: ['logs'],
+    play: async (stage) => {
+      await stage.run('cut-input', good, { inputs: { list: `1 2${cutMark}` } });
+      await stage.until(async () => (await stage.client.logs(stage.nameOf('cut-input'))).length > 0);
+      expect((await stage.client.logs(stage.nameOf('cut-input')))[0]?.text).toMatch(/step list .* truncated/);
+    },
   },
   {
     name: 'a cancel stops the runner',

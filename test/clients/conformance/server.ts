@@ -11,6 +11,9 @@ import { buildRelease } from '../../upgrade/build-release.js';
 /** `older` is release 0.22.0. */
 export type ServerKind = 'plain' | 'tls' | 'older';
 
+/** Returns the folder of that release. The first call blocks while it builds, so make it before any test runs. */
+export const olderRelease = (): string => buildRelease('f7e2bae0');
+
 const freeAddress = async (): Promise<string> => `127.0.0.1:${await lastingPort()}`;
 
 /** A process of `lts standalone` that keeps its addresses over a restart. */
@@ -39,7 +42,7 @@ export class Server {
     const { json, grpc, stream } = this.addresses;
     const words = ['standalone', '--listen', grpc, '--tracker-listen', stream, '--console-listen', json];
     words.push('--data-dir', join(this.folder, 'data'), ...(this.access ? ['--access', this.access] : []));
-    this.#process = new ServiceProcess(words, {}, kind === 'older' ? buildRelease('f7e2bae0') : undefined);
+    this.#process = new ServiceProcess(words, {}, kind === 'older' ? olderRelease() : undefined);
     await this.#process.says('Ctrl+C');
   }
 

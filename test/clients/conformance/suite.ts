@@ -43,7 +43,7 @@ import { sized } from '../../kit/sized.js';
 import type { Case, Library } from './case.js';
 import { faultCases } from './fault-cases.js';
 import { runnerCases } from './runner-cases.js';
-import { Server } from './server.js';
+import { olderRelease, Server } from './server.js';
 import { Stage } from './stage.js';
 
 function applies({ needs = [], isLong, setup }: Case, { abilities, transport }: Library): boolean {
@@ -69,13 +69,15 @@ export function describeConformance(library: Library): void {
       await stage.start();
       return stage;
     };
+    const cases = [...faultCases, ...runnerCases].filter((each) => applies(each, library));
+    if (cases.some(({ setup }) => setup?.server === 'older')) beforeAll(() => void olderRelease(), 900_000);
     beforeAll(() => usual.start());
     afterAll(async () => {
       for (const stage of stages) stage.close();
       await Promise.all([usual, ...servers].map((server) => server.close()));
     });
 
-    for (const { name, setup, play } of [...faultCases, ...runnerCases].filter((each) => applies(each, library)))
+    for (const { name, setup, play } of cases)
       it.concurrent(`${library.name}: ${name}`, async ({ onTestFailed }) => {
         const stage = await (setup ? open(setup) : (shared ??= open()));
         onTestFailed(() => void process.stderr.write(`Output of the worker in "${name}":\n${stage.output}\n`));

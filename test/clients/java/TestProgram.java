@@ -16,9 +16,12 @@ public class TestProgram {
 
   record Submission(String task_id, String node_group, String type, String payload) {}
 
-  record Action(@com.google.gson.annotations.SerializedName("do") String name, String text, int count, LocalDate day) {}
+  record Action(@com.google.gson.annotations.SerializedName("do") String name, String text, Integer count, LocalDate day) {}
 
   record Report(int rows, Map<LocalDate, Double> means, Optional<String> note) {}
+
+  record Charge(@com.google.gson.annotations.SerializedName("in_cents") long cents, TimeUnit per, Boolean dry, Instant at,
+      Optional<String> note) {}
 
   static final ExecutorService pool = Executors.newCachedThreadPool();
   static Options options;
@@ -85,6 +88,21 @@ public class TestProgram {
       case "nan" -> Map.of("mean", Double.NaN);
       case "record" -> done(job, new Report(5, Map.of(action.day, 1.0), Optional.empty()));
       case "shard" -> done(job, job.shard().getIndex() + " of " + job.shard().getCount());
+      case "charge" -> {
+        job.save(job.json(Charge.class));
+        yield done(job, job.checkpoint(Charge.class));
+      }
+      case "raw" -> job.checkpoint(Set.class);
+      case "unsaved" -> {
+        job.save(new Object());
+        yield null;
+      }
+      case "past" -> job.task().getAttempt() == 1 ? new Sleep(Duration.ofSeconds(-1)) : done(job, "woke");
+      case "complete" -> {
+        note("tick", job);
+        while (!job.stopped()) java.util.concurrent.locks.LockSupport.parkNanos(10_000_000);
+        yield done(job, new Done("whole"));
+      }
       case "logger" -> {
         Logger.getLogger("shop").warning(action.text);
         yield done(job, "");

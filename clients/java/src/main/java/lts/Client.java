@@ -46,6 +46,8 @@ public final class Client implements AutoCloseable {
     try {
       var result = call(JobServiceGrpc.getSubmitJobMethod(), request).getResult();
       if (!result.getMessage().isEmpty()) Log.write(Level.WARNING, request.getJob().getTaskId() + ": " + result.getMessage());
+      if (result.getOutcome() == SubmitOutcome.SUBMIT_OUTCOME_STORED_LOCALLY)
+        while (!gateways.storedJobs.offer(result.getInstanceId())) gateways.storedJobs.poll();
       return result;
     } catch (LtsException error) {
       throw error.about(request.getJob().getInstanceId());
@@ -60,7 +62,7 @@ public final class Client implements AutoCloseable {
     var existing = result.getExistingInstanceId();
     if (result.getOutcome() == SubmitOutcome.SUBMIT_OUTCOME_DUPLICATE_IGNORED)
       throw new LtsException("DUPLICATE_IGNORED", existing + " has this taskId already", false, null).about(existing);
-    return await(result.getInstanceId(), until, result.getOutcome() == SubmitOutcome.SUBMIT_OUTCOME_STORED_LOCALLY);
+    return await(result.getInstanceId(), until);
   }
 
   /**
@@ -68,7 +70,7 @@ public final class Client implements AutoCloseable {
    * end. After the timeout it throws DEADLINE_PASSED, and the run continues.
    */
   public Instance await(String instanceId, Duration timeout) {
-    return await(instanceId, Time.now() + Limits.millis("timeout", timeout), false);
+    return await(instanceId, Time.now() + Limits.millis("timeout", timeout));
   }
 
   /**
@@ -138,7 +140,7 @@ public final class Client implements AutoCloseable {
     if (JobContext.current().isEmpty()) closed.join();
   }
 
-  private Instance await(String id, long until, boolean isStoredLocally) {
+  private Instance await(String id, long until) {
     var request = GetInstanceRequest.newBuilder().setInstanceId(id).setWithoutPayload(true);
     LtsException last = null;
     do {
@@ -152,7 +154,7 @@ public final class Client implements AutoCloseable {
         if (run.getEndedAt() > 0) throw new JobFailedException(run);
       } catch (LtsException error) {
         // A job in the FailStore of a gateway cannot be found before it is sent on.
-        var mayCome = error.isTransient() || isStoredLocally && error.reason().equals("INSTANCE_NOT_FOUND");
+        var mayCome = error.isTransient() || error.reason().equals("INSTANCE_NOT_FOUND") && gateways.storedJobs.contains(id);
         if (!mayCome || Thread.currentThread().isInterrupted()) throw error.about(id);
         last = error;
       }

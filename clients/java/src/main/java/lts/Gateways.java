@@ -8,8 +8,10 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -18,6 +20,8 @@ final class Gateways {
   private static final Metadata.Key<String> TOKEN = Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
   final List<String> addresses;
+  /** Ids of the latest jobs that went to a FailStore. */
+  final Queue<String> storedJobs = new LinkedBlockingQueue<>(100_000);
   private final List<ManagedChannel> channels;
   private final Access access;
   private final AtomicInteger current = new AtomicInteger();

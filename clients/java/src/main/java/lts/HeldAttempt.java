@@ -64,7 +64,7 @@ final class HeldAttempt {
         thread = null;
         Thread.interrupted();
         // A runner that has caught its interrupt looks like one that has finished, or has failed for good.
-        finish(stop == null ? outcome : Outcomes.of(stop.outcome, stop.text));
+        finish(stop == null || job.isDone ? outcome : Outcomes.of(stop.outcome, stop.text));
       }
     }
     var kind = end().getOutcome();
@@ -80,12 +80,13 @@ final class HeldAttempt {
     else finish(Outcomes.of(reason.outcome, reason.text).setNotBegun(reason.outcome == ATTEMPT_OUTCOME_INTERRUPTED));
   }
 
-  /** Ends the attempt without its runner, if that has ignored its interrupt for so long. */
+  /** Ends the attempt without its runner, if that has ignored its interrupt for so long. 0 means the default. */
   void abandonAfter(long stopWaitMs) {
+    long waitMs = stopWaitMs > 0 ? stopWaitMs : Math.max(60_000, task.getJob().getExecutionTimeout());
     var place = new Throwable("the runner is here");
     synchronized (this) {
       // At a shutdown, the job must not go to another worker before this process has ended.
-      if (stop == null || stop == Stop.SHUTDOWN || end != null || Time.now() - stoppedAt < stopWaitMs) return;
+      if (stop == null || stop == Stop.SHUTDOWN || end != null || Time.now() - stoppedAt < waitMs) return;
       place.setStackTrace(thread.getStackTrace());
       finish(Outcomes.of(stop.outcome, stop.text + ", but the runner ignores its interrupt and may still be running"));
     }

@@ -14,15 +14,20 @@ public final class JobContext {
 
   static final ThreadLocal<JobContext> CURRENT = new ThreadLocal<>();
 
+  /** Whether the runner has returned {@link Done}. */
+  boolean isDone;
+
   private final HeldAttempt attempt;
   private final Client client;
   private final RunLogs logs;
   private final AtomicLong saves = new AtomicLong();
+  private volatile String checkpoint;
 
   JobContext(HeldAttempt attempt, Client client, RunLogs logs) {
     this.attempt = attempt;
     this.client = client;
     this.logs = logs;
+    checkpoint = attempt.task.getRunState().getCheckpoint();
   }
 
   /** The attempt whose runner has this thread. */
@@ -69,9 +74,12 @@ public final class JobContext {
     return Optional.of(new Period(from, Instant.ofEpochMilli(period.getUntil()), LocalDate.parse(period.getDate())));
   }
 
-  /** The last value that an earlier attempt has saved. */
+  /** The last value that this or an earlier attempt has saved. */
   public <T> Optional<T> checkpoint(Class<T> type) {
-    return Optional.ofNullable(Json.read(task().getRunState().getCheckpoint(), type));
+    // A saved number would not be found again in a collection whose types are unknown.
+    if (type.getTypeParameters().length > 0)
+      throw new DoNotRetry(type.getSimpleName() + ".class lacks the types of its content; give a record or an array");
+    return Optional.ofNullable(Json.read(checkpoint, type));
   }
 
   /** Saves up to 64 KiB of JSON for later attempts. It waits out an outage for as long as the attempt has its lease. */
@@ -81,16 +89,26 @@ public final class JobContext {
         .setInstanceId(task().getInstanceId())
         .setFencingToken(task().getFencingToken())
         .setSequence(saves.incrementAndGet())
-        .setValue(Json.write(value, "checkpoint"));
-    if (request.getValueBytes().size() > 65_536) throw new IllegalArgumentException("the checkpoint has more than 64 KiB");
+        .setValue(written(value));
+    if (request.getValueBytes().size() > 65_536) throw new DoNotRetry("the checkpoint has more than 64 KiB");
     while (true) {
       try {
         client.call(JobServiceGrpc.getSaveCheckpointMethod(), request.build());
+        checkpoint = request.getValue();
         return;
       } catch (LtsException error) {
         if (error.reason().equals("ATTEMPT_OVER")) attempt.stop(HeldAttempt.Stop.LEASE_LOST);
         if (!error.isTransient() || stopped() || Thread.currentThread().isInterrupted()) throw error;
       }
+    }
+  }
+
+  private static String written(Object value) {
+    try {
+      return Json.write(value, "checkpoint");
+    } catch (IllegalArgumentException error) {
+      // A retry would repeat the work before the save, and fail in the same way.
+      throw new DoNotRetry(error.getMessage());
     }
   }
 

@@ -31,7 +31,8 @@ final class Json {
     try {
       var target = (Class<?>) type;
       var parse = target.isEnum() ? target.getMethod("valueOf", String.class) : target.getMethod("parse", CharSequence.class);
-      return parse.invoke(null, json.getAsString());
+      // Python writes a space between date and time.
+      return parse.invoke(null, json.getAsString().replace(' ', 'T'));
     } catch (ReflectiveOperationException error) {
       throw new JsonParseException(json + " is no " + type.getTypeName(), error);
     }
@@ -40,7 +41,10 @@ final class Json {
       .setObjectToNumberStrategy(ToNumberPolicy.LAZILY_PARSED_NUMBER)
       .registerTypeHierarchyAdapter(TemporalAccessor.class, ISO_TEXT)
       .registerTypeHierarchyAdapter(TemporalAmount.class, ISO_TEXT)
+      .registerTypeAdapterFactory(new StrictTypes())
       .create();
+  /** Writes enums by the names that are read, which an annotation may set. */
+  private static final Gson CONSTANTS = new Gson();
 
   private Json() {}
 
@@ -63,7 +67,7 @@ final class Json {
       if (number.toString().matches("-?\\d+(\\.\\d+)?([eE][-+]?\\d+)?")) return new JsonPrimitive(number);
       throw new IllegalArgumentException(path + " is " + number + ", which JSON does not have");
     }
-    if (value instanceof Enum<?> constant) return new JsonPrimitive(constant.name());
+    if (value instanceof Enum<?> constant) return CONSTANTS.toJsonTree(constant);
     if (value instanceof CharSequence || value instanceof Character || value instanceof UUID || value instanceof URI
         || value instanceof TemporalAccessor || value instanceof TemporalAmount) return new JsonPrimitive(value.toString());
     if (value instanceof Optional<?> optional) return tree(optional.orElse(null), path, depth + 1);
@@ -93,7 +97,7 @@ final class Json {
       var member = path + "." + component.getName();
       try {
         component.getAccessor().trySetAccessible();
-        object.add(component.getName(), tree(component.getAccessor().invoke(value), member, depth));
+        object.add(StrictTypes.namesOf(component).get(0), tree(component.getAccessor().invoke(value), member, depth));
       } catch (ReflectiveOperationException error) {
         throw new IllegalArgumentException(member + " cannot be read: " + error, error);
       }

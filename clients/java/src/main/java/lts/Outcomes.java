@@ -11,6 +11,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import lts.proto.AttemptOutcome;
 import lts.proto.EndTaskRequest;
+import lts.proto.LogLevel;
 
 /** Calls a runner, and turns what it returns or throws into an outcome. */
 final class Outcomes {
@@ -19,10 +20,18 @@ final class Outcomes {
   static EndTaskRequest.Builder perform(Runner runner, JobContext job) {
     try {
       JobContext.CURRENT.set(job);
+      job.task().getJob().getInputsMap().forEach((step, text) -> {
+        if (text.endsWith("\u2026 [truncated]"))
+          job.log(LogLevel.LOG_LEVEL_WARN, "the result of step " + step + " in the inputs was truncated at 64 KiB");
+      });
       var result = runner.run(job);
       while (result instanceof Future || result instanceof CompletionStage)
         result = await(result instanceof CompletionStage<?> stage ? stage.toCompletableFuture() : (Future<?>) result);
       if (result instanceof Throwable error) return ofError(error);
+      if (result instanceof Done done) {
+        job.isDone = true;
+        return ofResult(done.result());
+      }
       if (Thread.interrupted()) return of(ATTEMPT_OUTCOME_EXCEPTION, "the runner has returned after an interrupt");
       return ofResult(result);
     } catch (Throwable error) {

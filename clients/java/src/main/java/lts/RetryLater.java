@@ -10,6 +10,6 @@ public final class RetryLater extends RuntimeException {
 
   public RetryLater(Duration delay, String message) {
     super(message);
-    delayMs = Limits.millis("delay", delay);
+    delayMs = delay.isNegative() ? 1 : Limits.millis("delay", delay);
   }
 }

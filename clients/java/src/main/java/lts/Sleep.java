@@ -10,6 +10,6 @@ public final class Sleep extends RuntimeException {
 
   public Sleep(Duration length) {
     super("asked to sleep");
-    delayMs = Limits.millis("length", length);
+    delayMs = length.isNegative() ? 1 : Limits.millis("length", length);
   }
 }

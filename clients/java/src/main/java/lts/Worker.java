@@ -22,7 +22,7 @@ public final class Worker implements AutoCloseable {
   private final Map<String, Runner> runners = new LinkedHashMap<>();
   private int slots = 8;
   private long graceMs = 10_000;
-  private long stopWaitMs = 30_000;
+  private long stopWaitMs;
   private volatile Session session;
   private boolean isClosed;
 
@@ -56,7 +56,7 @@ public final class Worker implements AutoCloseable {
     return set(() -> graceMs = Limits.millis("grace", length));
   }
 
-  /** Time after which a runner that ignores its interrupt loses its slot. Default 30 s. */
+  /** Time after which a runner that ignores its interrupt loses its slot. Default: the job's time limit, but at least 60 s. */
   public Worker stopWait(Duration length) {
     return set(() -> stopWaitMs = Limits.millis("stopWait", length));
   }

@@ -1,0 +1,70 @@
+package lts;
+
+import com.google.gson.Gson;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonNull;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
+import com.google.gson.TypeAdapter;
+import com.google.gson.TypeAdapterFactory;
+import com.google.gson.annotations.SerializedName;
+import com.google.gson.reflect.TypeToken;
+import com.google.gson.stream.JsonReader;
+import com.google.gson.stream.JsonWriter;
+import java.io.IOException;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Refuses the JSON for which Gson makes up a value: 0 for a missing number, null for an unknown constant, false for any text. */
+final class StrictTypes implements TypeAdapterFactory {
+  /** Returns the name of a member in JSON, and then the others by which it is read. */
+  static List<String> namesOf(RecordComponent member) {
+    var named = Stream.of(member.getDeclaringRecord().getDeclaredFields())
+        .filter(field -> field.getName().equals(member.getName()))
+        .findFirst().orElseThrow().getAnnotation(SerializedName.class);
+    return named == null ? List.of(member.getName()) : Stream.concat(Stream.of(named.value()), Stream.of(named.alternate())).toList();
+  }
+
+  @Override
+  public <T> TypeAdapter<T> create(Gson gson, TypeToken<T> token) {
+    var type = token.getRawType();
+    var isFlag = type == boolean.class || type == Boolean.class;
+    if (!isFlag && !type.isEnum() && !type.isRecord() && type != Optional.class) return null;
+    var content = token.getType() instanceof ParameterizedType generic ? generic.getActualTypeArguments()[0] : Object.class;
+    TypeAdapter<?> usual = type == Optional.class ? gson.getAdapter(TypeToken.get(content)) : gson.getDelegateAdapter(this, token);
+    return new TypeAdapter<>() {
+      @Override
+      @SuppressWarnings("unchecked")
+      public T read(JsonReader in) throws IOException {
+        if (type == Optional.class) return (T) Optional.ofNullable(usual.read(in));
+        var json = gson.getAdapter(JsonElement.class).read(in);
+        if (json.isJsonNull()) return null;
+        if (type.isRecord() && json.isJsonObject()) complete(json.getAsJsonObject(), type);
+        // From a tree, Gson would read 9.9 as the whole number 9.
+        var value = usual.fromJson(json.toString());
+        if (value == null || isFlag && !value.toString().equalsIgnoreCase(json.getAsString()))
+          throw new JsonParseException(json + " is no " + type.getSimpleName());
+        return (T) value;
+      }
+
+      @Override
+      public void write(JsonWriter out, T value) throws IOException {
+        out.jsonValue(Json.write(value, "value"));
+      }
+    };
+  }
+
+  /** Makes a missing Optional empty, and throws for a missing primitive. */
+  private static void complete(JsonObject json, Class<?> type) {
+    for (var member : type.getRecordComponents()) {
+      var names = namesOf(member);
+      if (names.stream().anyMatch(json::has)) continue;
+      if (member.getType() == Optional.class) json.add(names.get(0), JsonNull.INSTANCE);
+      if (member.getType().isPrimitive())
+        throw new JsonParseException("the JSON of " + type.getSimpleName() + " lacks " + names.get(0) + "; it has " + json.keySet());
+    }
+  }
+}

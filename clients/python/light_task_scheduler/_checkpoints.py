@@ -1,0 +1,68 @@
+"""Writes and reads checkpoints. A runner that does not recognize what it has saved repeats its work."""
+
+from __future__ import annotations
+
+import json
+import warnings
+from typing import Any, Dict
+
+from ._errors import DoNotRetry
+from ._values import Json
+
+
+class _UnsavableValue(DoNotRetry, TypeError, ValueError):
+    """A retry would repeat the work before the save, and fail in the same way."""
+
+
+def _saved_key(key: object) -> object:
+    return json.dumps(key) if isinstance(key, int) else key
+
+
+class _NumberedDict(Dict[Any, Any]):
+    """JSON turns the key 17 into "17". Here both name the same entry."""
+
+    def __contains__(self, key: object) -> bool:
+        return super().__contains__(_saved_key(key))
+
+    def __getitem__(self, key: object) -> Any:
+        return super().__getitem__(_saved_key(key))
+
+    def __setitem__(self, key: object, value: object) -> None:
+        super().__setitem__(_saved_key(key), value)
+
+    def __delitem__(self, key: object) -> None:
+        super().__delitem__(_saved_key(key))
+
+    def get(self, key: object, default: Any = None) -> Any:
+        return super().get(_saved_key(key), default)
+
+    def setdefault(self, key: object, default: Any = None) -> Any:
+        return super().setdefault(_saved_key(key), default)
+
+    def pop(self, key: object, *default: Any) -> Any:
+        return super().pop(_saved_key(key), *default)
+
+    def update(self, *entries: Any, **named: Any) -> None:
+        super().update({_saved_key(key): value for key, value in dict(*entries, **named).items()})
+
+    def __ior__(self, entries: Any) -> Any:  # type: ignore[misc]
+        self.update(entries)
+        return self
+
+
+def _saved_object(members: Json) -> Json:
+    return _NumberedDict(members) if any(key.lstrip("-").isdigit() for key in members) else members
+
+
+def read_checkpoint(text: str) -> Any:
+    return json.loads(text, object_hook=_saved_object)
+
+
+def written_checkpoint(value: object) -> str:
+    try:
+        text = json.dumps(value, allow_nan=False, ensure_ascii=False)
+    except (TypeError, ValueError) as error:
+        raise _UnsavableValue(f"the checkpoint is no JSON value: {error}") from error
+    if json.loads(text) != value:
+        warnings.warn("this checkpoint comes back changed: keys as texts, and tuples as lists", stacklevel=3)
+    return text

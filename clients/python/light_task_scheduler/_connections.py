@@ -1,0 +1,55 @@
+"""Keeps runners from the application's connections that they cannot use: inherited ones, and broken ones of Django."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import socket
+import stat
+import sys
+from typing import Any
+
+
+def _django_connections() -> list[Any]:
+    """Returns those of this thread."""
+    connections = getattr(sys.modules.get("django.db"), "connections", None)
+    return list(connections.all()) if connections and sys.modules["django.conf"].settings.configured else []
+
+
+def close_django_connections() -> None:
+    """Call it before a fork. Django opens a new connection only after it has closed the old one itself."""
+    for each in _django_connections():
+        each.close()
+
+
+def drop_broken_django_connections() -> None:
+    """Django does this only around requests, and no hook reaches the threads that serve async runners."""
+    for each in _django_connections():
+        # A transaction must not go on over a new connection.
+        if each.errors_occurred and each.connection is not None and each.autocommit and not each.in_atomic_block:
+            each.errors_occurred = False
+            if not each.is_usable():
+                each.close()
+
+
+def cut_inherited_connections() -> None:
+    """Makes each connection to a server look closed in this process. Processes that share one mix up its replies."""
+    dead, other = socket.socketpair()
+    other.close()
+    with dead, contextlib.suppress(FileNotFoundError):
+        for descriptor in map(int, os.listdir("/dev/fd")):
+            with contextlib.suppress(OSError):
+                # The standard streams may be connections to a logging service.
+                if _is_connection(descriptor) and not any(os.path.sameopenfile(descriptor, each) for each in range(3)):
+                    os.dup2(dead.fileno(), descriptor, inheritable=False)
+
+
+def _is_connection(descriptor: int) -> bool:
+    if not stat.S_ISSOCK(os.fstat(descriptor).st_mode):
+        return False
+    is_blocking = os.get_blocking(descriptor)
+    with socket.socket(fileno=os.dup(descriptor)) as copy:
+        # With a default timeout, the copy has changed the mode of the original.
+        os.set_blocking(descriptor, is_blocking)
+        # Pairs of sockets, as multiprocessing has them, have no name.
+        return copy.type == socket.SOCK_STREAM and bool(copy.getpeername())
