@@ -6,6 +6,8 @@ export interface Work {
   jobs: number;
   /** Number of jobs before the measured ones, which open connections and warm up the code. */
   warmUp: number;
+  /** Calls in flight during the warm-up. Default: `inFlight`. */
+  warmUpInFlight?: number;
   /** Jobs per submit call. */
   batch: number;
   /** Submit calls in flight at once. */
@@ -17,7 +19,11 @@ export interface Work {
   /** The workers. Default: one process with the slots with which the contender is fastest. */
   workers?: { processes: number; perProcess: number; slots: number };
   /** Set if each job takes time, writes two log lines and sends its result back, as far as the contender can. */
-  application?: { runMs: number };
+  application?: {
+    runMs: number;
+    /** Whether each caller waits for its result. Jobs then write no log. */
+    isAwaited?: boolean;
+  };
 }
 
 /** Percentiles of many durations, in milliseconds. */
@@ -32,6 +38,8 @@ export interface Measurement {
   jobsPerSecond: number;
   /** Time from the call that submits a job to the start of its runner. */
   submitToStartMs: Percentiles;
+  /** Median time of a submit call, with the wait for the result if there is one. */
+  callMs: number;
   /** Jobs that were acked to the producer and never ran. */
   lost: number;
   /** Number of repeated runs. */

@@ -14,7 +14,7 @@ import { growth } from './scenarios/growth.js';
 import { groups } from './scenarios/groups.js';
 import { imports } from './scenarios/imports.js';
 import { latency } from './scenarios/latency.js';
-import { application, backlog, manyWorkers } from './scenarios/loads.js';
+import { application, backlog, manyWorkers, results } from './scenarios/loads.js';
 import { pollers } from './scenarios/pollers.js';
 import { python } from './scenarios/python.js';
 import { retention } from './scenarios/retention.js';
@@ -44,6 +44,7 @@ const scenarios: Record<ScenarioName, (options: Options) => Promise<Report>> = {
   console: consoleCosts,
   rules,
   application: (options) => compare(application, options),
+  results: (options) => compare(results, options),
   backlog: (options) => compare(backlog, options),
   workers: (options) => compare(manyWorkers, options),
   imports,

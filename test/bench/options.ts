@@ -1,9 +1,11 @@
+import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { BadArguments, readArguments } from '../kit/read-arguments.js';
 
 export const usage = `npm run bench -- --scenario NAME [options]
 
   --scenario NAME   application: single jobs of 10 ms and 2 KB, with two log lines and a result each;
+                    results: callers who submit a job of 10 ms and wait for its result;
                     backlog: how fast a worker drains a queue; workers: 500 workers of two slots;
                     imports: how long the libraries take to load;
                     throughput: all jobs as fast as they go; latency: one at a time, idle in between;
@@ -25,12 +27,17 @@ export const usage = `npm run bench -- --scenario NAME [options]
   --trackers N      trackers that share the groups, with a registry (default 1; more need --store postgres)
   --registry NAME   zookeeper (default), or postgres with that store (failover only)
   --groups N        node groups among which the jobs are spread (default 1; groups 200)
-  --jobs N          jobs per round (default 100000; application 15000, or 8 s of --rate; workers 20000; latency 500; groups: per group, 10000; waiting and subtasks 1000000; workflows 1000; sleepers 100000; pollers 20000; python 5000; growth and console 10000000)
+  --jobs N          jobs per round (default 100000; application and results 30000, or 8 s of --rate; workers 20000; latency 500; groups: per group, 10000; waiting and subtasks 1000000; workflows 1000; sleepers 100000; pollers 20000; python 5000; growth and console 10000000)
   --batch N         jobs per submit call (default 100; throughput only)
   --in-flight N     submit calls in flight (default: for each system those with which it is fastest, as the table shows,
-                    64 with --batch 1; throughput only)
+                    64 with --batch 1; throughput), or callers (default 1000; results)
   --rate N          jobs a second, steadily (default: as fast as they go; application only)
-  --warm-up N       jobs that each system runs without a pause before it is measured (default 0; latency only)
+  --warm-up N       jobs that each system runs without a pause before it is measured (default: --jobs, at most 30000;
+                    latency 0; backlog has none)
+  --delay MS        delay in each direction between each system's server and its clients and workers; ours runs
+                    without it as well (the scenarios with --peers but timers; also pollers, subtasks and workflows)
+  --store-delay MS  the same between our trackers and PostgreSQL
+  --release FOLDER  the same work on a built checkout of another release as well
   --part NAME       only one part of groups: slots or keys (default both)
   --keyed-jobs N    jobs per round and case in the part keys (default 50000; groups only)
   --beside N        jobs of the blocked key, and number of other keys, in the part keys (default 1000000; groups only)
@@ -39,7 +46,9 @@ export const usage = `npm run bench -- --scenario NAME [options]
   --payload N       bytes of payload per job (default 100; application 2048)
   --rounds N        rounds; medians are shown (default 3; groups, failover, pollers and retention 1; growth, timers and waiting have one)
   --peers           the same work on graphile-worker, tuned, and on BullMQ, synced, alternating round by round
-                    (timers: after it, as many schedules as they take)
+                    (timers: after it, as many schedules as they take; results: only BullMQ; application on
+                    PostgreSQL: also BullMQ 6 and pg-boss, which are installed for it)
+  --peer NAME       like --peers, but only those whose names begin with this, such as "bullmq (synced)"
   --all-peers       the same with the defaults of both as well, which takes much longer
   --access          the same work with TLS and tokens as well (throughput and latency)
   --monitored       the same work while the trackers are scraped each second and have 100 alert rules (throughput and latency)
@@ -65,6 +74,7 @@ export const scenarioNames = [
   'console',
   'rules',
   'application',
+  'results',
   'backlog',
   'workers',
   'imports',
@@ -90,6 +100,12 @@ export interface Options {
   /** Undefined selects the number with which each contender is fastest. */
   inFlight: number | undefined;
   warmUp: number;
+  /** Milliseconds in each direction: to the servers, and from our trackers to PostgreSQL. */
+  delay: number;
+  storeDelay: number;
+  release: string | undefined;
+  /** Start of the names of the chosen peers. */
+  peer: string;
   /** Bytes per job. */
   payload: number;
   rounds: number;
@@ -122,6 +138,10 @@ const known = {
   batch: text,
   'in-flight': text,
   'warm-up': text,
+  delay: text,
+  'store-delay': text,
+  release: text,
+  peer: text,
   payload: text,
   rounds: text,
   part: text,
@@ -156,11 +176,21 @@ const usualJobs = {
   access: 0,
   console: 10_000_000,
   rules: 0,
-  application: 15_000,
+  application: 30_000,
+  results: 30_000,
   backlog: 100_000,
   workers: 20_000,
   imports: 0,
 } as const;
+const comparedScenarios: readonly ScenarioName[] = [
+  'throughput',
+  'latency',
+  'application',
+  'results',
+  'backlog',
+  'workers',
+];
+const singleJobScenarios: readonly ScenarioName[] = ['latency', 'application', 'results'];
 const usualGroups: Partial<Record<ScenarioName, number>> = { groups: 200, failover: 16 };
 
 /** A call of our own carries at most 4 MiB. */
@@ -171,15 +201,14 @@ export function readOptions(args: string[]): Options | undefined {
   const values = readArguments(() => parseArgs({ args, options: known, allowPositionals: false }).values);
   if (values.help === true) return undefined;
   const scenario = oneOf('scenario', values.scenario, scenarioNames);
-  const throughput = scenario === 'throughput';
   refuseForeignOptions(scenario, values);
-  const compared = throughput || ['latency', 'application', 'backlog', 'workers'].includes(scenario);
-  const peers = values.peers === true || values['all-peers'] === true;
+  const compared = comparedScenarios.includes(scenario);
+  const peers = values.peers === true || values['all-peers'] === true || values.peer !== undefined;
   if (peers && !compared && scenario !== 'timers')
     throw new BadArguments(
-      `--peers belongs to --scenario throughput, latency, application, backlog, workers or timers, not to ${scenario}`,
+      `--peers belongs to --scenario throughput, latency, application, results, backlog, workers or timers, not to ${scenario}`,
     );
-  if (values.groups !== undefined && (scenario === 'application' || scenario === 'workers'))
+  if (values.groups !== undefined && ['application', 'results', 'workers'].includes(scenario))
     throw new BadArguments(`--scenario ${scenario} has one group`);
   const rate = number('rate', values.rate, undefined, 1, 1_000_000);
   for (const name of ['access', 'monitored'] as const)
@@ -187,7 +216,7 @@ export function readOptions(args: string[]): Options | undefined {
       throw new BadArguments(`--${name} belongs to --scenario throughput or latency, not to ${scenario}`);
   if (values.calendar === true && scenario !== 'timers')
     throw new BadArguments(`--calendar belongs to --scenario timers, not to ${scenario}`);
-  const batch = number('batch', values.batch, scenario === 'latency' || scenario === 'application' ? 1 : 100, 1, 1_000);
+  const batch = number('batch', values.batch, singleJobScenarios.includes(scenario) ? 1 : 100, 1, 1_000);
   const payload = number('payload', values.payload, scenario === 'application' ? 2_048 : 100, 0, 1024 * 1024);
   if (batch * payload > longestBatchBytes) {
     throw new BadArguments(
@@ -220,22 +249,16 @@ export function readOptions(args: string[]): Options | undefined {
   const registry = oneOf('registry', values.registry ?? 'zookeeper', registryNames);
   if (registry === 'postgres' && store !== 'postgres')
     throw new BadArguments('--registry postgres needs --store postgres');
+  if (values['store-delay'] !== undefined && store !== 'postgres')
+    throw new BadArguments('--store-delay needs --store postgres');
   return {
+    ...loadOf(scenario, values, rate, batch),
     scenario,
     store,
     registry,
     trackers,
     groups: number('groups', values.groups, usualGroups[scenario] ?? 1, 1, 1_000),
-    jobs: number('jobs', values.jobs, rate === undefined ? usualJobs[scenario] : 8 * rate, 1, 10_000_000),
     batch,
-    inFlight: number(
-      'in-flight',
-      values['in-flight'],
-      scenario === 'latency' ? 1 : batch === 1 ? 64 : undefined,
-      1,
-      1_000,
-    ),
-    warmUp: number('warm-up', values['warm-up'], 0, 0, 1_000_000),
     payload,
     rounds: number(
       'rounds',
@@ -259,10 +282,32 @@ export function readOptions(args: string[]): Options | undefined {
   };
 }
 
+function loadOf(
+  scenario: ScenarioName,
+  values: Partial<Record<'jobs' | 'in-flight' | 'warm-up' | 'delay' | 'store-delay' | 'release' | 'peer', string>>,
+  rate: number | undefined,
+  batch: number,
+): Pick<Options, 'jobs' | 'inFlight' | 'warmUp' | 'delay' | 'storeDelay' | 'release' | 'peer'> {
+  const jobs = number('jobs', values.jobs, rate === undefined ? usualJobs[scenario] : 8 * rate, 1, 10_000_000);
+  const callers = scenario === 'latency' ? 1 : batch === 1 && scenario !== 'results' ? 64 : undefined;
+  return {
+    jobs,
+    inFlight: number('in-flight', values['in-flight'], callers, 1, 1_000),
+    warmUp: number('warm-up', values['warm-up'], scenario === 'latency' ? 0 : Math.min(jobs, 30_000), 0, 1_000_000),
+    delay: number('delay', values.delay, 0, 0, 100),
+    storeDelay: number('store-delay', values['store-delay'], 0, 0, 100),
+    release: values.release && resolve(values.release),
+    peer: values.peer ?? '',
+  };
+}
+
 function refuseForeignOptions(scenario: ScenarioName, values: Partial<Record<keyof typeof known, unknown>>): void {
-  refuseForeign(scenario, values, 'throughput', ['batch', 'in-flight']);
+  refuseForeign(scenario, values, 'throughput', scenario === 'results' ? ['batch'] : ['batch', 'in-flight']);
   refuseForeign(scenario, values, 'failover', ['registry']);
-  refuseForeign(scenario, values, 'latency', ['warm-up']);
+  if (!comparedScenarios.includes(scenario))
+    refuseForeign(scenario, values, 'throughput', ['warm-up', 'release', 'peer']);
+  if (![...comparedScenarios, 'pollers', 'subtasks', 'workflows'].includes(scenario))
+    refuseForeign(scenario, values, 'throughput', ['delay', 'store-delay']);
   refuseForeign(scenario, values, 'groups', ['part', 'keyed-jobs', 'beside']);
   refuseForeign(scenario, values, 'timers', ['schedules']);
   if (!['retention', 'console', 'rules', 'sleepers'].includes(scenario))

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { packageRoot } from '../../shared/package-root.js';
 import { bench, lastLine, positive } from './run-bench.js';
 
 test('throughput with --all-peers: each system with the calls in flight with which it is fastest', async () => {
@@ -37,6 +38,12 @@ test('throughput with --all-peers: each system with the calls in flight with whi
 
 test.each([
   ['application', ['--rate', '200'], ['bullmq (synced)', 'graphile-worker (as documented)']],
+  [
+    'application',
+    ['--store', 'postgres', '--delay', '1'],
+    ['pg-boss', 'bullmq 6 (PostgreSQL)', 'light-task-scheduler, no delay'],
+  ],
+  ['results', ['--release', packageRoot], ['bullmq (synced)', 'light-task-scheduler, other release']],
   ['workers', [], ['bullmq (synced)', 'graphile-worker (as documented)']],
   ['backlog', [], ['graphile-worker (large queue)', 'graphile-worker (as documented)', 'bullmq (synced)']],
 ])('%s with --peers: all systems do all jobs, and their processor time is measured', async (scenario, more, peers) => {

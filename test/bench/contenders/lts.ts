@@ -10,6 +10,8 @@ const workThreads = 4_000;
 
 interface LtsOptions extends TrackersOptions, Pick<LtsSettings, 'keys' | 'parked'> {
   groups: number;
+  /** What distinguishes it from the first contender. */
+  variant?: string;
   /** Whether the trackers are monitored as in production. */
   withMonitoring?: boolean;
   /** Is called with the trackers once they run. */
@@ -19,15 +21,15 @@ interface LtsOptions extends TrackersOptions, Pick<LtsSettings, 'keys' | 'parked
 /** LTS: the trackers as users start them, and the client and the worker in processes of their own. */
 export function lts(options: LtsOptions): Contender {
   return new ProcessContender<LtsSettings, LtsSettings>({
-    name: `light-task-scheduler${options.secured === true ? ', TLS and tokens' : ''}${options.withMonitoring === true ? ', monitored' : ''}`,
+    name: ['light-task-scheduler'].concat(options.variant ?? []).join(', '),
     fastestInFlight: 8,
     startServers: async () => {
       const start = options.withMonitoring === true ? startMonitoredTrackers : startTrackers;
       const trackers = await start(options);
       options.onStart?.(trackers);
       const { addresses, folder, access, servers, postgres, stop } = trackers;
-      const { groups, keys, parked } = options;
-      const settings: LtsSettings = { trackers: addresses, folder, groups, workThreads, keys, parked };
+      const { groups, keys, parked, root } = options;
+      const settings: LtsSettings = { trackers: addresses, root, folder, groups, workThreads, keys, parked };
       const as = (name: string): LtsSettings =>
         access === undefined ? settings : { ...settings, access: join(access, name) };
       const pids = [...servers, ...(postgres === undefined ? [] : [postgres])].map(({ pid }) => pid);

@@ -32,21 +32,25 @@ export interface Processes {
 /** Lets the producer and the workers of a contender do the work, then closes them. */
 export async function measure(processes: Processes, work: Work): Promise<Measurement> {
   const { producer, workers } = processes;
-  const order = { batch: work.batch, inFlight: work.inFlight, payload: work.payload, rate: work.rate };
+  const order = { batch: work.batch, inFlight: work.inFlight, payload: work.payload };
+  const paceAt = (first: number): Partial<SubmitOrder> =>
+    first < work.warmUp ? { inFlight: work.warmUpInFlight ?? work.inFlight } : { rate: work.rate };
   const submit = (first: number, count: number): Promise<Submitted> =>
-    producer.call('submit', { ...order, first, count } satisfies SubmitOrder);
+    producer.call('submit', { ...order, ...paceAt(first), first, count } satisfies SubmitOrder);
   const ended = async (count: number): Promise<number> => {
     const at = await allEnded(workers, count);
     return work.application === undefined ? at : producer.call('received', { count, stallMs });
   };
   const each = async (first: number, count: number): Promise<Submitted> => {
-    const at = new Float64Array(count);
+    const [at, tookMs] = [new Float64Array(count), new Float64Array(count)];
     for (let index = 0; index < count; index++) {
       await systemClock.sleep(idleMs);
-      at.set((await submit(first + index, 1)).at, index);
+      const one = await submit(first + index, 1);
+      at.set(one.at, index);
+      tookMs.set(one.tookMs, index);
       await workers[0]?.call('ran', { count: first + index + 1, stallMs });
     }
-    return { at };
+    return { at, tookMs };
   };
   const submitPart = work.scenario === 'latency' ? each : submit;
   const pids = [...processes.servers, producer.pid, ...workers.map(({ pid }) => pid)];
@@ -101,6 +105,7 @@ function judge(
   return {
     jobsPerSecond: ((work.jobs - lost) / tookMs) * 1_000,
     submitToStartMs: percentilesOf(Float64Array.from(waits)),
+    callMs: percentilesOf(submitted.tookMs).p50,
     lost,
     duplicates: runs - (work.jobs - lost),
   };

@@ -36,6 +36,8 @@ export interface SubmitOrder {
 /** Time at which each job's submit call began, by the machine's clock. Index 0 is job `first`. */
 export interface Submitted {
   at: Float64Array;
+  /** Duration of that call. */
+  tookMs: Float64Array;
 }
 
 /**
@@ -72,7 +74,7 @@ export function serveProducer<Settings>(
 
 /** Keeps `inFlight` calls going until all jobs are submitted; every caller is a loop of its own. */
 async function submitAll(producer: Producer, order: SubmitOrder): Promise<Submitted> {
-  const at = new Float64Array(order.count);
+  const [at, tookMs] = [new Float64Array(order.count), new Float64Array(order.count)];
   const payload = randomBytes(order.payload).toString('base64').slice(0, order.payload);
   const begunAt = machineNow();
   let next = 0;
@@ -88,8 +90,9 @@ async function submitAll(producer: Producer, order: SubmitOrder): Promise<Submit
       if (waitMs > 0) await systemClock.sleep(waitMs);
       at.fill(machineNow(), from, from + jobs.length);
       await producer.submit(jobs);
+      tookMs.fill(machineNow() - (at[from] ?? 0), from, from + jobs.length);
     }
   };
   await Promise.all(Array.from({ length: order.inFlight }, caller));
-  return { at };
+  return { at, tookMs };
 }

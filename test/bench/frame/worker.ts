@@ -30,7 +30,7 @@ export function serveWorker<Settings>(open: (settings: Settings, work: Work, tas
       const { application } = work;
       worker = await open(settings, work, (jobNumber, log) => {
         witness.ran(jobNumber);
-        return application && runOrder(application.runMs, log);
+        return application && runOrder(application.runMs, application.isAwaited ? () => undefined : log);
       });
     },
     distinct: () => witness.distinct,

@@ -1,28 +1,37 @@
-import { JobClient } from '../../../services/job-client/index.js';
+import type * as Library from '../../../services/job-client/index.js';
+import { packageRoot } from '../../../shared/package-root.js';
 import { type BenchJob, serveProducer } from '../frame/producer.js';
 import { limitKeyOf, type LtsSettings, nodeGroupOf } from './settings.js';
 
 /** Only this outcome means that the job is durable in the store of the scheduler. */
 const accepted = 'SUBMIT_OUTCOME_ACCEPTED';
 
-serveProducer(async ({ trackers, groups, keys, access }: LtsSettings, { application }, received) => {
-  // Has no FailStore, so a job that the tracker refuses makes the benchmark fail. The queue to it may be long.
-  const client = new JobClient({ trackers, submitTimeout: 60_000, nodeGroup: 'shop', ...(access && { access }) });
-  const getsResults = application !== undefined;
-  if (getsResults) client.onResult(({ task_id: task }) => received(Number(task)));
-  return {
-    getsResults,
-    async submit(jobs) {
-      const [first, ...others] = jobs.map((job) => toJob(job, groups, keys, getsResults));
-      if (first === undefined) return;
-      const results = others.length === 0 ? [await client.submit(first)] : await client.submitMany([first, ...others]);
-      const refused = results.find(({ outcome }) => outcome !== accepted);
-      if (refused !== undefined)
-        throw new Error(`a job was not accepted: ${refused.outcome} ${refused.reason ?? ''} ${refused.message ?? ''}`);
-    },
-    close: () => client.close(),
-  };
-});
+serveProducer(
+  async ({ trackers, root = packageRoot, groups, keys, access }: LtsSettings, { application }, received) => {
+    const { JobClient } = (await import(`${root}/dist/services/job-client/index.js`)) as typeof Library;
+    // Has no FailStore, so a job that the tracker refuses makes the benchmark fail. The queue to it may be long.
+    const client = new JobClient({ trackers, submitTimeout: 60_000, nodeGroup: 'shop', ...(access && { access }) });
+    const getsResults = application !== undefined;
+    const hasFeedback = getsResults && !application.isAwaited;
+    if (hasFeedback) client.onResult(({ task_id: task }) => received(Number(task)));
+    return {
+      getsResults,
+      async submit(jobs) {
+        const [first, ...others] = jobs.map((job) => toJob(job, groups, keys, hasFeedback));
+        if (first === undefined) return;
+        if (application?.isAwaited) return received(Number((await client.run(first)).job?.task_id));
+        const results =
+          others.length === 0 ? [await client.submit(first)] : await client.submitMany([first, ...others]);
+        const refused = results.find(({ outcome }) => outcome !== accepted);
+        if (refused !== undefined)
+          throw new Error(
+            `a job was not accepted: ${refused.outcome} ${refused.reason ?? ''} ${refused.message ?? ''}`,
+          );
+      },
+      close: () => client.close(),
+    };
+  },
+);
 
 const toJob = ({ number, payload }: BenchJob, groups: number, keys: number | undefined, needsResult: boolean) => ({
   task_id: String(number),

@@ -8,8 +8,9 @@ import { packageRoot } from '../../../shared/package-root.js';
 import { eventually } from '../../kit/eventually.js';
 import { OwnServer, serverFolder } from '../../kit/own-server.js';
 import { lastingPort } from '../../kit/ports.js';
-import { type Postgres, startPostgres } from '../../kit/postgres.js';
+import type { Postgres } from '../../kit/postgres.js';
 import { ZooKeeperServer } from '../../kit/zookeeper.js';
+import { type Place, startDistantPostgres, startRelay } from '../frame/relay.js';
 import type { RegistryName, StoreName } from '../options.js';
 
 /** Our trackers as users start them, with the servers that they need. */
@@ -31,8 +32,11 @@ export interface Trackers {
 }
 
 /** Trackers to start. */
-export interface TrackersOptions {
-  parent: string;
+export interface TrackersOptions extends Place {
+  /** Delay in each direction between the trackers and PostgreSQL, in milliseconds. */
+  storeDelay?: number;
+  /** A built checkout of another release, whose trackers are started. */
+  root?: string | undefined;
   store: StoreName;
   trackers: number;
   /** The registry of several trackers. Default: zookeeper. */
@@ -59,16 +63,23 @@ export interface Backing {
 }
 
 /** Starts what the store needs, and a registry when there are several trackers. */
-export async function startBacking({ parent, store, trackers, registry }: TrackersOptions): Promise<Backing> {
+export async function startBacking({
+  parent,
+  store,
+  trackers,
+  registry,
+  storeDelay = 0,
+}: TrackersOptions): Promise<Backing> {
   const undo: (() => Promise<void>)[] = [];
   const args: string[] = [];
   let postgres: Postgres | undefined;
   const stop = (): Promise<void> => undoAll(undo);
   try {
     if (store === 'postgres') {
-      const server = (postgres = await startPostgres({ parent }));
-      undo.push(() => server.stop());
-      args.push('--store', 'postgres', '--postgres-url', postgres.url);
+      const distant = await startDistantPostgres({ parent, delay: storeDelay });
+      postgres = distant.server;
+      undo.push(distant.stop);
+      args.push('--store', 'postgres', '--postgres-url', distant.url);
     }
     if (registry === 'postgres') args.push('--registry', 'postgres');
     else if (trackers > 1) {
@@ -107,17 +118,21 @@ export async function startTrackers(options: TrackersOptions): Promise<Trackers>
       const data = store === 'sqlite' ? ['--data-dir', join(own, 'tracker')] : [];
       const scraped = options.metrics === true ? `127.0.0.1:${await lastingPort()}` : undefined;
       if (scraped !== undefined) metrics.push(scraped);
-      const tracker = serviceOf('job-tracker', port, own, [
+      const relay = await startRelay(port, options.delay);
+      undo.push(relay.stop);
+      const args = [
+        ...['--advertise', `127.0.0.1:${relay.port}`],
         ...data,
         ...backing.args,
         ...secured,
         ...(scraped === undefined ? [] : ['--metrics-listen', scraped]),
         ...(options.args ?? []),
-      ]);
+      ];
+      const tracker = serviceOf('job-tracker', port, own, args, options.root);
       undo.push(() => tracker.stop());
       servers.push(tracker);
       await tracker.ready(() => reachable(port));
-      addresses.push(`127.0.0.1:${port}`);
+      addresses.push(`127.0.0.1:${relay.port}`);
     }
     const admin = access === undefined ? {} : { access: join(access, 'admin') };
     await allOwn(addresses, admin);
@@ -129,11 +144,17 @@ export async function startTrackers(options: TrackersOptions): Promise<Trackers>
 }
 
 /** Starts one of our services as users do. */
-export function serviceOf(name: string, port: number, folder: string, args: readonly string[]): OwnServer {
+export function serviceOf(
+  name: string,
+  port: number,
+  folder: string,
+  args: readonly string[],
+  root: string = packageRoot,
+): OwnServer {
   return new OwnServer({
     name,
     command: process.execPath,
-    args: [join(packageRoot, 'dist/services/cli/main.js'), name, '--listen', `127.0.0.1:${port}`, ...args],
+    args: [join(root, 'dist/services/cli/main.js'), name, '--listen', `127.0.0.1:${port}`, ...args],
     folder,
     stopSignal: 'SIGTERM',
   });

@@ -2,6 +2,8 @@
 export interface LtsSettings {
   /** host:port of the JobTrackers. */
   trackers: string[];
+  /** A built checkout of another release, whose libraries are measured. */
+  root?: string | undefined;
   /** Folder for the FailStores of the workers. */
   folder: string;
   /** Folder with certificates and token. Undefined with plain text. */

@@ -1,11 +1,14 @@
 import { dirname, join } from 'node:path';
-import { TaskTracker } from '../../../services/task-tracker/index.js';
+// The scenario backlog must not measure the loading of the library.
+import * as own from '../../../services/task-tracker/index.js';
 import { serveWorker } from '../frame/worker.js';
 import { Queues } from './queues.js';
 import { type LtsSettings, nodeGroupOf } from './settings.js';
 
 serveWorker(
-  async ({ trackers, folder, groups, workThreads, parked, access }: LtsSettings, { workers: shape }, task) => {
+  async ({ trackers, root, folder, groups, workThreads, parked, access }: LtsSettings, { workers: shape }, task) => {
+    const { TaskTracker } =
+      root === undefined ? own : ((await import(`${root}/dist/services/task-tracker/index.js`)) as typeof own);
     const queues = new Queues(trackers, access && join(dirname(access), 'admin'));
     const workers = Array.from(
       { length: shape?.perProcess ?? groups },

@@ -1,15 +1,18 @@
-import { Queue, QueueEvents } from 'bullmq';
 import { serveProducer } from '../frame/producer.js';
-import { type BullmqPayload, type BullmqSettings, queueName } from './bullmq-settings.js';
+import { type BullmqPayload, type BullmqSettings, libraryFor, queueName } from './bullmq-settings.js';
 
-serveProducer(async ({ host, port }: BullmqSettings, { application }, received) => {
+serveProducer(async ({ server }: BullmqSettings, { application }, received) => {
+  const { Queue, QueueEvents } = await libraryFor(server);
+  const connection = { ...server, maxRetriesPerRequest: null };
   const queue = new Queue<BullmqPayload>(queueName, {
-    connection: { host, port },
+    connection,
     // The log of a job is removed with it.
     defaultJobOptions: { removeOnComplete: application === undefined, removeOnFail: true },
   });
-  const events = application && new QueueEvents(queueName, { connection: { host, port, maxRetriesPerRequest: null } });
-  events?.on('completed', ({ returnvalue }) => received(Number(returnvalue)));
+  const events = application && 'host' in server ? new QueueEvents(queueName, { connection }) : undefined;
+  // Each caller who waits adds a listener.
+  if (application?.isAwaited) queue.setMaxListeners(0);
+  else events?.on('completed', ({ returnvalue }) => received(Number(returnvalue)));
   await Promise.all([queue.waitUntilReady(), events?.waitUntilReady()]);
   return {
     getsResults: events !== undefined,
@@ -19,7 +22,9 @@ serveProducer(async ({ host, port }: BullmqSettings, { application }, received) 
         data: { number, data: payload },
       }));
       if (first === undefined) return;
-      if (others.length === 0) await queue.add(first.name, first.data);
+      if (events && application?.isAwaited)
+        received(Number(await (await queue.add(first.name, first.data)).waitUntilFinished(events)));
+      else if (others.length === 0) await queue.add(first.name, first.data);
       else await queue.addBulk([first, ...others]);
     },
     close: async () => void (await Promise.all([queue.close(), events?.close()])),

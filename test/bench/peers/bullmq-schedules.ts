@@ -30,15 +30,15 @@ async function load(count: number): Promise<number> {
 }
 
 serve({
-  async open({ host, port, concurrency }: BullmqSettings) {
-    queue = new Queue(queueName, { connection: { host, port } });
+  async open({ server, concurrency }: BullmqSettings) {
+    queue = new Queue(queueName, { connection: { ...server, maxRetriesPerRequest: null } });
     worker = new Worker<{ number: number }>(
       queueName,
       // The id of a scheduled job ends with its time.
       async ({ data, id }) => {
         record.add(data.number, Number(id?.slice(id.lastIndexOf(':') + 1)), systemClock.now());
       },
-      { connection: { host, port, maxRetriesPerRequest: null }, concurrency },
+      { connection: { ...server, maxRetriesPerRequest: null }, concurrency },
     );
     await queue.waitUntilReady();
     await worker.waitUntilReady();

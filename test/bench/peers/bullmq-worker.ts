@@ -1,8 +1,9 @@
-import { type Job, Worker } from 'bullmq';
+import type { Job } from 'bullmq';
 import { serveWorker } from '../frame/worker.js';
-import { type BullmqPayload, type BullmqSettings, queueName } from './bullmq-settings.js';
+import { type BullmqPayload, type BullmqSettings, libraryFor, queueName } from './bullmq-settings.js';
 
-serveWorker(async ({ host, port, concurrency }: BullmqSettings, { workers: shape }, task) => {
+serveWorker(async ({ server, concurrency }: BullmqSettings, { workers: shape }, task) => {
+  const { Worker } = await libraryFor(server);
   let started = 0;
   let ended = 0;
   let wake: (() => void) | undefined;
@@ -12,7 +13,7 @@ serveWorker(async ({ host, port, concurrency }: BullmqSettings, { workers: shape
     // The event of a completed job names it only by this value.
     return running?.then(() => job.data.number);
   };
-  const options = { connection: { host, port, maxRetriesPerRequest: null }, concurrency: shape?.slots ?? concurrency };
+  const options = { connection: { ...server, maxRetriesPerRequest: null }, concurrency: shape?.slots ?? concurrency };
   const workers = Array.from({ length: shape?.perProcess ?? 1 }, () =>
     new Worker<BullmqPayload>(queueName, run, options).on('completed', () => {
       ended += 1;

@@ -1,7 +1,9 @@
+import { BadArguments } from '../../kit/read-arguments.js';
 import type { Contender } from '../contender.js';
-import { bullmq } from '../contenders/bullmq.js';
+import { bullmq, bullmqOnPostgres } from '../contenders/bullmq.js';
 import { defaultGraphile, documentedGraphile, largeQueueGraphile } from '../contenders/graphile.js';
 import { lts } from '../contenders/lts.js';
+import { pgBoss } from '../contenders/pg-boss.js';
 import { measureFdatasync, storeParent } from '../frame/disk.js';
 import type { Options } from '../options.js';
 import { type Report, roundMs, table } from '../report.js';
@@ -13,13 +15,18 @@ import type { Scenario } from './scenario.js';
 export async function compare(scenario: Scenario, options: Options): Promise<Report> {
   const parent = storeParent();
   const fdatasyncMs = measureFdatasync(parent);
-  const rivals = options.peers ? rivalsOf(options, parent) : [];
+  const rivals = options.peers ? rivalsOf(options, parent).filter(({ name }) => name.startsWith(options.peer)) : [];
+  if (options.peers && rivals.length === 0) throw new BadArguments(`no peer's name begins with "${options.peer}"`);
   const [ours, ...peers] = await alternate(
     [
       lts({ ...options, parent }),
-      ...(options.monitored ? [lts({ ...options, parent, withMonitoring: true })] : []),
-      ...(options.access ? [lts({ ...options, parent, secured: true })] : []),
+      ...(options.monitored ? [lts({ ...options, parent, withMonitoring: true, variant: 'monitored' })] : []),
+      ...(options.access ? [lts({ ...options, parent, secured: true, variant: 'TLS and tokens' })] : []),
+      ...(options.release ? [lts({ ...options, parent, root: options.release, variant: 'other release' })] : []),
       ...rivals,
+      ...(options.delay + options.storeDelay > 0
+        ? [lts({ ...options, parent, delay: 0, storeDelay: 0, variant: 'no delay' })]
+        : []),
     ],
     (contender) => scenario.work(options, contender),
     options.rounds,
@@ -43,20 +50,23 @@ export async function compare(scenario: Scenario, options: Options): Promise<Rep
 }
 
 /** The fastest peer has its turn right after ours, because the speed of a shared machine drifts. */
-function rivalsOf({ scenario, allPeers }: Options, parent: string): Contender[] {
-  const [large, documented, synced] = [largeQueueGraphile(parent), documentedGraphile(parent), bullmq(parent, true)];
+function rivalsOf({ scenario, allPeers, store, delay }: Options, parent: string): Contender[] {
+  const place = { parent, delay };
+  const [large, documented, synced] = [largeQueueGraphile(place), documentedGraphile(place), bullmq(place, true)];
+  if (scenario === 'results') return allPeers ? [synced, bullmq(place, false)] : [synced];
   const isSmallWork = scenario === 'application' || scenario === 'workers';
   const usual = isSmallWork ? [synced, documented] : [large, documented, synced];
-  return allPeers ? [...usual, ...(isSmallWork ? [large] : []), defaultGraphile(parent), bullmq(parent, false)] : usual;
+  if (scenario === 'application' && store === 'postgres') usual.push(pgBoss(place), bullmqOnPostgres(place));
+  return allPeers ? [...usual, ...(isSmallWork ? [large] : []), defaultGraphile(place), bullmq(place, false)] : usual;
 }
 
 function describe(
-  { scenario, store, trackers, groups, jobs, batch, payload, rounds, rate }: Options,
+  { scenario, store, trackers, groups, jobs, batch, payload, rounds, rate, warmUp, delay, storeDelay }: Options,
   fdatasyncMs: number,
 ): string {
   const how =
     scenario === 'latency' ? 'one at a time' : `${whole(batch)} a call${rate ? `, ${whole(rate)} a second` : ''}`;
-  const where = `${store}, trackers ${trackers}, groups ${groups}`;
+  const where = `${store}, trackers ${trackers}, groups ${groups}, delay ${delay} ms, to the store ${storeDelay} ms, warm-up ${whole(scenario === 'backlog' ? 0 : warmUp)}`;
   return `${scenario}: ${where}; ${whole(jobs)} jobs, ${how}, ${whole(payload)} bytes of payload; medians of ${rounds} rounds; fdatasync ${decimals(fdatasyncMs)} ms`;
 }
 

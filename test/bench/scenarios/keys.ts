@@ -7,7 +7,7 @@ import type { Options } from '../options.js';
 import { ParkedKeys } from '../ours/parked-keys.js';
 import type { Trackers } from '../ours/servers.js';
 import { type Report, roundMs, table } from '../report.js';
-import { ratio, whole } from './numbers.js';
+import { ratio, ratioRange, whole } from './numbers.js';
 
 const measuredKeys = 1_000;
 const keyMaxRunning = 4;
@@ -38,6 +38,8 @@ interface Stage {
 interface Figures extends Pick<Measurement, 'jobsPerSecond' | 'processorUs' | 'lost' | 'duplicates'> {
   load: Load;
   rssMb: number;
+  /** Jobs a second in each round. */
+  rates: number[];
 }
 
 function loadsOf({ beside, payload }: Options): Load[] {
@@ -129,16 +131,17 @@ function figuresOf({ load, rounds, maxRssMb }: Stage): Figures {
     lost: rounds.reduce((sum, each) => sum + each.lost, 0),
     duplicates: rounds.reduce((sum, each) => sum + each.duplicates, 0),
     rssMb: maxRssMb(),
+    rates: rounds.map((each) => each.jobsPerSecond),
   };
 }
 
 function report({ store, keyedJobs, beside, rounds }: Options, all: Figures[], starts: number): Report {
   const rateOf = (name: string): number => all.find(({ load }) => load.name === name)?.jobsPerSecond ?? Number.NaN;
   const [plain, keyed] = [rateOf('plain'), rateOf('many_keys')];
-  const row = ({ load, jobsPerSecond, processorUs, rssMb }: Figures): string[] => [
+  const row = ({ load, jobsPerSecond, processorUs, rssMb, rates }: Figures): string[] => [
     load.title,
     whole(jobsPerSecond),
-    ratio(jobsPerSecond, plain),
+    ratioRange(rates, all[0]?.rates ?? []),
     load.park === undefined ? '' : ratio(keyed, jobsPerSecond),
     whole(processorUs),
     whole(rssMb),

@@ -1,6 +1,7 @@
 import { idleWarmUp } from '../frame/measure.js';
 import type { Scenario } from './scenario.js';
-import { decimals, ratio, whole } from './numbers.js';
+import { decimals, whole } from './numbers.js';
+import { ratioOf } from './rounds.js';
 
 /**
  * Measures how long an idle system takes from the submit call to the start of the runner. Each job is submitted a short
@@ -28,8 +29,8 @@ export const latency: Scenario = {
     decimals(standing.submitToStartMs.p50),
     decimals(standing.submitToStartMs.p99),
     standing.rounds.map((round) => decimals(round.submitToStartMs.p50)).join('  '),
-    standing === ours ? '' : ratio(standing.submitToStartMs.p50, ours.submitToStartMs.p50),
-    standing === ours ? '' : ratio(standing.submitToStartMs.p99, ours.submitToStartMs.p99),
+    ratioOf(standing, ours, (round) => round.submitToStartMs.p50),
+    ratioOf(standing, ours, (round) => round.submitToStartMs.p99),
     whole(standing.lost),
     whole(standing.duplicates),
   ],

@@ -1,5 +1,6 @@
 /** Loads that are less friendly than jobs in bulk. */
-import { decimals, ratio, whole } from './numbers.js';
+import { decimals, whole } from './numbers.js';
+import { ratioOf } from './rounds.js';
 import type { Scenario } from './scenario.js';
 
 const table: Omit<Scenario, 'work'> = {
@@ -17,9 +18,9 @@ const table: Omit<Scenario, 'work'> = {
   row: (standing, ours) => [
     whole(standing.jobsPerSecond),
     standing.rounds.map((round) => whole(round.jobsPerSecond)).join('  '),
-    standing === ours ? '' : ratio(ours.jobsPerSecond, standing.jobsPerSecond),
+    ratioOf(ours, standing, (round) => round.jobsPerSecond),
     whole(standing.processorUs),
-    standing === ours ? '' : ratio(ours.processorUs, standing.processorUs),
+    ratioOf(ours, standing, (round) => round.processorUs),
     decimals(standing.submitToStartMs.p50),
     whole(standing.lost),
     whole(standing.duplicates),
@@ -33,12 +34,12 @@ const table: Omit<Scenario, 'work'> = {
  */
 export const application: Scenario = {
   ...table,
-  work: ({ jobs, payload, rate }, { isSlowAtSingleJobs }) => {
-    const count = isSlowAtSingleJobs && rate === undefined ? Math.ceil(jobs / 5) : jobs;
+  work: ({ jobs, payload, rate, warmUp }, { isSlowAtSingleJobs }) => {
+    const share = isSlowAtSingleJobs ? 1 / 8 : 1;
     return {
       scenario: 'throughput',
-      jobs: count,
-      warmUp: Math.ceil(count / 3),
+      jobs: rate === undefined ? Math.ceil(jobs * share) : jobs,
+      warmUp: Math.ceil(warmUp * share),
       batch: 1,
       inFlight: 64,
       payload,
@@ -47,6 +48,28 @@ export const application: Scenario = {
       application: { runMs: 10 },
     };
   },
+};
+
+/** Each caller submits a job of 10 ms and waits for its result. One worker has 100 slots. */
+export const results: Scenario = {
+  headings: ['callers', 'submit to result p50 ms', 'ours is', ...table.headings],
+  row: (standing, ours) => [
+    whole(standing.work.inFlight),
+    decimals(standing.callMs),
+    ratioOf(ours, standing, (round) => round.callMs),
+    ...table.row(standing, ours),
+  ],
+  work: ({ jobs, payload, warmUp, inFlight = 1_000 }) => ({
+    scenario: 'throughput',
+    jobs,
+    warmUp,
+    warmUpInFlight: Math.max(inFlight, 64),
+    batch: 1,
+    inFlight,
+    payload,
+    workers: { processes: 1, perProcess: 1, slots: 100 },
+    application: { runMs: 10, isAwaited: true },
+  }),
 };
 
 /** All jobs are queued before the worker starts. The time is from its start to the last durable end. */
@@ -65,10 +88,10 @@ export const backlog: Scenario = {
 /** Jobs in bulk for 500 workers of two slots, in two processes. */
 export const manyWorkers: Scenario = {
   ...table,
-  work: ({ jobs, payload }, { fastestInFlight: inFlight }) => ({
+  work: ({ jobs, payload, warmUp }, { fastestInFlight: inFlight }) => ({
     scenario: 'throughput',
     jobs,
-    warmUp: Math.ceil(jobs / 10),
+    warmUp,
     batch: 100,
     inFlight,
     payload,

@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
 import type { Contender, Measurement, Work } from '../contender.js';
-import { alternate } from './rounds.js';
+import { alternate, ratioOf } from './rounds.js';
 
 const work: Work = { scenario: 'throughput', jobs: 1, warmUp: 0, batch: 1, inFlight: 1, payload: 0 };
 const measurement = (jobsPerSecond: number, lost = 0): Measurement => ({
   jobsPerSecond,
   submitToStartMs: { p50: 1, p99: 2 },
+  callMs: 1,
   lost,
   duplicates: 0,
   wrongResults: 0,
@@ -40,6 +41,8 @@ test('contenders take turns, and medians and sums are over their own rounds', as
   const oneRound = ['start a', 'stop a', 'start b', 'stop b'];
   expect(events).toEqual([...oneRound, ...oneRound, ...oneRound]);
   expect(standings[0]).toMatchObject({ name: 'a', jobsPerSecond: 20, lost: 3 });
+  const [ours, peer] = standings;
+  expect(ours && peer && ratioOf(ours, peer, (round) => round.jobsPerSecond)).toBe('20.00 x (10.00 to 30.00)');
 });
 
 test('a contender that fails is stopped all the same', async () => {

@@ -1,5 +1,6 @@
 import type { Contender, Measurement, Percentiles, Work } from '../contender.js';
 import { median } from '../frame/statistics.js';
+import { ratioRange } from './numbers.js';
 
 /** Results of one contender over all rounds: medians of the figures, sums of the faults. */
 export interface Standing {
@@ -9,6 +10,7 @@ export interface Standing {
   rounds: Measurement[];
   jobsPerSecond: number;
   submitToStartMs: Percentiles;
+  callMs: number;
   lost: number;
   duplicates: number;
   wrongResults: number;
@@ -40,6 +42,15 @@ export async function alternate(
   return measured.map(({ contender, work, results }) => standing(contender.name, work, results));
 }
 
+/** Returns the median and the range of the ratios within each round. Empty for a contender against itself. */
+export function ratioOf(
+  above: Pick<Standing, 'rounds'>,
+  below: Pick<Standing, 'rounds'>,
+  figure: (round: Measurement) => number,
+): string {
+  return above === below ? '' : ratioRange(above.rounds.map(figure), below.rounds.map(figure));
+}
+
 async function turn(contender: Contender, work: Work): Promise<Measurement> {
   try {
     await contender.start();
@@ -62,6 +73,7 @@ function standing(name: string, work: Work, rounds: Measurement[]): Standing {
       p50: middle((round) => round.submitToStartMs.p50),
       p99: middle((round) => round.submitToStartMs.p99),
     },
+    callMs: middle((round) => round.callMs),
     lost: sum((round) => round.lost),
     duplicates: sum((round) => round.duplicates),
     wrongResults: sum((round) => round.wrongResults),

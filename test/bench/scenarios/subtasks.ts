@@ -40,7 +40,7 @@ export function subtasks(options: Options): Promise<Report> {
 }
 
 async function onStage(options: Options, work: (stage: Stage) => Promise<Report>): Promise<Report> {
-  const trackers = await startTrackers({ parent: storeParent(), store: options.store, trackers: 1 });
+  const trackers = await startTrackers({ ...options, parent: storeParent() });
   const stage = new Stage(trackers, options);
   try {
     await stage.online();

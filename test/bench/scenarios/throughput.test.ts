@@ -18,8 +18,8 @@ test('each contender has its own calls in flight unless they are given or each c
   expect(workWith('--batch', '1').inFlight).toBe(64);
 });
 
-test('a tenth of the jobs warms up, at most 10,000', () => {
-  expect(workWith('--jobs', '5000').warmUp).toBe(500);
-  expect(workWith().warmUp).toBe(10_000);
-  expect(workWith('--jobs', '1000000').warmUp).toBe(10_000);
+test('as many jobs warm up as are measured, at most 30,000', () => {
+  expect(workWith('--jobs', '5000').warmUp).toBe(5_000);
+  expect(workWith().warmUp).toBe(30_000);
+  expect(workWith('--warm-up', '0').warmUp).toBe(0);
 });

@@ -1,5 +1,6 @@
 import type { Scenario } from './scenario.js';
-import { decimals, ratio, whole } from './numbers.js';
+import { decimals, whole } from './numbers.js';
+import { ratioOf } from './rounds.js';
 
 /**
  * Measures how many jobs a second are submitted, acked, run and durably ended. The time is from the first submit call
@@ -7,13 +8,13 @@ import { decimals, ratio, whole } from './numbers.js';
  * which it is fastest, unless the user sets one. All contenders run code that has to warm up.
  */
 export const throughput: Scenario = {
-  work: ({ jobs, batch, inFlight, payload }, { fastestInFlight }) => ({
+  work: ({ jobs, batch, inFlight, payload, warmUp }, { fastestInFlight }) => ({
     scenario: 'throughput',
     jobs,
     batch,
     inFlight: inFlight ?? fastestInFlight,
     payload,
-    warmUp: Math.min(10_000, Math.ceil(jobs / 10)),
+    warmUp,
   }),
   headings: [
     'calls in flight',
@@ -29,7 +30,7 @@ export const throughput: Scenario = {
     whole(standing.work.inFlight),
     whole(standing.jobsPerSecond),
     standing.rounds.map((round) => whole(round.jobsPerSecond)).join('  '),
-    standing === ours ? '' : ratio(ours.jobsPerSecond, standing.jobsPerSecond),
+    ratioOf(ours, standing, (round) => round.jobsPerSecond),
     decimals(standing.submitToStartMs.p50),
     decimals(standing.submitToStartMs.p99),
     whole(standing.lost),

@@ -32,7 +32,7 @@ export async function timersOfPeers(minutes: number): Promise<Record<string, Pee
   const bullmq = await watch(
     redis,
     new URL('../peers/bullmq-schedules.js', import.meta.url),
-    { host: redis.host, port: redis.port, concurrency: 100 } satisfies BullmqSettings,
+    { server: { host: redis.host, port: redis.port }, concurrency: 100 } satisfies BullmqSettings,
     minutes,
   );
   const postgres = await startPostgres({ parent });

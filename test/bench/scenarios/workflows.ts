@@ -23,7 +23,7 @@ const betweenMs = 5;
  * job. Both come in turns.
  */
 export async function workflows(options: Options): Promise<Report> {
-  const trackers = await startTrackers({ parent: storeParent(), store: options.store, trackers: options.trackers });
+  const trackers = await startTrackers({ ...options, parent: storeParent() });
   const workers = [group, group, elsewhere].map((each, number) => startStepWorker(trackers.addresses, each, number));
   const client = new JobClient({ trackers: trackers.addresses });
   const plain: number[] = [];

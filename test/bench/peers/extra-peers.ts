@@ -1,0 +1,19 @@
+/* Peers that are no dependencies of the project: pg-boss asks for Node.js 22, and BullMQ is there in another version. */
+import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { packageRoot } from '../../../shared/package-root.js';
+
+const packages = ['bullmq@6.9.0', 'pg-boss@12.40.0'];
+const folder = join(packageRoot, 'node_modules/.cache', packages.join('-'));
+
+export function installExtraPeers(): void {
+  if (existsSync(join(folder, 'package-lock.json'))) return;
+  const options = ['--prefix', folder, '--ignore-scripts', '--no-audit', '--no-fund'];
+  execFileSync('npm', ['install', ...options, ...packages], { stdio: ['ignore', 2, 2] });
+}
+
+export function importExtraPeer(name: string): Promise<unknown> {
+  return import(createRequire(join(folder, 'package.json')).resolve(name));
+}
