@@ -27,6 +27,8 @@ export function openOutsideClient({ host, port, peer, tunnel, plainText, tls }: 
   const own = plainText ? credentials.createInsecure() : secure();
   return new Client(`${isV6 ? 'ipv6' : 'ipv4'}:${places.join(',')}`, tunnel ? new Tunnelled(own, tunnel) : own, {
     ...ownConnectionOptions,
+    // By default, servers in other languages end a call whose client pings more often than every five minutes.
+    'grpc.keepalive_time_ms': 6 * 60_000,
     'grpc.default_authority': formatAddress({ host, port }),
     ...(plainText ? {} : { 'grpc.ssl_target_name_override': host }),
   });
