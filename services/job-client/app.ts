@@ -61,7 +61,7 @@ export async function startJobClient(
   const registry = given ?? own;
   const access = openAccess(config);
   const deps = openDeps(config, registry, log, clock);
-  const server = createServer();
+  const server = createServer(log);
   const reports = new GatewayReports(deps);
   const serving = serve(server, { ...deps, reports }, config, log, access?.tokens);
   const port = await serveAt(config, server, access?.credentials, log).catch(async (error: unknown) => {

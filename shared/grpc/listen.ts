@@ -2,16 +2,19 @@ import { createServer as createNetServer } from 'node:net';
 import { logVerbosity, Server, ServerCredentials, setLogVerbosity } from '@grpc/grpc-js';
 import type { Address } from '../config/address.js';
 import { LtsError } from '../errors/lts-error.js';
-import type { Logger } from '../log/logger.js';
+import { type Logger, silentLogger } from '../log/logger.js';
 import { type Clock, systemClock } from '../time/clock.js';
 import { serverOptions } from './options.js';
 import { listenForBoth, stopAccepting } from './plain-text.js';
+import { widenWindows } from './server-windows.js';
 
 /** A server with the options that every server here has. */
-export function createServer(): Server {
+export function createServer(log: Logger = silentLogger): Server {
   // Silences the library's own output, because its errors are reported with our messages.
   setLogVerbosity(logVerbosity.NONE);
-  return new Server(serverOptions);
+  const server = new Server(serverOptions);
+  widenWindows(server, log);
+  return server;
 }
 
 /** Whether only this machine can reach the host. */

@@ -3,9 +3,13 @@ import type { ChannelOptions } from '@grpc/grpc-js';
 /** Largest message in either direction: a batch of 4 MiB and its envelope. */
 export const maxMessageBytes = 4 * 1024 * 1024 + 64 * 1024;
 
+/** Flow-control window of each stream and connection. HTTP/2's default allows only 64 KiB for each round trip. */
+export const windowBytes: number = 1024 * 1024;
+
 const keepalive: ChannelOptions = {
-  'grpc.keepalive_time_ms': 10_000,
-  'grpc.keepalive_timeout_ms': 5_000,
+  'grpc.keepalive_time_ms': 5_000,
+  // A ping may wait behind a full window, which takes 8.4 s at 1 Mbit/s.
+  'grpc.keepalive_timeout_ms': 10_000,
   'grpc.keepalive_permit_without_calls': 1,
   'grpc.max_receive_message_length': maxMessageBytes,
   'grpc.max_send_message_length': maxMessageBytes,
@@ -21,6 +25,7 @@ export const serverOptions: ChannelOptions = {
 /** Options of every client: no hidden retries (ours carry ids), no proxy, dead peers are noticed. */
 export const clientOptions: ChannelOptions = {
   ...keepalive,
+  'grpc-node.flow_control_window': windowBytes,
   // Disables the unused statistics per message. Servers keep them, because otherwise forceShutdown closes no
   // connection.
   'grpc.enable_channelz': 0,
@@ -42,3 +47,6 @@ export const ownConnectionOptions: ChannelOptions = { ...clientOptions, 'grpc.us
 
 /** Timeout for the first frame of a stream, in milliseconds. Then the stream is closed. */
 export const helloTimeoutMs = 10_000;
+
+/** Maximum number of runs in a request of WatchEnds. */
+export const maxRunsPerFrame = 1_000;

@@ -76,6 +76,15 @@ export class SubmitStreams {
   #serve(call: Call, handle: Handle): void {
     let unanswered = 0;
     let isEnding = false;
+    let isPaused = false;
+    // A client that reads no replies must not fill the memory with them.
+    const regulate = (): void => {
+      if (isPaused === (unanswered >= maxConcurrentBatches || call.writableLength >= maxConcurrentBatches)) return;
+      isPaused = !isPaused;
+      if (isPaused) call.pause();
+      else call.resume();
+    };
+    call.on('drain', regulate);
     const end = (): void => {
       isEnding = true;
       if (unanswered > 0) return;
@@ -87,7 +96,8 @@ export class SubmitStreams {
     // Earlier headers would keep a proxy from answering an oversized first batch with 413.
     call.once('data', () => call.sendMetadata(new Metadata()));
     call.on('data', (batch: Batch) => {
-      if (++unanswered === maxConcurrentBatches) call.pause();
+      unanswered++;
+      regulate();
       const single = {
         request: batch,
         metadata: call.metadata,
@@ -95,10 +105,11 @@ export class SubmitStreams {
         getPeer: () => call.getPeer(),
       };
       handle(single as unknown as ServerUnaryCall<Batch, SubmitStreamResponse>, (error, reply) => {
-        if (unanswered-- === maxConcurrentBatches) call.resume();
+        unanswered--;
         // If the reply cannot be sent any more, the client sees an unknown outcome.
         if (!call.cancelled)
           call.write(error ? { number: batch.number, error: toSubmitError(error) } : (reply as SubmitStreamResponse));
+        regulate();
         if (isEnding) end();
       });
     });

@@ -11,6 +11,8 @@ export const events = {
   'process.failed': 'The service cannot continue; it exits non-zero.',
   'hook.failed': 'The `stop` hook of the runners has failed or not ended within 10 s.',
   'self.failed': 'The service cannot answer `lts node check --self`; it continues to work.',
+  'rpc.small_window':
+    'The installed @grpc/grpc-js does not let the server raise its flow-control windows, so large submits are slower over a network. Install version 1.14.',
   'rpc.failed': 'A handler failed unexpectedly; the caller received the correlation id.',
   'access.plain_text':
     'Callers still use plain text on a port that accepts it beside TLS (`--accept-plain-text`). Logged every minute while there are any.',

@@ -18,6 +18,9 @@ export class TcpProxy {
   readonly #pairs = new Set<Pair>();
   #mode: 'pass' | 'refuse' | 'blackhole' = 'pass';
   #delayMs = 0;
+  #bytesPerSecond = Infinity;
+  /** Resolves when a throttled direction has sent all that it has got. */
+  readonly #sent = { up: Promise.resolve(), down: Promise.resolve() };
   #swallow: { direction: Direction; when: (bytes: Buffer) => boolean } | undefined;
   #cutAfter: { direction: Direction; left: number } | undefined;
   /** Called with all data before any fault affects them. */
@@ -86,6 +89,11 @@ export class TcpProxy {
     for (const { client } of this.#pairs) client.end();
   }
 
+  /** Limits the rate of each direction, behind a buffer of any size. */
+  throttle(bytesPerSecond: number): void {
+    this.#bytesPerSecond = bytesPerSecond;
+  }
+
   /** Delays all data in both directions. */
   delay(delayMs: number): void {
     this.#delayMs = delayMs;
@@ -141,6 +149,11 @@ export class TcpProxy {
   #pass(pair: Pair, direction: Direction, bytes: Buffer): void {
     if (this.#mode === 'blackhole') return;
     this.tap?.(direction, bytes);
+    const takesMs = (1_000 * bytes.length) / this.#bytesPerSecond;
+    if (takesMs > 0)
+      return void (this.#sent[direction] = this.#sent[direction]
+        .then(() => new Promise((resolve) => setTimeout(resolve, takesMs)))
+        .then(() => this.#write(pair, direction, bytes)));
     if (this.#delayMs > 0) return void setTimeout(() => this.#write(pair, direction, bytes), this.#delayMs);
     this.#write(pair, direction, bytes);
   }

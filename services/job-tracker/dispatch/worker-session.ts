@@ -33,7 +33,7 @@ export interface SessionStream {
 }
 
 /** Size at which a frame of tasks ends. The last task may exceed it. */
-const frameBytes = 1024 * 1024;
+const frameBytes = 256 * 1024;
 /** Maximum bytes of tasks on their way to one stream. Beyond it no more tasks are started for the session. */
 const maxHeldBytes = 16 * 1024 * 1024;
 /** Maximum unsettled results and unwritten replies of a worker. Beyond it the tracker stops reading from the worker. */

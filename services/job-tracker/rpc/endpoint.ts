@@ -20,7 +20,7 @@ const callsTimeoutMs = 500;
 
 /** Returns the endpoint at the listen address. */
 export function portEndpoint(settings: ListenSettings, log: Logger, clock: Clock): Endpoint {
-  const server = createServer();
+  const server = createServer(log);
   const { host, port } = settings.listen;
   return {
     server,

@@ -77,6 +77,7 @@ export class WorkSession {
   #first: WorkRequest[];
   #pongNonce: number | undefined;
   #heardAt: number;
+  #pongedAt = Infinity;
   #silenceMs = welcomeTimeoutMs;
   #watch: Timer;
 
@@ -141,6 +142,7 @@ export class WorkSession {
     if (this.#pongNonce !== undefined) {
       const pong = { nonce: this.#pongNonce, ...this.#host.pong() };
       this.#pongNonce = undefined;
+      this.#pongedAt = this.#clock.monotonic();
       return { pong };
     }
     return this.owned ? this.#host.nextFrame(this) : undefined;
@@ -150,6 +152,8 @@ export class WorkSession {
     if (this.closed) return;
     this.#heardAt = this.#clock.monotonic();
     this.#dispatch(frame);
+    // On a slow link, the ping waits behind the tasks.
+    if (frame.tasks && this.#heardAt - this.#pongedAt > this.#silenceMs / 3) this.#pongNonce ??= 0;
     this.pump();
   }
 
@@ -167,6 +171,7 @@ export class WorkSession {
     else if (frame.welcome) {
       this.joinsGrants = frame.welcome.grants_in_results;
       this.holdsWaits = frame.welcome.holds_waits;
+      this.#pongedAt = this.#heardAt;
       this.#silenceMs = Math.max(frame.welcome.ping_interval * 3, 1_000);
       this.#watch.cancel();
       this.#watch = this.#watchSilence();
