@@ -83,7 +83,7 @@ export class Target {
     request: RequestOf<Name>,
     own?: Client,
   ): Promise<ResponseOf<Name>> {
-    const deadline = this.#clock.now() + this.#timeoutMs;
+    const deadline = this.#clock.now() + this.#timeoutMs + ((request as { wait?: number }).wait ?? 0);
     const waitsUntil = this.#clock.now() + Math.min(ownerTimeoutMs, this.#timeoutMs / 2);
     for (let address = first, hop = 1; ;) {
       try {

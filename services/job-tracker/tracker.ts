@@ -70,7 +70,18 @@ export class Tracker {
     });
     const { directory, delivery, clientMasters, dueTimer, scheduler, runParts, dispatcher, problems, alerts } =
       this.deps;
-    this.#listeners = [directory, delivery, clientMasters, dueTimer, scheduler, runParts, dispatcher, problems, alerts];
+    this.#listeners = [
+      directory,
+      delivery,
+      clientMasters,
+      dueTimer,
+      scheduler,
+      runParts,
+      dispatcher,
+      problems,
+      alerts,
+      this.deps.runEnds,
+    ];
   }
 
   /** Joins the election as this member. */
@@ -168,6 +179,7 @@ export class Tracker {
     this.deps.ownership.drain();
     this.deps.dispatcher.stop();
     this.deps.submitStreams.endAll();
+    this.deps.endStreams.endAll();
     for (const { session } of this.deps.directory.all()) session?.drain('');
   }
 
@@ -231,6 +243,7 @@ export class Tracker {
     this.deps.pollers.sweep();
     this.deps.coordinators.sweep();
     this.deps.logs.sweep();
+    this.deps.runEnds.sweep();
     delivery.sweep();
     repair.tick();
     void this.deps.oldestReady.refresh();

@@ -41,6 +41,9 @@ import type { OwnershipEvents } from './lead/ownership-ports.js';
 import { RewindWatch } from './lead/rewind-watch.js';
 import { LogThrottle } from '../../shared/log/log-throttle.js';
 import { Backlog } from './queue/backlog.js';
+import { roomForKey } from './dispatch/room-for-key.js';
+import { RunEnds } from './status/run-ends.js';
+import { EndStreams } from '../../shared/grpc/end-streams.js';
 import { CommitPipeline } from './queue/commit-pipeline.js';
 import { type CommitListener, FollowCommits } from './queue/follow-commits.js';
 import { OldestReady } from './queue/oldest-ready.js';
@@ -96,6 +99,8 @@ export interface TrackerDeps {
   ownership: Ownership;
   rewinds: RewindWatch;
   pipeline: CommitPipeline;
+  runEnds: RunEnds;
+  endStreams: EndStreams;
   repairs: Repairs;
 
   directory: WorkerDirectory;
@@ -254,7 +259,9 @@ function wireRuns(deps: TrackerDeps, ports: TrackerPorts, life: TrackerLife): vo
   deps.follow = new FollowCommits(groups, commitListener(deps));
   deps.runParts = new RunParts(groups, () => deps.scheduler.ending, deps.follow, store, clock, config.maxParts);
   deps.dispatcher = new Dispatcher(groups, deps.directory, pipeline, deps.follow, store, clock, deps.runParts);
-  deps.dueTimer = new DueTimer(groups, pipeline, deps.follow, clock);
+  deps.dueTimer = new DueTimer(groups, pipeline, deps.follow, clock, (group) =>
+    roomForKey(group, deps.directory.ofGroup(group.name).all),
+  );
   deps.oldestReady = new OldestReady(groups, store);
   const settlement = new AttemptSettlement({ ...deps, followers: wireFollowers(deps, ports) });
   deps.lost = new LostAttempts(groups, settlement, deps.directory, deps.leases, clock, log);
@@ -297,6 +304,7 @@ function commitListener(deps: TrackerDeps): CommitListener {
       deps.delivery.owed(group, execution && finish && freshResult(execution, finish, group)),
     runs: {
       ended: (id) => {
+        deps.runEnds.ended(id);
         const stopping = deps.runParts.ended(id);
         if (stopping === undefined) guarded.ended(id);
         else void stopping.then(() => guarded.ended(id));
@@ -315,6 +323,8 @@ function wireFollowers(deps: TrackerDeps, { store, log }: TrackerPorts): Followe
 /** Creates the components that handle the requests of clients and users. */
 function wireRequests(deps: TrackerDeps, { config, registry, newId, log }: TrackerPorts): void {
   deps.submitStreams = new SubmitStreams();
+  deps.runEnds = new RunEnds(deps);
+  deps.endStreams = new EndStreams((run, done) => deps.runEnds.watch(run, done), deps.clock, log);
   const { clock, groups, pipeline, ownership, follow, dispatcher, directory } = deps;
   const checkId: IdCheck = (id, now, mayBeAhead = false) =>
     checkIdTime(id, now, config.retention + clock.doubtedMs, mayBeAhead || clock.test !== undefined);

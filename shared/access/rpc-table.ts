@@ -120,6 +120,7 @@ const rows: RpcRows = {
   'ClusterService/WatchCluster': { roles: 'everyone', scope: 'none', effect: 'read', route: 'tracker' },
 
   'AdminService/GetInstance': { ...readRow, roles: clientRoles, scope: ofRun, waitField: 'wait' },
+  'AdminService/WatchEnds': { roles: clientRoles, scope: 'stream', effect: 'read', route: 'both' },
   'AdminService/ListInstances': {
     ...readRow,
     roles: clientRoles,

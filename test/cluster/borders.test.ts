@@ -221,6 +221,26 @@ describe.each(nodes)('at the %s', (node) => {
     expect(frames).toEqual([]);
   });
 
+  it.each(['gateway', 'tracker'] as const)('checks each run of a wait at the %s', async (server) => {
+    const id = await scene.submit(own, `awaited-${node}-${server}`, {
+      type: 'echo',
+      ext_params: { card: 'hidden-4711' },
+    });
+    const answers = async (role: string, node_group: string, ids: string[]): Promise<string> => {
+      const { call, frames } = stream(scene.addresses[server], await scene.token(role), 'AdminService/WatchEnds');
+      call.end({ runs: ids.map((instance_id) => ({ instance_id, node_group })) });
+      await once(call, 'end');
+      return textOf(frames);
+    };
+    const mixed = await answers(`submit:${granted}`, own, [...things.runs, id]);
+    expect(mixed).toContain('hidden-4711');
+    expect(mixed.match(/INSTANCE_NOT_FOUND/g)).toHaveLength(new Set(things.runs).size);
+    expect([mixed.includes(marker), mixed.includes(foreign)]).toEqual([false, false]);
+    expect(await answers(`submit:${granted}`, foreign, things.runs.slice(0, 1))).toContain('NOT_PERMITTED');
+    const read = await answers(`read:${granted}`, own, [id]);
+    expect([read.includes('SUCCEEDED'), read.includes('hidden-4711')]).toEqual([true, false]);
+  });
+
   it('lets the token of a worker cancel runs, but no schedule', async () => {
     const token = await scene.token('work');
     const name = { node_group: own, task_id: `stock-${node}` };

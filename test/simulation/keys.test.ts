@@ -95,6 +95,16 @@ it('starts the job of a small key after at most 32 of a large one, which alone f
   expect(large.filter(({ fence }) => fence < small.fence)).toHaveLength(50 + 32);
 });
 
+it('fills many slots from a lone key in few turns, and still starts a small key after 32 more', async () => {
+  const cluster = await start({}, { workThreads: 200 });
+  const large = await submit(cluster, times(700, { type: 'second', limit_key: 'large' }), 500);
+  const running = large.filter(({ state }) => state === 'EXECUTING');
+  expect(running).toHaveLength(200);
+  expect(new Set(running.map(({ dueAt }) => dueAt)).size).toBeLessThan(200 / 32 - 1);
+  const [small] = (await submit(cluster, [{ limit_key: 'small' }], 10_000)) as [Row];
+  expect(large.filter(({ fence }) => fence < small.fence)).toHaveLength(200 + 32);
+});
+
 it('lets small keys into a full backlog, up to twice its limit', async () => {
   const cluster = await start({ backlog: 150, isPaused: true });
   const accepted = async (count: number, key: string): Promise<number> => {

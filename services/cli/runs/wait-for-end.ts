@@ -48,13 +48,18 @@ async function waitForOne(
   clock: Clock,
 ): Promise<Instance__Output> {
   let last = 'its state is not known';
+  let group = '';
   for (let pauseMs = firstPollMs; ; pauseMs = Math.min(pauseMs * 2, maxPollMs)) {
+    // The tracker holds the call for the pause, and answers as soon as the run ends. The reports come in between.
+    const nextAt = Math.min(clock.monotonic() + pauseMs, until);
     try {
-      const instance = await readInstance(target, { instance_id: id, task_id: '', node_group: '' });
+      const wait = Math.max(0, Math.ceil(nextAt - clock.monotonic()));
+      const instance = await readInstance(target, { instance_id: id, task_id: '', node_group: group, wait });
       if (hasEnded(instance)) return instance;
+      group = instance.job?.node_group ?? '';
       last = `it is ${stateOf(instance)}; see: lts job explain ${id}`;
       if (instance.state === 'INSTANCE_STATE_WAITING' || instance.state === 'INSTANCE_STATE_READY')
-        await reporter.poll(id, instance.job?.node_group ?? '', instance.attempt);
+        await reporter.poll(id, group, instance.attempt);
       else if (instance.job?.workflow) await reporter.pollSteps(id);
     } catch (error) {
       // Other errors are transient: the gateway has not forwarded the job yet, or the owner is changing.
@@ -70,6 +75,6 @@ async function waitForOne(
     }
     const leftMs = until - clock.monotonic();
     if (leftMs <= 0) throw new LtsError('DEADLINE_PASSED', `${id} has not ended within --wait-timeout: ${last}`);
-    await clock.sleep(Math.min(pauseMs, leftMs));
+    if (clock.monotonic() < nextAt) await clock.sleep(nextAt - clock.monotonic());
   }
 }

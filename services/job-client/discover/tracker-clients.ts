@@ -5,6 +5,7 @@ import { openClient, openStreamClient } from '../../../shared/grpc/channel.js';
 import { ConnectionPool } from '../../../shared/grpc/connection-pool.js';
 import { answerOf, startCall, type UnaryCall } from '../../../shared/grpc/unary-call.js';
 import type { Clock } from '../../../shared/time/clock.js';
+import { EndStream } from '../jobs/end-stream.js';
 import { SubmitStream } from '../submit/submit-stream.js';
 
 /** The gRPC clients of one address. Those for calls share a connection. */
@@ -16,6 +17,7 @@ export interface ClientsOfTracker {
    */
   send(call: UnaryCall, deadline: number, isHeld: boolean): Promise<unknown>;
   submits: SubmitStream;
+  ends: EndStream;
   feedback: ConnectionPool<FeedbackServiceClient>;
   close(): void;
 }
@@ -55,6 +57,11 @@ export class TrackerClients {
     const waits = new ConnectionPool(() => openStreamClient(Client, address, this.#access, this.#agent), {
       keepsIdle: true,
     });
+    const { path, requestSerialize, responseDeserialize } = contract.AdminService.service.WatchEnds;
+    const ends = new EndStream(
+      () => job.makeBidiStreamRequest(path, requestSerialize, responseDeserialize),
+      this.#clock,
+    );
     const clients: ClientsOfTracker = {
       send: (call, deadline, isHeld) =>
         answerOf((answer) =>
@@ -63,13 +70,19 @@ export class TrackerClients {
             : startCall(job, call, deadline, answer),
         ),
       submits,
+      ends,
       feedback,
       close: () => {
-        for (const client of [submits, job, waits, feedback]) client.close();
+        for (const client of [submits, ends, job, waits, feedback]) client.close();
       },
     };
     this.#open.set(address, clients);
     return clients;
+  }
+
+  /** Gives up the waits at addresses that no longer own their groups. */
+  releaseMovedWaits(ownerOf: (group: string) => string | undefined): void {
+    for (const [address, { ends }] of this.#open) ends.release((group) => (ownerOf(group) ?? address) !== address);
   }
 
   closeAll(): void {

@@ -65,12 +65,7 @@ export async function waitForSuccess(
     throw new LtsError('INVALID_ARGUMENT', `timeout is ${String(given)}; give milliseconds, or leave it out`);
   signal?.throwIfAborted();
   const ended = new AbortController();
-  const follow = (source: AbortSignal): (() => void) => {
-    const abort = (): void => ended.abort(source.reason);
-    source.addEventListener('abort', abort, { once: true });
-    return () => source.removeEventListener('abort', abort);
-  };
-  const follows = [deps.closed, ...(signal === undefined ? [] : [signal])].map(follow);
+  const sets = [deps.closed, ...(signal === undefined ? [] : [signal])].map((source) => followersOf(source).add(ended));
   const timer =
     timeout === undefined
       ? undefined
@@ -91,8 +86,20 @@ export async function waitForSuccess(
     throw new JobFailed(instance);
   } finally {
     timer?.cancel();
-    for (const unfollow of follows) unfollow();
+    for (const each of sets) each.delete(ended);
   }
+}
+
+const followers = new WeakMap<AbortSignal, Set<AbortController>>();
+
+/** Returns the controllers that abort with a signal. They share a listener, because adding one walks all others. */
+function followersOf(source: AbortSignal): Set<AbortController> {
+  const known = followers.get(source);
+  if (known !== undefined) return known;
+  const all = new Set<AbortController>();
+  followers.set(source, all);
+  source.addEventListener('abort', () => all.forEach((each) => each.abort(source.reason)), { once: true });
+  return all;
 }
 
 async function submitted(deps: RunJobDeps, job: JobInput): Promise<AwaitedRun> {

@@ -1,6 +1,7 @@
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { GetInstanceRequest } from '../../../shared/grpc/generated/lts/v1/GetInstanceRequest.js';
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
+import { groupInNamespace } from '../../../shared/namespace/groups.js';
 import { callOwner, type CallDeps } from '../discover/call-owner.js';
 import { isTransient } from '../discover/owner-search.js';
 
@@ -24,6 +25,8 @@ export interface AwaitedRun {
   nodeGroup: string;
   /** Whether the job is still in a FailStore. It cannot be found before it is sent. */
   isStored: boolean;
+  /** Whether a run of another group counts as missing. */
+  isGroupChecked?: boolean;
 }
 
 /** Reads one instance from the owner of its group. Throws INSTANCE_NOT_FOUND. */
@@ -38,8 +41,9 @@ export async function readInstance(
 }
 
 /**
- * Waits for runs to end by asking their owners. This needs no receiver, and the next owner of the group knows the
- * answer too.
+ * Waits for runs to end on one stream for each owner. This needs no receiver, and the next owner of the group knows the
+ * answer too. Whenever a stream refuses a run or breaks, a poll finds the owner or the error, and the run goes to a stream
+ * again. Older trackers have no such stream, so they only get polls.
  */
 export class EndWaiter {
   readonly #deps: CallDeps;
@@ -47,16 +51,22 @@ export class EndWaiter {
 
   constructor(deps: CallDeps) {
     this.#deps = deps;
+    deps.router.onChange(() => deps.clients.releaseMovedWaits((group) => deps.router.ownerOf(group)));
   }
 
   /** Resolves with the ended run, whatever its state. Rejects with the reason of the signal, or the error of a poll. */
-  async end({ id, nodeGroup, isStored }: AwaitedRun, signal: AbortSignal): Promise<Instance__Output> {
-    const { clock } = this.#deps;
+  async end({ id, nodeGroup, isStored, isGroupChecked }: AwaitedRun, signal: AbortSignal): Promise<Instance__Output> {
+    const { clock, namespace } = this.#deps;
+    let group = namespace && nodeGroup ? groupInNamespace(namespace, nodeGroup, 'node_group') : nodeGroup;
     for (let pauseMs = firstPauseMs, misses = 0; ; pauseMs = Math.min(pauseMs * 2, maxPauseMs)) {
       signal.throwIfAborted();
       const askedAt = clock.monotonic();
       try {
-        const instance = await unlessAborted(this.#ask(id, nodeGroup, signal), signal);
+        const instance =
+          (await this.#watch(id, group, signal)) ?? (await unlessAborted(this.#ask(id, group, signal), signal));
+        if (isGroupChecked && instance.job?.node_group !== group)
+          throw new LtsError('INSTANCE_NOT_FOUND', `group ${group} has no instance ${id}`);
+        group = instance.job?.node_group ?? group;
         if (instance.ended_at > 0) return instance;
         misses = 0;
       } catch (error) {
@@ -68,6 +78,25 @@ export class EndWaiter {
       const leftMs = pauseMs - (clock.monotonic() - askedAt);
       if (leftMs > 0) await clock.sleep(leftMs, signal);
     }
+  }
+
+  /** Resolves with undefined if no stream waits for the run to its end. */
+  #watch(id: string, group: string, signal: AbortSignal): Promise<Instance__Output | undefined> {
+    const { router, clients } = this.#deps;
+    const address = group && router.ownerOf(group);
+    return new Promise((resolve, reject) => {
+      const done = (instance: Instance__Output | undefined): void => {
+        signal.removeEventListener('abort', abort);
+        resolve(instance);
+      };
+      const wait = address ? clients.at(address).ends.watch(id, group, done) : undefined;
+      const abort = (): void => {
+        wait?.cancel();
+        reject(signal.reason as Error);
+      };
+      if (wait === undefined) resolve(undefined);
+      else signal.addEventListener('abort', abort);
+    });
   }
 
   async #ask(id: string, nodeGroup: string, signal: AbortSignal): Promise<Instance__Output> {

@@ -6,6 +6,7 @@ import type { GroupOf } from '../../../shared/access/submit-guard.js';
 import type { TokenChecks } from '../../../shared/access/tokens/token-checks.js';
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import { contract, rawContract } from '../../../shared/grpc/contract.js';
+import { EndStreams, type WatchEnd } from '../../../shared/grpc/end-streams.js';
 import { createHandlers } from '../../../shared/grpc/handlers.js';
 import { Health } from '../../../shared/grpc/health.js';
 import { isLoopback } from '../../../shared/grpc/listen.js';
@@ -17,6 +18,7 @@ import type { Logger } from '../../../shared/log/logger.js';
 import type { JobClientConfig } from '../config.js';
 import type { ClientDeps } from '../wire-client.js';
 import { callOwner } from '../discover/call-owner.js';
+import { EndWaiter } from '../jobs/wait-for-end.js';
 import { AccessSync } from './access-sync.js';
 import { failStoreService } from './fail-store-service.js';
 import { FeedbackRelays } from './feedback-relay.js';
@@ -61,6 +63,8 @@ export function serve(
   const ownMethods = Object.entries(rawContract.JobService.service).filter(([method]) => method in own);
   server.addService(Object.fromEntries(ownMethods), own);
   server.addService(contract.FeedbackService.service, relays.service(handlers));
+  const ends = new EndStreams(atOwners(new EndWaiter(deps)), deps.clock, log);
+  ends.addTo(server, handlers);
   addForwarded(server, handlers, deps, accepting);
   if (deps.outbox !== undefined)
     server.addService(
@@ -79,8 +83,21 @@ export function serve(
     stopTaking: async () => {
       leaving = true;
       streams.endAll();
+      ends.endAll();
       await Promise.all([relays.leaveAll(), sync.close()]);
     },
+  };
+}
+
+/** Waits with the gateway's own token, so the run must be of the group that its caller was checked for. */
+function atOwners(waiter: EndWaiter): WatchEnd {
+  return ({ instance_id: id, node_group: nodeGroup }, done) => {
+    const left = new AbortController();
+    void waiter
+      .end({ id, nodeGroup, isStored: false, isGroupChecked: true }, left.signal)
+      .catch((error: unknown) => toLtsError(error))
+      .then((end) => left.signal.aborted || done(end));
+    return { cancel: () => left.abort('dropped') };
   };
 }
 

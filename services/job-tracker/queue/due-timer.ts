@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 import type { Closing, CommitPipeline } from './commit-pipeline.js';
 import type { FollowCommits } from './follow-commits.js';
-import type { OwnedGroups } from './owned-groups.js';
+import type { GroupQueue, OwnedGroups } from './owned-groups.js';
 import type { Promote } from '../store/transitions.js';
 
 /** Maximum number of rows that one commit promotes. */
@@ -22,6 +22,7 @@ export class DueTimer {
   readonly #pipeline: CommitPipeline;
   readonly #follow: FollowCommits;
   readonly #clock: Clock;
+  readonly #roomOf: (group: GroupQueue) => number;
   readonly #promoting = new Set<number>();
   #timer: Timer | undefined;
   /** Time at which the timer fires, in monotonic milliseconds. */
@@ -29,7 +30,15 @@ export class DueTimer {
   /** Due time of the runs that keys have released last. */
   #releasedAt = 0;
 
-  constructor(groups: OwnedGroups, pipeline: CommitPipeline, follow: FollowCommits, clock: Clock) {
+  /** @param roomOf returns `Promote.room` */
+  constructor(
+    groups: OwnedGroups,
+    pipeline: CommitPipeline,
+    follow: FollowCommits,
+    clock: Clock,
+    roomOf: (group: GroupQueue) => number = () => 0,
+  ) {
+    this.#roomOf = roomOf;
     this.#groups = groups;
     this.#pipeline = pipeline;
     this.#follow = follow;
@@ -92,15 +101,16 @@ export class DueTimer {
 
   /** Returns a promotion for each partition in which one of these groups uses keys. */
   #turnsOf(names: ReadonlySet<string>): Closing<Promote>[] {
-    const partitions = new Set<number>();
+    const rooms = new Map<number, number>();
     for (const name of names) {
       const group = this.#groups.groups.get(name);
-      if (group?.keyLimits !== undefined) partitions.add(group.partition);
+      if (group?.keyLimits !== undefined)
+        rooms.set(group.partition, rooms.has(group.partition) ? 0 : this.#roomOf(group));
     }
-    return Array.from(partitions, (partition) => this.#promotion(partition, this.#clock.now()));
+    return Array.from(rooms, ([partition, room]) => this.#promotion(partition, this.#clock.now(), room));
   }
 
-  #promotion(partition: number, now: number): Closing<Promote> {
+  #promotion(partition: number, now: number, room?: number): Closing<Promote> {
     // Runs that a later commit releases come later, also within one millisecond.
     const releaseAt = Math.min(Math.max(now, this.#releasedAt + 1), now + maxAheadMs);
     this.#releasedAt = releaseAt;
@@ -112,6 +122,6 @@ export class DueTimer {
       if (nextDueAt !== undefined) this.dueAt(partition, nextDueAt);
       else this.arm();
     };
-    return { transition: { kind: 'promote', partition, now, limit: promoteAtOnce, releaseAt }, settle };
+    return { transition: { kind: 'promote', partition, now, limit: promoteAtOnce, releaseAt, room }, settle };
   }
 }

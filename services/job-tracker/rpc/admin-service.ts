@@ -33,12 +33,14 @@ import { listKeys } from '../status/limits/list-keys.js';
 import { listLogs } from '../status/list-logs.js';
 import { listQueues, type QueueDeps } from '../status/list-queues.js';
 import { listNodes, toNode, trackerFacts } from '../status/nodes/node-list.js';
+import type { RunEnds } from '../status/run-ends.js';
 import type { ProblemWatch } from '../problems/problem-watch.js';
 import type { LoginKeys } from '../users/login-keys.js';
 import { storedKeyOf } from '../store/key-store.js';
 
 export interface AdminDeps extends ClusterDeps, ExplainDeps, QueueDeps {
   ownership: ClusterDeps['ownership'];
+  runEnds: RunEnds;
   coordinators: SharedCoordinators;
   gateways: GatewayList;
   store: ClusterDeps['store'];

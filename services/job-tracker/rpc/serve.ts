@@ -54,7 +54,9 @@ export function serve(
   server.addService(rawContract.TaskService.service, taskService(handlers, all));
   server.addService(contract.FeedbackService.service, feedbackService(handlers, all));
   server.addService(contract.ClusterService.service, clusterService(handlers, deps.view, deps.clock, log));
-  server.addService(contract.AdminService.service, adminService(handlers, all));
+  const { WatchEnds: _stream, ...adminCalls } = contract.AdminService.service;
+  server.addService(adminCalls, adminService(handlers, all));
+  deps.endStreams.addTo(server, handlers);
   server.addService(contract.StatisticsService.service, statisticsService(handlers, all));
   server.addService(contract.UserService.service, userService(handlers, { ...all, ...deps.users }));
   server.addService(contract.CatalogService.service, catalogService(handlers, all));

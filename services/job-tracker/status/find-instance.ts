@@ -10,7 +10,8 @@ import { retryIdOf } from '../store/retry-id.js';
 import { isFinal } from '../store/instance-state.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
-import { toInstance } from './instance-views.js';
+import { toInstance, withoutPayload } from './instance-views.js';
+import type { RunEnds } from './run-ends.js';
 import type { Searches } from './searches.js';
 import { stepCountsOf } from './step-counts.js';
 import { runPages } from '../store/find-runs.js';
@@ -27,29 +28,28 @@ export interface FindDeps {
   clock: Clock;
 }
 
+type WaitDeps = FindDeps & { runEnds: Pick<RunEnds, 'watch'> };
+
 /** Returns one instance. With `wait` it returns when the instance has ended. */
-export async function getInstance(deps: FindDeps, request: GetInstanceRequest__Output): Promise<GetInstanceResponse> {
+export async function getInstance(deps: WaitDeps, request: GetInstanceRequest__Output): Promise<GetInstanceResponse> {
   const { store, groups } = deps;
   const row = await findEnded(deps, request);
   const retry = row.endedAt > 0 ? await store.status.findInstance({ id: retryIdOf(row) }) : undefined;
   const instance = toInstance(row, groups);
-  if (request.without_payload && instance.job) {
-    instance.job = { ...instance.job, payload: Buffer.alloc(0) };
-    instance.job_incomplete = true;
-  } else if (row.runState !== undefined && (row.state !== 'SUCCEEDED' || row.unseenSignals || row.runState.checkpoint))
+  if (request.without_payload) withoutPayload(instance);
+  else if (row.runState !== undefined && (row.state !== 'SUCCEEDED' || row.unseenSignals || row.runState.checkpoint))
     instance.run_state = { ...row.runState, unseen_signals: row.unseenSignals ?? [] };
   const steps = request.with_steps && (await stepCountsOf(store, row));
   return { instance: { ...instance, ...steps, retried_as: retry?.id ?? '' } };
 }
 
-/** Poll intervals for an instance that runs, whose polls cost nothing, and for one that waits. */
-const pollMs = { executing: 10, waiting: 100 };
-const maxPollMs = 500;
+/** Poll interval for a run of a group that this tracker does not serve. */
+const pollMs = 100;
 const maxWaitMs = 10_000;
 
 /** Returns the instance. With `wait` it returns when the instance has ended or the time is up. */
-async function findEnded(deps: FindDeps, request: GetInstanceRequest__Output): Promise<InstanceRow> {
-  const { clock, groups } = deps;
+async function findEnded(deps: WaitDeps, request: GetInstanceRequest__Output): Promise<InstanceRow> {
+  const { clock } = deps;
   const { wait } = request;
   if (wait < 0 || wait > maxWaitMs)
     throw new LtsError('INVALID_ARGUMENT', `wait is ${wait}; use 0 to ${maxWaitMs} milliseconds`);
@@ -59,11 +59,21 @@ async function findEnded(deps: FindDeps, request: GetInstanceRequest__Output): P
     // Only the owner knows the progress.
     if (row.state === 'EXECUTING' || row.state === 'CANCELLING') requireNoOtherOwner(deps, row.nodeGroup);
     if (isFinal(row.state) || clock.monotonic() >= until) return row;
-    if (!groups.executions.has(row.id)) await clock.sleep(pollMs.waiting);
-    // The poll ends from time to time, to check that this tracker still serves the group.
-    const pollUntil = Math.min(until, clock.monotonic() + maxPollMs);
-    while (groups.executions.has(row.id) && clock.monotonic() < pollUntil) await clock.sleep(pollMs.executing);
+    await untilEnd(deps, row, until - clock.monotonic()).catch(() => clock.sleep(pollMs));
   }
+}
+
+/** Resolves when the run has ended or the time is up. Rejects if this tracker would not learn of its end. */
+function untilEnd({ runEnds, clock }: WaitDeps, { id, nodeGroup }: InstanceRow, timeoutMs: number): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const finish = (end?: unknown): void => {
+      for (const each of [wait, timer]) each.cancel();
+      if (end instanceof LtsError) reject(end);
+      else resolve();
+    };
+    const wait = runEnds.watch({ instance_id: id, node_group: nodeGroup }, finish);
+    const timer = clock.after(timeoutMs, finish);
+  });
 }
 
 /** Returns the named instance. Throws INSTANCE_NOT_FOUND, and INVALID_ARGUMENT for an invalid name. */

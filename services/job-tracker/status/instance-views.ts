@@ -48,6 +48,12 @@ export function toInstance(row: InstanceRow, groups: OwnedGroups): Instance {
   };
 }
 
+const noPayload = Buffer.alloc(0);
+
+export function withoutPayload(instance: Instance): Instance {
+  return Object.assign(instance, { job: { ...instance.job, payload: noPayload }, job_incomplete: true });
+}
+
 function toOutcome(outcome: AttemptOutcome | undefined): NonNullable<Attempt['outcome']> {
   return outcome === undefined ? 'ATTEMPT_OUTCOME_UNSPECIFIED' : `ATTEMPT_OUTCOME_${outcome}`;
 }

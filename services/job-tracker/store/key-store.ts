@@ -20,7 +20,7 @@ import { parkedUntil } from './run-state-store.js';
 /** Due time of a run that is held by its key. */
 export const heldByKeyUntil = heldUntil + 1;
 
-/** Maximum number of ready runs of one key, and so of its starts before that of another key. */
+/** Maximum number of ready runs of one key that wait for a slot, and so of its starts before that of another key. */
 export const maxReadyPerKey = 32;
 
 /** Maximum number of keys that one `promote` wakes for their time. It serves all noted ones besides. */

@@ -17,6 +17,11 @@ export interface StatusStore extends ScheduleQueries, KeyQueries {
   listInstances(filter: InstanceFilter): Promise<{ rows: InstanceRow[]; nextBefore: number | undefined }>;
   /** Lists the instances of a range of ids, the highest first. A page may be short, as with `listInstances`. */
   listByIds(filter: Omit<InstanceFilter, 'before'>, range: IdRange): Promise<IdPage>;
+  /**
+   * Returns these instances in their order, undefined where there is none. Only ended ones need to have their job, and
+   * none its run state. The list ends with the row that brings it to `pageBytes`.
+   */
+  findInstances(ids: readonly string[]): Promise<(InstanceRow | undefined)[]>;
   /** Returns the states of these instances, without those that do not exist. */
   findStates(ids: readonly string[]): Promise<KnownState[]>;
   /**

@@ -154,6 +154,8 @@ export interface Promote {
   limit: number;
   /** Due time of the runs that their keys release. Default: `now`. */
   releaseAt?: number | undefined;
+  /** Number of runs that can start at once. If only one key gets a turn, it may have that many ready. */
+  room?: number | undefined;
 }
 
 /**

@@ -60,6 +60,17 @@ export function keys(fixture: () => StoreFixture): void {
     expect((await open.load(0)).groups).toMatchObject([{ waiting: 58, ready: 33, keys: { held: 58 } }]);
   });
 
+  it('gives a key as many ready runs as there is room, but only while it is alone and within its limit', async () => {
+    const readyAfter = async (transitions: Transition[], room: number): Promise<number> => {
+      await open.commit([...transitions, { ...promote(t0), room }]);
+      return (await ready()).length;
+    };
+    expect(await readyAfter(many('large', 100), 80)).toBe(80);
+    expect(await readyAfter([keyed('large', 'next'), keyed('small', 'small')], 80)).toBe(33);
+    expect(await readyAfter([limitKey('large', { maxRunning: 50 })], 0)).toBe(33);
+    expect(await readyAfter([keyed('large', 'last')], 80)).toBe(51);
+  });
+
   it('frees the place of a key on every way out', async () => {
     const jobs = many('a', 6);
     await limited({ maxRunning: 1 }, jobs);

@@ -10,7 +10,7 @@ import type { ListSchedulesRequest } from '../../../shared/grpc/generated/lts/v1
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
 import { planOf, planToText, type SchedulePlan } from '../../../shared/schedule/schedule-plan.js';
-import { admit, alter, enroll, OpenStore, type StoreFixture, t0 } from './fixture.js';
+import { admit, cancel, alter, enroll, OpenStore, type StoreFixture, t0 } from './fixture.js';
 
 /** A request as a server gets it, with all defaults. */
 function received(method: string, request: object): never {
@@ -50,6 +50,22 @@ async function schedulesOf(store: QueueStore, request: ListSchedulesRequest): Pr
 
 /** Searches that no index answers, and the order of schedules by time. */
 export function textSearches(fixture: () => StoreFixture): void {
+  it('returns instances in the order of their ids, up to the size of a page', async () => {
+    const open = await OpenStore.of(fixture().connect());
+    const live = admit({ taskId: 'live' });
+    const large = ['a', 'b', 'c'].map((taskId) => admit({ taskId, job: Buffer.alloc(1024 * 1024, taskId) }));
+    await open.commit([live, ...large]);
+    await open.commit(large.map(({ id }) => cancel({ id })));
+    const rows = await open.store.status.findInstances([newId(), live.id, ...large.map(({ id }) => id).toReversed()]);
+    expect(rows.map((row) => row && `${row.taskId} ${row.state}`)).toEqual([
+      undefined,
+      'live READY',
+      'c CANCELLED',
+      'b CANCELLED',
+    ]);
+    expect(rows[2]?.job?.toString('utf8', 0, 2)).toBe('cc');
+  });
+
   it('returns jobs in the order of their ids, with a place for those that are gone', async () => {
     const open = await OpenStore.of(fixture().connect());
     const [a, b] = [admit({ taskId: 'a' }), admit({ taskId: 'b' })];

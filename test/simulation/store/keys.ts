@@ -135,9 +135,9 @@ function noteWithSteps(tables: Tables, t: LimitKey | Rest): void {
 export function giveTurns(tables: Tables, t: Promote, outcome: PromoteOutcome): void {
   const due = tables.waking(t.partition).filter(({ wakeAt = Infinity }) => wakeAt <= t.now);
   for (const stored of due.slice(0, maxWokenKeys)) tables.notedKeys.set(nameOf(stored.nodeGroup, stored.key), stored);
-  for (const [name, noted] of tables.notedKeys) {
-    if (noted.partition !== t.partition) continue;
-    giveTurn(tables, t, storedKey(tables, noted), outcome);
+  const served = [...tables.notedKeys].filter(([, { partition }]) => partition === t.partition);
+  for (const [name, noted] of served) {
+    giveTurn(tables, served.length === 1 ? t : { ...t, room: 0 }, storedKey(tables, noted), outcome);
     tables.notedKeys.delete(name);
   }
 }
@@ -150,7 +150,7 @@ function giveTurn(tables: Tables, t: Promote, stored: StoredKey, outcome: Promot
   const restsUntil = tables.keys.get(nameOf(nodeGroup, mainKeyOf(key)))?.restsUntil;
   const rules = mainKeyOf(key) === key ? { restsUntil } : stepKeyFacts(limits, restsUntil);
   const burstMs = tables.groups.get(nodeGroup)?.limits?.burstMs;
-  const { places, ...times } = planTurn({ ...facts, ...rules, burstMs }, t.now);
+  const { places, ...times } = planTurn({ ...facts, ...rules, burstMs, room: t.room }, t.now);
   Object.assign(stored, times);
   if (times.wakeAt === undefined && !hasLimits(stored.limits)) tables.keys.delete(nameOf(nodeGroup, key));
   const first = held.slice(0, heldToRead(places, ready.length));

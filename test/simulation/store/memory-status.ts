@@ -114,6 +114,11 @@ export class MemoryStatus implements StatusStore {
     return { rows, nextBefore: rows.length === filter.limit ? rows.at(-1)?.id : undefined };
   }
 
+  async findInstances(ids: readonly string[]): Promise<(InstanceRow | undefined)[]> {
+    const rows = await Promise.all(ids.map((id) => this.findInstance({ id })));
+    return page(rows, ids.length, (row) => (row?.endedAt ? (row.job ?? null) : null)).rows;
+  }
+
   findStates(ids: readonly string[]): Promise<KnownState[]> {
     return this.#run('findStates', ({ tables }) =>
       ids.flatMap((id) => {

@@ -37,6 +37,8 @@ export interface KeyFacts {
   restsUntil?: number | undefined;
   /** That of its group. */
   burstMs?: number | undefined;
+  /** `Promote.room`, if no other key gets a turn. */
+  room?: number | undefined;
 }
 
 export interface TurnPlan {
@@ -60,10 +62,14 @@ export function stepKeyFacts(
   return { limits: { isPaused }, restsUntil: isPaused ? heldUntil : restsUntil };
 }
 
-function planByLimits({ limits, running, isRetrying, fullAt: stored, burstMs }: KeyFacts, now: number): TurnPlan {
+function planByLimits(
+  { limits, running, isRetrying, fullAt: stored, burstMs, room = 0 }: KeyFacts,
+  now: number,
+): TurnPlan {
   const { maxRunning = Infinity, startsPerSecond: rate, inOrder, isPaused } = limits;
   const isKept = inOrder === true && isRetrying;
-  const free = isPaused || isKept ? 0 : Math.max(0, Math.min(maxReadyPerKey, (inOrder ? 1 : maxRunning) - running));
+  const maxReady = Math.max(maxReadyPerKey, room);
+  const free = isPaused || isKept ? 0 : Math.max(0, Math.min(maxReady, (inOrder ? 1 : maxRunning) - running));
   const [burst, intervalMs] = [burstOf(rate ?? Infinity, burstMs), 1_000 / (rate ?? Infinity)];
   if (rate === undefined || stored === undefined || stored <= now)
     return { places: Math.min(free, Math.floor(burst)), fullAt: undefined, wakeAt: isKept ? heldUntil : undefined };

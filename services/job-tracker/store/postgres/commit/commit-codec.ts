@@ -134,7 +134,8 @@ export class BatchPacker {
       case 'promote': {
         // Held runs are never due.
         const now = Math.min(t.now, heldUntil - 1);
-        return this.#single(ord, aloneCodes.promote, t.partition, 0, now, t.limit, String(t.releaseAt ?? ''), '');
+        const [releaseAt, room] = [String(t.releaseAt ?? ''), String(t.room ?? '')];
+        return this.#single(ord, aloneCodes.promote, t.partition, 0, now, t.limit, releaseAt, room);
       }
       case 'limitKey': {
         const group = this.#group(t.nodeGroup, t.partition);

@@ -110,6 +110,14 @@ const jobsSelect = byteLimited(
   'place',
 );
 
+const instancesSelect = byteLimited(
+  `SELECT v.place, r.* FROM unnest($1::uuid[]) WITH ORDINALITY v (id, place) LEFT JOIN LATERAL (
+    SELECT ${columns}, CASE WHEN e.id IS NOT NULL THEN i.job END AS job FROM lts.instance i ${joins}
+    WHERE ${isInstance} AND i.id = v.id OFFSET 0) r ON true`,
+  ['job', 'message'],
+  'place',
+);
+
 /** The current instance of each task of a group, and the one that is blocked behind it. */
 const liveOfGroup = `WITH now AS MATERIALIZED (
     SELECT id, seq, task_id FROM lts.live WHERE group_id = ${groupOf} AND state > ${sqlCodes.BLOCKED} AND task_id > $2 ORDER BY task_id LIMIT $3)
@@ -206,6 +214,11 @@ export class InstanceReads {
       [before],
     );
     return rows[0]?.seq;
+  }
+
+  async findInstances(ids: readonly string[]): Promise<(InstanceRow | undefined)[]> {
+    const { rows } = await this.#read<InstanceData | { id: null }>(instancesSelect, [ids]);
+    return rows.map((row) => (row.id === null ? undefined : instanceRow(row)));
   }
 
   async findStates(ids: readonly string[]): Promise<KnownState[]> {

@@ -88,7 +88,8 @@ export function rest(w: WriterState, { nodeGroup, partition, key, until }: Rest)
 export function giveTurns(w: WriterState, t: Promote, outcome: PromoteOutcome): void {
   for (const { key, ...place } of w.keys.due.all(t.partition, t.now)) noteKey(w, { ...place, limitKey: key });
   const served = [...w.notedKeys].filter(([, { partition }]) => partition === t.partition);
-  for (const [, noted] of served) giveTurn(w, t, noted, outcome);
+  const turn = served.length === 1 ? t : { ...t, room: 0 };
+  for (const [, noted] of served) giveTurn(w, turn, noted, outcome);
   // The notes stay until here, since a transition that fails is undone.
   for (const [name] of served) w.notedKeys.delete(name);
 }
@@ -103,6 +104,7 @@ function giveTurn(w: WriterState, t: Promote, noted: NotedKey, outcome: PromoteO
     limits,
     restsUntil,
     burstMs,
+    room: t.room,
     running,
     isRetrying: isRetrying === 1,
     fullAt: stored?.fullAt ?? undefined,

@@ -11,7 +11,7 @@ import type {
 } from '../../status-store.js';
 import { outcomeOf, stateCodes, stateOf } from '../../common/codes.js';
 import { type InstanceColumns, toInstanceRow } from '../../common/instance-columns.js';
-import { isOpen, page, pageByTask } from '../../page.js';
+import { isOpen, page, pageBytes, pageByTask, rowBytes } from '../../page.js';
 import { ChosenGroups } from './chosen-groups.js';
 import { answers } from '../commit/known-ids.js';
 import { isOfTask, maxEntries, RunSearch } from '../search/run-search.js';
@@ -231,6 +231,19 @@ export class InstanceReads {
     const { rows, full } = page(found, limit, ({ message }) => message);
     const next = full ? rows.at(-1)?.id : end;
     return { rows: rows.map((row) => instanceRow(row)), nextBefore: next && idFromBytes(next) };
+  }
+
+  findInstances(ids: readonly string[]): (InstanceRow | undefined)[] {
+    const rows: (InstanceRow | undefined)[] = [];
+    this.#atOnce(() => {
+      for (let bytes = 0; rows.length < ids.length && bytes < pageBytes;) {
+        const row = this.findById(ids[rows.length] ?? '');
+        if (row !== undefined) Object.assign(row, { runState: undefined, job: row.endedAt > 0 ? row.job : undefined });
+        bytes += rowBytes + (row?.job?.length ?? 0) + Buffer.byteLength(row?.message ?? '');
+        rows.push(row);
+      }
+    });
+    return rows;
   }
 
   findStates(ids: readonly string[]): KnownState[] {

@@ -118,6 +118,7 @@ export class BatchPacker {
       case 'promote':
         this.numbers.push(t.now, t.limit);
         this.optional(t.releaseAt);
+        this.optional(t.room);
         break;
       case 'limitKey':
       case 'hurry':
@@ -268,7 +269,14 @@ export class BatchReader {
         };
       }
       case 'promote':
-        return { kind, partition, now: this.number(), limit: this.number(), releaseAt: this.optional() };
+        return {
+          kind,
+          partition,
+          now: this.number(),
+          limit: this.number(),
+          releaseAt: this.optional(),
+          room: this.optional(),
+        };
       case 'limitKey':
       case 'hurry':
       case 'rest':

@@ -22,7 +22,7 @@ BEGIN
       END IF;
     WHEN 'promote' THEN
       RETURN QUERY SELECT * FROM lts.promote(t.ord, t.part, p_now => t.first_number, p_limit => t.second_number::int,
-        p_release_at => coalesce(nullif(v_text, '')::bigint, t.first_number));
+        p_release_at => coalesce(nullif(v_text, '')::bigint, t.first_number), p_room => nullif(v_more, '')::int);
     WHEN 'late' THEN
       -- Trackers of 0.1.0 name no group.
       IF t.group_index = 0 OR EXISTS (SELECT 1 FROM lts.instance WHERE id = v_text::uuid AND group_id = t.group_id) THEN

@@ -1,5 +1,5 @@
 -- Step 2: makes due waiting rows ready, and gives keys their turns.
-CREATE OR REPLACE FUNCTION lts.promote(p_ord bigint, p_part int, p_now bigint, p_limit int, p_release_at bigint) RETURNS SETOF lts.outcome LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION lts.promote(p_ord bigint, p_part int, p_now bigint, p_limit int, p_release_at bigint, p_room int) RETURNS SETOF lts.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_seqs bigint[];
   v_notes text[];
@@ -19,7 +19,7 @@ BEGIN
     RETURN QUERY SELECT * FROM lts.hold_keyed(array_fill(p_ord::int, ARRAY[cardinality(v_seqs)]), v_seqs);
   END IF;
   IF current_setting('lts.noted_keys', true) <> '' OR EXISTS (SELECT FROM lts.limit_key WHERE part = p_part AND wake_at <= p_now) THEN
-    RETURN QUERY SELECT * FROM lts.give_turns(p_ord, p_part, p_now, p_release_at);
+    RETURN QUERY SELECT * FROM lts.give_turns(p_ord, p_part, p_now, p_release_at, p_room);
   END IF;
   RETURN NEXT lts.outcome(lts.outcome_kind('nextDue'), p_ord, ARRAY(SELECT due_at FROM lts.next_due(p_part) WHERE due_at IS NOT NULL));
 END $$;

@@ -1,6 +1,6 @@
 -- Gives a turn to the keys of a partition that are noted or due. common/key-turn.ts has the same rules, with the names
 -- of their numbers.
-CREATE OR REPLACE FUNCTION lts.give_turns(p_ord bigint, p_part int, p_now bigint, p_release_at bigint) RETURNS SETOF lts.outcome LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION lts.give_turns(p_ord bigint, p_part int, p_now bigint, p_release_at bigint, p_room int) RETURNS SETOF lts.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_released bigint[];
   v_taken_back lts.outcome[];
@@ -17,7 +17,8 @@ BEGIN
       CASE WHEN k.rate IS NOT NULL AND k.full_at > p_now THEN least(k.full_at, p_now + greatest(1, k.rate * (k.burst_ms / 1000::float8)) * (1000 / k.rate) + 1000) END AS full_at
     FROM served s, lts.key_limits(s.group_id, s.name) k
   ), planned AS MATERIALIZED (
-    SELECT f.*, CASE WHEN paused OR is_kept OR rests_until > p_now THEN 0 ELSE greatest(0, least(32, free, b.tokens)) END::int AS places,
+    SELECT f.*, CASE WHEN paused OR is_kept OR rests_until > p_now THEN 0
+        ELSE greatest(0, least(greatest(32, (SELECT p_room FROM facts HAVING count(*) = 1)), free, b.tokens)) END::int AS places,
       CASE WHEN rests_until > p_now THEN rests_until
         WHEN full_at IS NOT NULL THEN greatest(p_now + 10, ceil(full_at - greatest(0, burst - greatest(0, b.tokens) - 1) * interval_ms)::bigint)
         WHEN is_kept THEN lts.end_of_time() END AS wake_at

@@ -1,0 +1,136 @@
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
+import type { AwaitedRun__Output } from '../../../shared/grpc/generated/lts/v1/AwaitedRun.js';
+import type { Instance } from '../../../shared/grpc/generated/lts/v1/Instance.js';
+import type { Clock, Timer } from '../../../shared/time/clock.js';
+import type { Ownership } from '../lead/ownership.js';
+import type { OwnedGroups } from '../queue/owned-groups.js';
+import { retryIdOf } from '../store/retry-id.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
+import { toInstance, withoutPayload } from './instance-views.js';
+
+export interface RunEndsDeps {
+  store: WithStatus<'findInstances' | 'findStates'>;
+  ownership: Pick<Ownership, 'require'>;
+  groups: OwnedGroups;
+  clock: Clock;
+}
+
+interface Waiter {
+  group: string;
+  done: (end: Instance | LtsError) => void;
+}
+
+const maxIdsPerRead = 500;
+/** Number of awaited runs that each sweep checks. */
+const idsPerSweep = 100;
+
+/**
+ * Wakes the callers who wait for runs of owned groups. A run is read when it is first awaited, unless it is executing,
+ * and when a commit has ended it. One read is open at a time, and the next has all ids that came meanwhile. A commit of
+ * unknown outcome reports no end, so the load of a partition reads all its runs again.
+ */
+export class RunEnds {
+  readonly #deps: RunEndsDeps;
+  readonly #waiters = new Map<string, Set<Waiter>>();
+  /** Ids to read, and whether their run has ended just now, so that it has no retry yet. */
+  readonly #due = new Map<string, boolean>();
+  #swept = this.#waiters.keys();
+  #isReading = false;
+
+  constructor(deps: RunEndsDeps) {
+    this.#deps = deps;
+  }
+
+  /** Calls back with the ended run without its payload. Throws NOT_OWNER, LOADING or DRAINING. */
+  watch({ instance_id: id, node_group: group }: AwaitedRun__Output, done: Waiter['done']): Timer {
+    this.#deps.ownership.require(group);
+    const waiter = { group, done };
+    this.#waiters.set(id, (this.#waiters.get(id) ?? new Set<Waiter>()).add(waiter));
+    if (this.#deps.groups.executions.get(id)?.nodeGroup !== group) this.#check(id, false);
+    return { cancel: () => this.#remove(id, waiter) };
+  }
+
+  ended(id: string): void {
+    if (this.#waiters.has(id)) this.#check(id, true);
+  }
+
+  adopted(partition: number): void {
+    for (const [id] of this.#of([partition])) this.#check(id, false);
+  }
+
+  dropped(partitions: readonly number[], notOwner: (nodeGroup: string) => LtsError): void {
+    for (const [id, waiter] of this.#of(partitions)) this.#answer(id, waiter, notOwner(waiter.group));
+  }
+
+  /** Checks some runs in turn, for ends that no commit of this owner has named, such as those of a repair. */
+  sweep(): void {
+    // An old iterator keeps each table that the map has had since.
+    if (this.#waiters.size === 0) this.#swept = this.#waiters.keys();
+    for (let left = Math.min(idsPerSweep, this.#waiters.size); left > 0; left--) {
+      const id = this.#swept.next().value ?? (this.#swept = this.#waiters.keys()).next().value ?? '';
+      if (!this.#due.has(id) && !this.#deps.groups.executions.has(id)) this.#check(id, false);
+    }
+  }
+
+  *#of(partitions: readonly number[]): Iterable<[string, Waiter]> {
+    for (const [id, waiters] of this.#waiters)
+      for (const waiter of waiters)
+        if (partitions.includes(this.#deps.groups.partitionOf(waiter.group))) yield [id, waiter];
+  }
+
+  #check(id: string, isFresh: boolean): void {
+    this.#due.set(id, isFresh);
+    if (this.#isReading) return;
+    this.#isReading = true;
+    this.#deps.clock.soon(() => void this.#readAll());
+  }
+
+  async #readAll(): Promise<void> {
+    while (this.#due.size > 0) {
+      const batch = new Map<string, boolean>();
+      for (const [id, isFresh] of this.#due) {
+        this.#due.delete(id);
+        if (batch.set(id, isFresh).size === maxIdsPerRead) break;
+      }
+      await this.#read(batch).catch((error: unknown) => {
+        for (const id of batch.keys())
+          for (const waiter of this.#waiters.get(id) ?? []) this.#answer(id, waiter, toLtsError(error));
+      });
+    }
+    this.#isReading = false;
+  }
+
+  async #read(batch: ReadonlyMap<string, boolean>): Promise<void> {
+    const { status } = this.#deps.store;
+    for (const ids = [...batch.keys()]; ids.length > 0;) {
+      const rows = await status.findInstances(ids);
+      const mayBeRetried = (row: InstanceRow | undefined): row is InstanceRow =>
+        row !== undefined && row.endedAt > 0 && !batch.get(row.id);
+      const retryIds = rows.filter(mayBeRetried).map(retryIdOf);
+      const retries = new Set(retryIds.length === 0 ? [] : (await status.findStates(retryIds)).map(({ id }) => id));
+      for (const [i, id] of ids.splice(0, rows.length).entries()) this.#settle(id, rows[i], retries);
+    }
+  }
+
+  #settle(id: string, row: InstanceRow | undefined, retries: ReadonlySet<string>): void {
+    for (const waiter of this.#waiters.get(id) ?? []) {
+      if (row?.nodeGroup !== waiter.group)
+        this.#answer(id, waiter, new LtsError('INSTANCE_NOT_FOUND', `group ${waiter.group} has no instance ${id}`));
+      else if (row.endedAt > 0) {
+        const instance = withoutPayload(toInstance(row, this.#deps.groups));
+        if (retries.size > 0 && retries.has(retryIdOf(row))) instance.retried_as = retryIdOf(row);
+        this.#answer(id, waiter, instance);
+      }
+    }
+  }
+
+  #answer(id: string, waiter: Waiter, end: Instance | LtsError): void {
+    this.#remove(id, waiter);
+    waiter.done(end);
+  }
+
+  #remove(id: string, waiter: Waiter): void {
+    const waiters = this.#waiters.get(id);
+    if (waiters?.delete(waiter) && waiters.size === 0) this.#waiters.delete(id);
+  }
+}
