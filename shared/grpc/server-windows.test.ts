@@ -49,10 +49,10 @@ describe.each(['http', 'https'])('the windows over %s are 1 MiB', (scheme) => {
   });
 });
 
-it.each([{ commonServerOptions: {} }, { createHttp2Server: vi.fn() }])(
+it.each([{ commonServerOptions: {} }, { createHttp2Server: vi.fn<() => void>() }])(
   'a server that lacks a private member stays as it is, with a warning',
   (server) => {
-    const [warn, before] = [vi.fn(), { ...server }];
+    const [warn, before] = [vi.fn<() => void>(), { ...server }];
     widenWindows(server, { ...silentLogger, warn });
     expect([server, warn.mock.calls]).toEqual([before, [['rpc.small_window', {}]]]);
   },

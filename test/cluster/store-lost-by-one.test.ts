@@ -78,4 +78,7 @@ it('a tracker with a slow store takes over from one that has none', async () => 
   await eventually(() => process.output.includes('lead.withdrawn'), { everyMs: 100, what: 'a gives up the lead' });
   links.b.heal();
   await allGroupsWork(load, 'without-a');
+  links.a.heal();
+  await cluster.evenly();
+  expect(await conclude(cluster, load)).toEqual([]);
 });

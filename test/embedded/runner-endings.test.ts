@@ -164,7 +164,7 @@ it('a sleep that a shared queue makes in the context of another run does not fai
   const queue: (() => void)[] = [];
   const { lts, stateOf } = await scene(() => ({
     limited: () =>
-      new Promise((resolve) => queue.push(() => resolve(Outcome.sleep('1h')))).finally(() => setTimeout(20)),
+      new Promise((resolve) => queue.push(() => resolve(Outcome.sleep('1h')))).then((sleep) => setTimeout(20, sleep)),
     charge: async () => {
       (await eventually(() => queue.shift()))();
     },

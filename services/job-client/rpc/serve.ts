@@ -91,12 +91,12 @@ export function serve(
 
 /** Waits with the gateway's own token, so the run must be of the group that its caller was checked for. */
 function atOwners(waiter: EndWaiter): WatchEnd {
-  return ({ instance_id: id, node_group: nodeGroup }, done) => {
+  return ({ instance_id: id, node_group: nodeGroup }, answer) => {
     const left = new AbortController();
     void waiter
       .end({ id, nodeGroup, isStored: false, isGroupChecked: true }, left.signal)
       .catch((error: unknown) => toLtsError(error))
-      .then((end) => left.signal.aborted || done(end));
+      .then((end) => left.signal.aborted || answer(end));
     return { cancel: () => left.abort('dropped') };
   };
 }
