@@ -4,7 +4,7 @@ import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
-import { PartSurvey } from '../../../shared/job/part-survey.js';
+import { PartSurvey } from '../../../shared/workflow/part-survey.js';
 import { compensationIn } from '../../../shared/workflow/journal.js';
 import { planAgain } from '../../../shared/workflow/plan-again.js';
 import { proxiedStep, taskOfStep, unknownEnd } from '../../../shared/workflow/step-elsewhere.js';

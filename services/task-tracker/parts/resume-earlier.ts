@@ -1,6 +1,6 @@
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import { givenFields, submissionFields } from '../../../shared/job/given-fields.js';
-import { PartSurvey } from '../../../shared/job/part-survey.js';
+import { PartSurvey } from '../../../shared/workflow/part-survey.js';
 import { journalPrefix } from '../../../shared/workflow/journal.js';
 import { DoNotRetry } from '../run/outcome.js';
 import type { PartInput, RunnerContext } from '../run/runner.js';

@@ -268,15 +268,10 @@ export class BatchReader {
           ...this.bound(),
         };
       }
-      case 'promote':
-        return {
-          kind,
-          partition,
-          now: this.number(),
-          limit: this.number(),
-          releaseAt: this.optional(),
-          room: this.optional(),
-        };
+      case 'promote': {
+        const [now, limit] = [this.number(), this.number()];
+        return { kind, partition, now, limit, releaseAt: this.optional(), room: this.optional() };
+      }
       case 'limitKey':
       case 'hurry':
       case 'rest':
