@@ -169,8 +169,20 @@ def bills(task):
     const work = { node_group: 'misread', max_retry_times: 1, retry_policy: { delay: 1 } };
     const ended = await suite.run('set', { ...work, payload: 'task.save({1})' });
     expect([stateOf(ended), ended.attempt]).toEqual(['FAILED', 1]);
-    await run('misread', 'task.save([(1, 2)]), task.checkpoint');
-    for (const text of ['tuples as lists', 'does not follow']) await worker.says(text);
+    await run('misread', 'task.save([(1, 2)])');
+    await worker.says('tuples as lists');
+  });
+
+  it('follows each save, so that a second one keeps the first', async () => {
+    const code = `
+effects = []
+def orders(task):
+    for action in ('charge', 'mail'):
+        if action not in (task.checkpoint or {}):
+            effects.append(action); task.save({**(task.checkpoint or {}), action: True})
+    return Sleep(0) if task.attempt == 1 else effects`;
+    start('follows', 'threads=1', code);
+    expect(await run('follows', 'orders(task)')).toBe('SUCCEEDED: ["charge","mail"]');
   });
 
   it('is saved after an outage that outlasts a call', async () => {

@@ -5,7 +5,6 @@ from __future__ import annotations
 import base64
 import json
 import threading
-import warnings
 from collections.abc import Iterable, Mapping
 from datetime import datetime, timezone
 from typing import Any, NamedTuple
@@ -69,6 +68,7 @@ class Task:
         #: Values of the signals that the run had when this attempt began, by name.
         self.signals: dict[str, str] = state.get("signals", {})
         self._checkpoint: str = state.get("checkpoint", "null")
+        self._parsed: list[Any] = []
         self._name = {**node, **{key: task[key] for key in ("instance_id", "attempt", "fencing_token")}}
         self._lock = threading.Lock()
         self._saves = 0
@@ -91,17 +91,18 @@ class Task:
 
     @property
     def checkpoint(self) -> Any:
-        """The last value that an earlier attempt has saved, or None."""
-        if self._saves:
-            warnings.warn("task.checkpoint does not follow task.save; read it once, before any save", stacklevel=2)
-        return read_checkpoint(self._checkpoint)
+        """The last value that this attempt or an earlier one has saved, or None."""
+        with self._lock:
+            self._parsed = self._parsed or [read_checkpoint(self._checkpoint)]
+            return self._parsed[0]
 
     def save(self, value: object) -> None:
         """Saves a JSON value of at most 64 KiB for later attempts. Raises ATTEMPT_OVER if another one has the run."""
         with self._lock:
             self._saves += 1
             request = {key: self._name[key] for key in ("instance_id", "node_group", "fencing_token")}
-            request.update(sequence=self._saves, value=written_checkpoint(value))
+            self._checkpoint, self._parsed = written_checkpoint(value), []
+            request.update(sequence=self._saves, value=self._checkpoint)
         # An outage must not fail an attempt that still has its lease.
         while True:
             try:
