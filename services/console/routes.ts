@@ -66,7 +66,11 @@ export function createRoutes(config: ConsoleConfig, { gateway, polls, log, clock
     const caller = await sessions.callerOf(context);
     return sendEvents(context, { caller, callers, polls, prefetcher, clock });
   });
-  inner.use(compress());
+  const compressed = compress();
+  // It would turn each reply to a worker that polls into a web stream, only to add a header for caches.
+  const isPlainCall = ({ req }: Context): boolean =>
+    req.method === 'POST' && (req.header('accept-encoding') ?? 'identity') === 'identity';
+  inner.use((context: Context, next) => (isPlainCall(context) ? next() : compressed(context, next)));
   inner.route('/session', sessions.routes());
   inner.route('/session', providerLogin(config, { providers, sessions, log, clock }));
   inner.route(

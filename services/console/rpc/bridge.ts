@@ -24,7 +24,10 @@ export function bridge(gateway: Gateway, sessions: Sessions, onChange: () => voi
   const tooLarge = (): never => {
     throw new LtsError('INVALID_ARGUMENT', `the request is larger than ${maxBodyBytes.toLocaleString('en-US')} bytes`);
   };
-  const limited = bodyLimit({ maxSize: maxBodyBytes, onError: tooLarge });
+  const counted = bodyLimit({ maxSize: maxBodyBytes, onError: tooLarge });
+  // Node.js holds a body to its stated length. The middleware would first turn it into a slow web stream.
+  const limited: typeof counted = (context, next) =>
+    Number(context.req.header('content-length')) <= maxBodyBytes ? next() : counted(context, next);
   // The pages have no YAML writer. This one is loaded at its first use.
   app.post('/job-yaml', limited, async (context) => {
     await sessions.callerOf(context);

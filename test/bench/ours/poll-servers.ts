@@ -13,8 +13,8 @@ export interface PollServers {
 }
 
 /** Starts the servers of workers that poll, each in a process of its own. */
-export async function startPollServers(store: Options['store']): Promise<PollServers> {
-  const trackers = await startTrackers({ parent: storeParent(), store, trackers: 1 });
+export async function startPollServers(options: Options): Promise<PollServers> {
+  const trackers = await startTrackers({ ...options, parent: storeParent() });
   const [tracker = ''] = trackers.addresses;
   const servers: OwnServer[] = [];
   const serve = async (name: string, args: (folder: string) => string[]): Promise<string> => {

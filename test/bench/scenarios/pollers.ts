@@ -12,7 +12,7 @@ import type { Options } from '../options.js';
 import { grpcCalls, jsonCalls, startExchanges, startPollers, type TaskCall } from '../ours/polling-workers.js';
 import { startPollServers } from '../ours/poll-servers.js';
 import { type Report, roundMs, table } from '../report.js';
-import { decimals, ratio, whole } from './numbers.js';
+import { decimals, ratio, ratioRange, whole } from './numbers.js';
 
 const slots = 64;
 const idlePolls = 1_000;
@@ -22,8 +22,9 @@ const submitsInFlight = 32;
 type StartWorker = (group: string, onTask: () => void) => () => Promise<void>;
 
 /** Measures workers that poll against the stream, and submits beside idle polls. */
-export async function pollers({ store, jobs, rounds }: Options): Promise<Report> {
-  const servers = await startPollServers(store);
+export async function pollers(options: Options): Promise<Report> {
+  const { store, jobs, rounds } = options;
+  const servers = await startPollServers(options);
   const { tracker, gateway, pages } = servers;
   const [client, admin] = [new JobClient({ gateway, submitTimeout: 120_000 }), new Admin(tracker)];
   const [byGrpc, byJson] = [grpcCalls(gateway), jsonCalls(pages)];
@@ -61,10 +62,10 @@ export async function pollers({ store, jobs, rounds }: Options): Promise<Report>
         `pollers: ${store}; ${whole(jobs)} empty jobs, ${slots} slots; medians of ${rounds} rounds`,
         table(
           ['', 'jobs/s', 'of the stream', 'submit to start p50 ms', 'of the stream'],
-          rows.map(({ way, rate, ms }) => [
+          rows.map(({ way, rate, ms }, at) => [
             way,
             whole(rate),
-            ratio(rate, stream.rate),
+            ratioRange(measured[at]?.rates ?? [], measured[0]?.rates ?? []),
             decimals(ms),
             ratio(ms, stream.ms),
           ]),

@@ -12,7 +12,7 @@ import { median } from '../frame/statistics.js';
 import type { Options } from '../options.js';
 import { startPollServers } from '../ours/poll-servers.js';
 import { type Report, table } from '../report.js';
-import { ratio, whole } from './numbers.js';
+import { ratioRange, whole } from './numbers.js';
 
 const processes = 8;
 /** Length of a line that python/effect.py writes. */
@@ -26,9 +26,10 @@ interface System {
 }
 
 /** Measures the Python library against Celery, in alternating rounds after one that warms the servers up. */
-export async function python({ store, jobs, rounds }: Options): Promise<Report> {
+export async function python(options: Options): Promise<Report> {
+  const { store, jobs, rounds } = options;
   const redis = await startRedis({ parent: storeParent(), synced: true });
-  const servers = await startPollServers(store);
+  const servers = await startPollServers(options);
   const systems: System[] = [
     { name: 'LTS', program: 'with_lts.py', url: `http://${servers.pages}`, rates: [] },
     { name: 'Celery', program: 'with_celery.py', url: `redis://${redis.host}:${redis.port}`, rates: [] },
@@ -52,7 +53,7 @@ export async function python({ store, jobs, rounds }: Options): Promise<Report> 
         rows.map(({ name, rate, rates }) => [
           name,
           whole(rate),
-          ratio(rate, rows[1]?.rate ?? 0),
+          ratioRange(rates, rows[1]?.rates ?? []),
           rates.map((each) => whole(each)).join(' '),
         ]),
       ),
