@@ -21,6 +21,22 @@ it('asks before it repeats a run that has succeeded', async () => {
   expect(await runsOf('debit')).toHaveLength(2);
 });
 
+it('ships a refunded order only by force', async () => {
+  const steps = [
+    { name: 'ship', job: { wait: { signal: 'packed', timeout: 1 } } },
+    { name: 'refund', job: { type: 'nothing' }, on_any_failure: true },
+  ];
+  const { instance_id: id } = await suite.run('refunded', { node_group: 'shop', workflow: { steps } });
+  await open(`runs/${id}`);
+  await button(page, 'Run again').click();
+  await confirm(page, 'Run refunded again?', 'Run again');
+  await shows('may have undone earlier work');
+  expect(await runsOf('refunded')).toHaveLength(1);
+  await button(page, 'Force').click();
+  await shows('The job starts again.');
+  expect(await runsOf('refunded')).toHaveLength(2);
+});
+
 it('asks for the payload and the parameters of a run now, and starts it once if the answer is lost', async () => {
   await suite.submit('collect', { ...yearly, type: 'nothing', payload: 'all', ext_params: { bank: 'a', day: '1' } });
   await open('schedules?text=collect');

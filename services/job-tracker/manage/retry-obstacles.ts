@@ -1,4 +1,5 @@
 /* Finds the reasons for which a retry that keeps work could build on work that was undone, or repeat work that is done. */
+import { forceAdvice } from '../../../shared/errors/force-advice.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
@@ -22,7 +23,7 @@ export type ObstacleStore = WithStatus<'findInstance' | 'listByIds' | 'findJobs'
 const maxSingleReads = 200;
 
 export function refuseUnforced(obstacle: string): never {
-  throw new LtsError('NOT_CHANGEABLE', `${obstacle}; to go on all the same, add --force`);
+  throw new LtsError('NOT_CHANGEABLE', obstacle + forceAdvice);
 }
 
 /** Returns a text if a failure handler may have undone work that a retry would keep. */

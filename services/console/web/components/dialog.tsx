@@ -1,6 +1,7 @@
 import { signal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { forceAdvice } from '../../../../shared/errors/force-advice.js';
 import { route } from '../state/address.js';
 import type { Method } from '../state/calls.js';
 import { denialReason } from '../state/session.js';
@@ -21,8 +22,8 @@ export interface Confirmation {
   /** Label of the confirm button. */
   button: string;
   isDangerous?: boolean;
-  /** Performs the action. A returned notice is shown; an error stays in the dialog. */
-  run: () => Promise<Notice | undefined>;
+  /** Performs the action. A returned notice is shown; an error stays in the dialog, which may then offer to force it. */
+  run: (force: boolean) => Promise<Notice | undefined>;
 }
 
 const currentConfirmation = signal<Confirmation | undefined>(undefined);
@@ -87,10 +88,10 @@ function ConfirmDialog({ question }: { question: Confirmation }): JSX.Element {
   const hasInput = useRef(false);
   // Closing the dialog gives the focus back, which removing it does not.
   const close = (): void => form.current?.closest('dialog')?.close();
-  const run = async (): Promise<void> => {
+  const run = async (force = false): Promise<void> => {
     setState({ isBusy: true, failure: '' });
     try {
-      const notice = await question.run();
+      const notice = await question.run(force);
       confirmedActionCount.value += 1;
       close();
       if (notice !== undefined) notify(notice);
@@ -116,13 +117,18 @@ function ConfirmDialog({ question }: { question: Confirmation }): JSX.Element {
         {question.body}
         {state.failure !== '' && (
           <p class="failure" role="alert">
-            {state.failure}
+            {state.failure.replace(forceAdvice, '')}
           </p>
         )}
         <div class="buttons">
           <button type="button" onClick={close}>
             {t.back}
           </button>
+          {state.failure.endsWith(forceAdvice) && (
+            <button type="button" class="danger" onClick={({ detail: clicks }) => clicks > 1 || void run(true)}>
+              {t.force}
+            </button>
+          )}
           <button type="submit" class={question.isDangerous === true ? 'danger' : 'primary'} disabled={state.isBusy}>
             {question.button}
           </button>

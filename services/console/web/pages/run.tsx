@@ -165,7 +165,7 @@ function askAgain(run: RunData, isOnlyFailed: boolean): void {
     body: isOnlyFailed ? <p>{t.rerun.onlyFailed}</p> : <RepeatWarning run={run} />,
     button: t.runAgain,
     isDangerous: !isOnlyFailed,
-    run: () => runAgain(run, { only_failed: isOnlyFailed }),
+    run: (force) => runAgain(run, { only_failed: isOnlyFailed, force }),
   });
 }
 

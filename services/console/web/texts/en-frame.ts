@@ -23,6 +23,7 @@ export const enFrame = {
     `${rows.toLocaleString('en-US')} rows are saved${isCut ? ', and there are more. Choose a shorter time.' : '.'}`,
   close: 'Close',
   back: 'Back',
+  force: 'Force',
   jumpHelp: 'Name or id',
   results: 'Results',
   runsOfTask: 'all runs of this task',

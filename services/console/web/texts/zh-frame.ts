@@ -24,6 +24,7 @@ export const zhFrame = {
     `已保存 ${rows.toLocaleString('zh-CN')} 行${isCut ? '，但还有更多。请选择更短的时间段。' : '。'}`,
   close: '关闭',
   back: '返回',
+  force: '强制执行',
   jumpHelp: '名称或 id',
   results: '结果',
   runsOfTask: '该任务的全部运行',

@@ -27,7 +27,7 @@ export function methodFor(run: Run): 'JobService/ChangeWorkflow' | 'JobService/R
 /** Changes a live workflow run. */
 export async function changeWorkflow(
   run: Run,
-  change: Pick<Request<'JobService/ChangeWorkflow'>, 'change' | 'step'>,
+  change: Pick<Request<'JobService/ChangeWorkflow'>, 'change' | 'step' | 'force'>,
 ): Promise<Notice> {
   const which = { node_group: run.job?.node_group ?? '', instance_id: run.instance_id ?? '' };
   await call('JobService/ChangeWorkflow', { ...which, ...change });
@@ -60,6 +60,6 @@ export function confirmStepAction(
       </>
     ),
     button: t.workflow[choice],
-    run: () => (isLive(run) ? changeWorkflow(run, { change, step }) : runAgain(run, asked)),
+    run: (force) => (isLive(run) ? changeWorkflow(run, { change, step, force }) : runAgain(run, { ...asked, force })),
   });
 }
