@@ -130,7 +130,8 @@ it('lists what was sent and what was refused, and keeps the hidden address of an
   await page.getByText('The test notice was delivered to takes.').waitFor();
   await refuses.getByRole('button', { name: 'Send a test' }).click();
   await page.getByText(/was not delivered to refuses.*404/).waitFor();
-  expect([receivers.takes.accepted.length, receivers.refuses.requests.length]).toEqual([1, 1]);
+  // A test that is delivered fires and is resolved.
+  expect([receivers.takes.accepted.length, receivers.refuses.requests.length]).toEqual([2, 1]);
 
   await put('told', { alert: { on: ['RUNS_LONG'], node_groups: ['reports'], after: 1_000, to: ['takes', 'refuses'] } });
   const notices = page.getByRole('region', { name: 'Notices' });

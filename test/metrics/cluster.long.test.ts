@@ -65,7 +65,7 @@ describe('a real Prometheus scrapes the cluster of compose.metrics.yaml, and an 
         })),
       ],
     });
-    await prometheus.until('sum(up) == 7');
+    await prometheus.until('sum(up) == 8');
   });
 
   afterAll(async () => {
@@ -163,7 +163,7 @@ describe('a real Prometheus scrapes the cluster of compose.metrics.yaml, and an 
 
   it('serves texts in which promtool finds no fault', async () => {
     const targets = (await prometheus.query('up')).map(({ labels }) => labels['instance']);
-    expect(targets).toHaveLength(8);
+    expect(targets).toHaveLength(9);
     for (const target of targets) {
       const text = await (await fetch(`http://${target}/metrics`)).text();
       expect([target, promtool(['check', 'metrics'], text)]).toEqual([target, { code: 0, output: '' }]);
