@@ -74,7 +74,7 @@ describe.each(storesFor('sqlite'))('on %s,', (store) => {
       await explains(id, 'somebody has to decide');
       expect(witness.units('held')).toEqual(['a', 'alarm']);
       witness.on('held');
-      await suite.client.workflows.retryStep({ instance_id: id }, 'a');
+      await suite.client.workflows.retryStep({ instance_id: id }, 'a', { force: true });
       expect(await suite.ended(id)).toMatchObject({ state: 'INSTANCE_STATE_SUCCEEDED', message: 'a@2 is done' });
       holding('cancel');
       const cancelled = await suite.submit('cancel', flow([step('a'), alarm]));

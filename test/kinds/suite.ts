@@ -116,7 +116,7 @@ export class Suite {
   }
 
   /** Runs what failed in a run again, and returns the id of the new run. */
-  async startRetry({ instance_id, job }: Instance, fromSteps?: string[]): Promise<string> {
+  async startRetry({ instance_id, job }: Instance, fromSteps?: string[], force = false): Promise<string> {
     // The steps for any failure of these tests undo nothing, which naming them confirms.
     fromSteps ??= (job?.workflow?.steps ?? []).filter((step) => step.on_any_failure).map(({ name }) => name);
     const { jobs } = await this.client.retry({
@@ -124,8 +124,13 @@ export class Suite {
       node_group: job?.node_group ?? '',
       only_failed: true,
       from_steps: fromSteps,
+      force,
     });
     return jobs[0]?.new_instance_id ?? '';
+  }
+
+  async forceRetry(run: Instance): Promise<Instance> {
+    return this.ended(await this.startRetry(run, [], true));
   }
 
   async retryFailed(run: Instance, fromSteps?: string[]): Promise<Instance> {

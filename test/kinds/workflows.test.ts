@@ -168,7 +168,7 @@ describe.each(storesFor('sqlite'))('a workflow on %s', (store) => {
     failing('stale', 'a', '1');
     const cut = { type: 'work', sharding: { count: 2 } };
     const steps = [step('a'), step('cut', { job: cut, after: [{ step: 'a', when: 'ALWAYS' }] })];
-    await suite.retryFailed(await suite.run('stale', { workflow: { steps } }));
+    await suite.forceRetry(await suite.run('stale', { workflow: { steps } }));
     expect(witness.units('stale')).toEqual(['0', '0', '1', '1', 'a', 'a']);
   });
 });
