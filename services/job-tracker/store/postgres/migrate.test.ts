@@ -38,6 +38,7 @@ const frozen: Record<string, string> = {
   '0029_begun_runs.sql': 'ec0af378e0e6e3ef8ade71ebe16f4bb7c7bd28b81c35a74d58e49903d16cf039',
   '0030_key_rest.sql': 'efeef573193a1607f5ff14b857d858dcfe7d8d4d80f01c2f823e6991fc3e625b',
   '0031_periods.sql': 'feb8403758b17be3d32f3f84ec44ceeed71f3a3b74a3e1e77a122908ee93635a',
+  '0032_lone_key.sql': '7059bc62a2bd2d60b74659700f729b824782083441ab1af3d5252e334b20940f',
 };
 
 describe('the migrations of PostgreSQL', () => {
