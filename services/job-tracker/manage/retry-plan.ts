@@ -53,7 +53,7 @@ export async function planRetry(store: Store, row: InstanceRow, request: RetryJo
   const { undoing = await handlerOf(store, row), obstacle } = job.workflow
     ? await stepsObstacle(store, row, rerun, isChosen)
     : { obstacle: await lostCheckpoint(store, row) };
-  // Whoever chooses steps has decided which work still counts.
+  // A choice of steps says which work still counts, so it needs no force.
   if (undoing && !isChosen && !request.force) refuseUnforced(`${undoing}; ${job.workflow ? stepAdvice : wholeAdvice}`);
   if (obstacle && !request.force) refuseUnforced(obstacle);
   return { again: { repeats: row.id, rerun }, warning: warnings.concat(undoing ?? []).join('; ') };

@@ -10,7 +10,7 @@ const workThreads = 4_000;
 
 interface LtsOptions extends TrackersOptions, Pick<LtsSettings, 'keys' | 'parked'> {
   groups: number;
-  /** What distinguishes it from the first contender. */
+  /** Suffix of its name in the report, such as "no delay". */
   variant?: string;
   /** Whether the trackers are monitored as in production. */
   withMonitoring?: boolean;
