@@ -43,8 +43,8 @@ export class Tracker {
   #stopped = false;
   #checking = false;
   #probing = false;
-  /** `lastSentAt` of the pipeline at the last tick. */
-  #seenCommit = 0;
+  /** `lastSentAt` of the store at the last tick. */
+  #seenCall = 0;
   readonly #reach: StoreReach;
 
   constructor(ports: TrackerPorts) {
@@ -251,11 +251,11 @@ export class Tracker {
     scheduler.timer.arm();
   }
 
-  /** A check can wait behind the reads of a busy tracker. Its commits then show that it has the store. */
+  /** A check can wait behind the reads of a busy tracker. Their replies then show that it has the store. */
   #tickReach(): void {
-    const { lastSentAt } = this.deps.pipeline;
-    if (this.#checking && lastSentAt !== this.#seenCommit) this.#reach.reached(lastSentAt);
-    this.#seenCommit = lastSentAt;
+    const lastSentAt = this.#ports.store.continuity?.lastSentAt?.() ?? 0;
+    if (this.#checking && lastSentAt !== this.#seenCall) this.#reach.reached(lastSentAt);
+    this.#seenCall = lastSentAt;
     this.#reach.tick();
   }
 

@@ -82,7 +82,7 @@ export class StoreReach {
     this.#missedAt = this.#deps.clock.monotonic();
   }
 
-  /** Records a successful check or commit, with the monotonic time of its start. */
+  /** Records a successful check or other call, with the monotonic time of its start. */
   reached(askedAt: number): void {
     this.#reachedAt = Math.max(this.#reachedAt, askedAt);
     this.#count(0);

@@ -80,8 +80,6 @@ const troubleHoldsMs = 60_000;
 export class CommitPipeline {
   /** Durations of the commits that succeeded. */
   readonly durations = new Histogram();
-  /** Monotonic time at which the last successful commit was sent. */
-  lastSentAt = 0;
   /** Number of commits that were refused for a stale epoch. */
   fencedCommits = 0;
   readonly #store: QueueStore;
@@ -313,7 +311,6 @@ export class CommitPipeline {
       return this.#send(again);
     }
     this.durations.observe(this.#clock.monotonic() - first.sentAt);
-    this.lastSentAt = first.sentAt;
     this.#trouble = undefined;
     this.#sent.shift();
     // The next commit is sent first, so that the store works while the callers get their outcomes.

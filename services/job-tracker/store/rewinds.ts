@@ -54,6 +54,8 @@ export interface Continuity {
    * Returns false, and changes nothing, if the stored revision is not the one before.
    */
   accept(record: CatalogRow, epoch: number): Promise<boolean>;
+  /** Returns the monotonic time at which the last successful call on the connection of the commits was sent. */
+  lastSentAt?(): number;
 }
 
 /**

@@ -165,6 +165,7 @@ class PostgresStore implements QueueStore {
   readonly continuity: Continuity = {
     probe: (isLast) => this.#run('commit', (query) => this.#marks.probe(query, isLast)),
     accept: (record, epoch) => this.#run('alone', (query) => this.#marks.accept(query, record, epoch)),
+    lastSentAt: () => this.#lanes.commits.lastSentAt,
   };
 
   readonly readDemands = this.#queues.readDemands;

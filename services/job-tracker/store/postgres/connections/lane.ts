@@ -60,6 +60,8 @@ const closeTimeoutMs = 5_000;
  */
 export class Lane {
   readonly server: string;
+  /** Monotonic time at which the last successful call was sent. */
+  lastSentAt = 0;
   readonly #options: LaneOptions;
   readonly #waiting: Call[] = [];
   readonly #closing = new AbortController();
@@ -172,7 +174,9 @@ export class Lane {
   async #send(call: Call, connection: Connection): Promise<void> {
     call.on = connection;
     try {
+      const sentAt = this.#options.clock.monotonic();
       const result = await connection.query(call.text, call.values);
+      this.lastSentAt = sentAt;
       this.#settle(call, () => call.resolve(result));
     } catch (error) {
       const failure = failureOf(this.server, error, true);
