@@ -37,13 +37,31 @@ describe('an order is not shipped after its refund', () => {
     expect(await forced(made, run, 'step settle')).toEqual(['ship', 'settle']);
   });
 
+  it.each([{ from_steps: ['check'] }, { succeeded_steps: ['check'] }, { skipped_steps: ['check'] }])(
+    'by the choice %j, but only with a new charge',
+    async (choice) => {
+      const { lts, submit, broken, effects } = await scene();
+      broken.add('check');
+      const refund = step('refund', [{ step: 'check', when: 'FAILURE' }]);
+      const run = await submit({
+        workflow: { steps: [step('charge'), step('check', 'charge'), step('ship', 'check'), refund] },
+      });
+      broken.clear();
+      await expect(lts.client.retry({ ...run, ...choice })).rejects.toThrow(/step refund.*--force/);
+      await lts.client.retry({ ...run, from_steps: ['charge'] });
+      await lts.advance('1m');
+      expect(effects).toEqual(['charge', 'refund', 'charge', 'check', 'ship']);
+    },
+  );
+
   it('in a held workflow', async () => {
     const { lts, submit, broken, effects } = await scene();
     broken.add('ship');
     const steps = [...order, step('refund', [], { on_any_failure: true })];
     const run = await submit({ workflow: { steps, on_failure: 'HOLD' } });
     broken.clear();
-    await expect(lts.client.workflows.retryStep(run, 'ship')).rejects.toThrow(/step refund.*--force/);
+    for (const change of ['retryStep', 'succeedStep', 'skipStep'] as const)
+      await expect(lts.client.workflows[change](run, 'ship')).rejects.toThrow(/step refund.*--force/);
     await lts.client.workflows.retryStep(run, 'ship', { force: true });
     await lts.advance('1m');
     expect(effects).toEqual(['charge', 'refund', 'ship']);

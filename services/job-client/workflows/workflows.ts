@@ -60,19 +60,18 @@ export class Workflows {
   }
 
   /** Runs a failed step again, and revokes an earlier decision about it. `force` is that of `lts step retry`. */
-  async retryStep(run: JobName, step: string, options: { force?: boolean } = {}): Promise<void> {
-    stepNameCheck(step, 'step');
-    return this.#change(run, { ...checkRequest(options, { force: flag }), change: 'WORKFLOW_CHANGE_RUN_STEP', step });
+  retryStep(run: JobName, step: string, options: { force?: boolean } = {}): Promise<void> {
+    return this.#changeStep(run, 'WORKFLOW_CHANGE_RUN_STEP', step, options);
   }
 
   /** Marks a step that has failed or not begun as succeeded, without a result. */
-  succeedStep(run: JobName, step: string): Promise<void> {
-    return this.#changeStep(run, 'WORKFLOW_CHANGE_STEP_SUCCEEDED', step);
+  succeedStep(run: JobName, step: string, options: { force?: boolean } = {}): Promise<void> {
+    return this.#changeStep(run, 'WORKFLOW_CHANGE_STEP_SUCCEEDED', step, options);
   }
 
   /** Skips a step that has failed or not begun, and the steps that need its success. */
-  skipStep(run: JobName, step: string): Promise<void> {
-    return this.#changeStep(run, 'WORKFLOW_CHANGE_SKIP_STEP', step);
+  skipStep(run: JobName, step: string, options: { force?: boolean } = {}): Promise<void> {
+    return this.#changeStep(run, 'WORKFLOW_CHANGE_SKIP_STEP', step, options);
   }
 
   /** Lets a wait for an approval succeed. The first decision stays, and none is accepted after the deadline. */
@@ -90,9 +89,9 @@ export class Workflows {
     return this.#change(run, { ...checked, change });
   }
 
-  async #changeStep(run: JobName, change: WorkflowChange, step: string): Promise<void> {
+  async #changeStep(run: JobName, change: WorkflowChange, step: string, options: object): Promise<void> {
     stepNameCheck(step, 'step');
-    return this.#change(run, { change, step });
+    return this.#change(run, { ...checkRequest(options, { force: flag }), change, step });
   }
 
   async #change(run: JobName, change: ChangeWorkflowRequest): Promise<void> {

@@ -4,6 +4,7 @@ import { quoted } from '../../../shared/errors/quoted.js';
 import type { Reason } from '../../../shared/errors/reasons.js';
 import type { ChangeWorkflowRequest__Output } from '../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.js';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { isId } from '../../../shared/ids.js';
@@ -46,6 +47,8 @@ export interface ChangeDeps {
   /** The check of the jobs that the caller may start. */
   checkStart?: StartCheck | undefined;
 }
+
+const endAdvice = 'end the run and retry it with --from-step';
 
 /**
  * Changes a live run of a workflow. Each change is stored as a part of the run, so the worker that runs the workflow,
@@ -97,7 +100,7 @@ export async function changeWorkflow(
     const added =
       request.change === 'WORKFLOW_CHANGE_RUN_STEP'
         ? await partsToRun(deps, workflow, request, steps)
-        : partsToDecide(request, steps);
+        : partsToDecide(workflow, request, steps);
     for (const part of added) await add(deps, row, part);
   }
   announceChange(deps.directory, deps.groups.executions.get(id));
@@ -141,14 +144,11 @@ async function partsToRun(
   const isDecided = rerun.succeeded_steps.includes(step) || rerun.skipped_steps.includes(step);
   const undone = isDecided ? [waitingPart(decisionPart(step, 'undecided', decisions))] : [];
   if (part !== undefined && hasFailed(part)) {
-    const affected = withFollowers(workflow.steps ?? [], [step]);
-    const undoing = workflow.steps?.find(
-      (each) => each.name !== step && newest.has(each.name ?? '') && followsFailure(each, (name) => affected.has(name)),
-    );
+    const undoing = undoingStep(workflow, step, newest);
     const obstacle = undoing ? undoingText(undoing, runId) : await obstacleOf(store, part.id);
     if (obstacle !== undefined && !force)
       refuseUnforced(
-        `step ${step} cannot go on: ${obstacle}; use lts step succeed, or end the run and retry it with --from-step ${step}`,
+        `step ${step} cannot go on: ${obstacle}; ${undoing ? endAdvice : `use lts step succeed, or ${endAdvice} ${step}`}`,
       );
     const job = jobOf(await store.status.findInstance({ id: part.id }));
     return [...undone, { ...job, task_id: repeatPart(step, count), repeats: part.id }];
@@ -163,10 +163,19 @@ async function partsToRun(
   );
 }
 
+/** Returns a step that has begun after the failure of this one. */
+function undoingStep({ steps = [] }: Workflow, failed: string, begun: ReadonlyMap<string, unknown>): Step | undefined {
+  const affected = withFollowers(steps, [failed]);
+  return steps.find(
+    (each) => each.name !== failed && begun.has(each.name ?? '') && followsFailure(each, (name) => affected.has(name)),
+  );
+}
+
 /** Returns the part that stores a decision about a step. The last decision counts. None if it was made before. */
 function partsToDecide(
-  { change, step }: ChangeWorkflowRequest__Output,
-  { parts, rerun, decisionCounts }: StoredSteps<StepPart>,
+  workflow: Workflow,
+  { change, step, force, instance_id: runId }: ChangeWorkflowRequest__Output,
+  { parts, newest, rerun, decisionCounts }: StoredSteps<StepPart>,
 ): Job[] {
   const part = parts.get(step);
   if (part !== undefined && !hasFailed(part))
@@ -176,6 +185,8 @@ function partsToDecide(
     );
   const decision = change === 'WORKFLOW_CHANGE_SKIP_STEP' ? 'skipped' : 'succeeded';
   if (rerun[`${decision}_steps`].includes(step)) return [];
+  const undoing = part !== undefined && !force && undoingStep(workflow, step, newest);
+  if (undoing) refuseUnforced(`${undoingText(undoing, runId)}; ${endAdvice}`);
   return [waitingPart(decisionPart(step, decision, decisionCounts.get(step) ?? 0))];
 }
 

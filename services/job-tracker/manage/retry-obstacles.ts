@@ -46,12 +46,17 @@ export function undoingText({ name }: Step, runId: string): string {
   return `step ${name} of run ${runId} has run after a failure, and may have undone earlier work`;
 }
 
-/** Returns the runs of the steps that would go on by name, and a text if another step may have undone earlier work. */
-export async function stepsOf(
-  store: ObstacleStore,
-  row: InstanceRow,
-  rerun: Rerun | null,
-): Promise<{ resumed: Map<string, string>; undoing: string | undefined }> {
+/** The effect of a retry on the steps of a workflow. */
+export interface RetriedSteps {
+  /** The runs of the steps that would go on, by name. */
+  resumed: Map<string, string>;
+  /** A text if a step may have undone earlier work. */
+  undoing: string | undefined;
+  /** Whether the caller has said which work no longer counts: a succeeded step is named, or nothing is kept. */
+  redoesWork: boolean;
+}
+
+export async function stepsOf(store: ObstacleStore, row: InstanceRow, rerun: Rerun | null): Promise<RetriedSteps> {
   const job = jobOf(row);
   const { steps = [] } = withItemSteps<Workflow>(job.workflow ?? {});
   const { parts, begun } = await storedSteps(store, row, job.rerun);
@@ -65,6 +70,9 @@ export async function stepsOf(
   return {
     resumed: new Map(resumed.map(([name, { id }]) => [name, id])),
     undoing: undoing && undoingText(undoing, row.id),
+    redoesWork:
+      (rerun?.from_steps ?? []).some((name) => begun.get(name)?.end === 'SUCCEEDED') ||
+      [...plan].every(([name, again]) => again === 'WHOLE' || decided.has(name)),
   };
 }
 

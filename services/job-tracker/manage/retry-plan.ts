@@ -15,6 +15,7 @@ import {
   obstacleOf,
   type ObstacleStore,
   refuseUnforced,
+  type RetriedSteps,
   stepsOf,
 } from './retry-obstacles.js';
 import { jobOf } from './run-state.js';
@@ -23,6 +24,7 @@ type Store = ObstacleStore & WithStatus<'findSchedule'>;
 
 const wholeAdvice = 'run all of it again';
 const stepAdvice = `name the first step to run again with --from-step, or ${wholeAdvice}`;
+const undoneAdvice = `name the first succeeded step to run again with --from-step, or ${wholeAdvice}`;
 
 /** The fields that tie a new run to the ended one, and a warning for the caller, which may be empty. */
 export interface RetryPlan {
@@ -50,11 +52,13 @@ export async function planRetry(store: Store, row: InstanceRow, request: RetryJo
   const decided = job.workflow ? (await storedSteps(store, row, job.rerun)).rerun : {};
   const rerun = rerunOf(job, decided, request);
   if (job.workflow && row.scheduledAt > 0 && !isChosen) await refuseNewSteps(store, row);
-  const { undoing = await handlerOf(store, row), obstacle } = job.workflow
-    ? await stepsObstacle(store, row, rerun, isChosen)
-    : { obstacle: await lostCheckpoint(store, row) };
-  // A choice of steps says which work still counts, so it needs no force.
-  if (undoing && !isChosen && !request.force) refuseUnforced(`${undoing}; ${job.workflow ? stepAdvice : wholeAdvice}`);
+  const {
+    undoing = await handlerOf(store, row),
+    obstacle,
+    redoesWork,
+  } = job.workflow ? await stepsObstacle(store, row, rerun, isChosen) : { obstacle: await lostCheckpoint(store, row) };
+  if (undoing && !(isChosen && redoesWork) && !request.force)
+    refuseUnforced(`${undoing}; ${job.workflow ? undoneAdvice : wholeAdvice}`);
   if (obstacle && !request.force) refuseUnforced(obstacle);
   return { again: { repeats: row.id, rerun }, warning: warnings.concat(undoing ?? []).join('; ') };
 }
@@ -89,15 +93,16 @@ async function stepsObstacle(
   row: InstanceRow,
   rerun: Rerun | null,
   isChosen: boolean,
-): Promise<{ undoing: string | undefined; obstacle?: string }> {
-  const { resumed, undoing } = await stepsOf(store, row, rerun);
+): Promise<RetriedSteps & { obstacle?: string }> {
+  const steps = await stepsOf(store, row, rerun);
+  const { resumed } = steps;
   if (!isChosen && row.state === 'SUCCEEDED' && resumed.size === 0)
     throw new LtsError('NOT_CHANGEABLE', `run ${row.id} succeeded, and has gone on from its failures; ${stepAdvice}`);
   for (const [name, id] of resumed) {
     const found = await obstacleOf(store, id);
     if (found === undefined) continue;
     const advice = `run all of that step again with --from-step ${name}, or use --succeeded-step ${name}`;
-    return { undoing, obstacle: `step ${name} cannot go on: ${found}; ${advice}` };
+    return { ...steps, obstacle: `step ${name} cannot go on: ${found}; ${advice}` };
   }
-  return { undoing };
+  return steps;
 }

@@ -77,7 +77,8 @@ export const retryOptions = {
   force: {
     schema: bool(),
     default: false,
-    description: 'With --only-failed: goes on although the kept work may have been undone, or some may be repeated.',
+    description:
+      'With --only-failed or chosen steps: goes on although the kept work may have been undone, or some may be repeated.',
   },
   fromStep: {
     schema: list(text({ max: 64, word: 'step' })),

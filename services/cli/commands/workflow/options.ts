@@ -7,11 +7,11 @@ export const holdOptions = {
   },
 } as const;
 
-export const retryOptions = {
+export const stepOptions = {
   force: {
     schema: bool(),
     default: false,
-    description: 'Runs the step although earlier work may have been undone, or some of its own may be repeated.',
+    description: 'Goes on although earlier work may have been undone, or the step may repeat some of its own.',
   },
 } as const;
 
