@@ -3,7 +3,6 @@ import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { derivedId, timeOfId } from '../../../shared/ids.js';
 import type { Logger } from '../../../shared/log/logger.js';
-import { isNever } from '../../../shared/schedule/never.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { ScheduleControl } from '../manage/schedule-control.js';
 import type { Execution } from '../queue/owned-groups.js';
@@ -11,7 +10,7 @@ import type { WithStatus } from '../store/status-store.js';
 import { periodRuleOf } from '../../../shared/calendar/data-period.js';
 import { isOncePerPeriod } from '../schedule/periods/periods.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
-import { isDoneOrLive, type RunPeriod, runPeriodOf } from '../schedule/periods/run-periods.js';
+import { isDoneOrLive, isForPastPeriod, type RunPeriod, runPeriodOf } from '../schedule/periods/run-periods.js';
 import { join, type Joined, type JoinStore, type Leader, newest } from './join.js';
 
 /** Number of schedules behind a follower from which the search for a data period goes no deeper. */
@@ -22,6 +21,8 @@ export interface FollowerDeps {
   schedules: () => Pick<ScheduleControl, 'trigger'>;
   clock: Pick<Clock, 'now'>;
   log: Logger;
+  /** Called when a run has succeeded, and a follower has no schedule. */
+  onMissing?(nodeGroup: string, taskId: string, runId: string): void;
 }
 
 /**
@@ -65,8 +66,10 @@ export class Followers {
   async #start(run: Leader, nodeGroup: string, taskId: string): Promise<void> {
     const { store, schedules, clock, log } = this.#ports;
     const schedule = await store.status.findSchedule(nodeGroup, taskId);
-    if (schedule === undefined)
+    if (schedule === undefined) {
+      this.#ports.onMissing?.(nodeGroup, taskId, run.id);
       return log.warn('follower.missing', { group: nodeGroup, task: taskId, instanceId: run.id });
+    }
     const job = decodeJob(schedule.job ?? Buffer.alloc(0));
     const withPeriod = await this.#firstWithPeriod(nodeGroup, job);
     const joined: Joined | undefined =
@@ -82,12 +85,12 @@ export class Followers {
         ? { scheduledTime: Math.min(last.scheduledAt, clock.now()), nominal: last.nominal }
         : { scheduledTime: 0 };
     const own = runPeriodOf(job, last.nominal);
-    const once = isOncePerPeriod(schedule) && {
+    const isPast = isForPastPeriod(job, own);
+    const once = (isPast || isOncePerPeriod(schedule)) && {
       mayBeEarly: true,
       isOnlyFirst: !(await this.#mayRepeat(run, schedule, own, false)),
     };
-    // Without times it has no ledger, so its runs tell. A period that is not over yet gets a run each time.
-    const isPast = isNever(job.cron_expression) && own.period !== undefined && own.period.until <= last.nominal;
+    // Its ledger lacks the runs of an ended schedule with its name.
     if (isPast && !(await this.#mayRepeat(run, schedule, own, true)))
       return log.info('follower.skipped', { group: nodeGroup, task: taskId, instanceId: run.id });
     try {

@@ -368,4 +368,20 @@ describe('a follower without times', () => {
     await office.until('03-25');
     expect([office.billed(), office.billed('report')]).toEqual([months(1, 2), months(2, 2, 3, 3)]);
   });
+
+  it('does not bill an old period again when a second leader is backfilled', async () => {
+    const leader = { cron_expression: '0 9 * * *', followers: ['bill'] };
+    await office.until('01-02');
+    await office.submit({ ...leader, task_id: 'load' });
+    await office.submit({ cron_expression: '@never', data_period: { unit: 'DAY' } });
+    await office.until('01-18');
+    await office.purge();
+    await office.submit({ ...leader, task_id: 'late' });
+    await office.backfill('01-02', 'late');
+    await office.until('01-18T10:00');
+    await office.update({ cron_expression: '0 11 * * *' });
+    await office.until('01-20');
+    const all = Array.from({ length: 18 }, (_, i) => i + 1);
+    expect([office.billed(), await office.passed()]).toEqual([january(...all), []]);
+  });
 });

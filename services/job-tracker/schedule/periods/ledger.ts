@@ -22,7 +22,7 @@ import { type SlotRange, SlotSet } from './slot-set.js';
 export interface StoredLedger {
   /** See `Slots.kind`. */
   kind: string;
-  /** Hash of the fields that decide the time of each slot. */
+  /** Hash of the fields that decide the time of each slot. Empty while the schedule has only followed others. */
   timing: string;
   /** The rule of the job, for lists, which read no jobs. */
   rule?: PeriodRule | undefined;
@@ -54,6 +54,18 @@ export function parseLedger(text: string | undefined): StoredLedger | undefined 
 /** Whether a schedule has made runs that its ledger lacks. */
 export function hasUnknownRuns({ lastAt, periods }: ScheduleRow): boolean {
   return lastAt !== undefined && lastAt > (parseLedger(periods)?.lastAt ?? -1);
+}
+
+/** Enters a period of a schedule without times into its ledger. Returns undefined if the period has had a run. */
+export function withFollowed(text: string | undefined, kind: string, slot: number, now: number): string | undefined {
+  const stored = parseLedger(text);
+  const kept = stored?.kind === kind ? stored : undefined;
+  const ran = new SlotSet(kept?.ran);
+  if (ran.has(slot)) return undefined;
+  ran.add(slot);
+  ran.limit(maxRanges);
+  const untimed = { kind, timing: '', cursor: 0, ran: ran.ranges, passed: [], lost: [], nextAt: 0 };
+  return JSON.stringify({ since: now, ...kept, ...untimed } satisfies StoredLedger);
 }
 
 const timings = new WeakMap<PeriodTimes, string>();
@@ -89,7 +101,7 @@ export class Ledger {
     const isBehind = hasUnknownRuns(row);
     if (isBehind) this.#state.since = now;
     if (isBehind && former.slots?.kind === kind) this.#enterEarlierRuns(former, known, now);
-    else if (isBehind || known === undefined) this.#beginAt(nextAt);
+    else if (isBehind || !known?.timing) this.#beginAt(nextAt);
     if (this.#state.timing === timing) this.#skipSuspended();
     else if (times.isOncePerPeriod) this.#followEdit();
     else this.#beginAt(nextAt);

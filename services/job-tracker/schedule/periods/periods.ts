@@ -1,5 +1,5 @@
 import { LRUCache } from 'lru-cache';
-import { periodRuleOf } from '../../../../shared/calendar/data-period.js';
+import { periodRuleOf, unitOfPeriod } from '../../../../shared/calendar/data-period.js';
 import type { OpenTimes } from '../../../../shared/calendar/open-times.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
@@ -10,10 +10,10 @@ import type { Fire, ScheduleRow } from '../../store/schedule-store.js';
 import type { WithStatus } from '../../store/status-store.js';
 import { type Calendars, mayHavePeriods } from '../calendars.js';
 import type { PlanCache } from '../plan-cache.js';
-import { hasUnknownRuns, Ledger } from './ledger.js';
+import { hasUnknownRuns, Ledger, withFollowed } from './ledger.js';
 import { PeriodTimes } from './period-times.js';
-import { isDoneOrLive, jobFor, runPeriodOf } from './run-periods.js';
-import { slotsOf } from './slots.js';
+import { isDoneOrLive, isForPastPeriod, jobFor, runPeriodOf } from './run-periods.js';
+import { kindOf, slotsOf } from './slots.js';
 
 const maxEarlierRuns = 5;
 
@@ -39,6 +39,8 @@ export interface ManualPeriod {
   /** Whether it answers its slot even ahead of its time, as a retry and the run after a leader do. */
   mayBeEarly?: boolean | undefined;
 }
+
+type Entered = Pick<ManualPeriod, 'job'> & Pick<Fire, 'periods'>;
 
 export interface PeriodDeps {
   plans: PlanCache;
@@ -130,26 +132,30 @@ export class Periods {
    * Returns the job of a manual run and the change of the ledger, or undefined if it must not run. The fire must go to
    * the pipeline at once, and `settled` must follow. A run ahead of its slot's time is extra, and is not entered.
    */
-  enter(
-    row: ScheduleRow,
-    facts: PeriodFacts,
-    run: ManualPeriod,
-    now: number,
-  ): (Pick<ManualPeriod, 'job'> & Pick<Fire, 'periods'>) | undefined {
+  enter(row: ScheduleRow, facts: PeriodFacts, run: ManualPeriod, now: number): Entered | undefined {
     const { times } = facts;
     const { scheduledAt, nominal = times.at(scheduledAt).nominal } = run;
     const job = nominal === scheduledAt ? run.job : jobFor(run.job ?? facts.job, nominal);
-    const slot = times.slotOf(runPeriodOf(decodeJob(job ?? facts.job), scheduledAt));
+    const fields = decodeJob(job ?? facts.job);
+    const own = runPeriodOf(fields, scheduledAt);
+    const from = this.#pending.get(row.sched) ?? row.periods;
+    const entered = (to: string | undefined): Entered | undefined => {
+      if (to === undefined) return run.isOnlyFirst ? undefined : { job };
+      this.#pending.set(row.sched, to);
+      return { job, periods: { from, to } };
+    };
+    if (times.rule && own.period && isForPastPeriod(fields, own)) {
+      const followed = unitOfPeriod(times.rule, own.period);
+      return followed === undefined ? { job } : entered(withFollowed(from, kindOf(times.rule), followed, now));
+    }
+    const slot = times.slotOf(own);
     const time = slot === undefined ? undefined : times.firstFrom(slot);
     if (time === undefined || time.slot !== slot) return { job };
-    const from = this.#pending.get(row.sched) ?? row.periods;
     const ledger = ledgerOf({ ...row, periods: from }, facts, now) as Ledger;
-    if (ledger.hasRun(time)) return run.isOnlyFirst ? undefined : { job };
+    if (ledger.hasRun(time)) return entered(undefined);
     if (time.at > now && !run.mayBeEarly) return { job };
     for (const each of time.slots) ledger.ran.add(each);
-    const to = ledger.text();
-    this.#pending.set(row.sched, to);
-    return { job, periods: { from, to } };
+    return entered(ledger.text());
   }
 
   /** Takes the end of a fire from `enter`, whatever its outcome. */
@@ -185,7 +191,7 @@ export class Periods {
 }
 
 function beginsLedger({ periods }: ScheduleRow, { isOncePerPeriod: isOnce }: PeriodTimes): boolean {
-  return isOnce && periods === undefined;
+  return isOnce && (periods === undefined || periods.includes('"timing":""'));
 }
 
 function needsFormer(row: ScheduleRow, { slots }: PeriodTimes): boolean {

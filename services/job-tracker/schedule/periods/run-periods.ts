@@ -1,6 +1,7 @@
 import { type FixedPeriod, fixedPeriodOf } from '../../../../shared/calendar/data-period.js';
 import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import { isNever } from '../../../../shared/schedule/never.js';
 import type { InstanceRow, WithStatus } from '../../store/status-store.js';
 
 /** The work that a run of a schedule stands for. */
@@ -25,6 +26,11 @@ export function isDoneOrLive({ state, endedAt }: LastRun): boolean {
 export function runPeriodOf(job: Job__Output, scheduledAt: number): RunPeriod {
   const nominal = job.nominal_time || scheduledAt;
   return { nominal, period: job.data_period ? fixedPeriodOf(job.data_period, job.time_zone, nominal) : undefined };
+}
+
+/** Whether a schedule without times runs for a period that is over. One that is not over gets a run each time. */
+export function isForPastPeriod(job: Job__Output, { nominal, period }: RunPeriod): boolean {
+  return isNever(job.cron_expression) && period !== undefined && period.until <= nominal;
 }
 
 /** Returns the job of a run that stands for another time. Its period has fixed bounds, which older workers obey too. */

@@ -38,16 +38,21 @@ export function isMoved({ times, calendar }: SchedulePlan): boolean {
   return times.kind === 'cron' && (times.shift !== undefined || calendar?.openDay !== undefined);
 }
 
+/** Returns the kind of slots that are the periods of a rule. */
+export function kindOf({ length, unit }: PeriodRule): string {
+  return `${length} ${unit}`;
+}
+
 /** Returns the slots of a schedule, or undefined if it has none. */
 export function slotsOf(plan: SchedulePlan, rule: PeriodRule | undefined, spread: string): Slots | undefined {
   const { times, calendar } = plan;
   const isMonthly = calendar?.openDay !== undefined;
   const timesOfDay = isMoved(plan) ? timesOfDayIn((timesWithoutBounds(times, spread) as CronTimetable).fields) : [];
   if (rule !== undefined) {
-    const { unit, length, offset } = rule;
+    const { unit, offset } = rule;
     const ofMonths = unit === 'MONTH' && timesOfDay.length === 1 ? 'some' : 'several';
     const frequency = isMonthly ? ofMonths : frequencyOf(times, unit, spread);
-    if (frequency !== 'several') return { kind: `${length} ${unit}`, unit, offset, isDense: frequency === 'each' };
+    if (frequency !== 'several') return { kind: kindOf(rule), unit, offset, isDense: frequency === 'each' };
   }
   if (timesOfDay.length === 0 || timesOfDay.length > maxTimesOfDay) return undefined;
   const unit = isMonthly ? 'MONTH' : 'DAY';
