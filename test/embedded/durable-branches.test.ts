@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
-import { setTimeout } from 'node:timers/promises';
+import { Readable } from 'node:stream';
+import { setImmediate, setTimeout } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import type { JobInput } from '../../services/job-client/index.js';
@@ -74,16 +75,32 @@ it.each(['a bug', 'a step'])('no order ships after its refund when a deployment 
   expect([await after('30d'), effects]).toEqual([expect.stringMatching(/^FAILED .*step refund/), ['refund']]);
 });
 
-it('a transaction around steps outlasts their retries', async () => {
-  const { effects, broken, after } = await saga(async (_, call, done) => {
-    await setTimeout(20, done.push('begin'));
-    await call('book');
-    await call('charge');
-    done.push('commit');
-  }, 'charge');
-  await after('1s');
-  broken.clear();
-  expect([await after('1h'), effects]).toEqual(['SUCCEEDED', ['begin', 'book', 'charge', 'commit']]);
+it.each([
+  ['slow', () => setTimeout(20)],
+  ['quick', () => setImmediate()],
+])('a transaction around steps is rolled back before their work, with a %s database', async (_name, begin) => {
+  const { effects, after } = await saga(async ({ sleep }, call, done) => {
+    await call('reserve');
+    await begin();
+    try {
+      await call('book');
+      await sleep('cool down', '1m');
+    } finally {
+      done.push('release');
+    }
+  });
+  expect([await after('1h'), effects]).toEqual([
+    expect.stringMatching(/^FAILED .*outside of steps before book/),
+    ['reserve', 'release'],
+  ]);
+});
+
+it('a runner may await data in memory between steps, and I/O after them', async () => {
+  const { effects, after } = await saga(async (_, call) => {
+    for await (const name of Readable.from(['a', 'b'])) await call(name as string);
+    await setTimeout(1);
+  });
+  expect([await after('1h'), effects]).toEqual(['SUCCEEDED', ['a', 'b']]);
 });
 
 describe('a wait for parts', () => {

@@ -4,11 +4,10 @@ import { messageOf } from '../../../shared/errors/lts-error.js';
 import { maxSleepMs } from '../../../shared/job/run-state.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 import type { JournalEntry } from '../../../shared/workflow/journal.js';
-import type { DecodedJob } from '../run/decoded-job.js';
-import type { JobContext } from '../run/job-context.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
 import { endingOf } from '../run/settle.js';
+import { CallWindow } from './call-window.js';
 import { JournalWriter } from './journal-writer.js';
 import { tryStep, watched, type WatchedSignal } from './try-step.js';
 import { type ReceivedSignal, type StepContext, StepFailed } from './types.js';
@@ -36,8 +35,6 @@ interface Call {
 }
 
 type End = { value: unknown } | { error: unknown };
-
-const maxPauseMs = 5 * 60_000;
 
 /** The step whose function is running. */
 const runningStep = new AsyncLocalStorage<Call>();
@@ -67,10 +64,7 @@ export class DurableAttempt {
   #finish: ((end: End) => void) | undefined;
   #isScheduled = false;
   #holds = 0;
-  /** Whether the runner has awaited something that is no step, sleep or wait. */
-  #hasOwnAwait = false;
-  /** Whether the attempt only waits for the next try of a step. */
-  #isPausing = false;
+  readonly #window = new CallWindow();
   #timer: Timer | undefined;
 
   constructor(context: RunnerContext, clock: Clock) {
@@ -80,12 +74,12 @@ export class DurableAttempt {
     setMaxListeners(0, context.signal);
     this.abort = watched(context.signal);
     context.signal.addEventListener('abort', () => this.#schedule());
-    (context as Partial<JobContext>).idleWhen?.(() => this.#isPausing && !this.#isScheduled);
   }
 
   async run(body: () => Promise<unknown>): Promise<unknown> {
     const finished = new Promise<End>((resolve) => (this.#finish = resolve));
     this.#schedule();
+    this.#window.open();
     void body()
       .then(
         (value) => (this.#end = { value }),
@@ -110,6 +104,7 @@ export class DurableAttempt {
     this.#holds++;
     return work.finally(() => {
       this.#holds--;
+      this.#window.open();
       this.#schedule();
     });
   }
@@ -135,8 +130,8 @@ export class DurableAttempt {
         });
       } catch (error) {
         this.#stop ??= { error: new DoNotRetry(messageOf(error)) };
-        // The step around it must end.
-        if (this.#stepAround() !== undefined) reject(error as Error);
+        // The step or transaction around it must end.
+        if (this.isInStep || !this.#window.isOpen) reject(error as Error);
       }
     });
     result.catch(() => undefined);
@@ -156,6 +151,10 @@ export class DurableAttempt {
     const around = this.#stepAround();
     if (around !== undefined)
       throw new Error(`${name} is called inside step ${around.name}; call steps, sleeps and waits outside of steps`);
+    if (!this.#window.isOpen && !this.#context.signal.aborted)
+      throw new Error(
+        `the runner has awaited I/O, a timer or a lock outside of steps before ${name}; move that into a step. A transaction around steps would lose their work at a wait or a restart`,
+      );
     if (this.#open.has(name) || this.#seen.some((entry) => entry.name === name))
       throw new Error(`two steps are named ${name}; in a loop, add the item to the name`);
     for (const { name: taker, signals, value } of 'signals' in order ? this.#seen : []) {
@@ -180,7 +179,7 @@ export class DurableAttempt {
   }
 
   #turn(): void {
-    this.#isScheduled = this.#isPausing = false;
+    this.#isScheduled = false;
     this.#timer?.cancel();
     if (this.#holds > 0) return;
     const { signal, now } = this.#context;
@@ -197,14 +196,13 @@ export class DurableAttempt {
     }
     const isBusy = [...this.#open.values()].some((call) => call.isBusy);
     const [first] = due;
-    this.#isPausing = !isBusy && first !== undefined && 'work' in first.call.order && this.#staysUntil(first.at);
-    if (isBusy || this.#isPausing) {
+    if (isBusy) {
       const next = due.find(({ at }) => at > time)?.at ?? Infinity;
       if (next < Infinity) this.#timer = this.#clock.after(next - time, () => this.#schedule(), { exact: true });
       return;
     }
     const end = this.#stop ?? (first ? this.#sleep(calls, first.at) : this.#runnerEnd());
-    if (end === undefined) return void (this.#hasOwnAwait = true);
+    if (end === undefined) return;
     this.#finish?.(end);
     this.#finish = undefined;
   }
@@ -226,18 +224,8 @@ export class DurableAttempt {
     return [...this.#open.values()].filter(({ order }) => !('work' in order && order.signal?.aborted));
   }
 
-  /** Whether the attempt waits for the next try of a step. A sleep would leave a transaction of the runner open. */
-  #staysUntil(at: number): boolean {
-    const timeoutMs = (this.#context.job as DecodedJob).fields.execution_timeout || Infinity;
-    return this.#hasOwnAwait && at - this.#context.now() <= maxPauseMs && at - this.#beganAt < timeoutMs / 2;
-  }
-
   #sleep(calls: readonly Call[], wakeAt: number): End {
-    const { now, log } = this.#context;
-    if (this.#hasOwnAwait)
-      log.warn(
-        'the runner has awaited I/O outside of steps; a transaction or lock that it holds now is never released',
-      );
+    const { now } = this.#context;
     const until = new Date(Math.min(wakeAt, now() + maxSleepMs));
     return { value: Outcome.sleep(until, `waits at ${calls.map(({ name }) => name).join(', ')}`) };
   }
@@ -259,6 +247,7 @@ export class DurableAttempt {
     );
     if (entry === undefined) return false;
     this.#seen.push(entry);
+    this.#window.open();
     this.#open.get(entry.name)?.settle(entry);
     return this.#open.delete(entry.name);
   }

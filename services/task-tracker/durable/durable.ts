@@ -58,6 +58,7 @@ function contextOf(context: RunnerContext, attempt: DurableAttempt): DurableCont
         signals: signalsCheck(names, `the signals of ${name}`) as string[],
         until: timeout === undefined ? 0 : timeOf(timeout, `the timeout of ${name}`),
       })),
+    restKey: (delay: number) => (attempt.isInStep ? context.restKey(delay) : attempt.hold(context.restKey(delay))),
     save: () =>
       call('save', () =>
         refuse('save', 'called', 'a durable run keeps its steps in the checkpoint; return the value from a step'),
