@@ -1,6 +1,5 @@
 import { once } from 'node:events';
-import { setTimeout } from 'node:timers/promises';
-import type { Server } from '@grpc/grpc-js';
+import type { Server, ServerDuplexStream } from '@grpc/grpc-js';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { eventually } from '../../test/kit/eventually.js';
 import { newId } from '../ids.js';
@@ -16,6 +15,8 @@ import { createHandlers } from './handlers.js';
 import { createServer, listen } from './listen.js';
 import { SubmitStreams } from './submit-streams.js';
 
+type Duplex = ServerDuplexStream<unknown, unknown>;
+
 const handlers = createHandlers(silentLogger);
 const message = 'x'.repeat(64 * 1024);
 
@@ -29,7 +30,9 @@ async function serve(add: (server: Server) => void): Promise<string> {
 it('a submit stream takes no more batches while its replies are not read', async () => {
   let handled = 0;
   const submit = new SubmitStreams().handler(handlers, () => (handled++, Promise.resolve([{ message }])));
-  const address = await serve((server) => server.addService(rawContract.JobService.service, { SubmitStream: submit }));
+  let served: Duplex | undefined;
+  const SubmitStream = (stream: Duplex): void => (submit as (call: Duplex) => void)((served = stream));
+  const address = await serve((server) => server.addService(rawContract.JobService.service, { SubmitStream }));
   const client = openStreamClient(contract.JobService, address);
   onTestFinished(() => client.close());
   const call = client.submitStream();
@@ -37,7 +40,7 @@ it('a submit stream takes no more batches while its replies are not read', async
   call.read(0);
   for (let number = 1; number <= 400; number++) call.write({ number });
   call.end();
-  await eventually(async () => handled >= 64 && handled === (await setTimeout(200).then(() => handled)));
+  await eventually(() => handled === 400 || (served?.isPaused() && served.writableLength >= 64));
   expect(handled).toBeLessThan(300);
   expect(await call.toArray()).toHaveLength(400);
 });

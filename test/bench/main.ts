@@ -73,6 +73,8 @@ async function main(args: string[]): Promise<number> {
   return 1;
 }
 
+// Each server and child process has an exit handler.
+process.setMaxListeners(0);
 // An exit by a signal also runs the exit handlers, which stop every server and delete its folder.
 for (const [signal, code] of [
   ['SIGINT', 130],

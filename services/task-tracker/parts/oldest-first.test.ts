@@ -23,3 +23,21 @@ it.each([
     expect(names).toEqual(Array.from({ length: 50 }, (_, i) => i + 1));
   },
 );
+
+it.each([
+  ['six small pages', '', 7],
+  ['one large page', 'x'.repeat(2_000), 2],
+])('reads %s ahead', async (_name, result, expected) => {
+  const tokens: string[] = [];
+  const read: ReadPage = (token) => {
+    const name = String(Number(token || 21) - 1);
+    if (token !== '') tokens.push(token);
+    return Promise.resolve({
+      results: [{ name, instanceId: name, succeeded: true, result, truncated: false }],
+      next: '',
+    });
+  };
+  const cursors = Array.from({ length: 20 }, (_, i) => String(i + 1));
+  await oldestFirst(read, cursors, 10_000)[Symbol.asyncIterator]().next();
+  expect(tokens).toEqual(cursors.slice(0, expected));
+});

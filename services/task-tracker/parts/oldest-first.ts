@@ -3,6 +3,8 @@ import type { PartResult } from '../run/runner.js';
 /** Maximum size of the results cached between the two passes, and the overhead of one result, in bytes. */
 const maxKeptBytes = 32 * 1024 * 1024;
 const recordBytes = 200;
+/** Maximum number of segments that are read ahead, which hides the round trips of a slow network. */
+const maxPrefetched = 6;
 
 /** Reads the page of results at a token. The pages and their results come newest first; the last has no next token. */
 export type ReadPage = (token: string) => Promise<{ results: PartResult[]; next: string }>;
@@ -28,23 +30,29 @@ export async function* oldestFirst(
   const segments: Segment[] = [];
   let room = keptBytes;
   for await (const { token, results } of pagesOf({ token: '', lastId: cursors.at(-1) }, read)) {
-    room -= results.reduce((sum, { name, result }) => sum + recordBytes + name.length + result.length, 0);
+    room -= bytesOf(results);
     // The first page is always kept, because it has no token that is stable against new parts.
     const kept = room >= 0 || token === '' ? results : undefined;
     if (results.length > 0) segments.push({ token, lastId: results.at(-1)?.instanceId, kept });
   }
   for (const [at, token] of [...cursors.entries()].toReversed()) segments.push({ token, lastId: cursors[at - 1] });
-  const nextSegment = (): Promise<PartResult[]> | undefined => {
-    const segment = segments.pop();
-    return segment && resultsOf(segment, read);
+  const asked: Promise<PartResult[]>[] = [];
+  const prefetch = (count: number): void => {
+    while (asked.length < count && segments.length > 0) {
+      const results = resultsOf(segments.pop() as Segment, read);
+      results.catch(() => undefined);
+      asked.push(results);
+    }
   };
-  for (let asked = nextSegment(); asked !== undefined;) {
-    const results = await asked;
-    // Prefetch the next segment while the caller works on this one.
-    asked = nextSegment();
-    asked?.catch(() => undefined);
+  for (prefetch(1); asked.length > 0;) {
+    const results = (await asked.shift()) ?? [];
+    prefetch(bytesOf(results) * maxPrefetched < keptBytes ? maxPrefetched : 1);
     yield* results.toReversed();
   }
+}
+
+function bytesOf(results: readonly PartResult[]): number {
+  return results.reduce((sum, { name, result }) => sum + recordBytes + name.length + result.length, 0);
 }
 
 async function resultsOf(segment: Segment, read: ReadPage): Promise<PartResult[]> {
