@@ -30,6 +30,7 @@ const library: Library = {
   abilities: [
     'outcomes',
     'checkpoints',
+    'inputs',
     'logs',
     'periods',
     'tls',

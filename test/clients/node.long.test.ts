@@ -5,5 +5,16 @@ describeConformance({
   name: 'the Node.js library',
   program: () => [process.execPath, fileURLToPath(new URL('conformance/node-program.js', import.meta.url))],
   transport: 'stream',
-  abilities: ['outcomes', 'checkpoints', 'parts', 'periods', 'tls', 'submit', 'slots', 'grace', 'older-server'],
+  abilities: [
+    'outcomes',
+    'checkpoints',
+    'inputs',
+    'parts',
+    'periods',
+    'tls',
+    'submit',
+    'slots',
+    'grace',
+    'older-server',
+  ],
 });

@@ -11,6 +11,7 @@ const program = join(packageRoot, 'test/clients/conformance/program.py');
 const abilities: Ability[] = [
   'outcomes',
   'checkpoints',
+  'inputs',
   'logs',
   'parts',
   'periods',

@@ -164,13 +164,15 @@ def bills(task):
     expect(await run('keys', 'bills(task)')).toBe('SUCCEEDED: [[0,1,2],"paid","paid","paid"]');
   });
 
-  it('causes no retry if it is no JSON, and a warning if it may be misread', async () => {
+  it('causes no retry if it is no JSON, warns of changed keys, and finds its tuples', async () => {
     const worker = start('misread', 'threads=1');
     const work = { node_group: 'misread', max_retry_times: 1, retry_policy: { delay: 1 } };
     const ended = await suite.run('set', { ...work, payload: 'task.save({1})' });
     expect([stateOf(ended), ended.attempt]).toEqual(['FAILED', 1]);
-    await run('misread', 'task.save([(1, 2)])');
-    await worker.says('tuples as lists');
+    await run('misread', 'task.save({1: 2})');
+    await worker.says('keys as texts');
+    const finds = "(task.save([(1, 'a')]) or Sleep(0)) if task.attempt == 1 else (1, 'a') in task.checkpoint";
+    expect(await run('misread', finds)).toBe('SUCCEEDED: true');
   });
 
   it('follows each save, so that a second one keeps the first', async () => {

@@ -182,3 +182,18 @@ it('a Postpone inside a result is no success', async () => {
   }));
   expect(await stateOf(await submit({ type: 'pay' }))).toBe('FAILED');
 });
+
+it.each([
+  ['reads', 'FAILED'],
+  ['asks', 'SUCCEEDED'],
+  ['forwards', 'SUCCEEDED'],
+])('a step that %s a truncated input is %s', async (type, state) => {
+  const { submit, stateOf } = await scene(() => ({
+    list: () => 'customer '.repeat(10_000),
+    reads: ({ inputs }) => inputs['list']?.length,
+    asks: ({ inputs, truncatedInputs }) => truncatedInputs.map((name) => inputs[name]?.length),
+    forwards: ({ inputs }) => JSON.stringify(inputs).length,
+  }));
+  const steps = [step('list', [], { job: { type: 'list' } }), step('bill', 'list', { job: { type } })];
+  expect(await stateOf(await submit({ workflow: { steps } }))).toBe(state);
+});

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import json
 import warnings
-from typing import Any, Dict
+from typing import Any, Dict, List
 
 from ._errors import DoNotRetry
-from ._values import Json
 
 
 class _UnsavableValue(DoNotRetry, TypeError, ValueError):
@@ -50,12 +49,27 @@ class _NumberedDict(Dict[Any, Any]):
         return self
 
 
-def _saved_object(members: Json) -> Json:
+class _SavedList(List[Any]):
+    """JSON turns a tuple into a list. Here both are equal."""
+
+    def __eq__(self, other: object) -> bool:
+        return super().__eq__(list(other) if isinstance(other, tuple) else other)
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+
+def _restored(value: Any) -> Any:
+    if isinstance(value, list):
+        return _SavedList(map(_restored, value))
+    if not isinstance(value, dict):
+        return value
+    members = {key: _restored(each) for key, each in value.items()}
     return _NumberedDict(members) if any(key.lstrip("-").isdigit() for key in members) else members
 
 
 def read_checkpoint(text: str) -> Any:
-    return json.loads(text, object_hook=_saved_object)
+    return _restored(json.loads(text))
 
 
 def written_checkpoint(value: object) -> str:
@@ -63,6 +77,6 @@ def written_checkpoint(value: object) -> str:
         text = json.dumps(value, allow_nan=False, ensure_ascii=False)
     except (TypeError, ValueError) as error:
         raise _UnsavableValue(f"the checkpoint is no JSON value: {error}") from error
-    if json.loads(text) != value:
-        warnings.warn("this checkpoint comes back changed: keys as texts, and tuples as lists", stacklevel=3)
+    if read_checkpoint(text) != value:
+        warnings.warn("this checkpoint comes back with its keys as texts", stacklevel=3)
     return text

@@ -12,7 +12,7 @@ from ._errors import DoNotRetry, RetryLater, Sleep, Stopped
 from ._link import Emit, Link, current_link, interruption
 from ._logs import logger
 from ._task import Task
-from ._values import Json, encode, plain, sendable
+from ._values import CUT_MARK, Json, encode, plain, sendable
 
 
 class Runners:
@@ -67,7 +67,7 @@ class Runners:
         """Calls the runner within its hooks. They see each failure, but cannot turn one into a success."""
         drop_broken_django_connections()
         for name, result_of_step in task.inputs.items():
-            if result_of_step.endswith("… [truncated]"):
+            if result_of_step.endswith(CUT_MARK):
                 task.log(f"the result of step {name} in the inputs was truncated at 64 KiB", "WARN")
         with contextlib.ExitStack() as hooks:
             hooks.callback(current_link.reset, current_link.set(task._link))

@@ -7,7 +7,7 @@ import json
 import threading
 from collections.abc import Iterable, Mapping
 from datetime import datetime, timezone
-from typing import Any, NamedTuple
+from typing import Any, Dict, NamedTuple
 
 from ._awaiting import is_on_event_loop
 from ._checkpoints import read_checkpoint, written_checkpoint
@@ -16,7 +16,7 @@ from ._errors import DoNotRetry, LtsError
 from ._http import CALL_TIMEOUT
 from ._link import Link
 from ._parts import EndedParts, Parts
-from ._values import Json, sendable
+from ._values import CUT_MARK, Json, sendable
 
 
 def _utc(milliseconds: int | str) -> datetime:
@@ -48,6 +48,22 @@ class Shard(NamedTuple):
         return self.total
 
 
+class _Inputs(Dict[str, str]):
+    """Refuses to look up a truncated result, since work on a part of a list would succeed."""
+
+    def __getitem__(self, step: str) -> str:
+        text = super().__getitem__(step)
+        if text.endswith(CUT_MARK):
+            raise DoNotRetry(f"the result of step {step} was truncated at 64 KiB; store large data elsewhere")
+        return text
+
+    def get(self, step: str, default: Any = None) -> Any:
+        return self[step] if step in self else default  # noqa: SIM401
+
+    def values(self) -> Any:
+        return {step: self[step] for step in self}.values()
+
+
 class Task:
     """One attempt of a job, as its runner gets it."""
 
@@ -61,8 +77,8 @@ class Task:
         self.fencing_token = int(task["fencing_token"])
         self.scheduled_time = _utc(task.get("scheduled_time", 0))
         self.payload = base64.b64decode(self.job.get("payload", ""))
-        #: Results of the steps before this one, by name.
-        self.inputs: dict[str, str] = self.job.get("inputs", {})
+        #: Results of the steps before this one, by name. Reading a truncated one raises; `job` has its text.
+        self.inputs: dict[str, str] = _Inputs(self.job.get("inputs", {}))
         shard, state = self.job.get("shard", {}), task.get("run_state", {})
         self.shard = Shard(shard.get("index", 0), shard.get("count", 1), shard.get("parameter", ""))
         #: Values of the signals that the run had when this attempt began, by name.

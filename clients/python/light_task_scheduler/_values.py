@@ -19,6 +19,7 @@ from pathlib import PurePath
 from typing import Any, Dict
 
 Json = Dict[str, Any]
+CUT_MARK = "… [truncated]"
 
 # Types whose str() is their whole value.
 _TEXT_TYPES = (date, time_of_day, timedelta, uuid.UUID, Decimal, Fraction, PurePath, IPv4Address, IPv6Address)

@@ -10,6 +10,7 @@ import type { OwnerCalls } from '../parts/owner-calls.js';
 import { RunParts } from '../parts/run-parts.js';
 import type { Outbox } from '../report/outbox.js';
 import { Checkpoints } from './checkpoints.js';
+import { guardedInputs } from './guarded-inputs.js';
 import type { Run } from './run.js';
 import { RunLog } from './run-log.js';
 import type { Period, RunnerContext, RunnerJob, RunnerLog, Shard } from './runner.js';
@@ -32,6 +33,7 @@ export class JobContext implements RunnerContext {
   readonly #deps: JobContextDeps;
   /** The parsed checkpoint, until the next save. */
   #checkpoint: { value: unknown } | undefined;
+  #acceptsTruncated = false;
 
   constructor(run: Run, deps: JobContextDeps) {
     this.#run = run;
@@ -190,10 +192,13 @@ export class JobContext implements RunnerContext {
   }
 
   get inputs(): Readonly<Record<string, string>> {
-    return this.#run.job.inputs;
+    const { inputs, type } = this.#run.job;
+    // Built-in runners pass all inputs on, whichever are used.
+    return guardedInputs(inputs, () => this.#acceptsTruncated || type.startsWith('lts.'));
   }
 
   get truncatedInputs(): readonly string[] {
+    this.#acceptsTruncated = true;
     return Object.keys(this.inputs).filter((name) => isTruncated(this.inputs[name] ?? ''));
   }
 

@@ -1,5 +1,5 @@
 import type { Mastership } from '../../../shared/master/master-lease.js';
-import { truncationOf } from '../../../shared/text/truncated.js';
+import { isTruncated, truncationOf } from '../../../shared/text/truncated.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { Tracer } from '../../../shared/trace/open-telemetry.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
@@ -55,7 +55,7 @@ export function runJob(run: Run, deps: RunJobDeps): void {
     const context = new JobContext(run, deps);
     // Runs in a runner's own thread have already passed this point on the main thread.
     if (deps.calls !== undefined) {
-      warnOfTruncated(context);
+      warnOfTruncated(run, context);
       // The runner may add no parts this time, for example if it has marked its rows as taken. A workflow reads its
       // steps itself.
       if (run.facts.hasParts && !run.job.fields.workflow) context.parts.inherit();
@@ -102,9 +102,9 @@ function findRunner(run: Run, { runners }: RunJobDeps): Perform | undefined {
   return undefined;
 }
 
-function warnOfTruncated(context: JobContext): void {
-  for (const name of context.truncatedInputs)
-    context.log.warn(`the result of step ${name} in the inputs ${truncationOf(context.inputs[name] ?? '')}`);
+function warnOfTruncated({ job }: Run, context: JobContext): void {
+  for (const [name, text] of Object.entries(job.inputs))
+    if (isTruncated(text)) context.log.warn(`the result of step ${name} in the inputs ${truncationOf(text)}`);
 }
 
 /** Starts the timeout in the stream thread, so that it also bounds a run that blocks this thread. */

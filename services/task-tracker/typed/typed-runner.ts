@@ -68,7 +68,10 @@ export function failureIn({ inputs }: RunnerContext): Failure {
 /** Returns the values that the payload may mean, the likelier first. Strings from earlier steps come without quotes. */
 function readingsOf({ job, inputs }: RunnerContext, type: string): unknown[] {
   const isString = job.contentType === stringItemType;
-  const isInput = job.payload.length > 0 && Object.values(inputs).some((result) => result === job.text());
+  // Reading a truncated input by its name would throw.
+  const isInput =
+    job.payload.length > 0 &&
+    Object.values(Object.getOwnPropertyDescriptors(inputs)).some(({ value }) => value === job.text());
   try {
     return isString ? [job.text(), job.json()] : isInput ? [job.json(), job.text()] : [job.json()];
   } catch (error) {

@@ -5,6 +5,7 @@ import type { Stage } from './stage.js';
 export type Ability =
   | 'outcomes'
   | 'checkpoints'
+  | 'inputs'
   | 'logs'
   | 'parts'
   | 'periods'

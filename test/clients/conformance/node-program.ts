@@ -31,6 +31,7 @@ const actions: Record<string, (context: RunnerContext, action: Action) => unknow
   fail: (_, { text }) => Outcome.failed(text),
   later: ({ attempt }) => (attempt === 1 ? Outcome.later(1) : 'again'),
   save: ({ checkpoint, save }, { text }) => checkpoint ?? save(text).then(() => Outcome.sleep(1)),
+  input: ({ inputs }, { text }) => inputs[text],
   period: ({ period }) => `${period?.from.getTime()} ${period?.until.getTime()} ${period?.date}`,
   parts: async ({ addParts, waitForParts }, { parts, wait }) => {
     await addParts(

@@ -67,6 +67,7 @@ actions: dict[str, Callable[[Task, Any], object]] = {
     "spawn": lambda task, action: subprocess.check_call(["/bin/sh", "-c", action["text"]]),
     "die": lambda task, action: os.kill(os.getpid(), signal.SIGKILL),
     "save": save,
+    "input": lambda task, action: task.inputs[action["text"]],
     "log": log,
     "parts": parts,
     "period": period,

@@ -64,6 +64,17 @@ export const runnerCases: readonly Case[] = [
     },
   },
   {
+    name: 'a step that reads a truncated input fails',
+    needs: ['inputs'],
+    play: async (stage) => {
+      const inputs = { whole: '1', cut: `1 2${cutMark}` };
+      expect(await stage.run('reads-whole', { do: 'input', text: 'whole' }, { inputs })).toBe('SUCCEEDED: 1');
+      expect(await stage.run('reads-cut', { do: 'input', text: 'cut' }, { inputs })).toMatch(
+        /^FAILED.* step cut .*truncated/,
+      );
+    },
+  },
+  {
     name: 'a cancel stops the runner',
     play: async (stage) => {
       await stage.begin('cancelled');

@@ -27,6 +27,7 @@
  *     fail     [outcomes] ends as FAILED with `text`, without a retry
  *     later    [outcomes] in attempt 1 asks for a retry after 1 ms; then returns "again"
  *     save     [checkpoints] without a checkpoint, saves `text` and sleeps for 1 ms; with one, returns the saved text
+ *     input    [inputs] returns the input that `text` names
  *     log      [logs] logs `count` lines "NUMBER TEXT", from 0, reports the progress 0.5, and goes on as `hold`
  *     block    [abandons or kills] as `hold`, but ignores each request to stop
  *     spawn    [kills] runs `/bin/sh -c TEXT` and waits for it

@@ -64,6 +64,7 @@ public class TestProgram {
         job.save(action.text);
         return new Sleep(Duration.ofMillis(1));
       }));
+      case "input" -> done(job, job.input(action.text).orElseThrow());
       case "log" -> {
         for (int line = 0; line < action.count; line++) job.log(line + " " + action.text);
         job.progress(0.5, "");

@@ -35,9 +35,17 @@ public final class JobContext {
     return Optional.ofNullable(CURRENT.get());
   }
 
-  /** All fields of the contract: ids, attempt, fencing token, signals, and the job with its inputs. */
+  /** All fields of the contract: ids, attempt, fencing token, signals, and the job. */
   public Task task() {
     return attempt.task;
+  }
+
+  /** The result of an earlier step, if that has run. Throws {@link DoNotRetry} if it was truncated. */
+  public Optional<String> input(String step) {
+    var text = task().getJob().getInputsMap().get(step);
+    if (text != null && text.endsWith(Limits.CUT_MARK))
+      throw new DoNotRetry("the result of step " + step + " was truncated at 64 KiB; store large data elsewhere");
+    return Optional.ofNullable(text);
   }
 
   public byte[] payload() {

@@ -7,6 +7,8 @@ final class Limits {
   /** Size of a batch, well below the 1 MB that proxies usually accept. */
   static final int BATCH_BYTES = 256 * 1024;
   static final int BATCH_ITEMS = 1_000;
+  static final String CUT_MARK = "\u2026 [truncated]";
+
   /** A little more than the tracker keeps, so that it marks the text as truncated. */
   static final int TEXT_LENGTH = 66_000;
 

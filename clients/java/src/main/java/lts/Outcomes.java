@@ -21,7 +21,7 @@ final class Outcomes {
     try {
       JobContext.CURRENT.set(job);
       job.task().getJob().getInputsMap().forEach((step, text) -> {
-        if (text.endsWith("\u2026 [truncated]"))
+        if (text.endsWith(Limits.CUT_MARK))
           job.log(LogLevel.LOG_LEVEL_WARN, "the result of step " + step + " in the inputs was truncated at 64 KiB");
       });
       var result = runner.run(job);
