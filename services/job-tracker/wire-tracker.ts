@@ -317,7 +317,13 @@ function commitListener(deps: TrackerDeps): CommitListener {
 }
 
 function wireFollowers(deps: TrackerDeps, { store, log }: TrackerPorts): Followers {
-  return new Followers({ store, schedules: () => deps.schedules, clock: deps.clock, log });
+  return new Followers({
+    store,
+    schedules: () => deps.schedules,
+    clock: deps.clock,
+    log,
+    onMissing: (node_group, subject, instance_id) => deps.problems.followerMissed({ node_group, subject, instance_id }),
+  });
 }
 
 /** Creates the components that handle the requests of clients and users. */

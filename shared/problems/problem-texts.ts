@@ -83,6 +83,10 @@ const headlines: Record<ProblemKindName, readonly [Headline, Headline]> = {
   ],
   RUN_STALLED: [(w) => `A run of ${w.jobs} makes no progress`, (w) => `${w.jobs} 的运行没有进展`],
   TASK_BLOCKED: [(w) => `Due runs of ${w.jobs} are blocked`, (w) => `${w.jobs} 的到期运行被阻塞`],
+  FOLLOWER_MISSING: [
+    (w) => `Group ${w.group} has no schedule for the follower ${w.subject}`,
+    (w) => `分组 ${w.group} 没有后续调度 ${w.subject}`,
+  ],
   KEY_BLOCKED: [
     (w) => `Key ${w.subject} of group ${w.group} is blocked; ${w.count} waiting`,
     (w) => `分组 ${w.group} 的键 ${w.subject} 被阻塞；${w.count} 个在等待`,

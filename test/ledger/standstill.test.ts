@@ -82,6 +82,15 @@ function casesOf(random: Random): Case[] {
     ['TASK_BLOCKED', [{ ...often, type: 'hangs', blocking_policy: { strategy: 'COVER_EARLY' } }]],
     ['RETRIES_FAILING', [wrapped({ ...retried, retry_policy: { delay: '1m' } })]],
     ['KEY_BLOCKED', behind(queues[4]?.[1] ?? [], { ...retried, retry_policy: { delay: '1d' } })],
+    ['TASK_BLOCKED', [{ cron_expression: '2,4 0 * * *', time_zone: 'UTC', type: 'sleeps' }]],
+    ['FOLLOWER_MISSING', [{ ...often, followers: ['misspelt'] }]],
+    [
+      '',
+      [
+        { ...often, followers: ['next'] },
+        { task_id: 'next', cron_expression: '@never' },
+      ],
+    ],
     ['KEY_PAUSED', [{ limit_key: 'paused' }]],
     ['', [{ ...retried, retry_policy: { delay: '1d' } }]],
     ['', [{ ...often, time_zone: 'UTC', calendar: { name: 'c' } }]],

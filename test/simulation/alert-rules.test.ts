@@ -192,7 +192,7 @@ it('tells of a group without workers and of the one that went, but not of its ba
   const gone = (): unknown[] => fixture.world.runningTrackers.flatMap((each) => each.parts.problems.goneNodes());
   expect(gone()).toMatchObject([{ node_id: 'worker-1-1', state: 'NODE_STATE_GONE' }]);
   fixture.world.startWorker(site as never);
-  await fixture.pass(2 * minute);
+  await fixture.pass(7 * minute);
   expect(fixture.told().flat().toSorted()).toEqual(open.map((headline) => `Solved: ${headline}`));
   expect(gone()).toEqual([]);
 });

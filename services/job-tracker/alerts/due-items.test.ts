@@ -53,6 +53,8 @@ it('does not call a problem solved that is missing for a moment, or hidden by an
 it('tells a condition that comes and goes as one incident', () => {
   const flaps = (at: number): ShownProblem[] => (at < 9 && at % 4 < 1 ? [shown({ kind: 'KEY_BLOCKED' })] : []);
   expect(play(30, flaps)).toEqual(['0.5: KEY_BLOCKED 0', '18.0: solved 0']);
+  const crashes = (at: number): ShownProblem[] => (at % 5 < 3 ? [shown({ kind: 'NO_WORKER' })] : []);
+  expect(play(30, crashes)).toEqual(['2.0: NO_WORKER 0']);
 });
 
 it('tells growing failures when they have doubled or after an hour, but not a growing backlog', () => {

@@ -13,6 +13,7 @@ import { type PartitionReport, partitionReports } from './documents.js';
 import { type Departure, goneFindings, type KnownWorker, nextRecord, noWorkers, toKnown } from './gone-workers.js';
 import { queueFindings, workerFindings } from './group-problems.js';
 import { type LiveRunDeps, LiveRuns } from './live-runs.js';
+import type { Unstarted } from './missing-followers.js';
 import { continued, type Finding, keyOf, maxProblems, type Problem } from './problem.js';
 import { rulesOf } from './rules.js';
 import { overdueFindings, rateFindings, resultFindings, type StoreProblemDeps } from './store-problems.js';
@@ -68,6 +69,10 @@ export class PartitionWatch {
     this.#approvals = new Approvals(deps);
     this.#standstills = new Standstills(deps);
     this.#trends = new BacklogTrends(deps.clock, deps.stallMs);
+  }
+
+  followerMissed(follower: Unstarted): void {
+    this.#standstills.followers.add(follower);
   }
 
   attemptEnded(execution: Execution, isRetried: boolean): void {

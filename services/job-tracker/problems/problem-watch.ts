@@ -20,6 +20,7 @@ import { type EndsDeps, EndsReader } from './ends-reader.js';
 import { goneTrackers } from './gone-servers.js';
 import { noWorkers, toGoneNode } from './gone-workers.js';
 import { type Overview, overviewOf } from './overview.js';
+import type { Unstarted } from './missing-followers.js';
 import { PartitionWatch, type PartitionWatchDeps } from './partition-watch.js';
 import { continued, type Finding, type Problem } from './problem.js';
 import { mapFindings, TickDelays, warningFindings } from './tracker-problems.js';
@@ -84,6 +85,10 @@ export class ProblemWatch {
 
   attemptEnded(execution: Execution, isRetried: boolean): void {
     this.#partitions.attemptEnded(execution, isRetried);
+  }
+
+  followerMissed(follower: Unstarted): void {
+    this.#partitions.followerMissed(follower);
   }
 
   /** Begins a round when one is due. Call this every second. */

@@ -8,10 +8,12 @@ import type { Clock } from '../../../shared/time/clock.js';
 import { formatDuration } from '../../../shared/time/duration.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 import { type GuardedRuns, type GuardedTask, taskName } from '../schedule/guarded-runs.js';
+import { isOncePerPeriod } from '../schedule/periods/periods.js';
 import { explainKey } from '../status/explain/explain-key.js';
 import { newestRuns } from '../store/find-runs.js';
 import { keyTextOf, mainKeyOf, stepKeyOf } from '../store/key-store.js';
 import type { WithStatus } from '../store/status-store.js';
+import { MissingFollowers } from './missing-followers.js';
 import { type Finding, keyOf, type Problem, type Subject, subjectOf } from './problem.js';
 import { type Check, Rechecks } from './rechecks.js';
 import { attemptFailures, type RetriedRun, RetriedRuns, stepFailures } from './retried-runs.js';
@@ -39,7 +41,11 @@ const maxStoredBusy = 100;
 const [maxCounted, maxLimitedKeys, maxPausedKeys] = [1_000, 1_000, 20];
 const isOfRetries = ({ check = '' }: Problem): boolean => check.startsWith('retries ');
 
+/** Distance to the next time of a schedule from which a discarded time is a problem, whatever has caused it. */
+const rareTimesMs = 12 * 3_600_000;
+
 export class Standstills {
+  readonly followers: MissingFollowers;
   readonly #deps: StandstillDeps;
   readonly #stalled: StalledRuns;
   readonly #rechecks: Rechecks;
@@ -51,6 +57,7 @@ export class Standstills {
 
   constructor(deps: StandstillDeps) {
     this.#deps = deps;
+    this.followers = new MissingFollowers(deps.store, deps.clock);
     this.#stalled = new StalledRuns(deps.groups, deps.clock, deps.stallMs);
     this.#retried = new RetriedRuns(deps.groups);
     this.#recheckMs = Math.min(30_000, deps.stallMs / 4);
@@ -98,7 +105,7 @@ export class Standstills {
       if (isBusy || open.has(name) || task.runs.some(({ id }) => stalled.has(id)))
         checks.set(name, () => this.#blockedSchedule(task, stalled));
     }
-    for (const [name, check] of this.#retryChecks(own)) checks.set(name, check);
+    for (const [name, check] of [...this.#retryChecks(own), ...this.followers.checks(own)]) checks.set(name, check);
     for (const { name, heldByKey } of groups.groups.values())
       if (heldByKey > 0) checks.set(`pauses ${name}`, () => this.#pausedKeys(name));
     const found = await this.#rechecks.run(checks, own);
@@ -182,7 +189,6 @@ export class Standstills {
     const blockers = runs.filter(({ phase }) => phase !== 'held').map(({ id }) => stalled.get(id));
     const hanging = blockers.every(Boolean) ? blockers[0] : undefined;
     const covers = blocking.strategy === 'COVER_EARLY';
-    if (hanging === undefined && !covers) return [];
     const rows = await newestRuns(store, { nodeGroup, taskId, states: [] }, 5, 3);
     const [newest] = rows;
     if (newest === undefined) return [];
@@ -190,7 +196,12 @@ export class Standstills {
     const ends = rows.filter(({ endedAt }) => endedAt > 0).map(({ state }) => state);
     if (covers && (hanging ? [0] : [0, 1, 2]).every((at) => ends[at] === 'CANCELLED'))
       return [{ ...about, cause: 'its runs do not end in time, so the next one cancels each (COVER_EARLY)' }];
-    if (hanging === undefined) return [];
+    if (hanging === undefined) {
+      const { nextAt = 0 } = schedule;
+      const isLoss = nextAt > 0 && (nextAt - newest.scheduledAt >= rareTimesMs || isOncePerPeriod(schedule));
+      const cause = `its time ${formatInstant(newest.scheduledAt, '')} was discarded, because an earlier run has not ended`;
+      return newest.state === 'DISCARDED' && isLoss ? [{ ...about, cause, instance_id: runs[0]?.id ?? '' }] : [];
+    }
     const isOverdue = times.kind === 'repeat' && times.fixedDelay && clock.now() - hanging.assignedAt > times.interval;
     const hasLostTimes = schedule.state === 'ACTIVE' && (isOverdue || newest.state === 'DISCARDED');
     return hasLostTimes || runs.length > blockers.length ? [{ ...about, ...this.#hangs(hanging) }] : [];
