@@ -34,6 +34,7 @@ const triggerFields: Record<Exclude<keyof TriggerScheduleRequest, '_payload'>, F
   ext_params: params,
   payload,
   scheduled_time: requestTime,
+  unless_run_after: requestTime,
 };
 
 const previewFields = {

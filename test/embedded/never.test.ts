@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
+import { newId } from '../../shared/ids.js';
 import { played } from '../kit/played.js';
+import { scene } from './scene.js';
 
 it('a schedule with @never runs only as a follower or by hand, also after a resume and an edit', async () => {
   const ran: string[] = [];
@@ -26,4 +28,23 @@ it('a schedule with @never runs only as a follower or by hand, also after a resu
   await expect(
     client.submit({ ...book, cron_expression: '@never', time_zone: 'UTC', calendar: { name: 'days' } }),
   ).rejects.toThrow('has no times');
+});
+
+it('two callers who have seen the same runs trigger one', async () => {
+  const { lts, submit, effects } = await scene();
+  await submit({ cron_expression: '@never', payload: 'debit' });
+  const [first, second] = [0, 1].map(() => ({
+    task_id: 't',
+    node_group: 'g',
+    instance_id: newId(lts.now.getTime()),
+    unless_run_after: 1,
+  }));
+  const calls = await Promise.allSettled([first, second, first].map((each) => lts.client.schedules.trigger(each!)));
+  await lts.advance('1m');
+  expect(calls).toMatchObject([
+    { status: 'fulfilled' },
+    { reason: { reason: 'VERSION_CONFLICT' } },
+    { status: 'fulfilled' },
+  ]);
+  expect(effects).toEqual(['debit']);
 });

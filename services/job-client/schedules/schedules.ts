@@ -37,6 +37,8 @@ export interface NewTrigger extends ScheduleName {
   payload?: Uint8Array | string;
   /** Scheduled time of the run, such as a missed one: milliseconds since 1970 UTC, or a Date. Default: now. */
   scheduled_time?: number | Date;
+  /** Rejects with VERSION_CONFLICT if the schedule has a run that was created after this time. */
+  unless_run_after?: number | Date;
 }
 
 type Fixed =

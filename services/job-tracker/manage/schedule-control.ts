@@ -26,6 +26,7 @@ import {
   type PastSchedule,
   type ScheduleRow,
 } from '../store/schedule-store.js';
+import { newestRuns } from '../store/find-runs.js';
 import { newSeries } from '../store/ran-record.js';
 import type { Searches } from '../status/searches.js';
 import type { Calendars } from '../schedule/calendars.js';
@@ -72,6 +73,8 @@ export interface TriggerOrder extends StartedSchedule, Pick<ManualPeriod, 'nomin
   payload: Buffer | undefined;
   /** Scheduled time of the run. 0 means now. */
   scheduledTime: number;
+  /** Refuses the run if another one was created after this time. */
+  unlessRunAfter?: number;
   /** Maximum number of such runs at the same time, of a schedule that lets its runs overlap. Default: any number. */
   atOnce?: number;
   /** Payload, content type, parameters and period of an earlier run, which replace those of the job. */
@@ -90,7 +93,7 @@ export interface ScheduleControlDeps {
   groups: OwnedGroups;
   backlog: Backlog;
   store: Pick<QueueStore, 'readSchedule'> &
-    WithStatus<'findSchedule' | 'findPastSchedule' | 'findInstance' | 'listByIds'>;
+    WithStatus<'findSchedule' | 'findPastSchedule' | 'findInstance' | 'listByIds' | 'listInstances'>;
   searches: Searches;
   disk: DiskGuard;
   checkId: IdCheck;
@@ -264,6 +267,7 @@ export class ScheduleControl {
     const now = clock.now();
     this.#checkTrigger(order, now);
     const id = instanceId === '' ? newId(now) : instanceId;
+    if (order.unlessRunAfter) await this.#refuseOvertaken(order, id, turn);
     let periods: string | undefined;
     for (let tries = 0; tries < maxTries; tries++) {
       const row = await this.#read(order);
@@ -308,6 +312,21 @@ export class ScheduleControl {
       await turn.ended;
     }
     throw changedMeanwhile(order);
+  }
+
+  async #refuseOvertaken(
+    { nodeGroup, taskId, unlessRunAfter = 0 }: TriggerOrder,
+    id: string,
+    turn: TriggerTurn,
+  ): Promise<void> {
+    const { store } = this.#deps;
+    await turn.ended;
+    const [newest] = await newestRuns(store, { nodeGroup, taskId, states: [] }, 1);
+    if (newest === undefined || newest.createdAt <= unlessRunAfter || (await store.status.findInstance({ id }))) return;
+    throw new LtsError(
+      'VERSION_CONFLICT',
+      `schedule ${taskId} has got the run ${newest.id} meanwhile; look at that first`,
+    );
   }
 
   /** Replies to a repeated call. */

@@ -92,6 +92,7 @@ export function scheduleService(handlers: Handlers, deps: ScheduleDeps): Record<
         extParams,
         payload,
         scheduledTime,
+        unlessRunAfter: request.unless_run_after,
       });
       return { instance_id: run.instanceId, waits: run.waits };
     },

@@ -9,7 +9,7 @@ import { Rows } from '../forms/rows.js';
 import { isSame } from '../forms/values.js';
 import { fromBase64, textOfBytes, toBase64 } from '../payload.js';
 import { runAddress } from '../state/address.js';
-import { call } from '../state/call.js';
+import { call, CallError } from '../state/call.js';
 import { newId } from '../state/new-id.js';
 import { changeTexts } from '../texts/change-texts.js';
 import { t } from '../texts/texts.js';
@@ -23,9 +23,14 @@ export async function askTrigger(which: { node_group: string; task_id: string })
   const { job = {} } = (await call('ScheduleService/GetSchedule', { ...which, live_only: true })).schedule ?? {};
   const stored = textOfBytes(fromBase64(job.payload ?? ''));
   const [payload, parameters] = [signal(stored ?? ''), signal<unknown>(job.ext_params)];
-  const newestRun = async (): Promise<string | undefined> =>
-    (await call('AdminService/ListInstances', { ...which, page_size: 1 })).instances?.[0]?.instance_id;
-  const seen = await newestRun();
+  const newestRun = async (): Promise<number> =>
+    Number((await call('AdminService/ListInstances', { ...which, page_size: 1 })).instances?.[0]?.created_at ?? 1);
+  let seen = await newestRun();
+  const explain = async (error: unknown): Promise<never> => {
+    if (!(error instanceof CallError) || error.failure.reason !== 'VERSION_CONFLICT') throw error;
+    seen = await newestRun();
+    throw new Error(changeTexts.startedMeanwhile);
+  };
   // Chosen once, so that a second try after a lost answer makes no second run.
   let id: string | undefined;
   ask({
@@ -37,17 +42,13 @@ export async function askTrigger(which: { node_group: string; task_id: string })
       const isChanged = !isSame(params, job.ext_params ?? {});
       const problem = isChanged && isSame(params, {}) ? changeTexts.keepParameter : pairsProblem(parameters.value);
       if (problem !== undefined) throw new Error(problem);
-      if (id === undefined) {
-        const isOvertaken = (await newestRun()) !== seen;
-        id = newId();
-        if (isOvertaken) throw new Error(changeTexts.startedMeanwhile);
-      }
       const { instance_id: run = '', waits } = await call('ScheduleService/TriggerSchedule', {
         ...which,
-        instance_id: id,
+        instance_id: (id ??= newId()),
+        unless_run_after: String(seen),
         ...(isChanged && { ext_params: params }),
         ...(payload.value !== (stored ?? '') && { payload: toBase64(withLineEndsOf(stored ?? '', payload.value)) }),
-      });
+      }).catch(explain);
       startedRuns.value += 1;
       return { text: waits === true ? t.startsAfter : t.started, link: { href: runAddress(run), text: t.openRun } };
     },
