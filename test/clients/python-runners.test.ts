@@ -208,6 +208,13 @@ def saves(task):
 });
 
 describe('parts', () => {
+  it('a retry of the failed ones is refused, since their run would begin without its checkpoint', async () => {
+    start('keeps', 'threads=2');
+    const payload = `task.save('charged'), task.add_parts([dict(name='a', payload='1 / 0')])`;
+    const ended = await suite.run('keeps', { node_group: 'keeps', payload });
+    await expect(suite.startRetry(ended)).rejects.toThrow(/without its checkpoint.*--force/);
+  });
+
   it('a backlog needs a bounded number of threads also if parts have the type of their run', async () => {
     const payload = `task.add_parts([dict(name='a', payload='1')]) and threading.active_count()`;
     const ids = await Promise.all(
