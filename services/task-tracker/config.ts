@@ -38,7 +38,7 @@ export const taskTrackerSettings = defineSettings(
       default: ['127.0.0.1:7401'],
       emptyWith: 'zookeeper',
       description:
-        'JobTrackers to ask for the owner of the group. One that answers is enough. With --zookeeper the default is none.',
+        'JobTrackers to ask for the owner of the group, or gateways that relay to it. One that answers is enough. With --zookeeper the default is none.',
     },
     zookeeper: {
       schema: text({ word: 'servers' }),

@@ -5,7 +5,7 @@ import type { Runners } from './run/runner.js';
 
 /** Options of a worker. */
 export interface TaskTrackerOptions {
-  /** host:port of one or more JobTrackers. They redirect the worker to the owner of its group. */
+  /** host:port of one or more JobTrackers, which name the owner of the group, or of gateways, which relay to it. */
   trackers?: readonly string[];
   /** Connection string of ZooKeeper, `host:port,host:port/path`, to discover trackers that start later. */
   zookeeper?: string;

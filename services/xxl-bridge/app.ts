@@ -52,7 +52,7 @@ export async function startXxlBridge(
       : new ZooKeeperRegistry({ connect: zookeeper, tls, cluster, log, keepTrying: true });
   registry?.start().catch((error: unknown) => log.warn('registry.failed', { error }));
   const worker = workerOptions(config, log);
-  const owners = new ClusterWatcher({ trackers: worker.trackers ?? [], log, access, ...(registry && { registry }) });
+  const owners = new ClusterWatcher({ trackers: worker.trackers ?? [], log, access, acceptsRelay: true, ...(registry && { registry }) });
   const disconnect = async (): Promise<void> => {
     owners.close();
     await registry?.close();

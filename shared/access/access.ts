@@ -11,6 +11,7 @@ import { OwnToken } from './tokens/own-token.js';
 export const serverName = 'server.lts.internal';
 
 const credentialsByFolder = new Map<string, ChannelCredentials>();
+const tlsByFolder = new Map<string, ChannelCredentials>();
 
 /** Returns the credentials for outgoing calls: TLS, and its token. Throws CONFIG_INVALID. */
 export function channelAccess(folder: string): ChannelCredentials {
@@ -30,9 +31,13 @@ export function channelAccess(folder: string): ChannelCredentials {
 
 /** Returns credentials with TLS alone, for a caller that forwards the tokens of others. Throws CONFIG_INVALID. */
 export function tlsOnly(folder: string): ChannelCredentials {
+  const known = tlsByFolder.get(folder);
+  if (known !== undefined) return known;
   const authorities = (): Buffer => checkAuthorities(folder, systemClock.now());
   // Folders of earlier releases have no certificate for callers.
   const identity = hasCertificate(folder) ? (): Identity => checkCertificate(folder, systemClock.now()) : undefined;
   const files = certificateFiles({ authorities, identity }, systemClock);
-  return experimental.createCertificateProviderChannelCredentials(files, identity === undefined ? null : files);
+  const made = experimental.createCertificateProviderChannelCredentials(files, identity === undefined ? null : files);
+  tlsByFolder.set(folder, made);
+  return made;
 }

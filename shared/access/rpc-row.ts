@@ -79,9 +79,9 @@ type Effect<Request> =
  * - `node`: to one after the other, until one knows the node
  * - `{ by }`: to the same one for the same text in that field
  *
- * The others have a handler in a `tracker`, in a `gateway` or in `both`.
+ * The others have a handler in a `gateway`, or in `both` gateways and trackers.
  */
-type Route<Request> = 'owner' | 'all' | 'node' | { by: FieldOf<Request, string> } | 'tracker' | 'gateway' | 'both';
+type Route<Request> = 'owner' | 'all' | 'node' | { by: FieldOf<Request, string> } | 'gateway' | 'both';
 
 /** One row of the table of RPCs. */
 export type RpcRow<Request, Response> = Effect<Request> & {

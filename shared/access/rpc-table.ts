@@ -111,13 +111,13 @@ const rows: RpcRows = {
   'ScheduleService/ResumeSchedule': changeScheduleRow,
   'ScheduleService/DeleteSchedule': changeScheduleRow,
 
-  'WorkerService/Work': { roles: ['work'], scope: 'stream', effect: 'upkeep', route: 'tracker' },
+  'WorkerService/Work': { roles: ['work'], scope: 'stream', effect: 'upkeep', route: 'both' },
   'TaskService/TakeTasks': { ...workRow, waitField: 'wait', isPoll: true, timeoutMs: 3_000 },
   'TaskService/ExtendTask': workRow,
   'TaskService/EndTask': workRow,
   'TaskService/ExchangeTasks': { ...workRow, isPoll: true, timeoutMs: 3_000 },
   'FeedbackService/WatchFeedback': { roles: ['submit'], scope: 'stream', effect: 'upkeep', route: 'both' },
-  'ClusterService/WatchCluster': { roles: 'everyone', scope: 'none', effect: 'read', route: 'tracker' },
+  'ClusterService/WatchCluster': { roles: 'everyone', scope: 'none', effect: 'read', route: 'both' },
 
   'AdminService/GetInstance': { ...readRow, roles: clientRoles, scope: ofRun, waitField: 'wait' },
   'AdminService/WatchEnds': { roles: clientRoles, scope: 'stream', effect: 'read', route: 'both' },
@@ -242,6 +242,6 @@ export function serviceOf({ name, method }: Rpc): ServiceName {
 
 /** The full names of the services that a kind of node serves, as health checks and reflection have them. */
 export function servedBy(node: 'tracker' | 'gateway'): string[] {
-  const other = node === 'tracker' ? 'gateway' : 'tracker';
-  return [...new Set(rpcs.flatMap((rpc) => (rpc.route === other ? [] : [`lts.v1.${serviceOf(rpc)}`])))];
+  const served = rpcs.filter(({ route }) => node === 'gateway' || route !== 'gateway');
+  return [...new Set(served.map((rpc) => `lts.v1.${serviceOf(rpc)}`))];
 }

@@ -24,6 +24,8 @@ import { TrackerSearch } from './tracker-search.js';
  * A tracker that is cut off may show an old map: maps are compared by their version. When versions began anew, because
  * the registry was wiped or lives in the tracker, a map that is not newer but differs is taken after the stream has shown
  * nothing else for `settleMs`.
+ *
+ * A gateway that relays counts as the only tracker, and owns all groups for as long as it is watched.
  */
 
 /** The sources of tracker addresses and the timeouts of a watcher. */
@@ -36,6 +38,8 @@ export interface ClusterWatcherOptions {
   /** Folder with certificates and token. Undefined means plain text. */
   access?: string | undefined;
   clock?: Clock;
+  /** Whether the addresses may be those of gateways. Default false. */
+  acceptsRelay?: boolean;
   /** Timeout for the first map of a stream. Default 2,000 ms. */
   mapTimeoutMs?: number;
   /** Time for which a lower map version must persist to be accepted. Default 10,000 ms. */
@@ -180,7 +184,7 @@ export class ClusterWatcher {
 
   #open(address: string): Watch {
     const client = openStreamClient(contract.ClusterService, address, this.#options.access);
-    const call = client.watchCluster({});
+    const call = client.watchCluster({ accepts_relay: this.#options.acceptsRelay ?? false });
     const { mapTimeoutMs = 2_000 } = this.#options;
     const watch: Watch = {
       address,
@@ -192,17 +196,18 @@ export class ClusterWatcher {
         client.close();
       },
     };
-    call.on('data', (response: WatchClusterResponse__Output) => this.#take(watch, response.map));
+    call.on('data', (response: WatchClusterResponse__Output) => this.#take(watch, response));
     call.on('error', (error) => this.#onStreamLost(watch, endReason(error)));
     call.on('end', () => this.#onStreamLost(watch, 'the tracker ended the stream'));
     return watch;
   }
 
-  #take(watch: Watch, map: ClusterMap__Output | null): void {
+  #take(watch: Watch, { map: sent, relays }: WatchClusterResponse__Output): void {
+    const map = relays ? relayMap(watch.address) : sent;
     if (this.#watch !== watch || map === null) return;
     watch.timer.cancel();
     const known = this.#routes.map;
-    if (known === undefined || map.version > known.version) this.#routes.take(map);
+    if (known === undefined || map.version > known.version || (relays && !this.#watching)) this.#routes.take(map);
     else if (!isDeepStrictEqual(map, known))
       watch.timer = this.#clock.after(this.#options.settleMs ?? 10_000, () => this.#apply(map), { unref: true });
     else if (this.#watching) return;
@@ -263,6 +268,16 @@ export class ClusterWatcher {
       }
     }
   }
+}
+
+/** The map in which a gateway owns everything. Every map of a tracker is newer. */
+function relayMap(address: string): ClusterMap__Output {
+  return {
+    version: -1,
+    partitions: 1,
+    trackers: [{ node_id: address, address, leader: false }],
+    owners: [{ partition: 0, node_id: address }],
+  };
 }
 
 function endReason(error: Error): string {

@@ -1,5 +1,5 @@
 import type { sendUnaryData, ServerDuplexStream, ServerUnaryCall, ServerWritableStream } from '@grpc/grpc-js';
-import { toGrpcStatus } from '../errors/grpc-status.js';
+import { ownerKey, toGrpcStatus } from '../errors/grpc-status.js';
 import type { CallerLimits } from '../access/caller-limits.js';
 import { type Caller, recordCaller } from '../access/caller.js';
 import { jobsIn } from '../access/call-records.js';
@@ -53,6 +53,8 @@ export interface CallRules {
   refused?: ((call: IncomingCall, error: LtsError, jobs?: number) => void) | undefined;
   /** Limits of callers with tokens. Default: none. */
   limits?: CallerLimits | undefined;
+  /** Whether errors omit the address of the owner, which the callers would follow and may not reach. */
+  hidesOwner?: boolean;
 }
 
 /** Interval between checks of the token of an open stream. */
@@ -61,8 +63,11 @@ const streamCheckIntervalMs = 20_000;
 /** Handlers whose unknown errors go to this log. Every call to a server of LTS is authorised here. */
 export function createHandlers(log: Logger, rules: CallRules = {}): Handlers {
   const { authorize, limits, refused } = rules;
-  const statusOf = (error: unknown, method: string): ReturnType<typeof toGrpcStatus> =>
-    toGrpcStatus(error, (cause, correlationId) => log.error('rpc.failed', { method, correlationId, error: cause }));
+  const statusOf = (error: unknown, method: string): ReturnType<typeof toGrpcStatus> => {
+    const status = toGrpcStatus(error, (cause, correlationId) => log.error('rpc.failed', { method, correlationId, error: cause }));
+    if (rules.hidesOwner) status.metadata.remove(ownerKey);
+    return status;
+  };
   const open = <C extends IncomingCall & StreamEvents>(call: C, request: unknown, begin: (call: C) => void): void => {
     const refuse = (error: unknown): void => {
       if (isRefusal(error)) refused?.(call, error, 1);
@@ -170,7 +175,7 @@ function recheckToken(call: IncomingCall & StreamEvents, authorize: Authorize, r
 }
 
 /** Calls back once when the stream has ended. */
-function onEnd(call: StreamEvents, action: () => void): void {
+export function onEnd(call: StreamEvents, action: () => void): void {
   let hasEnded = false;
   const end = (): void => {
     if (!hasEnded) action();

@@ -51,6 +51,7 @@ export const usage = `npm run bench -- --scenario NAME [options]
   --peer NAME       like --peers, but only those whose names begin with this, such as "bullmq (synced)"
   --all-peers       the same with the defaults of both as well, which takes much longer
   --access          the same work with TLS and tokens as well (throughput and latency)
+  --relay           the same work with the workers behind a gateway as well (the scenarios with --peers but timers)
   --monitored       the same work while the trackers are scraped each second and have 100 alert rules (throughput and latency)
   --calendar        all schedules have one calendar, which changes every five seconds (timers)
   --json            the last line is one JSON object
@@ -122,6 +123,7 @@ export interface Options {
   allPeers: boolean;
   access: boolean;
   monitored: boolean;
+  relay: boolean;
   calendar: boolean;
   json: boolean;
 }
@@ -154,6 +156,7 @@ const known = {
   'all-peers': flag,
   access: flag,
   monitored: flag,
+  relay: flag,
   calendar: flag,
   json: flag,
   help: { ...flag, short: 'h' },
@@ -211,7 +214,7 @@ export function readOptions(args: string[]): Options | undefined {
   if (values.groups !== undefined && ['application', 'results', 'workers'].includes(scenario))
     throw new BadArguments(`--scenario ${scenario} has one group`);
   const rate = number('rate', values.rate, undefined, 1, 1_000_000);
-  for (const name of ['access', 'monitored'] as const)
+  for (const name of ['access', 'monitored', 'relay'] as const)
     if (values[name] === true && !compared)
       throw new BadArguments(`--${name} belongs to --scenario throughput or latency, not to ${scenario}`);
   if (values.calendar === true && scenario !== 'timers')
@@ -277,6 +280,7 @@ export function readOptions(args: string[]): Options | undefined {
     allPeers: values['all-peers'] ?? false,
     access: values.access ?? false,
     monitored: values.monitored ?? false,
+    relay: values.relay ?? false,
     calendar: values.calendar ?? false,
     json: values.json ?? false,
   };

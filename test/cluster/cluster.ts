@@ -305,9 +305,10 @@ export class Cluster {
     {
       workThreads = 4,
       env = {},
+      trackers = this.addresses,
       timeoutMs = 180_000,
       runners = join(packageRoot, 'dist/test/cluster/witness-runners.js'),
-    }: { workThreads?: number; env?: Record<string, string>; timeoutMs?: number; runners?: string } = {},
+    }: { workThreads?: number; env?: Record<string, string>; timeoutMs?: number; runners?: string; trackers?: string[] } = {},
   ): Promise<ServiceProcess> {
     const process = new ServiceProcess(
       [
@@ -322,7 +323,7 @@ export class Cluster {
           '--data-dir',
           join(this.folder, 'workers'),
         ],
-        ...['--work-threads', `${workThreads}`, '--trackers', this.addresses.join(','), '--grace', '5s'],
+        ...['--work-threads', `${workThreads}`, '--trackers', trackers.join(','), '--grace', '5s'],
       ],
       env,
     );

@@ -36,12 +36,14 @@ const served = {
   ],
   gateway: [
     'AdminService',
+    'ClusterService',
     'FailStoreService',
     'FeedbackService',
     'JobService',
     'ScheduleService',
     'StatisticsService',
     'UserService',
+    'WorkerService',
   ],
 };
 

@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { status } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { packageRoot } from '../../shared/package-root.js';
 import { eventually } from '../kit/eventually.js';
 import { ServiceProcess } from '../kit/service-process.js';
 import { Caller, rpcs, type Told, toldOf } from './caller.js';
@@ -40,7 +39,7 @@ describe('a call to a node of the wrong kind', () => {
       const refused = told.flatMap(({ rpc, told: each }) =>
         each.code === status.UNIMPLEMENTED ? [{ rpc, ...each }] : [],
       );
-      const lacking = kind === 'tracker' ? ['FailStoreService'] : ['ClusterService', 'WorkerService'];
+      const lacking = kind === 'tracker' ? ['FailStoreService'] : ['ClusterService'];
       const isLacking = (rpc: string): boolean => lacking.some((name) => rpc.startsWith(name));
       expect(refused.map(({ rpc }) => rpc)).toEqual([...rpcs.keys()].filter(isLacking));
       for (const each of refused)
@@ -48,31 +47,30 @@ describe('a call to a node of the wrong kind', () => {
     },
   );
 
-  it('gets the addresses of trackers when a worker calls a gateway', async () => {
+  it('gets the addresses of trackers when a worker of an earlier release calls a gateway', async () => {
     const caller = new Caller(services.gatewayAddress);
-    const told = await tellAny(caller, 'WorkerService/Work');
+    const told = await tellAny(caller, 'ClusterService/WatchCluster');
     caller.close();
     expect(told).toEqual({
       code: status.UNIMPLEMENTED,
       reason: 'UNSUPPORTED',
-      details: `this is a gateway (JobClient); workers connect to a JobTracker: ${services.trackerAddress}`,
+      details: `this is a gateway (JobClient); it has no map of the cluster; name a JobTracker: ${services.trackerAddress}`,
     });
   });
 
-  it('appears in the log of the worker', async () => {
+  it('appears in the log of a gateway that names another one', async () => {
     const dir = mkdtempSync(join(tmpdir(), 'lts-interop-'));
-    const runners = join(packageRoot, 'dist/services/standalone/sample-runners.js');
-    const worker = new ServiceProcess([
-      ...['task-tracker', '--group', 'lost', '--runners', runners],
+    const gateway = new ServiceProcess([
+      ...['job-client', '--listen', '127.0.0.1:0'],
       ...['--data-dir', dir, '--trackers', services.gatewayAddress],
     ]);
     try {
-      const missing = await eventually(() => worker.logged('tracker.missing')[0]);
+      const missing = await eventually(() => gateway.logged('tracker.missing')[0]);
       expect(missing['tried']).toEqual([
         `${services.gatewayAddress}: this is a gateway (JobClient); it has no map of the cluster; name a JobTracker: ${services.trackerAddress}`,
       ]);
     } finally {
-      await worker.stop();
+      await gateway.stop();
       rmSync(dir, { recursive: true, force: true });
     }
   });

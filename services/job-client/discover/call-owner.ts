@@ -115,7 +115,7 @@ export async function pollOwner(
   }
 }
 
-function noTrackerKnown(): LtsError {
+export function noTrackerKnown(): LtsError {
   return new LtsError('NO_TRACKER', 'no JobTracker is known; start one, or check the addresses');
 }
 

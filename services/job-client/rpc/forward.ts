@@ -52,7 +52,7 @@ const same = (bytes: Buffer): Buffer => bytes;
  */
 export function addForwarded(server: Server, handlers: Handlers, deps: ForwardDeps, accepting: () => void): void {
   for (const rpc of rpcs) {
-    if (rpc.route === 'tracker' || rpc.route === 'gateway' || rpc.route === 'both') continue;
+    if (rpc.route === 'gateway' || rpc.route === 'both') continue;
     const forward = handlers.unary<Buffer, Buffer>((bytes, call) => {
       // The shutdown could cut off its reply.
       if (rpc.isPoll) accepting();

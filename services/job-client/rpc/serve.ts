@@ -12,7 +12,6 @@ import { Health } from '../../../shared/grpc/health.js';
 import { isLoopback } from '../../../shared/grpc/listen.js';
 import { exceptPlainText } from '../../../shared/grpc/plain-text.js';
 import { addReflection } from '../../../shared/grpc/reflection.js';
-import { refuseService } from '../../../shared/grpc/refuse-services.js';
 import { SubmitStreams } from '../../../shared/grpc/submit-streams.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { JobClientConfig } from '../config.js';
@@ -24,6 +23,7 @@ import { failStoreService } from './fail-store-service.js';
 import { FeedbackRelays } from './feedback-relay.js';
 import { addForwarded, type ForwardDeps } from './forward.js';
 import { jobService } from './job-service.js';
+import { RelayedWorkers } from './relayed-workers.js';
 
 const services = servedBy('gateway');
 
@@ -56,6 +56,7 @@ export function serve(
     handling: sync.count,
     refused: sync.refused,
     limits: new CallerLimits(config, deps.clock),
+    hidesOwner: true,
   });
   const relays = new FeedbackRelays(deps, log);
   const streams = new SubmitStreams();
@@ -71,10 +72,8 @@ export function serve(
       contract.FailStoreService.service,
       failStoreService(handlers, deps.outbox.store, () => deps.wakeDrain()),
     );
-  refuseService(server, handlers, 'WorkerService', () => wrongPortMessage(deps, 'workers connect to a JobTracker'));
-  refuseService(server, handlers, 'ClusterService', () =>
-    wrongPortMessage(deps, 'it has no map of the cluster; name a JobTracker'),
-  );
+  const workers = new RelayedWorkers({ router: deps.router, clock: deps.clock, access: config.access, log });
+  workers.addTo(server, handlers, accepting);
   const health = new Health(services);
   health.addTo(server);
   if (config.reflection ?? isLoopback(config.listen.host)) addReflection(server, services);
@@ -84,6 +83,7 @@ export function serve(
       leaving = true;
       streams.endAll();
       ends.endAll();
+      workers.endAll();
       await Promise.all([relays.leaveAll(), sync.close()]);
     },
   };
@@ -117,12 +117,4 @@ function groupAt(deps: ClientDeps): GroupOf {
       throw error;
     }
   };
-}
-
-/** Maximum tracker addresses in the error. */
-const maxListedTrackers = 5;
-
-function wrongPortMessage({ router }: ClientDeps, what: string): string {
-  const known = router.live.slice(0, maxListedTrackers).join(', ');
-  return `this is a gateway (JobClient); ${what}${known === '' ? '' : `: ${known}`}`;
 }

@@ -15,12 +15,16 @@ const callTimeoutMs = 30_000;
  */
 const maxReads = 4;
 
-/** Status codes of transient failures: UNAVAILABLE, RESOURCE_EXHAUSTED, ABORTED, DEADLINE_EXCEEDED. */
+/**
+ * Status codes of transient failures: UNAVAILABLE, RESOURCE_EXHAUSTED, ABORTED, DEADLINE_EXCEEDED, and CANCELLED from a
+ * server that stops.
+ */
 const transientCodes: ReadonlySet<number> = new Set([
   reasons.NOT_OWNER.code,
   reasons.TOO_MANY_CALLS.code,
   reasons.STALE_EPOCH.code,
   reasons.DEADLINE_PASSED.code,
+  reasons.CANCELLED.code,
 ]);
 
 /** Whether the same call may succeed in a moment. */

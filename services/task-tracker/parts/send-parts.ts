@@ -18,7 +18,8 @@ export async function sendParts(calls: OwnerCalls, signal: AbortSignal, parts: r
   const ids = new Map<string, string>();
   let open = parts;
   for (let waitMs = 50; open.length > 0; waitMs = Math.min(waitMs * 2, 2_000)) {
-    const request = { jobs: open.map(({ bytes }) => bytes), from_fail_store: false, no_fail_store: false };
+    // A gateway that stored a part would add it later, when its run may have ended.
+    const request = { jobs: open.map(({ bytes }) => bytes), from_fail_store: false, no_fail_store: true };
     const { results } = await calls.call(signal, 'JobService/SubmitJobs', request, requireOwner);
     open = open.filter(({ name }, i) => {
       const result = results[i];

@@ -23,7 +23,7 @@ export function clusterWatchOf(
   const warn = (error: unknown): void => log.warn('registry.failed', { error });
   return () => {
     registry?.start().catch(warn);
-    const owners = new ClusterWatcher({ trackers, log, access, clock, ...(registry && { registry }) });
+    const owners = new ClusterWatcher({ trackers, log, access, clock, acceptsRelay: true, ...(registry && { registry }) });
     const close = async (): Promise<void> => {
       owners.close();
       if (registry) await withDeadline(registry.close(), registryCloseTimeoutMs, 'leaving ZooKeeper').catch(warn);

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import type { Contender } from '../contender.js';
 import { ProcessContender } from '../frame/process-contender.js';
 import { startMonitoredTrackers } from '../ours/monitored-trackers.js';
+import { type RelayedTrackers, startRelayedTrackers } from '../ours/relayed-trackers.js';
 import type { LtsSettings } from '../ours/settings.js';
 import { startTrackers, type Trackers, type TrackersOptions } from '../ours/servers.js';
 
@@ -14,6 +15,8 @@ interface LtsOptions extends TrackersOptions, Pick<LtsSettings, 'keys' | 'parked
   variant?: string;
   /** Whether the trackers are monitored as in production. */
   withMonitoring?: boolean;
+  /** Whether the workers connect through a gateway. */
+  withRelay?: boolean;
   /** Is called with the trackers once they run. */
   onStart?: (trackers: Trackers) => void;
 }
@@ -25,11 +28,11 @@ export function lts(options: LtsOptions): Contender {
     fastestInFlight: 8,
     startServers: async () => {
       const start = options.withMonitoring === true ? startMonitoredTrackers : startTrackers;
-      const trackers = await start(options);
+      const trackers: RelayedTrackers = await (options.withRelay === true ? startRelayedTrackers : start)(options);
       options.onStart?.(trackers);
-      const { addresses, folder, access, servers, postgres, stop } = trackers;
+      const { addresses, gateway, folder, access, servers, postgres, stop } = trackers;
       const { groups, keys, parked, root } = options;
-      const settings: LtsSettings = { trackers: addresses, root, folder, groups, workThreads, keys, parked };
+      const settings: LtsSettings = { trackers: addresses, gateway, root, folder, groups, workThreads, keys, parked };
       const as = (name: string): LtsSettings =>
         access === undefined ? settings : { ...settings, access: join(access, name) };
       const pids = [...servers, ...(postgres === undefined ? [] : [postgres])].map(({ pid }) => pid);

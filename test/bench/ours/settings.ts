@@ -2,6 +2,8 @@
 export interface LtsSettings {
   /** host:port of the JobTrackers. */
   trackers: string[];
+  /** host:port of a gateway that relays the streams of the workers. */
+  gateway?: string | undefined;
   /** A built checkout of another release, whose libraries are measured. */
   root?: string | undefined;
   /** Folder for the FailStores of the workers. */

@@ -21,6 +21,7 @@ export async function compare(scenario: Scenario, options: Options): Promise<Rep
     [
       lts({ ...options, parent }),
       ...(options.monitored ? [lts({ ...options, parent, withMonitoring: true, variant: 'monitored' })] : []),
+      ...(options.relay ? [lts({ ...options, parent, withRelay: true, variant: 'relayed' })] : []),
       ...(options.access ? [lts({ ...options, parent, secured: true, variant: 'TLS and tokens' })] : []),
       ...(options.release ? [lts({ ...options, parent, root: options.release, variant: 'other release' })] : []),
       ...rivals,

@@ -1,6 +1,5 @@
 import { status } from '@grpc/grpc-js';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { rpcAt } from '../../../shared/access/rpc-table.js';
 import { reasons } from '../../../shared/errors/reasons.js';
 import type { ExplainInstanceResponse__Output } from '../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.js';
 import type { ListInstancesResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
@@ -105,10 +104,8 @@ function expectOrderly(name: string, told: Told<object>): void {
   expect({ name, tooLong: details.length > 1_100 }).toEqual({ name, tooLong: false });
 }
 
-const isOnlyAtTracker = (rpc: string): boolean => rpcAt(`/lts.v1.${rpc}`)?.route === 'tracker';
-
 const isPassedOn = (kind: keyof typeof served, rpc: string): boolean =>
-  kind === 'tracker' && served.gateway.includes(rpc.split('/')[0] as string) && !isOnlyAtTracker(rpc);
+  kind === 'tracker' && served.gateway.includes(rpc.split('/')[0] as string);
 
 it('there is a case for every RPC of the contract', () => {
   // UserService needs tokens: test/simulation/users.test.ts has its cases.
@@ -122,7 +119,7 @@ it('there is a case for every RPC of the contract', () => {
 
 describe.each(Object.keys(served) as (keyof typeof served)[])('the %s', (kind) => {
   const here = Object.entries(requestRpcs).filter(
-    ([name]) => served[kind].includes(name.split('/')[0] as string) && (kind === 'tracker' || !isOnlyAtTracker(name)),
+    ([name]) => served[kind].includes(name.split('/')[0] as string),
   );
 
   describe.each(here)('%s', (rpc: string, { type, valid, code: expected = status.OK, cases, needs }: RequestRpc) => {

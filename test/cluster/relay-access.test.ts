@@ -1,0 +1,135 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { JobClient } from '../../services/job-client/index.js';
+import { type Runners, TaskTracker } from '../../services/task-tracker/index.js';
+import { openWorkCall } from '../../services/task-tracker/session/work-call.js';
+import { fromGrpcError } from '../../shared/errors/grpc-status.js';
+import type { WorkResponse__Output } from '../../shared/grpc/generated/lts/v1/WorkResponse.js';
+import { newId } from '../../shared/ids.js';
+import { createAccess } from '../kit/access-folder.js';
+import { eventually } from '../kit/eventually.js';
+import { lts } from '../kit/lts.js';
+import { lastingPort } from '../kit/ports.js';
+import { ServiceProcess } from '../kit/service-process.js';
+import { sized } from '../kit/sized.js';
+
+const folder = mkdtempSync(join(tmpdir(), 'lts-relay-'));
+const accessOf = (name: string): string => join(folder, 'access', name);
+const services: ServiceProcess[] = [];
+let [tracker, gateway] = ['', ''];
+let client: JobClient;
+
+function start(service: string, name: string, ...words: string[]): ServiceProcess {
+  const made = new ServiceProcess([service, '--access', accessOf(name), '--data-dir', join(folder, name), ...words]);
+  services.push(made);
+  return made;
+}
+
+const startTracker = (): ServiceProcess => start('job-tracker', 'tracker', '--listen', tracker, '--caller-streams', '3', '--grace', '5m');
+
+beforeAll(async () => {
+  const roles = { shop: 'work:shop*', greedy: 'work', leaked: 'work', sender: 'submit' };
+  await createAccess(join(folder, 'access'), roles);
+  tracker = `127.0.0.1:${await lastingPort()}`;
+  startTracker();
+  const words = ['--listen', '127.0.0.1:0', '--trackers', tracker, '--accept-plain-text', '--submit-timeout', '1s'];
+  gateway = await start('job-client', 'gateway', ...words).address();
+  client = new JobClient({ trackers: [tracker], access: accessOf('admin'), submitTimeout: 60_000 });
+  await services[0]?.says('owner.taken');
+});
+
+afterAll(async () => {
+  await client.close();
+  for (const service of services) service.kill();
+  for (const service of services) await service.exited();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+/** Opens a stream at the gateway. The list gets "welcome", and the reason of its end. */
+async function greet(name: string | undefined, group: string): Promise<string[]> {
+  const call = openWorkCall(gateway, name && accessOf(name));
+  onTestFinished(() => call.close());
+  const events: string[] = [];
+  call.stream.on('error', (error) => events.push(fromGrpcError(error).reason));
+  call.stream.on('data', ({ welcome, ping }: WorkResponse__Output) => {
+    if (welcome) events.push('welcome');
+    if (ping) call.stream.write({ pong: { nonce: ping.nonce } });
+  });
+  call.stream.write({ hello: { node_id: newId(), incarnation: newId(), node_group: group } });
+  await eventually(() => events.length > 0);
+  return events;
+}
+
+async function startWorker(nodeGroup: string, runners: Runners): Promise<void> {
+  const worker = new TaskTracker({ trackers: [gateway], access: accessOf('shop'), nodeGroup, runners, dataDir: false });
+  onTestFinished(() => worker.drain());
+  await worker.start();
+}
+
+it.each([
+  ['shop', 'shop-raw', 'welcome'],
+  ['shop', 'billing', 'NOT_PERMITTED'],
+  ['sender', 'shop', 'NOT_PERMITTED'],
+  ['gateway', 'shop', 'NOT_PERMITTED'],
+])('answers the token of %s for the group %s with %s', async (name, group, answer) => {
+  expect(await greet(name, group)).toEqual([answer]);
+});
+
+it('applies the limits of the tracker to the token of the worker', async () => {
+  for (const answer of ['welcome', 'welcome', 'welcome', 'TOO_MANY_CALLS'])
+    expect(await greet('greedy', 'many')).toEqual([answer]);
+});
+
+it('refuses a token that was revoked at the tracker, and ends its open stream', async () => {
+  const open = await greet('leaked', 'any');
+  await lts(['token', 'revoke', '--name', 'leaked', '--target', tracker, '--access', accessOf('admin')]);
+  expect(await greet('leaked', 'any')).toEqual(['TOKEN_INVALID']);
+  // Open streams are checked every 20 s.
+  const expected = ['welcome', 'TOKEN_INVALID'].slice(0, sized(1, 2));
+  await eventually(() => open.length >= expected.length);
+  expect(open.slice(0, expected.length)).toEqual(expected);
+});
+
+it.runIf(sized(false, true))('lets no worker without a token reach a tracker that needs one', async () => {
+  expect(await greet(undefined, 'shop')).toEqual([expect.stringMatching(/NO_TRACKER|DEADLINE_PASSED/)]);
+});
+
+it('runs workflows, shards, parts and checkpoints with only the address of the gateway', async () => {
+  const effects: string[] = [];
+  await startWorker('shop', {
+    note: ({ job }) => void effects.push(job.text()),
+    split: async (context) => {
+      await context.saveCheckpoint('half');
+      await context.addParts([{ type: 'note', payload: 'part' }]);
+    },
+  });
+  const steps = [
+    { name: 'split', job: { type: 'split' } },
+    { name: 'shards', after: ['split'], job: { type: 'note', payload: 'shard', sharding: { count: 2 } } },
+  ];
+  await client.run({ task_id: 'all', node_group: 'shop', workflow: { steps } });
+  expect(effects).toEqual(['part', 'shard', 'shard']);
+});
+
+it.runIf(sized(false, true))('leaves no part in the FailStore of the gateway while the tracker is away', async () => {
+  const effects: string[] = [];
+  await startWorker('shop-away', {
+    note: () => void effects.push('part'),
+    split: async ({ addParts }) => {
+      services[0]?.kill();
+      await services[0]?.exited();
+      effects.push('split');
+      await addParts([{ type: 'note' }]);
+    },
+  });
+  const ended = client.run({ task_id: 'away', node_group: 'shop-away', type: 'split' });
+  await eventually(() => effects.length > 0);
+  await services[1]?.says('tracker.missing');
+  const listed = await lts(['failstore', 'list', '--target', gateway, '--access', accessOf('admin')]);
+  expect(listed).toMatchObject({ code: 0, out: expect.not.stringContaining('shop-away') });
+  startTracker();
+  await ended;
+  expect(effects).toEqual(['split', 'part']);
+});
