@@ -5,6 +5,7 @@ import { LastGood } from '../../shared/access/last-good.js';
 import { formatAddress } from '../../shared/config/address.js';
 import { serveHttp } from '../../shared/http/serve-http.js';
 import type { Logger } from '../../shared/log/logger.js';
+import { reportToProbes } from '../../shared/probes/probe-reports.js';
 import { type Clock, systemClock } from '../../shared/time/clock.js';
 import type { ConsoleConfig } from './config.js';
 import { Polls } from './live/polls.js';
@@ -40,6 +41,8 @@ export async function startConsole(
     },
   );
   const warnings = access === undefined ? undefined : watchFolder(access, log, clock);
+  // Ready also without its gateway: its pages then say what is wrong.
+  const probes = reportToProbes(() => ({ unready: '' }));
   const url = `${server.origin}${config.basePath}`;
   return {
     address: server.address,
@@ -47,6 +50,7 @@ export async function startConsole(
     lines: [`Open ${url}`],
     drain: async () => {
       warnings?.cancel();
+      probes.close();
       await gateway.stopPolls();
       await server.close();
       gateway.close();

@@ -55,9 +55,9 @@ export async function startJobClient(
   config: JobClientConfig,
   { log, registry: given, clock = systemClock }: JobClientDeps,
 ): Promise<RunningJobClient> {
-  const { zookeeper: connect, zookeeperTls: tls, cluster } = config;
+  const { zookeeper: connect, zookeeperTls: tls, zookeeperLogin: login, cluster } = config;
   const isOwn = given === undefined && connect !== undefined;
-  const own = isOwn ? new ZooKeeperRegistry({ connect, tls, cluster, keepTrying: true, log, clock }) : undefined;
+  const own = isOwn ? new ZooKeeperRegistry({ connect, tls, login, cluster, keepTrying: true, log, clock }) : undefined;
   const registry = given ?? own;
   const access = openAccess(config);
   const deps = openDeps(config, registry, log, clock);
@@ -80,7 +80,7 @@ export async function startJobClient(
     nodeId,
     address,
     leaving,
-    unready: '',
+    unready: serving.health.unready,
     access: config.access && resolve(config.access),
   });
   const self = openHealthSocket({ dataDir: config.dataDir, service: 'job-client', state, log });

@@ -5,7 +5,7 @@ import {
   accessSetting,
   checkServerAccess,
   checkZookeeper,
-  zookeeperTlsSetting,
+  zookeeperLoginSetting, zookeeperTlsSetting,
   requireCertificateSetting,
 } from '../../shared/access/access-setting.js';
 import { requireInsecure } from '../../shared/config/require-insecure.js';
@@ -35,6 +35,7 @@ export const jobClientSettings = defineSettings(
       description: 'ZooKeeper servers that list the trackers, as host:port,host:port.',
     },
     zookeeperTls: zookeeperTlsSetting,
+    zookeeperLogin: zookeeperLoginSetting,
     cluster: { schema: name(64, '._-'), default: 'default', description: 'Name of the cluster in ZooKeeper.' },
     nodeId: {
       schema: name(128, '._:-'),

@@ -29,6 +29,7 @@ import { refuseSecondStore } from './lead/store-identity.js';
 import { admitRegistry } from './store/named-registry.js';
 import type { QueueStore } from './store/queue-store.js';
 import { type Copied, copyStore } from './store/copy/copy-store.js';
+import { postgresUrlOf } from './store/postgres/connections/password-file.js';
 import { migrations, presentVersions } from './store/postgres/migrate.js';
 import { onConnection } from './store/postgres/open.js';
 import { createPostgresStore } from './store/postgres/postgres-store.js';
@@ -117,7 +118,7 @@ export async function startJobTracker(
   tracker.onServing((serving) =>
     health.setServing(serving && !leaving, (serving || tracker.deps.drained.has(nodeId)) && !leaving),
   );
-  const state = () => ({ nodeId, address, leaving, unready: '', access: config.access && resolve(config.access) });
+  const state = () => ({ nodeId, address, leaving, unready: health.unready, access: config.access && resolve(config.access) });
   const self = inProcess
     ? undefined
     : openHealthSocket({ dataDir: config.dataDir, service: 'job-tracker', state, log });
@@ -245,7 +246,8 @@ function createStore(
   onRefused?: (error: LtsError) => void,
 ): QueueStore {
   const wanted = { cluster: config.cluster, partitions: partitionsOf(config) };
-  const { postgresUrl: url, postgresPooled: pooled, requireSyncReplica, acceptOff } = config;
+  const { postgresPooled: pooled, requireSyncReplica, acceptOff } = config;
+  const url = postgresUrlOf(config);
   if (config.store === 'postgres' && url !== undefined) {
     return createPostgresStore({
       url,
@@ -266,7 +268,8 @@ function createStore(
 
 /** Whether the configured store does not exist yet. False if that cannot be determined. */
 async function isStoreMissing(config: JobTrackerConfig, clock: Clock): Promise<boolean> {
-  const { store, dataDir, postgresUrl: url, postgresPooled: pooled } = config;
+  const { store, dataDir, postgresPooled: pooled } = config;
+  const url = postgresUrlOf(config);
   if (store !== 'postgres' || url === undefined)
     return (statSync(join(dataDir, 'queue.db'), { throwIfNoEntry: false })?.size ?? 0) === 0;
   const versions = onConnection({ url, pooled, what: 'look', who: String(process.pid) }, clock, (connection, server) =>
@@ -280,10 +283,10 @@ async function isStoreMissing(config: JobTrackerConfig, clock: Clock): Promise<b
 
 /** Returns the tools for the configured store. */
 export function openStoreTools(config: JobTrackerConfig, clock: Clock = systemClock): StoreTools {
-  const { cluster, partitions, postgresUrl, postgresPooled, requireSyncReplica, acceptOff } = config;
-  if (config.store === 'postgres' && postgresUrl !== undefined) {
-    return new PostgresTools(
-      postgresUrl,
+  const { cluster, partitions, postgresPooled, requireSyncReplica, acceptOff } = config;
+  const url = postgresUrlOf(config);
+  if (config.store === 'postgres' && url !== undefined) {
+    return new PostgresTools(url,
       postgresPooled,
       { cluster, partitions, requireSyncReplica, acceptOff },
       clock,
@@ -355,7 +358,8 @@ export async function adoptStoreOf(
  * TRACKERS_RUNNING.
  */
 export async function copyStoreOf(config: JobTrackerConfig, log: Logger): Promise<Copied> {
-  const { cluster, dataDir, lockWait, postgresUrl: url, postgresPooled: pooled, acceptOff } = config;
+  const { cluster, dataDir, lockWait, postgresPooled: pooled, acceptOff } = config;
+  const url = postgresUrlOf(config);
   if (url === undefined)
     throw new LtsError('CONFIG_INVALID', 'name the target of the copy with --store postgres and --postgres-url');
   refuseTrackers((await trackersInZooKeeper(config, log)) ?? []);
@@ -420,7 +424,8 @@ function holderIn(holderFile: string): string {
 }
 
 function createRegistry(config: JobTrackerConfig, log: Logger, clock: Clock): Registry {
-  const { postgresUrl: url, postgresPooled: pooled, sessionTimeout: sessionTimeoutMs } = config;
+  const { postgresPooled: pooled, sessionTimeout: sessionTimeoutMs } = config;
+  const url = postgresUrlOf(config);
   if (config.registry === 'postgres' && url !== undefined)
     return new PostgresRegistry({
       url,
@@ -434,6 +439,7 @@ function createRegistry(config: JobTrackerConfig, log: Logger, clock: Clock): Re
   return new ZooKeeperRegistry({
     connect: config.zookeeper,
     tls: config.zookeeperTls,
+    login: config.zookeeperLogin,
     cluster: config.cluster,
     sessionTimeoutMs,
     keepTrying: true,

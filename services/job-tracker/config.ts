@@ -19,7 +19,7 @@ import {
   accessSetting,
   checkServerAccess,
   checkZookeeper,
-  zookeeperTlsSetting,
+  zookeeperLoginSetting, zookeeperTlsSetting,
   requireCertificateSetting,
 } from '../../shared/access/access-setting.js';
 import { requireInsecure } from '../../shared/config/require-insecure.js';
@@ -65,6 +65,7 @@ export const jobTrackerSettings = defineSettings(
       description: 'ZooKeeper servers, as host:port,host:port.',
     },
     zookeeperTls: zookeeperTlsSetting,
+    zookeeperLogin: zookeeperLoginSetting,
     sessionTimeout: {
       schema: duration({ min: 1_000 }),
       default: '10s',
@@ -90,6 +91,11 @@ export const jobTrackerSettings = defineSettings(
       }),
       description:
         'Address of the PostgreSQL store. The connection is plain text unless you add ?sslmode=verify-full (TLS, and the certificate of the server is checked; add &sslrootcert=file for a CA of your own) or ?sslmode=no-verify (TLS without that check).',
+    },
+    postgresPasswordFile: {
+      schema: path('file'),
+      description:
+        'File with the password of PostgreSQL, which replaces that of the address. Each new connection reads it, so it can change without a restart.',
     },
     postgresPooled: {
       schema: bool(),

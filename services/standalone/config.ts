@@ -71,6 +71,7 @@ export const standaloneSettings = defineSettings(
     },
     store: tracker.store,
     postgresUrl: tracker.postgresUrl,
+    postgresPasswordFile: tracker.postgresPasswordFile,
     postgresPooled: tracker.postgresPooled,
     requireSyncReplica: tracker.requireSyncReplica,
     acceptOff: tracker.acceptOff,

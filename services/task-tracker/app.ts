@@ -45,13 +45,14 @@ export type WorkerConfig = Omit<TaskTrackerConfig, 'runners' | 'watch'> &
  * FailStore.
  */
 export async function startTaskTracker(config: WorkerConfig, { log }: { log: Logger }): Promise<RunningTaskTracker> {
-  const { zookeeper, zookeeperTls, nodeId, namespace = '' } = config;
+  const { zookeeper, zookeeperTls, zookeeperLogin, nodeId, namespace = '' } = config;
   const group = inNamespace(namespace, config.group);
   if (config.access !== undefined) requireOwnRole(config.access, 'a worker', 'work', group);
   const worker = new TaskTracker({
     trackers: config.trackers.map(formatAddress),
     ...(zookeeper === undefined ? {} : { zookeeper }),
     ...(zookeeperTls === undefined ? {} : { zookeeperTls }),
+    ...(zookeeperLogin === undefined ? {} : { zookeeperLogin }),
     ...(config.access === undefined ? {} : { access: config.access }),
     cluster: config.cluster,
     nodeGroup: group,

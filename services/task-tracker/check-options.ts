@@ -30,6 +30,7 @@ export type CheckedOptions = Required<Pick<TaskTrackerOptions, Defaulted | 'node
   secrets: string | undefined;
   zookeeper: string | undefined;
   zookeeperTls: string | undefined;
+  zookeeperLogin: string | undefined;
   access: string | undefined;
   nodeId: string | undefined;
   stopWaitMs: number | undefined;
@@ -48,6 +49,7 @@ export function checkOptions(options: TaskTrackerOptions): CheckedOptions {
     trackers: options.trackers ?? [],
     zookeeper: options.zookeeper,
     zookeeperTls: options.zookeeperTls,
+    zookeeperLogin: options.zookeeperLogin,
     access: options.access,
     cluster: options.cluster ?? 'default',
     nodeGroup: inNamespace(namespace, options.nodeGroup),
@@ -88,8 +90,8 @@ function problemsOf(checked: CheckedOptions): string[] {
         problems.push(`trackers: ${JSON.stringify(address)} is not host:port, such as 127.0.0.1:7401`);
   if (checked.trackers.length === 0 && checked.zookeeper === undefined)
     problems.push('trackers: give host:port of at least one JobTracker, or zookeeper');
-  if (checked.zookeeperTls !== undefined && checked.zookeeper === undefined)
-    problems.push('zookeeperTls: is given without zookeeper; name the servers too');
+  for (const name of ['zookeeperTls', 'zookeeperLogin'] as const) if (checked[name] !== undefined && checked.zookeeper === undefined)
+    problems.push(`${name}: is given without zookeeper; name the servers too`);
   if (!/^[A-Za-z0-9._:-]{1,64}$/.test(checked.nodeGroup ?? ''))
     problems.push(`nodeGroup: ${JSON.stringify(checked.nodeGroup)} is not 1 to 64 of A-Z a-z 0-9 . _ : -`);
   if (checked.nodeId !== undefined && (checked.nodeId.length < 1 || checked.nodeId.length > 128))

@@ -1,4 +1,4 @@
-import { accessSetting, checkZookeeper, zookeeperTlsSetting } from '../../shared/access/access-setting.js';
+import { accessSetting, checkZookeeper, zookeeperLoginSetting, zookeeperTlsSetting } from '../../shared/access/access-setting.js';
 import {
   address,
   bool,
@@ -45,6 +45,7 @@ export const taskTrackerSettings = defineSettings(
       description: 'ZooKeeper servers that list the trackers, as host:port,host:port.',
     },
     zookeeperTls: zookeeperTlsSetting,
+    zookeeperLogin: zookeeperLoginSetting,
     cluster: { schema: name(64, '._-'), default: 'default', description: 'Name of the cluster in ZooKeeper.' },
     nodeId: {
       schema: name(128, '._:-'),

@@ -14,6 +14,8 @@ export interface TaskTrackerOptions {
    * Default: plain text.
    */
   zookeeperTls?: string;
+  /** File with `user:password` for the digest login of ZooKeeper. Default: no login. */
+  zookeeperLogin?: string;
   /** Name of the cluster in ZooKeeper. Default "default". */
   cluster?: string;
   /** Folder with the certificates and the token of this worker, made by `lts access init`. Default: plain text. */

@@ -6,6 +6,7 @@ import { formatAddress } from '../../shared/config/address.js';
 import { openHealthSocket } from '../../shared/health-socket/health-socket.js';
 import type { Logger } from '../../shared/log/logger.js';
 import { inNamespace } from '../../shared/namespace/names.js';
+import { reportToProbes } from '../../shared/probes/probe-reports.js';
 import { systemClock } from '../../shared/time/clock.js';
 import type { AgentConfig } from './config.js';
 import { CoordinatedGroups } from './coordinated-groups.js';
@@ -23,11 +24,11 @@ export interface RunningCoordinator {
 
 /** Starts to coordinate groups. Their workflows keep all state in the store, so this needs no FailStore. */
 export function startCoordinator(config: AgentConfig, log: Logger): RunningCoordinator {
-  const { access, coordinate, dataDir, zookeeper, zookeeperTls, cluster, namespace = '' } = config;
+  const { access, coordinate, dataDir, zookeeper, zookeeperTls, zookeeperLogin, cluster, namespace = '' } = config;
   const groups = new GroupSet(coordinate === 'none' ? [] : coordinate.map((each) => inNamespace(namespace, each)));
   const nodeId = `coordinator-${(config.nodeId ?? `${hostname()}-${randomBytes(4).toString('hex')}`).slice(-100)}`;
   const trackers = config.trackers.map(formatAddress);
-  const { owners, close } = clusterWatchOf({ trackers, access, zookeeper, zookeeperTls, cluster }, log, systemClock)();
+  const { owners, close } = clusterWatchOf({ ...config, trackers }, log, systemClock)();
   const coordinator = { max_runs: config.maxCoordinated, other_groups: access === undefined || config.crossGroupSteps };
   const workerFor = (nodeGroup: string): TaskTracker | undefined => {
     if (!groups.has(nodeGroup)) return undefined;
@@ -35,7 +36,7 @@ export function startCoordinator(config: AgentConfig, log: Logger): RunningCoord
     return new TaskTracker({
       // Without addresses that last, each group needs ZooKeeper itself.
       ...(trackers.length === 0 && zookeeper
-        ? { zookeeper, cluster, ...(zookeeperTls && { zookeeperTls }) }
+        ? { zookeeper, cluster, ...(zookeeperTls && { zookeeperTls }), ...(zookeeperLogin && { zookeeperLogin }) }
         : { trackers }),
       ...(access && { access }),
       nodeGroup,
@@ -51,11 +52,11 @@ export function startCoordinator(config: AgentConfig, log: Logger): RunningCoord
   const coordinated = new CoordinatedGroups({ trackers: owners, access, workerFor, log });
   const socket = config.disk
     ? openHealthSocket({ dataDir, service: 'agent', state: () => ({ nodeId, address: '', ...coordinated.state }), log })
-    : undefined;
+    : reportToProbes(() => coordinated.state);
   const drain = async (): Promise<void> => {
     await coordinated.drain();
     await close();
-    socket?.close();
+    socket.close();
   };
   return { address: nodeId, lines: [`coordinates the groups ${groups.toString()}`], drain };
 }

@@ -49,7 +49,7 @@ export async function startXxlBridge(
   const registry =
     zookeeper === undefined
       ? undefined
-      : new ZooKeeperRegistry({ connect: zookeeper, tls, cluster, log, keepTrying: true });
+      : new ZooKeeperRegistry({ connect: zookeeper, tls, login: config.zookeeperLogin, cluster, log, keepTrying: true });
   registry?.start().catch((error: unknown) => log.warn('registry.failed', { error }));
   const worker = workerOptions(config, log);
   const owners = new ClusterWatcher({ trackers: worker.trackers ?? [], log, access, acceptsRelay: true, ...(registry && { registry }) });
@@ -98,11 +98,12 @@ export async function startXxlBridge(
 
 /** The workers share the data folder, in which each has its own FailStore and takes over those of executors that left. */
 function workerOptions(config: XxlBridgeConfig, log: Logger): ExecutorDeps['worker'] {
-  const { zookeeper, zookeeperTls, access, cluster, namespace, workThreads, tags, dataDir } = config;
+  const { zookeeper, zookeeperTls, zookeeperLogin, access, cluster, namespace, workThreads, tags, dataDir } = config;
   return {
     trackers: config.trackers.map(formatAddress),
     ...(zookeeper === undefined ? {} : { zookeeper }),
     ...(zookeeperTls === undefined ? {} : { zookeeperTls }),
+    ...(zookeeperLogin === undefined ? {} : { zookeeperLogin }),
     ...(access === undefined ? {} : { access }),
     cluster,
     namespace,

@@ -60,6 +60,7 @@ export const xxlBridgeSettings = defineSettings(
     trackers: worker.trackers,
     zookeeper: worker.zookeeper,
     zookeeperTls: worker.zookeeperTls,
+    zookeeperLogin: worker.zookeeperLogin,
     cluster: worker.cluster,
     workThreads: { ...worker.workThreads, description: 'Maximum number of concurrent runs on each executor.' },
     tags: { ...worker.tags, description: 'Tags of all executors, such as zone=eu. Jobs can ask for them.' },

@@ -18,10 +18,19 @@ export const zookeeperTlsSetting = {
     'Folder with the certificates for ZooKeeper: ca.crt, and tls.crt and tls.key if it wants a certificate. With it, the connection uses TLS; name the secure ports in --zookeeper.',
 } as const;
 
-/** Refuses ZooKeeper certificates without a ZooKeeper address, so that a misspelt setting is noticed. */
-export function checkZookeeper(settings: { zookeeper: string | undefined; zookeeperTls: string | undefined }): void {
-  if (settings.zookeeperTls !== undefined && settings.zookeeper === undefined)
-    throw new LtsError('CONFIG_INVALID', 'zookeeperTls: is given without --zookeeper; name the servers too');
+/** The login of every service that connects to ZooKeeper. */
+export const zookeeperLoginSetting = {
+  schema: path('file'),
+  neverEmpty: true,
+  description:
+    'File with user:password for the digest login of ZooKeeper, the same for all nodes. Only this user can read and change the nodes that are created with it.',
+} as const;
+
+/** Refuses credentials for ZooKeeper without its address, so that a misspelt setting is noticed. */
+export function checkZookeeper(settings: Record<'zookeeper' | 'zookeeperTls' | 'zookeeperLogin', string | undefined>): void {
+  for (const name of ['zookeeperTls', 'zookeeperLogin'] as const)
+    if (settings[name] !== undefined && settings.zookeeper === undefined)
+      throw new LtsError('CONFIG_INVALID', `${name}: is given without --zookeeper; name the servers too`);
 }
 
 /** The server setting that accepts plain text while the callers of a running cluster get their access folders. */

@@ -132,7 +132,7 @@ export function choice<const T extends string>(words: readonly T[]): SettingKind
 /** true or false; as a flag it needs no value. */
 export function bool(): SettingKind<boolean> {
   const read = (value: string): boolean | undefined =>
-    value === 'true' || value === '1' ? true : value === 'false' || value === '0' ? false : undefined;
+    /^(?:true|1)$/i.test(value) ? true : /^(?:false|0)$/i.test(value) ? false : undefined;
   return { ...fromText('true|false', 'true or false', read, String), isSwitch: true };
 }
 
@@ -178,11 +178,18 @@ export function orNone<T>(kind: SettingKind<T>): SettingKind<T | 'none'> {
 /** A duration such as "250ms", "10s", "5m", "2h" or "7d". The value and the limits are milliseconds. */
 export function duration(range: Range = {}): SettingKind<number> {
   const form = rangeForm('a duration such as 250ms, 10s, 5m, 2h, 7d', range, formatDuration);
-  return fromText('duration', form, (value) => inRange(parseDuration(value), range), formatDuration);
+  return fromText('duration', form, (value) => inRange(parseDuration(value) ?? parseGoDuration(value), range), formatDuration);
+}
+
+/** Parses hours, minutes and seconds as Go writes them: 168h0m0s. */
+function parseGoDuration(value: string): number | undefined {
+  const parts = /^(?=.)(\d+h)?(\d+m)?(\d+(?:\.\d+)?s)?$/.exec(value)?.slice(1);
+  return parts?.reduce((sum, part = '') => sum + (parseDuration(part) ?? 0), 0);
 }
 
 function parseSize(value: string): number | undefined {
-  const match = /^(\d+(?:\.\d+)?)(B|[KMGT]iB|[MGT]B)$/.exec(value);
+  // Kubernetes writes 1Gi.
+  const match = /^(\d+(?:\.\d+)?)(B|[KMGT]iB|[MGT]B)$/.exec(value.replace(/i$/, 'iB'));
   return match === null ? undefined : Math.round(Number(match[1]) * sizeUnits[match[2] as keyof typeof sizeUnits]);
 }
 

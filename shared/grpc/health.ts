@@ -11,6 +11,7 @@ export const readyService = 'ready';
 export class Health {
   readonly #implementation: HealthImplementation;
   readonly #services: readonly string[];
+  #isReady = false;
 
   constructor(services: readonly string[]) {
     this.#services = services;
@@ -20,12 +21,18 @@ export class Health {
     );
   }
 
+  /** The reason why "ready" is not SERVING, or the empty text. */
+  get unready(): string {
+    return this.#isReady ? '' : 'it is on stand-by, takes over partitions, lacks its store or has a full disk; see lts cluster';
+  }
+
   addTo(server: Pick<Server, 'addService'>): void {
     this.#implementation.addToServer(server);
   }
 
   /** Sets all services at once; "" stays SERVING. */
   setServing(serving: boolean, ready = serving): void {
+    this.#isReady = ready;
     for (const service of this.#services) this.#implementation.setStatus(service, serving ? 'SERVING' : 'NOT_SERVING');
     this.#implementation.setStatus(readyService, ready ? 'SERVING' : 'NOT_SERVING');
   }

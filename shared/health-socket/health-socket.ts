@@ -4,6 +4,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { makeDataFolder } from '../disk/data-folder.js';
 import type { Logger } from '../log/logger.js';
+import { reportToProbes } from '../probes/probe-reports.js';
 import { askSocket } from './ask-processes.js';
 import { socketFolder, socketName } from './socket-path.js';
 
@@ -14,7 +15,7 @@ export interface ProcessState {
   address: string;
   /** Whether the process was asked to shut down. */
   leaving: boolean;
-  /** The reason why a process without a port accepts no work. '' if it does. */
+  /** The reason why the process accepts no work. '' if it does. */
   unready: string;
   /** The reason why the process needs a restart although it answers. Missing or '' if it does not. */
   failure?: string;
@@ -54,6 +55,8 @@ const staleProbeTimeoutMs = 1_000;
  * Ownership: the process owns its socket and removes it when it exits. Sockets of killed processes are removed by the
  * next one that starts with the same data folder, and shown as dead until then. A socket gets its name only once it
  * listens, so that a starting one is not mistaken for a stale one.
+ *
+ * The HTTP probes of the process get the same state.
  */
 export function openHealthSocket({ dataDir, service, state, log }: HealthSocketOptions): HealthSocket {
   const mark = randomBytes(2).toString('hex');
@@ -65,6 +68,7 @@ export function openHealthSocket({ dataDir, service, state, log }: HealthSocketO
     socket.end(`${JSON.stringify(state())}\n`);
   });
   server.on('error', failed).unref();
+  const probes = reportToProbes(state);
   let folder = '';
   try {
     makeDataFolder(dataDir);
@@ -78,6 +82,7 @@ export function openHealthSocket({ dataDir, service, state, log }: HealthSocketO
   }
   return {
     close: () => {
+      probes.close();
       server.close();
       ownSockets.delete(join(folder, name));
       if (folder !== '') rmSync(join(folder, name), { force: true });

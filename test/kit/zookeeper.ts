@@ -16,6 +16,8 @@ function classPath(): string {
 export interface ZooKeeperServerOptions {
   /** Unit of time of the server, in milliseconds: sessions have 2 to 20 of it. Default 250. */
   tickMs?: number;
+  /** Whether sessions without a digest login are closed. */
+  requiresLogin?: boolean;
   /** Serves TLS on a second port. */
   tls?: {
     /** The server's certificate with its key, as PEM texts. */
@@ -81,6 +83,7 @@ export class ZooKeeperServer {
       '4lw.commands.whitelist=srvr,mntr,cons,wchs',
       'maxClientCnxns=0',
       ...peers,
+      ...(options.requiresLogin ? ['enforce.auth.enabled=true', 'enforce.auth.schemes=digest'] : []),
     ];
     const securePort = options.tls === undefined ? 0 : await lastingPort();
     if (options.tls !== undefined) lines.push(...(await prepareTls(folder, securePort, options.tls)));

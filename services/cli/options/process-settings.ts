@@ -1,4 +1,4 @@
-import { choice } from '../../../shared/config/kinds.js';
+import { address, choice, orNone } from '../../../shared/config/kinds.js';
 import { defineSettings } from '../../../shared/config/settings.js';
 import { metricsSettings } from '../../../shared/metrics/metrics-settings.js';
 
@@ -10,4 +10,9 @@ export const processSettings = defineSettings({
     description: 'Minimum level of the log, which is written as JSON lines to standard error.',
   },
   ...metricsSettings,
+  probeListen: {
+    schema: orNone(address()),
+    default: 'none',
+    description: 'Address on which the process serves `/healthz` and `/readyz`, in plain HTTP and without a token.',
+  },
 });

@@ -8,18 +8,18 @@ import type { ThreadSettings } from './messages.js';
 /** Maximum wait at shutdown for the registry, in which a worker has nothing to remove. */
 const registryCloseTimeoutMs = 2_000;
 
-type WatchSettings = Pick<ThreadSettings, 'trackers' | 'access' | 'zookeeper' | 'zookeeperTls' | 'cluster'>;
+type WatchSettings = Pick<ThreadSettings, 'trackers' | 'access' | 'zookeeper' | 'zookeeperTls' | 'zookeeperLogin' | 'cluster'>;
 
 /** Checks the settings, and returns the function that starts to follow the trackers of the cluster. */
 export function clusterWatchOf(
-  { trackers, access, zookeeper, zookeeperTls: tls, cluster }: WatchSettings,
+  { trackers, access, zookeeper, zookeeperTls: tls, zookeeperLogin: login, cluster }: WatchSettings,
   log: Logger,
   clock: Clock,
 ): () => { owners: ClusterWatcher; close: () => Promise<void> } {
   const registry =
     zookeeper === undefined
       ? undefined
-      : new ZooKeeperRegistry({ connect: zookeeper, tls, cluster, log, keepTrying: true });
+      : new ZooKeeperRegistry({ connect: zookeeper, tls, login, cluster, log, keepTrying: true });
   const warn = (error: unknown): void => log.warn('registry.failed', { error });
   return () => {
     registry?.start().catch(warn);

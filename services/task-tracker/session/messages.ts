@@ -86,6 +86,8 @@ export interface ThreadSettings {
   zookeeper: string | undefined;
   /** Folder with the certificates for ZooKeeper. Undefined means plain text. */
   zookeeperTls: string | undefined;
+  /** File with the login for ZooKeeper. */
+  zookeeperLogin: string | undefined;
   /** Folder with certificates and token. Undefined means plain text. */
   access: string | undefined;
   cluster: string;

@@ -2,7 +2,8 @@ import { availableParallelism, freemem, hostname, loadavg, totalmem } from 'node
 import type { ClusterWatcher } from '../../../shared/discovery/cluster-watcher.js';
 import { messageOf, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { Logger } from '../../../shared/log/logger.js';
-import { openHealthSocket } from '../../../shared/health-socket/health-socket.js';
+import { type HealthSocket, openHealthSocket } from '../../../shared/health-socket/health-socket.js';
+import { reportToProbes } from '../../../shared/probes/probe-reports.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { clusterWatchOf } from './cluster-watch.js';
 import { leave } from './leave.js';
@@ -54,7 +55,9 @@ function serve(settings: ThreadSettings, clock: Clock, post: Post): ServedWorker
     unready: whyUnready(settings.nodeGroup, node, owners, leaving),
     failure: node.blockedMs > maxBlockedMs ? `${whyBlocked(node)}, longer than --max-blocked; restart it` : '',
   });
-  const self = dataDir === false ? undefined : openHealthSocket({ dataDir, service: 'task-tracker', state, log });
+  // An agent reports for its coordinators, which come and go.
+  const withoutDisk = (): HealthSocket | undefined => (settings.coordinator ? undefined : reportToProbes(state));
+  const self = dataDir === false ? withoutDisk() : openHealthSocket({ dataDir, service: 'task-tracker', state, log });
   let ended: Promise<void> | undefined;
   const end = (): Promise<void> => {
     takingOver.close();

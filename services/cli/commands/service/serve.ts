@@ -1,10 +1,12 @@
 import { join } from 'node:path';
+import type { Address } from '../../../../shared/config/address.js';
 import { type LoadedSettings, loadSettings } from '../../../../shared/config/load-settings.js';
 import type { AnySettings, Settings } from '../../../../shared/config/settings.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import { createLogger, type Logger, type LogLevelName } from '../../../../shared/log/logger.js';
 import type { MetricsServer } from '../../../../shared/metrics/metrics-server.js';
 import { checkMetrics, type MetricsConfig } from '../../../../shared/metrics/metrics-settings.js';
+import type { Probes } from '../../../../shared/probes/serve-probes.js';
 import { tzdataVersion } from '../../../../shared/schedule/tzdata.js';
 import { exitCodes } from '../../exit-codes.js';
 import { processSettings } from '../../options/process-settings.js';
@@ -41,19 +43,27 @@ export async function serve(service: ServiceCommand, given: ServiceFlags): Promi
   const fail = exitOnUncaught(log);
   const signals = catchSignals();
   let collect = (): string | undefined => undefined;
-  // The port is opened first, so that a refused start leaves nothing behind.
+  // The ports are opened first, so that a refused start leaves nothing behind.
+  const probes = await openProbes(values as never);
   const metrics = await openMetrics(service, values as never, () => collect(), log);
   const running = await Promise.race([service.start(values as never, log), signals.then(() => undefined)]);
   // The signal came during start-up, so there is nothing to drain.
   if (running === undefined) process.exit(exitCodes.ok.code);
   collect = () => running.metrics?.() ?? '';
-  log.info('process.started', { address: running.address, tzdata: tzdataVersion, metrics: metrics?.url });
+  probes?.enter('running');
+  log.info('process.started', { address: running.address, tzdata: tzdataVersion, metrics: metrics?.url, probes: probes?.origin });
   const lines = [...(metrics === undefined ? [] : [`metrics at ${metrics.url}`]), ...(running.lines ?? [])];
   process.stdout.write([`${service.name} ${service.verb} ${running.address}`, ...lines, ''].join('\n'));
   running.closed?.catch(fail);
   tolerateUnhandledRejections(running, fail);
   const signal = await signals;
+  probes?.enter('shutting down');
   await shutDown(running, signal, log);
+}
+
+async function openProbes({ probeListen }: { probeListen: Address | 'none' }): Promise<Probes | undefined> {
+  if (probeListen === 'none') return undefined;
+  return (await import('../../../../shared/probes/serve-probes.js')).serveProbes(probeListen);
 }
 
 /** Starts the metrics server if it has an address. Rejects with CONFIG_INVALID. */

@@ -6,6 +6,7 @@ import { trustedCertificates } from '../../../../shared/config/trusted-certifica
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import type { PostgresAddress } from './connections/address.js';
 import type { Target } from './connections/connection.js';
+import { withPassword } from './connections/password-file.js';
 
 /** Parameters that pg_dump gets as they are. It refuses those of other drivers. */
 const dumpParameters = ['options', 'channel_binding', 'connect_timeout', 'gssencmode', 'sslcrl'];
@@ -31,7 +32,7 @@ export async function dump(address: PostgresAddress, target: Target, file: strin
       '--schema=lts',
       ...(file === undefined ? [] : [`--file=${file}`]),
     ];
-    await run([...args, `--dbname=${connectionInfo(address, target, keep)}`]);
+    await run([...args, `--dbname=${connectionInfo(withPassword(address), target, keep)}`]);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

@@ -61,7 +61,7 @@ const table: readonly { codes: RegExp; kind: PgFailureKind; reason: Reason; hint
     codes: /^(28|3D000)/,
     kind: 'denied',
     reason: 'CONFIG_INVALID',
-    hint: 'correct user, password and database in postgresUrl',
+    hint: 'correct user, password and database in postgresUrl, or the password in postgresPasswordFile',
   },
   {
     codes: /^42501$/,
@@ -81,7 +81,7 @@ const table: readonly { codes: RegExp; kind: PgFailureKind; reason: Reason; hint
 
 /** Errors of the driver about an incomplete address, with advice. */
 const refusals: readonly { said: RegExp; hint: string }[] = [
-  { said: /client password must be a string/, hint: 'no password; give it in postgresUrl or by PGPASSWORD' },
+  { said: /client password must be a string/, hint: 'no password; give it in postgresUrl or by PGPASSWORD, or name a postgresPasswordFile' },
   { said: /server does not support SSL/, hint: 'turn on ssl there, or correct sslmode in postgresUrl' },
 ];
 

@@ -1,4 +1,4 @@
-import { CreateMode, type Failure, type ZooKeeperClient, type ZooKeeperStat } from 'node-zookeeper-client';
+import { ACL, CreateMode, type Failure, type ZooKeeperClient, type ZooKeeperStat } from 'node-zookeeper-client';
 import type { Clock, Timer } from '../../../time/clock.js';
 import { LibraryLink, type SessionKey } from './library-link.js';
 import type { Server } from './servers.js';
@@ -18,6 +18,8 @@ export interface ConnectionOptions {
   server: Server;
   /** Folder with certificates for TLS. Undefined means plain text. */
   tls: string | undefined;
+  /** user:password for the digest login. */
+  login: Buffer | undefined;
   /** The requested session timeout. The server answers with the granted one. */
   sessionTimeoutMs: number;
   /** Timeout for connect and handshake together. */
@@ -55,6 +57,8 @@ export class Connection {
   readonly #options: ConnectionOptions;
   readonly #clock: Clock;
   readonly #link: LibraryLink;
+  /** The rights on nodes that this connection creates. */
+  readonly #acl: ACL[];
   readonly #inFlight = new Set<Operation>();
   readonly #waiting: Operation[] = [];
   readonly #watchers = new PathWatchers();
@@ -75,6 +79,8 @@ export class Connection {
       connected: () => this.#onConnected(),
       ended: (cause, expired) => this.#onEnded(cause, expired),
     });
+    if (options.login !== undefined) this.#link.client.addAuthInfo('digest', options.login);
+    this.#acl = options.login === undefined ? ACL.OPEN_ACL_UNSAFE : ACL.CREATOR_ALL_ACL;
     this.#timer = this.#clock.after(options.handshakeTimeoutMs, () =>
       this.end(`no session within ${Math.round(options.handshakeTimeoutMs)} ms`),
     );
@@ -134,7 +140,7 @@ export class Connection {
 
   /** Creates a node and returns its path. */
   create(path: string, data: Buffer, mode: 'PERSISTENT' | 'EPHEMERAL' | 'EPHEMERAL_SEQUENTIAL'): Promise<string> {
-    return this.#call(`create ${path}`, (client, done) => client.create(path, data, CreateMode[mode], done));
+    return this.#call(`create ${path}`, (client, done) => client.create(path, data, this.#acl, CreateMode[mode], done));
   }
 
   set(path: string, data: Buffer, version: number): Promise<Stat> {
@@ -152,7 +158,7 @@ export class Connection {
     return this.#call(`create ${path}`, (client, done) =>
       client
         .transaction()
-        .create(path, noBytes, CreateMode.PERSISTENT)
+        .create(path, noBytes, this.#acl, CreateMode.PERSISTENT)
         .setData(path, data, -1)
         .commit((error) => done(error, undefined)),
     );
@@ -164,7 +170,7 @@ export class Connection {
       client
         .transaction()
         .remove(path, -1)
-        .create(path, data, CreateMode.EPHEMERAL)
+        .create(path, data, this.#acl, CreateMode.EPHEMERAL)
         .commit((error) => done(error, undefined)),
     );
   }

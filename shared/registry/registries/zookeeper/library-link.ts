@@ -29,6 +29,8 @@ const sessionExpired = -3;
 /** The code for a session that has moved to another server. The connection is permanently dead. */
 const sessionMoved = -118;
 const movedAway = 'the session has moved to another server';
+/** The code with which a server closes a session that has not logged in. */
+const loginRequired = -124;
 const knownCodes = new Set(Object.values(Exception).filter((value) => typeof value === 'number'));
 
 /**
@@ -174,6 +176,7 @@ export class LibraryLink {
       const code = frame.readInt32BE(16);
       if (xid >= 0 && zxid > this.#zxid) this.#zxid = zxid;
       if (code === sessionMoved) return this.end(movedAway);
+      if (code === loginRequired) return this.end('the server requires a login; set --zookeeper-login');
       if (xid >= 0 && !knownCodes.has(code)) {
         this.#unknownCode = code;
         frame.writeInt32BE(-1, 16);

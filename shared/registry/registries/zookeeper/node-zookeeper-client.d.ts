@@ -12,7 +12,7 @@ declare module 'node-zookeeper-client' {
   }
   type Failure = ZooKeeperException | null | undefined;
   interface ZooKeeperTransaction {
-    create(path: string, data: Buffer, mode: number): ZooKeeperTransaction;
+    create(path: string, data: Buffer, acls: ACL[], mode: number): ZooKeeperTransaction;
     setData(path: string, data: Buffer, version: number): ZooKeeperTransaction;
     remove(path: string, version: number): ZooKeeperTransaction;
     commit(callback: (error: Failure) => void): void;
@@ -38,12 +38,13 @@ declare module 'node-zookeeper-client' {
   interface ZooKeeperClient {
     connectionManager: ConnectionManager;
     connect(): void;
+    addAuthInfo(scheme: string, auth: Buffer): void;
     close(): void;
     on(event: 'connected' | 'expired' | 'authenticationFailed', listener: () => void): void;
     getSessionId(): Buffer;
     getSessionPassword(): Buffer;
     getSessionTimeout(): number;
-    create(path: string, data: Buffer, mode: number, callback: (error: Failure, path: string) => void): void;
+    create(path: string, data: Buffer, acls: ACL[], mode: number, callback: (error: Failure, path: string) => void): void;
     remove(path: string, version: number, callback: (error: Failure) => void): void;
     setData(path: string, data: Buffer, version: number, callback: (error: Failure, stat: ZooKeeperStat) => void): void;
     exists(
@@ -79,6 +80,8 @@ declare module 'node-zookeeper-client' {
   const Permission: { READ: number };
   const Id: { ANYONE_ID_UNSAFE: unknown };
   class ACL {
+    static OPEN_ACL_UNSAFE: ACL[];
+    static CREATOR_ALL_ACL: ACL[];
     constructor(permission: number, id: unknown);
   }
 }

@@ -15,6 +15,8 @@ export interface SessionOptions {
   servers: readonly Server[];
   /** Folder with certificates for TLS. Undefined means plain text. */
   tls: string | undefined;
+  /** user:password for the digest login. */
+  login: Buffer | undefined;
   sessionTimeoutMs: number;
   maxRequests: number;
   clock: Clock;
@@ -176,10 +178,11 @@ export class Session {
   /** Runs a connection from beginning to end. */
   #connect(server: Server): Promise<{ cause: string; expired: boolean }> {
     return new Promise((resolve) => {
-      const { tls, sessionTimeoutMs, maxRequests, clock } = this.#options;
+      const { tls, login, sessionTimeoutMs, maxRequests, clock } = this.#options;
       const connection = new Connection({
         server,
         tls,
+        login,
         sessionTimeoutMs,
         handshakeTimeoutMs: this.#handshakeTimeoutMs,
         key: this.#key,

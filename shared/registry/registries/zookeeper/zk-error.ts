@@ -30,11 +30,15 @@ const codes = new Map<number, ZkCode>([
   [-112, 'UNKNOWN'],
 ]);
 
+/** The code for a node whose ACL does not allow the operation. */
+const noAuth = -102;
+
 /** Converts an error code of the server to a ZkError. */
 export function fromServerCode(what: string, code: number | undefined, cause: unknown): ZkError {
   const known = code === undefined ? undefined : codes.get(code);
   if (known === 'UNKNOWN') return new ZkError(known, `${what}: outcome unknown: the connection ended`, { cause });
-  return new ZkError(known ?? 'REFUSED', `${what}: ${known ?? 'ZooKeeper refused it'} (code ${code ?? 'none'})`, {
+  const advice = code === noAuth ? '; check --zookeeper-login, and the ACL of the node' : '';
+  return new ZkError(known ?? 'REFUSED', `${what}: ${known ?? 'ZooKeeper refused it'} (code ${code ?? 'none'})${advice}`, {
     cause,
   });
 }

@@ -1,3 +1,4 @@
+import { readSecretLine } from '../../../config/secret-line.js';
 import { LtsError } from '../../../errors/lts-error.js';
 import type { Logger } from '../../../log/logger.js';
 import { type Clock, systemClock } from '../../../time/clock.js';
@@ -38,6 +39,8 @@ export interface ZooKeeperRegistryOptions {
    * (tls.crt, tls.key). With it, connections use TLS. Default: plain text.
    */
   tls?: string | undefined;
+  /** File with user:password for the digest login. Default: no login, and nodes that are open to all. */
+  login?: string | undefined;
   cluster: string;
   /**
    * The requested session timeout; the server grants 2 to 20 of its ticks. A dead process is noticed after this time.
@@ -79,6 +82,7 @@ export class ZooKeeperRegistry implements Registry {
     this.#session = new Session({
       servers,
       tls: options.tls,
+      login: options.login === undefined ? undefined : readLogin(options.login),
       sessionTimeoutMs: options.sessionTimeoutMs ?? 10_000,
       maxRequests: options.maxRequests ?? 2_000_000_000,
       clock,
@@ -195,4 +199,10 @@ export class ZooKeeperRegistry implements Registry {
     this.#resources.add(resource);
     resource.attach(this.#session.connection);
   }
+}
+
+function readLogin(file: string): Buffer {
+  const line = readSecretLine('zookeeperLogin', file);
+  if (/^[^:]+:./.test(line)) return Buffer.from(line);
+  throw new LtsError('CONFIG_INVALID', `zookeeperLogin: ${file} must have the form user:password`);
 }

@@ -2,8 +2,9 @@ import { Socket } from 'node:net';
 import pg from 'pg';
 import { messageOf } from '../../../../../shared/errors/lts-error.js';
 import type { Clock } from '../../../../../shared/time/clock.js';
-import { driverAddress, invalidAddress, type PostgresHost, readAddress } from './address.js';
+import { driverAddress, invalidAddress, type PostgresAddress, type PostgresHost, readAddress } from './address.js';
 import { choosePrimary, type Writable } from './choose-primary.js';
+import { withPassword } from './password-file.js';
 import { PgFailure } from '../pg-errors.js';
 
 /** Options of a connection. */
@@ -58,7 +59,7 @@ export class Connection {
   private constructor(options: ConnectionOptions, host: PostgresHost, clock: Clock) {
     this.#clock = clock;
     this.#server = serverName(options.url);
-    this.#client = makeClient(options, host, this.#socket);
+    this.#client = makeClient(options, withPassword(readAddress(options.url)), host, this.#socket);
     this.#client.on('error', (error) => this.#end(error));
     this.#client.on('end', () => this.#end(undefined));
     this.#client.on('notice', (notice) => this.#onNotice(notice));
@@ -204,11 +205,11 @@ async function timelineOf(connection: Connection): Promise<number | undefined> {
 }
 
 function makeClient(
-  { url, what, who, pooled, statementTimeoutMs }: ConnectionOptions,
+  { what, who, pooled, statementTimeoutMs }: ConnectionOptions,
+  address: PostgresAddress,
   host: PostgresHost,
   socket: Socket,
 ): pg.Client {
-  const address = readAddress(url);
   const [name, given] = ['application_name', 'options'].map((each) => address.parameters.get(each));
   const settings = {
     tcp_user_timeout: goneAfterMs,
@@ -247,6 +248,7 @@ function makeClient(
 /** Returns host:port/database for messages, without user and password. Several hosts have commas between them. */
 export function serverName(url: string): string {
   const options = { url, what: '', who: '', pooled: true, statementTimeoutMs: 0 };
-  const clients = readAddress(url).hosts.map((host) => makeClient(options, host, new Socket()));
+  const address = readAddress(url);
+  const clients = address.hosts.map((host) => makeClient(options, address, host, new Socket()));
   return `${clients.map(({ host, port }) => `${host}:${port}`).join()}/${clients[0]?.database ?? ''}`;
 }
