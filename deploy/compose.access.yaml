@@ -1,4 +1,4 @@
-# TLS and tokens for the cluster of compose.yaml, whose folders "lts access init" makes (docs/operations/access.md):
+# TLS and tokens for compose.yaml or compose.postgres.yaml, with the folders of "lts access init" (docs/operations/access.md):
 #
 #   npx lts access init --dir deploy/access
 #   sudo chown -R 1000:1000 deploy/access/tracker deploy/access/gateway deploy/access/worker

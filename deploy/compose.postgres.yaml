@@ -1,10 +1,10 @@
-# A cluster with failover on PostgreSQL alone: two JobTrackers, a TaskTracker, an agent, a gateway and the console.
+# A cluster with failover on PostgreSQL alone: two JobTrackers, two TaskTrackers, an agent, a gateway and the console.
 #
 #   echo "POSTGRES_PASSWORD=$(openssl rand -hex 24)" > deploy/.env
 #   docker compose -f deploy/compose.postgres.yaml up --build --wait
 #   docker compose -f deploy/compose.postgres.yaml exec job-client lts job submit --task-id hello --group demo --type echo --payload world --wait
 #
-# Applications on this host reach the gateway at 127.0.0.1:7400, browsers the console at 127.0.0.1:7480; nothing else is
+# Applications and workers on this host reach the gateway at 127.0.0.1:7400, browsers the console at 127.0.0.1:7480; nothing else is
 # published. Use this file in place of compose.yaml. Its name differs, so the two share no volume.
 name: lts-postgres
 
@@ -20,7 +20,7 @@ x-lts: &lts
 
 # Ready: it takes work now. Docker only shows it and waits for it at the start; it restarts nothing because of it.
 x-healthcheck: &healthcheck
-  test: [CMD, node, /app/dist/services/cli/main.js, node, check, --self, --ready]
+  test: [CMD, curl, -sS, --fail-with-body, --noproxy, "*", "http://127.0.0.1:7491/readyz"]
   interval: 5s
   timeout: 5s
   retries: 6
@@ -103,6 +103,11 @@ services:
     environment: { <<: *task-tracker-environment, LTS_NODE_ID: task-tracker-1 }
     volumes: ["task-tracker-1-data:/data"]
 
+  task-tracker-2:
+    <<: *task-tracker
+    environment: { <<: *task-tracker-environment, LTS_NODE_ID: task-tracker-2 }
+    volumes: ["task-tracker-2-data:/data"]
+
   # Coordinates the workflows and shards of groups whose workers are in other languages.
   agent:
     <<: *lts
@@ -123,6 +128,7 @@ services:
       LTS_LISTEN: 0.0.0.0:7400
       # Plain text: published on loopback only. Put a proxy with TLS in front of it for other machines.
       LTS_INSECURE: "true"
+      LTS_REFLECTION: "true"
       LTS_NODE_ID: job-client-1
       LTS_TRACKERS: job-tracker-1:7401,job-tracker-2:7401
     ports: ["127.0.0.1:7400:7400"]
@@ -142,12 +148,7 @@ services:
       LTS_INSECURE: "true"
       LTS_TARGET: job-client:7400
     ports: ["127.0.0.1:7480:7480"]
-    healthcheck:
-      test: [CMD, node, -e, "require('node:net').connect(process.env.LTS_LISTEN.split(':')[1], () => process.exit(0))"]
-      interval: 5s
-      timeout: 5s
-      retries: 6
-      start_period: 60s
+    healthcheck: *healthcheck
     stop_grace_period: 30s
     depends_on:
       job-client: { condition: service_healthy }
@@ -160,5 +161,6 @@ volumes:
   job-tracker-1-data: {}
   job-tracker-2-data: {}
   task-tracker-1-data: {}
+  task-tracker-2-data: {}
   agent-data: {}
   job-client-data: {}

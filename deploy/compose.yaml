@@ -5,7 +5,7 @@
 #   docker compose -f deploy/compose.yaml up --build --wait
 #   docker compose -f deploy/compose.yaml exec job-client lts job submit --task-id hello --group demo --type echo --payload world --wait
 #
-# Applications on this host reach the gateway at 127.0.0.1:7400, browsers the console at 127.0.0.1:7480; nothing else is
+# Applications and workers on this host reach the gateway at 127.0.0.1:7400, browsers the console at 127.0.0.1:7480; nothing else is
 # published. Three ZooKeepers on one host
 # show how it is done; they protect from the loss of a host only when each runs on another.
 name: lts
@@ -22,7 +22,7 @@ x-lts: &lts
 
 # Ready: it takes work now. Docker only shows it and waits for it at the start; it restarts nothing because of it.
 x-healthcheck: &healthcheck
-  test: [CMD, node, /app/dist/services/cli/main.js, node, check, --self, --ready]
+  test: [CMD, curl, -sS, --fail-with-body, --noproxy, "*", "http://127.0.0.1:7491/readyz"]
   interval: 5s
   timeout: 5s
   retries: 6
@@ -168,6 +168,7 @@ services:
       LTS_LISTEN: 0.0.0.0:7400
       # Plain text: published on loopback only. Put a proxy with TLS in front of it for other machines.
       LTS_INSECURE: "true"
+      LTS_REFLECTION: "true"
       LTS_NODE_ID: job-client-1
       LTS_TRACKERS: job-tracker-1:7401,job-tracker-2:7401
       LTS_ZOOKEEPER: zookeeper-1:2181,zookeeper-2:2181,zookeeper-3:2181
@@ -188,12 +189,7 @@ services:
       LTS_INSECURE: "true"
       LTS_TARGET: job-client:7400
     ports: ["127.0.0.1:7480:7480"]
-    healthcheck:
-      test: [CMD, node, -e, "require('node:net').connect(process.env.LTS_LISTEN.split(':')[1], () => process.exit(0))"]
-      interval: 5s
-      timeout: 5s
-      retries: 6
-      start_period: 60s
+    healthcheck: *healthcheck
     stop_grace_period: 30s
     depends_on:
       job-client: { condition: service_healthy }

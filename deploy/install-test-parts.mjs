@@ -97,7 +97,8 @@ function install(missing) {
 
 const wanted = process.argv[2] ?? 'tests';
 const ofTests = partNames.filter(
-  (name) => name !== 'redis' && (wanted === 'long tests' || !systemParts[name].longOnly),
+  (name) =>
+    name !== 'redis' && !systemParts[name].deployOnly && (wanted === 'long tests' || !systemParts[name].longOnly),
 );
 const needed = wanted === 'peers' ? ['postgres', 'redis'] : ofTests;
 const isMissing = (name) => findPart(name) === undefined;

@@ -15,6 +15,7 @@ const tests = (...paths) => [join(root, 'test/run.mjs'), '--project', 'long', ..
 /** Files of the parts that have some of their own, by what their paths contain. */
 const files = {
   install: ['deploy/install', 'deploy/node-versions'],
+  deploy: ['deploy/tools/'],
   applications: ['test/applications/'],
   postgres: ['conformance/', 'upgrade/'],
   churn: ['churn'],
@@ -51,6 +52,11 @@ const parts = {
     checks: 'npm install from a folder, a tarball and a git address, and the unit tests on each supported Node.js',
     minutes: 12,
     run: tests(...files.install),
+  },
+  deploy: {
+    checks: 'the image, Compose, the chart and the workflows, with their real tools from the PATH',
+    minutes: 10,
+    run: tests(...files.deploy),
   },
   applications: {
     checks: 'NestJS with Jest, Next.js and the outbox with each ORM, installed from the packed file',

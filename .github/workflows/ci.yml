@@ -26,3 +26,14 @@ jobs:
         with:
           persist-credentials: false
       - run: .ci/run
+
+  # Not part of .ci/run, which must also pass with a registry mirror that serves no advisories.
+  audit:
+    runs-on: ubuntu-latest
+    container: node:24-bookworm
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: npm audit --omit=dev --audit-level=high

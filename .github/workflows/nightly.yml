@@ -35,7 +35,8 @@ jobs:
     runs-on: ubuntu-latest
     container:
       image: node:20-bookworm
-      options: --init --cap-add SYS_ADMIN --cap-add SYS_PTRACE --security-opt apparmor=unconfined
+      # The last two options let bubblewrap make a root and a network.
+      options: --init --cap-add SYS_ADMIN --cap-add SYS_PTRACE --security-opt apparmor=unconfined --cap-add NET_ADMIN --security-opt seccomp=unconfined
     timeout-minutes: 300
     steps:
       - uses: actions/checkout@v4
@@ -44,6 +45,13 @@ jobs:
           # The upgrade tests build former releases from the history.
           fetch-depth: 0
       - run: git config --global --add safe.directory '*'
+      - if: matrix.part == 'deploy'
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          environment-name: deploy
+          create-args: -c conda-forge kubernetes-helm kubernetes-server kubernetes-client etcd docker-compose grpcurl actionlint
+      - if: matrix.part == 'deploy'
+        run: echo "$MAMBA_ROOT_PREFIX/envs/deploy/bin" >> "$GITHUB_PATH"
       # Each night plays other seeds. The log names the first.
       - run: npm run test:long -- "$PART" --from "$((GITHUB_RUN_NUMBER * 5000 + 1))"
         env:

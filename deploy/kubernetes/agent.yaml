@@ -1,4 +1,5 @@
-# Coordinates the workflows and shards of groups whose workers are in other languages. Its folder has only the health socket.
+# Generated from deploy/chart by `npm run manifests`.
+# Coordinates the workflows and shards of groups whose workers are in other languages.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -17,41 +18,53 @@ spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
+        fsGroup: 1000
+        runAsGroup: 1000
         runAsNonRoot: true
         runAsUser: 1000
-        runAsGroup: 1000
-        fsGroup: 1000
-        seccompProfile: { type: RuntimeDefault }
+        seccompProfile:
+          type: RuntimeDefault
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: agent }
       containers:
         - name: agent
-          image: light-task-scheduler
+          image: light-task-scheduler:0.23.0
           args: [agent]
           envFrom:
             - configMapRef: { name: lts-settings }
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            - { name: LTS_NODE_ID, value: $(POD_NAME) }
+            - name: POD_NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             - { name: LTS_COORDINATE, value: "*" }
+            - { name: LTS_NODE_ID, value: "$(POD_NAME)" }
           ports:
             - { name: metrics, containerPort: 7490 }
+            - { name: probes, containerPort: 7491 }
           startupProbe:
-            exec: { command: [node, /app/dist/services/cli/main.js, node, check, --self] }
-            periodSeconds: 5
-            timeoutSeconds: 5
-            failureThreshold: 24
+            httpGet: { path: /healthz, port: probes }
+            periodSeconds: 2
+            failureThreshold: 60
           livenessProbe:
-            exec: { command: [node, /app/dist/services/cli/main.js, node, check, --self] }
-            periodSeconds: 20
+            httpGet: { path: /healthz, port: probes }
+            periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 3
           readinessProbe:
-            exec: { command: [node, /app/dist/services/cli/main.js, node, check, --self, --ready] }
-            periodSeconds: 10
-            timeoutSeconds: 5
+            httpGet: { path: /readyz, port: probes }
+            periodSeconds: 2
+            timeoutSeconds: 2
           resources:
-            requests: { cpu: 100m, memory: 256Mi }
-            limits: { memory: 1Gi }
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 100m
+              memory: 256Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -63,4 +76,4 @@ spec:
         - name: tmp
           emptyDir: { sizeLimit: 100Mi }
         - name: data
-          emptyDir: { sizeLimit: 10Mi }
+          emptyDir: { sizeLimit: 100Mi }

@@ -1,5 +1,16 @@
-# The address for applications: job-client.lts:7400. gRPC keeps one connection, which stays with one gateway: clients that
-# send much should balance by themselves (dns:/// and round_robin on the headless Service) or go through a gRPC proxy.
+# Generated from deploy/chart by `npm run manifests`.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: job-client
+  namespace: lts
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: job-client }
+---
+# The address for applications and for workers in other namespaces.
 apiVersion: v1
 kind: Service
 metadata:
@@ -7,10 +18,12 @@ metadata:
   namespace: lts
   labels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: job-client }
 spec:
+  type: ClusterIP
   selector: { app.kubernetes.io/name: lts, app.kubernetes.io/component: job-client }
   ports:
     - { name: grpc, port: 7400, targetPort: grpc, appProtocol: kubernetes.io/h2c }
 ---
+# A connection stays with one gateway. Clients that send much can balance over this name, with dns:/// and round_robin.
 apiVersion: v1
 kind: Service
 metadata:
@@ -23,17 +36,7 @@ spec:
   ports:
     - { name: grpc, port: 7400, targetPort: grpc, appProtocol: kubernetes.io/h2c }
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: job-client
-  namespace: lts
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: job-client }
----
-# A StatefulSet for the disk: jobs that no tracker took in time lie there, and the same node sends them later.
+# A StatefulSet for its disks, which keep the jobs that no JobTracker has accepted yet.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -50,16 +53,16 @@ spec:
     metadata:
       labels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: job-client }
     spec:
-      # The pause of preStop, then SIGTERM drains: calls are answered and stored jobs are sent, within 20 s.
       terminationGracePeriodSeconds: 30
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
+        fsGroup: 1000
+        runAsGroup: 1000
         runAsNonRoot: true
         runAsUser: 1000
-        runAsGroup: 1000
-        fsGroup: 1000
-        seccompProfile: { type: RuntimeDefault }
+        seccompProfile:
+          type: RuntimeDefault
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -68,41 +71,45 @@ spec:
             matchLabels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: job-client }
       containers:
         - name: job-client
-          image: light-task-scheduler
+          image: light-task-scheduler:0.23.0
           args: [job-client]
           envFrom:
             - configMapRef: { name: lts-settings }
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            - { name: LTS_NODE_ID, value: $(POD_NAME) }
-            - { name: LTS_LISTEN, value: "0.0.0.0:7400" }
-            - { name: LTS_ADVERTISE, value: "$(POD_NAME).job-client-headless:7400" }
-          # Kubernetes takes the pod out of the Service while it stops it, not before: until that has reached every node the
-          # gateway goes on taking calls.
+            - name: POD_NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            - { name: LTS_ADVERTISE, value: "$(POD_NAME).job-client-headless.$(POD_NAMESPACE).svc:7400" }
+            - { name: LTS_LISTEN, value: "[::]:7400" }
+            - { name: LTS_NODE_ID, value: "$(POD_NAME)" }
+          # A pod is removed from its Service only while it is already stopping.
           lifecycle:
             preStop:
               exec: { command: [sleep, "5"] }
           ports:
             - { name: grpc, containerPort: 7400 }
             - { name: metrics, containerPort: 7490 }
-          # Ready while a tracker answers or its disk has room for jobs.
+            - { name: probes, containerPort: 7491 }
           startupProbe:
-            grpc: { port: 7400 }
+            httpGet: { path: /healthz, port: probes }
             periodSeconds: 2
             failureThreshold: 60
           livenessProbe:
-            grpc: { port: 7400 }
+            httpGet: { path: /healthz, port: probes }
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 3
           readinessProbe:
-            grpc: { port: 7400, service: ready }
+            httpGet: { path: /readyz, port: probes }
             periodSeconds: 2
             timeoutSeconds: 2
           resources:
-            requests: { cpu: 250m, memory: 256Mi }
-            limits: { memory: 1Gi }
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 250m
+              memory: 256Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -1,5 +1,16 @@
-# For JobTrackers and workers to find each other by name, whether or not they take work at the moment: a tracker that
-# is not ready still tells who owns what.
+# Generated from deploy/chart by `npm run manifests`.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: job-tracker
+  namespace: lts
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: job-tracker }
+---
+# A JobTracker that is not ready still tells who owns what, so its name must resolve.
 apiVersion: v1
 kind: Service
 metadata:
@@ -13,18 +24,7 @@ spec:
   ports:
     - { name: grpc, port: 7401, targetPort: grpc, appProtocol: kubernetes.io/h2c }
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: job-tracker
-  namespace: lts
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: job-tracker }
----
-# A StatefulSet for the names: a tracker is known to the others by its address. It keeps nothing on its disk, the queues
-# are in PostgreSQL.
+# A StatefulSet for its stable names. The queues are in PostgreSQL.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -34,7 +34,6 @@ metadata:
 spec:
   serviceName: job-tracker
   replicas: 3
-  # At the start all at once; a rolling update goes on one by one, when the one before is ready.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: job-tracker }
@@ -42,17 +41,16 @@ spec:
     metadata:
       labels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: job-tracker }
     spec:
-      # SIGTERM drains, in about 2 s: a preStop hook is not needed.
       terminationGracePeriodSeconds: 30
       automountServiceAccountToken: false
-      # Else a variable LTS_… of a Service named lts-… would be taken for a setting.
       enableServiceLinks: false
       securityContext:
+        fsGroup: 1000
+        runAsGroup: 1000
         runAsNonRoot: true
         runAsUser: 1000
-        runAsGroup: 1000
-        fsGroup: 1000
-        seccompProfile: { type: RuntimeDefault }
+        seccompProfile:
+          type: RuntimeDefault
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -61,42 +59,44 @@ spec:
             matchLabels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: job-tracker }
       containers:
         - name: job-tracker
-          image: light-task-scheduler
+          image: light-task-scheduler:0.23.0
           args: [job-tracker]
           envFrom:
             - configMapRef: { name: lts-settings }
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            - { name: LTS_NODE_ID, value: $(POD_NAME) }
-            - { name: LTS_LISTEN, value: "0.0.0.0:7401" }
-            - { name: LTS_ADVERTISE, value: "$(POD_NAME).job-tracker:7401" }
-            - { name: LTS_STORE, value: postgres }
+            - name: POD_NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            - { name: LTS_ADVERTISE, value: "$(POD_NAME).job-tracker.$(POD_NAMESPACE).svc:7401" }
+            - { name: LTS_LISTEN, value: "[::]:7401" }
+            - { name: LTS_NODE_ID, value: "$(POD_NAME)" }
+            - { name: LTS_POSTGRES_PASSWORD_FILE, value: "/secrets/password" }
             - { name: LTS_POSTGRES_URL, value: "postgres://lts@postgres:5432/lts" }
-            # The driver takes the password from here, so that it may hold any character.
-            - name: PGPASSWORD
-              valueFrom: { secretKeyRef: { name: lts-postgres, key: password } }
+            - { name: LTS_STORE, value: "postgres" }
           ports:
             - { name: grpc, containerPort: 7401 }
             - { name: metrics, containerPort: 7490 }
-          # The service "" is SERVING while the process lives, "ready" while it owns partitions and takes work. One that was
-          # drained by hand is ready, too: else a rolling update would wait for it.
+            - { name: probes, containerPort: 7491 }
           startupProbe:
-            grpc: { port: 7401 }
+            httpGet: { path: /healthz, port: probes }
             periodSeconds: 2
             failureThreshold: 60
           livenessProbe:
-            grpc: { port: 7401 }
+            httpGet: { path: /healthz, port: probes }
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 3
           readinessProbe:
-            grpc: { port: 7401, service: ready }
+            httpGet: { path: /readyz, port: probes }
             periodSeconds: 2
             timeoutSeconds: 2
           resources:
-            requests: { cpu: "1", memory: 512Mi }
-            limits: { memory: 2Gi }
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: "1"
+              memory: 512Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -104,8 +104,14 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tmp, mountPath: /tmp }
+            - { name: secrets, mountPath: /secrets, readOnly: true }
       volumes:
-        - name: data
-          emptyDir: { sizeLimit: 100Mi }
         - name: tmp
           emptyDir: { sizeLimit: 100Mi }
+        - name: data
+          emptyDir: { sizeLimit: 100Mi }
+        - name: secrets
+          secret:
+            secretName: lts-postgres
+            items:
+              - { key: password, path: password }

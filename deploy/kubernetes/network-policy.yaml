@@ -1,14 +1,5 @@
-# The services speak plain text and ask for no token: who may connect is said here. Nobody, first of all.
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: deny-all-ingress
-  namespace: lts
-spec:
-  podSelector: {}
-  policyTypes: [Ingress]
----
-# Trackers are for the other services of the cluster.
+# Generated from deploy/chart by `npm run manifests`.
+# JobTrackers serve the other pods of the deployment.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -19,14 +10,13 @@ spec:
     matchLabels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: job-tracker }
   policyTypes: [Ingress]
   ingress:
-    - from:
+    - ports:
+        - { protocol: TCP, port: 7401 }
+      from:
         - podSelector:
             matchLabels: { app.kubernetes.io/name: lts }
-      ports:
-        - { protocol: TCP, port: 7401 }
 ---
-# The gateway is for the console, and for applications in namespaces that carry this label:
-#   kubectl label namespace shop lts-client=true
+# Gateway and console also serve applications and workers after: kubectl label namespace shop lts-client=true
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -37,16 +27,33 @@ spec:
     matchLabels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: job-client }
   policyTypes: [Ingress]
   ingress:
-    - from:
+    - ports:
+        - { protocol: TCP, port: 7400 }
+      from:
         - podSelector:
-            matchLabels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: console }
+            matchLabels: { app.kubernetes.io/name: lts }
         - namespaceSelector:
             matchLabels: { lts-client: "true" }
-      ports:
-        - { protocol: TCP, port: 7400 }
 ---
-# Metrics are for Prometheus, in a namespace that carries this label:
-#   kubectl label namespace monitoring lts-monitoring=true
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: console
+  namespace: lts
+spec:
+  podSelector:
+    matchLabels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: console }
+  policyTypes: [Ingress]
+  ingress:
+    - ports:
+        - { protocol: TCP, port: 7480 }
+      from:
+        - podSelector:
+            matchLabels: { app.kubernetes.io/name: lts }
+        - namespaceSelector:
+            matchLabels: { lts-client: "true" }
+---
+# Closes all other ports. Prometheus gets in after: kubectl label namespace monitoring lts-monitoring=true
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -57,8 +64,8 @@ spec:
     matchLabels: { app.kubernetes.io/name: lts }
   policyTypes: [Ingress]
   ingress:
-    - from:
+    - ports:
+        - { protocol: TCP, port: 7490 }
+      from:
         - namespaceSelector:
             matchLabels: { lts-monitoring: "true" }
-      ports:
-        - { protocol: TCP, port: 7490 }

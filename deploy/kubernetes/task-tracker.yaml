@@ -1,4 +1,16 @@
-# Nobody calls a worker: the Service only names the pods of the StatefulSet.
+# Generated from deploy/chart by `npm run manifests`.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: task-tracker
+  namespace: lts
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: task-tracker }
+---
+# Nobody calls a worker: the Service only names the pods.
 apiVersion: v1
 kind: Service
 metadata:
@@ -9,18 +21,7 @@ spec:
   clusterIP: None
   selector: { app.kubernetes.io/name: lts, app.kubernetes.io/component: task-tracker }
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: task-tracker
-  namespace: lts
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: task-tracker }
----
-# A StatefulSet for the disk: results that could not be delivered lie there, and a worker that comes back as the same node
-# delivers them and gets what it had run at once, without waiting for the grace time of the tracker.
+# A StatefulSet for its disks, which keep the results that could not be delivered yet.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -37,51 +38,61 @@ spec:
     metadata:
       labels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: task-tracker }
     spec:
-      # LTS_GRACE for runs to end, 3 s for aborted ones to stop, 6 s to deliver results, and some to spare.
       terminationGracePeriodSeconds: 60
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
+        fsGroup: 1000
+        runAsGroup: 1000
         runAsNonRoot: true
         runAsUser: 1000
-        runAsGroup: 1000
-        fsGroup: 1000
-        seccompProfile: { type: RuntimeDefault }
+        seccompProfile:
+          type: RuntimeDefault
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: task-tracker }
       containers:
         - name: task-tracker
-          image: light-task-scheduler
+          image: light-task-scheduler:0.23.0
           args: [task-tracker]
           envFrom:
             - configMapRef: { name: lts-settings }
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            - { name: LTS_NODE_ID, value: $(POD_NAME) }
-            - { name: LTS_GROUP, value: demo }
-            # Samples; yours are part of an image of their own (FROM light-task-scheduler), or mounted.
-            - { name: LTS_RUNNERS, value: /app/dist/services/standalone/sample-runners.js }
-            - { name: LTS_GRACE, value: 40s }
-            - { name: LTS_MAX_BLOCKED, value: 10m }
+            - name: POD_NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            - { name: LTS_GRACE, value: "40s" }
+            - { name: LTS_GROUP, value: "demo" }
+            - { name: LTS_MAX_BLOCKED, value: "10m" }
+            - { name: LTS_NODE_ID, value: "$(POD_NAME)" }
+            - { name: LTS_RUNNERS, value: "/app/dist/services/standalone/sample-runners.js" }
+            - { name: LTS_WORK_THREADS, value: "64" }
           ports:
             - { name: metrics, containerPort: 7490 }
-          # Alive also without a tracker, which a restart would not mend. Not alive when blocked beyond LTS_MAX_BLOCKED.
+            - { name: probes, containerPort: 7491 }
           startupProbe:
-            exec: { command: [node, /app/dist/services/cli/main.js, node, check, --self] }
-            periodSeconds: 5
-            timeoutSeconds: 5
-            failureThreshold: 24
+            httpGet: { path: /healthz, port: probes }
+            periodSeconds: 2
+            failureThreshold: 60
           livenessProbe:
-            exec: { command: [node, /app/dist/services/cli/main.js, node, check, --self] }
-            periodSeconds: 20
+            httpGet: { path: /healthz, port: probes }
+            periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 3
           readinessProbe:
-            exec: { command: [node, /app/dist/services/cli/main.js, node, check, --self, --ready] }
-            periodSeconds: 10
-            timeoutSeconds: 5
+            httpGet: { path: /readyz, port: probes }
+            periodSeconds: 2
+            timeoutSeconds: 2
           resources:
-            requests: { cpu: 500m, memory: 256Mi }
-            limits: { memory: 1Gi }
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 500m
+              memory: 256Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -1,13 +1,14 @@
-# Lets the Prometheus Operator scrape the pods of deploy/kubernetes, as the job lts/lts:
-#   kubectl label namespace monitoring lts-monitoring=true
-#   kubectl apply -f deploy/metrics/pod-monitor.yaml
+# Generated from deploy/chart by `npm run manifests`.
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
   name: lts
   namespace: lts
 spec:
+  # Rules and dashboard expect a job name that begins with lts.
+  jobLabel: app.kubernetes.io/name
   selector:
     matchLabels: { app.kubernetes.io/name: lts }
   podMetricsEndpoints:
-    - { port: metrics, interval: 15s }
+    - port: metrics
+      interval: 15s

@@ -9,7 +9,7 @@ scrape_configs:
   # With compose.access.yaml, these services use TLS: see docs/operations/metrics.md.
   - job_name: lts-servers
     static_configs:
-      - targets: ["job-tracker-1:7490", "job-tracker-2:7490", "job-client:7490", "agent:7490", "console:7490"]
+      - targets: ["job-tracker-1:7490", "job-tracker-2:7490", "job-client:7490", "console:7490"]
   - job_name: lts-workers
     static_configs:
-      - targets: ["task-tracker-1:7490", "task-tracker-2:7490"]
+      - targets: ["task-tracker-1:7490", "task-tracker-2:7490", "agent:7490"]

@@ -1,5 +1,5 @@
-# Lets KEDA scale the workers of deploy/kubernetes. The trigger that asks for more replicas wins.
-# Remove `replicas` from task-tracker.yaml, or each apply resets the number.
+# Generated from deploy/chart by `npm run manifests`.
+# The trigger that asks for more replicas wins. The StatefulSet must have no `replicas`, or each apply resets the number.
 apiVersion: keda.sh/v1alpha1
 kind: ScaledObject
 metadata:
@@ -16,19 +16,19 @@ spec:
       name: backlog
       metricType: AverageValue
       metadata:
-        serverAddress: &prometheus http://prometheus-operated.monitoring:9090
+        serverAddress: http://prometheus-operated.monitoring:9090
         query: >-
           max(lts_slots{node_group="demo",state="busy"})
           + max(lts_jobs{node_group="demo",state="ready"}) * (1 - max(lts_group_paused{node_group="demo"}))
         threshold: "64"
         # A group has no series while it moves. That must not count as an empty queue.
         ignoreNullValues: "false"
-    # More replicas while the oldest job has waited for more than 60 s and no slot is free.
+    # More replicas while the oldest job has waited for more than 60 s and no slot is free. A blocked worker has no free slot.
     - type: prometheus
       name: age
       metricType: Value
       metadata:
-        serverAddress: *prometheus
+        serverAddress: http://prometheus-operated.monitoring:9090
         query: >-
           max(lts_ready_oldest_age_seconds{node_group="demo"})
           * (max(lts_slots{node_group="demo",state="free"}) == bool 0) * (1 - max(lts_group_paused{node_group="demo"}))

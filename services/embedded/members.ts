@@ -5,7 +5,10 @@ import { startHooks } from '../task-tracker/app.js';
 import { type Runners, TaskTracker, type TaskTrackerOptions } from '../task-tracker/index.js';
 
 /** Options of a worker that gets its tracker from the scheduler. */
-export type EmbeddedWorker = Omit<TaskTrackerOptions, 'trackers' | 'zookeeper' | 'zookeeperTls' | 'zookeeperLogin' | 'cluster' | 'access'>;
+export type EmbeddedWorker = Omit<
+  TaskTrackerOptions,
+  'trackers' | 'zookeeper' | 'zookeeperTls' | 'zookeeperLogin' | 'cluster' | 'access'
+>;
 
 /** Runners by group, or a list of workers with their options. */
 export type Workers = Readonly<Record<string, Runners>> | readonly EmbeddedWorker[];

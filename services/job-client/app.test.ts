@@ -55,6 +55,7 @@ async function startGateway(...ports: number[]): Promise<RunningJobClient> {
       trackers: ports.map((port) => ({ host: '127.0.0.1', port })),
       zookeeper: undefined,
       zookeeperTls: undefined,
+      zookeeperLogin: undefined,
       cluster: 'default',
       nodeId: 'gw-1',
       dataDir,

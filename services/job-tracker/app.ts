@@ -118,7 +118,8 @@ export async function startJobTracker(
   tracker.onServing((serving) =>
     health.setServing(serving && !leaving, (serving || tracker.deps.drained.has(nodeId)) && !leaving),
   );
-  const state = () => ({ nodeId, address, leaving, unready: health.unready, access: config.access && resolve(config.access) });
+  const access = config.access && resolve(config.access);
+  const state = () => ({ nodeId, address, leaving, unready: health.unready, access });
   const self = inProcess
     ? undefined
     : openHealthSocket({ dataDir: config.dataDir, service: 'job-tracker', state, log });
@@ -286,11 +287,7 @@ export function openStoreTools(config: JobTrackerConfig, clock: Clock = systemCl
   const { cluster, partitions, postgresPooled, requireSyncReplica, acceptOff } = config;
   const url = postgresUrlOf(config);
   if (config.store === 'postgres' && url !== undefined) {
-    return new PostgresTools(url,
-      postgresPooled,
-      { cluster, partitions, requireSyncReplica, acceptOff },
-      clock,
-    );
+    return new PostgresTools(url, postgresPooled, { cluster, partitions, requireSyncReplica, acceptOff }, clock);
   }
   return new SqliteTools({ file: sqliteFileOf(config), cluster, partitions: partitionsOf(config) }, config.lockWait);
 }

@@ -19,7 +19,8 @@ import {
   accessSetting,
   checkServerAccess,
   checkZookeeper,
-  zookeeperLoginSetting, zookeeperTlsSetting,
+  zookeeperLoginSetting,
+  zookeeperTlsSetting,
   requireCertificateSetting,
 } from '../../shared/access/access-setting.js';
 import { requireInsecure } from '../../shared/config/require-insecure.js';

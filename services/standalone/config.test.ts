@@ -20,6 +20,7 @@ describe('standaloneSettings', () => {
       'sessionTimeout',
       'trackers',
       'zookeeper',
+      'zookeeperLogin',
       'zookeeperTls',
     ]);
   });

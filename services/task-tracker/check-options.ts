@@ -90,8 +90,9 @@ function problemsOf(checked: CheckedOptions): string[] {
         problems.push(`trackers: ${JSON.stringify(address)} is not host:port, such as 127.0.0.1:7401`);
   if (checked.trackers.length === 0 && checked.zookeeper === undefined)
     problems.push('trackers: give host:port of at least one JobTracker, or zookeeper');
-  for (const name of ['zookeeperTls', 'zookeeperLogin'] as const) if (checked[name] !== undefined && checked.zookeeper === undefined)
-    problems.push(`${name}: is given without zookeeper; name the servers too`);
+  for (const name of ['zookeeperTls', 'zookeeperLogin'] as const)
+    if (checked[name] !== undefined && checked.zookeeper === undefined)
+      problems.push(`${name}: is given without zookeeper; name the servers too`);
   if (!/^[A-Za-z0-9._:-]{1,64}$/.test(checked.nodeGroup ?? ''))
     problems.push(`nodeGroup: ${JSON.stringify(checked.nodeGroup)} is not 1 to 64 of A-Z a-z 0-9 . _ : -`);
   if (checked.nodeId !== undefined && (checked.nodeId.length < 1 || checked.nodeId.length > 128))

@@ -1,4 +1,9 @@
-import { accessSetting, checkZookeeper, zookeeperLoginSetting, zookeeperTlsSetting } from '../../shared/access/access-setting.js';
+import {
+  accessSetting,
+  checkZookeeper,
+  zookeeperLoginSetting,
+  zookeeperTlsSetting,
+} from '../../shared/access/access-setting.js';
 import {
   address,
   bool,

@@ -40,23 +40,14 @@ export async function startXxlBridge(
   config: XxlBridgeConfig,
   { log, clock = systemClock }: { log: Logger; clock?: Clock },
 ): Promise<RunningXxlBridge> {
-  const { access, apps, allowGlue, answerWait: answerWaitMs, dataDir, zookeeper, zookeeperTls: tls, cluster } = config;
+  const { access, apps, allowGlue, answerWait: answerWaitMs, dataDir } = config;
   const tokens = Tokens.read(config.tokenFile);
   const targets = new Targets(config.allowTargets, { owner: 'bridge', flag: '--allow-targets' });
   const routes = new Routes(targets, hostNetwork, config.connections ? readConnections(config.connections) : []);
   if (access !== undefined) checkCallerFolder(access, clock.now());
   makeDataFolder(dataDir);
-  const registry =
-    zookeeper === undefined
-      ? undefined
-      : new ZooKeeperRegistry({ connect: zookeeper, tls, login: config.zookeeperLogin, cluster, log, keepTrying: true });
-  registry?.start().catch((error: unknown) => log.warn('registry.failed', { error }));
   const worker = workerOptions(config, log);
-  const owners = new ClusterWatcher({ trackers: worker.trackers ?? [], log, access, acceptsRelay: true, ...(registry && { registry }) });
-  const disconnect = async (): Promise<void> => {
-    owners.close();
-    await registry?.close();
-  };
+  const { owners, disconnect } = watchCluster(config, log);
   const callbacks = new Callbacks(clock);
   const nodes = new NodeLookup(owners, access, systemClock);
   const executors = new Executors({
@@ -94,6 +85,23 @@ export async function startXxlBridge(
       await disconnect();
     },
   };
+}
+
+function watchCluster(
+  config: XxlBridgeConfig,
+  log: Logger,
+): { owners: ClusterWatcher; disconnect: () => Promise<void> } {
+  const { zookeeper: connect, zookeeperTls: tls, zookeeperLogin: login, cluster, access } = config;
+  const registry =
+    connect === undefined ? undefined : new ZooKeeperRegistry({ connect, tls, login, cluster, log, keepTrying: true });
+  registry?.start().catch((error: unknown) => log.warn('registry.failed', { error }));
+  const trackers = config.trackers.map(formatAddress);
+  const owners = new ClusterWatcher({ trackers, log, access, acceptsRelay: true, ...(registry && { registry }) });
+  const disconnect = async (): Promise<void> => {
+    owners.close();
+    await registry?.close();
+  };
+  return { owners, disconnect };
 }
 
 /** The workers share the data folder, in which each has its own FailStore and takes over those of executors that left. */

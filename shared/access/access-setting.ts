@@ -27,7 +27,9 @@ export const zookeeperLoginSetting = {
 } as const;
 
 /** Refuses credentials for ZooKeeper without its address, so that a misspelt setting is noticed. */
-export function checkZookeeper(settings: Record<'zookeeper' | 'zookeeperTls' | 'zookeeperLogin', string | undefined>): void {
+export function checkZookeeper(
+  settings: Record<'zookeeper' | 'zookeeperTls' | 'zookeeperLogin', string | undefined>,
+): void {
   for (const name of ['zookeeperTls', 'zookeeperLogin'] as const)
     if (settings[name] !== undefined && settings.zookeeper === undefined)
       throw new LtsError('CONFIG_INVALID', `${name}: is given without --zookeeper; name the servers too`);

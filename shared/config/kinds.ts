@@ -178,7 +178,12 @@ export function orNone<T>(kind: SettingKind<T>): SettingKind<T | 'none'> {
 /** A duration such as "250ms", "10s", "5m", "2h" or "7d". The value and the limits are milliseconds. */
 export function duration(range: Range = {}): SettingKind<number> {
   const form = rangeForm('a duration such as 250ms, 10s, 5m, 2h, 7d', range, formatDuration);
-  return fromText('duration', form, (value) => inRange(parseDuration(value) ?? parseGoDuration(value), range), formatDuration);
+  return fromText(
+    'duration',
+    form,
+    (value) => inRange(parseDuration(value) ?? parseGoDuration(value), range),
+    formatDuration,
+  );
 }
 
 /** Parses hours, minutes and seconds as Go writes them: 168h0m0s. */

@@ -49,7 +49,8 @@ function describe(path: string, folder: string, error: unknown): string {
   const user = currentUser();
   const owner = statSync(path, { throwIfNoEntry: false })?.uid;
   const ownerName = owner === 0 ? 'root' : `user ${owner ?? 'unknown'}`;
-  return `${path} belongs to ${ownerName}, and this process runs as ${user}, who may not write to it; run \`chown -R ${user} ${folder}\` as root, or choose another data folder`;
+  const make = existsSync(folder) ? '' : `mkdir -p ${folder} && `;
+  return `${path} belongs to ${ownerName}, and this process runs as ${user}, who may not write to it; run \`${make}chown -R ${user} ${folder}\` as root, or choose another data folder`;
 }
 
 function currentUser(): string {

@@ -46,6 +46,12 @@ describe('a data folder', () => {
     expect(() => requireWritable(dir, (name) => name === 'queue.db')).not.toThrow();
   });
 
+  it('that does not exist yet gets a remedy that makes it', () => {
+    const wanted = join(mkdtempSync(join(dir, 'foreign')), 'data');
+    refuse('EACCES');
+    expect(() => requireWritable(wanted)).toThrow(`mkdir -p ${wanted} && chown -R ${me} ${wanted}`);
+  });
+
   it('below a folder of another user, or on a read-only disk, is refused by the FailStore as well', () => {
     refuse('EACCES');
     const options = { nodeId: 'n', incarnation: newId(), maxBytes: 1_000_000, log: silentLogger };

@@ -64,7 +64,9 @@ const streamCheckIntervalMs = 20_000;
 export function createHandlers(log: Logger, rules: CallRules = {}): Handlers {
   const { authorize, limits, refused } = rules;
   const statusOf = (error: unknown, method: string): ReturnType<typeof toGrpcStatus> => {
-    const status = toGrpcStatus(error, (cause, correlationId) => log.error('rpc.failed', { method, correlationId, error: cause }));
+    const status = toGrpcStatus(error, (cause, correlationId) =>
+      log.error('rpc.failed', { method, correlationId, error: cause }),
+    );
     if (rules.hidesOwner) status.metadata.remove(ownerKey);
     return status;
   };

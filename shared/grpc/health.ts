@@ -23,7 +23,9 @@ export class Health {
 
   /** The reason why "ready" is not SERVING, or the empty text. */
   get unready(): string {
-    return this.#isReady ? '' : 'it is on stand-by, takes over partitions, lacks its store or has a full disk; see lts cluster';
+    return this.#isReady
+      ? ''
+      : 'it is on stand-by, takes over partitions, lacks its store or has a full disk; see lts cluster';
   }
 
   addTo(server: Pick<Server, 'addService'>): void {

@@ -24,7 +24,9 @@ new BroadcastChannel(probeChannel).onmessage = (event): void => {
 
 function whyNotLive(): string | undefined {
   return Array.from(services.values(), ({ heardAt, failure }) =>
-    systemClock.monotonic() - heardAt > maxSilenceMs ? `a thread has been blocked for over ${maxSilenceMs} ms` : failure,
+    systemClock.monotonic() - heardAt > maxSilenceMs
+      ? `a thread has been blocked for over ${maxSilenceMs} ms`
+      : failure,
   ).find(Boolean);
 }
 

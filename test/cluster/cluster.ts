@@ -308,7 +308,13 @@ export class Cluster {
       trackers = this.addresses,
       timeoutMs = 180_000,
       runners = join(packageRoot, 'dist/test/cluster/witness-runners.js'),
-    }: { workThreads?: number; env?: Record<string, string>; timeoutMs?: number; runners?: string; trackers?: string[] } = {},
+    }: {
+      workThreads?: number;
+      env?: Record<string, string>;
+      timeoutMs?: number;
+      runners?: string;
+      trackers?: string[];
+    } = {},
   ): Promise<ServiceProcess> {
     const process = new ServiceProcess(
       [

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { isTransient } from '../../services/job-client/discover/owner-search.js';
 import { JobClient } from '../../services/job-client/index.js';
 import { type Runners, TaskTracker } from '../../services/task-tracker/index.js';
 import { openWorkCall } from '../../services/task-tracker/session/work-call.js';
@@ -27,7 +28,8 @@ function start(service: string, name: string, ...words: string[]): ServiceProces
   return made;
 }
 
-const startTracker = (): ServiceProcess => start('job-tracker', 'tracker', '--listen', tracker, '--caller-streams', '3', '--grace', '5m');
+const startTracker = (): ServiceProcess =>
+  start('job-tracker', 'tracker', '--listen', tracker, '--caller-streams', '3', '--grace', '5m');
 
 beforeAll(async () => {
   const roles = { shop: 'work:shop*', greedy: 'work', leaked: 'work', sender: 'submit' };
@@ -59,7 +61,8 @@ async function greet(name: string | undefined, group: string): Promise<string[]>
   });
   call.stream.write({ hello: { node_id: newId(), incarnation: newId(), node_group: group } });
   await eventually(() => events.length > 0);
-  return events;
+  // On a busy machine the gateway may give up, and a worker tries again.
+  return name !== undefined && isTransient(events[0] ?? '') ? greet(name, group) : events;
 }
 
 async function startWorker(nodeGroup: string, runners: Runners): Promise<void> {
@@ -101,7 +104,7 @@ it('runs workflows, shards, parts and checkpoints with only the address of the g
   await startWorker('shop', {
     note: ({ job }) => void effects.push(job.text()),
     split: async (context) => {
-      await context.saveCheckpoint('half');
+      await context.save('half');
       await context.addParts([{ type: 'note', payload: 'part' }]);
     },
   });

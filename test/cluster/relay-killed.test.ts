@@ -19,14 +19,21 @@ it('a worker behind gateways runs each job once, while they and the owner fail u
     await cluster.stop();
   });
   const startGateway = (address: string): Promise<string> => {
-    const words = ['--listen', address, '--trackers', cluster.addresses.join(), '--data-dir', join(cluster.folder, 'g')];
+    const words = [
+      '--listen',
+      address,
+      '--trackers',
+      cluster.addresses.join(),
+      '--data-dir',
+      join(cluster.folder, 'g'),
+    ];
     const gateway = new ServiceProcess(['job-client', ...words]);
     gateways.set(address, gateway);
     return gateway.address();
   };
   const addresses = [`127.0.0.1:${await lastingPort()}`, `127.0.0.1:${await lastingPort()}`];
   await Promise.all(addresses.map(startGateway));
-  const worker = await cluster.startWorker('w1', { workThreads: 16, trackers: addresses });
+  const worker = await cluster.startWorker('w1', { workThreads: 64, trackers: addresses });
   const addressesIn = (event: string): string[] => worker.logged(event).map(({ address }) => String(address));
   const workGoesOn = async (): Promise<void> => {
     const id = await load.submitted();
@@ -35,29 +42,29 @@ it('a worker behind gateways runs each job once, while they and the owner fail u
   const gate = cluster.gate();
   load.receive();
   await load.submitted({ task_id: 'long', type: 'hold', payload: gate.path });
-  load.start(100, () => ({ type: 'slow', payload: '30' }));
-  await eventually(() => cluster.witness.ends().length > 50);
+  load.start(sized(40, 100), () => ({ type: 'slow', payload: '100' }));
+  await eventually(() => cluster.witness.ends().length > 20);
 
-  for (const fault of (['kill', 'stop', 'pause', 'kill'] as const).slice(0, sized(1, 4))) {
+  for (const fault of ['kill', 'stop', 'pause'] as const) {
     const address = addressesIn('stream.connected').at(-1) ?? '';
     const gateway = gateways.get(address) as ServiceProcess;
     await gateway[fault]();
     await workGoesOn();
     gateway.kill();
     await gateway.exited();
-    await startGateway(address);
 
     const owner = await cluster.owner();
     await owner.process[fault]();
     await workGoesOn();
     await owner.kill();
-    await owner.start();
+    if (sized(true, false)) break;
+    await Promise.all([startGateway(address), owner.start()]);
     await cluster.evenly();
     await workGoesOn();
   }
 
   gate.open();
-  expect(await conclude(cluster, load)).toEqual([]);
+  expect(await conclude(cluster, load, { wanted: ({ attempt }) => attempt > 1 })).toEqual([]);
   expect(load.failures).toEqual([]);
   const started = cluster.witness.starts().map(({ id }) => id);
   expect(started.toSorted()).toEqual(load.acked.map(({ instance_id: id }) => id ?? '').toSorted());

@@ -35,12 +35,13 @@ function start(given: string | undefined, ...words: string[]): ServiceProcess {
   return service;
 }
 
-function connect(given: string): ZooKeeperClient {
+function connect(given: string): Promise<ZooKeeperClient> {
   const client = createClient(zookeeper.connect, { sessionTimeout: 5_000, spinDelay: 100, retries: 5 });
   client.addAuthInfo('digest', Buffer.from(given));
   client.connect();
   onTestFinished(() => client.close());
-  return client;
+  // An earlier request would overtake the login.
+  return new Promise((resolve) => client.on('connected', () => resolve(client)));
 }
 
 /** Returns the children of a node, or the code of the error. */
@@ -65,7 +66,7 @@ it('all services log in, again after a restart of ZooKeeper, and no other user c
   first.kill();
   expect(await run('after')).toBe('after');
 
-  const [own, other] = [connect(login), connect('other:password')];
+  const [own, other] = [await connect(login), await connect('other:password')];
   const paths = ['/lts'];
   for (const path of paths) {
     paths.push(...((await children(own, path)) as string[]).map((name) => `${path}/${name}`));

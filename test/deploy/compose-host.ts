@@ -1,14 +1,15 @@
 import { execFile } from 'node:child_process';
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import pg from 'pg';
 import { packageRoot } from '../../shared/package-root.js';
 import { eventually } from '../kit/eventually.js';
 import { type Ended, lts } from '../kit/lts.js';
 import { lastingPort } from '../kit/ports.js';
-import { type Postgres, startPostgres } from '../kit/postgres.js';
+import { startPasswordPostgres } from '../kit/password-postgres.js';
+import type { Postgres } from '../kit/postgres.js';
 import { ServiceProcess } from '../kit/service-process.js';
+import { systemPart } from '../kit/system-parts.js';
 import { ZooKeeperServer } from '../kit/zookeeper.js';
 import {
   type ComposeFile,
@@ -59,8 +60,11 @@ export class ComposeHost {
     const host = new ComposeHost(options);
     await host.#startServers();
     for (const name of host.names) {
-      const { LTS_LISTEN, LTS_METRICS_LISTEN } = host.#service(name).environment;
-      for (const listen of [LTS_LISTEN, LTS_METRICS_LISTEN].filter((each) => each !== undefined))
+      const { LTS_LISTEN, LTS_METRICS_LISTEN, LTS_PROBE_LISTEN } = {
+        ...host.#image.environment,
+        ...host.#service(name).environment,
+      };
+      for (const listen of [LTS_LISTEN, LTS_METRICS_LISTEN, LTS_PROBE_LISTEN].filter((each) => each !== undefined))
         host.#addresses.set(`${name}:${listen.split(':')[1]}`, `127.0.0.1:${await lastingPort()}`);
     }
     return host;
@@ -128,11 +132,11 @@ export class ComposeHost {
   /** Runs the health check of the service with its time limit. */
   async healthy(name: string): Promise<boolean> {
     const { test, timeout } = this.#service(name).healthcheck;
-    const [, node, ...args] = test.map((word) => this.#put(word, name));
-    if (node !== 'node') throw new Error(`the health check of ${name} does not run node`);
+    const [, program, ...args] = test.map((word) => this.translate(word.replace('127.0.0.1', name)));
+    if (program !== 'curl') throw new Error(`the health check of ${name} does not run curl`);
     return new Promise((resolve) => {
       const options = { env: { ...process.env, ...this.#environment(name) }, timeout: secondsOf(timeout) * 1_000 };
-      execFile(process.execPath, args, options, (error) => resolve(error === null));
+      execFile(systemPart('curl'), args, options, (error) => resolve(error === null));
     });
   }
 
@@ -163,25 +167,19 @@ export class ComposeHost {
     if (zookeepers > 0) this.#zookeepers = await ZooKeeperServer.startEnsemble(zookeepers);
     for (const [index, server] of this.#zookeepers.entries())
       this.#addresses.set(`zookeeper-${index + 1}:2181`, server.connect);
-    const rules = join(this.#folder, 'pg_hba.conf');
-    writeFileSync(rules, 'host all postgres 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n');
-    chmodSync(this.#folder, 0o755);
-    this.#postgres = await startPostgres({ settings: { hba_file: rules } });
-    this.#addresses.set('postgres:5432', `127.0.0.1:${this.#postgres.port}`);
     const {
       POSTGRES_USER: user = '',
       POSTGRES_DB: database = '',
       POSTGRES_PASSWORD: secret = '',
     } = this.#service('postgres').environment;
-    const client = new pg.Client({ connectionString: this.#postgres.url });
-    await client.connect();
-    await client.query(`CREATE ROLE ${user} LOGIN PASSWORD ${client.escapeLiteral(secret)}`);
-    await client.query(`CREATE DATABASE ${database} OWNER ${user}`);
-    await client.end();
+    this.#postgres = await startPasswordPostgres(this.#folder, secret, user, database);
+    this.#addresses.set('postgres:5432', `127.0.0.1:${this.#postgres.port}`);
   }
 
   #environment(name: string): Record<string, string> {
     const all = { ...this.#image.environment, ...this.#service(name).environment };
+    // On loopback, reflection would be on by default.
+    all['LTS_REFLECTION'] ??= 'false';
     return Object.fromEntries(Object.entries(all).map(([key, value]) => [key, this.#put(value, name)]));
   }
 

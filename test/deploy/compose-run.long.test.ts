@@ -7,9 +7,9 @@ import { ComposeHost } from './compose-host.js';
 // Tests the commands, settings, health checks, order and stop times of the Compose files without containers.
 
 describe.each([
-  { file: 'compose.yaml', services: 6, registry: 'zookeeper' },
-  { file: 'compose.postgres.yaml', services: 5, registry: 'postgres' },
-])('what $file starts', ({ file, services, registry }) => {
+  { file: 'compose.yaml', registry: 'zookeeper' },
+  { file: 'compose.postgres.yaml', registry: 'postgres' },
+])('what $file starts', ({ file, registry }) => {
   let host: ComposeHost;
   let admin: Admin;
   let client: JobClient;
@@ -40,7 +40,7 @@ describe.each([
 
   it('becomes healthy according to its own checks, in the declared order', async () => {
     await host.upAll();
-    expect(host.names.length).toBe(services);
+    expect(host.names.length).toBe(7);
     admin = new Admin(host.gateway);
     expect((await admin.cluster()).registry_kind).toBe(registry);
     client = new JobClient({ gateway: host.gateway });

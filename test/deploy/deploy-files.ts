@@ -87,19 +87,28 @@ export function ltsServices(file: ComposeFile): [string, ComposeService][] {
 
 /** All Kubernetes objects, with the file of each. */
 export function readManifests(): { file: string; manifest: Manifest }[] {
-  return readdirSync(join(packageRoot, 'deploy/kubernetes')).flatMap((file) =>
-    parseAllDocuments(deployText(`kubernetes/${file}`)).map((document) => {
-      if (document.errors.length > 0) throw new Error(`${file}: ${document.errors.join('; ')}`);
-      return { file, manifest: document.toJS() as Manifest };
-    }),
-  );
+  return readdirSync(join(packageRoot, 'deploy/kubernetes'))
+    .filter((file) => file.endsWith('.yaml'))
+    .flatMap((file) =>
+      parseAllDocuments(deployText(`kubernetes/${file}`)).map((document) => {
+        if (document.errors.length > 0) throw new Error(`${file}: ${document.errors.join('; ')}`);
+        return { file, manifest: document.toJS() as Manifest };
+      }),
+    );
+}
+
+/** The variables of all pods of the plain manifests. */
+export function readPodSettings(): Record<string, string> {
+  const lines = deployText('kubernetes/settings.env').matchAll(/^(\w+)=(.*)$/gm);
+  return Object.fromEntries(Array.from(lines, ([, name = '', value = '']) => [name, value]));
 }
 
 /** How the image is run. */
 export interface Image {
   entrypoint: string[];
   environment: Record<string, string>;
-  healthcheck: string[];
+  /** A line for the shell. */
+  healthcheck: string;
   user: string;
   stopSignal: string;
   volumes: string[];
@@ -127,7 +136,7 @@ export function readImage(): Image {
   return {
     entrypoint: JSON.parse(last('ENTRYPOINT')) as string[],
     environment: Object.fromEntries(pairs),
-    healthcheck: JSON.parse(last('HEALTHCHECK').replace(/^.*?CMD\s+/, '')) as string[],
+    healthcheck: last('HEALTHCHECK').replace(/^.*?CMD\s+/, ''),
     user: last('USER'),
     stopSignal: last('STOPSIGNAL'),
     volumes: ofLastStage('VOLUME'),

@@ -37,7 +37,7 @@ describe('Dockerfile', () => {
     const lts = ['node', '/app/dist/services/cli/main.js'];
     // An init must be process 1, because Node.js would ignore a SIGTERM while it starts.
     expect(image.entrypoint).toEqual(['/usr/bin/tini', '--', ...lts]);
-    expect(image.healthcheck).toEqual([...lts, 'node', 'check', '--self']);
+    expect(image.healthcheck).toMatch(/^curl .*\/healthz"$/);
   });
 
   it.each(composeFiles)('has a pg_dump that is as new as the PostgreSQL of %s', (file) => {
@@ -70,7 +70,7 @@ describe.each(composeFiles)('%s', (file) => {
     const fits = new Ajv({ strict: false, validateFormats: false, allErrors: true }).compile(
       withoutDraft(join(packageRoot, 'test/deploy/schemas/compose-spec.json')),
     );
-    for (const each of file === 'compose.yaml' ? [compose, withMetrics(compose)] : [compose])
+    for (const each of [compose, withMetrics(compose)])
       expect({ ok: fits(each), errors: fits.errors }).toEqual({ ok: true, errors: null });
     expect(fits({ ...compose, services: { a: { image: 'a', helthcheck: {} } } })).toBe(false);
   });
@@ -116,7 +116,7 @@ describe.each(composeFiles)('%s', (file) => {
 
   it('gives workers longer to stop than their runs, their abort and their results take', () => {
     const workers = ltsServices(compose).filter(([name]) => name.startsWith('task-tracker'));
-    expect(workers.length).toBe(file === 'compose.yaml' ? 2 : 1);
+    expect(workers.length).toBe(2);
     for (const [, { environment, stop_grace_period }] of workers)
       expect(secondsOf(stop_grace_period)).toBeGreaterThanOrEqual(secondsOf(environment['LTS_GRACE'] ?? '') + 15);
   });
@@ -154,6 +154,7 @@ describe('Kubernetes manifests', () => {
       images: { newTag: string }[];
     };
     expect(kustomization.images.map(({ newTag }) => newTag)).toEqual([version]);
+    expect(deployText('chart/Chart.yaml')).toContain(`version: ${version}\nappVersion: ${version}\n`);
     expect(kustomization.resources.toSorted()).toEqual([...new Set(manifests.map(({ file }) => file))].toSorted());
     for (const { manifest } of manifests)
       expect(manifest.kind === 'Namespace' ? manifest.metadata.name : manifest.metadata.namespace).toBe(
@@ -161,14 +162,15 @@ describe('Kubernetes manifests', () => {
       );
   });
 
-  it('let the gateway accept calls for some seconds after it was told to stop', () => {
+  it('let gateway and console accept calls for some seconds after they were told to stop', () => {
     const behindAddress = manifests
       .filter(({ manifest }) => manifest.kind === 'Service' && manifest.spec?.['selector'] !== undefined)
       .filter(({ manifest }) => manifest.spec?.['clusterIP'] !== 'None')
       .map(({ manifest }) => manifest.metadata.name);
-    expect(behindAddress).toEqual(['job-client']);
+    expect(behindAddress).toEqual(['console', 'job-client']);
     for (const name of behindAddress) {
-      const workload = workloads.find(({ metadata }) => metadata.name === name)?.spec as unknown as WorkloadSpec;
+      const workload = manifests.find(({ manifest }) => manifest.metadata.name === name && manifest.spec?.['template'])
+        ?.manifest.spec as unknown as WorkloadSpec;
       const { containers, terminationGracePeriodSeconds } = workload.template.spec;
       const [command, seconds] = containers[0]?.lifecycle?.preStop.exec.command ?? [];
       expect([command, Number(seconds) >= 3]).toEqual(['sleep', true]);
@@ -196,7 +198,7 @@ describe('Kubernetes manifests', () => {
         limits: { memory: expect.any(String) },
       });
       for (const probe of [container?.startupProbe, container?.livenessProbe, container?.readinessProbe])
-        expect(probe?.grpc ?? probe?.exec).toBeDefined();
+        expect(probe?.httpGet).toBeDefined();
       expect(pod.terminationGracePeriodSeconds).toBeGreaterThanOrEqual(30);
       const find = (kind: string, called: string): Manifest | undefined =>
         manifests.find((other) => other.manifest.kind === kind && other.manifest.metadata.name === called)?.manifest;
@@ -215,8 +217,7 @@ describe('Kubernetes manifests', () => {
 });
 
 interface Probe {
-  grpc?: object;
-  exec?: object;
+  httpGet?: object;
 }
 
 interface WorkloadSpec {

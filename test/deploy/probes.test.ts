@@ -40,21 +40,25 @@ async function start(...words: string[]): Promise<Probed> {
   return { service, started, ask, until: (path, answer) => eventually(async () => answer.test(await ask(path))) };
 }
 
-/** Submits a job that lasts until the returned function is called. */
-async function submit(address: string, type: 'freeze' | 'hold'): Promise<() => void> {
-  const gate = join(mkdtempSync(join(folder, 'g')), 'gate');
+/** Submits a job that lasts until `release` is called with the same name. */
+async function submit(address: string, type: 'freeze' | 'hold', name: string): Promise<void> {
   const client = new JobClient({ gateway: address, submitTimeout: 60_000 });
-  // The job is due later, because it may block the process that has to answer.
-  const trigger_time = Date.now() + 500;
-  await client.submit({ task_id: type, node_group: 'g', type, payload: gate, trigger_time, ext_params: { history: folder } });
+  await client.submit({
+    task_id: name,
+    node_group: 'g',
+    type,
+    payload: join(folder, name),
+    ext_params: { history: folder },
+  });
   await client.close();
-  return () => writeFileSync(gate, '');
 }
+
+const release = (name: string): void => writeFileSync(join(folder, name), '');
 
 it('a worker without a disk is live while it waits or is blocked, and ready only while it takes jobs', async () => {
   const address = `127.0.0.1:${await lastingPort()}`;
   const worker = await start('task-tracker', ...runners, '--no-disk', '--trackers', address);
-  expect(await worker.ask('/healthz')).toBe('200 ok');
+  await worker.until('/healthz', /^200 ok$/);
   await worker.until('/readyz', /^503 .*no JobTracker answers/);
   expect(await worker.ask('/metrics')).toMatch(/^404/);
   const tracker = await start('job-tracker', '--listen', address, '--metrics-listen', anyPort);
@@ -63,12 +67,12 @@ it('a worker without a disk is live while it waits or is blocked, and ready only
     (await (await fetch(tracker.started.metrics)).text()).includes(`lts_slots{node_group="g",state="free"} ${count}\n`);
   await eventually(() => hasFreeSlots(64));
 
-  const release = await submit(address, 'freeze');
+  await submit(address, 'freeze', 'blocks');
   await worker.until('/readyz', /^503 a runner has blocked/);
   await worker.until('/healthz', /^200/);
   // Autoscalers add workers only while no slot is free.
   await eventually(() => hasFreeSlots(0));
-  release();
+  release('blocks');
   await worker.until('/readyz', /^200/);
   expect(await worker.service.stop()).toBe(0);
 });
@@ -92,10 +96,10 @@ it.runIf(sized(false, true))('every service answers both probes, the workers beh
   expect(all).toHaveLength(serviceCommands.length);
   for (const each of all) for (const path of ['/healthz', '/readyz']) await each.until(path, /^200/);
 
-  await submit(address, 'hold');
-  const release = await submit(address, 'freeze');
+  await submit(address, 'hold', 'lasts');
+  await submit(address, 'freeze', 'too-long');
   await worker.until('/healthz', /^503 .*--max-blocked/);
-  release();
+  release('too-long');
   process.kill(worker.service.pid, 'SIGTERM');
   await worker.until('/readyz', /^503 it is shutting down/);
   await worker.until('/healthz', /^200/);
@@ -103,8 +107,11 @@ it.runIf(sized(false, true))('every service answers both probes, the workers beh
 
 it.runIf(sized(false, true))('a server that hangs is not live, and a port that is taken is refused', async () => {
   const { started, until } = await start('standalone', ...standalone);
-  await submit(started.address, 'freeze');
+  // The job may block the process before it answers.
+  const submitted = submit(started.address, 'freeze', 'hangs');
   await until('/healthz', /^503 a thread has been blocked/);
+  release('hangs');
+  await submitted;
   const second = new ServiceProcess(['console', '--probe-listen', new URL(started.probes).host]);
   expect([await second.exited(), second.output]).toEqual([78, expect.stringContaining('another process listens')]);
 });

@@ -14,6 +14,7 @@ import {
   readCompose,
   readImage,
   readManifests,
+  readPodSettings,
 } from './deploy-files.js';
 
 interface Container {
@@ -22,17 +23,18 @@ interface Container {
 }
 
 const image = readImage();
-const shared = (readManifests().find(({ manifest }) => manifest.kind === 'ConfigMap')?.manifest.data ?? {}) as Record<
-  string,
-  string
->;
+const shared = readPodSettings();
 
 /** The command, arguments and variables of a pod. Variables from other sources have a placeholder. */
 function fromManifest(manifest: Manifest): [string, string[], Record<string, string>] {
   const [container] = (manifest.spec as unknown as { template: { spec: { containers: [Container] } } }).template.spec
     .containers;
   const own = (container.env ?? []).map(
-    ({ name, value }) => [name, value?.replaceAll('$(POD_NAME)', 'pod-0') ?? 'from-elsewhere'] as const,
+    ({ name, value }) =>
+      [
+        name,
+        value?.replaceAll('$(POD_NAME)', 'pod-0').replaceAll('$(POD_NAMESPACE)', 'lts') ?? 'from-elsewhere',
+      ] as const,
   );
   return [
     `kubernetes ${manifest.metadata.name}`,
@@ -75,7 +77,7 @@ const otherKeys = serviceCommands.flatMap(({ settings }) => Object.keys(settings
 
 describe('what deploy/ starts', () => {
   it('is found', () => {
-    expect(starts.length).toBe(24);
+    expect(starts.length).toBe(25);
   });
 
   it.each(starts)('%s has valid settings for an existing service', (_name, args, env) => {

@@ -43,6 +43,15 @@ describe('systemd units', () => {
     ]);
   });
 
+  it.each(['agent', 'standalone', 'task-tracker'])(
+    'of the %s outlasts crashes, and lets jobs list interfaces',
+    (name) => {
+      const text = readFileSync(join(folder, `lts-${name}.service`), 'utf8');
+      expect(text).toMatch(/^StartLimitIntervalSec=0$/m);
+      expect(text).not.toMatch(/^RestrictAddressFamilies=(?!.*AF_NETLINK)/m);
+    },
+  );
+
   it.each(units)('%s is accepted by systemd', (unit) => {
     const text = readFileSync(join(folder, unit), 'utf8');
     expect(verify(unit, text)).toBe('');

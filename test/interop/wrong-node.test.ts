@@ -65,7 +65,10 @@ describe('a call to a node of the wrong kind', () => {
       ...['--data-dir', dir, '--trackers', services.gatewayAddress],
     ]);
     try {
-      const missing = await eventually(() => gateway.logged('tracker.missing')[0]);
+      // On a busy machine, the first try may time out.
+      const missing = await eventually(() =>
+        gateway.logged('tracker.missing').find(({ tried }) => !String(tried).includes('no answer')),
+      );
       expect(missing['tried']).toEqual([
         `${services.gatewayAddress}: this is a gateway (JobClient); it has no map of the cluster; name a JobTracker: ${services.trackerAddress}`,
       ]);

@@ -12,11 +12,20 @@ export async function administer({ url }: Postgres, ...statements: string[]): Pr
 }
 
 /** Starts a PostgreSQL with a database whose owner needs a password. Its rules are written into the folder. */
-export async function startPasswordPostgres(folder: string, password: string, user = 'lts', database = 'lts'): Promise<Postgres> {
+export async function startPasswordPostgres(
+  folder: string,
+  password: string,
+  user = 'lts',
+  database = 'lts',
+): Promise<Postgres> {
   const rules = join(folder, 'pg_hba.conf');
   writeFileSync(rules, 'host all postgres 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n');
   chmodSync(folder, 0o755);
   const postgres = await startPostgres({ settings: { hba_file: rules } });
-  await administer(postgres, `CREATE ROLE ${user} LOGIN PASSWORD '${password}'`, `CREATE DATABASE ${database} OWNER ${user}`);
+  await administer(
+    postgres,
+    `CREATE ROLE ${user} LOGIN PASSWORD '${password}'`,
+    `CREATE DATABASE ${database} OWNER ${user}`,
+  );
   return postgres;
 }

@@ -21,6 +21,8 @@ export interface SystemPart {
   service?: string;
   /** Whether only `npm run test:long` needs and installs it. */
   longOnly?: boolean;
+  /** Whether only the part `deploy` of the long tests needs it. Nothing installs it. */
+  deployOnly?: boolean;
 }
 
 const brewPrefixes = ['/opt/homebrew', '/usr/local', '/home/linuxbrew/.linuxbrew'];
@@ -83,6 +85,14 @@ const working =
     [join(folder, name)].find((path) => existsSync(path) && succeeds(path, ...args));
 
 const everywhere = (name: string): SystemPart['packages'] => ({ 'apt-get': name, dnf: name, brew: name });
+
+const deployTool = (program: string, condaPackage = program): SystemPart => ({
+  title: program,
+  findIn: file(program),
+  packages: {},
+  otherwise: `put it on the PATH; conda-forge has it as ${condaPackage}`,
+  deployOnly: true,
+});
 
 function findMount(folder: string): string | undefined {
   const [mount, umount] = [file('mount')(folder), join(folder, 'umount')];
@@ -310,6 +320,27 @@ export const systemParts = {
     packages: {},
     otherwise: `${linuxOnly} as root`,
   },
+  bwrap: {
+    title: 'bubblewrap',
+    findIn: file('bwrap'),
+    packages: { 'apt-get': 'bubblewrap', dnf: 'bubblewrap' },
+    otherwise: linuxOnly,
+    longOnly: true,
+  },
+  tini: {
+    title: 'tini',
+    findIn: file('tini'),
+    packages: { 'apt-get': 'tini', dnf: 'tini' },
+    otherwise: linuxOnly,
+    longOnly: true,
+  },
+  helm: deployTool('helm', 'kubernetes-helm'),
+  kubectl: deployTool('kubectl', 'kubernetes-client'),
+  kube_apiserver: deployTool('kube-apiserver', 'kubernetes-server'),
+  etcd: deployTool('etcd'),
+  compose: deployTool('docker-compose'),
+  grpcurl: deployTool('grpcurl'),
+  actionlint: deployTool('actionlint'),
   proc: {
     title: 'the file system /proc',
     findIn: (folder) => (existsSync(join(folder, 'thread-self/io')) ? folder : undefined),

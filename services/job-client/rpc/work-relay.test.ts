@@ -1,5 +1,4 @@
 import { once } from 'node:events';
-import type { Duplex } from 'node:stream';
 import { setTimeout } from 'node:timers/promises';
 import { Client, type ClientDuplexStream, Metadata, type Server } from '@grpc/grpc-js';
 import { expect, it, onTestFinished } from 'vitest';
@@ -41,7 +40,8 @@ async function connect(router: Router): Promise<Worker> {
   return client.makeBidiStreamRequest(work.path, sameBytes, sameBytes, metadata).on('error', () => undefined);
 }
 
-const next = (stream: Duplex): Promise<Buffer> => eventually(() => stream.read() as Buffer | null, { everyMs: 1 });
+const next = (stream: Worker | WorkerCall): Promise<Buffer> =>
+  eventually(() => stream.read() as Buffer | null, { everyMs: 1 });
 const errorOf = async (worker: Worker): Promise<LtsError> => fromGrpcError((await once(worker.resume(), 'error'))[0]);
 
 /** Joins a worker and a tracker, which the gateway finds only by the hint of another one. */
@@ -51,7 +51,9 @@ async function join(routes: Partial<Router> = {}): Promise<{ worker: Worker; tra
     calls.push(call);
     call.write(work.responseSerialize({ welcome: {} }));
   });
-  const other = await startTracker((call) => failStream(call as never, new LtsError('NOT_OWNER', 'no', { owner }), log));
+  const other = await startTracker((call) =>
+    failStream(call as never, new LtsError('NOT_OWNER', 'no', { owner }), log),
+  );
   const worker = await connect({ ...gatewayRouter(other), ...routes });
   worker.write(hello);
   await next(worker);
@@ -70,7 +72,7 @@ it.each([
   ['worker', 'tracker'],
   ['tracker', 'worker'],
 ] as const)('stops reading the %s while the %s does not read, and then passes all bytes in order', async (from, to) => {
-  const sides: Record<typeof from, Duplex> = await join();
+  const sides = await join();
   const frames = Array.from({ length: 400 }, (_, number) => Buffer.alloc(64 * 1024, `frame ${number}`));
   let sent = 0;
   for (const frame of frames) sides[from].write(frame, () => sent++);

@@ -1,3 +1,4 @@
+import type { Writable } from 'node:stream';
 import { type ClientDuplexStream, Metadata, type ServerDuplexStream } from '@grpc/grpc-js';
 import { callerOf } from '../../../shared/access/caller.js';
 import { requireGroup } from '../../../shared/access/group-guard.js';
@@ -140,7 +141,7 @@ export class WorkRelay {
     tracker.on('data', pass);
     tracker.on('error', (error) => this.#fail(toCallError(error, address)));
     tracker.on('end', () => worker.end());
-    worker.pipe(tracker);
+    worker.pipe(tracker as Writable);
     this.#endAtMove(address, group);
     pass(welcome);
   }

@@ -8,7 +8,10 @@ import type { ThreadSettings } from './messages.js';
 /** Maximum wait at shutdown for the registry, in which a worker has nothing to remove. */
 const registryCloseTimeoutMs = 2_000;
 
-type WatchSettings = Pick<ThreadSettings, 'trackers' | 'access' | 'zookeeper' | 'zookeeperTls' | 'zookeeperLogin' | 'cluster'>;
+type WatchSettings = Pick<
+  ThreadSettings,
+  'trackers' | 'access' | 'zookeeper' | 'zookeeperTls' | 'zookeeperLogin' | 'cluster'
+>;
 
 /** Checks the settings, and returns the function that starts to follow the trackers of the cluster. */
 export function clusterWatchOf(
@@ -23,7 +26,14 @@ export function clusterWatchOf(
   const warn = (error: unknown): void => log.warn('registry.failed', { error });
   return () => {
     registry?.start().catch(warn);
-    const owners = new ClusterWatcher({ trackers, log, access, clock, acceptsRelay: true, ...(registry && { registry }) });
+    const owners = new ClusterWatcher({
+      trackers,
+      log,
+      access,
+      clock,
+      acceptsRelay: true,
+      ...(registry && { registry }),
+    });
     const close = async (): Promise<void> => {
       owners.close();
       if (registry) await withDeadline(registry.close(), registryCloseTimeoutMs, 'leaving ZooKeeper').catch(warn);

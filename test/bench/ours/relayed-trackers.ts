@@ -11,7 +11,12 @@ export interface RelayedTrackers extends Trackers {
 export async function startRelayedTrackers(options: TrackersOptions): Promise<RelayedTrackers> {
   const trackers = await startTrackers(options);
   const [port, folder] = [await lastingPort(), serverFolder('lts', options.parent)];
-  const gateway = serviceOf('job-client', port, folder, ['--trackers', trackers.addresses.join(), '--data-dir', folder]);
+  const gateway = serviceOf('job-client', port, folder, [
+    '--trackers',
+    trackers.addresses.join(),
+    '--data-dir',
+    folder,
+  ]);
   const stop = (): Promise<void> => gateway.stop().finally(trackers.stop);
   try {
     await gateway.ready(() => reachable(port));

@@ -6,7 +6,11 @@ import { Queues } from './queues.js';
 import { type LtsSettings, nodeGroupOf } from './settings.js';
 
 serveWorker(
-  async ({ trackers, gateway, root, folder, groups, workThreads, parked, access }: LtsSettings, { workers: shape }, task) => {
+  async (
+    { trackers, gateway, root, folder, groups, workThreads, parked, access }: LtsSettings,
+    { workers: shape },
+    task,
+  ) => {
     const { TaskTracker } =
       root === undefined ? own : ((await import(`${root}/dist/services/task-tracker/index.js`)) as typeof own);
     const queues = new Queues(trackers, access && join(dirname(access), 'admin'));

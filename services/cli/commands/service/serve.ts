@@ -51,7 +51,12 @@ export async function serve(service: ServiceCommand, given: ServiceFlags): Promi
   if (running === undefined) process.exit(exitCodes.ok.code);
   collect = () => running.metrics?.() ?? '';
   probes?.enter('running');
-  log.info('process.started', { address: running.address, tzdata: tzdataVersion, metrics: metrics?.url, probes: probes?.origin });
+  log.info('process.started', {
+    address: running.address,
+    tzdata: tzdataVersion,
+    metrics: metrics?.url,
+    probes: probes?.origin,
+  });
   const lines = [...(metrics === undefined ? [] : [`metrics at ${metrics.url}`]), ...(running.lines ?? [])];
   process.stdout.write([`${service.name} ${service.verb} ${running.address}`, ...lines, ''].join('\n'));
   running.closed?.catch(fail);

@@ -81,7 +81,10 @@ const table: readonly { codes: RegExp; kind: PgFailureKind; reason: Reason; hint
 
 /** Errors of the driver about an incomplete address, with advice. */
 const refusals: readonly { said: RegExp; hint: string }[] = [
-  { said: /client password must be a string/, hint: 'no password; give it in postgresUrl or by PGPASSWORD, or name a postgresPasswordFile' },
+  {
+    said: /client password must be a string/,
+    hint: 'no password; give it in postgresUrl or by PGPASSWORD, or name a postgresPasswordFile',
+  },
   { said: /server does not support SSL/, hint: 'turn on ssl there, or correct sslmode in postgresUrl' },
 ];
 

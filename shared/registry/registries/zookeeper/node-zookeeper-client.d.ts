@@ -44,7 +44,14 @@ declare module 'node-zookeeper-client' {
     getSessionId(): Buffer;
     getSessionPassword(): Buffer;
     getSessionTimeout(): number;
-    create(path: string, data: Buffer, acls: ACL[], mode: number, callback: (error: Failure, path: string) => void): void;
+    create(path: string, data: Buffer, mode: number, callback: (error: Failure, path: string) => void): void;
+    create(
+      path: string,
+      data: Buffer,
+      acls: ACL[],
+      mode: number,
+      callback: (error: Failure, path: string) => void,
+    ): void;
     remove(path: string, version: number, callback: (error: Failure) => void): void;
     setData(path: string, data: Buffer, version: number, callback: (error: Failure, stat: ZooKeeperStat) => void): void;
     exists(

@@ -38,9 +38,13 @@ export function fromServerCode(what: string, code: number | undefined, cause: un
   const known = code === undefined ? undefined : codes.get(code);
   if (known === 'UNKNOWN') return new ZkError(known, `${what}: outcome unknown: the connection ended`, { cause });
   const advice = code === noAuth ? '; check --zookeeper-login, and the ACL of the node' : '';
-  return new ZkError(known ?? 'REFUSED', `${what}: ${known ?? 'ZooKeeper refused it'} (code ${code ?? 'none'})${advice}`, {
-    cause,
-  });
+  return new ZkError(
+    known ?? 'REFUSED',
+    `${what}: ${known ?? 'ZooKeeper refused it'} (code ${code ?? 'none'})${advice}`,
+    {
+      cause,
+    },
+  );
 }
 
 /** Converts an error to the one that users of the registry get. */

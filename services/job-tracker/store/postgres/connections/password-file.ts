@@ -7,10 +7,15 @@ import type { PostgresAddress } from './address.js';
 const parameter = 'lts_password_file';
 
 /** Returns the address of the store, with the name of its password file. */
-export function postgresUrlOf(settings: Record<'postgresUrl' | 'postgresPasswordFile', string | undefined>): string | undefined {
+export function postgresUrlOf(
+  settings: Record<'postgresUrl' | 'postgresPasswordFile', string | undefined>,
+): string | undefined {
   const { postgresUrl: url, postgresPasswordFile: file } = settings;
   if (url === undefined || file === undefined) return url;
-  return url.replace(/^[^#]*/, (head) => `${head}${head.includes('?') ? '&' : '?'}${parameter}=${encodeURIComponent(file)}`);
+  return url.replace(
+    /^[^#]*/,
+    (head) => `${head}${head.includes('?') ? '&' : '?'}${parameter}=${encodeURIComponent(file)}`,
+  );
 }
 
 /** Returns the address with the password that its file has now. An unusable file fails like a refused login. */

@@ -1,0 +1,17 @@
+{{- if not (has .Values.registry (list "postgres" "zookeeper")) }}
+{{- fail "registry must be postgres or zookeeper" }}
+{{- end }}
+{{- if and (not .Values.access.enabled) (or .Values.ingress.enabled (ne .Values.gateway.serviceType "ClusterIP")) }}
+{{- fail "ingress and gateway.serviceType need access.enabled: without it, every caller may do everything" }}
+{{- end }}
+{{- if and .Values.access.enabled .Values.autoscaling.enabled (not .Values.monitoring.enabled) }}
+{{- fail "with access, autoscaling needs monitoring.enabled: without it, the pods serve no metrics" }}
+{{- end }}
+{{- $names := list "job-tracker" "job-client" "job-client-headless" "console" "agent" }}
+{{- range .Values.workers }}
+{{- $name := include "lts.workerName" . }}
+{{- if or (has $name $names) (not (regexMatch "^[a-z]([a-z0-9-]{0,50}[a-z0-9])?$" $name)) }}
+{{- fail (printf "workers: the name %s is taken or invalid; give the entry a name of up to 52 of a-z 0-9 -" $name) }}
+{{- end }}
+{{- $names = append $names $name }}
+{{- end }}

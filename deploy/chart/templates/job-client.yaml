@@ -1,0 +1,44 @@
+# The address for applications and for workers in other namespaces.
+apiVersion: v1
+kind: Service
+metadata:
+  name: job-client
+  namespace: {{ $.Release.Namespace }}
+  labels: {{ include "lts.labels" "job-client" }}
+spec:
+  type: {{ .Values.gateway.serviceType }}
+  selector: {{ include "lts.labels" "job-client" }}
+  ports:
+    - { name: grpc, port: 7400, targetPort: grpc{{ if not .Values.access.enabled }}, appProtocol: kubernetes.io/h2c{{ end }} }
+---
+# A connection stays with one gateway. Clients that send much can balance over this name, with dns:/// and round_robin.
+apiVersion: v1
+kind: Service
+metadata:
+  name: job-client-headless
+  namespace: {{ $.Release.Namespace }}
+  labels: {{ include "lts.labels" "job-client" }}
+spec:
+  clusterIP: None
+  selector: {{ include "lts.labels" "job-client" }}
+  ports:
+    - { name: grpc, port: 7400, targetPort: grpc{{ if not .Values.access.enabled }}, appProtocol: kubernetes.io/h2c{{ end }} }
+---
+{{ include "lts.budget" (dict "root" $ "name" "job-client") }}
+---
+# A StatefulSet for its disks, which keep the jobs that no JobTracker has accepted yet.
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: job-client
+  namespace: {{ $.Release.Namespace }}
+  labels: {{ include "lts.labels" "job-client" }}
+spec:
+  serviceName: job-client-headless
+  replicas: {{ .Values.gateway.replicas }}
+  podManagementPolicy: Parallel
+  {{- $env := dict
+    "LTS_LISTEN" (print .Values.listenHost ":7400")
+    "LTS_ADVERTISE" "$(POD_NAME).job-client-headless.$(POD_NAMESPACE).svc:7400" }}
+  {{- include "lts.workload" (dict "root" . "name" "job-client" "command" "job-client" "values" .Values.gateway
+    "access" "gateway" "env" $env "port" 7400 "balanced" true) | nindent 2 }}
