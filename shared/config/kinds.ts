@@ -189,7 +189,7 @@ export function duration(range: Range = {}): SettingKind<number> {
 /** Parses hours, minutes and seconds as Go writes them: 168h0m0s. */
 function parseGoDuration(value: string): number | undefined {
   const parts = /^(?=.)(\d+h)?(\d+m)?(\d+(?:\.\d+)?s)?$/.exec(value)?.slice(1);
-  return parts?.reduce((sum, part = '') => sum + (parseDuration(part) ?? 0), 0);
+  return parts?.filter(Boolean).reduce((sum, part) => sum + (parseDuration(part) ?? 0), 0);
 }
 
 function parseSize(value: string): number | undefined {

@@ -17,7 +17,10 @@ export async function startRelayedTrackers(options: TrackersOptions): Promise<Re
     '--data-dir',
     folder,
   ]);
-  const stop = (): Promise<void> => gateway.stop().finally(trackers.stop);
+  const stop = async (): Promise<void> => {
+    await gateway.stop();
+    await trackers.stop();
+  };
   try {
     await gateway.ready(() => reachable(port));
   } catch (error) {
