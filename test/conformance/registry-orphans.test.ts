@@ -54,8 +54,11 @@ function put(path: string, mode: number): Promise<void> {
 async function foundAndGone(one: ProxiedRegistry, path: string, found: readonly string[]): Promise<void> {
   const folder = path.slice(0, path.lastIndexOf('/'));
   const check = async (): Promise<boolean> => {
-    if (!found.includes(path)) await one.createOrphan(path);
-    return found.includes(path) && !(await children(folder)).includes(path.slice(folder.length + 1));
+    // Taking the session again would interrupt the sweep.
+    if ((await children(folder)).includes(path.slice(folder.length + 1))) return false;
+    if (found.includes(path)) return true;
+    await one.createOrphan(path);
+    return false;
   };
   await eventually(check, { everyMs: 500, what: `${path} is found` });
 }
