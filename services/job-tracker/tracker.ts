@@ -242,6 +242,7 @@ export class Tracker {
     lost.sweep();
     this.deps.pollers.sweep();
     this.deps.coordinators.sweep();
+    this.deps.workerStarts.tick();
     this.deps.logs.sweep();
     this.deps.runEnds.sweep();
     delivery.sweep();

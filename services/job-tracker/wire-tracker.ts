@@ -70,6 +70,8 @@ import { SharedCoordinators } from './catalog/shared-coordinators.js';
 import { SignalRelay } from './catalog/signal-relay.js';
 import { stateForTask, type TaskSignalDeps } from './dispatch/task-signals.js';
 import { GatewayList } from './status/nodes/gateway-list.js';
+import { ShardLoads } from './catalog/shard-loads.js';
+import { WorkerStarts } from './manage/worker-starts.js';
 
 /** Callbacks of a tracker's life cycle for its components. */
 export interface TrackerLife extends OwnershipEvents {
@@ -130,6 +132,8 @@ export interface TrackerDeps {
   admission: Admission;
   cancellation: Cancellation;
   schedules: ScheduleControl;
+  workerStarts: WorkerStarts;
+  shardLoads: ShardLoads;
   limits: LimitSetting;
   drained: DrainedNodes;
   drain: NodeDrain;
@@ -229,6 +233,7 @@ function wireOwnership(deps: TrackerDeps, ports: TrackerPorts, life: TrackerLife
 function wireRuns(deps: TrackerDeps, ports: TrackerPorts, life: TrackerLife): void {
   const { config, store, log } = ports;
   const { clock, groups, pipeline, repairs } = deps;
+  const joined = (): void => deps.workerStarts.check();
   deps.directory = new WorkerDirectory(
     groups,
     {
@@ -237,6 +242,7 @@ function wireRuns(deps: TrackerDeps, ports: TrackerPorts, life: TrackerLife): vo
       unstarted: (execution) => deps.lost.unstarted(execution),
       left: (worker, graceful) => (worker.coordinator ? undefined : deps.problems.workerLeft(worker, graceful)),
       repaired: repairs.count,
+      joined,
     },
     {
       trackerId: () => life.member()?.nodeId ?? '',
@@ -250,7 +256,7 @@ function wireRuns(deps: TrackerDeps, ports: TrackerPorts, life: TrackerLife): vo
   );
   deps.leases = new Leases(config.grace, clock);
   const repeated = (execution: Execution, result: string): void => deps.lost.repeated(execution, result);
-  deps.pollers = new PollingWorkers({ ...deps, repeated, graceMs: config.grace, log });
+  deps.pollers = new PollingWorkers({ ...deps, repeated, joined, graceMs: config.grace, log });
   deps.delivery = new FeedbackDelivery(store, groups, clock, log);
   deps.clientMasters = new ClientMasters(groups, deps.delivery, config.grace, clock);
   deps.guarded = new GuardedRuns((task) => deps.scheduler.runEnded(task));
@@ -293,6 +299,7 @@ function commitListener(deps: TrackerDeps): CommitListener {
     queuedEnded: (id) => wake(deps.runParts.runOf(id)),
     stepEnded: (...end) => announceStep(groups, directory, ...end),
     attemptEnded: (execution, isRetried) => {
+      if (isRetried) directory.ofGroup(execution.nodeGroup).failed(execution);
       directory.ended(execution);
       deps.problems.attemptEnded(execution, isRetried);
       const { parent, step } = execution.policy;
@@ -340,13 +347,15 @@ function wireRequests(deps: TrackerDeps, { config, registry, newId, log }: Track
   deps.catalog = new Catalog(deps.store.catalog, clock);
   deps.coordinators = new SharedCoordinators(deps);
   deps.calendars = new Calendars({ ...deps, log });
-  deps.scheduler = new Scheduler({ ...deps, newId, log });
+  deps.scheduler = new Scheduler({ ...deps, newId, log, onChanged: (row) => deps.workerStarts.scheduleChanged(row) });
   const enrollment = new Enrollment(pipeline, deps.scheduler, clock);
   deps.admission = new Admission({ ...deps, enrollment, checkId, newId, minStartRate: config.minStartRate });
   dispatcher.onSlotsLeft((group) => deps.admission.held.slotsFreed(group));
   const releaseHeld = (nodeGroup: string): void => deps.admission.held.releaseGroup(groups.groups.get(nodeGroup));
   deps.cancellation = new Cancellation(ownership, pipeline, follow, deps.scheduler, deps.runParts, clock, releaseHeld);
   deps.schedules = new ScheduleControl({ ...deps, checkId, newId });
+  deps.workerStarts = new WorkerStarts({ ...deps, retentionMs: config.retention, log });
+  deps.shardLoads = new ShardLoads(deps);
   deps.limits = new LimitSetting(deps);
   deps.catalogRequests = new CatalogRequests(deps);
   deps.definitions = new Definitions({ ...deps, newId });

@@ -121,6 +121,9 @@ export const standaloneSettings = defineSettings(
     allowEndings: taskTrackerSettings.fields.allowEndings,
     allowUsers: taskTrackerSettings.fields.allowUsers,
     allowTargets: taskTrackerSettings.fields.allowTargets,
+    allowArchives: taskTrackerSettings.fields.allowArchives,
+    archiveCacheSize: taskTrackerSettings.fields.archiveCacheSize,
+    enforceMemory: taskTrackerSettings.fields.enforceMemory,
     connections: taskTrackerSettings.fields.connections,
     secrets: {
       ...taskTrackerSettings.fields.secrets,

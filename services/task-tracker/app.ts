@@ -59,6 +59,8 @@ export async function startTaskTracker(config: WorkerConfig, { log }: { log: Log
     namespace,
     runners: config.runners,
     allow: allowedBy(config),
+    archiveCacheBytes: config.archiveCacheSize,
+    enforceMemory: config.enforceMemory,
     ...(config.connections === undefined ? {} : { connections: config.connections }),
     ...(config.secrets === undefined ? {} : { secrets: config.secrets }),
     workThreads: config.workThreads,

@@ -19,6 +19,8 @@ type Defaulted =
   | 'streamThread'
   | 'failStoreBytes'
   | 'graceMs'
+  | 'archiveCacheBytes'
+  | 'enforceMemory'
   | 'deliverMs';
 
 /** Options that are complete and within their bounds. */
@@ -56,6 +58,8 @@ export function checkOptions(options: TaskTrackerOptions): CheckedOptions {
     namespace,
     runners: options.runners,
     allow: { programs: [], folders: [], endings: [], users: [], targets: [], ...options.allow },
+    archiveCacheBytes: options.archiveCacheBytes ?? 1024 * mebibyte,
+    enforceMemory: options.enforceMemory ?? false,
     connections: options.connections,
     secrets: options.secrets,
     workThreads: options.workThreads ?? 64,
@@ -109,6 +113,8 @@ function problemsOf(checked: CheckedOptions): string[] {
     problems.push('dataDir: is neither the path of a folder nor false');
   checkNumber('workThreads', checked.workThreads, 1, 10_000, problems);
   checkNumber('failStoreBytes', checked.failStoreBytes, mebibyte, 1024 * 1024 * mebibyte, problems);
+  checkNumber('archiveCacheBytes', checked.archiveCacheBytes, mebibyte, 1024 * 1024 * mebibyte, problems);
+  if (checked.enforceMemory && process.platform !== 'linux') problems.push('enforceMemory: works only on Linux');
   checkNumber('graceMs', checked.graceMs, 0, 7 * 86_400_000, problems);
   if (checked.stopWaitMs !== undefined) checkNumber('stopWaitMs', checked.stopWaitMs, 0, 366 * 86_400_000, problems);
   if (checked.maxBlockedMs !== undefined)

@@ -79,6 +79,16 @@ export const taskTrackerSettings = defineSettings(
         'Release of the code that the worker runs, such as 2.3.1. The console shows which release failures began with.',
     },
     ...allowSettings,
+    archiveCacheSize: {
+      schema: size({ min: 1024 * 1024, max: 1024 ** 4 }),
+      default: '1GiB',
+      description: 'Maximum size of the cached archives of scripts. One archive with its files may take half of it.',
+    },
+    enforceMemory: {
+      schema: bool(),
+      default: false,
+      description: 'Stops a script that uses more memory than it has booked with --needs memory=…. Only on Linux.',
+    },
     connections: {
       schema: path('file'),
       description:

@@ -15,6 +15,8 @@ export {
   type RunnerWithOptions,
   type Period,
   type Shard,
+  type ShardAssignment,
+  type Allocate,
 } from './run/runner.js';
 export { DoNotRetry, Outcome, Postpone, RetryLater, type RetryWhen } from './run/outcome.js';
 export { type AroundHook, type Hooks, withHooks } from './run/hooks.js';
@@ -29,7 +31,7 @@ export {
 } from './durable/types.js';
 export { stream } from './streams/stream.js';
 export type { Fetched, FetchRequest, StreamKey, StreamOptions } from './streams/stream-options.js';
-export type { CronStreamWindow, DailyStreamWindow, StreamWindow } from './streams/windows.js';
+export type { CronStreamWindow, DailyStreamWindow, StreamWindow } from '../../shared/stream/windows.js';
 export type { AbortReason } from './session/messages.js';
 export type { MasterListener, Mastership } from '../../shared/master/master-lease.js';
 export type { OpenTelemetryApi } from '../../shared/trace/open-telemetry.js';

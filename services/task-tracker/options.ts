@@ -31,6 +31,10 @@ export interface TaskTrackerOptions {
    * that may be called. Default: nothing is allowed.
    */
   allow?: Partial<Allowed>;
+  /** Maximum size of the cached archives of scripts. Default 1 GiB. */
+  archiveCacheBytes?: number;
+  /** Stops a script that uses more than the resource `memory` that it has booked. Only on Linux. Default false. */
+  enforceMemory?: boolean;
   /** Path of a YAML file that gives targets of calls their own authority, client certificate or proxy: see docs/guides/calls.md. */
   connections?: string;
   /** Path of a YAML file with the secrets to which scripts and calls may refer: see docs/guides/secrets.md. */

@@ -49,7 +49,7 @@ const minCleanUpMs = 5_000;
  */
 export class TaskTracker {
   /** Unique id of this process start. */
-  readonly incarnation: string = newId();
+  readonly incarnation: string;
   readonly #options: CheckedOptions;
   readonly #log: Logger;
   readonly #started = deferred();
@@ -80,6 +80,7 @@ export class TaskTracker {
     this.#options = checkOptions(options);
     this.#log = loggerOf(options.log);
     this.#clock = clockFor(this.#options.trackers);
+    this.incarnation = newId(this.#clock.now());
     this.#calls = new OwnerCalls('', this.#clock, this.#options.access);
   }
 
@@ -160,6 +161,7 @@ export class TaskTracker {
     const threads =
       url && !clock.test ? new ThreadRunners({ ...shared, url, onStopError: this.#onStopError }) : undefined;
     const builtIn = builtInRunners(allow, {
+      ...settings,
       secrets,
       connections: connections === undefined ? [] : readConnections(connections),
       clock: systemClock,

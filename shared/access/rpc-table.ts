@@ -68,6 +68,7 @@ const rows: RpcRows = {
   'JobService/RunNow': { ...operateRow, scope: ofRun, target: ['instance_id'] },
   'JobService/SaveCheckpoint': workRow,
   'JobService/RestKey': workRow,
+  'JobService/PlaceShards': workRow,
   'JobService/SignalJob': {
     ...operateRow,
     roles: ['submit', 'operate'],
@@ -106,6 +107,7 @@ const rows: RpcRows = {
     scope: { list: { groups: groupOfEntry } },
   },
   'ScheduleService/TriggerSchedule': { ...changeScheduleRow, idField: 'instance_id' },
+  'ScheduleService/TriggerOnNode': { ...changeScheduleRow, idField: 'instance_id' },
   'ScheduleService/BackfillSchedule': { ...changeScheduleRow, idField: 'instance_id', dryRun: 'dry_run' },
   'ScheduleService/SuspendSchedule': changeScheduleRow,
   'ScheduleService/ResumeSchedule': changeScheduleRow,

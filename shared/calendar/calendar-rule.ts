@@ -106,7 +106,8 @@ function parseHours(text: string, field: string): readonly DayRange[] {
 
 function parseCron(expression: string, field: string): Pick<ParsedRule, 'daysOf' | 'ranges'> {
   const timetable = cron({ expression, dialect: 'AUTO', zone: '', gap: 'DEFAULT', overlap: 'DEFAULT', spread: '' });
-  if (!(timetable instanceof CronTimetable)) return refuse(field, expression, 'give an expression with fields');
+  if (!(timetable instanceof CronTimetable))
+    return refuse(field, expression, 'give an expression with fields, one in each rule');
   const { seconds, minutes, hours, days, months, years } = timetable.fields;
   const count = Array.from({ length: 60 }, (_, second) => seconds.has(second)).filter(Boolean).length;
   if (!seconds.has(0) || (count !== 1 && count !== 60))

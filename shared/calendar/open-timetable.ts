@@ -6,6 +6,7 @@ import { type Zone, zoneOf } from '../schedule/zone.js';
 import { rangeAfter } from './day-ranges.js';
 import type { OpenTimes } from './open-times.js';
 import { MovedDays } from './moved-days.js';
+import { CronList, earliest } from '../schedule/lists/cron-list.js';
 
 /** Bounds of a search without an end: five years, and the jumps over closed times. */
 const [maxSearchMs, maxJumps] = [1_827 * dayMs, 5_000];
@@ -39,13 +40,16 @@ export class OpenTimetable implements Timetable {
     const end = until ?? Math.max(from, this.#candidates.next(from) ?? from) + maxSearchMs;
     const { offset, before, after } = this.#zone.at(end);
     const lastLocal = end + Math.max(offset, before, after);
-    let jumpsLeft = until === undefined ? maxJumps : Infinity;
-    const nextOpen: NextOpen = (local) => (jumpsLeft-- > 0 ? this.#nextOpen(local, lastLocal) : undefined);
-    // A time of cron that a clock change moves to another day still belongs to its own.
-    const time =
-      this.#candidates instanceof CronTimetable
-        ? this.#candidates.filtered(nextOpen).next(from)
+    const nextOf = (candidates: Timetable): number | undefined => {
+      let jumpsLeft = until === undefined ? maxJumps : Infinity;
+      const nextOpen: NextOpen = (local) => (jumpsLeft-- > 0 ? this.#nextOpen(local, lastLocal) : undefined);
+      // A time of cron that a clock change moves to another day still belongs to its own.
+      return candidates instanceof CronTimetable
+        ? candidates.filtered(nextOpen).next(from)
         : this.#nextInstant(from, end, nextOpen);
+    };
+    const time =
+      this.#candidates instanceof CronList ? earliest(this.#candidates.members.map(nextOf)) : nextOf(this.#candidates);
     return time !== undefined && time < end ? time : undefined;
   }
 

@@ -4,12 +4,34 @@ import { request as requestHttps } from 'node:https';
 import type { Socket } from 'node:net';
 import { messageOf } from '../errors/lts-error.js';
 import { CallFailed } from './call-failed.js';
+import { startTls } from './network.js';
+import type { Route, Routes } from './routes.js';
+import { destinationOf } from './targets.js';
 
 export interface HttpRequest {
   url: URL;
   method: string;
   headers: Readonly<Record<string, string>>;
   body: Buffer;
+}
+
+export const redirectStatuses: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
+
+/**
+ * Connects to the server of a URL, if the routes allow it. Throws CallFailed.
+ *
+ * @param check throws if the request must not take this route
+ */
+export async function connectTo(
+  url: URL,
+  routes: Routes,
+  signal: AbortSignal,
+  check?: (route: Route) => void,
+): Promise<Socket> {
+  const route = await routes.find(destinationOf(url));
+  check?.(route);
+  const plain = await routes.open(route, signal);
+  return url.protocol === 'https:' ? startTls(plain, route, url.host, signal) : plain;
 }
 
 /**

@@ -35,9 +35,11 @@ export const builtInFields: Record<Exclude<BuiltInField, 'workflow' | 'wait'>, F
     user: matching(/^[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}$/, 'give the name of a user', true),
     encoding: encodingCheck,
     plain_variables: listOf(text(128), 64),
+    archive_url: urlCheck('give an address without a password, such as a signed one'),
+    archive_sha256: matching(/^[0-9a-f]{64}$/i, 'give the 64 hexadecimal digits that sha256sum prints', true),
   }),
   web_call: message({
-    url: urlCheck,
+    url: urlCheck('give the password in the header Authorization'),
     method: matching(/^[A-Za-z]{1,20}$/, 'give a method such as GET or POST', true),
     headers: secrets(tokenForm, 'the name of a header'),
     expected_status: matching(statusForm, 'give status codes such as 200-299,404', true),
@@ -76,6 +78,13 @@ export function checkBuiltIn(job: Job | Job__Output): void {
   for (const [index, plain] of script?.plain_variables?.entries() ?? [])
     if (!Object.hasOwn(script?.environment ?? {}, plain))
       refuse(`script.plain_variables[${index}]`, undefined, 'give only the name of a variable of script.environment');
+  if (script?.archive_url && !script.archive_sha256)
+    refuse('script.archive_sha256', '', 'give the SHA-256 of the archive');
+  if (script?.archive_sha256 && !script.archive_url)
+    refuse('script.archive_url', '', 'give the address of the archive');
+  if (script?.archive_url && script.folder)
+    refuse('script.folder', script.folder, 'the script runs in its archive; leave it out');
+  if (job.stream) refuse('stream', job.stream, `only a runner can be a stream, and the job has ${name}`);
   if (webCall && !webCall.url) refuse('web_call.url', webCall.url ?? '', 'give the address to call');
   if (grpcCall && !grpcCall.address) refuse('grpc_call.address', grpcCall.address ?? '', 'give host:port');
   if (grpcCall && !grpcCall.method) refuse('grpc_call.method', grpcCall.method ?? '', 'give package.Service/Method');
@@ -182,12 +191,13 @@ function encodingCheck(value: unknown, field: string): unknown {
   return refuse(field, value, 'give the name of an encoding, such as utf-8, gbk or windows-1252');
 }
 
-function urlCheck(value: unknown, field: string): unknown {
-  if (value === '') return value;
-  const url = typeof value === 'string' && value.length <= 8_192 && URL.canParse(value) ? new URL(value) : undefined;
-  if (url?.protocol !== 'http:' && url?.protocol !== 'https:')
-    return refuse(field, value, 'give an address that starts with http:// or https://');
-  if (url.username !== '' || url.password !== '')
-    refuse(field, `${url.protocol}//…@${url.host}`, 'give the password in the header Authorization');
-  return value;
+function urlCheck(passwordRule: string): FieldCheck {
+  return (value, field) => {
+    if (value === '') return value;
+    const url = typeof value === 'string' && value.length <= 8_192 && URL.canParse(value) ? new URL(value) : undefined;
+    if (url?.protocol !== 'http:' && url?.protocol !== 'https:')
+      return refuse(field, value, 'give an address that starts with http:// or https://');
+    if (url.username !== '' || url.password !== '') refuse(field, `${url.protocol}//…@${url.host}`, passwordRule);
+    return value;
+  };
 }

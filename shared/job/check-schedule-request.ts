@@ -1,6 +1,6 @@
 import type { ListSchedulesRequest } from '../grpc/generated/lts/v1/ListSchedulesRequest.js';
 import type { PreviewScheduleRequest } from '../grpc/generated/lts/v1/PreviewScheduleRequest.js';
-import type { TriggerScheduleRequest } from '../grpc/generated/lts/v1/TriggerScheduleRequest.js';
+import type { TriggerOnNodeRequest } from '../grpc/generated/lts/v1/TriggerOnNodeRequest.js';
 import { groupCheck, instanceIdCheck, taskIdCheck } from './job-names.js';
 import { scheduleChecks } from './check-schedule.js';
 import {
@@ -28,8 +28,9 @@ export interface ScheduleName {
 const nameFields = { node_group: groupCheck, task_id: taskIdCheck };
 const { cron_dialect, time_zone, dst_gap, dst_overlap, calendar } = scheduleChecks;
 
-const triggerFields: Record<Exclude<keyof TriggerScheduleRequest, '_payload'>, FieldCheck> = {
+const triggerFields: Record<Exclude<keyof TriggerOnNodeRequest, '_payload'>, FieldCheck> = {
   ...nameFields,
+  node_id: matching(/^[^\0]{1,128}$/, 'give the node id of a worker', false),
   instance_id: instanceIdCheck,
   ext_params: params,
   payload,
@@ -76,7 +77,7 @@ export function checkScheduleName(request: unknown): ScheduleName {
   return named(checked(request, nameFields));
 }
 
-export function checkTrigger(request: unknown): ScheduleName & TriggerScheduleRequest {
+export function checkTrigger(request: unknown): ScheduleName & TriggerOnNodeRequest {
   return named(checked(request, triggerFields));
 }
 

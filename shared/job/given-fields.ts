@@ -13,6 +13,7 @@ export const mapFields: ReadonlySet<string> = new Set([
 /** Fields that describe one submission of a job. They are no part of its definition. */
 export const submissionFields: readonly string[] = [
   'nominal_time',
+  'pin',
   'instance_id',
   'replace_on_exist',
   'ignore_on_exist',

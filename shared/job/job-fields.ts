@@ -43,6 +43,7 @@ import { runStateSince } from './run-state.js';
 import { waitCheck } from './wait.js';
 import { shardCheck, shardingCheck } from './sharding.js';
 import { validTraceParent, validTraceState } from '../trace/trace-context.js';
+import { streamCheck } from '../stream/settings.js';
 
 const retryPolicyMembers = message({
   law: oneOf(['FIXED', 'EXPONENTIAL', 'LIST'], 'RETRY_LAW_'),
@@ -92,6 +93,9 @@ const schedulerField = { ...rootField, writer: 'attempt', inSteps: { refused: 'o
 /** A member that decides which steps or shards begin, and when. */
 export const flowMember = { since: '0.20.0', capability: 'flow' } as const;
 const laterFlowMember = { since: '0.23.0', capability: 'flow2' } as const;
+const allocationMember = { since: '0.23.0', capability: 'allocation' } as const;
+
+const withHiddenQuery = (url: string): string => url.replace(/([?#]).+/s, `$1${hiddenValue}`);
 
 /** The fields of a job, in the order in which files have them. `job-field.ts` explains the columns. */
 export const jobFields: JobFields = {
@@ -182,8 +186,13 @@ export const jobFields: JobFields = {
     form: 'message',
     inShards: false,
     since: '0.7.0',
-    laterMembers: { max_parallel: flowMember },
+    laterMembers: {
+      max_parallel: flowMember,
+      loads: allocationMember,
+      allocation: { ...allocationMember, value: 'SHARD_ALLOCATION_CUSTOM' },
+    },
   },
+  stream: { ...attemptField, check: streamCheck, form: 'message', since: '0.23.0', capability: 'stream' },
   shard: { ...schedulerField, kind: 'content', check: shardCheck, form: 'message' },
   parent: {
     ...schedulerField,
@@ -195,13 +204,19 @@ export const jobFields: JobFields = {
   },
   root_run: { ...schedulerField, check: rootRunCheck, form: 'message' },
   nominal_time: { ...schedulerField, kind: 'identity', check: time, form: 'number' },
+  pin: {
+    ...schedulerField,
+    kind: 'identity',
+    check: message({ node_id: shortText, process_id: shortText }),
+    form: 'message',
+  },
   known_result: { ...schedulerField, writer: 'scheduler', check: text(Number.POSITIVE_INFINITY), form: 'text' },
   secrets: { ...contentField, check: secretsCheck, form: 'json', since: '0.16.0', capability: 'secrets' },
   script: {
     ...contentField,
     check: builtInFields.script,
     form: 'message',
-    laterMembers: { plain_variables: { since: '0.23.0' } },
+    laterMembers: { plain_variables: { since: '0.23.0' }, archive_url: { since: '0.23.0', capability: 'archive' } },
     hide: (script) => ({
       ...script,
       ...(script.plain_variables?.length && {
@@ -210,6 +225,7 @@ export const jobFields: JobFields = {
           ...Object.fromEntries(script.plain_variables.map((name) => [name, hiddenValue])),
         },
       }),
+      ...(script.archive_url && { archive_url: withHiddenQuery(script.archive_url) }),
       ...(script.text && { text: hiddenValue }),
       ...(script.arguments && { arguments: script.arguments.map(() => hiddenValue) }),
     }),
@@ -218,7 +234,7 @@ export const jobFields: JobFields = {
     ...contentField,
     check: builtInFields.web_call,
     form: 'message',
-    hide: (call) => ({ ...call, ...(call.url && { url: call.url.replace(/([?#]).+/s, `$1${hiddenValue}`) }) }),
+    hide: (call) => ({ ...call, ...(call.url && { url: withHiddenQuery(call.url) }) }),
   },
   grpc_call: { ...contentField, check: builtInFields.grpc_call, form: 'message' },
   wait: {

@@ -82,16 +82,17 @@ export function withoutInspected<T extends AnyJob>(job: T): T {
 function setMembers(job: AnyJob): (LaterMember & { name: string })[] {
   return setFields(job, rowsWithMembers).flatMap(({ name, row, value }) =>
     Object.entries(row.laterMembers ?? {})
-      .filter(([member]) => hasMember(value, member.split('.')))
+      .filter(([member, later]) => hasMember(value, member.split('.'), later.value))
       .map(([member, later]) => ({ ...later, name: `${name}.${member}` })),
   );
 }
 
-function hasMember(value: unknown, path: readonly string[]): boolean {
+function hasMember(value: unknown, path: readonly string[], wanted?: string): boolean {
   const [name, ...rest] = path;
+  if (name === undefined && wanted !== undefined) return value === wanted;
   if (name === undefined || isEmptyValue(value)) return !isEmptyValue(value);
-  if (Array.isArray(value)) return value.some((each) => hasMember(each, path));
-  return hasMember((value as Record<string, unknown>)[name], rest);
+  if (Array.isArray(value)) return value.some((each) => hasMember(each, path, wanted));
+  return hasMember((value as Record<string, unknown>)[name], rest, wanted);
 }
 
 const laterMembers = rowsWithMembers.flatMap(([, row]) => Object.values(row.laterMembers ?? {}));
@@ -120,7 +121,7 @@ export const capabilityTags: readonly string[] = [
 /** The tags among `capabilityTags` that the worker of a job must have. */
 export function demandedCapabilities(job: AnyJob): string[] {
   const tags = setFields(job, rowsWithCapability).map(({ row }) => tagOf(row));
-  if (job.sharding || job.workflow)
+  if (job.sharding || job.workflow || job.script?.archive_url)
     tags.push(
       ...setMembers(job)
         .filter(({ capability }) => capability)

@@ -52,9 +52,9 @@ export function withSecretsOf<T extends AnyJob>(job: T, known: AnyJob, prefix = 
 /** A text that differs if the variables, headers or metadata of two jobs reach other code or another server. */
 function receiverOf({ script, web_call: webCall, grpc_call: grpcCall }: AnyJob, known: AnyJob): string {
   if (script) {
-    const { program = '', text = '', arguments: args = [], folder = '' } = script;
+    const { program = '', text = '', arguments: args = [], folder = '', archive_sha256: archive = '' } = script;
     // Without a text, the arguments are the code or name it: bash -c …, python report.py.
-    return JSON.stringify([program, ...(text === '' ? [args, folder] : [text])]);
+    return JSON.stringify([program, archive, ...(text === '' ? [args, folder] : [text])]);
   }
   if (webCall) {
     const { url = '', headers } = webCall;

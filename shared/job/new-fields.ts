@@ -2,6 +2,7 @@ import type { Condition } from '../grpc/generated/lts/v1/Condition.js';
 import type { Job } from '../grpc/generated/lts/v1/Job.js';
 import type { Placement } from '../grpc/generated/lts/v1/Placement.js';
 import type { Sharding } from '../grpc/generated/lts/v1/Sharding.js';
+import type { StreamSettings } from '../grpc/generated/lts/v1/StreamSettings.js';
 
 /*
  * Fields of jobs as programs write them: with short names of enums and other convenient values, which checkJob accepts.
@@ -25,6 +26,7 @@ export const durationFields = [
   'threshold',
   'window',
   'timeout',
+  'pause',
   'total_timeout',
   'connect_timeout',
   'response_timeout',
@@ -79,7 +81,13 @@ export interface NewPlacement extends Omit<Placement, 'order' | 'resources'> {
 /** The shards of a job: see Sharding in job.proto. */
 export interface NewSharding extends Omit<Sharding, 'allocation'> {
   /** Strategy that assigns shards to workers. Default: the next free worker. */
-  allocation?: EnumName<'SHARD_ALLOCATION', 'AVERAGE' | 'ODD_EVEN' | 'ROTATED' | 'CONTIGUOUS' | 'BALANCED'>;
+  allocation?: EnumName<'SHARD_ALLOCATION', 'AVERAGE' | 'ODD_EVEN' | 'ROTATED' | 'CONTIGUOUS' | 'BALANCED' | 'CUSTOM'>;
+}
+
+/** Settings that replace those in the code of a stream: see StreamSettings in job.proto. */
+export interface NewStreamSettings extends Omit<StreamSettings, 'pause' | '_pause'> {
+  /** Milliseconds between the items of one fetch and the next fetch. */
+  pause?: number;
 }
 
 /** A dependency on another step: see Edge in job.proto. */
@@ -131,6 +139,7 @@ export interface CommonFields extends Pick<
   /** Handling of a running attempt whose worker is lost. Default REQUEUE. */
   on_worker_loss?: EnumName<'ON_WORKER_LOSS', 'REQUEUE' | 'FAIL'>;
   placement?: NewPlacement | null;
+  stream?: NewStreamSettings | null;
 }
 
 /** Job of a step, without the fields that belong to its workflow. */

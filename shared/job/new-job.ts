@@ -6,6 +6,7 @@ import type {
   NewPlacement,
   NewRetryPolicy,
   NewSharding,
+  NewStreamSettings,
   NewWait,
   NewWorkflow,
   OrUndefined,
@@ -95,6 +96,7 @@ type ConvenienceTimeField =
   | 'blocking_policy'
   | 'placement'
   | 'sharding'
+  | 'stream'
   | 'workflow'
   | 'wait'
   | 'data_period'
@@ -133,6 +135,8 @@ interface JobMembers extends Omit<Job, ConvenienceField | ConvenienceTimeField>,
   placement?: NewPlacement | null;
   /** Splits the job into shards, or runs it once on each worker. */
   sharding?: NewSharding | null;
+  /** Settings that replace those in the code of a stream. */
+  stream?: NewStreamSettings | null;
   /** Steps to run instead of a runner. */
   workflow?: NewWorkflow | null;
   /** Waits for a time, a signal or an approval. Mostly a step of a workflow. */

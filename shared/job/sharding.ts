@@ -2,7 +2,7 @@ import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.js';
 import type { Sharding } from '../grpc/generated/lts/v1/Sharding.js';
 import { flag, listOf, message, oneOf, refuse, whole } from './field-checks.js';
 
-const maxShards = 1_000;
+export const maxShards = 1_000;
 const maxParameterBytes = 8_192;
 const anyWorker = 'SHARD_ALLOCATION_UNSPECIFIED';
 
@@ -11,8 +11,9 @@ export const shardingCheck = message({
   parameters: listOf(parameter, maxShards),
   disabled: listOf(whole(0, maxShards - 1, ''), maxShards),
   broadcast: flag,
-  allocation: oneOf(['AVERAGE', 'ODD_EVEN', 'ROTATED', 'CONTIGUOUS', 'BALANCED'], 'SHARD_ALLOCATION_'),
+  allocation: oneOf(['AVERAGE', 'ODD_EVEN', 'ROTATED', 'CONTIGUOUS', 'BALANCED', 'CUSTOM'], 'SHARD_ALLOCATION_'),
   max_parallel: whole(0, maxShards, ''),
+  loads: listOf(whole(1, 1_000_000, ''), maxShards),
 });
 
 export const shardCheck = message({ index: whole(0, maxShards - 1, ''), count: whole(1, maxShards, ''), parameter });
@@ -22,15 +23,26 @@ export function shardCount({ count, parameters }: Sharding): number {
   return count || (parameters?.length ?? 0);
 }
 
+/** Returns the load of a shard. */
+export function loadOf({ loads = [] }: Sharding, index: number): number {
+  return loads[index] ?? loads.at(-1) ?? 1;
+}
+
 /** Refuses members that contradict each other or leave nothing to run. */
-export function checkSharding({ sharding, parent, placement }: Job | Job__Output): void {
+export function checkSharding(job: Job | Job__Output): void {
+  const { sharding, parent, placement } = job;
   if (!sharding) return;
-  const { parameters = [], disabled = [] } = sharding;
+  const { parameters = [], disabled = [], loads = [] } = sharding;
   const count = shardCount(sharding);
   if (parent && !parent.step) refuse('sharding', sharding, 'a part cannot have shards');
   const isAllocated = (sharding.allocation ?? anyWorker) !== anyWorker;
   if (sharding.broadcast && (count > 0 || disabled.length > 0 || isAllocated))
     refuse('sharding.broadcast', true, 'leave the other fields of sharding out, except max_parallel');
+  if (loads.length > 0 && !isAllocated) refuse('sharding.loads', loads, 'give an allocation, such as BALANCED');
+  if (count > 0 && loads.length > count)
+    refuse('sharding.loads', loads, `there are ${count} shards; give no more loads than shards`);
+  if (sharding.allocation === 'SHARD_ALLOCATION_CUSTOM' && (job.script || job.web_call || job.grpc_call))
+    refuse('sharding.allocation', 'CUSTOM', 'only a runner can have an allocation function');
   const mayPrefer = sharding.allocation === 'SHARD_ALLOCATION_BALANCED' && placement?.only_nodes !== true;
   if (isAllocated && !mayPrefer && (placement?.nodes ?? []).length > 0)
     refuse(

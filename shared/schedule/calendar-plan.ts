@@ -4,6 +4,7 @@ import { type CronFields, dayTable, type Shift } from './cron-fields.js';
 import { CronTimetable } from './cron-timetable.js';
 import type { Timetable } from './timetable.js';
 import { zoneOf } from './zone.js';
+import { CronList } from './lists/cron-list.js';
 
 /** The calendar of a schedule. A shift is part of its times, because it changes the candidates. */
 export interface CalendarPlan {
@@ -38,6 +39,8 @@ export function calendarPlanOf(
   if (!isShifted && openDay === 0) return { name, zone };
   if (isShifted && openDay !== 0) refuse('both calendar.shift and calendar.open_day are given; give one of them');
   const field = isShifted ? 'calendar.shift' : 'calendar.open_day';
+  if (candidates instanceof CronList)
+    refuse(`${field} chooses the day of one cron expression; leave it out, or give each expression its own schedule`);
   if (!(candidates instanceof CronTimetable))
     refuse(`${field} chooses the day of a cron expression, so it does not go with an interval; leave it out`);
   if (/[\dL]W/i.test(expression)) refuse(`both ${field} and the W in "${expression}" move the day; leave the W out`);

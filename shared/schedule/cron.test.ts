@@ -94,7 +94,10 @@ describe('any dialect', () => {
     ['0 12 * * \u0000', 'on one line'],
     ['0 12 * * 😀', 'on one line'],
     [`0 12 * * ${'1,'.repeat(150)}1`, 'has 310 characters, at most 256 are possible'],
-    ['@reboot', 'there are @yearly, @annually, @monthly, @weekly, @daily, @midnight, @hourly, @never, and @every 90s'],
+    [
+      '@often',
+      'there are @yearly, @annually, @monthly, @weekly, @daily, @midnight, @hourly, @never, @reboot, and @every 90s',
+    ],
     ['@constructor', 'there are @yearly'],
     ['0 0 3 * * MON-FRI *', 'exactly one of day of month and day of week is ?'],
   ])('refuses %j', (expression, message) => {

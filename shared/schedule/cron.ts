@@ -4,7 +4,7 @@ import { bothReadings, type CronDialect, dialectOf, splitFields } from './cron-d
 import type { Refuse, Shift } from './cron-fields.js';
 import { CronTimetable, type GapPolicy, type OverlapPolicy } from './cron-timetable.js';
 import { grid } from './grid.js';
-import { isNever, neverAt } from './never.js';
+import { hasNoTimes, neverAt } from './never.js';
 import { parseNodeCron } from './node-cron.js';
 import { otherReadings } from './other-dialects.js';
 import { parseQuartzCron } from './quartz-cron.js';
@@ -12,6 +12,7 @@ import { spreadBelow } from './spread.js';
 import type { Timetable } from './timetable.js';
 import { parseUnixCron } from './unix-cron.js';
 import { zoneOf } from './zone.js';
+import { CronList, splitExpressions } from './lists/cron-list.js';
 
 const unitMs = { S: 1_000, M: 60_000, H: 3_600_000, D: 86_400_000 } as const;
 
@@ -62,6 +63,7 @@ export interface CronSpec {
 }
 
 const maxExpressionLength = 256;
+const maxExpressions = 10;
 
 const macros: Readonly<Record<string, string>> = {
   '@YEARLY': '0 0 1 1 *',
@@ -78,6 +80,7 @@ const macros: Readonly<Record<string, string>> = {
  * zone.
  */
 export function cron(spec: CronSpec): Timetable {
+  if (spec.expression.includes(';') && spec.expression.length <= maxExpressionLength) return readList(spec);
   try {
     return read(spec);
   } catch (error) {
@@ -85,6 +88,19 @@ export function cron(spec: CronSpec): Timetable {
     const advice = adviceFor(spec);
     throw advice === undefined ? error : refusalOf(spec.expression)('', advice);
   }
+}
+
+function readList(spec: CronSpec): CronList {
+  const [expressions, refuse] = [splitExpressions(spec.expression), refusalOf(spec.expression)];
+  if (expressions.length > maxExpressions) throw refuse('', `at most ${maxExpressions} expressions are possible`);
+  if (expressions.includes('')) throw refuse('', 'a semicolon stands only between two expressions');
+  const members = expressions.map((expression) => {
+    const member = cron({ ...spec, expression });
+    if (!(member instanceof CronTimetable)) throw refuse(expression, 'it cannot be one of several expressions');
+    if (member.next(0) === undefined) throw refuse(expression, 'it never fires');
+    return member;
+  });
+  return new CronList(members);
 }
 
 function refusalOf(expression: string): Refuse {
@@ -105,7 +121,7 @@ function read({ expression, dialect, zone, gap, overlap, spread, shift }: CronSp
   const text = expression.trim().toUpperCase();
   if (text === '') throw refuse('', 'is empty; write something like "0 12 * * *" (UNIX, every day at 12:00)');
   const inZone = zoneOf(zone);
-  if (isNever(text)) return { next: (from) => (from <= neverAt ? neverAt : undefined) };
+  if (hasNoTimes(text)) return { next: (from) => (from <= neverAt ? neverAt : undefined) };
   if (text.startsWith('@EVERY')) return parseEvery(text, spread, refuse);
   const fields = fieldsOf(text, refuse);
   const parse = parsers[text.startsWith('@') ? 'UNIX' : dialectOf(fields, dialect, refuse)];
@@ -145,6 +161,6 @@ function fieldsOf(text: string, refuse: Refuse): string[] {
   if (!text.startsWith('@')) return splitFields(text);
   const expression = Object.hasOwn(macros, text) ? macros[text] : undefined;
   if (expression === undefined)
-    throw refuse(text, `there are ${Object.keys(macros).join(', ').toLowerCase()}, @never, and @every 90s`);
+    throw refuse(text, `there are ${Object.keys(macros).join(', ').toLowerCase()}, @never, @reboot, and @every 90s`);
   return expression.split(' ');
 }

@@ -11,3 +11,12 @@ export const neverSince = '0.23.0';
 export function isNever(expression: string): boolean {
   return expression.trim().toLowerCase() === '@never';
 }
+
+/** Whether a schedule runs at each start of a worker. It is stored like one with @never. */
+export function isReboot(expression: string): boolean {
+  return expression.trim().toLowerCase() === '@reboot';
+}
+
+export function hasNoTimes(expression: string): boolean {
+  return isNever(expression) || isReboot(expression);
+}

@@ -7,7 +7,7 @@ import { cron, type CronDialect, type GapPolicy, type OverlapPolicy } from './cr
 import { dailyWindow } from './daily-window.js';
 import { grid } from './grid.js';
 import { formatInstant } from './instant.js';
-import { isNever } from './never.js';
+import { hasNoTimes, isNever, isReboot } from './never.js';
 import { isSpread, spreadOf } from './spread.js';
 import type { Timetable } from './timetable.js';
 import { zoneOf } from './zone.js';
@@ -80,6 +80,8 @@ type ScheduleFields = Pick<
   | 'daily_window'
   | 'calendar'
   | 'data_period'
+  | 'sharding'
+  | 'workflow'
 >;
 
 /**
@@ -120,7 +122,7 @@ export function planOf(job: ScheduleFields, now: number): SchedulePlan | undefin
     endAt,
     count: isCron || count === 0 ? -1 : count,
     misfire: misfireOf(job),
-    blocking: blockingOf(job),
+    blocking: isReboot(job.cron_expression ?? '') ? rebootBlocking(job) : blockingOf(job),
   };
   const spread = spreadOf(job.node_group ?? '', job.task_id ?? '');
   // Only the bounds are checked, so that the answer does not depend on the time of the call.
@@ -259,11 +261,19 @@ function blockingOf({ blocking_policy: policy, rely_on_prev_cycle: rely }: Sched
   return { strategy, limit: strategy === 'CONCURRENT' ? given : 1, queue: strategy === 'SERIAL' ? given || 1 : 0 };
 }
 
+/** Each run of a schedule with @reboot is for one worker, and must not wait for that of another. */
+function rebootBlocking(job: ScheduleFields): SchedulePlan['blocking'] {
+  const given = (['blocking_policy', 'misfire_policy', 'sharding', 'workflow'] as const).find((field) => job[field]);
+  if (given !== undefined)
+    refuse(`${given} is given, but @reboot runs the job once on each worker that starts; leave it out`);
+  return { strategy: 'CONCURRENT', limit: 0, queue: 0 };
+}
+
 function checkCron(job: ScheduleFields, interval: number, count: number): void {
   const { cron_expression: expression } = job;
   const ofTimes = (['calendar', 'start_time', 'end_time', 'trigger_time'] as const).find((field) => isSet(job[field]));
-  if (ofTimes !== undefined && isNever(expression ?? ''))
-    refuse(`${ofTimes} is given, but @never has no times; leave it out`);
+  if (ofTimes !== undefined && hasNoTimes(expression ?? ''))
+    refuse(`${ofTimes} is given, but ${expression} has no times; leave it out`);
   // Midnight of a leader in Berlin still lies in the former month in UTC.
   if (job.data_period && !job.time_zone && isNever(expression ?? ''))
     refuse('a data_period with @never needs a zone; give the time_zone of the schedule that it follows, or UTC');

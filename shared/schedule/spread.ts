@@ -19,5 +19,5 @@ export function spreadOf(nodeGroup: string, taskId: string): string {
 
 /** Whether the spread text has an effect on a cron expression. Only H and @every use it. */
 export function isSpread(expression: string): boolean {
-  return /(^|[ \t,])h|@every/i.test(expression);
+  return /(^|[ \t,;])h|@every/i.test(expression);
 }

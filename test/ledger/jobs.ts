@@ -1,6 +1,7 @@
 /** The jobs of an application, and the runners that play their lines. */
 import type { JobInput } from '../../services/job-client/index.js';
 import {
+  type Allocate,
   type AroundHook,
   DoNotRetry,
   durable,
@@ -21,11 +22,19 @@ import { type Host, minuteMs } from './stage.js';
 /** Indexes of the shards, items and parts of a work. */
 export const indexes: readonly number[] = [0, 1];
 
+/** The allocation follows from another choice of a work, so that each seed keeps its application. */
+const allocations: Record<NonNullable<Work['onAbort']>, Job['sharding']> = {
+  return: {},
+  throw: { allocation: 'SHARD_ALLOCATION_BALANCED', loads: [3, 1] },
+  ignore: { allocation: 'SHARD_ALLOCATION_CUSTOM' },
+};
+const allocate: Allocate = (shards, workers) => ({ [workers.at(-1)?.nodeId ?? '']: shards.map(({ index }) => index) });
+
 export function rootJobOf(root: RootJob): JobInput {
   return {
     ...jobOf(root),
     ...{ task_id: root.name, node_group: 'a', need_feedback: true, submit_node_group: 'app' },
-    ...(root.scheduled && { cron_expression: '@yearly' }),
+    ...(root.scheduled && { cron_expression: root.limited ? '@yearly; 0 0 1 1,7 *' : '@yearly' }),
     ...((root.ordered || root.limited) && { limit_key: root.ordered ? 'ordered' : 'limited' }),
     ...(root.urgent && { priority: 1 }),
   } as JobInput;
@@ -52,7 +61,7 @@ function jobOf(work: Work): Job {
       max_lost: 100,
     },
     ...(work.lines?.includes('flaky') && { max_retry_times: 4, retry_policy: { delay: minuteMs } }),
-    ...(kind === 'shards' && { sharding: { count: indexes.length } }),
+    ...(kind === 'shards' && { sharding: { count: indexes.length, ...allocations[work.onAbort ?? 'return'] } }),
   };
 }
 
@@ -84,8 +93,8 @@ export function runnersOf(ledger: Ledger, host: Host): Runners {
     return next();
   };
   const runners: Runners = {
-    lines: (context) => runLines(context, ledger, host),
-    steps: durable((context) => runSteps(context, ledger, host)),
+    lines: { run: (context) => runLines(context, ledger, host), allocate },
+    steps: { run: durable((context) => runSteps(context, ledger, host)), allocate },
     list: () => indexes,
     undo: ({ job }) => ledger.write('undone', job.text()),
     alarm: ({ job }) => ledger.write('alarm', job.taskId.replace('failure:', '')),

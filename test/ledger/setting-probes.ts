@@ -59,6 +59,12 @@ export const probes: readonly Probe[] = [
   { base: { submit_node_group: 'app' }, setting: { need_feedback: true } },
   { base: { need_feedback: true, submit_node_group: 'nobody' }, setting: { submit_node_group: 'app' } },
   { base: { on_worker_loss: 'ON_WORKER_LOSS_FAIL' }, setting: { max_lost: 5 } },
+  ...[{ threads: 1 }, { fetch_size: 1 }, { pause: minuteMs }, { windows: ['12:00-13:00'] }].map((stream) => ({
+    setting: { stream },
+  })),
+  { base: { cron_expression: '0 0 1 1 *' }, setting: { cron_expression: '0 0 1 1 *; 20 0 1 1 *' } },
+  { base: { cron_expression: '@never' }, setting: { cron_expression: '@reboot' } },
+  { base: { sharding: { count: 1 } }, setting: { sharding: { count: 1, loads: [2] } } },
   { setting: { follows_all: ['nobody'] } },
   { setting: { max_retry_times: 1 }, fails: true },
   { setting: { retry_policy: { delay: minuteMs } }, fails: true },

@@ -8,7 +8,7 @@ import { type handleUnaryCall, Server, ServerCredentials } from '@grpc/grpc-js';
 import { expect, it, onTestFinished } from 'vitest';
 import type { JobClient, JobInput } from '../../services/job-client/index.js';
 import { policyOf } from '../../services/job-tracker/admit/run-policy.js';
-import type { RunnerContext } from '../../services/task-tracker/index.js';
+import { type RunnerContext, stream } from '../../services/task-tracker/index.js';
 import { decodeJob, encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
 import { fieldsWhere, jobFieldNamed } from '../../shared/job/job-fields.js';
@@ -61,13 +61,16 @@ async function observe(jobs: readonly { job: Job; probe: Probe }[]): Promise<(st
   const seen = jobs.map((): unknown[] => []);
   const note = (task: string, ...what: unknown[]): unknown =>
     seen[Number.parseInt(task, 10)]?.push([clock.now(), ...what]);
-  const runners =
-    (host: Host) =>
-    async ({ job, rootTaskId, shard, period }: RunnerContext) => {
-      note(rootTaskId, job.type, job.text(), job.contentType, job.extParams, shard, period, job.priority);
-      await host.spend(3 * minuteMs);
-      if (jobs[Number(rootTaskId)]?.probe.fails) throw new Error('fails');
-    };
+  const runners = (host: Host) => async (context: RunnerContext) => {
+    const { job, rootTaskId, shard, period } = context;
+    note(rootTaskId, job.type, job.text(), job.contentType, job.extParams, shard, period, job.priority);
+    const items = [1, 2];
+    const process = (): Promise<boolean> => host.spend(3 * minuteMs);
+    if (jobs[Number(rootTaskId)]?.probe.setting.stream)
+      await stream({ fetch: (_, { limit }) => items.splice(0, limit), process })(context);
+    else await process();
+    if (jobs[Number(rootTaskId)]?.probe.fails) throw new Error('fails');
+  };
   const startWorkers = () =>
     Promise.all(
       ['g', 'other'].map((group) =>

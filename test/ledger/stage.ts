@@ -133,6 +133,9 @@ export class Stage {
     this.#running = await startPlayedTracker(this.#site);
     this.#listen();
     await this.settle();
+    // All workers are back, and the played grace time for them would never end.
+    this.#running.tracker.deps.directory.masters.settlesInMs = () => 0;
+    await this.settle();
   }
 
   /** Deletes what is older than the retention. */

@@ -65,6 +65,7 @@ export class FakeWorker {
       acks_in_tasks: false,
       cut_types: [],
       coordinator: null,
+      is_new: false,
       known_epochs: [],
       work_threads: slots,
       host: '',

@@ -28,6 +28,7 @@ const packageOwners: Record<string, string[]> = {
   'better-sqlite3': ['services/job-tracker/store/sqlite/', 'shared/failstore/'],
   'node-zookeeper-client': ['shared/registry/registries/zookeeper/'],
   nodemailer: ['services/job-tracker/channels/'],
+  tar: ['services/task-tracker/built-in/archives/'],
   pino: ['shared/log/'],
   commander: ['services/cli/'],
   'string-width': ['services/cli/'],

@@ -61,6 +61,7 @@ describe('a worker that polls', () => {
     release: '',
     host: '',
     pid: 0,
+    process_id: '',
     version: '',
     max_tasks: 1,
     wait: 0,

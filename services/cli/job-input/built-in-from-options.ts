@@ -16,7 +16,17 @@ type BuiltInOptions = ValuesOf<typeof builtInOptions>;
 type Option = keyof BuiltInOptions;
 
 /** Options of each kind of built-in job. */
-const scriptOptions: readonly Option[] = ['program', 'script', 'arg', 'env', 'folder', 'runAs', 'outputEncoding'];
+const scriptOptions: readonly Option[] = [
+  'program',
+  'script',
+  'arg',
+  'env',
+  'folder',
+  'runAs',
+  'outputEncoding',
+  'archive',
+  'archiveHash',
+];
 const callOptions: readonly Option[] = ['method', 'header', 'connectTimeout', 'responseTimeout'];
 const webCallOptions: readonly Option[] = ['url', 'expectStatus', 'expectText', 'maxRedirects', ...callOptions];
 const grpcCallOptions: readonly Option[] = ['grpc', 'plainText', ...callOptions];
@@ -91,6 +101,8 @@ function scriptOf(options: BuiltInOptions): Script {
     environment: options.env === undefined ? undefined : variablesOf(options.env),
     folder: options.folder,
     user: options.runAs,
+    archive_url: options.archive,
+    archive_sha256: options.archiveHash,
     encoding: options.outputEncoding,
   });
 }

@@ -28,6 +28,11 @@ export const builtInOptions = {
     schema: text({ word: 'folder' }),
     description: 'Working folder of the program on the worker. Default: the home folder of its user.',
   },
+  archive: {
+    schema: text({ word: 'url', max: 8_192 }),
+    description: 'Address of a tar or tar.gz file that the worker unpacks as the working folder. Needs --archive-hash.',
+  },
+  archiveHash: { schema: text({ word: 'sha256' }), description: 'SHA-256 of --archive, as sha256sum prints it.' },
   runAs: {
     schema: text({ word: 'user' }),
     description: 'User on the worker that runs the program. Default: the user of the worker.',

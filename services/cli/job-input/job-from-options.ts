@@ -53,6 +53,17 @@ function retryDelaysOf({ retryDelay = [], retryMaxDelay }: SubmitOptions): Retry
     : { law: 'RETRY_LAW_LIST', delays: retryDelay };
 }
 
+function streamOf(options: SubmitOptions): Job['stream'] {
+  const settings = definedFields({
+    threads: options.streamThreads,
+    fetch_size: options.streamFetchSize,
+    pause: options.streamPause,
+    windows: options.streamWindow,
+    time_zone: options.streamZone,
+  });
+  return Object.keys(settings).length === 0 ? undefined : settings;
+}
+
 /** Builds the job that the options describe. Throws UsageError. */
 export function jobFromOptions(options: SubmitOptions, nowMs: number): Job {
   if (options.taskId === undefined || options.group === undefined)
@@ -88,6 +99,7 @@ export function jobFromOptions(options: SubmitOptions, nowMs: number): Job {
     max_lost: options.maxLost,
     placement: placementFromOptions(options),
     sharding: shardingFromOptions(options),
+    stream: streamOf(options),
     followers: options.followers,
     follows_all: options.followsAll,
     ...firingFromOptions(options, nowMs),

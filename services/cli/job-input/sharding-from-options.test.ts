@@ -8,6 +8,7 @@ const shardsOf = (...shards: string[]): unknown =>
     allocation: undefined,
     broadcast: undefined,
     maxParallel: undefined,
+    loads: undefined,
   });
 
 it('reads shards as people write them', () => {

@@ -11,7 +11,10 @@ export function shardingFromOptions({
   allocation,
   broadcast,
   maxParallel,
+  loads,
 }: ValuesOf<typeof shardingOptions>): Sharding | undefined {
+  if (loads !== undefined && allocation === undefined)
+    throw new UsageError('--loads needs --allocation, such as balanced');
   const others = disabledShards !== undefined || allocation !== undefined;
   const limit = maxParallel === undefined ? {} : { max_parallel: maxParallel };
   if (broadcast === true) {
@@ -39,6 +42,7 @@ export function shardingFromOptions({
       );
   }
   if (parameters.length > 0) sharding.parameters = Array.from(parameters, (parameter) => parameter ?? '');
+  if (loads !== undefined) sharding.loads = loads;
   if (disabledShards !== undefined) sharding.disabled = disabledShards;
   if (allocation !== undefined)
     sharding.allocation = `SHARD_ALLOCATION_${allocation.toUpperCase().replace('-', '_')}` as ShardAllocation;

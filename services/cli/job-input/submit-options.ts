@@ -29,7 +29,8 @@ export const calendarOptions = {
 export const firingOptions = {
   cron: {
     schema: text({ max: 256, word: 'expression' }),
-    description: 'Cron expression by which the job fires, such as "0 3 * * *", "0 0 3 ? * MON-FRI" or @daily.',
+    description:
+      'Cron expression by which the job fires, such as "0 3 * * *", "0 0 3 ? * MON-FRI" or @daily. Semicolons separate several. @reboot runs it at each start of a worker.',
   },
   dialect: {
     schema: choice(['auto', 'unix', 'quartz', 'node']),
@@ -172,8 +173,13 @@ export const shardingOptions = {
     description: 'Shards that do not run, by their number from 0.',
   },
   allocation: {
-    schema: choice(['average', 'odd-even', 'rotated', 'contiguous', 'balanced']),
+    schema: choice(['average', 'odd-even', 'rotated', 'contiguous', 'balanced', 'custom']),
     description: 'Decides which worker runs which shard. Default: the next free worker runs the next shard.',
+  },
+  loads: {
+    schema: list(int({ min: 1, max: 1_000_000 })),
+    description:
+      'Load of each shard, such as 5,1,1, which --allocation balanced evens out. Further shards have the last one.',
   },
   maxParallel: {
     schema: int({ min: 1, max: 1_000 }),
@@ -183,6 +189,21 @@ export const shardingOptions = {
     schema: bool(),
     description: 'Runs the job once on every worker that may run it. The parameter of each shard is the node id.',
   },
+} as const;
+
+/** Options that replace those in the code of a stream. */
+const streamOptions = {
+  streamThreads: {
+    schema: int({ min: 1, max: 1_000 }),
+    description: 'Number of items that a stream processes at a time.',
+  },
+  streamFetchSize: { schema: int({ min: 1, max: 1_000_000 }), description: 'Number of items per fetch of a stream.' },
+  streamPause: { schema: duration(), description: 'Pause of a stream after the items of each fetch.' },
+  streamWindow: {
+    schema: list(text({ word: 'window' }), { commas: false }),
+    description: 'Time in which a stream works, such as "22:00-06:00 MON-FRI" or "0 8 1 * * for 4h". Can be repeated.',
+  },
+  streamZone: { schema: text({ max: 64, word: 'zone' }), description: 'Time zone of --stream-window.' },
 } as const;
 
 /** Options for schedules that start after the job. */
@@ -274,6 +295,7 @@ export const submitOptions = {
   },
   ...placementOptions,
   ...shardingOptions,
+  ...streamOptions,
   ...followerOptions,
   ...firingOptions,
   ...builtInOptions,

@@ -24,6 +24,7 @@ describe('the limits of a caller', () => {
     const ofWorkers = [
       'JobService/SaveCheckpoint',
       'JobService/RestKey',
+      'JobService/PlaceShards',
       'WorkerService/Work',
       'TaskService/TakeTasks',
       'TaskService/ExtendTask',

@@ -9,10 +9,11 @@ import {
 } from '../../../shared/schedule/cron-dialect.js';
 import type { Refuse } from '../../../shared/schedule/cron-fields.js';
 import { dayNames, type FieldSpec, parseField } from '../../../shared/schedule/field-parser.js';
-import { isNever } from '../../../shared/schedule/never.js';
+import { isNever, isReboot } from '../../../shared/schedule/never.js';
 import { quartzGrammar, quartzSpecs } from '../../../shared/schedule/quartz-cron.js';
 import { unixGrammar, unixSpecs } from '../../../shared/schedule/unix-cron.js';
 import { t } from './texts/texts.js';
+import { splitExpressions } from '../../../shared/schedule/lists/cron-list.js';
 
 const macros = { '@hourly': '0 * * * *', '@daily': '0 0 * * *', '@midnight': '0 0 * * *' } as Record<string, string>;
 const refuse: Refuse = (part) => new LtsError('CRON_INVALID', part);
@@ -41,6 +42,11 @@ function weekdaysOf(field: string): number[] | undefined {
  */
 export function cronInWords(expression: string, dialect: CronDialect = 'AUTO', spread?: string): string | undefined {
   if (isNever(expression)) return t.fires.never;
+  if (isReboot(expression)) return t.fires.reboot;
+  if (expression.includes(';')) {
+    const words = splitExpressions(expression).map((each) => cronInWords(each, dialect, spread));
+    return words.includes(undefined) ? undefined : words.join('; ');
+  }
   const text = macros[expression.trim().toLowerCase()] ?? expression.trim();
   try {
     if (text.startsWith('@')) return anyInWords([text.toLowerCase()], false, false);

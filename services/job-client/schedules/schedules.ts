@@ -31,6 +31,8 @@ export interface ScheduleFilter extends Omit<ListSchedulesRequest, 'state'> {
 export interface NewTrigger extends ScheduleName {
   /** UUIDv7 of the run, which makes the call idempotent. Default: generated. */
   instance_id?: string;
+  /** The only worker that may run it. It must be connected, and fit the job's placement. */
+  node_id?: string;
   /** Parameters for this run, in place of all parameters of the job. */
   ext_params?: Record<string, string>;
   /** Payload for this run: bytes, or a string that is sent as UTF-8. */
@@ -159,7 +161,7 @@ export class Schedules {
   async trigger(trigger: NewTrigger): Promise<TriggerScheduleResponse__Output> {
     const checked = checkTrigger(trigger);
     const request = { ...checked, instance_id: checked.instance_id || newId(this.#deps.clock.now()) };
-    return this.#call('ScheduleService/TriggerSchedule', request);
+    return this.#call(request.node_id ? 'ScheduleService/TriggerOnNode' : 'ScheduleService/TriggerSchedule', request);
   }
 
   /** Returns the fire times of a cron expression. */

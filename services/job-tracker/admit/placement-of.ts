@@ -35,6 +35,8 @@ function chosenBy(placement: Placement__Output, job: Job__Output): StoredRule {
   if (wait) rule.wait = true;
   if (placement.nodes.length > 0) rule.nodes = placement.nodes.toSorted();
   if (onlyNodes) rule.onlyNodes = true;
+  // A single job that repeats the run of a deleted schedule keeps only the node.
+  if (job.pin?.process_id && isSchedule(job)) rule.process = job.pin.process_id;
   if (placement.not_nodes.length > 0) rule.notNodes = placement.not_nodes.toSorted();
   if (placement.tags.length > 0) rule.tags = placement.tags.toSorted();
   if (maxPerNode > 0) rule.maxPerNode = maxPerNode;

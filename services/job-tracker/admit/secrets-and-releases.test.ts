@@ -19,3 +19,17 @@ it.each<[string, Job, string[]]>([
     'secrets needs all JobTrackers on version 0.16.0 or newer; update old (0.14.1)',
   );
 });
+
+it.each<[Job, string?]>([
+  [{ cron_expression: '@daily; @hourly' }],
+  [{ cron_expression: '@reboot' }],
+  [{ stream: { pause: 0 } }, 'lts.can:stream'],
+  [{ sharding: { loads: [2], allocation: 'SHARD_ALLOCATION_BALANCED' } }, 'lts.can:allocation'],
+  [{ sharding: { allocation: 'SHARD_ALLOCATION_CUSTOM' } }, 'lts.can:allocation'],
+  [{ script: { program: 'sh', archive_url: 'http://127.0.0.1/a', archive_sha256: 'a'.repeat(64) } }, 'lts.can:archive'],
+])('%j goes to no worker or tracker of 0.22.0', (job, tag) => {
+  for (const each of tag ? [job, around(job)] : [job]) {
+    expect(placementOf(decoded(each))?.tags).toEqual(tag && [tag]);
+    expect(() => requireUpdated(decoded(each), [{ nodeId: 'old', version: '0.22.0' }])).toThrow('0.23.0 or newer');
+  }
+});

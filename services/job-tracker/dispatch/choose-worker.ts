@@ -88,7 +88,7 @@ function firstOf(rule: PlacementRule, among: readonly Worker[], usage: NodeUsage
 
 /** Whether the rule allows the node. */
 export function mayRun(
-  { nodes, onlyNodes, notNodes, tags, shards, piece, workflows, elsewhere, resources }: StoredRule,
+  { nodes, onlyNodes, notNodes, tags, shards, piece, workflows, elsewhere, resources, process }: StoredRule,
   {
     identity,
     tags: has,
@@ -97,18 +97,26 @@ export function mayRun(
     runsWorkflows,
     polls,
     coordinator,
-  }: Partial<Pick<Worker, 'coordinator'>> &
+    processId,
+  }: Partial<Pick<Worker, 'coordinator' | 'processId'>> &
     Pick<Worker, 'identity' | 'tags' | 'offer' | 'runsShards' | 'runsWorkflows' | 'polls'>,
 ): boolean {
   return (
     notNodes?.includes(identity.nodeId) !== true &&
     (onlyNodes !== true || nodes?.includes(identity.nodeId) === true) &&
+    (process === undefined || process === processId) &&
     (tags === undefined || tags.every((tag) => has.has(tag))) &&
     (resources === undefined || resources.every(([name, need]) => need <= (offer.get(name)?.amount ?? 0))) &&
     (shards !== true || (runsShards && (piece === true || !polls))) &&
     (workflows !== true || runsWorkflows) &&
     (elsewhere !== true || coordinator?.other_groups !== false)
   );
+}
+
+/** Whether the rule lets a retry go to this worker in place of the node on which it has failed. */
+export function isAlternative(rule: PlacementRule | undefined, failedNode: string, worker: Worker): boolean {
+  if (worker.identity.nodeId === failedNode || rule?.order === 'HASH') return false;
+  return rule?.nodes?.includes(failedNode) !== true || isPreferred(rule, worker);
 }
 
 /** Whether a shared coordinator has no room for the job. Steps always fit, or its runs could never end. */

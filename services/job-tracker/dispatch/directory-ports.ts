@@ -9,6 +9,8 @@ export interface DirectoryEvents {
   lost(execution: Execution): void;
   /** The attempt never began, because its worker left with a Goodbye. */
   unstarted(execution: Execution): void;
+  /** A worker has connected or reconnected, and may get tasks. */
+  joined?(): void;
   /** The stream of a worker has ended, with a Goodbye (`graceful`) or without. */
   left?(worker: Worker, graceful: boolean): void;
   /** A difference between worker and store was found and repaired. */

@@ -3,10 +3,13 @@ import { type LossRisk, riskOf } from '../queue/loss-risk.js';
 import type { Execution } from '../queue/owned-groups.js';
 import { type Demanding, type PlacementRule, readDemand } from '../store/placement-rule.js';
 import type { ReadyRow } from '../store/queue-rows.js';
-import { chooseWorker, claimableWorkers } from './choose-worker.js';
+import { chooseWorker, claimableWorkers, isAlternative } from './choose-worker.js';
 import { type EndStart, NodeUsage } from './node-usage.js';
 import { Separation } from './separation.js';
 import type { Worker } from './worker.js';
+
+/** Maximum number of retries of a group whose last node is remembered. */
+const maxFailedNodes = 10_000;
 
 /** A further condition for the worker of a job. */
 type Allows = (worker: Worker) => boolean;
@@ -27,6 +30,8 @@ export class GroupWorkers {
   readonly separation: Separation;
   #order: Worker[] = [];
   #next = 0;
+  /** The node of the failed attempt of each run that waits for its retry, oldest first. */
+  readonly #failedNodes = new Map<string, string>();
 
   /** Whether some worker runs only certain types. */
   selective = false;
@@ -141,16 +146,33 @@ export class GroupWorkers {
     );
   }
 
-  /** Takes the worker that starts the job. Without a placement, workers take turns. */
-  take(job: Demanding, risk?: LossRisk): Taken | undefined {
-    return risk === undefined ? this.#take(job) : this.#takeApart(job, risk);
+  /** Remembers the node of an attempt whose run is retried. */
+  failed({ id, worker }: Execution): void {
+    this.#failedNodes.set(id, worker.nodeId);
+    if (this.#failedNodes.size > maxFailedNodes)
+      this.#failedNodes.delete(this.#failedNodes.keys().next().value as string);
   }
 
-  #takeApart(job: Demanding, risk: LossRisk): Taken | undefined {
+  /** Takes the worker that starts the job. Without a placement, workers take turns. A retry prefers another node. */
+  take(job: Demanding & { id?: string }, risk?: LossRisk): Taken | undefined {
+    const failedNode = this.#failedNodes.size === 0 ? undefined : this.#failedNodes.get(job.id ?? '');
+    const taken = risk === undefined ? this.#takeAvoiding(job, failedNode) : this.#takeApart(job, risk, failedNode);
+    if (taken !== undefined && failedNode !== undefined) this.#failedNodes.delete(job.id ?? '');
+    return taken;
+  }
+
+  #takeAvoiding(job: Demanding, failedNode: string | undefined, allows?: Allows): Taken | undefined {
+    if (failedNode === undefined) return this.#take(job, allows);
+    const isOther: Allows = (worker) =>
+      isAlternative(job.policy.placement, failedNode, worker) && allows?.(worker) !== false;
+    return this.#take(job, isOther) ?? this.#take(job, allows);
+  }
+
+  #takeApart(job: Demanding, risk: LossRisk, failedNode: string | undefined): Taken | undefined {
     const { separation } = this;
     const taken =
-      this.#take(job, (worker) => separation.isClear(risk, worker)) ??
-      this.#take(job, (worker) => separation.allows(risk, worker));
+      this.#takeAvoiding(job, failedNode, (worker) => separation.isClear(risk, worker)) ??
+      this.#takeAvoiding(job, failedNode, (worker) => separation.allows(risk, worker));
     if (taken === undefined) return undefined;
     const endApart = separation.begin(risk, taken.worker);
     const end: EndStart = (started) => {

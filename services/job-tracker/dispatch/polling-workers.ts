@@ -24,6 +24,8 @@ interface PollingDeps {
   leases: Leases;
   /** Ends an attempt whose job has the result of an earlier run. */
   repeated(execution: Execution, result: string): void;
+  /** Called at the first poll of a process that names its start. */
+  joined?(): void;
   graceMs: number;
   clock: Clock;
   log: Logger;
@@ -88,6 +90,7 @@ export class PollingWorkers {
     const { node_group: group, node_id: nodeId, types, tags, resources, shards } = request;
     const offer = Object.entries(resources).map((entry) => entry.join('='));
     const description = [group, nodeId, shards, ...[types, tags, offer].map((texts) => texts.toSorted())];
+    if (request.process_id) description.push(request.process_id);
     const identity = { nodeId, incarnation: pollIncarnation(request.lease, description) };
     const known = directory.find(identity);
     const open = known && this.#streams.get(known);
@@ -97,6 +100,7 @@ export class PollingWorkers {
     const stream = this.#streamOf(worker);
     this.#streams.set(worker, stream);
     worker.polled(request, address, stream.session);
+    if (worker.setProcess(request.process_id)) this.#deps.joined?.();
     directory.ofGroup(group).changed();
     log.info('worker.online', { worker: nodeId, incarnation: identity.incarnation, group, address });
     return [worker, stream];

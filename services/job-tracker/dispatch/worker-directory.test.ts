@@ -92,6 +92,7 @@ class Fixture {
       acks_in_tasks: false,
       cut_types: [],
       coordinator: null,
+      is_new: false,
       known_epochs: [],
       work_threads: 4,
       host: '',

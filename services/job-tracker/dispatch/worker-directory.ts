@@ -225,6 +225,7 @@ export class WorkerDirectory {
     }
     this.#losePredecessors(worker, listed);
     if (worker.coordinator) return;
+    this.#events.joined?.();
     this.masters.joined(worker.group, worker, masterToken);
     this.masters.claims(worker.group, worker, masterToken);
   }

@@ -2,7 +2,7 @@ import type { Hello__Output } from '../../../shared/grpc/generated/lts/v1/Hello.
 import type { TakeTasksRequest__Output } from '../../../shared/grpc/generated/lts/v1/TakeTasksRequest.js';
 import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 import { amountsOf } from '../../../shared/job/resources.js';
-import { isId } from '../../../shared/ids.js';
+import { isId, timeOfId } from '../../../shared/ids.js';
 import type { Timer } from '../../../shared/time/clock.js';
 import type { Execution } from '../queue/owned-groups.js';
 import type { StoredRule } from '../store/placement-rule.js';
@@ -44,6 +44,10 @@ export class Worker {
   /** Whether it polls, and has no stream. After a takeover it has no session until its next poll. */
   readonly polls: boolean;
   info: WorkerInfo = { workThreads: 0, host: '', pid: 0, version: '', release: '', address: '' };
+  /** UUIDv7 of the start of its process. Empty if it is not known. */
+  processId = '';
+  /** Time of that start. */
+  startedAt = 0;
   /** Types of its runners. Empty means that it runs any type. */
   types: ReadonlySet<string> = new Set();
   /** Tags that placements can require. */
@@ -114,10 +118,12 @@ export class Worker {
       workflows,
       predecessors,
       coordinator,
+      is_new: isNew,
     }: Hello__Output,
     address: string,
   ): void {
     this.leaving = false;
+    this.setProcess(this.identity.incarnation, isNew ? this.since : undefined);
     this.info = {
       workThreads,
       host: host.slice(0, maxNameLength),
@@ -141,6 +147,13 @@ export class Worker {
     this.info.address = address;
     this.session = session;
     this.confirmed = true;
+  }
+
+  /** Takes the id of its process. Returns whether that is another one than before. */
+  setProcess(id: string, startedAt?: number): boolean {
+    if (id === this.processId || !isId(id)) return false;
+    [this.processId, this.startedAt] = [id, startedAt ?? timeOfId(id)];
+    return true;
   }
 
   #offers({ types, tags, resources }: Offer): void {

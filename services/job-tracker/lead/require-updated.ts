@@ -2,7 +2,7 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { fieldReleases, setFields, versionedFields } from '../../../shared/job/job-tree.js';
 import { needsNodeDialect } from '../../../shared/schedule/cron-dialect.js';
-import { isNever, neverSince } from '../../../shared/schedule/never.js';
+import { hasNoTimes, neverSince } from '../../../shared/schedule/never.js';
 import { cronTimes } from '../../../shared/schedule/schedule-plan.js';
 import type { ClusterView } from './cluster-view.js';
 import { isOlder } from '../../../shared/older-releases.js';
@@ -20,6 +20,7 @@ export const keepsPartsSince = '0.11.0';
 
 const keyRows = jobFieldRows.filter(([name]) => name === 'limit_key');
 
+const cronListsSince = '0.23.0';
 const nodeDialectSince = '0.20.0';
 
 /** Oldest tracker version that supports all job fields and keeps parts. Older ones are in `ClusterView.older`. */
@@ -35,7 +36,8 @@ export function requireUpdated(job: Job__Output, older: ClusterView['older']): v
   for (const { value, job: holder } of setFields(job, keyRows))
     if (holder !== job || !taskIdForm.test(value as string)) requireVersion('this limit_key', widerKeysSince, older);
   const { expression, dialect } = cronTimes(job);
-  if (isNever(expression)) requireVersion('@never', neverSince, older);
+  if (hasNoTimes(expression)) requireVersion(expression, neverSince, older);
+  if (expression.includes(';')) requireVersion('a list of cron expressions', cronListsSince, older);
   if (needsNodeDialect(expression, dialect)) requireVersion('the cron dialect NODE', nodeDialectSince, older);
 }
 

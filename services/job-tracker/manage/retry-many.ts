@@ -216,7 +216,9 @@ async function trigger(
 ): Promise<Outcome> {
   const { nodeGroup, taskId, scheduledAt: scheduledTime } = row;
   const instanceId = retryIdOf(row);
+  const { pin } = decodeJob(job);
   await schedules.trigger({
+    pin: pin && { ...pin, process_id: '' },
     nodeGroup,
     taskId,
     instanceId,

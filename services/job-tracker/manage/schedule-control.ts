@@ -2,9 +2,8 @@ import type { StartCheck } from '../../../shared/access/job-rights.js';
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { Job, Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { isId } from '../../../shared/ids.js';
-import { checkJob } from '../../../shared/job/check-job.js';
 import { groupForm, taskIdForm } from '../../../shared/job/job-names.js';
 import { formatInstant } from '../../../shared/schedule/instant.js';
 import type { Clock } from '../../../shared/time/clock.js';
@@ -41,8 +40,9 @@ import { checkCalendar } from '../admit/check-calendar.js';
 import { editWarnings } from '../schedule/periods/edit-warnings.js';
 import { timingOf } from '../schedule/periods/ledger.js';
 import { ledgerOf, type ManualPeriod } from '../schedule/periods/periods.js';
-import { jobFor } from '../schedule/periods/run-periods.js';
 import { type TriggerTurn, TriggerTurns } from './trigger-turns.js';
+import { manualJob } from './manual-job.js';
+import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 
 /** The name of a schedule: its group and task. */
 export interface ScheduleName {
@@ -77,6 +77,8 @@ export interface TriggerOrder extends StartedSchedule, Pick<ManualPeriod, 'nomin
   unlessRunAfter?: number;
   /** Maximum number of such runs at the same time, of a schedule that lets its runs overlap. Default: any number. */
   atOnce?: number;
+  /** The only worker that may run it. */
+  pin?: Job__Output['pin'];
   /** Payload, content type, parameters and period of an earlier run, which replace those of the job. */
   given?:
     | (Pick<Job__Output, 'payload' | 'content_type' | 'ext_params' | 'repeats' | 'rerun'> & Pick<Job, 'data_period'>)
@@ -87,6 +89,7 @@ export interface ScheduleControlDeps {
   ownership: Ownership;
   pipeline: CommitPipeline;
   follow: FollowCommits;
+  directory: WorkerDirectory;
   scheduler: Scheduler;
   calendars: Calendars;
   guarded: GuardedRuns;
@@ -274,7 +277,9 @@ export class ScheduleControl {
       // A try that has lost against another run of the schedule does not count.
       if (row.periods !== periods) [periods, tries] = [row.periods, 0];
       const facts = await scheduler.periods.find(row);
-      if (guarded.has(id)) return this.#again(order, id);
+      // The worker of a repeated call may have left since.
+      if (guarded.has(id) || (order.pin && (await this.#deps.store.status.findInstance({ id }))))
+        return this.#again(order, id);
       const runs = guarded.find(nodeGroup, taskId)?.runs.length ?? 0;
       if (runs >= maxRunsForTrigger)
         throw new LtsError(
@@ -283,7 +288,11 @@ export class ScheduleControl {
         );
       await this.#requireStart(order);
       // With facts, the scheduler writes the nominal time.
-      const job = await this.#jobOf(facts ? { ...order, nominal: undefined } : order);
+      const own = await manualJob(
+        facts ? { ...order, nominal: undefined } : order,
+        () => this.#find(order),
+        this.#deps.directory,
+      );
       const runState =
         order.given && (await repeatedState(this.#deps.store, { ...order.given, node_group: nodeGroup }));
       await turn.entered;
@@ -298,7 +307,7 @@ export class ScheduleControl {
         id,
         scheduledAt: scheduledTime === 0 ? now : scheduledTime,
         runState,
-        job,
+        ...own,
         facts,
         nominal,
         isOnlyFirst,
@@ -414,23 +423,6 @@ export class ScheduleControl {
       if (change === 'suspend' || change === 'delete') scheduler.ending.end(alter, change, settle);
       else pipeline.add(alter, settle);
     });
-  }
-
-  /** Returns the job of a manual run, or undefined if it is that of the schedule. */
-  async #jobOf(order: TriggerOrder): Promise<Buffer | undefined> {
-    const { nodeGroup, taskId, extParams, payload, given, scheduledTime, nominal = scheduledTime } = order;
-    const otherParams = Object.keys(extParams).length > 0;
-    if (!otherParams && payload === undefined && given === undefined && nominal === scheduledTime) return undefined;
-    const { job } = await this.#find({ nodeGroup, taskId });
-    const own = decodeJob(job ?? Buffer.alloc(0));
-    checkJob({ task_id: taskId, node_group: nodeGroup, ext_params: extParams, payload });
-    const bytes = encodeJob({
-      ...own,
-      ...given,
-      ...(otherParams ? { ext_params: { ...extParams } } : {}),
-      ...(payload === undefined ? {} : { payload }),
-    });
-    return nominal === scheduledTime ? bytes : jobFor(bytes, nominal);
   }
 }
 

@@ -15,6 +15,7 @@ import { runNow, type RunNowDeps } from '../manage/run-now.js';
 import { type RunStateDeps, saveCheckpoint, signalJob } from '../manage/run-state.js';
 import { toInstance } from '../status/instance-views.js';
 import { restKey } from '../manage/rest-key.js';
+import type { ShardLoads } from '../catalog/shard-loads.js';
 
 export type JobDeps = RetryDeps &
   CancelManyDeps &
@@ -22,6 +23,7 @@ export type JobDeps = RetryDeps &
   RunStateDeps &
   RunNowDeps & {
     admission: Admission;
+    shardLoads: ShardLoads;
     failureHandlers: Pick<FailureHandlers, 'pass'>;
     submitStreams: SubmitStreams;
     audit: Pick<AuditTrail, 'recordSchedules'>;
@@ -53,6 +55,7 @@ export function jobService(handlers: Handlers, deps: JobDeps): Record<string, Un
     },
     SaveCheckpoint: (request) => saveCheckpoint(deps, request).then(() => ({})),
     RestKey: (request) => restKey(deps, request).then(() => ({})),
+    PlaceShards: async (request) => ({ shards: await deps.shardLoads.place(request) }),
     SignalJob: async (request, call) => ({
       instance_id: await signalJob({ ...deps, checkStart: startCheckOf(call) }, request),
     }),

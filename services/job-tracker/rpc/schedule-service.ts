@@ -83,19 +83,8 @@ export function scheduleService(handlers: Handlers, deps: ScheduleDeps): Record<
       return { schedule: toSchedule(schedule, nextTimes), changed };
     },
     DeleteSchedule: async (request) => toRuns(await schedules.remove(nameIn(request))),
-    TriggerSchedule: async ({ _payload, ...request }, call) => {
-      checkTrigger(request);
-      const { instance_id: instanceId, ext_params: extParams, payload, scheduled_time: scheduledTime } = request;
-      const run = await schedules.trigger({
-        ...startedBy(call, request),
-        instanceId,
-        extParams,
-        payload,
-        scheduledTime,
-        unlessRunAfter: request.unless_run_after,
-      });
-      return { instance_id: run.instanceId, waits: run.waits };
-    },
+    TriggerSchedule: (request, call) => trigger(schedules, request, call),
+    TriggerOnNode: (request, call) => trigger(schedules, request, call),
     UpdateSchedule: (request, call) => updateSchedule(deps, request, call),
     CompareSchedule: (request) => compareSchedule(schedules, request),
     BackfillSchedule: (request, call) => {
@@ -193,4 +182,23 @@ function toRuns({ running, cancelled, more }: StoppedRuns): DeleteScheduleRespon
     cancelled_count: cancelled.length,
     more,
   };
+}
+
+async function trigger(
+  schedules: ScheduleControl,
+  { _payload, ...request }: ReceivedOf<'ScheduleService/TriggerSchedule'> & { node_id?: string },
+  call: IncomingCall,
+): Promise<ReplyOf<'ScheduleService/TriggerSchedule'>> {
+  checkTrigger(request);
+  const { instance_id: instanceId, ext_params: extParams, payload, scheduled_time: scheduledTime, node_id } = request;
+  const run = await schedules.trigger({
+    ...startedBy(call, request),
+    instanceId,
+    extParams,
+    payload,
+    scheduledTime,
+    unlessRunAfter: request.unless_run_after,
+    pin: node_id === undefined ? null : { node_id, process_id: '' },
+  });
+  return { instance_id: run.instanceId, waits: run.waits };
 }

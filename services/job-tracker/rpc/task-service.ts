@@ -8,7 +8,7 @@ import { callerLeft, type Handlers } from '../../../shared/grpc/handlers.js';
 import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
 import { isId } from '../../../shared/ids.js';
 import { refuse, requestTime, shortText, texts, whole } from '../../../shared/job/field-checks.js';
-import { groupCheck } from '../../../shared/job/job-names.js';
+import { groupCheck, instanceIdCheck } from '../../../shared/job/job-names.js';
 import { resourcesCheck } from '../../../shared/job/resources.js';
 import { maxSleepMs } from '../../../shared/job/run-state.js';
 import { type AttemptReport, endTask, extendTask, partitionOf, type PolledDeps } from '../complete/polled-attempts.js';
@@ -85,6 +85,7 @@ function checkPoll(request: TakeTasksRequest__Output): PollRequest {
   texts(100)(poll.tags, 'tags');
   resourcesCheck(poll.resources, 'resources');
   for (const name of ['release', 'host', 'version'] as const) shortText(poll[name], name);
+  instanceIdCheck(poll.process_id, 'process_id');
   whole(1, 100, '')(poll.max_tasks, 'max_tasks');
   whole(0, maxWaitMs, ' (milliseconds)')(poll.wait, 'wait');
   whole(leaseMs.min, leaseMs.max, ' (milliseconds), which is 5 seconds to 12 hours')(poll.lease, 'lease');

@@ -30,13 +30,15 @@ export interface SchedulerDeps {
   backlog: Backlog;
   calendars: Calendars;
   store: Pick<QueueStore, 'readSchedules' | 'readSchedule' | 'readUnguardedRuns'> & PeriodDeps['store'];
+  /** Called when a schedule was stored, changed or resumed. */
+  onChanged?: (row: ScheduleRow) => void;
   newId: (now: number) => string;
   clock: Clock;
   log: Logger;
 }
 
 /** A manual run. */
-export interface ManualRun extends Pick<FireRun, 'runState'>, ManualPeriod {
+export interface ManualRun extends Pick<FireRun, 'runState' | 'policy'>, ManualPeriod {
   id: string;
   facts?: PeriodFacts | undefined;
   /** Maximum number of such runs at the same time. Only for schedules without a limit of their own. */
@@ -62,6 +64,7 @@ export class Scheduler {
   readonly #resting: RestingSchedules;
   readonly #clock: Clock;
   readonly #follow: FollowCommits;
+  readonly #onChanged: SchedulerDeps['onChanged'];
 
   constructor(deps: SchedulerDeps) {
     const { groups, pipeline, follow, guarded, store, clock, log } = deps;
@@ -69,6 +72,7 @@ export class Scheduler {
     this.#guarded = guarded;
     this.#clock = clock;
     this.#follow = follow;
+    this.#onChanged = deps.onChanged;
     this.#unguarded = new UnguardedRuns(deps);
     this.periods = new Periods({ ...deps, plans: this.plans });
     this.#firing = new Firing({ ...deps, periods: this.periods, unguarded: this.#unguarded, plans: this.plans });
@@ -140,6 +144,7 @@ export class Scheduler {
     this.#resting.remove(row.nodeGroup, row.taskId);
     this.timer.put(partition, row);
     if (row.nextAt !== undefined && this.periods.mayHaveSlots(row)) this.timer.review(partition, row);
+    this.#onChanged?.(row);
     // It may have been suspended, with parked sleepers.
     if (row.state === 'ACTIVE' && row.version > 1) this.#follow.woke(partition, row.updatedAt);
     if (row.state === 'ACTIVE' && row.nextAt === undefined) this.#resting.put(partition, row);
@@ -173,7 +178,7 @@ export class Scheduler {
     row: ScheduleRow,
     manual: ManualRun,
   ): Promise<(FireOutcome & { held: boolean }) | undefined> {
-    const { id, scheduledAt, runState, facts, atOnce = 0 } = manual;
+    const { id, scheduledAt, runState, policy, facts, atOnce = 0 } = manual;
     const owned = this.#groups.partitions.get(partition);
     const { plan } = this.plans.of(row);
     if (owned !== undefined && isGuardedPlan(plan) && this.#unguarded.mayExist(row))
@@ -197,6 +202,7 @@ export class Scheduler {
       held,
       counts: false,
       runState,
+      ...(policy && { policy }),
       ...(job === undefined ? {} : { job }),
     };
     const unmoved = { from: undefined, nextAt: undefined, over: false };
@@ -213,7 +219,7 @@ export class Scheduler {
       periods,
     };
     return new Promise((resolve, reject) => {
-      this.#firing.store(owned, row, limit, fire, (outcome, error) => {
+      this.#firing.store(owned, policy ? { ...row, policy } : row, limit, fire, (outcome, error) => {
         this.periods.settled(fire, outcome?.applied === true);
         if (outcome === undefined) reject(error);
         else resolve({ ...outcome, held });

@@ -5,6 +5,8 @@ import { mayRun } from '../dispatch/choose-worker.js';
 import type { Worker } from '../dispatch/worker.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import { findInstance, type FindDeps } from './find-instance.js';
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import type { PlacementRule } from '../store/placement-rule.js';
 
 /**
  * Returns the workers that may run the shards of an instance, including those that may reconnect, one for each node
@@ -20,10 +22,18 @@ export async function fittingWorkers(
   if (owned === undefined || directory.masters.settlesInMs(owned) > 0)
     throw new LtsError('LOADING', 'workers may still come back, because the group has a new owner');
   const job = readJob(row.job ?? Buffer.alloc(0), true);
-  const rule = placementOf({ ...job, sharding: null, shard: { index: 0, count: 1, parameter: '' } });
-  const fitting = [...directory.ofGroup(row.nodeGroup).all].filter(
-    (worker) =>
-      !worker.drained && !worker.leaving && worker.runs(row.type) && (rule === undefined || mayRun(rule, worker)),
+  return workersFor(directory.ofGroup(row.nodeGroup).all, row.type, shardRuleOf(job));
+}
+
+/** Returns the placement rule that all shards of a job have in common. */
+export function shardRuleOf(job: Job__Output): PlacementRule | undefined {
+  return placementOf({ ...job, sharding: null, shard: { index: 0, count: 1, parameter: '' } });
+}
+
+/** Returns those of the workers that may get a new job of this type and rule, one for each node id. */
+export function workersFor(workers: Iterable<Worker>, type: string, rule: PlacementRule | undefined): Worker[] {
+  const fitting = [...workers].filter(
+    (worker) => !worker.drained && !worker.leaving && worker.runs(type) && (rule === undefined || mayRun(rule, worker)),
   );
   return onePerNode(fitting);
 }

@@ -24,6 +24,8 @@ export interface StoredRule {
   /** Preferred nodes, or the only ones with `onlyNodes`. */
   nodes?: readonly string[];
   onlyNodes?: true;
+  /** With `onlyNodes`: the id of the only process start that may run the job. */
+  process?: string;
   notNodes?: readonly string[];
   tags?: readonly string[];
   /** Whether the worker must be able to run shards, and to cut jobs into them. */

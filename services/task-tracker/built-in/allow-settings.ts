@@ -31,6 +31,11 @@ export const allowSettings = {
     description:
       'Servers that jobs may call by HTTP and gRPC: hosts such as api.example.com, *.example.com or * for all, each with a port if you like. Private addresses are refused unless you name them, such as 10.1.0.0/16 or 127.0.0.1:8080.',
   },
+  allowArchives: {
+    schema: list(target()),
+    default: [],
+    description: 'Servers from which scripts may fetch the archive that they run in, written like --allow-targets.',
+  },
 } as const;
 
 type AllowConfig = { readonly [K in keyof typeof allowSettings]: readonly string[] };
@@ -44,5 +49,6 @@ export function allowedBy(config: AllowConfig): Allowed {
     endings: allowEndings,
     users: allowUsers,
     targets: allowTargets,
+    archives: config.allowArchives,
   };
 }

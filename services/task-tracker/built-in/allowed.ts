@@ -11,4 +11,6 @@ export interface Allowed {
   readonly users: readonly string[];
   /** Hosts and address ranges that may be called. */
   readonly targets: readonly string[];
+  /** Hosts and address ranges from which scripts may fetch archives. */
+  readonly archives?: readonly string[];
 }

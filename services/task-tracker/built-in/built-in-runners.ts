@@ -10,18 +10,33 @@ import { Routes } from '../../../shared/calls/routes.js';
 import { scriptRunner } from './script-runner.js';
 import { Targets } from '../../../shared/calls/targets.js';
 import { webCallRunner } from './web-call-runner.js';
+import { ArchiveCache } from './archives/archive-cache.js';
 
 interface BuiltInDeps {
   secrets: Secrets;
   connections: readonly Connection[];
   clock: Clock;
+  archiveCacheBytes: number;
+  enforceMemory: boolean;
 }
 
 /** Creates the built-in runners that the worker's allowlists permit, by job type. */
-export function builtInRunners(allowed: Allowed, { secrets, connections, clock }: BuiltInDeps): Record<string, Runner> {
+export function builtInRunners(allowed: Allowed, deps: BuiltInDeps): Record<string, Runner> {
+  const { secrets, connections, clock, archiveCacheBytes, enforceMemory } = deps;
+  const archives = allowed.archives?.length
+    ? new ArchiveCache(
+        new Routes(
+          new Targets(allowed.archives, { owner: 'worker', flag: '--allow-archives' }),
+          hostNetwork,
+          connections,
+        ),
+        archiveCacheBytes,
+        clock,
+      )
+    : undefined;
   const runners: Record<string, Runner> = {};
   if (allowed.programs.length > 0 || allowed.folders.length > 0)
-    runners[builtInTypes.script] = scriptRunner(allowed, clock, secrets);
+    runners[builtInTypes.script] = scriptRunner(allowed, clock, secrets, { archives, enforceMemory });
   if (allowed.targets.length > 0) {
     const routes = new Routes(new Targets(allowed.targets), hostNetwork, connections);
     runners[builtInTypes.web_call] = webCallRunner(routes, clock, secrets);

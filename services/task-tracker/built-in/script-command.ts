@@ -78,6 +78,8 @@ export function commandOf(script: Script__Output, allowed: Allowed, searchPath: 
     );
   if (text !== '')
     throw new DoNotRetry(`script.text needs a program of --allow-programs, which has ${shown(allowed.programs)}`);
+  if (script.archive_url)
+    throw new DoNotRetry(`an archive needs a program of --allow-programs, which has ${shown(allowed.programs)}`);
   if (folder !== '' && !isInside(folder, allowed.folders))
     throw new DoNotRetry(
       `script.folder is ${folder}; for a file of --allow-folders, it must be one of these folders or lie in one`,

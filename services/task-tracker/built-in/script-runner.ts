@@ -22,6 +22,8 @@ import { ScriptFiles } from './script-files.js';
 import { asUser, type Launch } from './script-launch.js';
 import { openPipes } from './script-pipes.js';
 import { type HostUser, userOf } from './script-user.js';
+import type { ArchiveCache } from './archives/archive-cache.js';
+import { limitMemory } from './memory-limit.js';
 
 /** Special exit codes from sysexits.h: bad data is not retried, a temporary failure is. */
 const badDataExitCode = 65;
@@ -45,8 +47,19 @@ const maxFailureLines = 10;
  * The program leads a process group. Whatever ends the attempt, it is over when no process of the run is alive.
  */
 
+interface ScriptOptions {
+  /** Undefined if the worker allows no archives. */
+  archives?: ArchiveCache | undefined;
+  enforceMemory?: boolean;
+}
+
 /** Makes the runner of jobs with a script. */
-export function scriptRunner(allowed: Allowed, clock: Clock, known: Secrets = noSecrets): Runner {
+export function scriptRunner(
+  allowed: Allowed,
+  clock: Clock,
+  known: Secrets = noSecrets,
+  { archives, enforceMemory }: ScriptOptions = {},
+): Runner {
   const inherited = hostEnvironment(inheritedNames);
   const searchPath = inherited['PATH'] ?? '/usr/local/bin:/usr/bin:/bin';
   return maskedRunner(known, async (context, secrets) => {
@@ -56,25 +69,30 @@ export function scriptRunner(allowed: Allowed, clock: Clock, known: Secrets = no
     const command = commandOf(script, allowed, searchPath);
     secrets.requireProgram(script.program, (programs) => runsOneOf(programs, script, allowed, searchPath));
     if (command.warning !== undefined) context.log.warn(command.warning);
-    const folder = script.folder || (existsSync(user.home) ? user.home : '/');
-    if (!existsSync(folder)) throw new RunFailed(`the working folder ${folder} does not exist`);
-    const files = new ScriptFiles(user);
-    try {
-      // Shells treat a Windows line ending as part of the last word.
-      const text =
-        script.text === '' ? [] : [files.save(`script${command.ending}`, script.text.replaceAll('\r\n', '\n'))];
-      const args = [...command.before, ...text, ...script.arguments];
-      const own = { ...secrets.fill('environment', script.environment), ...command.environment };
-      const environment = environmentOf(context, own, { user, inherited, files });
-      const launch = asUser({ file: command.file, args, environment, folder }, user, searchPath);
-      return await run(context, script, await start(launch, user, context), {
-        mark: `${runVariable}=${environment[runVariable]}`,
-        mask: secrets.mask,
-        clock,
-      });
-    } finally {
-      files.remove();
-    }
+    const runIn = async (folder: string): Promise<string | Outcome | undefined> => {
+      if (!existsSync(folder)) throw new RunFailed(`the working folder ${folder} does not exist`);
+      const files = new ScriptFiles(user);
+      try {
+        // Shells treat a Windows line ending as part of the last word.
+        const text =
+          script.text === '' ? [] : [files.save(`script${command.ending}`, script.text.replaceAll('\r\n', '\n'))];
+        const args = [...command.before, ...text, ...script.arguments];
+        const own = { ...secrets.fill('environment', script.environment), ...command.environment };
+        const environment = environmentOf(context, own, { user, inherited, files });
+        const launch = asUser({ file: command.file, args, environment, folder }, user, searchPath);
+        return await run(context, script, await start(launch, user, context), {
+          mark: `${runVariable}=${environment[runVariable]}`,
+          mask: secrets.mask,
+          memory: enforceMemory ? context.job.resources?.['memory'] : undefined,
+          clock,
+        });
+      } finally {
+        files.remove();
+      }
+    };
+    if (!script.archive_url) return runIn(script.folder || (existsSync(user.home) ? user.home : '/'));
+    if (archives === undefined) throw new DoNotRetry('this worker may not fetch archives; it has no --allow-archives');
+    return archives.use(script, context.signal, runIn);
   });
 }
 
@@ -118,7 +136,7 @@ async function run(
   context: RunnerContext,
   script: Script__Output,
   { pid, exit, stdin, stdout, stderr }: StartedProgram,
-  { mark, mask, clock }: { mark: string; mask: Mask; clock: Clock },
+  { mark, mask, memory, clock }: { mark: string; mask: Mask; memory: string | undefined; clock: Clock },
 ): Promise<string | Outcome | undefined> {
   const { job, log, signal } = context;
   const output = new OutputLog(log, mask);
@@ -129,11 +147,14 @@ async function run(
   // A program need not read its input.
   stdin.on('error', () => undefined);
   stdin.end(job.payload, () => stdin.destroy());
+  const endLimit = memory === undefined ? undefined : limitMemory({ root: pid, mark }, memory, clock);
   const [code, killedBy] = await waitForExit({ root: pid, mark }, { exit, isRead }, context, clock);
+  const excess = await endLimit?.();
   await waitWithTimeout(isRead, clock, readTimeoutMs);
   for (const stream of [stdin, stdout, stderr]) stream.destroy();
   output.end();
   if (signal.aborted) throw signal.reason;
+  if (excess !== undefined) throw new RunFailed([excess, ...output.newest(maxFailureLines)].join('\n'));
   return outcomeOf(code, killedBy, output);
 }
 

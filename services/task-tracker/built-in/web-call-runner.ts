@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { type HttpRequest, sendRequest } from '../../../shared/calls/http-request.js';
+import { connectTo, type HttpRequest, redirectStatuses, sendRequest } from '../../../shared/calls/http-request.js';
 import { messageOf } from '../../../shared/errors/lts-error.js';
 import type { WebCall__Output } from '../../../shared/grpc/generated/lts/v1/WebCall.js';
 import type { Mask } from '../../../shared/secrets/mask.js';
@@ -12,13 +12,11 @@ import type { AttemptSecrets } from './attempt-secrets.js';
 import { timeoutOf, withTimeLimit } from './call-time.js';
 import { asCutResult } from './cut-result.js';
 import { maskedRunner } from './masked-runner.js';
-import { startTls } from '../../../shared/calls/network.js';
 import { readBody, type ResponseBody } from './response-body.js';
 import { retryDelayOf } from '../../../shared/calls/retry-after.js';
 import type { Route, Routes } from '../../../shared/calls/routes.js';
 import { RunFailed } from './run-failed.js';
 import { requireSendable } from './sendable-headers.js';
-import { destinationOf } from '../../../shared/calls/targets.js';
 import { timeValues } from './time-values.js';
 import { shardHeaders } from './shard-headers.js';
 
@@ -26,7 +24,6 @@ import { shardHeaders } from './shard-headers.js';
 const maxFailureCharacters = 2_000;
 /** Status codes that ask the caller to try again later. */
 const tryLaterStatuses = new Set([408, 425, 429, 503]);
-const redirectStatuses = new Set([301, 302, 303, 307, 308]);
 
 interface Response extends ResponseBody {
   status: number;
@@ -119,12 +116,7 @@ async function send(request: HttpRequest, { routes, check, clock, call, signal }
   const { url } = request;
   const socket = await withTimeLimit(
     { clock, signal, limitMs: timeoutOf.connect(call), what: `connecting to ${url.host}` },
-    async (limited) => {
-      const route = await routes.find(destinationOf(url));
-      check(route);
-      const plain = await routes.open(route, limited);
-      return url.protocol === 'https:' ? startTls(plain, route, url.host, limited) : plain;
-    },
+    (limited) => connectTo(url, routes, limited, check),
   );
   try {
     return await withTimeLimit(

@@ -12,7 +12,7 @@ import { type TraceContext, traceFields } from '../../../shared/trace/trace-cont
 import type { FixedPeriod } from '../../../shared/calendar/data-period.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
 import type { EndedParts, PartInput, PartResult } from '../run/runner.js';
-import type { ShardWorker } from '../shards/balance-shards.js';
+import type { ShardWorker } from '../../../shared/shards/balance-shards.js';
 import { findInstance, unlessNotFound } from './find-instance.js';
 import { NewsWatch } from './news-watch.js';
 import { oldestFirst, type ReadPage } from './oldest-first.js';
@@ -355,11 +355,13 @@ export class RunParts {
   }
 
   /** The workers that may run the shards of the run, one for each node id. */
-  async fittingWorkers(): Promise<ShardWorker[]> {
+  async fittingWorkers(): Promise<(ShardWorker & { tags: string[] })[]> {
     const { instanceId, signal } = this.#owner;
     const { nodes } = await this.#calls.call(signal, 'AdminService/ListNodes', { may_run: instanceId });
     // An older tracker also lists the ended process of a node that has restarted.
-    return [...new Map(nodes.map(({ node_id: nodeId, running }) => [nodeId, { nodeId, running }])).values()];
+    return [
+      ...new Map(nodes.map(({ node_id: nodeId, running, tags }) => [nodeId, { nodeId, running, tags }])).values(),
+    ];
   }
 
   /** Returns which of these workers ran each shard in the previous run of the job. */

@@ -77,6 +77,14 @@ export class DecodedJob implements RunnerJob {
     return this.#job.secrets;
   }
 
+  get stream(): RunnerJob['stream'] {
+    return this.#job.stream;
+  }
+
+  get resources(): RunnerJob['resources'] {
+    return this.#job.placement?.resources;
+  }
+
   get scheduled(): boolean {
     return isSchedule(this.#job);
   }

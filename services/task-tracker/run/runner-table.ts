@@ -103,12 +103,12 @@ function readEntry(
 ): Perform | undefined {
   if (type.length < 1 || type.length > 128) problems.push(`the type ${JSON.stringify(type)} needs 1 to 128 characters`);
   if (typeof entry === 'function') return entry as Runner;
-  const { run, thread, before, after } = (entry ?? {}) as Partial<Record<keyof RunnerWithOptions, unknown>>;
+  const { run, thread, before, after, allocate } = (entry ?? {}) as Partial<Record<keyof RunnerWithOptions, unknown>>;
   if (typeof run !== 'function') {
     problems.push(`${type} is neither a function nor { run, thread }`);
     return undefined;
   }
-  for (const [name, step] of Object.entries({ before, after }))
+  for (const [name, step] of Object.entries({ before, after, allocate }))
     if (step !== undefined && typeof step !== 'function') problems.push(`${type}.${name} is not a function`);
   if (thread !== true) return run as Runner;
   if (inThread !== undefined) return inThread(type, run as Runner);

@@ -6,6 +6,7 @@ import type { AsInput, CommonFields, OrUndefined } from '../../../shared/job/new
 import type { TraceContext } from '../../../shared/trace/trace-context.js';
 import type { AbortReason } from '../session/messages.js';
 import { shareClass } from '../../../shared/errors/share-class.js';
+import type { StreamSettings__Output } from '../../../shared/grpc/generated/lts/v1/StreamSettings.js';
 
 /** The job that a runner gets, as it was submitted. */
 export interface RunnerJob {
@@ -35,6 +36,10 @@ export interface RunnerJob {
   readonly grpcCall?: GrpcCall__Output | null | undefined;
   /** Names of the secrets that the script or call refers to. */
   readonly secrets?: readonly string[] | undefined;
+  /** Settings that replace the options of a stream. */
+  readonly stream?: StreamSettings__Output | null | undefined;
+  /** Amounts that the job has booked on its node. */
+  readonly resources?: Readonly<Record<string, string>> | undefined;
   /** The payload as UTF-8. */
   text(): string;
   /** The payload parsed as JSON, or undefined if it is empty. Throws SyntaxError for invalid JSON. */
@@ -201,10 +206,22 @@ export interface RunnerWithOptions {
    * shards have failed.
    */
   after?: (context: RunnerContext, shards: EndedParts) => unknown;
+  /** Chooses the workers for the shards of a job with the allocation CUSTOM. */
+  allocate?: Allocate;
 }
 
+/** Indexes of shards by node id. It must have each shard exactly once. */
+export type ShardAssignment = Readonly<Record<string, readonly number[]>>;
+
+/** An allocation function. It gets the enabled shards, and the workers that may run them, sorted by node id. */
+export type Allocate = (
+  shards: readonly (Shard & { load: number })[],
+  workers: readonly { nodeId: string; running: number; tags: readonly string[] }[],
+  context: RunnerContext,
+) => ShardAssignment | Promise<ShardAssignment>;
+
 /** The hooks of a runner before and after its shards. */
-export type ShardSteps = Pick<RunnerWithOptions, 'before' | 'after'>;
+export type ShardSteps = Pick<RunnerWithOptions, 'before' | 'after' | 'allocate'>;
 
 /** Runners by job type; `default` gets jobs without a type. A single function gets all jobs. */
 export type Runners = Runner | Readonly<Record<string, Runner | RunnerWithOptions>>;

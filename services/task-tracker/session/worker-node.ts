@@ -82,6 +82,7 @@ export class WorkerNode implements SessionHost {
   readonly #master: MasterLease;
   readonly #changeListeners = new Set<() => void>();
   #graceMs = 30_000;
+  #isNew = true;
   #lostTimer: Timer | undefined;
   /** Whether the worker is shutting down. New tasks are then sent back. */
   #leaving = false;
@@ -197,6 +198,7 @@ export class WorkerNode implements SessionHost {
     return {
       ...this.#deps.hello,
       predecessors: this.#takenOver.named(),
+      is_new: this.#isNew,
       known_epochs: this.#epochs.all(),
       master_token: this.masterToken,
       monotonic: this.#master.time,
@@ -257,6 +259,7 @@ export class WorkerNode implements SessionHost {
     this.results.setHome(session);
     this.lines.setHome(session);
     this.link.established();
+    this.#isNew = false;
     this.#deps.post({ kind: 'connected', tracker: session.address, holdsWaits: session.holdsWaits });
   }
 

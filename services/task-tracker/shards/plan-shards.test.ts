@@ -11,6 +11,7 @@ const sharding: Sharding__Output = {
   broadcast: false,
   allocation: 'SHARD_ALLOCATION_UNSPECIFIED',
   max_parallel: 0,
+  loads: [],
 };
 
 const job = (more: Partial<Sharding__Output>): Parameters<typeof planShards>[0] => ({

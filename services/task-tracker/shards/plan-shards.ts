@@ -3,7 +3,7 @@ import type { ShardAllocation__Output } from '../../../shared/grpc/generated/lts
 import type { Sharding__Output } from '../../../shared/grpc/generated/lts/v1/Sharding.js';
 import { shardCount } from '../../../shared/job/sharding.js';
 import type { Shard } from '../run/runner.js';
-import { balanceShards, type ShardWorker } from './balance-shards.js';
+import { balanceShards, eligibleNodes, type ShardWorker } from '../../../shared/shards/balance-shards.js';
 
 /** A shard to add. */
 export interface PlannedShard extends Shard {
@@ -57,12 +57,22 @@ export function planShards(
       return node === undefined ? [] : [{ index, count, parameter: node, node }];
     });
   }
-  const preferred = workers.filter(({ nodeId }) => placement?.nodes.includes(nodeId));
   const allocated =
     allocation === 'SHARD_ALLOCATION_BALANCED'
-      ? balanceShards(missing, preferred.length > 0 ? preferred : workers, last)
+      ? balanceAlone(missing, eligibleNodes(nodes, placement?.nodes), { workers, last })
       : new Map(allocate(allocation, taskId, count, nodes).entries());
   return missing.map((index) => ({ index, count, parameter: parameters[index] ?? '', node: allocated.get(index) }));
+}
+
+/** Balances the shards of one job. Only with a tracker before 0.23.0, which knows no loads, is this the last word. */
+function balanceAlone(
+  indexes: readonly number[],
+  eligible: ReadonlySet<string>,
+  { workers, last }: Pick<ShardPlanInputs, 'workers' | 'last'>,
+): Map<number, string | undefined> {
+  const shards = indexes.map((index) => ({ index, load: 1, node: last.get(index) }));
+  const nodes = balanceShards([{ shards, eligible }], workers);
+  return new Map(shards.map((shard) => [shard.index, nodes.get(shard)]));
 }
 
 /**
@@ -76,7 +86,8 @@ export function allocate(
   count: number,
   nodes: readonly string[],
 ): (string | undefined)[] {
-  if (allocation === 'SHARD_ALLOCATION_UNSPECIFIED' || nodes.length === 0) return [];
+  if (allocation === 'SHARD_ALLOCATION_UNSPECIFIED' || allocation === 'SHARD_ALLOCATION_CUSTOM' || nodes.length === 0)
+    return [];
   const minPerNode = Math.floor(count / nodes.length);
   const rest = count % nodes.length;
   if (allocation === 'SHARD_ALLOCATION_CONTIGUOUS')

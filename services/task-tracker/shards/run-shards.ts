@@ -14,6 +14,8 @@ import { dependsOnNodes, namedNodes, planShards, type PlannedShard } from './pla
 import type { RunParts, WaitHooks } from '../parts/run-parts.js';
 import { completed } from '../run/lazy-result.js';
 import { endingOf } from '../run/settle.js';
+import { customNodes } from './custom-allocation.js';
+import { LtsError } from '../../../shared/errors/lts-error.js';
 
 const awayText = 'not run, because the worker is away or may not run the job';
 
@@ -35,12 +37,13 @@ export async function runShards(context: ShardedContext, job: Job__Output, steps
   const known = needsWorkers ? stored : [];
   const workers = needsWorkers ? await parts.fittingWorkers() : [];
   const isBalanced = sharding.allocation === 'SHARD_ALLOCATION_BALANCED';
-  const added = planShards(job, {
-    workers,
-    known,
-    earlier: needsWorkers ? earlier : [],
-    last: isBalanced ? await parts.previousNodes(workers) : new Map(),
-  });
+  const last = isBalanced ? await parts.previousNodes(workers) : undefined;
+  let added = planShards(job, { workers, known, earlier: needsWorkers ? earlier : [], last: last ?? new Map() });
+  if (sharding.allocation === 'SHARD_ALLOCATION_CUSTOM' && added.length > 0) {
+    const nodes = await customNodes(steps.allocate, context, { sharding, shards: [...known, ...added], workers });
+    added = added.map((shard) => ({ ...shard, node: nodes.get(shard.index) }));
+  }
+  if (added.some(({ node }) => node !== undefined)) added = await placeInGroup(context, added, last);
   const shards = [...known, ...added];
   const hooks: ShardHooks = sharding.broadcast ? await broadcastHooks(context, job, shards, runId) : {};
   const newParts = added.map((shard) => partOf(job, shard));
@@ -61,6 +64,30 @@ export type ShardedContext = RunnerContext & { readonly parts: RunParts; readonl
 interface ShardHooks extends WaitHooks {
   /** Whether a shard of a broadcast was cancelled because its worker is away. */
   isSkipped?: (part: Instance__Output) => boolean;
+}
+
+/**
+ * Enters shards into the loads of the group, and returns them with the nodes that its tracker answers.
+ *
+ * @param last the nodes of the previous run, if the job is balanced
+ */
+async function placeInGroup(
+  { calls, signal, instanceId, fencingToken, job }: ShardedContext,
+  planned: PlannedShard[],
+  last: ReadonlyMap<number, string> | undefined,
+): Promise<PlannedShard[]> {
+  try {
+    const { shards } = await calls.call(signal, 'JobService/PlaceShards', {
+      instance_id: instanceId,
+      node_group: job.nodeGroup,
+      fencing_token: fencingToken,
+      shards: planned.map(({ index, node }) => ({ index, node_id: (last ? last.get(index) : node) ?? '' })),
+    });
+    return planned.map((shard, at) => ({ ...shard, node: shards[at]?.node_id || shard.node }));
+  } catch (error) {
+    if (error instanceof LtsError && error.reason === 'UNSUPPORTED') return planned;
+    throw error;
+  }
 }
 
 /** Finds the newest repeated run that has shards, and returns its first shards. */

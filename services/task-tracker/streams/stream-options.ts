@@ -2,8 +2,9 @@ import { unknownOptions } from '../../../shared/config/unknown-options.js';
 import { LtsError, messageOf } from '../../../shared/errors/lts-error.js';
 import { zoneOf } from '../../../shared/schedule/zone.js';
 import { checkNumber } from '../check-options.js';
-import type { RunnerContext } from '../run/runner.js';
-import { type OpensIn, readWindows, type StreamWindow } from './windows.js';
+import type { RunnerContext, RunnerJob } from '../run/runner.js';
+import { type OpensIn, readWindows, type StreamWindow } from '../../../shared/stream/windows.js';
+import { parseWindow } from '../../../shared/stream/settings.js';
 
 /** Key that identifies an item. */
 export type StreamKey = string | number | bigint;
@@ -43,6 +44,8 @@ interface CommonOptions<Item> {
   idle?: 'end' | 'wait';
   /** Poll interval after a fetch without new items, in milliseconds. Default 500. */
   idleMs?: number;
+  /** Pause between the items of one fetch and the next fetch, in milliseconds. Default 0. */
+  pauseMs?: number;
   /** Time windows in which the stream works. Default: always. */
   windows?: readonly StreamWindow[];
   /** IANA time zone of `windows`. Default UTC. */
@@ -67,7 +70,16 @@ export type StreamOptions<Item> = CommonOptions<Item> &
 export type CheckedStream = Required<
   Pick<
     CommonOptions<unknown>,
-    'fetch' | 'threads' | 'fetchSize' | 'refill' | 'idle' | 'idleMs' | 'maxFailed' | 'retryFailedMs'
+    | 'fetch'
+    | 'threads'
+    | 'fetchSize'
+    | 'refill'
+    | 'idle'
+    | 'idleMs'
+    | 'pauseMs'
+    | 'timeZone'
+    | 'maxFailed'
+    | 'retryFailedMs'
   >
 > & {
   key: ((item: unknown) => unknown) | undefined;
@@ -78,7 +90,7 @@ export type CheckedStream = Required<
 
 const known: readonly (keyof StreamOptions<unknown>)[] = [
   ...(['fetch', 'process', 'key', 'threads', 'batch', 'fetchSize', 'refill', 'idle', 'idleMs'] as const),
-  ...(['windows', 'timeZone', 'maxFailed', 'retryFailedMs'] as const),
+  ...(['windows', 'timeZone', 'maxFailed', 'retryFailedMs', 'pauseMs'] as const),
 ];
 const dayMs = 86_400_000;
 
@@ -86,7 +98,7 @@ const dayMs = 86_400_000;
 export function checkStream<Item>(given: StreamOptions<Item>): CheckedStream {
   const options: Partial<StreamOptions<Item>> = given ?? {};
   const { threads = 5, fetchSize = 500, refill = 'empty', idle = 'end', idleMs = 500, maxFailed = 1_000 } = options;
-  const { fetch, process, key, batch, windows, timeZone = '', retryFailedMs } = options;
+  const { fetch, process, key, batch, windows, timeZone = '', retryFailedMs, pauseMs = 0 } = options;
   const problems = unknownOptions(options, known);
   for (const [name, value] of Object.entries({ fetch, process, ...(key !== undefined && { key }) }))
     if (typeof value !== 'function') problems.push(`${name}: is not a function`);
@@ -98,6 +110,7 @@ export function checkStream<Item>(given: StreamOptions<Item>): CheckedStream {
     problems.push('refill: low needs key, by which items that are still in work are left out');
   checkWord('idle', idle, ['end', 'wait'], problems);
   checkNumber('idleMs', idleMs, 1, dayMs, problems);
+  checkNumber('pauseMs', pauseMs, 0, 366 * dayMs, problems);
   checkNumber('maxFailed', maxFailed, 1, 100_000, problems);
   if (retryFailedMs !== undefined) checkNumber('retryFailedMs', retryFailedMs, 1_000, 366 * dayMs, problems);
   const opensIn = readWindows(windows, checkZone(timeZone, windows, problems), problems);
@@ -108,6 +121,8 @@ export function checkStream<Item>(given: StreamOptions<Item>): CheckedStream {
     refill,
     idle,
     idleMs,
+    pauseMs,
+    timeZone,
     maxFailed,
     batch,
     opensIn,
@@ -115,6 +130,23 @@ export function checkStream<Item>(given: StreamOptions<Item>): CheckedStream {
     process: process as CheckedStream['process'],
     key: key as CheckedStream['key'],
     retryFailedMs: retryFailedMs ?? (idle === 'wait' ? 600_000 : Number.POSITIVE_INFINITY),
+  };
+}
+
+/** Replaces options with the settings of a job. Errors: CONFIG_INVALID, if this worker does not know the zone. */
+export function withJobSettings(stream: CheckedStream, settings: RunnerJob['stream']): CheckedStream {
+  if (!settings) return stream;
+  const { threads, fetch_size: fetchSize, pause, windows, time_zone: zone } = settings;
+  const problems: string[] = [];
+  const opensIn =
+    windows.length === 0 ? stream.opensIn : readWindows(windows.map(parseWindow), zone || stream.timeZone, problems);
+  if (problems.length > 0) throw new LtsError('CONFIG_INVALID', `stream: ${problems.join('; ')}`);
+  return {
+    ...stream,
+    threads: threads || stream.threads,
+    fetchSize: fetchSize || stream.fetchSize,
+    pauseMs: pause ?? stream.pauseMs,
+    opensIn,
   };
 }
 

@@ -129,11 +129,20 @@ export class StreamRun {
     try {
       if (sleepMs > 0) await this.#sleep(sleepMs);
       else if (this.#stream.refill === 'empty' && this.#inProgress.size > 0) await this.#pause(maxSleepMs);
+      else if (this.#stream.pauseMs > 0 && this.#pool.length > 0) await this.#pauseAfterItems();
       else await this.#fetch();
     } catch (error) {
       this.#fatal = { error };
       this.#isOver = true;
     }
+  }
+
+  async #pauseAfterItems(): Promise<void> {
+    this.#pool = [];
+    const until = this.#clock.monotonic() + this.#stream.pauseMs;
+    // The end of the last item in progress wakes a pause early.
+    while (!this.#isOver && !this.#context.signal.aborted && this.#clock.monotonic() < until)
+      await this.#pause(until - this.#clock.monotonic());
   }
 
   #sleep(ms: number): Promise<void> {

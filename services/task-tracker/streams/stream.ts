@@ -1,7 +1,7 @@
 import { systemClock } from '../../../shared/time/clock.js';
 import type { JobContext } from '../run/job-context.js';
 import type { Runner } from '../run/runner.js';
-import { checkStream, type StreamOptions } from './stream-options.js';
+import { checkStream, type StreamOptions, withJobSettings } from './stream-options.js';
 import { StreamRun } from './stream-run.js';
 
 /**
@@ -20,7 +20,7 @@ export function stream<Item>(options: StreamOptions<Item>): Runner {
   return (context) => {
     // Hooks and tests may pass a context of their own.
     const own = context as Partial<JobContext>;
-    const run = new StreamRun(checked, context, own.clock ?? systemClock);
+    const run = new StreamRun(withJobSettings(checked, own.job?.stream), context, own.clock ?? systemClock);
     own.idleWhen?.(() => run.isIdle);
     return run.run();
   };

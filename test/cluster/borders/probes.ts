@@ -27,6 +27,8 @@ const effective: Partial<Record<MethodName, object>> = {
   'JobService/ChangeWorkflow': { change: 'WORKFLOW_CHANGE_STEP_SUCCEEDED', step: 'first' },
   'JobService/SignalJob': { name: 'paid', value: 'chosen' },
   'JobService/RestKey': { fencing_token: 1, delay: 1 },
+  'JobService/PlaceShards': { fencing_token: 1 },
+  'ScheduleService/TriggerOnNode': { node_id: `${marker}-node` },
   'JobService/SaveCheckpoint': { fencing_token: 1, sequence: 1, value: 'chosen' },
   'TaskService/TakeTasks': { node_id: 'chosen', types: ['default'], wait: 0 },
   'TaskService/ExtendTask': { ...polledAttempt, progress: 0.5 },

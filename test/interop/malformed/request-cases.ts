@@ -369,6 +369,16 @@ export const requestRpcs: Record<string, RequestRpc> = {
     cases: badNames,
     needs: yearly,
   },
+  'ScheduleService/TriggerOnNode': {
+    type: 'TriggerOnNodeRequest',
+    valid: () => ({ ...yearlyName, task_id: 'none', node_id: 'w' }),
+    code: status.NOT_FOUND,
+    needs: yearly,
+    cases: [
+      refused('no node', yearlyName, /node_id is ""/),
+      refused('an unknown node', { ...yearlyName, node_id: 'w' }, /not connected/),
+    ],
+  },
   'ScheduleService/TriggerSchedule': {
     type: 'TriggerScheduleRequest',
     valid: () => yearlyName,

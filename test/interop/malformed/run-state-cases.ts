@@ -34,6 +34,15 @@ export const runStateRpcs: Record<string, RequestRpc> = {
       { name: 'an unknown instance', request: rest, code: status.FAILED_PRECONDITION, reason: 'ATTEMPT_OVER' },
     ],
   },
+  'JobService/PlaceShards': {
+    type: 'PlaceShardsRequest',
+    valid: () => rest,
+    code: status.FAILED_PRECONDITION,
+    cases: [
+      refused('nothing', {}, /node_group is ""/),
+      refused('a negative index', { ...rest, shards: [{ index: -1 }] }, /index is -1/),
+    ],
+  },
   'JobService/SignalJob': {
     type: 'SignalJobRequest',
     valid: () => signal,

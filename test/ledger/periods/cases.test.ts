@@ -385,3 +385,43 @@ describe('a follower without times', () => {
     expect([office.billed(), await office.passed()]).toEqual([january(...all), []]);
   });
 });
+
+describe('several cron expressions', () => {
+  it('fire once at equal times, and leave out the closed days of a calendar', async () => {
+    await office.submit({ cron_expression: '0 9 1-6 * *; 0 0 9 ? * MON,WED; 0 15 3 * *', calendar: { name: 'c' } });
+    await office.until('01-10');
+    expect(runDays()).toEqual(['01-01', '01-02', '01-03', '01-03', '01-04', '01-05', '01-08']);
+  });
+
+  it('share one overlap policy and one history', async () => {
+    await office.submit({ cron_expression: '0 9 1 * *; 0 10 1 * *', type: 'nobody' });
+    await office.until('01-02');
+    const { instances } = await office.stage.client.list(name);
+    expect(instances.map(({ state }) => state)).toEqual(['INSTANCE_STATE_DISCARDED', 'INSTANCE_STATE_READY']);
+  });
+
+  it('give each period one run across an edit', async () => {
+    await office.submit({ cron_expression: '0 9 * * MON-FRI; 0 12 * * SAT,SUN', ...day });
+    await office.until('01-05T12:00');
+    await office.stage.client.schedules.update({ ...name, cron_expression: '0 18 * * MON-FRI; 0 6 * * SAT,SUN' });
+    await office.until('01-08');
+    expect(office.billed()).toEqual(january(1, 2, 3, 4, 5, 6, 7));
+  });
+
+  it.each([
+    ['0 9 * * *; 0 0 15 2 1 ? 2091', day, 3],
+    ['0 9 2 * *; 0 0 15 2 1 ? 2091', month, 2],
+    ['0 9 * * *; 0 30 9 2 1 ? 2091', hour, 3],
+  ])('keep the rare second time of a period in %s', async (cron_expression, period, runs) => {
+    await office.submit({ cron_expression, ...period });
+    await office.until('01-03');
+    expect(office.bills).toHaveLength(runs);
+  });
+
+  it.each<[Fields, string]>([
+    [shifted('0 9 1 * *; 0 9 15 * *', 'NEXT'), 'one cron expression'],
+    [{ cron_expression: '@daily; @reboot' }, 'one of several'],
+    [{ cron_expression: '@daily;' }, 'between two'],
+    [{ cron_expression: '@daily; 0 0 30 2 *' }, 'never'],
+  ])('are refused in %j', (fields, text) => expect(office.submit(fields)).rejects.toThrow(text));
+});

@@ -151,6 +151,10 @@ class Years {
     };
     const fields: Fields = {
       ...this.#pick<Fields>([
+        {
+          ...cron,
+          cron_expression: ['1-7', '7-12'].map((months) => `${time} ${days.replace(' * ', ` ${months} `)}`).join('; '),
+        },
         cron,
         { ...cron, calendar: { name: 'c', shift: 'NEXT' } },
         { ...cron, calendar: { name: 'c', shift: 'PREVIOUS' } },

@@ -157,7 +157,7 @@ function makeRun(
   { at, from }: Fire,
   run: FireRun,
 ): FireOutcome['runs'][number] {
-  const row = newRun(tables, schedule, at, run, run.job ?? schedule.job);
+  const row = newRun(tables, { ...schedule, policy: run.policy ?? schedule.policy }, at, run, run.job ?? schedule.job);
   row.kept = run.runState;
   keep(tables, row);
   tables.tasks.set(taskKey({ nodeGroup: row.nodeGroup, taskId: row.key }), { current: row, next: undefined });

@@ -7,19 +7,14 @@ const fieldBounds: readonly (readonly [low: number, high: number])[] = [
   [0, 7],
 ];
 const dayFields = [2, 4];
-const nicknames = ['@yearly', '@annually', '@monthly', '@weekly', '@daily', '@midnight', '@hourly'];
+const nicknames = ['@yearly', '@annually', '@monthly', '@weekly', '@daily', '@midnight', '@hourly', '@reboot'];
 
 /** Converts the time fields of a crontab entry to an equivalent LTS expression, or returns why there is none. */
 export function readSchedule(fields: readonly string[]): string | { reason: string } {
   const [first = ''] = fields;
   if (!first.startsWith('@')) return fields.map(translateField).join(' ');
   if (nicknames.includes(first)) return first;
-  return {
-    reason:
-      first === '@reboot'
-        ? 'it runs when the host starts, which is not a time; use a service of the host'
-        : `${first} is none of ${nicknames.join(', ')}`,
-  };
+  return { reason: `${first} is none of ${nicknames.join(', ')}` };
 }
 
 /** Rewrites syntax that cron has and LTS lacks. */

@@ -68,9 +68,8 @@ describe('a crontab', () => {
   it('says of each line why it cannot be taken over or has no effect', () => {
     const text = ['MAILTO=ops@example.com', '@reboot start', '* * * *', '@often x', 'A= "b" c', 'MAILTO=""'].join('\n');
     const { entries, invalid, ineffective } = readCrontab(text, false);
-    expect(entries).toEqual([]);
+    expect(entries).toMatchObject([{ schedule: '@reboot', command: 'start' }]);
     expect(invalid.map(({ line, reason }) => `${line} ${reason}`)).toEqual([
-      '2 it runs when the host starts, which is not a time; use a service of the host',
       '3 it has no command after its five time fields',
       expect.stringMatching(/^4 @often is none of @yearly/),
       '5 it has no command after its five time fields',

@@ -9,7 +9,7 @@ const timeField = /^(?:[\d*?,/#L-]|sun|mon|tue|wed|thu|fri|sat)+$/i;
 const shellWords = new Set(['cd', 'command', 'eval', 'exec', 'if', 'source', 'time', 'until', 'while']);
 
 /** Returns warnings for an entry that probably does not do what its author expects. */
-export function warningsOf({ command, text, user, variables }: CronEntry): string[] {
+export function warningsOf({ command, text, user, variables, schedule }: CronEntry): string[] {
   const [first = '', second = ''] = command.split(/[ \t]+/);
   const { PATH: path = cronDefaults.PATH, SHELL: shell = cronDefaults.SHELL } = variables;
   const isCommand = (word: string): boolean =>
@@ -17,6 +17,10 @@ export function warningsOf({ command, text, user, variables }: CronEntry): strin
     shellWords.has(word) ||
     (word !== '' && path.split(':').some((folder) => existsSync(join(folder, word))));
   const warnings: [applies: boolean, text: string][] = [
+    [
+      schedule === '@reboot',
+      '@reboot runs at each start of an agent, not of its host: also after an update of the agent, and on one that has started within the last minute',
+    ],
     [timeField.test(first) && second !== '', `cron has five time fields, so the command begins with ${first}`],
     [
       user === '' && /^[a-z_][\w-]*$/.test(first) && !timeField.test(first) && !isCommand(first) && isCommand(second),

@@ -58,6 +58,12 @@ async function scheduleOf(taskId: string, group: string): Promise<Schedule> {
 const backup = '0 3 * * * /opt/backup.sh --full\n';
 
 describe('lts import crontab', () => {
+  it('takes @reboot, and says how it differs', async () => {
+    const { ids, err } = await imported('@reboot /opt/warm.sh\n', 'boot');
+    expect(err).toContain('each start of an agent, not of its host');
+    expect((await scheduleOf(ids[0] ?? '', 'boot')).job?.cron_expression).toBe('@reboot');
+  });
+
   it('prints rules for MAILTO that lts apply takes', async () => {
     const { ids, err } = await imported(
       `MAILTO=ops@example.com, root\n${backup}MAILTO=""\n@daily /bin/true\n`,

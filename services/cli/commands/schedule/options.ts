@@ -43,6 +43,9 @@ export const clearable = {
   placement: 'placement',
   needs: 'placement.resources',
   shards: 'sharding',
+  stream: 'stream',
+  archive: 'script.archive_url',
+  'archive-hash': 'script.archive_sha256',
   followers: 'followers',
   'follows-all': 'follows_all',
   dialect: 'cron_dialect',
@@ -144,6 +147,7 @@ export const triggerOptions = {
     description: 'Entry of ext_params. Can be repeated. Replaces all entries of the job for this run.',
   },
   payload: { schema: verbatim({ max: 1_048_576 }), description: 'Payload for this run, in place of that of the job.' },
+  node: { schema: text({ word: 'id' }), description: 'The only worker that may run it. It must be connected.' },
   at: {
     schema: text({ word: 'time' }),
     description:

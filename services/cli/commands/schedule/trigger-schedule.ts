@@ -11,7 +11,7 @@ import { waitForRuns } from '../../runs/wait-for-results.js';
 
 /** lts schedule trigger: starts an extra run of a schedule. */
 export const triggerSchedule: ClientHandler<ValuesOf<typeof triggerOptions>> = async ({ options, target, output }) => {
-  const { param, payload, at } = options;
+  const { param, payload, at, node } = options;
   const request = definedFields({
     ...scheduleName(options),
     // The id keeps a call that is redirected to another owner from starting a second run.
@@ -20,7 +20,10 @@ export const triggerSchedule: ClientHandler<ValuesOf<typeof triggerOptions>> = a
     payload: payload === undefined ? undefined : Buffer.from(payload),
     scheduled_time: at === undefined ? undefined : parseTime('--at', at, systemClock.now()),
   });
-  const answer = await target.call('ScheduleService/TriggerSchedule', request);
+  const answer =
+    node !== undefined
+      ? await target.call('ScheduleService/TriggerOnNode', { ...request, node_id: node })
+      : await target.call('ScheduleService/TriggerSchedule', request);
   if (options.wait) return waitForRuns([answer.instance_id], options.waitTimeout, target, output);
   output.data(answer, () => ({
     head: ['instance id', 'run'],

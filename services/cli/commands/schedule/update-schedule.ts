@@ -64,6 +64,7 @@ const nestedFields = new Set([
   'blocking_policy',
   'daily_window',
   'calendar',
+  'stream',
   'script',
   'web_call',
   'grpc_call',

@@ -15,6 +15,7 @@ import { namespaceOf } from '../../../../shared/namespace/names.js';
 import { changeTexts } from '../texts/change-texts.js';
 import { firesWhen } from '../firing.js';
 import { isSpread, spreadOf } from '../../../../shared/schedule/spread.js';
+import { isReboot } from '../../../../shared/schedule/never.js';
 
 /** Common expressions, offered as starting points. */
 const examples = ['*/5 * * * *', '0 * * * *', '0 3 * * *', '30 8 * * MON-FRI', '0 6 1 * *'];
@@ -63,6 +64,7 @@ export function CronPreview(): JSX.Element {
   const shifted = new Set(preview.found?.shifted_fire_times?.map(Number));
   const times = (preview.found?.fire_times ?? []).map(Number).filter((at) => !(at > Number(job.end_time)));
   const failure = preview.found !== undefined && times.length === 0 ? f.neverFires : preview.failure;
+  if (isReboot(job.cron_expression ?? '')) return <Words job={job} />;
   return (
     <>
       <Words job={job} />

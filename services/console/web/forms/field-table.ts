@@ -155,6 +155,8 @@ export const jobTable: readonly Field[] = [
     ['script.folder', 'text', { ...wide, applies: is('_kind', 'script') }],
     ['script.user', 'text', { applies: is('_kind', 'script') }],
     ['script.encoding', 'text', { applies: is('_kind', 'script') }],
+    ['script.archive_url', 'text', { ...wide, applies: is('_kind', 'script') }],
+    ['script.archive_sha256', 'text', { ...wide, applies: is('_kind', 'script'), matters: has('script.archive_url') }],
   ]),
   ...section('options', is('_kind', 'web_call'), [
     ['web_call.expected_text', 'exact'],
@@ -215,7 +217,15 @@ export const jobTable: readonly Field[] = [
     ['sharding.disabled', 'wholes', { applies: isSplit }],
     ['sharding.parameters', 'texts', { applies: isSplit }],
     ['sharding.allocation', 'choice', { applies: isSplit }],
+    ['sharding.loads', 'wholes', { applies: isSplit, matters: has('sharding.allocation') }],
     ['sharding.max_parallel', 'whole', { applies: not(is('_shards', 'none')) }],
+  ]),
+  ...section('stream', is('_kind', 'runner'), [
+    ['stream.threads', 'whole'],
+    ['stream.fetch_size', 'whole'],
+    ['stream.pause', 'duration'],
+    ['stream.windows', 'names'],
+    ['stream.time_zone', 'text', { matters: has('stream.windows') }],
   ]),
   ...section('placement', not(isWorkflow), [
     ['placement.tags', 'names', { matters: hasWorker }],
@@ -289,6 +299,7 @@ export const leftOut: Readonly<Record<string, string>> = {
   trace_state: 'belongs to the trace of a program',
   parent: 'the scheduler writes it',
   nominal_time: 'the scheduler writes it',
+  pin: 'the scheduler writes it',
   root_run: 'the scheduler writes it',
   shard: 'the scheduler writes it',
   repeats: 'the scheduler writes it',

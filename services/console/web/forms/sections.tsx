@@ -92,6 +92,7 @@ const foldedSections = [
   'overlap',
   'period',
   'shards',
+  'stream',
   'placement',
   'after',
   'about',

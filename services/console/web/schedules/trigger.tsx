@@ -15,12 +15,14 @@ import { changeTexts } from '../texts/change-texts.js';
 import { t } from '../texts/texts.js';
 import { startedRuns } from './recent-runs.js';
 import { ignoreEnter } from '../forms/form-state.js';
+import { TextField } from '../components/field.js';
 import '../style/forms.css';
 
 /** Opens the dialog that runs a schedule once more, with its own or another payload and parameters. */
 export async function askTrigger(which: { node_group: string; task_id: string }): Promise<void> {
   // Lists have only a part of each job.
   const { job = {} } = (await call('ScheduleService/GetSchedule', { ...which, live_only: true })).schedule ?? {};
+  const node = signal('');
   const stored = textOfBytes(fromBase64(job.payload ?? ''));
   const [payload, parameters] = [signal(stored ?? ''), signal<unknown>(job.ext_params)];
   const newestRun = async (): Promise<number> =>
@@ -35,14 +37,24 @@ export async function askTrigger(which: { node_group: string; task_id: string })
   let id: string | undefined;
   ask({
     title: changeTexts.runNowTitle(which.task_id),
-    body: <Fields payload={payload} parameters={parameters} isBinary={stored === undefined} />,
+    body: (
+      <Fields
+        payload={payload}
+        parameters={parameters}
+        node={job.workflow ? undefined : node}
+        isBinary={stored === undefined}
+      />
+    ),
     button: t.runNow,
     run: async () => {
+      const nodeId = node.value.trim();
+      const method = nodeId ? 'ScheduleService/TriggerOnNode' : 'ScheduleService/TriggerSchedule';
       const params = Object.fromEntries(filledPairs(parameters.value));
       const isChanged = !isSame(params, job.ext_params ?? {});
       const problem = isChanged && isSame(params, {}) ? changeTexts.keepParameter : pairsProblem(parameters.value);
       if (problem !== undefined) throw new Error(problem);
-      const { instance_id: run = '', waits } = await call('ScheduleService/TriggerSchedule', {
+      const { instance_id: run = '', waits } = await call(method, {
+        ...(nodeId && { node_id: nodeId }),
         ...which,
         instance_id: (id ??= newId()),
         unless_run_after: String(seen),
@@ -55,8 +67,13 @@ export async function askTrigger(which: { node_group: string; task_id: string })
   });
 }
 
-function Fields(props: { payload: Signal<string>; parameters: Signal<unknown>; isBinary: boolean }): JSX.Element {
-  const { payload, parameters, isBinary } = props;
+function Fields(props: {
+  payload: Signal<string>;
+  parameters: Signal<unknown>;
+  node: Signal<string> | undefined;
+  isBinary: boolean;
+}): JSX.Element {
+  const { payload, parameters, node, isBinary } = props;
   return (
     <div class="job-form" onKeyDown={ignoreEnter}>
       <p>{changeTexts.triggerHelp}</p>
@@ -72,6 +89,15 @@ function Fields(props: { payload: Signal<string>; parameters: Signal<unknown>; i
           set={(rows) => (parameters.value = rows)}
         />
       </div>
+      {node && (
+        <TextField
+          name="node_id"
+          label={changeTexts.onNode}
+          hint={changeTexts.anyNode}
+          value={node.value}
+          onChange={(id) => (node.value = id)}
+        />
+      )}
     </div>
   );
 }

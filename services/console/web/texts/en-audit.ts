@@ -46,6 +46,7 @@ export const enAudit = {
     ResumeSchedule: words('Resume a schedule', 'resumed', 'resume', schedule),
     DeleteSchedule: words('Delete a schedule', 'deleted', 'delete', schedule),
     TriggerSchedule: words('Run a schedule now', 'ran', 'run', (what) => `${schedule(what)} by hand`),
+    TriggerOnNode: words('Run a schedule on a worker', 'ran', 'run', (what) => `${schedule(what)} on a chosen worker`),
     BackfillSchedule: words('Run a past period', 'ran', 'run', (what) => `a past period of ${schedule(what)}`),
     SetGroupLimits: words('Set limits', 'set', 'set', ({ group }) => `the limits of group ${group}`),
     SetKeyLimits: words(

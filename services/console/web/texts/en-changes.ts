@@ -7,6 +7,8 @@ export const enChanges = {
   hurryHelp: 'It no longer waits for its time, and goes ahead of the other jobs.',
   startedMeanwhile: 'This schedule has got a new run since this dialog opened. Confirm again to start one more.',
   triggerHelp: 'This starts one more run, beside the scheduled ones. Changes here apply to this run only.',
+  onNode: 'Only on this worker',
+  anyNode: 'Its node id. Empty means any that may run the job',
   keepParameter: 'Keep one parameter: a run without any gets those of the schedule.',
   resumeTitle: (task: string): string => `Resume ${task}?`,
   resumeHelp: 'It fires at its times again, and its sleeping runs go on. Times that have passed do not run.',

@@ -130,6 +130,7 @@ export const en = {
   fires: {
     locale: 'en',
     never: 'as a follower or by hand',
+    reboot: 'at each start of a worker',
     everyMinute: 'every minute',
     everyMinutes: (minutes: number): string => `every ${counted(minutes, 'minute')}`,
     hourly: (minute: string): string => (minute === '00' ? 'every hour' : `every hour at :${minute}`),

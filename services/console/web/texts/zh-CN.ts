@@ -130,6 +130,7 @@ export const zhCN = {
   fires: {
     locale: 'zh_CN',
     never: '仅作为后续任务或手动启动',
+    reboot: '每个执行节点启动时',
     everyMinute: '每分钟',
     everyMinutes: (minutes) => `每 ${minutes} 分钟`,
     hourly: (minute) => (minute === '00' ? '每小时整点' : `每小时的第 ${Number(minute)} 分`),

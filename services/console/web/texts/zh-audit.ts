@@ -29,6 +29,7 @@ export const zhAudit = {
     ResumeSchedule: words('恢复定时计划', '恢复', schedule),
     DeleteSchedule: words('删除定时计划', '删除', schedule),
     TriggerSchedule: words('立即运行定时计划', '手动运行', schedule),
+    TriggerOnNode: words('在指定节点运行定时计划', '在指定节点运行', schedule),
     BackfillSchedule: words('补跑过去的时间段', '补跑', (what) => `${schedule(what)} 过去的时间段`),
     SetGroupLimits: words('设置限制', '设置', ({ group }) => `分组 ${group} 的限制`),
     SetKeyLimits: words('设置键的限制', '设置', ({ target, group }) => `${ofGroup(group)}键 ${target} 的限制`),

@@ -9,6 +9,8 @@ export const zhChanges: typeof enChanges = {
   hurryHelp: '它不再等待预定时间，并排到其他任务之前。',
   startedMeanwhile: '打开此对话框后，该计划已有新的运行。再次确认将再运行一次。',
   triggerHelp: '将在计划之外多运行一次。此处的修改仅用于这次运行。',
+  onNode: '仅在此执行节点上运行',
+  anyNode: '节点 ID。留空表示任一可用节点',
   keepParameter: '请至少保留一个参数：没有参数时将使用定时计划的参数。',
   resumeTitle: (task) => `恢复 ${task}？`,
   resumeHelp: '它将重新按时触发，休眠中的运行会继续。已过去的时间不会补跑。',

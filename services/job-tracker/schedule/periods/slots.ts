@@ -7,6 +7,8 @@ import { type SchedulePlan, timesWithoutBounds } from '../../../../shared/schedu
 import { isSpread } from '../../../../shared/schedule/spread.js';
 import type { Timetable } from '../../../../shared/schedule/timetable.js';
 import { zoneOf } from '../../../../shared/schedule/zone.js';
+import { CronList } from '../../../../shared/schedule/lists/cron-list.js';
+import { nextListedDay } from '../../../../shared/schedule/next-local.js';
 
 /**
  * The numbering of a schedule's slots. A slot gets one run. If the times give each data period at most one run, the
@@ -30,6 +32,8 @@ type Frequency = 'several' | 'each' | 'some';
 const longestMs: Record<Unit, number> = { HOUR: 3_600_000, DAY: dayMs, WEEK: 7 * dayMs, MONTH: 31 * dayMs };
 /** Number of times by which a frequency is judged. For monthly times, that covers two leap years. */
 const sampledTimes = 100;
+/** For hourly times of several expressions, this covers a year. */
+const sampledListTimes = 9_000;
 const maxTimesOfDay = 24;
 const frequencies = new LRUCache<string, Frequency>({ max: 10_000 });
 
@@ -75,23 +79,44 @@ function frequencyOf(times: SchedulePlan['times'], unit: Unit, spread: string): 
   if (times.kind === 'repeat' && times.fixedDelay) return 'several';
   const plain = times.kind === 'repeat' ? { ...times, first: 0 } : { ...times, zone: '', shift: undefined };
   const key = JSON.stringify([plain, unit, times.kind === 'cron' && isSpread(times.expression) && spread]);
-  const frequency = frequencies.get(key) ?? sample(timesWithoutBounds(plain, spread), unit);
+  const frequency = frequencies.get(key) ?? judge(timesWithoutBounds(plain, spread), unit);
   frequencies.set(key, frequency);
   return frequency;
 }
 
-function sample(timetable: Timetable, unit: Unit): Frequency {
+/** Two expressions may share a unit only once in years, which the first times of their list would not show. */
+function judge(timetable: Timetable, unit: Unit): Frequency {
+  if (!(timetable instanceof CronList)) return sample(timetable, unit);
+  if (unit === 'WEEK' || unit === 'MONTH') return sample(timetable, unit, 0, Infinity);
+  const { members } = timetable;
+  // Two expressions have the same times on each day that they share.
+  const days = members.flatMap((a, i) => members.slice(i).map((b) => firstCommonDay(a.fields, b.fields)));
+  if (days.some((day) => day !== undefined && sample(timetable, unit, day * dayMs) === 'several')) return 'several';
+  return sample(timetable, unit, 0, sampledListTimes);
+}
+
+function firstCommonDay(a: CronFields, b: CronFields): number | undefined {
+  for (let day = nextListedDay(a, 0); day !== undefined;) {
+    const other = nextListedDay(b, day);
+    if (other === day || other === undefined) return other;
+    day = nextListedDay(a, other);
+  }
+  return undefined;
+}
+
+function sample(timetable: Timetable, unit: Unit, from = 0, count = sampledTimes): Frequency {
+  const isInterval = !(timetable instanceof CronTimetable || timetable instanceof CronList);
   const utc = zoneOf('');
   let frequency: Frequency = 'each';
-  let last = timetable.next(0);
+  let last = timetable.next(from);
   // A schedule that only follows others can start at any time.
-  if (last === undefined || timetable.next(last + 1) === undefined) return 'several';
-  for (let i = 0; i < sampledTimes; i++) {
+  if (last === undefined || (from === 0 && timetable.next(last + 1) === undefined)) return 'several';
+  for (let i = 0; i < count; i++) {
     const time = timetable.next(last + 1);
     if (time === undefined) break;
     const units = unitOf(unit, utc, time) - unitOf(unit, utc, last);
     // A shorter interval drifts, until two of its times share a unit.
-    if (units === 0 || (!(timetable instanceof CronTimetable) && time - last < longestMs[unit])) return 'several';
+    if (units === 0 || (isInterval && time - last < longestMs[unit])) return 'several';
     if (units > 1) frequency = 'some';
     last = time;
   }

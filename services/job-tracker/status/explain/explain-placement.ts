@@ -38,6 +38,8 @@ function whyNoneFits(
   nodeGroup: string,
   type: string,
 ): string {
+  if (rule.process !== undefined && !able.some(({ processId }) => processId === rule.process))
+    return `the run is for one start of ${named(rule.nodes ?? [])}, and that process is drained or not connected`;
   if (rule.elsewhere && able.every(({ coordinator }) => coordinator?.other_groups === false))
     return 'the workflow has a step in another group; give the coordinating agent or standalone --cross-group-steps, and a token with the role submit for that group';
   const allowed = able.filter((worker) => mayRun(rule, worker));

@@ -125,8 +125,14 @@ export class FireSet {
     return [JSON.stringify(this.#rows), this.#workers.text()];
   }
 
-  #run({ id, taskKey: key, scheduledAt: time, held, start, job }: FireRun): object {
-    const row = { id, key, time, ...(job === undefined ? {} : { job: job.toString('base64') }) };
+  #run({ id, taskKey: key, scheduledAt: time, held, start, job, policy }: FireRun): object {
+    const row = {
+      id,
+      key,
+      time,
+      policy: policy && policyText(policy),
+      ...(job === undefined ? {} : { job: job.toString('base64') }),
+    };
     if (held) return { ...row, state: stateCodes.WAITING };
     if (start === undefined) return { ...row, state: stateCodes.READY };
     return { ...row, state: stateCodes.EXECUTING, worker: this.#workers.of(start.worker), fence: start.fence };

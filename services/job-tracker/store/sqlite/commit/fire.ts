@@ -1,6 +1,6 @@
 import { type Fire, type FireOutcome, type FireRun, heldUntil, type PassedTime } from '../../schedule-store.js';
 import { stateCodes } from '../../common/codes.js';
-import { policyOf } from '../../common/policy-text.js';
+import { policyOf, policyText } from '../../common/policy-text.js';
 import { endWaiting } from './ended-row.js';
 import type { Facts } from './facts-cache.js';
 import { isForgotten } from './known-ids.js';
@@ -50,7 +50,8 @@ function applies({ partition, version, from, periods }: Fire, live: LiveSchedule
 function makeRun(w: WriterState, t: Fire, run: FireRun, { live, priority, clientId, policy }: Given): Made {
   const { groupId, part: partition } = live;
   const seq = ++w.lastSeq;
-  w.schedules.addRun.run(seq, run.id, run.taskKey, run.scheduledAt, t.at, run.job ?? null, live.seq);
+  const ownPolicy = run.policy ? policyText(run.policy) : null;
+  w.schedules.addRun.run(seq, run.id, run.taskKey, run.scheduledAt, t.at, ownPolicy, run.job ?? null, live.seq);
   const facts: Facts = {
     partition,
     groupId,

@@ -66,9 +66,9 @@ const parkedSelect = `SELECT w.seq FROM waiting w CROSS JOIN instance i ON i.seq
   AND i.group_id = ? AND (i.task_id >= ? AND i.task_id < ? OR i.task_id >= ? AND i.task_id < ?)`;
 
 /** Inserts an instance with the members of its submission. The first value is its seq. */
-const instanceOf = (job: string) =>
+const instanceOf = (job: string, policy = 'policy') =>
   `INSERT INTO instance (seq, id, group_id, task_id, type, priority, due_at, created_at, client_id, policy, answer, job)
-   SELECT ?, unhex(?, '-'), group_id, ?, type, priority, ?, ?, client_id, policy, 0, ${job} FROM instance WHERE seq = ?`;
+   SELECT ?, unhex(?, '-'), group_id, ?, type, priority, ?, ?, client_id, ${policy}, 0, ${job} FROM instance WHERE seq = ?`;
 
 export function prepareScheduleSql(db: Database): ScheduleSql {
   const run = (text: string): Statement<unknown[]> => db.prepare(text);
@@ -97,7 +97,7 @@ export function prepareScheduleSql(db: Database): ScheduleSql {
     setPeriods: run('UPDATE schedule SET periods = ? WHERE sched = ?'),
     alter: run('UPDATE schedule SET version = version + 1, active = ?, next_at = ?, updated_at = ? WHERE sched = ?'),
     remove: run('DELETE FROM schedule WHERE sched = ?'),
-    addRun: run(instanceOf('coalesce(?, job)')),
+    addRun: run(instanceOf('coalesce(?, job)', 'coalesce(?, policy)')),
     addLive: run('INSERT INTO task (group_id, task_id, seq, due_at) VALUES (?, ?, ?, ?)'),
     addPassed: run(instanceOf("coalesce(?, x'')")),
     runs: db.prepare(

@@ -65,12 +65,16 @@ export function packSchedule(packer: BatchPacker, t: OfSchedule): void {
   }
 }
 
-function packRun(packer: BatchPacker, { id, taskKey, scheduledAt, held, counts, start, job, runState }: FireRun): void {
+function packRun(
+  packer: BatchPacker,
+  { id, taskKey, scheduledAt, held, counts, start, job, runState, policy }: FireRun,
+): void {
   packer.texts(id, taskKey);
-  packer.numbers.push(scheduledAt, (held ? 1 : 0) | (counts ? 2 : 0));
+  packer.numbers.push(scheduledAt, (held ? 1 : 0) | (counts ? 2 : 0) | (policy ? 4 : 0));
   packer.start(start);
   packer.job(job);
   packer.state(runState);
+  if (policy) packer.texts(policyText(policy));
 }
 
 export function unpackSchedule(reader: BatchReader, kind: OfSchedule['kind'], partition: number): Transition {
@@ -171,6 +175,7 @@ function unpackRun(reader: BatchReader): FireRun {
     start: reader.start(),
     job: reader.job(),
     runState: reader.state(),
+    ...((flags & 4) !== 0 && { policy: policyOf(reader.text()) }),
   };
 }
 

@@ -30,6 +30,7 @@ public final class Worker implements AutoCloseable {
     this.client = client;
     poll.setNodeGroup(group).setHost(Limits.cut(hostName(), 100)).setPid((int) ProcessHandle.current().pid());
     poll.setNodeId(poll.getHost() + "-" + poll.getPid() + "-" + UUID.randomUUID().toString().substring(0, 6));
+    poll.setProcessId(NewJob.newId());
   }
 
   /** Registers the code of a job type. Jobs without a type have the type "default". */

@@ -28,11 +28,11 @@ BEGIN
   ), due AS MATERIALIZED (
     -- Numbers the arrivals in the order of the batch.
     SELECT nextval('lts.seq') AS seq, q.* FROM (
-      SELECT f.ord, f.at, f.part, f.group_id, f.priority, f.client_id, f.type, f.policy, coalesce(decode(t.job, 'base64'), CASE WHEN t.state < ${SUCCEEDED} THEN f.job ELSE '' END) AS job,
+      SELECT f.ord, f.at, f.part, f.group_id, f.priority, f.client_id, f.type, coalesce(t.policy, f.policy) AS policy, coalesce(decode(t.job, 'base64'), CASE WHEN t.state < ${SUCCEEDED} THEN f.job ELSE '' END) AS job,
         t.id, t.key, t.time, t.state, v_worker_ids[t.worker] AS worker_id, t.fence, t.message,
         lts.key_of(f.policy) AS limit_key, t.state = ${READY} AND lts.key_of(f.policy) IS NOT NULL AS is_held
       FROM found f, ROWS FROM (json_to_recordset(f.times)
-        AS (id uuid, key text, "time" bigint, state int, worker int, fence bigint, job text, message text)) WITH ORDINALITY t
+        AS (id uuid, key text, "time" bigint, state int, worker int, fence bigint, job text, message text, policy text)) WITH ORDINALITY t
       WHERE NOT f.again ORDER BY f.ord, t.ordinality OFFSET 0
     ) q
   ), taken AS (

@@ -7,9 +7,10 @@ const upTo = (count: number): number[] => Array.from({ length: count }, (_, inde
 
 /** The shards of each worker. */
 function spread(count: number, workers: ShardWorker[], last: ReadonlyMap<number, string> = new Map()): number[][] {
-  const allocated = balanceShards(upTo(count), workers, last);
+  const shards = upTo(count).map((index) => ({ load: 1, node: last.get(index) }));
+  const allocated = balanceShards([{ shards, eligible: new Set(workers.map(({ nodeId }) => nodeId)) }], workers);
   expect(allocated.size).toBe(count);
-  return workers.map(({ nodeId }) => upTo(count).filter((index) => allocated.get(index) === nodeId));
+  return workers.map(({ nodeId }) => shards.flatMap((shard, index) => (allocated.get(shard) === nodeId ? index : [])));
 }
 
 describe('balanceShards', () => {
@@ -22,13 +23,13 @@ describe('balanceShards', () => {
       [7, 8],
     ]);
     expect(spread(9, [worker('a'), worker('c')], three)).toEqual([
-      [0, 1, 3, 4, 6],
-      [2, 5, 7, 8],
+      [0, 1, 3, 6, 7],
+      [2, 4, 5, 8],
     ]);
   });
 
   it('gives what is over to the least busy workers', () => {
-    expect(spread(4, [worker('a', 5), worker('b', 2), worker('c', 9)])).toEqual([[2], [0, 1], [3]]);
+    expect(spread(4, [worker('a', 5), worker('b', 2), worker('c', 9)])).toEqual([[1], [0, 3], [2]]);
     expect(spread(1, [worker('a', 5), worker('b', 2)])).toEqual([[], [0]]);
   });
 

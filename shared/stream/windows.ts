@@ -1,9 +1,10 @@
-import { messageOf } from '../../../shared/errors/lts-error.js';
-import { cron } from '../../../shared/schedule/cron.js';
-import { dailyWindow } from '../../../shared/schedule/daily-window.js';
-import type { Timetable } from '../../../shared/schedule/timetable.js';
-import { parseTimeOfDay } from '../../../shared/schedule/window-text.js';
-import { parseDuration } from '../../../shared/time/duration.js';
+import { messageOf } from '../errors/lts-error.js';
+import { cron } from '../schedule/cron.js';
+import { dailyWindow } from '../schedule/daily-window.js';
+import type { Timetable } from '../schedule/timetable.js';
+import { parseTimeOfDay } from '../schedule/window-text.js';
+import { parseDuration } from '../time/duration.js';
+import { hasNoTimes } from '../schedule/never.js';
 
 /** A daily time window, such as 22:00 to 06:00. */
 export interface DailyStreamWindow {
@@ -59,13 +60,14 @@ export function readWindows(windows: unknown, zone: string, problems: string[]):
     );
 }
 
-function readWindow(window: Partial<DailyStreamWindow & CronStreamWindow>, zone: string): ParsedWindow {
+/** Parses one window. Throws if it is invalid. */
+export function readWindow(window: Partial<DailyStreamWindow & CronStreamWindow>, zone: string): ParsedWindow {
   const { from, to, weekdays = [], cron: expression, lasts } = window;
   if (typeof expression === 'string') {
     const lastsMs = parseDuration(String(lasts)) ?? 0;
     if (lastsMs < secondMs) throw new Error(`lasts is ${String(lasts)}; give how long it is open, such as "8h"`);
     const times = cron({ expression, dialect: 'AUTO', zone, gap: 'DEFAULT', overlap: 'DEFAULT', spread: '' });
-    if (times.next(0) === undefined) throw new Error(`"${expression}" never comes`);
+    if (hasNoTimes(expression) || times.next(0) === undefined) throw new Error(`"${expression}" never comes`);
     return { times, lastsMs };
   }
   const [start, end] = [parseTimeOfDay(String(from)), parseTimeOfDay(String(to))];

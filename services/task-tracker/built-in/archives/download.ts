@@ -1,0 +1,57 @@
+import { createHash } from 'node:crypto';
+import { writeFile } from 'node:fs/promises';
+import { connectTo, redirectStatuses, sendRequest } from '../../../../shared/calls/http-request.js';
+import type { Routes } from '../../../../shared/calls/routes.js';
+import type { Clock } from '../../../../shared/time/clock.js';
+import { DoNotRetry } from '../../run/outcome.js';
+import { withTimeLimit } from '../call-time.js';
+import { RunFailed } from '../run-failed.js';
+
+export interface Download {
+  url: URL;
+  sha256: string;
+  file: string;
+  /** Called before bytes are written. Throws if there is no room for them. */
+  reserve: (bytes: number) => void;
+}
+
+const maxRedirects = 5;
+const connectTimeoutMs = 10_000;
+const downloadTimeoutMs = 600_000;
+
+/** Saves an archive as a file. Throws DoNotRetry if it has another hash. Messages leave out the query, which may be a secret. */
+export async function download(wanted: Download, routes: Routes, clock: Clock, signal: AbortSignal): Promise<void> {
+  await withTimeLimit({ clock, signal, limitMs: downloadTimeoutMs, what: 'fetching the archive' }, async (limited) => {
+    for (let [url, followed] = [wanted.url, 0]; followed <= maxRedirects; followed++) {
+      const limit = { clock, signal: limited, limitMs: connectTimeoutMs, what: `connecting to ${url.host}` };
+      const socket = await withTimeLimit(limit, (connecting) => connectTo(url, routes, connecting));
+      try {
+        const request = { url, method: 'GET', headers: { 'user-agent': 'lts' }, body: Buffer.alloc(0) };
+        const response = await sendRequest(request, socket, limited);
+        const {
+          statusCode: status = 0,
+          headers: { location },
+        } = response;
+        if (status === 200) return await writeFile(wanted.file, verified(response, wanted), { mode: 0o600 });
+        if (!redirectStatuses.has(status) || !location || !URL.canParse(location, url.href))
+          throw new RunFailed(`the archive ${url.origin}${url.pathname} cannot be fetched: status ${status}`);
+        url = new URL(location, url);
+        if (!/^https?:$/.test(url.protocol)) throw new DoNotRetry('a redirect of the archive leads to no web address');
+      } finally {
+        socket.destroy();
+      }
+    }
+    throw new DoNotRetry(`the archive is behind more than ${maxRedirects} redirects`);
+  });
+}
+
+async function* verified(body: AsyncIterable<Buffer>, { sha256, reserve }: Download): AsyncGenerator<Buffer> {
+  const hash = createHash('sha256');
+  for await (const bytes of body) {
+    reserve(bytes.length);
+    hash.update(bytes);
+    yield bytes;
+  }
+  const found = hash.digest('hex');
+  if (found !== sha256) throw new DoNotRetry(`the archive has the SHA-256 ${found}, not ${sha256}`);
+}

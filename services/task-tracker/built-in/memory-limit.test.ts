@@ -1,0 +1,38 @@
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { noSecrets } from '../../../shared/secrets/secrets-file.js';
+import { systemClock } from '../../../shared/time/clock.js';
+import { shells } from '../../../test/kit/run-script.js';
+import { contextOf } from '../../../test/kit/runner-context.js';
+import { systemPart } from '../../../test/kit/system-parts.js';
+import { scriptRunner } from './script-runner.js';
+
+const proc = systemPart('proc');
+const hold = (ms: number): string =>
+  `node -e 'console.log(process.pid); globalThis.kept = Buffer.alloc(80e6, 1); setTimeout(() => {}, ${ms})'`;
+
+async function run(text: string, memory: string, enforceMemory: boolean): Promise<unknown> {
+  const context = contextOf({ script: { program: 'sh', text }, placement: { resources: { memory } } });
+  return scriptRunner(shells, systemClock, noSecrets, { enforceMemory })(context);
+}
+
+it('stops all processes of a script that together pass its booked memory', async () => {
+  const failure = await run(`${hold(600_000)} & ${hold(600_000)}; true`, '140MiB', true).catch(String);
+  const [cause, ...pids] = String(failure).split('\n');
+  expect(cause).toContain('out of memory: the script has booked memory=140MiB');
+  const isAlive = (pid: string): boolean => {
+    try {
+      return readFileSync(`${proc}/${pid}/cmdline`).length > 0;
+    } catch {
+      return false;
+    }
+  };
+  expect(pids.slice(0, 2).map(isAlive)).toEqual([false, false]);
+});
+
+it.each([
+  ['140MiB', true],
+  ['1MiB', false],
+])('lets a script with %s end if enforcing is %s', async (memory, isEnforced) => {
+  expect(await run(`${hold(450)}; echo done`, memory, isEnforced)).toBe('done');
+});
