@@ -114,3 +114,11 @@ it('lets no bytes pass that read as another job after a retry has cut fields out
   expect(acceptedJobs.length).toBeGreaterThan(300);
   for (const bytes of acceptedJobs) expect(rest(asRepeated(bytes, { repeats: '', rerun: null }))).toEqual(rest(bytes));
 });
+
+it('a decoded job is encoded without the empty members that an older tracker would refuse', () => {
+  const job = { priority: 0, script: { program: 'sh' }, stream: { pause: 0 }, payload: Buffer.from('x') };
+  const bytes = encodeJob({ workflow: { steps: [{ name: 'a', job }] } });
+  const { workflow, max_debounce, ignore_on_exist } = decodeJob(bytes);
+  expect(workflow?.steps[0]?.job).toMatchObject(job);
+  expect(encodeJob({ workflow, max_debounce, ignore_on_exist })).toEqual(bytes);
+});

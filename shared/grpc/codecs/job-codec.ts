@@ -20,6 +20,8 @@ interface JobType {
   type: protobuf.Type;
   /** The fields that are messages. */
   messageFields: string[];
+  /** The fields from 50 on that no tracker ignores. They and their members are all that 0.22.0 may lack. */
+  growingFields: protobuf.Field[];
   /** A job with no field set. */
   blank: Job__Output;
 }
@@ -35,7 +37,13 @@ function jobType(): JobType {
   const messageFields = type.fieldsArray
     .filter(({ resolvedType }) => resolvedType instanceof Type)
     .map(({ name }) => name);
-  cachedJobType = { type, messageFields, blank: type.toObject(type.create(), allFieldOptions) as Job__Output };
+  const growingFields = type.fieldsArray.filter(({ id }) => id >= 50 && id < 1_000);
+  cachedJobType = {
+    type,
+    messageFields,
+    growingFields,
+    blank: type.toObject(type.create(), allFieldOptions) as Job__Output,
+  };
   return cachedJobType;
 }
 
@@ -51,8 +59,22 @@ export function encodeJob(job: Job): Buffer {
 
 /** Encodes a job with protobufjs, which knows every field. */
 export function encodeSlowly(job: Job): Buffer {
-  const { type } = jobType();
-  return type.encode(type.fromObject(job)).finish() as Buffer;
+  const { type, growingFields } = jobType();
+  const message = type.fromObject(job);
+  dropDefaults(message, growingFields);
+  return type.encode(message).finish() as Buffer;
+}
+
+/** Unsets the defaults that a decoded job has. An older tracker refuses a field that it does not know, even an empty one. */
+function dropDefaults(message: object, fields: readonly protobuf.Field[]): void {
+  const values = message as Record<string, unknown>;
+  for (const { name, resolvedType: type, partOf: optional, long } of fields) {
+    if (!Object.hasOwn(values, name)) continue;
+    const value = values[name];
+    if (type !== null && 'fieldsArray' in type)
+      for (const each of [value].flat()) dropDefaults(each as object, type.fieldsArray);
+    else if (!optional && !(long ? Number(value) : value)) values[name] = undefined;
+  }
 }
 
 /** Decodes a job. Throws on invalid bytes. */
