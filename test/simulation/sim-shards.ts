@@ -49,6 +49,10 @@ export async function runSharded(
     },
     calls,
   );
-  const outcome = await runShards({ parts, calls, signal, attempt } as unknown as ShardedContext, job, {});
+  const outcome = await runShards(
+    { parts, calls, signal, attempt, instanceId, fencingToken, job: { nodeGroup } } as unknown as ShardedContext,
+    job,
+    {},
+  );
   return (outcome as { outcome: string }).outcome === 'ATTEMPT_OUTCOME_SUCCESS';
 }
