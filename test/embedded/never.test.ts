@@ -33,13 +33,15 @@ it('a schedule with @never runs only as a follower or by hand, also after a resu
 it('two callers who have seen the same runs trigger one', async () => {
   const { lts, submit, effects } = await scene();
   await submit({ cron_expression: '@never', payload: 'debit' });
-  const [first, second] = [0, 1].map(() => ({
+  const orders = [0, 1].map(() => ({
     task_id: 't',
     node_group: 'g',
     instance_id: newId(lts.now.getTime()),
     unless_run_after: 1,
   }));
-  const calls = await Promise.allSettled([first, second, first].map((each) => lts.client.schedules.trigger(each!)));
+  const calls = await Promise.allSettled(
+    [...orders, ...orders.slice(0, 1)].map((each) => lts.client.schedules.trigger(each)),
+  );
   await lts.advance('1m');
   expect(calls).toMatchObject([
     { status: 'fulfilled' },
