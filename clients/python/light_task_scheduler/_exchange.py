@@ -20,7 +20,8 @@ _FALLBACK_SECONDS = 30.0
 class Exchange:
     def __init__(self, client: Client, node: Json) -> None:
         self._client, self._node = client, node
-        self._origin = {"host": socket.gethostname()[:128], "pid": os.getpid(), "version": VERSION, "process_id": new_id()}
+        self._origin = {"host": socket.gethostname()[:128], "pid": os.getpid(), "version": VERSION}
+        self._origin["process_id"] = new_id()
         self._fallback_until = 0.0
 
     def call(self, request: Json, timeout: float) -> Json:
