@@ -2,3 +2,8 @@
 export function isOlder(version: string, than: string): boolean {
   return version.localeCompare(than, 'en', { numeric: true }) < 0;
 }
+
+/** Returns the first release with a feature, for messages. The versions between releases were never published. */
+export function releaseWith(since: string): string {
+  return ['0.14.1', '0.22.0'].find((release) => !isOlder(release, since)) ?? since;
+}

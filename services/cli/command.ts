@@ -38,6 +38,8 @@ export interface ClientCommand {
   /** One-letter flags, by the key of their option. */
   short?: Readonly<Record<string, string>>;
   examples: readonly string[];
+  /** Whether its options are the fields of a job, which the help groups. */
+  definesJob?: boolean;
   /** Default of --timeout, if it differs from the general one. */
   timeout?: string;
   /** Exit codes besides those of every command (ok, failed, usage, refused, unavailable, timeout). */

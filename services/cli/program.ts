@@ -5,6 +5,9 @@ import { loadSettings } from '../../shared/config/load-settings.js';
 import { type AnySettings, defineSettings, type SettingFields, type Settings } from '../../shared/config/settings.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { systemClock } from '../../shared/time/clock.js';
+import { aliases, commandNamed } from './aliases.js';
+import { clientHeadings, commandHeadings, jobHeadings, serviceHeadings } from './help/headings.js';
+import { optionTexts, setHelp } from './help/layout.js';
 import type { ClientCommand } from './command.js';
 import { clientSettings } from './options/client-settings.js';
 import { exitCodes, type ExitName, exitOfError } from './exit-codes.js';
@@ -23,6 +26,12 @@ export interface ProgramDeps {
   services: readonly ServiceCommand[];
   storeCommands: readonly StoreCommand[];
 }
+
+const firstSteps = [
+  'lts standalone',
+  'lts job submit --task-id hello --group demo --type echo --wait',
+  'lts job submit --help',
+];
 
 /** Builds the program `lts` from the tables. Calls `end` when a command has ended, but not for running services. */
 export function createProgram(
@@ -46,8 +55,22 @@ export function createProgram(
   for (const row of clientCommands) addClientCommand(parentOf(program, row, nouns, parents), row, otherKeys, end);
   const store = program.command('store').description(nouns['store'] ?? '');
   for (const row of storeCommands) addStoreCommand(store, row, otherKeys, end);
-  program.addHelpText('after', () => `\nExit codes:\n${exitTable(Object.keys(exitCodes) as ExitName[])}`);
-  return program;
+  for (const [noun, parent] of parents)
+    setNounHelp(
+      parent,
+      clientCommands.filter(({ path }) => path[0] === noun),
+    );
+  setNounHelp(store, storeCommands);
+  for (const [alias, name] of aliases) program.commands.find((each) => each.name() === name)?.alias(alias);
+  return setHelp(program, {
+    examples: firstSteps,
+    headings: commandHeadings,
+    exits: Object.keys(exitCodes) as ExitName[],
+  });
+}
+
+function setNounHelp(noun: Command, verbs: readonly { examples: readonly string[] }[]): void {
+  setHelp(noun, { examples: verbs.slice(0, 4).flatMap(({ examples }) => examples.slice(0, 1)) });
 }
 
 function parentOf(
@@ -80,7 +103,8 @@ function addClientCommand(
   addOptions(subcommand, commonSettingsOf(row), { short: { output: '-o' } });
   const repeated = watchRepeats(subcommand);
   const ends: ExitName[] = ['ok', 'failed', 'usage', ...row.exits, 'refused', 'unavailable', 'timeout'];
-  subcommand.addHelpText('after', `${examplesText(row.examples)}\nExit codes:\n${exitTable(ends)}`);
+  const headings = row.definesJob ? jobHeadings : clientHeadings;
+  setHelp(subcommand, { examples: row.examples, headings, exits: ends });
   subcommand.action(async () => end(exitCodes[await runClient(row, subcommand, otherKeys, repeated)].code));
 }
 
@@ -111,10 +135,10 @@ function addOptions(
   { short = {}, switchValues = false }: OptionStyle = {},
 ): void {
   for (const setting of describeSettings(settings)) {
-    const value = !setting.isSwitch ? ` <${setting.word}>` : switchValues ? ` [${setting.word}]` : '';
+    const { word, description } = optionTexts(setting);
+    const value = !setting.isSwitch ? ` <${word}>` : switchValues ? ` [${word}]` : '';
     const flags = `${short[setting.key] === undefined ? '' : `${short[setting.key]}, `}${setting.flag}${value}`;
-    const hasDefault = setting.default !== undefined && setting.default !== '' && !setting.isSwitch;
-    const option = new Option(flags, `${setting.description}${hasDefault ? ` (default ${setting.default})` : ''}`);
+    const option = new Option(flags, description);
     if (setting.isList) option.argParser<string[]>((value, before) => [...(before ?? []), value]);
     subcommand.addOption(option);
     if (setting.isNegatable) subcommand.option(setting.flag.replace('--', '--no-'), `Turns ${setting.flag} off.`);
@@ -176,11 +200,8 @@ function addStoreCommand(
   const own = { fields: { ...row.options, ...outputSettings.fields }, checks: [] };
   addOptions(subcommand, own, { short: { output: '-o' } });
   addOptions(subcommand, storeSettings, { switchValues: true });
-  subcommand.addHelpText(
-    'after',
-    () =>
-      `${examplesText(row.examples)}\nExit codes:\n${exitTable(['ok', 'failed', 'usage', 'notFound', 'refused', 'unavailable', 'timeout'])}`,
-  );
+  const exits: ExitName[] = ['ok', 'failed', 'usage', 'notFound', 'refused', 'unavailable', 'timeout'];
+  setHelp(subcommand, { examples: row.examples, headings: serviceHeadings, exits });
   subcommand.action(async () => {
     const given = subcommand.opts<Record<string, unknown>>();
     const options = asUsage(() =>
@@ -212,10 +233,6 @@ async function exitOfWork(work: () => Promise<ExitName>): Promise<ExitName> {
   }
 }
 
-function examplesText(examples: readonly string[]): string {
-  return examples.length === 0 ? '' : `\nExamples:\n${examples.map((example) => `  ${example}\n`).join('')}`;
-}
-
 function asUsage<T>(load: () => T): T {
   try {
     return load();
@@ -228,11 +245,8 @@ function addService(program: Command, service: ServiceCommand, otherKeys: readon
   const subcommand = program.command(service.name).description(service.description);
   addServiceOptions(subcommand, service);
   const ends: ExitName[] = ['ok', 'failed', 'usage', 'software', 'config'];
-  subcommand.addHelpText(
-    'after',
-    () =>
-      `\nEvery option is also a variable LTS_… and a key of the file of --config.\n\nExit codes:\n${exitTable(ends)}`,
-  );
+  const note = 'Each option is also an environment variable, such as LTS_LOG_LEVEL, and a key in the file of --config.';
+  setHelp(subcommand, { examples: service.examples, headings: serviceHeadings, note, exits: ends });
   subcommand.action(async () => {
     const { config, ...flags } = subcommand.opts<{ config?: string }>();
     const { failStart, serve } = await import('./commands/service/serve.js');
@@ -262,25 +276,23 @@ function addConfig(
 ): void {
   const parent = program
     .command('config')
-    .description('Prints the settings in force and where each comes from. Secrets are masked.')
+    .description('Prints the effective settings and where each comes from. Secrets are masked.')
     .argument('[service]', `Service to show: ${services.map((service) => service.name).join(', ')}. Default: all.`)
     .option('--config <file>', 'YAML or JSON file with settings. Default: the file in LTS_CONFIG.')
-    .addOption(
-      new Option('-o, --output <value>', 'Format in which data is printed.')
-        .choices(['table', 'json'])
-        .default('table'),
-    );
+    .addOption(new Option('-o, --output <value>', 'Output format.').choices(['table', 'json']).default('table'));
+  setHelp(parent, { examples: ['lts config worker', 'lts config job-tracker --config lts.yaml'] });
   parent.action(async (name: string | undefined) => {
     const { config, output } = parent.opts<{ config?: string; output: 'table' | 'json' }>();
     const { showConfig } = await import('./commands/service/show-config.js');
     end(
       exitCodes[
-        showConfig(name, services, { flags: {}, file: config, otherKeys, allowMissing: true }, new Output(output))
+        showConfig(
+          name && commandNamed(name),
+          services,
+          { flags: {}, file: config, otherKeys, allowMissing: true },
+          new Output(output),
+        )
       ].code,
     );
   });
-}
-
-function exitTable(ends: readonly ExitName[]): string {
-  return ends.map((name) => `  ${String(exitCodes[name].code).padStart(3)}  ${exitCodes[name].meaning}\n`).join('');
 }

@@ -2,7 +2,7 @@ import { LtsError } from '../../shared/errors/lts-error.js';
 import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
 import type { Node__Output } from '../../shared/grpc/generated/lts/v1/Node.js';
 import { versionedFields } from '../../shared/job/job-tree.js';
-import { isOlder } from '../../shared/older-releases.js';
+import { isOlder, releaseWith } from '../../shared/older-releases.js';
 import type { Target } from './target.js';
 
 /** Last release whose trackers accept and ignore later fields if they own the group, so that the job does the wrong work. */
@@ -26,7 +26,7 @@ export async function requireTrackersFor(job: Job, target: Target, use: JobUse =
     if (older !== undefined)
       throw new LtsError(
         'OLDER_TRACKER',
-        `${name} needs all JobTrackers on version ${since} or newer; update ${older.node_id} (${older.version}), or stop it`,
+        `${name} needs all JobTrackers on version ${releaseWith(since)} or newer; update ${older.node_id} (${older.version}), or stop it`,
       );
   }
 }

@@ -5,6 +5,7 @@
  * was applied yet. So a replica first claims such a group with revision 0 and then looks for a higher revision, and it
  * lists the groups to empty only after it has applied its own. Of two replicas, at least one thus sees the other.
  */
+import { releaseWith } from '../older-releases.js';
 import { LtsError } from '../errors/lts-error.js';
 import type { AppliedGroup__Output } from '../grpc/generated/lts/v1/AppliedGroup.js';
 import type { ApplyDefinitionsResponse__Output } from '../grpc/generated/lts/v1/ApplyDefinitionsResponse.js';
@@ -84,7 +85,7 @@ function explainOlder(error: unknown): never {
   if (!(error instanceof LtsError) || error.reason !== 'UNSUPPORTED') throw error;
   throw new LtsError(
     'OLDER_TRACKER',
-    `definitions with an owner need all JobTrackers and gateways on version ${definitionsSince} or newer; update them`,
+    `definitions with an owner need all JobTrackers and gateways on version ${releaseWith(definitionsSince)} or newer; update them`,
     { cause: error },
   );
 }

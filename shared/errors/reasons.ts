@@ -92,7 +92,7 @@ export const reasons = {
   },
   ATTEMPT_OVER: {
     code: status.FAILED_PRECONDITION,
-    action: 'The attempt that saves has ended, and another one may run: stop it.',
+    action: 'This attempt has ended, and another one may be running. Stop the runner.',
   },
   ATTEMPT_FOREIGN: {
     code: status.FAILED_PRECONDITION,

@@ -1,3 +1,4 @@
+import { releaseWith } from '../older-releases.js';
 import { groupsOfEntry, type NamedKind } from '../catalog/kinds.js';
 import type { Job } from '../grpc/generated/lts/v1/Job.js';
 import { refuse, type Values } from '../job/field-checks.js';
@@ -63,7 +64,7 @@ export function requireLocal({ local }: { local: boolean }): void {
   if (local) return;
   throw new LtsError(
     'OLDER_TRACKER',
-    `a calendar of a namespace needs all JobTrackers and gateways on version ${localCalendarsSince} or newer; update them`,
+    `a calendar of a namespace needs all JobTrackers and gateways on version ${releaseWith(localCalendarsSince)} or newer; update them`,
   );
 }
 

@@ -17,10 +17,12 @@ const samples: Record<string, string> = {
   runners: './runners.mjs',
 };
 
-/** Returns the entries below a heading of a help text, without their continuation lines. */
-function entriesOf(help: string, heading: string): string[] {
-  const part = new RegExp(`^${heading}:\\n((?:[ ].*\\n)*)`, 'm').exec(help)?.[1] ?? '';
-  return part.split('\n').flatMap((line) => /^ {2}(\S.*?)(?: {2}|$)/.exec(line)?.[1] ?? []);
+/** Returns the options and commands of a help text. A placeholder gets the choices that its description lists. */
+function entriesOf(help: string): string[] {
+  const lists = help.replaceAll(/^(?:Examples|Arguments|Exit codes):\n(?: .*\n)*/gm, '').replaceAll(/\n {3,}/g, ' ');
+  return Array.from(lists.matchAll(/^ {2}(\S.*?)(?: {2}(.*))?$/gm), ([, term = '', text = '']) =>
+    term.replace('<choice>', `<${/One of: (.*)\.$/.exec(text)?.[1]?.replaceAll(', ', '|')}>`),
+  );
 }
 
 /** `-o, --output <table|json>` is -o, --output=, --output=table and --output=json. */
@@ -35,18 +37,24 @@ function namesOfOption(term: string): string[] {
 export async function commandFacts(lts: Release, path: readonly string[] = []): Promise<Facts> {
   const { out } = await lts.lts(...path, '--help');
   const name = ['lts', ...path].join(' ');
-  const usage = /^Usage: (.*)$/m.exec(out)?.[1]?.slice(name.length).trim().split(' ') ?? [];
+  const usage =
+    /^Usage: (.*)$/m
+      .exec(out)?.[1]
+      ?.split(' ')
+      .slice(path.length + 1) ?? [];
   const exits = [...(out.split('\nExit codes:\n')[1] ?? '').matchAll(/^ +(\d+) {2}/gm)].map(
     ([, code]) => `exit=${code}`,
   );
   const facts: Facts = {
     [name]: [
       ...usage.filter((word) => word !== '[options]' && word !== '[command]'),
-      ...entriesOf(out, 'Options').flatMap(namesOfOption),
+      ...entriesOf(out)
+        .filter((entry) => entry.startsWith('-'))
+        .flatMap(namesOfOption),
       ...exits,
     ],
   };
-  for (const word of entriesOf(out, 'Commands').map((entry) => entry.split(' ')[0] ?? ''))
+  for (const word of entriesOf(out).flatMap((entry) => /^\w[\w-]*/.exec(entry)?.[0] ?? []))
     if (word !== 'help') Object.assign(facts, await commandFacts(lts, [...path, word]));
   return facts;
 }

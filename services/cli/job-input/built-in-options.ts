@@ -10,7 +10,7 @@ export const builtInOptions = {
   program: {
     schema: text({ word: 'program' }),
     description:
-      'Program that the worker runs in place of a runner: a name such as bash, or an absolute path on the worker. Default with --script: by its first line or its ending.',
+      'Program that the worker runs in place of a runner: a name such as bash, or an absolute path on the worker. Default with --script: by its shebang line or its extension.',
   },
   script: {
     schema: path('file'),

@@ -6,14 +6,14 @@ import { group, taskId } from '../options/common-options.js';
 /** The --param option, for entries of ext_params. */
 export const param = {
   schema: list(verbatim({ pattern: /^[^=]+=/, form: 'name=value', word: 'name=value', max: 8_400 }), { commas: false }),
-  description: 'Entry of ext_params. Can be repeated.',
+  description: 'Named parameter for the runner (ext_params). Can be repeated.',
 };
 
 /** Options that give a schedule a calendar. */
 export const calendarOptions = {
   calendar: {
     schema: text({ max: 128, word: 'name' }),
-    description: 'Calendar whose closed times are left out. Needs --zone.',
+    description: 'Calendar with the holidays and other closed times to skip. Needs --zone.',
   },
   shift: {
     schema: choice(['next', 'previous']),
@@ -43,11 +43,13 @@ export const firingOptions = {
   },
   gap: {
     schema: choice(['skip', 'run-before', 'run-after']),
-    description: 'Handling of a time of --cron that the clock skips. Default: fires once a day, after the gap.',
+    description:
+      'Handling of a time of --cron that daylight saving time skips. Default: fires once a day, after the gap.',
   },
   overlap: {
     schema: choice(['first', 'second', 'both']),
-    description: 'Handling of a time of --cron that comes twice. Default: fires once a day, at the first one.',
+    description:
+      'Handling of a time of --cron that daylight saving time repeats. Default: fires once a day, at the first one.',
   },
   ...calendarOptions,
   dataPeriod: {
@@ -79,7 +81,7 @@ export const firingOptions = {
   misfire: {
     schema: choice(['skip', 'fire-once', 'fire-all']),
     description:
-      'Selects the scheduled times that run afterwards if no JobTracker could fire at them. Default: fire-once, only the newest.',
+      'Catch-up policy for scheduled times that were missed during an outage. Default: fire-once, only the newest.',
   },
   misfireThreshold: {
     schema: duration(),
@@ -96,7 +98,7 @@ export const firingOptions = {
   blocking: {
     schema: choice(['serial', 'discard-later', 'cover-early', 'concurrent']),
     description:
-      'Handling of a fire that finds a run still going. concurrent runs both at the same time and needs --rely false. Default: discard-later.',
+      'Overlap policy, for a scheduled time at which the previous run has not ended. concurrent runs both at the same time and needs --rely false. Default: discard-later.',
   },
   blockingLimit: {
     schema: int({ min: 0, max: 1_000 }),
@@ -140,20 +142,20 @@ export const placementOptions = {
   needs: {
     schema: resourceList,
     description:
-      'Amounts that the job needs on its node, such as gpu=1,memory=8GiB. Workers offer them with --resources.',
+      'Resources that the job needs on its node, such as gpu=1,memory=8GiB. Workers offer them with --resources.',
   },
   nodeOrder: {
     schema: choice(['first', 'last', 'turn', 'random', 'hash', 'least-used', 'longest-unused', 'least-loaded']),
-    description: 'Node that comes first among those that may run the job. Default: the next free one.',
+    description: 'Strategy that picks one of the nodes that may run the job. Default: the next free one.',
   },
   nodeKey: {
     schema: text({ word: 'key' }),
     description:
-      'Text that jobs have in common: --node-order hash runs them on the same node, other orders and --max-per-node count them together.',
+      'Routing key of related jobs: --node-order hash runs them on the same node, other orders and --max-per-node count them together.',
   },
   waitForNode: {
     schema: bool(),
-    description: 'Waits for the node that comes first while it is busy. Default: the job goes to the next one.',
+    description: 'Waits for the picked node while it is busy. Default: the job goes to the next one.',
   },
   maxPerNode: {
     schema: int({ min: 1, max: 10_000 }),
@@ -166,7 +168,7 @@ export const shardingOptions = {
   shards: {
     schema: list(verbatim({ word: 'shards', max: 8_200 })),
     description:
-      'Cuts the job into shards: their number, such as 8, their parameters, such as 0=Beijing,1=Shanghai, or auto for as many as there are workers.',
+      'Splits the job into shards: their number, such as 8, their parameters, such as 0=Beijing,1=Shanghai, or auto for as many as there are workers.',
   },
   disabledShards: {
     schema: list(int({ min: 0, max: 999 })),
@@ -221,11 +223,14 @@ const followerOptions = {
 
 /** The options of `lts job submit`. */
 export const submitOptions = {
-  taskId,
+  taskId: { ...taskId, description: 'Your name for the job. A duplicate is ignored while the job waits.' },
   group,
   title: { schema: verbatim({ max: 800 }), description: 'Display name in any language, up to 200 characters.' },
   description: { schema: verbatim({ max: 16_000 }), description: 'Plain text about the job, up to 4,000 characters.' },
-  type: { schema: text(), description: 'Runner within the TaskTracker. Default: the one named default.' },
+  type: {
+    schema: text(),
+    description: 'Job type, which selects the runner on the worker. Default: the runner named default.',
+  },
   payload: { schema: verbatim({ max: 1_048_576 }), description: 'Payload as text (content type text/plain).' },
   payloadFile: { schema: path('file'), description: 'File with the payload. Use - for standard input.' },
   json: {
@@ -244,7 +249,7 @@ export const submitOptions = {
   },
   maxRetryTimes: {
     schema: int({ min: 0, max: 1_000 }),
-    description: 'Maximum number of retries after LATER or EXCEPTION. Default: 0.',
+    description: 'Maximum number of retries after the runner throws or asks for one. Default: 0.',
   },
   retryDelay: {
     schema: list(duration()),
@@ -257,14 +262,14 @@ export const submitOptions = {
   retryJitter: {
     schema: decimal({ min: 0, max: 1 }),
     description:
-      'Share by which each delay may be shortened, so that retries are spread: 0.25 is up to a quarter. Default: 0.',
+      'Fraction by which each delay may be shortened, so that retries are spread: 0.25 is up to a quarter. Default: 0.',
   },
   needFeedback: { schema: bool(), description: 'Delivers the result to the --submit-group.' },
   submitGroup: { schema: text(), description: 'JobClient group that receives the result.' },
   replace: { schema: bool(), description: 'Replaces a waiting job of the same task and group.' },
   ignoreOnExist: {
     schema: bool(),
-    description: 'Ignores the job while any run of its task lives, even a running one.',
+    description: 'Ignores the job while its task has an unfinished run, even a running one.',
   },
   maxDebounce: {
     schema: duration(),
@@ -275,7 +280,7 @@ export const submitOptions = {
     default: false,
     description: 'Exits with 4 if a job was ignored because another job of its task already waits.',
   },
-  timeoutRun: { schema: duration(), description: 'Maximum duration of one attempt. Default: no limit.' },
+  timeoutRun: { schema: duration(), description: 'Timeout of each attempt. Default: no limit.' },
   startWithin: {
     schema: duration(),
     description: 'Time within which a due run must begin. Later it fails without running. Default: no limit.',
@@ -309,5 +314,5 @@ export const submitOptions = {
       'File with a batch of jobs: one JSON object per line, a JSON list, CSV with a header, or YAML with a list jobs. Fields have the snake_case names of lts.v1.Job; the payload is base64, or use payload_text or payload_json. Use - for standard input.',
   },
   wait: { schema: bool(), default: false, description: 'Waits until the jobs have ended.' },
-  waitTimeout: { schema: duration(), default: '10m', description: 'Maximum time that --wait waits.' },
+  waitTimeout: { schema: duration(), default: '10m', description: 'Timeout of --wait.' },
 } as const;

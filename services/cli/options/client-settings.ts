@@ -12,6 +12,6 @@ export const clientSettings = defineSettings({
     description: 'Folder with the certificates and the token of the caller, such as access/admin of `lts access init`.',
   },
   namespace: namespaceSetting,
-  timeout: { schema: duration({ min: 1 }), default: '10s', description: 'Maximum time for one call.' },
-  output: { schema: choice(outputForms), default: 'table', description: 'Format in which data is printed.' },
+  timeout: { schema: duration({ min: 1 }), default: '10s', description: 'Timeout of each call.' },
+  output: { schema: choice(outputForms), default: 'table', description: 'Output format.' },
 });

@@ -3,8 +3,11 @@ import { text } from '../../../shared/config/kinds.js';
 // Options that several commands share. The flag (--kebab-case) follows from the key. Options of a command are read only
 // from its command line, never from the environment or a file.
 
-export const taskId = { schema: text({ word: 'id' }), description: 'task_id of the job.' };
-export const group = { schema: text(), description: 'node_group of the job.' };
+export const taskId = {
+  schema: text({ word: 'id' }),
+  description: 'Name under which the job or schedule was submitted.',
+};
+export const group = { schema: text(), description: 'Group of workers (queue) that runs the job.' };
 
 /** Options that select a run or a schedule by task and group. */
 export const selectorOptions = { taskId, group };

@@ -110,7 +110,7 @@ export class Sessions {
     if (typeof name === 'string' && typeof password === 'string')
       return this.#open(context, loginPath, { name, password });
     if (typeof token === 'string' && /^[\w.-]+$/.test(token.trim())) return token.trim();
-    throw new LtsError('TOKEN_INVALID', 'this is not a token; it is the content of the file token');
+    throw new LtsError('TOKEN_INVALID', 'invalid token; paste the contents of the file named "token"');
   }
 
   /** Starts a session for this browser, and returns its token. */

@@ -5,7 +5,7 @@ import type { SubmitJobsResponse__Output } from '../../../shared/grpc/generated/
 import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { rejectedResult } from '../../../shared/grpc/submit-refusal.js';
 import { versionedFields } from '../../../shared/job/job-tree.js';
-import { isOlder } from '../../../shared/older-releases.js';
+import { isOlder, releaseWith } from '../../../shared/older-releases.js';
 import type { CallDeps } from '../discover/call-owner.js';
 import { isTransient, OwnerSearch, toCallError } from '../discover/owner-search.js';
 import { fieldsOf, type PendingJob } from './pending-job.js';
@@ -115,7 +115,7 @@ async function submitKnown(
   const refusals = jobs.map(({ instanceId }, at) => {
     const field = laterFields[at]?.find(({ since }) => isOlder(release, since));
     if (field === undefined) return undefined;
-    const message = `${field.name} needs all JobTrackers on version ${field.since} or newer; update ${address}, or stop it`;
+    const message = `${field.name} needs all JobTrackers on version ${releaseWith(field.since)} or newer; update ${address}, or stop it`;
     return rejectedResult(instanceId, { reason: 'OLDER_TRACKER', message });
   });
   const known = jobs.filter((_, at) => refusals[at] === undefined);

@@ -16,7 +16,7 @@ it.each<[string, Job, string[]]>([
 ])('%s with a secret goes to no worker or tracker that would drop it', (_what, job, tags) => {
   expect(placementOf(decoded(job))?.tags).toEqual(tags);
   expect(() => requireUpdated(decoded(job), [{ nodeId: 'old', version: '0.14.1' }])).toThrow(
-    'secrets needs all JobTrackers on version 0.16.0 or newer; update old (0.14.1)',
+    'secrets needs all JobTrackers on version 0.22.0 or newer; update old (0.14.1)',
   );
 });
 

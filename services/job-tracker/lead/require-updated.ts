@@ -5,7 +5,7 @@ import { needsNodeDialect } from '../../../shared/schedule/cron-dialect.js';
 import { hasNoTimes, neverSince } from '../../../shared/schedule/never.js';
 import { cronTimes } from '../../../shared/schedule/schedule-plan.js';
 import type { ClusterView } from './cluster-view.js';
-import { isOlder } from '../../../shared/older-releases.js';
+import { isOlder, releaseWith } from '../../../shared/older-releases.js';
 import { jobFieldRows } from '../../../shared/job/job-fields.js';
 import { taskIdForm } from '../../../shared/job/job-names.js';
 import { widerKeysSince } from '../../../shared/job/limit-fields.js';
@@ -48,6 +48,6 @@ export function requireVersion(feature: string, since: string, trackers: Cluster
   const names = unable.map(({ nodeId, version }) => `${nodeId} (${version})`).join(', ');
   throw new LtsError(
     'OLDER_TRACKER',
-    `${feature} needs all JobTrackers on version ${since} or newer; update ${names}, or stop them`,
+    `${feature} needs all JobTrackers on version ${releaseWith(since)} or newer; update ${names}, or stop them`,
   );
 }

@@ -76,7 +76,7 @@ describe('NodeDrain', () => {
     await settle();
     await expect(drain.undrain('w3')).rejects.toMatchObject({
       reason: 'NOT_FOUND',
-      message: expect.stringContaining('drained are w2'),
+      message: expect.stringContaining('drained nodes: w2'),
     });
   });
 });

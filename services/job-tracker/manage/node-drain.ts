@@ -54,7 +54,7 @@ export class NodeDrain {
       return undrained;
     throw new LtsError(
       'NOT_FOUND',
-      `${quoted(nodeId)} is not drained; drained are ${names(this.#drained.byUser.map((node) => node.nodeId))}`,
+      `${quoted(nodeId)} is not drained; drained nodes: ${names(this.#drained.byUser.map((node) => node.nodeId))}`,
     );
   }
 

@@ -41,7 +41,7 @@ export async function saveCheckpoint(deps: RunStateDeps, request: SaveCheckpoint
   if (!isCurrent)
     throw new LtsError(
       'ATTEMPT_OVER',
-      `the attempt that saves is not the current one of run ${id} in group ${nodeGroup}`,
+      `cannot save a checkpoint: the attempt is not the current one of run ${id} in group ${nodeGroup}`,
     );
   const execution = deps.groups.executions.get(id);
   if (execution?.fence !== fence) return;

@@ -47,7 +47,7 @@ export class Checkpoints {
   }
 
   /** Gives up all saves that are not stored yet, and refuses further ones. */
-  close(reason: Error = new LtsError('ATTEMPT_OVER', 'the attempt that saves has ended')): void {
+  close(reason: Error = new LtsError('ATTEMPT_OVER', 'cannot save a checkpoint: the attempt has ended')): void {
     this.#closed.abort(reason);
   }
 

@@ -26,7 +26,7 @@ export const ownRunners: Readonly<Record<string, Perform>> = {
   [builtInTypes.wait]: (context, { job }) =>
     (context as JobContext).calls.holdsWaits
       ? endWait(job.fields, context.signals)
-      : Outcome.failed('the JobTracker is older than 0.20.0 and has not waited; upgrade it'),
+      : Outcome.failed('the JobTracker is older than 0.22.0 and has not waited; upgrade it'),
 };
 
 /** Empty runners of an agent, the only worker that may have none. */

@@ -10,7 +10,8 @@ export const accessCommands: CommandSet = {
   commands: [
     command({
       path: ['access', 'init'],
-      description: 'Makes certificates and tokens for a cluster, with a folder for each kind of node. Calls no server.',
+      description:
+        'Creates certificates and tokens for a cluster, with a folder for each kind of node. Calls no server.',
       arguments: [],
       options: initAccessOptions,
       examples: ['lts access init --host scheduler.example.com'],
@@ -29,7 +30,7 @@ export const accessCommands: CommandSet = {
     }),
     command({
       path: ['token', 'create'],
-      description: 'Makes a token for an application or a user. Calls no server.',
+      description: 'Creates a token for an application or a user. Calls no server.',
       arguments: [],
       options: createTokenOptions,
       examples: ['lts token create --name billing --role submit --out access/billing'],

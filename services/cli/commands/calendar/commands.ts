@@ -2,7 +2,7 @@ import { command, type CommandSet } from '../../command.js';
 
 /** `lts calendar`, beside the commands that every kind of the catalog has. */
 export const calendarCommands: CommandSet = {
-  nouns: { calendar: 'Calendars of schedules: list, get, month, delete. lts apply makes and changes them.' },
+  nouns: { calendar: 'Working days and holidays for schedules: list, get, month, delete. Define them with lts apply.' },
   commands: [
     command({
       path: ['calendar', 'month'],

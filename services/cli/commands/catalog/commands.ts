@@ -1,12 +1,18 @@
 import { catalogKinds, type NamedKind } from '../../../../shared/catalog/kinds.js';
 import { type ClientCommand, command, type CommandSet } from '../../command.js';
 
+const purposes: Readonly<Record<string, string>> = {
+  channel: 'Destinations of alerts, such as mail, chat and webhooks',
+  silence: 'Periods in which matching problems send no alerts',
+  handler: 'Failure handlers, which run after a job has failed for good',
+};
+
 function commandsOf(kind: NamedKind): ClientCommand[] {
   const name = { name: 'name', required: true, description: `Name of the ${kind.name}.` };
-  const row = { options: {}, examples: [] };
   return [
     command({
-      ...row,
+      options: {},
+      examples: [`lts ${kind.name} list`],
       path: [kind.name, 'list'],
       description: `Lists the ${kind.plural}.`,
       arguments: [{ name: 'prefix', required: false, description: 'Only names that begin with this text.' }],
@@ -14,7 +20,8 @@ function commandsOf(kind: NamedKind): ClientCommand[] {
       handler: async () => (await import('./entries.js')).listEntries(kind),
     }),
     command({
-      ...row,
+      options: {},
+      examples: [`lts ${kind.name} get NAME`],
       path: [kind.name, 'get'],
       description: `Prints one of the ${kind.plural} as a file for lts apply.`,
       arguments: [name],
@@ -22,7 +29,8 @@ function commandsOf(kind: NamedKind): ClientCommand[] {
       handler: async () => (await import('./entries.js')).getEntry(kind),
     }),
     command({
-      ...row,
+      options: {},
+      examples: [`lts ${kind.name} delete NAME`],
       path: [kind.name, 'delete'],
       description: `Deletes one of the ${kind.plural}.`,
       arguments: [name],
@@ -37,7 +45,7 @@ export const catalogCommands: CommandSet = {
   nouns: Object.fromEntries(
     catalogKinds.map(({ name, plural }) => [
       name,
-      `The ${plural}: list, get, delete. lts apply makes and changes them.`,
+      `${purposes[name] ?? plural}: list, get, delete. Define them with lts apply.`,
     ]),
   ),
   commands: catalogKinds.flatMap(commandsOf),

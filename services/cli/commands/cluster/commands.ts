@@ -9,7 +9,7 @@ export const clusterCommands: CommandSet = {
       description: 'Shows the trackers, the owners of partitions, the registry and the store.',
       arguments: [],
       options: {},
-      examples: [],
+      examples: ['lts cluster'],
       exits: [],
       handler: async () => (await import('./show-cluster.js')).showCluster,
     }),

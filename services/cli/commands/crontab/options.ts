@@ -14,7 +14,7 @@ export const importCrontabOptions = {
     schema: bool(),
     default: false,
     description:
-      'Reads a user before each command, as /etc/crontab and the files of /etc/cron.d have. Set by itself for these.',
+      'Reads a user before each command, as /etc/crontab and the files of /etc/cron.d have. This is the default for those files.',
   },
   zone: {
     schema: text({ max: 64, word: 'zone' }),

@@ -12,7 +12,7 @@ export const applyOptions = {
     schema: bool(),
     default: false,
     description:
-      'Deletes schedules that no file has, in the groups that the files name, and likewise alert rules, silences and failure handlers if the files have any. Spares what has an owner. With --owner, deletes only what that owner has dropped, in all groups. Deletes nothing if an entry fails.',
+      'Deletes schedules that no file has, in the groups that the files name, and likewise alert rules, silences and failure handlers if the files have any. Keeps those that have an owner. With --owner, deletes only what that owner has dropped, in all groups. Deletes nothing if an entry fails.',
   },
   owner: {
     schema: text({ word: 'name', max: 128 }),

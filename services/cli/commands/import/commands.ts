@@ -28,7 +28,8 @@ function importCommand({ name, what, files, example, options = importJobsOptions
 /** `lts import`: commands that turn files of other programs into files for `lts apply`. */
 export const importCommands: CommandSet = {
   nouns: {
-    import: 'Work of other schedulers: xxl-job, quartz, elasticjob, lts, crontab. Holiday files: calendar.',
+    import:
+      'Converts the jobs of other schedulers: xxl-job, quartz, elasticjob, lts, crontab. Holiday files: calendar.',
   },
   commands: [
     importCommand({

@@ -32,13 +32,14 @@ export const importCalendarOptions = {
   weekend: { schema: list(text({ word: 'days' })), description: 'Weekdays that are closed too, such as SAT-SUN.' },
   match: {
     schema: text({ max: 4_096, word: 'regex' }),
-    description: 'Takes only the events whose title has this pattern, in any case. Default: all.',
+    description: 'Takes only the events whose title matches this pattern, ignoring case. Default: all.',
   },
   where: {
     schema: list(verbatim({ pattern: /^[^=]+=/, form: 'name=regex', word: 'name=regex', max: 4_096 }), {
       commas: false,
     }),
-    description: 'Takes only the events whose column or ICS property has this pattern, in any case. Can be repeated.',
+    description:
+      'Takes only the events whose column or ICS property matches this pattern, ignoring case. Can be repeated.',
   },
   column: {
     schema: list(
@@ -59,7 +60,7 @@ export const importCalendarOptions = {
   open: {
     schema: text({ max: 4_096, word: 'regex' }),
     default: '(?<![不无無免停非消][止用需必要须須再予补補行]*)(补班|補班|上班)|[(（]班[)）]',
-    description: 'Events whose title has this pattern are working days.',
+    description: 'Events whose title matches this pattern are working days.',
   },
   years: {
     schema: int({ min: 1, max: 100 }),

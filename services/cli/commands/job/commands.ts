@@ -17,6 +17,7 @@ export const jobCommands: CommandSet = {
   commands: [
     command({
       path: ['job', 'submit'],
+      definesJob: true,
       description: 'Submits a job or a schedule, or a batch from a file.',
       arguments: [],
       options: submitOptions,

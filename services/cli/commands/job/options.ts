@@ -13,7 +13,7 @@ export const listJobsOptions = {
   text: {
     schema: text({ max: 128 }),
     description:
-      'Only jobs whose task id, title, description, type or message contains this text, in any case. Faster with --from.',
+      'Only jobs whose task id, title, description, type or message contains this text, ignoring case. Faster with --from.',
   },
   payloads: { schema: bool(), default: false, description: 'Searches for --text in payloads and parameters, too.' },
   parent: { schema: text({ word: 'id' }), description: 'Only parts of the run with this instance id.' },
@@ -51,7 +51,7 @@ export const cancelOptions = {
 
 export const retryOptions = {
   taskId: { ...taskId, description: 'Only this task.' },
-  group: { ...group, description: 'node_group of the jobs. Not needed with an instance id.' },
+  group: { ...group, description: 'Group of the jobs. Not needed with an instance id.' },
   type: { schema: text({ max: 128 }), description: 'Only this type.' },
   state: {
     schema: list(choice(finalStates)),
@@ -82,27 +82,26 @@ export const retryOptions = {
   },
   fromStep: {
     schema: list(text({ max: 64, word: 'step' })),
-    description:
-      'Of a workflow, runs these steps again with all that come after them, and what failed. The results of the others stay.',
+    description: 'Reruns these steps of a workflow, all later ones and the failed ones. Other results are kept.',
   },
   succeededStep: {
     schema: list(text({ max: 64, word: 'step' })),
-    description: 'Of a workflow, marks these steps as succeeded, and goes on after them.',
+    description: 'Marks these steps of a workflow as succeeded, and continues after them.',
   },
   skipStep: {
     schema: list(text({ max: 64, word: 'step' })),
-    description: 'Of a workflow, leaves out these steps, and those that wait for their success.',
+    description: 'Skips these steps of a workflow, and those that need their success.',
   },
   dryRun: { schema: bool(), default: false, description: 'Shows which jobs would run again, and changes nothing.' },
   wait: { schema: bool(), default: false, description: 'Waits until the new run has ended. Only with an instance id.' },
-  waitTimeout: { schema: duration(), default: '10m', description: 'Maximum time that --wait waits.' },
+  waitTimeout: { schema: duration(), default: '10m', description: 'Timeout of --wait.' },
 } as const;
 
 export const logsOptions = {
   ...selectorOptions,
   attempt: { schema: int({ min: 1 }), description: 'Only this attempt.' },
   follow: { schema: bool(), default: false, description: 'Prints new lines until the job has ended.' },
-  last: { schema: int({ min: 1, max: 100_000 }), description: 'Begins with the last lines: this many.' },
+  last: { schema: int({ min: 1, max: 100_000 }), description: 'Number of lines to print from the end of the log.' },
 } as const;
 
 export const signalOptions = {

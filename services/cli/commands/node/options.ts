@@ -31,6 +31,6 @@ export const listOptions = {
   gone: {
     schema: bool(),
     description:
-      'Also lists the workers that went without a Goodbye, and the gateways that went with stored entries, within the last day. Default: in a table, but not in JSON or CSV.',
+      'Also lists the workers that vanished without a shutdown, and the gateways that stopped with stored entries, within the last day. Default: in a table, but not in JSON or CSV.',
   },
 } as const;

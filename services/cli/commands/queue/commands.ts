@@ -1,14 +1,14 @@
 import { command, type CommandSet } from '../../command.js';
 import { keyLimitOptions, keyListOptions, queueLimitOptions, queueOptions } from './options.js';
 
-const groupArgument = { name: 'group', required: true, description: 'node_group of the key.' };
+const groupArgument = { name: 'group', required: true, description: 'Group that has the key.' };
 const keyArguments = [groupArgument, { name: 'key', required: true, description: 'limit_key of its jobs.' }];
 
 /** `lts queue` and `lts key`: commands on the queues and limits of groups, and on their keys. */
 export const queueCommands: CommandSet = {
   nouns: {
-    queue: 'Queues of the groups: list, limit, pause, resume.',
-    key: 'Keys of the jobs of a group: list, limit, pause, resume.',
+    queue: 'Groups of workers and their queues: list, limit, pause, resume.',
+    key: 'Limit keys, such as customers or tenants: list, limit, pause, resume.',
   },
   commands: [
     command({
@@ -17,7 +17,7 @@ export const queueCommands: CommandSet = {
         'Shows for each group how many jobs wait, are ready and run, and how many results are not delivered yet.',
       arguments: [],
       options: queueOptions,
-      examples: [],
+      examples: ['lts group list'],
       exits: [],
       handler: async () => (await import('./list-queues.js')).listQueues,
     }),
@@ -64,7 +64,7 @@ export const queueCommands: CommandSet = {
     command({
       path: ['key', 'limit'],
       description:
-        'Sets own limits of a key; the value none returns to that of the group. Without options, shows the key.',
+        'Overrides the limits for one key; the value none restores the limit of the group. Without options, shows the key.',
       arguments: keyArguments,
       options: keyLimitOptions,
       examples: ['lts key limit demo acme --max-running 50', 'lts key limit demo acme --clear'],

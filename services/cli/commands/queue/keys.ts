@@ -50,7 +50,7 @@ async function changeKey(
   return 'ok';
 }
 
-/** Reads all keys of a group that have own limits or are paused. */
+/** Reads all keys of a group that have their own limits or are paused. */
 export async function keysWithLimits(target: Target, group: string, only = ''): Promise<Key__Output[]> {
   const all: Key__Output[] = [];
   let token = '';

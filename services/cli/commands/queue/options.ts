@@ -14,16 +14,16 @@ export const queueLimitOptions = {
   },
   maxRunning: {
     schema: orNone(int({ min: 0, max: maxRunningLimit })),
-    description: 'Maximum number of attempts at the same time, over all workers. 0 pauses the group.',
+    description: 'Concurrency limit across all workers. 0 pauses the group.',
   },
   startsPerSecond: {
     schema: orNone(decimal({ min: minRate, max: maxGroupRate })),
-    description: 'Maximum number of attempts that start per second, such as 0.5.',
+    description: 'Rate limit in attempts per second, such as 0.5.',
   },
-  keyMaxRunning: { schema: keyRunning, description: 'Maximum number of attempts at the same time for each key.' },
+  keyMaxRunning: { schema: keyRunning, description: 'Concurrency limit for each key.' },
   keyStartsPerSecond: {
     schema: keyRate,
-    description: 'Maximum number of attempts that start per second for each key.',
+    description: 'Rate limit in attempts per second for each key.',
   },
   evenStarts: {
     schema: negatable(),
@@ -33,13 +33,17 @@ export const queueLimitOptions = {
 } as const;
 
 export const keyLimitOptions = {
-  maxRunning: { schema: keyRunning, description: 'Maximum number of attempts at the same time.' },
-  startsPerSecond: { schema: keyRate, description: 'Maximum number of attempts that start per second.' },
+  maxRunning: { schema: keyRunning, description: 'Concurrency limit of the key.' },
+  startsPerSecond: { schema: keyRate, description: 'Rate limit in attempts per second.' },
   inOrder: { schema: negatable(), description: 'Runs the jobs one after the other.' },
-  clear: { schema: bool(), default: false, description: 'Removes all own limits first. A pause stays.' },
+  clear: { schema: bool(), default: false, description: 'Removes all overrides first. A pause stays.' },
 } as const;
 
 export const keyListOptions = {
   key: { schema: text({ max: 128 }), description: 'Only this key.' },
-  ownLimits: { schema: bool(), default: false, description: 'Lists all keys that have own limits or are paused.' },
+  ownLimits: {
+    schema: bool(),
+    default: false,
+    description: 'Lists all keys that have their own limits or are paused.',
+  },
 } as const;

@@ -35,6 +35,7 @@ export const scheduleCommands: CommandSet = {
     }),
     command({
       path: ['schedule', 'update'],
+      definesJob: true,
       description:
         'Changes the given options of a schedule and keeps the others. A suspended schedule stays suspended.',
       arguments: [],
@@ -76,7 +77,7 @@ export const scheduleCommands: CommandSet = {
     }),
     command({
       path: ['schedule', 'trigger'],
-      description: 'Makes one run of a schedule now, also if the schedule is suspended.',
+      description: 'Starts one run of a schedule now, even if the schedule is suspended.',
       arguments: [],
       options: triggerOptions,
       examples: [

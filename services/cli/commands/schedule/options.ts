@@ -8,7 +8,7 @@ export const listSchedulesOptions = {
   state: { schema: choice(['ACTIVE', 'SUSPENDED']), description: 'Only schedules in this state.' },
   text: {
     schema: text({ max: 128 }),
-    description: 'Only schedules whose task id, title, description, type or group contains this text, in any case.',
+    description: 'Only schedules whose task id, title, description, type or group contains this text, ignoring case.',
   },
   next: { schema: bool(), default: false, description: 'Only schedules that have a next time, the earliest first.' },
   overdue: {
@@ -89,7 +89,8 @@ export const updateOptions = {
   ...withoutDefaults(scheduleOptions),
   param: {
     ...param,
-    description: 'Entry of ext_params. Can be repeated. Replaces all entries that the schedule had.',
+    description:
+      'Named parameter for the runner (ext_params). Can be repeated. Replaces all parameters that the schedule had.',
   },
   env: {
     ...scheduleOptions.env,
@@ -144,7 +145,8 @@ export const triggerOptions = {
   ...selectorOptions,
   param: {
     ...param,
-    description: 'Entry of ext_params. Can be repeated. Replaces all entries of the job for this run.',
+    description:
+      'Named parameter for the runner (ext_params). Can be repeated. Replaces all parameters of the job for this run.',
   },
   payload: { schema: verbatim({ max: 1_048_576 }), description: 'Payload for this run, in place of that of the job.' },
   node: { schema: text({ word: 'id' }), description: 'The only worker that may run it. It must be connected.' },
@@ -154,7 +156,7 @@ export const triggerOptions = {
       'Scheduled time for which the run stands, such as a missed one: 2026-12-31T23:00:00Z, or milliseconds since 1970. Cannot be in the future. Default: now.',
   },
   wait: { schema: bool(), default: false, description: 'Waits until the run has ended.' },
-  waitTimeout: { schema: duration(), default: '10m', description: 'Maximum time that --wait waits.' },
+  waitTimeout: { schema: duration(), default: '10m', description: 'Timeout of --wait.' },
 } as const;
 
 export const backfillOptions = {
@@ -167,7 +169,7 @@ export const backfillOptions = {
     default: 1,
     description: 'Maximum number of these runs at the same time, if the schedule lets its runs overlap.',
   },
-  again: { schema: bool(), default: false, description: 'Also runs times again that have succeeded.' },
+  again: { schema: bool(), default: false, description: 'Also repeats the times that have succeeded.' },
   dryRun: { schema: bool(), default: false, description: 'Shows which times would run, and changes nothing.' },
 } as const;
 

@@ -11,6 +11,7 @@ export const serviceCommands: readonly ServiceCommand[] = [
   service({
     name: 'standalone',
     description: 'Runs everything in this process: JobTracker, gateway, console and a worker with sample runners.',
+    examples: ['lts standalone --sample', 'lts standalone --group mail --runners ./runners.mjs'],
     settings: standaloneSettings,
     hasAllServices: true,
     load: async () => async (config, deps) =>
@@ -22,18 +23,24 @@ export const serviceCommands: readonly ServiceCommand[] = [
     name: 'job-client',
     description:
       'Runs the gateway, which accepts jobs from applications in any language and stores those that no tracker accepts.',
+    examples: ['lts gateway --trackers 127.0.0.1:7401'],
     settings: jobClientSettings,
     load: async () => (await import('../../../job-client/app.js')).startJobClient,
   }),
   service({
     name: 'job-tracker',
     description: 'Runs the scheduler, which accepts and stores jobs and hands them to workers.',
+    examples: [
+      'lts job-tracker --data-dir ./data',
+      'lts job-tracker --store postgres --postgres-url postgres://lts@localhost/lts --registry postgres',
+    ],
     settings: jobTrackerSettings,
     load: async () => (await import('../../../job-tracker/app.js')).startJobTracker,
   }),
   service({
     name: 'task-tracker',
     description: 'Runs a worker for the jobs of one group, with the runners of a module.',
+    examples: ['lts worker --group mail --runners ./runners.mjs --work-threads 20'],
     settings: taskTrackerSettings,
     verb: 'works as',
     load: async () => (await import('../../../task-tracker/app.js')).startTaskTracker,
@@ -41,19 +48,22 @@ export const serviceCommands: readonly ServiceCommand[] = [
   service({
     name: 'agent',
     description: 'Runs scripts, calls and workflows for one group, or coordinates the workflows of many.',
+    examples: ['lts agent --group ops --allow-programs bash', "lts agent --coordinate 'etl-*'"],
     settings: agentSettings,
     verb: 'works as',
     load: async () => (await import('../../../task-tracker/app.js')).startAgent,
   }),
   service({
     name: 'xxl-bridge',
-    description: 'Takes the place of the admin for executors of XXL-JOB, each of which becomes a worker of its app.',
+    description: 'Replaces the XXL-JOB admin. Each executor becomes a worker of its app.',
+    examples: ['lts xxl-bridge --token-file ./xxl-token --allow-targets 10.0.0.0/8'],
     settings: xxlBridgeSettings,
     load: async () => (await import('../../../xxl-bridge/app.js')).startXxlBridge,
   }),
   service({
     name: 'console',
     description: 'Runs the console, the web pages that show and change what happens in a cluster.',
+    examples: ['lts console --target 127.0.0.1:7400'],
     settings: consoleSettings,
     load: async () => (await import('../../../console/app.js')).startConsole,
   }),

@@ -24,6 +24,7 @@ export type StartService<Config> = (config: Config, deps: { log: Logger }) => Pr
 export interface ServiceCommand {
   name: string;
   description: string;
+  examples: readonly string[];
   settings: AnySettings;
   /** The words between name and address in the line that reports the start. */
   verb: string;
@@ -37,15 +38,17 @@ export interface ServiceCommand {
 export function service<F extends SettingFields>(row: {
   name: string;
   description: string;
+  examples: readonly string[];
   settings: Settings<F>;
   verb?: string;
   hasAllServices?: boolean;
   load: () => Promise<StartService<ValuesOf<F>>>;
 }): ServiceCommand {
-  const { name, description, settings, verb = 'serves on', hasAllServices = false, load } = row;
+  const { name, description, examples, settings, verb = 'serves on', hasAllServices = false, load } = row;
   return {
     name,
     description,
+    examples,
     settings,
     verb,
     hasAllServices,

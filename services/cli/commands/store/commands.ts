@@ -25,7 +25,7 @@ export const storeCommands: readonly StoreCommand[] = [
     name: 'migrate',
     description: 'Runs all migrations, also those that remove what an older tracker needs.',
     options: {},
-    examples: [],
+    examples: ['lts store migrate --data-dir ./data'],
     handler: async () => (await import('./store.js')).runMigrate,
   }),
   storeCommand({

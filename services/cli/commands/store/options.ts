@@ -5,7 +5,7 @@ import { processSettings } from '../../options/process-settings.js';
 
 /** The --output option of all store commands. */
 export const outputSettings = defineSettings({
-  output: { schema: choice(['table', 'json']), default: 'table', description: 'Format in which data is printed.' },
+  output: { schema: choice(['table', 'json']), default: 'table', description: 'Output format.' },
 });
 
 const { cluster, zookeeper, zookeeperTls, store, dataDir, postgresUrl, postgresPooled, requireSyncReplica, lockWait } =

@@ -1,0 +1,50 @@
+/* The headings of help texts in their order, with the commands or the keys of options below each. */
+import { builtInOptions } from '../job-input/built-in-options.js';
+import { firingOptions, placementOptions, shardingOptions } from '../job-input/submit-options.js';
+
+/** The last match takes precedence, so the first heading can have all the rest. */
+export type Headings = Readonly<Record<string, RegExp>>;
+
+const oneOf = (...patterns: string[]): RegExp => new RegExp(`^(?:${patterns.join('|')})$`);
+
+export const commandHeadings: Headings = {
+  Services: oneOf('standalone|job-client|job-tracker|task-tracker|agent|xxl-bridge|console|config'),
+  Jobs: oneOf('job|workflow|step|queue|key|failure|type|handler'),
+  'Schedules and files': oneOf('schedule|calendar|apply|export|import'),
+  Alerts: oneOf('problem|alert|channel|silence'),
+  Cluster: oneOf('cluster|node|store|failstore|feedback'),
+  Access: oneOf('access|token|user|login|audit'),
+};
+
+const connection = { 'Connection and output': oneOf('target|access|namespace|timeout|output|help') };
+
+export const clientHeadings: Headings = { Options: /./, ...connection };
+
+export const jobHeadings: Headings = {
+  Job: /./,
+  Duplicates: oneOf('replace|ignoreOnExist|maxDebounce|failOnDuplicate|instanceId'),
+  'Retries and timeouts': oneOf('maxRetryTimes|retry.*|timeoutRun|startWithin|onWorkerLoss|maxLost'),
+  Result: oneOf('wait|waitTimeout|needFeedback|submitGroup'),
+  Schedule: oneOf(...Object.keys(firingOptions), 'follow.*'),
+  Placement: oneOf(...Object.keys(placementOptions)),
+  'Shards and streams': oneOf(...Object.keys(shardingOptions), 'stream.*'),
+  'Scripts and calls': oneOf(...Object.keys(builtInOptions), '(?:un)?set(?:Env|Header)'),
+  ...connection,
+};
+
+export const serviceHeadings: Headings = {
+  Options: /./,
+  Network: oneOf('.*[lL]isten|.*[aA]dvertise|target|trackers|basePath|allowedHosts|trustedProxies|reflection'),
+  Cluster: oneOf('cluster|registry|zookeeper.*|sessionTimeout|partitions'),
+  Storage: oneOf(
+    'store|dataDir|disk.*|postgres.*|requireSyncReplica|acceptOff|.*[rR]etention.*|lockWait|failStoreSize',
+  ),
+  'Limits and timeouts': oneOf(
+    'backlogLimit|maxParts|readyInMemory|caller.*',
+    'grace|stopWait|answerWait|maxBlocked|pingInterval|submitTimeout',
+  ),
+  'Scripts and calls': oneOf('allow[A-Z].*|connections|archiveCacheSize|enforceMemory'),
+  'Workflows of other workers': oneOf('coordinate|maxCoordinated|crossGroupSteps|cut'),
+  Security: oneOf('access|acceptPlainText|requireCertificate|insecure|secrets|tokenFile'),
+  Monitoring: oneOf('logLevel|metrics.*|probeListen|stallAfter|consoleUrl|channel.*'),
+};
