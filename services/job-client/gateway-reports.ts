@@ -28,7 +28,7 @@ export class GatewayReports {
   }
 
   get #facts(): ReportGatewayRequest {
-    return { ...this.#identity, stored: this.#deps.outbox?.store.counts.entries ?? 0 };
+    return { ...this.#identity, stored: this.#deps.unsentJobs?.store.counts.entries ?? 0 };
   }
 
   /** Reports now, regularly, and at each new map of the cluster. */

@@ -1,19 +1,19 @@
 import type { FailStore } from '../../shared/failstore/fail-store.js';
 import { Scrape } from '../../shared/metrics/scrape.js';
 import type { ClientDeps } from './wire-client.js';
-import { failStoreProblems } from './outbox/old-entries.js';
+import { failStoreProblems } from './unsent/old-entries.js';
 
 /** Returns the metrics of a gateway or a client in the text format of Prometheus. */
 export function clientMetrics({
   submitter,
-  outbox,
+  unsentJobs,
   clock,
   relays,
-}: Pick<ClientDeps, 'relays' | 'submitter' | 'outbox' | 'clock'>): string {
+}: Pick<ClientDeps, 'relays' | 'submitter' | 'unsentJobs' | 'clock'>): string {
   const scrape = new Scrape();
   for (const [outcome, count] of submitter.outcomes)
     scrape.add('lts_client_submits_total', [outcome.replace('SUBMIT_OUTCOME_', '').toLowerCase()], count);
-  if (outbox !== undefined) addFailStore(scrape, outbox.store, clock.now());
+  if (unsentJobs !== undefined) addFailStore(scrape, unsentJobs.store, clock.now());
   const states = relays.states();
   for (const { waiting, refused, isFailing } of states) {
     scrape.add('lts_outbox_rows', ['waiting'], waiting);

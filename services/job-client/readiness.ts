@@ -11,7 +11,7 @@ const pollIntervalMs = 5_000;
  * room. Jobs that a tracker refuses for a full disk do not go to the FailStore.
  */
 export function watchReadiness(deps: ClientDeps, failStoreBytes: number, onChange: (isReady: boolean) => void): Timer {
-  const { router, clock, outbox } = deps;
+  const { router, clock, unsentJobs } = deps;
   let last: boolean | undefined;
   let isDiskLow = false;
   let askedAt = -Infinity;
@@ -26,7 +26,9 @@ export function watchReadiness(deps: ClientDeps, failStoreBytes: number, onChang
   };
   const check = (): void => {
     if (router.connected && clock.monotonic() - askedAt >= pollIntervalMs) void ask();
-    const isReady = router.connected ? !isDiskLow : (outbox?.store.counts.bytes ?? Infinity) < failStoreBytes * 0.98;
+    const isReady = router.connected
+      ? !isDiskLow
+      : (unsentJobs?.store.counts.bytes ?? Infinity) < failStoreBytes * 0.98;
     if (isReady !== last) onChange(isReady);
     last = isReady;
     timer = clock.after(checkIntervalMs, check, { unref: true });

@@ -12,9 +12,9 @@ import { Cutoff } from './discover/cutoff.js';
 import { OldTrackers } from './discover/old-trackers.js';
 import type { Router } from './discover/router.js';
 import { TrackerClients } from './discover/tracker-clients.js';
-import { Drain } from './outbox/drain.js';
-import { orderKeyOfEntry } from './outbox/entries.js';
-import { Outbox } from './outbox/outbox.js';
+import { Drain } from './unsent/drain.js';
+import { orderKeyOfEntry } from './unsent/entries.js';
+import { UnsentJobs } from './unsent/unsent-jobs.js';
 import { Canceller } from './submit/canceller.js';
 import { Submitter } from './submit/submitter.js';
 import { Relays } from './transactional/relays.js';
@@ -45,7 +45,7 @@ export interface WireClientOptions {
 export interface ClientDeps extends CallDeps {
   submitter: Submitter;
   canceller: Canceller;
-  outbox: Outbox | undefined;
+  unsentJobs: UnsentJobs | undefined;
   relays: Relays;
   /** Makes the drain start a pass soon. */
   wakeDrain(): void;
@@ -71,18 +71,18 @@ export function wireClient(options: WireClientOptions): ClientDeps {
   const deps: CallDeps = { router, clients, clock, cutoff, oldTrackers, warn };
   const store = openStore(options);
   const wakeDrain = (): void => drain?.wake();
-  const outbox = store === undefined ? undefined : new Outbox(store, log, clock, () => drain?.stored());
-  const drain = outbox === undefined ? undefined : new Drain(deps, outbox, log, Math.max(timeoutMs, 1_000));
+  const unsentJobs = store === undefined ? undefined : new UnsentJobs(store, log, clock, () => drain?.stored());
+  const drain = unsentJobs === undefined ? undefined : new Drain(deps, unsentJobs, log, Math.max(timeoutMs, 1_000));
   const takingOver = store === undefined ? undefined : keepTakingOver(store, clock, wakeDrain);
-  const submitter = new Submitter(deps, { timeoutMs, maxJobs, maxBytes, outbox });
+  const submitter = new Submitter(deps, { timeoutMs, maxJobs, maxBytes, unsentJobs });
   const relays = new Relays({ ...deps, namespace: options.namespace, log, timeoutMs, outcomes: submitter.outcomes });
   const subscription = router.onChange(wakeDrain);
   return {
     ...deps,
     namespace: options.namespace,
     submitter,
-    canceller: new Canceller(deps, outbox, timeoutMs),
-    outbox,
+    canceller: new Canceller(deps, unsentJobs, timeoutMs),
+    unsentJobs,
     relays,
     wakeDrain,
     finishSending: async (limitMs) => {

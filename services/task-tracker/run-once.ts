@@ -14,7 +14,7 @@ import type { JobInput } from '../../shared/job/new-job.js';
 import { plainJson } from '../../shared/text/plain-json.js';
 import { systemClock, type Timer } from '../../shared/time/clock.js';
 import { OwnerCalls, type OwnerRequest } from './parts/owner-calls.js';
-import { Outbox } from './report/outbox.js';
+import { ReportBuffer } from './report/report-buffer.js';
 import { DecodedJob } from './run/decoded-job.js';
 import { startHooks } from './run/hooks.js';
 import { runJob } from './run/run-job.js';
@@ -71,7 +71,7 @@ export async function runOnce(runners: Runners, job: JobInput, options: RunOnceO
   const table = makeRunnerTable(runners, onThisThread);
   const calls = new RecordedCalls(run, options.partResults ?? []);
   const reports = new Reports(run);
-  const outbox = new Outbox((message) => reports.take(message), systemClock);
+  const reportBuffer = new ReportBuffer((message) => reports.take(message), systemClock);
   const stopErrors: unknown[] = [];
   const stop = await startHooks(runners, (error) => stopErrors.push(error));
   const cancel = (): void => run.abort('cancelled');
@@ -80,10 +80,10 @@ export async function runOnce(runners: Runners, job: JobInput, options: RunOnceO
   const mastership = () => ({ master: true, nodeId: 'run-once', token: 1 });
   await new Promise<unknown>((onEnd) => {
     reports.giveUp = () => onEnd(undefined);
-    inCleanContext(runJob, run, { runners: table, outbox, clock: systemClock, mastership, calls, onEnd });
+    inCleanContext(runJob, run, { runners: table, reportBuffer, clock: systemClock, mastership, calls, onEnd });
   });
   options.signal?.removeEventListener('abort', cancel);
-  outbox.flush();
+  reportBuffer.flush();
   reports.timeLimit?.cancel();
   await stop();
   if (stopErrors.length > 0) throw stopErrors[0];

@@ -15,7 +15,7 @@ import { announcedTags } from './announced-tags.js';
 import { OwnerCalls } from './parts/owner-calls.js';
 import { builtInRunners } from './built-in/built-in-runners.js';
 import { readConnections } from '../../shared/calls/connections.js';
-import { Outbox } from './report/outbox.js';
+import { ReportBuffer } from './report/report-buffer.js';
 import { loadRunners, loadTracing, runnersUrl } from './run/load-runners.js';
 import { startHooks } from './run/hooks.js';
 import { RunnerPool } from './run/runner-pool.js';
@@ -154,8 +154,8 @@ export class TaskTracker {
     const tags = announcedTags(settings.tags, secrets);
     const url = typeof given === 'string' || given instanceof URL ? runnersUrl(given) : undefined;
     const clock = this.#clock;
-    const outbox = new Outbox((message) => this.#thread?.post(message), clock);
-    const shared = { outbox, clock, mastership: (): Mastership => this.#mastership, namespace };
+    const reportBuffer = new ReportBuffer((message) => this.#thread?.post(message), clock);
+    const shared = { reportBuffer, clock, mastership: (): Mastership => this.#mastership, namespace };
     const runners = url === undefined ? (given as Runners) : await loadRunners(url);
     // The time of a test does not reach other threads.
     const threads =

@@ -134,7 +134,7 @@ export class SimClient {
     );
   }
 
-  /** Sends jobs again with the same ids until they are answered, like the outbox. */
+  /** Sends jobs again with the same ids until they are answered, like the FailStore. */
   #sendLater(unsent: readonly PendingJob[]): void {
     this.#sending++;
     const jobs = unsent.flatMap(

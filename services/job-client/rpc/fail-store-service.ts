@@ -4,7 +4,7 @@ import type { FailStore } from '../../../shared/failstore/fail-store.js';
 import type { FailStoreEntry } from '../../../shared/grpc/generated/lts/v1/FailStoreEntry.js';
 import type { Handlers } from '../../../shared/grpc/handlers.js';
 import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
-import { instanceOf, splitKey } from '../outbox/entries.js';
+import { instanceOf, splitKey } from '../unsent/entries.js';
 
 /** Maximum entries per page, and ids per call. */
 const maxEntries = 1_000;

@@ -13,7 +13,7 @@ import { mergeNodes, mergeQueues } from './merge-status.js';
 import { passedMetadata } from './passed-metadata.js';
 import type { FailStore } from '../../../shared/failstore/fail-store.js';
 import type { GatewayReports } from '../gateway-reports.js';
-import { cutOffProblem, failStoreProblems } from '../outbox/old-entries.js';
+import { cutOffProblem, failStoreProblems } from '../unsent/old-entries.js';
 
 /*
  * Calls that the gateway passes on as bytes, by the routes of the table of RPCs. Requests are only read for where they
@@ -39,7 +39,7 @@ export const merges: { [Name in MethodName]?: Merge<ResponseOf<Name>> } = {
 };
 
 export interface ForwardDeps extends CallDeps {
-  outbox?: { store: FailStore } | undefined;
+  unsentJobs?: { store: FailStore } | undefined;
   reports: Pick<GatewayReports, 'node'>;
 }
 
@@ -74,15 +74,15 @@ export function addForwarded(server: Server, handlers: Handlers, deps: ForwardDe
 }
 
 /** Adds the problems of this gateway. If it keeps jobs and reaches no tracker, it lists that in place of an error. */
-async function withOwnProblems({ outbox, clock }: ForwardDeps, answer: Promise<Buffer>): Promise<Buffer> {
+async function withOwnProblems({ unsentJobs, clock }: ForwardDeps, answer: Promise<Buffer>): Promise<Buffer> {
   const { responseSerialize } = methodNamed('AlertService/ListProblems');
   const ofCluster = await answer.catch((error: unknown) => {
     const { reason, message } = toLtsError(error);
-    if (reason !== 'NO_TRACKER' || !outbox?.store.counts.entries) throw error;
-    return responseSerialize({ problems: [cutOffProblem(outbox.store, message)] });
+    if (reason !== 'NO_TRACKER' || !unsentJobs?.store.counts.entries) throw error;
+    return responseSerialize({ problems: [cutOffProblem(unsentJobs.store, message)] });
   });
   // Appending a message to another joins their lists.
-  return Buffer.concat([ofCluster, responseSerialize({ problems: failStoreProblems(outbox?.store, clock.now()) })]);
+  return Buffer.concat([ofCluster, responseSerialize({ problems: failStoreProblems(unsentJobs?.store, clock.now()) })]);
 }
 
 /**

@@ -67,10 +67,10 @@ export function serve(
   const ends = new EndStreams(atOwners(new EndWaiter(deps)), deps.clock, log);
   ends.addTo(server, handlers);
   addForwarded(server, handlers, deps, accepting);
-  if (deps.outbox !== undefined)
+  if (deps.unsentJobs !== undefined)
     server.addService(
       contract.FailStoreService.service,
-      failStoreService(handlers, deps.outbox.store, () => deps.wakeDrain()),
+      failStoreService(handlers, deps.unsentJobs.store, () => deps.wakeDrain()),
     );
   const workers = new RelayedWorkers({ router: deps.router, clock: deps.clock, access: config.access, log });
   workers.addTo(server, handlers, accepting);

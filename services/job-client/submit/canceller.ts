@@ -4,18 +4,18 @@ import type { CancelJobRequest } from '../../../shared/grpc/generated/lts/v1/Can
 import type { CancelJobResponse__Output } from '../../../shared/grpc/generated/lts/v1/CancelJobResponse.js';
 import { isId } from '../../../shared/ids.js';
 import { callOwner, type CallDeps } from '../discover/call-owner.js';
-import type { Outbox } from '../outbox/outbox.js';
+import type { UnsentJobs } from '../unsent/unsent-jobs.js';
 import { groupForm, taskIdForm } from '../../../shared/job/job-names.js';
 
-/** Cancels jobs at the owner, or queues the cancel behind the job's entries in the outbox. */
+/** Cancels jobs at the owner, or queues the cancel behind the job's entries in the FailStore. */
 export class Canceller {
   readonly #deps: CallDeps;
-  readonly #outbox: Outbox | undefined;
+  readonly #unsentJobs: UnsentJobs | undefined;
   readonly #timeoutMs: number;
 
-  constructor(deps: CallDeps, outbox: Outbox | undefined, timeoutMs: number) {
+  constructor(deps: CallDeps, unsentJobs: UnsentJobs | undefined, timeoutMs: number) {
     this.#deps = deps;
-    this.#outbox = outbox;
+    this.#unsentJobs = unsentJobs;
     this.#timeoutMs = timeoutMs;
   }
 
@@ -25,7 +25,7 @@ export class Canceller {
    */
   async cancel(request: CancelJobRequest, metadata?: Metadata): Promise<CancelJobResponse__Output> {
     check(request);
-    const stored = this.#outbox?.addCancel(request);
+    const stored = this.#unsentJobs?.addCancel(request);
     if (stored === undefined) return callOwner(this.#deps, 'JobService/CancelJob', request, this.#timeoutMs, metadata);
     await stored;
     const ids = request.instance_id ? [request.instance_id] : [];

@@ -2,7 +2,7 @@ import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { rejectedResult } from '../../../shared/grpc/submit-refusal.js';
 import type { CallDeps } from '../discover/call-owner.js';
-import type { Outbox } from '../outbox/outbox.js';
+import type { UnsentJobs } from '../unsent/unsent-jobs.js';
 import { Batcher } from './batcher.js';
 import { KeyLanes } from './key-lanes.js';
 import type { PendingJob, ResultSink } from './pending-job.js';
@@ -16,7 +16,7 @@ export interface SubmitterSettings {
   maxJobs: number;
   maxBytes: number;
   /** Store for jobs that could not be sent. Without it they are refused. */
-  outbox: Outbox | undefined;
+  unsentJobs: UnsentJobs | undefined;
 }
 
 /** Limits of one call. The contract allows 1,000 jobs or 4 MiB. */
@@ -28,8 +28,8 @@ const windowMs = 2;
 const finalOutcomes = ['ACCEPTED', 'DUPLICATE_IGNORED', 'REPLACED', 'STORED_LOCALLY', 'REJECTED'];
 
 /**
- * Routes each job: into the outbox if its key is held there, otherwise into the batch for its owner. Jobs that no
- * tracker accepts in time also go to the outbox.
+ * Routes each job: into the FailStore if its key is held there, otherwise into the batch for its owner. Jobs that no
+ * tracker accepts in time also go to the FailStore.
  */
 export class Submitter {
   /** Numbers of the results that callers have got, by outcome. */
@@ -70,15 +70,15 @@ export class Submitter {
 
   /** Submits a job. Its sink always gets an answer. */
   submit(job: PendingJob): void {
-    const { outbox } = this.#settings;
+    const { unsentJobs } = this.#settings;
     try {
       // A job behind unanswered ones of its order key is not stored before them.
-      if (!job.noFailStore && outbox?.holds(job.nodeGroup, job.taskId, job.orderKey) && !this.#lanes.has(job))
-        return outbox.add(job);
+      if (!job.noFailStore && unsentJobs?.holds(job.nodeGroup, job.taskId, job.orderKey) && !this.#lanes.has(job))
+        return unsentJobs.add(job);
     } catch (error) {
       return job.sink.settle(job.index, rejected(job, toLtsError(error)));
     }
-    if (outbox !== undefined) this.#lanes.join(job);
+    if (unsentJobs !== undefined) this.#lanes.join(job);
     this.#jobs++;
     this.#bytes += job.bytes.length;
     this.#batcherOf(job).add(job);
@@ -87,7 +87,7 @@ export class Submitter {
   /** Resolves when all submitted jobs have their answers. */
   async whenIdle(): Promise<void> {
     while (this.#jobs > 0) await Promise.all([...this.#batchers.values()].map((batcher) => batcher.whenIdle()));
-    this.#settings.outbox?.flush();
+    this.#settings.unsentJobs?.flush();
   }
 
   #batcherOf(job: PendingJob): Batcher {
@@ -107,27 +107,27 @@ export class Submitter {
     return batcher;
   }
 
-  /** Stores the jobs of each order key of which the outbox holds a job, and returns the others. */
+  /** Stores the jobs of each order key of which the FailStore holds a job, and returns the others. */
   #storeHeld(jobs: PendingJob[]): PendingJob[] {
-    const { outbox } = this.#settings;
+    const { unsentJobs } = this.#settings;
     const held = new Set<string | undefined>();
     for (const { nodeGroup, taskId, orderKey } of jobs)
-      if (orderKey !== undefined && outbox?.holds(nodeGroup, taskId, orderKey)) held.add(orderKey);
+      if (orderKey !== undefined && unsentJobs?.holds(nodeGroup, taskId, orderKey)) held.add(orderKey);
     if (held.size === 0) return jobs;
     const isHeld = (job: PendingJob): boolean => held.has(job.orderKey) && !job.noFailStore;
-    for (const job of jobs) if (isHeld(job)) outbox?.add(job);
+    for (const job of jobs) if (isHeld(job)) unsentJobs?.add(job);
     return jobs.filter((job) => !isHeld(job));
   }
 
   async #send(batch: PendingJob[]): Promise<void> {
     const hasKeys = !this.#lanes.isEmpty;
     const jobs = hasKeys ? this.#lanes.begin(batch) : batch;
-    const { outbox, timeoutMs } = this.#settings;
+    const { unsentJobs, timeoutMs } = this.#settings;
     try {
       const unsent = await sendBatch(this.#deps, hasKeys ? this.#storeHeld(jobs) : jobs, timeoutMs);
       for (const job of unsent.jobs) {
-        if (outbox === undefined || job.noFailStore) job.sink.settle(job.index, rejected(job, unsent.why));
-        else outbox.addUnsent(job);
+        if (unsentJobs === undefined || job.noFailStore) job.sink.settle(job.index, rejected(job, unsent.why));
+        else unsentJobs.addUnsent(job);
       }
     } catch (error) {
       for (const job of jobs) job.sink.settle(job.index, rejectedResult(job.instanceId, toLtsError(error), true));

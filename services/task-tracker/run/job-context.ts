@@ -8,7 +8,7 @@ import type { Clock } from '../../../shared/time/clock.js';
 import type { TraceContext } from '../../../shared/trace/trace-context.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 import { RunParts } from '../parts/run-parts.js';
-import type { Outbox } from '../report/outbox.js';
+import type { ReportBuffer } from '../report/report-buffer.js';
 import { Checkpoints } from './checkpoints.js';
 import { guardedInputs } from './guarded-inputs.js';
 import type { Run } from './run.js';
@@ -19,7 +19,7 @@ import { milliseconds } from '../../../shared/job/field-checks.js';
 const maxProgressBytes = 1_024;
 
 export interface JobContextDeps {
-  outbox: Outbox;
+  reportBuffer: ReportBuffer;
   clock: Clock;
   mastership: () => Mastership;
   namespace?: string | undefined;
@@ -204,13 +204,13 @@ export class JobContext implements RunnerContext {
 
   /** The parts of the run, for the worker's own runners. */
   get parts(): RunParts {
-    const { calls, outbox } = this.#deps;
+    const { calls, reportBuffer } = this.#deps;
     if (calls === undefined)
       throw new LtsError('UNSUPPORTED', 'a runner with thread: true cannot add parts; leave thread out');
     const run = this.#run;
     const { handle, instanceId, fencingToken, state, hasParts = false } = run.facts;
     const { nodeGroup, taskId, isPart, repeats } = run.job;
-    const onWaiting = (): void => outbox.waits(handle);
+    const onWaiting = (): void => reportBuffer.waits(handle);
     const { root, signal, log } = this;
     return (run.parts ??= new RunParts(
       {
@@ -227,7 +227,7 @@ export class JobContext implements RunnerContext {
         trace: run.trace,
         signal,
         onWaiting,
-        onFirstAdd: () => outbox.addsParts(handle),
+        onFirstAdd: () => reportBuffer.addsParts(handle),
         warn: (text) => log.warn(text),
       },
       calls,
@@ -245,7 +245,7 @@ export class JobContext implements RunnerContext {
     return (fraction, text = '') => {
       if (this.#run.endedAt !== 0) return;
       const progress = Number.isFinite(fraction) ? Math.min(Math.max(fraction, 0), 1) : 0;
-      this.#deps.outbox.progress({
+      this.#deps.reportBuffer.progress({
         handle: this.#run.facts.handle,
         progress,
         text: capText(String(text), maxProgressBytes).text,

@@ -5,7 +5,7 @@ import type { Tracer } from '../../../shared/trace/open-telemetry.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 import { resumeEarlier } from '../parts/resume-earlier.js';
 import { runShards } from '../shards/run-shards.js';
-import type { Outbox } from '../report/outbox.js';
+import type { ReportBuffer } from '../report/report-buffer.js';
 import { JobContext } from './job-context.js';
 import { keepEnding, keptEnding } from './kept-ending.js';
 import { completed, isPromiseLike } from './lazy-result.js';
@@ -18,7 +18,7 @@ import { hasSleep, noteReturned, sleepUse, untilClaimed } from './sleep-use.js';
 
 export interface RunJobDeps {
   runners: RunnerTable;
-  outbox: Outbox;
+  reportBuffer: ReportBuffer;
   clock: Clock;
   mastership: () => Mastership;
   namespace?: string | undefined;
@@ -108,11 +108,11 @@ function warnOfTruncated({ job }: Run, context: JobContext): void {
 }
 
 /** Starts the timeout in the stream thread, so that it also bounds a run that blocks this thread. */
-function startTimeout(run: Run, { outbox }: RunJobDeps): void {
+function startTimeout(run: Run, { reportBuffer }: RunJobDeps): void {
   const limitMs = run.job.executionTimeoutMs;
   // The timeout applies to each shard, not to the whole job.
   run.hasTimeout = limitMs > 0 && run.job.toShard === undefined;
-  if (run.hasTimeout) outbox.begun({ handle: run.facts.handle, startedAt: run.startedAt, limitMs });
+  if (run.hasTimeout) reportBuffer.begun({ handle: run.facts.handle, startedAt: run.startedAt, limitMs });
 }
 
 function performLater(run: Run, returned: PromiseLike<unknown>, deps: RunJobDeps): void {
@@ -185,11 +185,11 @@ function report(run: Run, deps: RunJobDeps): void {
   });
 }
 
-function reportNow(run: Run, { clock, outbox, onEnd }: RunJobDeps): void {
+function reportNow(run: Run, { clock, reportBuffer, onEnd }: RunJobDeps): void {
   run.endedAt = clock.now();
   if (clock.test !== undefined && run.retryDelayMs !== undefined) run.retryAt = run.endedAt + run.retryDelayMs;
   run.log?.close();
   endAttemptSpan(run);
-  outbox.ended(run);
+  reportBuffer.ended(run);
   onEnd(run);
 }

@@ -1,7 +1,7 @@
 import type { LogLevel__Output } from '../../../shared/grpc/generated/lts/v1/LogLevel.js';
 import { capText } from '../../../shared/text/cap-text.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import type { Outbox } from '../report/outbox.js';
+import type { ReportBuffer } from '../report/report-buffer.js';
 import type { RunLine } from '../session/messages.js';
 import type { RunnerLog } from './runner.js';
 import { messageOfError } from './error-text.js';
@@ -21,7 +21,7 @@ export class RunLog implements RunnerLog {
   readonly warn = this.#writer('LOG_LEVEL_WARN');
   readonly error = this.#writer('LOG_LEVEL_ERROR');
   readonly #handle: number;
-  readonly #deps: { outbox: Outbox; clock: Clock };
+  readonly #deps: { reportBuffer: ReportBuffer; clock: Clock };
   #lines = 0;
   #characters = 0;
   /** The newest lines. Undefined until the first ones are used up. */
@@ -30,7 +30,7 @@ export class RunLog implements RunnerLog {
   #leftOut = 0;
   #isClosed = false;
 
-  constructor(handle: number, deps: { outbox: Outbox; clock: Clock }) {
+  constructor(handle: number, deps: { reportBuffer: ReportBuffer; clock: Clock }) {
     this.#handle = handle;
     this.#deps = deps;
   }
@@ -42,7 +42,7 @@ export class RunLog implements RunnerLog {
     const last = this.#last ?? [];
     if (this.#leftOut > 0)
       this.#mark(`${this.#leftOut} ${this.#leftOut === 1 ? 'line was' : 'lines were'} dropped here`, last[0]?.at);
-    for (const line of last) this.#deps.outbox.line(line);
+    for (const line of last) this.#deps.reportBuffer.line(line);
   }
 
   #writer(level: LogLevel__Output): (first: unknown, second?: unknown) => void {
@@ -56,7 +56,7 @@ export class RunLog implements RunnerLog {
   #write(line: RunLine): void {
     if (this.#last === undefined) {
       this.#characters += line.text.length;
-      if (++this.#lines <= firstLines && this.#characters <= firstCharacters) return this.#deps.outbox.line(line);
+      if (++this.#lines <= firstLines && this.#characters <= firstCharacters) return this.#deps.reportBuffer.line(line);
       this.#last = [];
       this.#mark(
         `a run may write ${firstLines} lines and ${firstCharacters / 1024} KiB; the last ${lastLines} follow when it has ended`,
@@ -71,7 +71,7 @@ export class RunLog implements RunnerLog {
   }
 
   #mark(text: string, at: number = this.#deps.clock.now()): void {
-    this.#deps.outbox.line({ handle: this.#handle, at, level: 'LOG_LEVEL_WARN', text, truncated: true });
+    this.#deps.reportBuffer.line({ handle: this.#handle, at, level: 'LOG_LEVEL_WARN', text, truncated: true });
   }
 }
 

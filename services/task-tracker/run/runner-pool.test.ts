@@ -3,7 +3,7 @@ import { silentLogger } from '../../../shared/log/logger.js';
 import { systemClock as clock } from '../../../shared/time/clock.js';
 import { eventually } from '../../../test/kit/eventually.js';
 import { OwnerCalls } from '../parts/owner-calls.js';
-import { Outbox } from '../report/outbox.js';
+import { ReportBuffer } from '../report/report-buffer.js';
 import { type TaskBatch, TaskBatchWriter } from '../session/task-batch.js';
 import { TaskClaims } from '../session/task-claims.js';
 import type { RawTask } from '../session/work-session.js';
@@ -21,7 +21,7 @@ it('begins every task in its order when more arrive between two of them', async 
   const arriving = [batchOf(3, 4)];
   const pool: RunnerPool = new RunnerPool({
     runners: makeRunnerTable(({ instanceId }) => void begun.push(instanceId), undefined),
-    outbox: new Outbox(() => undefined, clock),
+    reportBuffer: new ReportBuffer(() => undefined, clock),
     claims: new TaskClaims(),
     calls: new OwnerCalls('', clock, undefined),
     mastership: () => ({ master: false, nodeId: '', token: 0 }),
@@ -42,7 +42,7 @@ it('reports an async runner that has kept the thread before it begins the next',
   };
   const pool = new RunnerPool({
     runners: makeRunnerTable(runner, undefined),
-    outbox: new Outbox(({ kind }) => void events.push(kind), clock),
+    reportBuffer: new ReportBuffer(({ kind }) => void events.push(kind), clock),
     claims: new TaskClaims(),
     calls: new OwnerCalls('', clock, undefined),
     mastership: () => ({ master: false, nodeId: '', token: 0 }),

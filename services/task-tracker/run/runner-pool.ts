@@ -5,7 +5,7 @@ import type { Clock } from '../../../shared/time/clock.js';
 import { withDeadline } from '../../../shared/time/deadline.js';
 import type { Tracer } from '../../../shared/trace/open-telemetry.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
-import type { Outbox } from '../report/outbox.js';
+import type { ReportBuffer } from '../report/report-buffer.js';
 import type { AbortReason } from '../session/messages.js';
 import { readTasks, type TaskBatch } from '../session/task-batch.js';
 import type { TaskClaims } from '../session/task-claims.js';
@@ -22,7 +22,7 @@ const maxBurstMs = 5;
 
 export interface RunnerPoolDeps {
   runners: RunnerTable;
-  outbox: Outbox;
+  reportBuffer: ReportBuffer;
   claims: TaskClaims;
   clock: Clock;
   mastership: () => Mastership;
@@ -49,8 +49,17 @@ export class RunnerPool {
 
   constructor(deps: RunnerPoolDeps) {
     this.#deps = deps;
-    const { runners, outbox, clock, mastership, namespace, calls, tracer } = deps;
-    this.#runDeps = { runners, outbox, clock, mastership, namespace, calls, tracer, onEnd: (run) => this.#end(run) };
+    const { runners, reportBuffer, clock, mastership, namespace, calls, tracer } = deps;
+    this.#runDeps = {
+      runners,
+      reportBuffer,
+      clock,
+      mastership,
+      namespace,
+      calls,
+      tracer,
+      onEnd: (run) => this.#end(run),
+    };
   }
 
   #end(run: Run): void {

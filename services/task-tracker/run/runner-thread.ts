@@ -3,7 +3,7 @@ import { inCleanContext } from '../../../shared/clean-context.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { Tracer } from '../../../shared/trace/open-telemetry.js';
-import { Outbox } from '../report/outbox.js';
+import { ReportBuffer } from '../report/report-buffer.js';
 import { startHooks } from './hooks.js';
 import { loadRunners, loadTracing } from './load-runners.js';
 import { runJob } from './run-job.js';
@@ -13,7 +13,7 @@ import type { RunnerThreadSettings, ToRunnerThread } from './thread-messages.js'
 
 /** Entry point of a runner's own thread. Runs one task at a time, as the main thread would. */
 function serve(port: NonNullable<typeof parentPort>, runners: RunnerTable, tracer: Tracer | undefined): void {
-  const outbox = new Outbox((message) => port.postMessage(message), systemClock);
+  const reportBuffer = new ReportBuffer((message) => port.postMessage(message), systemClock);
   let current: Run | undefined;
   port.on('message', (message: ToRunnerThread) => {
     if (message.kind === 'abort') return current?.abort(message.why);
@@ -23,7 +23,7 @@ function serve(port: NonNullable<typeof parentPort>, runners: RunnerTable, trace
     const { mastership } = message;
     const deps = {
       runners,
-      outbox,
+      reportBuffer,
       clock: systemClock,
       mastership: () => mastership,
       namespace,

@@ -2,7 +2,7 @@ import type { Mastership } from '../../../shared/master/master-lease.js';
 import type { AbortReason } from '../session/messages.js';
 import type { TaskFacts } from './run.js';
 
-/** Messages to a runner's own thread. It answers through the Outbox. */
+/** Messages to a runner's own thread. It answers through the ReportBuffer. */
 export type ToRunnerThread =
   | { kind: 'run'; type: string; facts: TaskFacts; job: Uint8Array; mastership: Mastership }
   | { kind: 'abort'; why: AbortReason }

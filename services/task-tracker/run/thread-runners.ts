@@ -5,7 +5,7 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Mastership } from '../../../shared/master/master-lease.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 import { readEnded } from '../report/ended-batch.js';
-import type { Outbox } from '../report/outbox.js';
+import type { ReportBuffer } from '../report/report-buffer.js';
 import type { ToStream } from '../session/messages.js';
 import { isBundled } from '../../../shared/on-demand.cjs';
 import { withDeadline } from '../../../shared/time/deadline.js';
@@ -20,7 +20,7 @@ const stopTimeoutMs = 2_000;
 export interface ThreadRunnersDeps {
   /** URL of the module that exports the runners. */
   url: string;
-  outbox: Outbox;
+  reportBuffer: ReportBuffer;
   clock: Clock;
   mastership: () => Mastership;
   namespace?: string | undefined;
@@ -169,9 +169,9 @@ class RunnerThread {
   #take(message: ToStream): void {
     const waiting = this.#waiting;
     if (message.kind !== 'report' || waiting === undefined) return;
-    const { outbox } = this.#deps;
-    for (const line of message.lines ?? []) outbox.line(line);
-    for (const progress of message.progress ?? []) outbox.progress(progress);
+    const { reportBuffer } = this.#deps;
+    for (const line of message.lines ?? []) reportBuffer.line(line);
+    for (const progress of message.progress ?? []) reportBuffer.progress(progress);
     if (message.ended === undefined) return;
     readEnded(message.ended, (_handle, _startedAt, _endedAt, details) => waiting.run.settle(details));
     waiting.resolve();

@@ -52,7 +52,7 @@ export class PoisonSearch {
     for (const id of postponed?.keys() ?? []) postponed?.set(id, 0);
   }
 
-  /** Forgets all groups, because the outbox is empty. */
+  /** Forgets all groups, because the FailStore is empty. */
   clear(): void {
     this.#quotas.clear();
   }

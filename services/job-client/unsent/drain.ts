@@ -11,7 +11,7 @@ import { isTransient } from '../discover/owner-search.js';
 import type { PendingJob } from '../submit/pending-job.js';
 import { sendBatch } from '../submit/send-batch.js';
 import { orderKeyOfEntry, splitKey } from './entries.js';
-import type { Outbox } from './outbox.js';
+import type { UnsentJobs } from './unsent-jobs.js';
 import { Pass } from './pass.js';
 import { sendCancel } from './send-cancel.js';
 import { PoisonSearch } from './poison-search.js';
@@ -38,13 +38,13 @@ interface SendOutcome {
 }
 
 /**
- * Empties the outbox in passes, in order of arrival. A pass tries the entries that existed at its start, so held
+ * Empties the FailStore in passes, in order of arrival. A pass tries the entries that existed at its start, so held
  * entries get their next try however many arrive meanwhile. Each entry has its own outcome: accepted → removed;
  * refused permanently → dead; otherwise it waits for the next pass (pass.ts). Passes without progress back off.
  */
 export class Drain {
   readonly #deps: CallDeps;
-  readonly #outbox: Outbox;
+  readonly #unsentJobs: UnsentJobs;
   readonly #log: Logger;
   readonly #clock: Clock;
   readonly #timeoutMs: number;
@@ -58,9 +58,9 @@ export class Drain {
   #woken = false;
   #closed = false;
 
-  constructor(deps: CallDeps, outbox: Outbox, log: Logger, timeoutMs: number) {
+  constructor(deps: CallDeps, unsentJobs: UnsentJobs, log: Logger, timeoutMs: number) {
     this.#deps = deps;
-    this.#outbox = outbox;
+    this.#unsentJobs = unsentJobs;
     this.#log = log;
     this.#clock = deps.clock;
     this.#timeoutMs = timeoutMs;
@@ -83,7 +83,7 @@ export class Drain {
 
   /** Sends without backoff until nothing is pending, nothing has gone for a while, or the calls are cut off. */
   async sendRest(): Promise<void> {
-    const { store } = this.#outbox;
+    const { store } = this.#unsentJobs;
     const pending = (): number => store.counts.entries - store.counts.dead;
     this.#poison.clear();
     let progressAt = this.#clock.monotonic();
@@ -121,11 +121,11 @@ export class Drain {
     let delayMs: number;
     try {
       const sent = await this.#pass();
-      const { entries, dead } = this.#outbox.store.counts;
+      const { entries, dead } = this.#unsentJobs.store.counts;
       this.#idlePasses = sent > 0 || entries === dead ? 0 : this.#idlePasses + 1;
       delayMs = entries === dead ? idlePollMs : sent > 0 ? 0 : backoffMs(this.#idlePasses, firstPauseMs, 10_000);
       if (entries === dead) {
-        this.#outbox.releaseAll();
+        this.#unsentJobs.releaseAll();
         this.#poison.clear();
       }
       if (entries === dead && sent > 0) this.#log.info('failstore.drained', { dead });
@@ -139,9 +139,9 @@ export class Drain {
   async #pass(): Promise<number> {
     const pass = new Pass();
     let after = 0;
-    const { entries: all, dead } = this.#outbox.store.counts;
+    const { entries: all, dead } = this.#unsentJobs.store.counts;
     for (let left = all - dead; left > 0 && !this.#closed && !this.#deps.cutoff?.isOver;) {
-      const entries = this.#outbox.store.pending(after, maxBatchEntries, maxBatchBytes);
+      const entries = this.#unsentJobs.store.pending(after, maxBatchEntries, maxBatchBytes);
       const last = entries.at(-1);
       if (last === undefined) break;
       after = last.seq;
@@ -238,7 +238,7 @@ export class Drain {
     for (const { entry, kind, error } of outcomes) {
       const { nodeGroup } = splitKey(entry.key);
       const isAnswered = kind !== 'unanswered' && kind !== 'unreached';
-      if (isAnswered) this.#outbox.release(nodeGroup);
+      if (isAnswered) this.#unsentJobs.release(nodeGroup);
       else pass.holdGroup(nodeGroup);
       if (kind === 'taken' || kind === 'refused') this.#faults.delete(entry.id);
       if (kind === 'taken') taken.push(entry.id);
@@ -259,8 +259,8 @@ export class Drain {
           why: error,
         });
     }
-    if (taken.length > 0) this.#outbox.store.remove(taken);
-    if (tries.length > 0) this.#outbox.store.recordTries(tries);
+    if (taken.length > 0) this.#unsentJobs.store.remove(taken);
+    if (tries.length > 0) this.#unsentJobs.store.recordTries(tries);
     pass.sent += taken.length + tries.filter((one) => one.dead).length;
   }
 

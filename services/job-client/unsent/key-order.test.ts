@@ -81,8 +81,8 @@ function drainUntil(client: ClientDeps, check: () => unknown): Promise<unknown> 
 }
 
 const tasksOf = (key: string, count: number): string[] => Array.from({ length: count }, (_, at) => `${key}.${at}`);
-const triesOf = ({ outbox }: ClientDeps): number =>
-  outbox?.store.list({ limit: 100 }).reduce((sum, { tries }) => sum + tries, 0) ?? 0;
+const triesOf = ({ unsentJobs }: ClientDeps): number =>
+  unsentJobs?.store.list({ limit: 100 }).reduce((sum, { tries }) => sum + tries, 0) ?? 0;
 
 it('holds nothing against entries whose calls reached nobody', async () => {
   const client = open();
@@ -96,11 +96,11 @@ it('holds nothing against entries whose calls reached nobody', async () => {
 it('does not count the tries of an outage as faults', async () => {
   const client = open();
   await submit(client, 'a.1');
-  const id = client.outbox?.store.pending(0, 1)[0]?.id ?? '';
-  for (let n = 0; n < 20; n++) client.outbox?.store.recordTry(id, 'no tracker', false);
+  const id = client.unsentJobs?.store.pending(0, 1)[0]?.id ?? '';
+  for (let n = 0; n < 20; n++) client.unsentJobs?.store.recordTry(id, 'no tracker', false);
   tracker.onCall = () => (tracker.calls.length === 1 ? void refusals.set('a.1', 'INTERNAL') : refusals.clear());
   await tracker.start(port);
-  await drainUntil(client, () => client.outbox?.store.pending(0, 1).length === 0);
+  await drainUntil(client, () => client.unsentJobs?.store.pending(0, 1).length === 0);
   expect([...accepted]).toEqual(['a.1']);
 });
 
@@ -165,7 +165,7 @@ it('sorts the entries of a dead neighbour in among its own', async () => {
   await eventually(() => Date.now() > storedBy);
   await submit(heir, 'a.3');
   await dead.close();
-  while (heir.outbox?.store.takeOver().more);
+  while (heir.unsentJobs?.store.takeOver().more);
   await submit(heir, 'a.4');
   await tracker.start(port);
   await drainUntil(heir, () => accepted.size === 4);

@@ -41,7 +41,7 @@ interface BufferedEntry {
 }
 
 /** Stores entries, several in one transaction, and knows which keys and groups are held. */
-export class Outbox {
+export class UnsentJobs {
   readonly store: FailStore;
   readonly #log: Logger;
   readonly #clock: Clock;

@@ -6,7 +6,7 @@ import { fieldsOf, keyOf, orderKeyOf, type PendingJob } from '../submit/pending-
 /** Kind of an entry: a job as bytes, or a cancel as JSON. */
 export type EntryKind = 'SUBMIT' | 'CANCEL';
 
-/** A cancel in the outbox. */
+/** A cancel in the FailStore. */
 export interface StoredCancel {
   /** Id of the run. Empty for a cancel by task. */
   instanceId: string;

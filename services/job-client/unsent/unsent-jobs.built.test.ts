@@ -14,7 +14,7 @@ import { eventually } from '../../../test/kit/eventually.js';
 import { lastingPort } from '../../../test/kit/ports.js';
 import { FakeTrackerForClients } from '../../../test/kit/fake-tracker-for-clients.js';
 import type { PendingJob } from '../submit/pending-job.js';
-import { Outbox } from './outbox.js';
+import { UnsentJobs } from './unsent-jobs.js';
 
 let dir: string;
 const children: ChildProcess[] = [];
@@ -22,7 +22,7 @@ const trackers: FakeTrackerForClients[] = [];
 const stores: FailStore[] = [];
 
 beforeEach(() => {
-  dir = mkdtempSync(join(tmpdir(), 'outbox-'));
+  dir = mkdtempSync(join(tmpdir(), 'unsentJobs-'));
 });
 
 afterEach(() => {
@@ -110,14 +110,14 @@ describe('what was answered STORED_LOCALLY', () => {
   });
 });
 
-describe('Outbox', () => {
-  function open(store: Partial<FailStore> = {}): { outbox: Outbox; real: FailStore } {
+describe('UnsentJobs', () => {
+  function open(store: Partial<FailStore> = {}): { unsentJobs: UnsentJobs; real: FailStore } {
     const real = openFailStore({ dir, nodeId: 'n', incarnation: newId(), maxBytes: 2_000, log: silentLogger });
     stores.push(real);
     const faked = new Proxy(real, {
       get: (target, name) => (Reflect.get(store, name) as unknown) ?? bound(target, name),
     });
-    return { outbox: new Outbox(faked, silentLogger, systemClock, () => undefined), real };
+    return { unsentJobs: new UnsentJobs(faked, silentLogger, systemClock, () => undefined), real };
   }
 
   function bound(target: FailStore, name: string | symbol): unknown {
@@ -126,10 +126,10 @@ describe('Outbox', () => {
   }
 
   it('stores what fits and refuses the rest, one by one', () => {
-    const { outbox, real } = open();
+    const { unsentJobs, real } = open();
     const { results, job } = collector();
-    for (const task of ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i']) outbox.add(job(task));
-    outbox.flush();
+    for (const task of ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i']) unsentJobs.add(job(task));
+    unsentJobs.flush();
     expect(results.map(({ outcome, reason }) => reason || outcome)).toEqual([
       ...Array.from({ length: 6 }, () => 'SUBMIT_OUTCOME_STORED_LOCALLY'),
       'FAIL_STORE_FULL',
@@ -140,48 +140,48 @@ describe('Outbox', () => {
   });
 
   it('queues later jobs of a task behind an entry even before that is on the disk', () => {
-    const { outbox } = open();
+    const { unsentJobs } = open();
     const { job } = collector();
-    expect(outbox.holds('g', 'a')).toBe(false);
-    outbox.add(job('a'));
-    expect(outbox.holds('g', 'a')).toBe(true);
-    expect(outbox.holds('g', 'b')).toBe(false);
-    expect(outbox.addCancel({ task_id: 'b', node_group: 'g' })).toBeUndefined();
-    outbox.flush();
-    expect(outbox.holds('g', 'a')).toBe(true);
+    expect(unsentJobs.holds('g', 'a')).toBe(false);
+    unsentJobs.add(job('a'));
+    expect(unsentJobs.holds('g', 'a')).toBe(true);
+    expect(unsentJobs.holds('g', 'b')).toBe(false);
+    expect(unsentJobs.addCancel({ task_id: 'b', node_group: 'g' })).toBeUndefined();
+    unsentJobs.flush();
+    expect(unsentJobs.holds('g', 'a')).toBe(true);
   });
 
   it('holds a group back after one of its jobs was not accepted, until the group answers', () => {
-    const { outbox } = open();
+    const { unsentJobs } = open();
     const { job } = collector();
-    outbox.addUnsent(job('a'));
-    expect([outbox.holds('g', 'other'), outbox.holds('h', 'other')]).toEqual([true, false]);
-    outbox.release('g');
-    expect([outbox.holds('g', 'a'), outbox.holds('g', 'other')]).toEqual([true, false]);
+    unsentJobs.addUnsent(job('a'));
+    expect([unsentJobs.holds('g', 'other'), unsentJobs.holds('h', 'other')]).toEqual([true, false]);
+    unsentJobs.release('g');
+    expect([unsentJobs.holds('g', 'a'), unsentJobs.holds('g', 'other')]).toEqual([true, false]);
   });
 
   it('answers with an error when the store fails, without the text of the store', () => {
-    const { outbox } = open({
+    const { unsentJobs } = open({
       put: () => {
         throw new Error('secret path');
       },
     });
     const { results, job } = collector();
-    outbox.add(job('a'));
-    outbox.flush();
+    unsentJobs.add(job('a'));
+    unsentJobs.flush();
     expect(results).toMatchObject([{ outcome: 'SUBMIT_OUTCOME_REJECTED', reason: 'STORE_FAILED' }]);
     expect(results[0]?.message).not.toContain('secret');
   });
 
   it('rejects a cancel that could not be stored', async () => {
-    const { outbox } = open({
+    const { unsentJobs } = open({
       hasKey: () => true,
       put: () => {
         throw new LtsError('FAIL_STORE_FULL', 'full');
       },
     });
-    const stored = outbox.addCancel({ task_id: 'a', node_group: 'g' });
-    outbox.flush();
+    const stored = unsentJobs.addCancel({ task_id: 'a', node_group: 'g' });
+    unsentJobs.flush();
     await expect(stored).rejects.toMatchObject({ reason: 'FAIL_STORE_FULL' });
   });
 });

@@ -16,7 +16,7 @@ import { TrackerClients } from '../discover/tracker-clients.js';
 import { FakeTrackerForClients } from '../../../test/kit/fake-tracker-for-clients.js';
 import { Drain } from './drain.js';
 import { submitEntry } from './entries.js';
-import { Outbox } from './outbox.js';
+import { UnsentJobs } from './unsent-jobs.js';
 
 function put(store: FailStore, taskId: string): string {
   const instanceId = newId();
@@ -38,9 +38,9 @@ function put(store: FailStore, taskId: string): string {
 /** A drain of this store towards one port. */
 function drainTo(store: FailStore, port: number): { drain: Drain; close: () => Promise<void> } {
   const clients = new TrackerClients(systemClock);
-  const outbox = new Outbox(store, silentLogger, systemClock, () => undefined);
+  const unsentJobs = new UnsentJobs(store, silentLogger, systemClock, () => undefined);
   const router = gatewayRouter(`127.0.0.1:${port}`);
-  const drain = new Drain({ router, clients, clock: systemClock }, outbox, silentLogger, 100);
+  const drain = new Drain({ router, clients, clock: systemClock }, unsentJobs, silentLogger, 100);
   const close = async (): Promise<void> => {
     await drain.close();
     clients.closeAll();

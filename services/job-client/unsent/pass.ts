@@ -7,7 +7,7 @@ import type { PoisonSearch } from './poison-search.js';
 const maxFullKeys = 500;
 
 /**
- * One pass over the entries of the outbox. An entry that cannot go now holds the later entries of its task and of its
+ * One pass over the entries of the FailStore. An entry that cannot go now holds the later entries of its task and of its
  * order key until the next pass.
  *
  * A batch has each task once. It may have many entries of an order key, or a busy key would never catch up: a tracker

@@ -9,7 +9,7 @@ const longTickMs = 5;
 const maxBufferedLines = 256;
 
 /** Collects the reports of all runs in one tick and posts them as one message at its end, or earlier in a long tick. */
-export class Outbox {
+export class ReportBuffer {
   readonly #post: (message: ToStream) => void;
   readonly #clock: Clock;
   #ended: EndedBatchWriter | undefined;
