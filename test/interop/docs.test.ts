@@ -19,7 +19,13 @@ const examples = allBlocks.filter(({ notRun, language }) => notRun === undefined
 /** All pages but the one that starts services of its own, which docs-cluster.test.ts runs. */
 const all = [...new Set(examples.map(({ page }) => page))].filter((page) => page !== 'docs/operations/cluster.md');
 /** The pages that everybody tries first. The others are for `npm run test:long`. */
-const firstPages = ['README.md', 'docs/guides/getting-started.md', 'docs/guides/jobs.md', 'docs/guides/schedules.md'];
+const firstPages = [
+  'README.md',
+  'docs/guides/getting-started.md',
+  'docs/guides/jobs.md',
+  'docs/guides/schedules.md',
+  'docs/guides/schedules-in-code.md',
+];
 const pages = sized(firstPages, all);
 
 const run = promisify(execFile);

@@ -5,7 +5,7 @@ import { packageRoot } from '../../shared/package-root.js';
 import { generatedPage, inline, slug, table } from './markdown.js';
 
 const introduction = `The gRPC services, messages and enums of the package \`lts.v1\`, from [the proto files](../../proto/lts/v1). The contract only grows within
-\`v1\`. It calls a run an \`Instance\`. See also [errors](errors.md), [JSON over HTTP](../guides/json.md) and
+\`v1\`. It calls a run an \`Instance\`. See also [errors](errors.md), [JSON over HTTP](../guides/other-languages.md#json-over-http) and
 [the worker protocol](worker-protocol.md).`;
 
 const link = ({ name }: { name: string }): string => `[${name}](#${slug(name)})`;

@@ -97,12 +97,12 @@ it('the schema for the files of lts apply is that of the contract; after a chang
   expect(read(schemaFile)).toBe(definitionsSchema());
 });
 
-describe('the fields of a job in docs/guides/jobs.md', () => {
+describe('the fields of a job in docs/reference/job-fields.md', () => {
   it('are those of the contract, in its order', () => {
     const message = /^message Job \{([\s\S]*?)^\}/m.exec(read('proto/lts/v1/job.proto'))?.[1] ?? '';
     const fields = all(message, /^ {2}(?:repeated |optional )?[\w<>, .]+ (\w+) = \d+;/gm);
     expect(fields.length).toBeGreaterThan(15);
-    const section = /^## Fields$([\s\S]*?)^##/m.exec(readPage('docs/guides/jobs.md'))?.[1] ?? '';
+    const section = readPage('docs/reference/job-fields.md');
     expect(all(section, /^\| `(\w+)` \|/gm)).toEqual(fields);
   });
 });

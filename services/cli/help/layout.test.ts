@@ -26,7 +26,7 @@ function parsed(words: string[]): string {
 it('each help begins with examples, fits 80 columns, and has at most 25 entries under a heading', () => {
   for (const help of helps) {
     const sections = help.split('\n\n');
-    expect(sections[2], sections[0]).toMatch(/^Examples:\n {2}.*lts /);
+    expect(sections[2]).toMatch(/^Examples:\n {2}.*lts /);
     expect(help.split('\n').filter((line) => line.length > 80)).toEqual([]);
     expect(sections.filter((section) => section.split(/^ {2}\S/m).length > 26)).toEqual([]);
   }
@@ -43,8 +43,7 @@ it('the examples are valid commands, as a shell splits them', () => {
   const script = ['set -f', `lts() { printf '%s\\t' "$@"; echo; }`, ...new Set(examples)].join('\n');
   const lines = execFileSync('sh', ['-c', script], { encoding: 'utf8' }).split('\t\n').filter(Boolean);
   expect(lines.length).toBeGreaterThan(clientCommands.length);
-  for (const line of lines.filter((each) => !each.endsWith('--help')))
-    expect(parsed(line.split('\t')), line).not.toBe('');
+  for (const line of lines.filter((each) => !each.endsWith('--help'))) expect(parsed(line.split('\t'))).not.toBe('');
 });
 
 it.each([
