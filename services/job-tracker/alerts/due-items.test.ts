@@ -86,3 +86,11 @@ it('tells of another group and of a critical problem, however many failures are 
   const ofMany = follow([...failed(2_500, (i) => `g${i}`), shown({ kind: 'NO_WORKER' })]);
   expect([ofMany.length, ofMany.at(-1)?.problem.kind]).toEqual([2_001, 'NO_WORKER']);
 });
+
+it('does not let the ends of other problems put off a new one', () => {
+  const problems = (at: number): ShownProblem[] => [
+    ...[4, 8, 12, 16].flatMap((end) => (at < end ? shown({ kind: 'SCHEDULE_FAILING', subject: `old-${end}` }) : [])),
+    ...(at < 2 ? [] : [shown({ kind: 'SCHEDULE_FAILING', subject: 'new', count: 7 }, 2)]),
+  ];
+  expect(play(30, problems).find((notice) => notice.includes('SCHEDULE_FAILING 7'))).toMatch(/^4\.5: /);
+});

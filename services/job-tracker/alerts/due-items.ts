@@ -138,6 +138,8 @@ export function dueItems(items: readonly Item[], now: number): Item[] {
       problem.count < 2 * (told?.count ?? 0);
     return ((hasNews(item) && !isMoreOfSame) || isRepeated) && isAlarming(problem, now);
   };
+  // A notice restarts the wait of its bundles, so it must take their news along.
+  for (const { problem } of items.filter(isDue)) toldLately.delete(bundleOf(problem));
   return items.some(isDue) ? items.filter((item) => isDue(item) || (countsEnds(item.problem) && hasNews(item))) : [];
 }
 
