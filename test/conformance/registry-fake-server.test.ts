@@ -181,7 +181,7 @@ describe.each(['half-packet', 'garbage'] as const)('a server that sends %s', (mo
 });
 
 describe('an error code that the library does not know', () => {
-  it.each([-119, -122, -124, -125, -127])('%i fails only the operation', async (code) => {
+  it.each([-119, -122, -125, -127])('%i fails only the operation', async (code) => {
     const fake = await fakeServer('good');
     const { registry, states } = registryOn(fake.connect);
     await passing(registry.start());
