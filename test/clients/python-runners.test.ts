@@ -207,6 +207,14 @@ def saves(task):
   });
 });
 
+it('a runner gets no truncated result of a step or part unasked', async () => {
+  start('cut', 'threads=2');
+  expect(await run('cut', 'list(task.inputs.items())', { inputs: { a: '1… [truncated]' } })).toMatch(/^FAILED.*step a/);
+  const results = `task.add_parts([dict(name='a', payload='"x" * 70_000')]) and task.wait_for_parts().results`;
+  expect(await run('cut', `${results}()[0].name`)).toMatch(/^FAILED.*part a .*truncated/);
+  expect(await run('cut', `${results}(allow_truncated=True)[0].truncated`)).toBe('SUCCEEDED: true');
+});
+
 describe('parts', () => {
   it('a retry of the failed ones is refused, since their run would begin without its checkpoint', async () => {
     start('keeps', 'threads=2');

@@ -197,3 +197,18 @@ it.each([
   const steps = [step('list', [], { job: { type: 'list' } }), step('bill', 'list', { job: { type } })];
   expect(await stateOf(await submit({ workflow: { steps } }))).toBe(state);
 });
+
+it.each([
+  [['result'], 'FAILED'],
+  [['result', 'truncated'], 'SUCCEEDED'],
+  [['succeeded'], 'SUCCEEDED'],
+] as const)('a run that reads %j of a truncated part is %s', async (members, state) => {
+  const { submit, stateOf } = await scene((effects) => ({
+    list: () => 'customer '.repeat(10_000),
+    bill: async ({ addParts, waitForParts }) => {
+      await addParts([{ type: 'list' }]);
+      for await (const part of (await waitForParts()).results()) effects.push(members.map((name) => part[name]).join());
+    },
+  }));
+  expect(await stateOf(await submit({ type: 'bill' }))).toBe(state);
+});

@@ -38,7 +38,7 @@ class EndedParts(NamedTuple):
     """`failed` counts the parts that did not succeed. `results()` lists all in the order in which they were stored."""
 
     failed: int
-    results: Callable[[], list[PartResult]]
+    results: Callable[..., list[PartResult]]
 
 
 class Parts:
@@ -145,13 +145,13 @@ class Parts:
                 return
             self._link.sleep(retry_pause(failures))
 
-    def _results(self) -> list[PartResult]:
+    def _results(self, allow_truncated: bool = False) -> list[PartResult]:
         results = []
         for part in self._list(by_arrival=True, page_size=100):
             name, is_cut = part["job"]["task_id"], bool(part.get("truncated"))
-            if is_cut:
-                self._link.log(f"the result of part {name} is truncated", "WARN")
             succeeded = part["state"] == "INSTANCE_STATE_SUCCEEDED"
+            if is_cut and succeeded and not allow_truncated:
+                raise DoNotRetry(f"the result of part {name} was truncated at 64 KiB; see allow_truncated of results")
             results.append(PartResult(name, part["instance_id"], succeeded, part.get("message", ""), is_cut))
         return results[::-1]
 

@@ -66,7 +66,7 @@ class Runners:
     def _call(self, task: Task) -> str:
         """Calls the runner within its hooks. They see each failure, but cannot turn one into a success."""
         drop_broken_django_connections()
-        for name, result_of_step in task.inputs.items():
+        for name, result_of_step in task.job.get("inputs", {}).items():
             if result_of_step.endswith(CUT_MARK):
                 task.log(f"the result of step {name} in the inputs was truncated at 64 KiB", "WARN")
         with contextlib.ExitStack() as hooks:

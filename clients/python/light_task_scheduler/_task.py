@@ -58,10 +58,13 @@ class _Inputs(Dict[str, str]):
         return text
 
     def get(self, step: str, default: Any = None) -> Any:
-        return self[step] if step in self else default  # noqa: SIM401
+        return self[step] if step in self else default
 
     def values(self) -> Any:
         return {step: self[step] for step in self}.values()
+
+    def items(self) -> Any:
+        return {step: self[step] for step in self}.items()
 
 
 class Task:

@@ -22,7 +22,7 @@ const trackers: FakeTrackerForClients[] = [];
 const stores: FailStore[] = [];
 
 beforeEach(() => {
-  dir = mkdtempSync(join(tmpdir(), 'unsentJobs-'));
+  dir = mkdtempSync(join(tmpdir(), 'unsent-jobs-'));
 });
 
 afterEach(() => {

@@ -1,5 +1,7 @@
 import { messageOf } from '../../../shared/errors/lts-error.js';
+import { isTruncated, truncationOf } from '../../../shared/text/truncated.js';
 import { traceHeaders } from '../../../shared/trace/trace-context.js';
+import { DoNotRetry } from '../run/outcome.js';
 import type { RunnerContext, RunnerLog } from '../run/runner.js';
 import type { ScriptFiles } from './script-files.js';
 import type { HostUser } from './script-user.js';
@@ -43,7 +45,7 @@ export function environmentOf(
     ...(context.namespace !== '' && { LTS_NAMESPACE: context.namespace }),
     ...own,
     ...variablesOf('PARAM', job.extParams, log),
-    ...variablesOf('INPUT', inputs, log),
+    ...requireWhole(variablesOf('INPUT', inputs, log), job.script),
     JOB_VALUES_FILE: saveValues(context, files),
     JOB_TASK_ID: job.taskId,
     JOB_ROOT_TASK_ID: context.rootTaskId,
@@ -60,6 +62,16 @@ export function environmentOf(
     JOB_SHARD_PARAMETER: shard.parameter,
     [runVariable]: `${instanceId}/${attempt}`,
   };
+}
+
+/** Throws DoNotRetry if the script names a variable whose value was truncated. */
+function requireWhole(variables: Values, script: RunnerContext['job']['script']): Values {
+  for (const [name, value] of Object.entries(variables))
+    if (script && isTruncated(value) && new RegExp(`\\b${name}\\b`).test([script.text, ...script.arguments].join(' ')))
+      throw new DoNotRetry(
+        `${name} ${truncationOf(value)}; store large data elsewhere, or read it from JOB_VALUES_FILE`,
+      );
+  return variables;
 }
 
 /**

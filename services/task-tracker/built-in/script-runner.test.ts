@@ -292,6 +292,14 @@ describe('the values of a script', () => {
     ]);
   });
 
+  it('keep a script from starting if it names a truncated input', async () => {
+    const inputs = { list: '1 2… [truncated]', 'list-size': '3' };
+    const runText = async (text: string): Promise<unknown> =>
+      scriptRunner(allowed, systemClock)({ ...contextOf({ script: { program: 'sh', text } }), inputs });
+    expect(await runText('echo $JOB_INPUT_LIST_SIZE')).toBe('3');
+    await expect(runText('echo $JOB_INPUT_LIST')).rejects.toThrow(/JOB_INPUT_LIST .*truncated/);
+  });
+
   it('do not stop a program on a host without room for temporary files', async () => {
     vi.stubEnv('TMPDIR', join(folder, 'missing'));
     const { context } = await run({ program: 'sh', arguments: ['-c', 'echo cleaned'] }).finally(() =>

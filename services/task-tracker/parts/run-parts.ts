@@ -16,6 +16,7 @@ import type { ShardWorker } from '../../../shared/shards/balance-shards.js';
 import { findInstance, unlessNotFound } from './find-instance.js';
 import { NewsWatch } from './news-watch.js';
 import { oldestFirst, type ReadPage } from './oldest-first.js';
+import { TruncatedReads } from './truncated-reads.js';
 import type { OwnerCalls } from './owner-calls.js';
 import { type Part, sendParts } from './send-parts.js';
 import { refuseFromBeforeSleep } from './before-sleep.js';
@@ -96,6 +97,7 @@ export interface WaitHooks {
 export class RunParts {
   /** Whether the runner has durable steps. */
   isDurable = false;
+  readonly truncatedReads = new TruncatedReads();
   readonly #owner: PartsOwner;
   readonly #calls: OwnerCalls;
   #added = 0;
@@ -350,7 +352,7 @@ export class RunParts {
       if (part.truncated && !isWarned)
         this.#owner.warn(`the result of part ${part.name} ${truncationOf(part.result)}; see its member truncated`);
       isWarned ||= part.truncated;
-      yield part;
+      yield this.truncatedReads.watched(part);
     }
   }
 

@@ -29,7 +29,7 @@ function settleValue(run: Run, value: unknown): void {
   if (value instanceof Outcome) return settleUntil(run, value.outcome, value, value.retryAt);
   const message = messageOfValue(value);
   if (run.sawAbort) return settle(run, 'ATTEMPT_OUTCOME_INTERRUPTED', message);
-  const slip = passedOver(run, message, value);
+  const slip = passedOver(run, message, value) ?? run.parts?.truncatedReads.errorOf(message);
   if (slip !== undefined) settle(run, 'ATTEMPT_OUTCOME_FAILED', slip);
   else if (value === undefined) run.outcome = 'ATTEMPT_OUTCOME_SUCCESS';
   else settle(run, 'ATTEMPT_OUTCOME_SUCCESS', message);
