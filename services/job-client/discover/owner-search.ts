@@ -72,6 +72,8 @@ export class OwnerSearch {
   readonly #router: Router;
   readonly #clock: Clock;
   readonly #deadline: number;
+  /** A try with less time would turn a clear refusal into an unknown outcome. */
+  readonly #minTryMs: number;
   readonly #failed = new Set<string>();
   /** Trackers that refused a group and were not named as its owner since, by group. */
   readonly #refused = new Map<string, Set<string>>();
@@ -84,6 +86,7 @@ export class OwnerSearch {
     this.#router = router;
     this.#clock = clock;
     this.#deadline = clock.monotonic() + timeoutMs;
+    this.#minTryMs = Math.min(250, timeoutMs / 100);
   }
 
   /** Timeout of one try. While other trackers can be tried, a silent one must not use up all the time. */
@@ -153,7 +156,8 @@ export class OwnerSearch {
     // A tracker names this address as the owner now, so its earlier failure no longer counts.
     for (const owner of this.#namedOwners.values()) this.#failed.delete(owner);
     const pause = backoffMs(this.#pauseCount++, untried ? 10 : 50, 500);
-    await this.#clock.sleep(Math.min(pause, left));
-    return pause < left;
+    const hasTime = pause + this.#minTryMs < left;
+    await this.#clock.sleep(hasTime ? pause : left);
+    return hasTime;
   }
 }
