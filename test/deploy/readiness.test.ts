@@ -7,36 +7,41 @@ import { systemClock } from '../../shared/time/clock.js';
 import { Admin } from '../cluster/admin.js';
 import { eventually } from '../kit/eventually.js';
 import { lts } from '../kit/lts.js';
+import { lastingPort } from '../kit/ports.js';
 import { ServiceProcess } from '../kit/service-process.js';
 import { ZooKeeperServer } from '../kit/zookeeper.js';
 import { readManifests } from './deploy-files.js';
 
 interface Workload {
-  template: { spec: { containers: { readinessProbe: { grpc: { service: string } } }[] } };
+  template: { spec: { containers: { readinessProbe: { httpGet: { path: string } } }[] } };
 }
 
 /** The readiness probe, for which Kubernetes waits before it restarts the next tracker. */
 const probed = readManifests()
   .filter(({ manifest }) => manifest.kind === 'StatefulSet' && manifest.metadata.name === 'job-tracker')
   .map(
-    ({ manifest }) => (manifest.spec as unknown as Workload).template.spec.containers[0]?.readinessProbe.grpc.service,
+    ({ manifest }) => (manifest.spec as unknown as Workload).template.spec.containers[0]?.readinessProbe.httpGet.path,
   )
   .join();
 
 describe('the readiness of JobTrackers', () => {
   const folder = mkdtempSync(join(tmpdir(), 'lts-ready-'));
   const trackers: ServiceProcess[] = [];
+  const probes: string[] = [];
   let zookeeper: ZooKeeperServer;
 
   beforeAll(async () => {
     zookeeper = await ZooKeeperServer.start();
-    for (const name of ['a', 'b'])
+    for (const name of ['a', 'b']) {
+      const probe = `127.0.0.1:${await lastingPort()}`;
+      probes.push(probe);
       trackers.push(
         new ServiceProcess([
-          ...['job-tracker', '--listen', '127.0.0.1:0', '--node-id', name],
+          ...['job-tracker', '--listen', '127.0.0.1:0', '--node-id', name, '--probe-listen', probe],
           ...['--data-dir', folder, '--zookeeper', zookeeper.connect],
         ]),
       );
+    }
   });
   afterAll(async () => {
     for (const tracker of trackers) tracker.kill();
@@ -58,10 +63,16 @@ describe('the readiness of JobTrackers', () => {
       const at = (await asked('lts.v1.JobService')).indexOf('SERVING');
       return at >= 0 && { name: 'ab'[at] ?? '', address: addresses[at] ?? '' };
     });
-    expect((await asked(probed)).toSorted()).toEqual(['NOT_SERVING', 'SERVING']);
+    const statuses = async (): Promise<string> =>
+      (await Promise.all(probes.map(async (probe) => (await fetch(`http://${probe}${probed}`)).status)))
+        .toSorted((a, b) => a - b)
+        .join();
+    expect((await asked('ready')).toSorted()).toEqual(['NOT_SERVING', 'SERVING']);
+    await eventually(async () => (await statuses()) === '200,503');
     const drain = await lts(['node', 'drain', owner.name, '--target', owner.address]);
     expect([drain.code, drain.err]).toEqual([0, '']);
-    await eventually(async () => (await asked(probed)).join() === 'SERVING,SERVING');
+    await eventually(async () => (await asked('ready')).join() === 'SERVING,SERVING');
+    await eventually(async () => (await statuses()) === '200,200');
     await eventually(
       async () => (await checkHealth(owner.address, 'lts.v1.JobService', systemClock.now() + 60_000)) === 'NOT_SERVING',
     );
