@@ -209,7 +209,19 @@ def saves(task):
 
 it('a runner gets no truncated result of a step or part unasked', async () => {
   start('cut', 'threads=2');
-  expect(await run('cut', 'list(task.inputs.items())', { inputs: { a: '1… [truncated]' } })).toMatch(/^FAILED.*step a/);
+  for (const read of [
+    'list(x.items())',
+    'dict(x)',
+    '{**x}',
+    'x.copy()',
+    'x.pop("a")',
+    'x.popitem()',
+    'x.setdefault("a", "")',
+    '{} | x',
+  ])
+    expect(await run('cut', `(lambda x: ${read})(task.inputs)`, { inputs: { a: '1… [truncated]' } })).toMatch(
+      /^FAILED.*step a/,
+    );
   const results = `task.add_parts([dict(name='a', payload='"x" * 70_000')]) and task.wait_for_parts().results`;
   expect(await run('cut', `${results}()[0].name`)).toMatch(/^FAILED.*part a .*truncated/);
   expect(await run('cut', `${results}(allow_truncated=True)[0].truncated`)).toBe('SUCCEEDED: true');

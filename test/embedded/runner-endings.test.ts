@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { Outcome, Postpone, type Runner } from '../../services/task-tracker/index.js';
+import { durable, Outcome, Postpone, type Runner, type RunnerContext } from '../../services/task-tracker/index.js';
 import { jobType } from '../../services/task-tracker/job-type.js';
 import { scene, step } from './scene.js';
 import { eventually } from '../kit/eventually.js';
@@ -211,4 +211,51 @@ it.each([
     },
   }));
   expect(await stateOf(await submit({ type: 'bill' }))).toBe(state);
+});
+
+it.each(['saves', 'succeeds', 'inStep', 'beforeStep'])('a run that uses a truncated part fails: %s', async (type) => {
+  const count = async ({
+    addParts,
+    waitForParts,
+  }: Pick<RunnerContext, 'addParts' | 'waitForParts'>): Promise<number> => {
+    await addParts([{ name: 'all', type: 'list' }]);
+    for await (const part of (await waitForParts()).results()) return part.result.split(' ').length;
+    return 0;
+  };
+  const { lts, submit, effects } = await scene((bills) => ({
+    list: () => 'customer '.repeat(10_000),
+    saves: async (context) => {
+      if (context.checkpoint) return bills.push('billed');
+      await context.save(await count(context));
+      return Outcome.sleep('1m');
+    },
+    succeeds: async (context) => Outcome.success(String(await count(context))),
+    inStep: durable(async (context) => {
+      await context.step('count', () => count(context));
+      await context.sleep('pause', '1m');
+      await context.step('bill', () => bills.push('billed'));
+    }),
+    beforeStep: durable(async (context) => {
+      await count(context);
+      await context.step('bill', () => bills.push('billed'));
+    }),
+  }));
+  const run = await submit({ type });
+  await lts.advance('2m');
+  expect(effects).toEqual([]);
+  expect(await lts.client.get(run)).toMatchObject({
+    state: 'INSTANCE_STATE_FAILED',
+    message: expect.stringContaining('truncated at 64 KiB'),
+  });
+});
+
+it.each([
+  ['success', { invoice: 7 }, 'SUCCEEDED', '{"invoice":7}'],
+  ['success', 7, 'SUCCEEDED', '7'],
+  ['failed', new Error('declined'), 'FAILED', 'Error: declined'],
+  ['failed', undefined, 'FAILED', ''],
+] as const)('Outcome.%s takes %o, which is no text', async (name, value, state, text) => {
+  const { lts, submit } = await scene(() => ({ work: () => Outcome[name](value as never) }));
+  const run = await lts.client.get(await submit(job));
+  expect([run.state, run.attempt, run.message.split('\n')[0]]).toEqual([`INSTANCE_STATE_${state}`, 1, text]);
 });

@@ -7,7 +7,7 @@ import json
 import threading
 from collections.abc import Iterable, Mapping
 from datetime import datetime, timezone
-from typing import Any, Dict, NamedTuple
+from typing import Any, Dict, Iterator, NamedTuple
 
 from ._awaiting import is_on_event_loop
 from ._checkpoints import read_checkpoint, written_checkpoint
@@ -56,6 +56,21 @@ class _Inputs(Dict[str, str]):
         if text.endswith(CUT_MARK):
             raise DoNotRetry(f"the result of step {step} was truncated at 64 KiB; store large data elsewhere")
         return text
+
+    def __iter__(self) -> Iterator[str]:
+        # Unless this is overridden, dict(), copy() and ** skip __getitem__.
+        return super().__iter__()
+
+    def pop(self, step: str, *default: Any) -> Any:
+        self.get(step)
+        return super().pop(step, *default)
+
+    def popitem(self) -> tuple[str, str]:
+        self.get(next(reversed(self), ""))
+        return super().popitem()
+
+    def setdefault(self, step: str, default: Any = None) -> Any:
+        return self[step] if step in self else super().setdefault(step, default)
 
     def get(self, step: str, default: Any = None) -> Any:
         return self[step] if step in self else default

@@ -48,6 +48,7 @@ function contextOf(context: RunnerContext, attempt: DurableAttempt): DurableCont
     step: (name: string, work: (step: StepContext) => unknown, options: unknown = {}) =>
       call(name, () => {
         if (typeof work !== 'function') refuse(`the work of step ${name}`, work, 'give a function');
+        (context as Partial<JobContext>).refuseTruncatedReads?.();
         const { retries = 3, delay = 30_000, signal } = optionsCheck(options, `the options of ${name}`) as StepOptions;
         return { work, retries, delayMs: Number(delay), signal, scope: new AsyncResource('lts.step') };
       }),

@@ -11,6 +11,7 @@ import { RunParts } from '../parts/run-parts.js';
 import type { ReportBuffer } from '../report/report-buffer.js';
 import { Checkpoints } from './checkpoints.js';
 import { guardedInputs } from './guarded-inputs.js';
+import { DoNotRetry } from './outcome.js';
 import type { Run } from './run.js';
 import { RunLog } from './run-log.js';
 import type { Period, RunnerContext, RunnerJob, RunnerLog, Shard } from './runner.js';
@@ -144,6 +145,7 @@ export class JobContext implements RunnerContext {
       if (calls === undefined)
         throw new LtsError('UNSUPPORTED', 'a runner with thread: true cannot save a checkpoint; leave thread out');
       const attempt = { instance_id: this.instanceId, node_group: run.job.nodeGroup, fencing_token: this.fencingToken };
+      this.refuseTruncatedReads();
       run.checkpoints ??= new Checkpoints(attempt, calls);
       if (run.endedAt !== 0 || run.aborted === 'lost') run.checkpoints.close();
       const saved = run.checkpoints.save(value);
@@ -151,6 +153,12 @@ export class JobContext implements RunnerContext {
       if (value !== this.#checkpoint?.value) this.#checkpoint = undefined;
       return saved;
     };
+  }
+
+  /** Throws before work is recorded that may rest on the truncated result of a part. A later attempt would trust it. */
+  refuseTruncatedReads(): void {
+    const error = this.#run.parts?.truncatedReads.errorOf('');
+    if (error !== undefined) throw new DoNotRetry(error);
   }
 
   get restKey(): RunnerContext['restKey'] {

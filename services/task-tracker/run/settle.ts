@@ -26,7 +26,10 @@ function isCompletedPart({ outcome, sawAbort, job }: Run): boolean {
 function settleValue(run: Run, value: unknown): void {
   // A returned error counts as a thrown one.
   if (isError(value)) return settleThrown(run, value);
-  if (value instanceof Outcome) return settleUntil(run, value.outcome, value, value.retryAt);
+  if (value instanceof Outcome) {
+    const cut = value.outcome === 'ATTEMPT_OUTCOME_SUCCESS' && run.parts?.truncatedReads.errorOf(value.message);
+    return cut ? settle(run, 'ATTEMPT_OUTCOME_FAILED', cut) : settleUntil(run, value.outcome, value, value.retryAt);
+  }
   const message = messageOfValue(value);
   if (run.sawAbort) return settle(run, 'ATTEMPT_OUTCOME_INTERRUPTED', message);
   const slip = passedOver(run, message, value) ?? run.parts?.truncatedReads.errorOf(message);
