@@ -10,7 +10,7 @@ import type { ListSchedulesRequest } from '../../../shared/grpc/generated/lts/v1
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
 import { planOf, planToText, type SchedulePlan } from '../../../shared/schedule/schedule-plan.js';
-import { admit, cancel, alter, enroll, OpenStore, type StoreFixture, t0 } from './fixture.js';
+import { admit, cancel, finish, retry, alter, enroll, OpenStore, type StoreFixture, t0 } from './fixture.js';
 
 /** A request as a server gets it, with all defaults. */
 function received(method: string, request: object): never {
@@ -64,6 +64,18 @@ export function textSearches(fixture: () => StoreFixture): void {
       'b CANCELLED',
     ]);
     expect(rows[2]?.job?.toString('utf8', 0, 2)).toBe('cc');
+  });
+
+  it('returns the same of many instances as of one', async () => {
+    const open = await OpenStore.of(fixture().connect());
+    const [ended, retried] = [await open.running({ taskId: 'ended' }), await open.running({ taskId: 'retried' })];
+    await open.running({ taskId: 'running' });
+    await open.commit([finish(ended), retry(retried, t0 + 1_000)]);
+    for (const taskId of ['ended', 'retried', 'running']) {
+      const one = await open.store.status.findInstance({ nodeGroup: 'group', taskId });
+      const job = taskId === 'ended' ? one?.job : undefined;
+      expect(await open.store.status.findInstances([one?.id ?? ''])).toEqual([{ ...one, job }]);
+    }
   });
 
   it('returns jobs in the order of their ids, with a place for those that are gone', async () => {

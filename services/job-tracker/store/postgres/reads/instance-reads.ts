@@ -110,13 +110,7 @@ const jobsSelect = byteLimited(
   'place',
 );
 
-const instancesSelect = byteLimited(
-  `SELECT v.place, r.* FROM unnest($1::uuid[]) WITH ORDINALITY v (id, place) LEFT JOIN LATERAL (
-    SELECT ${columns}, CASE WHEN e.id IS NOT NULL THEN i.job END AS job FROM lts.instance i ${joins}
-    WHERE ${isInstance} AND i.id = v.id OFFSET 0) r ON true`,
-  ['job', 'message'],
-  'place',
-);
+const instancesSelect = byteLimited('SELECT * FROM lts.instances_of($1)', ['job', 'message'], 'place');
 
 /** The current instance of each task of a group, and the one that is blocked behind it. */
 const liveOfGroup = `WITH now AS MATERIALIZED (
