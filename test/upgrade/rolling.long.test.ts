@@ -10,6 +10,7 @@ import { everySecond, secondMs } from '../cluster/kills/scheduled-jobs.js';
 import { eventually } from '../kit/eventually.js';
 import { pathWithPostgres } from '../kit/postgres.js';
 import { Application, Ledger, stepNames, workflow } from './application.js';
+import { billingGroups, BillingLoad } from './billing-load.js';
 import { buildRelease } from './build-release.js';
 import { Release } from './release.js';
 import { groups, type Node, RollingCluster } from './rolling-cluster.js';
@@ -21,6 +22,7 @@ const succeeded = 'INSTANCE_STATE_SUCCEEDED';
 const { version } = JSON.parse(readFileSync(join(packageRoot, 'package.json'), 'utf8')) as { version: string };
 let ledger: Ledger;
 let applications: Application[];
+let billing: BillingLoad | undefined;
 let cluster: RollingCluster;
 let former: Release;
 let present: Release;
@@ -63,6 +65,7 @@ async function goesOn(): Promise<void> {
   };
   await eventually(() => ledger.failures.length > 0 || wentOn(), { everyMs: 250, what: 'the load goes on' });
   expect(ledger.failures).toEqual([]);
+  await billing?.decideSome();
 }
 
 async function upgrade(nodes: readonly Node[], { check }: { check: boolean }): Promise<void> {
@@ -89,6 +92,7 @@ async function expectUpgraded(): Promise<void> {
 async function endLoad(): Promise<number> {
   const lastAt = Math.floor(systemClock.now() / secondMs) * secondMs;
   for (const application of applications) await application.stop();
+  await billing?.end();
   writeFileSync(inFolder('gate'), '');
   for (const { task_id, node_group } of schedules) {
     const reached = async (): Promise<boolean> => {
@@ -118,7 +122,9 @@ async function expectEachOnce(lastAt: number): Promise<void> {
     ({ state, scheduled_time }) => state !== 'INSTANCE_STATE_CANCELLED' || scheduled_time <= lastAt,
   );
   const runs = witnessed();
-  expect.soft(instances.filter(({ state }) => state !== succeeded)).toEqual([]);
+  const plain = instances.filter(({ job }) => !billingGroups.includes(job?.node_group ?? ''));
+  expect.soft(plain.filter(({ state }) => state !== succeeded)).toEqual([]);
+  await billing?.expectEffects();
   expect.soft(new Set(ledger.results.values())).toEqual(new Set([succeeded]));
 
   const jobs = [...ledger.acked].filter(([task]) => task.startsWith('job-')).map(([, id]) => id);
@@ -152,7 +158,7 @@ async function startUnderLoad(commit: string, shopRoles: readonly string[]): Pro
   const env = { UPGRADE_WITNESS: inFolder('witness.jsonl'), UPGRADE_GATES: cluster.folder, PATH: pathWithPostgres() };
   [former, present] = [new Release(buildRelease(commit), env), new Release(packageRoot, env)];
   await former.json('access', 'init', '--dir', cluster.access());
-  await createToken('worker', 'work', 'submit:other');
+  await createToken('worker', 'work', 'submit:other', 'submit:python');
   await createToken('shop', 'submit:work', 'submit:other', ...shopRoles);
   await createToken('accounts', 'submit:accounts');
   await cluster.trackers[0]?.start(former);
@@ -179,19 +185,21 @@ async function startUnderLoad(commit: string, shopRoles: readonly string[]): Pro
 
 afterEach(async () => {
   admin.close();
+  await billing?.close();
   await Promise.all(applications.map((application) => application.close()));
   await cluster.stop();
 });
 
 const releases = [
-  { name: '0.14.1', commit: '7087944e', shopRoles: [] },
-  { name: '0.22.0', commit: 'f7e2bae0', shopRoles: ['submit:accounts'] },
+  { name: '0.14.1', commit: '7087944e', shopRoles: [], bills: false },
+  { name: '0.22.0', commit: 'f7e2bae0', shopRoles: ['submit:accounts'], bills: true },
 ];
 
 it.each(releases)(
   'a cluster of $name under load is upgraded node by node: no submit fails, and each time fires once',
-  async ({ commit, shopRoles }) => {
+  async ({ commit, shopRoles, bills }) => {
     await startUnderLoad(commit, shopRoles);
+    billing = bills ? await BillingLoad.start(cluster, former) : undefined;
     await eventually(() => witnessed().some(({ payload }) => payload === 'before'));
     await goesOn();
 
@@ -207,6 +215,7 @@ it.each(releases)(
     await upgrade(cluster.consoles, { check: false });
     // 5.
     await upgrade(cluster.workers, { check: false });
+    await billing?.upgradeWorkers(present, goesOn);
     for (const [index, application] of applications.entries()) {
       await application.close();
       await startApplication(present, index);

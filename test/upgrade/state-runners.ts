@@ -2,7 +2,7 @@ import { appendFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type * as Library from '../../services/task-tracker/index.js';
 
-// Runners of scenario-state.ts. They use the library of the release whose worker loads them.
+// Runners of scenario-state.ts and billing-load.ts. They use the library of the release whose worker loads them.
 const { Outcome } = (await import(process.env['UPGRADE_LIBRARY'] ?? '')) as typeof Library;
 
 function record(effect: string): void {
@@ -19,6 +19,13 @@ export const runners: Library.Runners = {
   },
   period: ({ job, period }) => record(`${job.taskId} ${period?.from.toISOString()} ${period?.until.toISOString()}`),
   pay: ({ job, inputs }) => record(`${job.text()} ${(JSON.parse(inputs['ok'] ?? '') as { comment: string }).comment}`),
+  dunning: async ({ job, checkpoint = 0, save, signals }) => {
+    const letter = ['billed', 'reminded'][Number(checkpoint)];
+    if (letter === undefined) return signals['paid'] ? record(`${job.text()} ${signals['paid']}`) : Outcome.sleep();
+    record(`${job.text()} ${letter}`);
+    await save(Number(checkpoint) + 1);
+    return Outcome.sleep(5_000);
+  },
   sleeper: async ({ checkpoint, save, signals }) => {
     if (checkpoint === undefined) {
       record('sleeper begins');
