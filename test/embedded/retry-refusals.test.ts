@@ -37,22 +37,27 @@ describe('an order is not shipped after its refund', () => {
     expect(await forced(made, run, 'step settle')).toEqual(['ship', 'settle']);
   });
 
-  it.each([{ from_steps: ['check'] }, { succeeded_steps: ['check'] }, { skipped_steps: ['check'] }])(
-    'by the choice %j, but only with a new charge',
-    async (choice) => {
-      const { lts, submit, broken, effects } = await scene();
-      broken.add('check');
-      const refund = step('refund', [{ step: 'check', when: 'FAILURE' }]);
-      const run = await submit({
-        workflow: { steps: [step('charge'), step('check', 'charge'), step('ship', 'check'), refund] },
-      });
-      broken.clear();
-      await expect(lts.client.retry({ ...run, ...choice })).rejects.toThrow(/step refund.*--force/);
-      await lts.client.retry({ ...run, from_steps: ['charge'] });
-      await lts.advance('1m');
-      expect(effects).toEqual(['charge', 'refund', 'charge', 'check', 'ship']);
-    },
-  );
+  it.each([
+    { from_steps: ['check'] },
+    { from_steps: ['check', 'refund'] },
+    { from_steps: ['check', 'apology'] },
+    { succeeded_steps: ['check'] },
+    { skipped_steps: ['check'] },
+  ])('by the choice %j, but only with a new charge', async (choice) => {
+    const { lts, submit, broken, effects } = await scene();
+    broken.add('check');
+    const refund = step('refund', [{ step: 'check', when: 'FAILURE' }]);
+    const run = await submit({
+      workflow: {
+        steps: [step('charge'), step('check', 'charge'), step('ship', 'check'), refund, step('apology', 'refund')],
+      },
+    });
+    broken.clear();
+    await expect(lts.client.retry({ ...run, ...choice })).rejects.toThrow(/step refund.*--force/);
+    await lts.client.retry({ ...run, from_steps: ['charge'] });
+    await lts.advance('1m');
+    expect(effects).toEqual(['charge', 'refund', 'apology', 'charge', 'check', 'ship']);
+  });
 
   it('in a held workflow', async () => {
     const { lts, submit, broken, effects } = await scene();
@@ -109,4 +114,18 @@ it('a retried job with a trigger time keeps its place in an ordered key', async 
   await lts.client.retry({ node_group: 'g', states: ['INSTANCE_STATE_FAILED'] });
   await lts.advance('1m');
   expect(effects).toEqual(names);
+});
+
+it.each(['submit', 'retry'])('a %s is no duplicate of a job that is too late to start', async (way) => {
+  const { lts, submit, broken, effects, worker, startWorker } = await scene();
+  broken.add('new');
+  const failed = await submit({ payload: 'new' });
+  broken.clear();
+  await worker.drain();
+  await submit({ payload: 'old', start_within: '1m' });
+  await lts.advance('2m');
+  await (way === 'submit' ? submit({ payload: 'new' }) : lts.client.retry(failed));
+  await startWorker();
+  await lts.advance('1m');
+  expect(effects).toEqual(['new']);
 });

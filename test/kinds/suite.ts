@@ -116,9 +116,9 @@ export class Suite {
   }
 
   /** Runs what failed in a run again, and returns the id of the new run. */
-  async startRetry({ instance_id, job }: Instance, fromSteps?: string[], force = false): Promise<string> {
-    // The steps for any failure of these tests undo nothing, which naming them confirms.
-    fromSteps ??= (job?.workflow?.steps ?? []).filter((step) => step.on_any_failure).map(({ name }) => name);
+  async startRetry({ instance_id, job }: Instance, fromSteps: string[] = [], force = false): Promise<string> {
+    // The steps for any failure of these tests undo nothing.
+    force ||= fromSteps.length === 0 && (job?.workflow?.steps ?? []).some((step) => step.on_any_failure);
     const { jobs } = await this.client.retry({
       instance_id,
       node_group: job?.node_group ?? '',

@@ -143,7 +143,7 @@ export class Admission {
 
   /**
    * Admits the retry of an ended run, under an id derived from that run. An ignored duplicate leaves no trace, so that
-   * the job can be retried later, and a waiting job is never replaced. Throws as `submit` does.
+   * the job can be retried later, and no job that can still start is replaced. Throws as `submit` does.
    */
   retry(bytes: Buffer, id: string, dueAt: number): Promise<SubmitResult> {
     this.#requireRoom([bytes]);

@@ -275,7 +275,8 @@ function oneShotOf(
 }
 
 function toOutcome(result: SubmitResult, id: string): Outcome {
-  if (result.outcome === 'SUBMIT_OUTCOME_ACCEPTED') return { outcome: 'RETRY_OUTCOME_ACCEPTED', new_instance_id: id };
+  if (result.outcome === 'SUBMIT_OUTCOME_ACCEPTED' || result.outcome === 'SUBMIT_OUTCOME_REPLACED')
+    return { outcome: 'RETRY_OUTCOME_ACCEPTED', new_instance_id: id };
   if (result.outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED')
     return {
       outcome: 'RETRY_OUTCOME_DUPLICATE_IGNORED',

@@ -7,6 +7,7 @@ import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
 import { PartSurvey } from '../../../shared/workflow/part-survey.js';
 import { compensationIn } from '../../../shared/workflow/journal.js';
+import { withFollowers } from '../../../shared/workflow/order-steps.js';
 import { planAgain } from '../../../shared/workflow/plan-again.js';
 import { proxiedStep, taskOfStep, unknownEnd } from '../../../shared/workflow/step-elsewhere.js';
 import { withItemSteps } from '../../../shared/workflow/step-items.js';
@@ -52,7 +53,7 @@ export interface RetriedSteps {
   resumed: Map<string, string>;
   /** A text if a step may have undone earlier work. */
   undoing: string | undefined;
-  /** Whether the caller has said which work no longer counts: a succeeded step is named, or nothing is kept. */
+  /** Whether the caller has said which work no longer counts: a step before the handlers is named, or nothing is kept. */
   redoesWork: boolean;
 }
 
@@ -64,14 +65,19 @@ export async function stepsOf(store: ObstacleStore, row: InstanceRow, rerun: Rer
   const decided = new Set([...(rerun?.succeeded_steps ?? []), ...(rerun?.skipped_steps ?? [])]);
   const resumed = [...parts].filter(([name]) => plan.get(name) === 'RESUME' && !decided.has(name));
   // A handler that is kept or goes on still has the failure that it is for.
-  const undoing = steps
+  const handlers = steps
     .filter(({ name = '' }) => parts.has(name) && plan.get(name) === 'WHOLE')
-    .find((step) => followsFailure(step, (name) => begun.get(name)?.end !== 'SUCCEEDED'));
+    .filter((step) => followsFailure(step, (name) => begun.get(name)?.end !== 'SUCCEEDED'));
+  const [undoing] = handlers;
+  const aftermath = withFollowers(
+    steps,
+    handlers.map(({ name = '' }) => name),
+  );
   return {
     resumed: new Map(resumed.map(([name, { id }]) => [name, id])),
     undoing: undoing && undoingText(undoing, row.id),
     redoesWork:
-      (rerun?.from_steps ?? []).some((name) => begun.get(name)?.end === 'SUCCEEDED') ||
+      (rerun?.from_steps ?? []).some((name) => begun.get(name)?.end === 'SUCCEEDED' && !aftermath.has(name)) ||
       [...plan].every(([name, again]) => again === 'WHOLE' || decided.has(name)),
   };
 }

@@ -222,6 +222,27 @@ export function runStates(fixture: () => StoreFixture): void {
     },
   );
 
+  it.each(['ready', 'blocked'])('replaces a %s run that is too late to start', async (placement) => {
+    if (placement === 'blocked') await open.running();
+    const policy = { ...defaultPolicy, startWithinMs: 50 };
+    const at = (ms: number): Transition => admit({ policy, createdAt: t0 + ms, dueAt: t0 + ms });
+    expect(await open.commit([at(0), at(50), at(51)])).toMatchObject([
+      { result: 'accepted' },
+      { result: 'duplicate' },
+      { result: 'replaced', placement },
+    ]);
+  });
+
+  it('does not replace a run that has started in time', async () => {
+    const seq = await open.running({ policy: { ...defaultPolicy, startWithinMs: 50 } });
+    const again = (): Transition => admit({ ignoreOnExist: true, createdAt: t0 + 51 });
+    expect(await open.commit([again(), sleep(seq, later), again()])).toMatchObject([
+      { result: 'duplicate' },
+      {},
+      { result: 'duplicate' },
+    ]);
+  });
+
   it('tells a new owner that a run of a schedule sleeps', async () => {
     const schedule = await open.enrolled();
     const run = fireRun(t0 + 1_000, { start: { worker, fence: 1 } });

@@ -117,8 +117,9 @@ function admit(tables: Tables, t: Admit): AdmitOutcome {
   const existing = task.next ?? task.current;
   if (t.sameTypeOnly && existing.type !== t.type) return typeClash(t, existing);
   // A job from a FailStore comes late, so it does not replace a later submission.
-  if (!t.replaceOnExist || t.ignoreOnExist || (t.fromFailStore === true && t.id < existing.id))
-    return ignore(tables, t, row, existing.id);
+  const replaces = t.replaceOnExist && !t.ignoreOnExist && !(t.fromFailStore === true && t.id < existing.id);
+  const startBy = existing.scheduledAt + (existing.policy.startWithinMs ?? Infinity);
+  if (!replaces && (existing.attempts > 0 || t.createdAt <= startBy)) return ignore(tables, t, row, existing.id);
   keep(tables, row);
   Object.assign(row, { first: 'replaced', existingId: existing.id });
   const existingPlacement = placementOf(existing);

@@ -45,8 +45,8 @@ function textOf(policy: RunPolicy): string {
   if (titled) more.push({ titled });
   // postgres/functions/keys/key_of.sql finds the key in this text.
   if (limitKey !== undefined) more.push({ limitKey });
+  // postgres/functions/commit/admit_beside.sql finds these two in this text.
   if (startWithinMs !== undefined) more.push({ startWithinMs });
-  // postgres/functions/commit/admit_beside.sql finds it in this text.
   if (policy.maxDebounceMs !== undefined) more.push({ maxDebounceMs: policy.maxDebounceMs });
   if (placement !== undefined) more.push(placement.binds ? placement.text : [placement.text]);
   if (more.length > 0) return JSON.stringify([...head, retry ?? null, ...more]);

@@ -2,7 +2,7 @@ import { idToBytes } from '../../../../../shared/ids.js';
 import type { Admit, AdmitOutcome, Placement } from '../../transitions.js';
 import { isPartKey } from '../../task-key.js';
 import { stateCodes } from '../../common/codes.js';
-import { policyText } from '../../common/policy-text.js';
+import { policyOf, policyText } from '../../common/policy-text.js';
 import { typeClash } from '../../common/type-clash.js';
 import { endWaiting } from './ended-row.js';
 import type { Facts } from './facts-cache.js';
@@ -93,8 +93,8 @@ function admitBeside(w: WriterState, t: Admit, seq: number, facts: Facts, task: 
   if (refused !== undefined) return refused;
   const existingId = storedId(w, existing);
   // A job from a FailStore comes late, so it does not replace a later submission.
-  if (!t.replaceOnExist || t.ignoreOnExist || (t.fromFailStore && t.id < existingId))
-    return duplicate(w, t, seq, existingId);
+  const replaces = t.replaceOnExist && !t.ignoreOnExist && !(t.fromFailStore && t.id < existingId);
+  if (!replaces && !isTooLate(w, existing, t.createdAt)) return duplicate(w, t, seq, existingId);
   w.sql.answered.run(answers.replaced, idToBytes(existingId), seq);
   const earlier = limitDebounce(w, t, seq, existing);
   const moved = { ...facts, ...earlier };
@@ -115,6 +115,13 @@ function admitBeside(w: WriterState, t: Admit, seq: number, facts: Facts, task: 
     };
   }
   return { ...replaceCurrent(w, { ...t, ...earlier }, seq, moved, task, existingId), ...earlier };
+}
+
+/** Whether an instance without an attempt has passed its `start_within`. It will never do the work of a duplicate. */
+function isTooLate(w: WriterState, seq: number, now: number): boolean {
+  const { startWithinMs } = policyOf(w.sql.policyOf.get(seq) ?? null);
+  if (startWithinMs === undefined || now <= (w.sql.scheduledAt.get(seq) ?? now) + startWithinMs) return false;
+  return w.sql.executing.get(seq) === undefined && !w.sql.knowsAttempt.get({ seq, attempt: 1 });
 }
 
 /** Passes the longest wait of a replaced instance on to the new one. Returns the due time if that becomes earlier. */

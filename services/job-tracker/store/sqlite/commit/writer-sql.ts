@@ -33,6 +33,7 @@ export function prepareWriterSql(db: Database): WriterSql {
     setDue: run('UPDATE instance SET due_at = ? WHERE seq = ?'),
     removeInstance: run('DELETE FROM instance WHERE seq = ?'),
     typeOf: db.prepare<[number], string>('SELECT type FROM instance WHERE seq = ?').pluck(),
+    policyOf: db.prepare<[number], string | null>('SELECT policy FROM instance WHERE seq = ?').pluck(),
     idOf: db.prepare<[number], Buffer>('SELECT id FROM instance WHERE seq = ?').pluck(),
     scheduledAt: db.prepare<[number], number>('SELECT due_at FROM instance WHERE seq = ?').pluck(),
     job: db.prepare<[number], Buffer>('SELECT job FROM instance WHERE seq = ?').pluck(),
@@ -143,6 +144,7 @@ export interface WriterSql extends Record<RunName, Statement<unknown[]>> {
   instanceById: Statement<[string], InstanceById>;
   seqById: Statement<[string], { seq: number; groupId: number; clientId: number | null }>;
   typeOf: Statement<[number], string>;
+  policyOf: Statement<[number], string | null>;
   idOf: Statement<[number], Buffer>;
   scheduledAt: Statement<[number], number>;
   job: Statement<[number], Buffer>;

@@ -7,6 +7,7 @@ DECLARE
   v_state smallint;
   v_due_at bigint;
   v_is_running boolean;
+  v_replaces boolean;
   v_due_by bigint;
   v_earlier bigint;
   v_other_type text;
@@ -39,6 +40,12 @@ BEGIN
     v_other_type := nullif(coalesce(v_schedule.type, (SELECT type FROM lts.instance WHERE id = v_old.id)), v_mine.type);
   END IF;
   v_is_running := v_old.state >= ${EXECUTING} OR v_old.is_handed_over IS TRUE;
+  v_replaces := v_admit.flags & (${REPLACES} | ${IGNORES}) = ${REPLACES} AND NOT (v_admit.flags & ${FROM_FAILSTORE} <> 0 AND p_id < v_old.id);
+  IF NOT v_replaces AND v_old.attempts = 0 THEN
+    -- An instance that has passed its start_within will never do the work of a duplicate.
+    v_replaces := EXISTS (SELECT FROM lts.instance WHERE id = v_old.id
+      AND due_at + nullif(split_part(split_part(policy, '{"startWithinMs":', 2), '}', 1), '')::numeric < v_admit.created_at);
+  END IF;
   IF v_mine.max_debounce IS NOT NULL AND v_old.attempts = 0 THEN
     v_due_by := coalesce(v_old.due_by, (SELECT created_at FROM lts.instance WHERE id = v_old.id) + v_mine.max_debounce);
     v_earlier := CASE WHEN v_due_by < v_admit.due_at THEN v_due_by END;
@@ -57,7 +64,7 @@ BEGIN
     DELETE FROM lts.instance WHERE id = p_id;
     RETURN NEXT lts.outcome(lts.outcome_kind('duplicate'), v_admit.ord, NULL, coalesce(v_schedule.id, v_old.id), name => v_other_type);
     RETURN;
-  ELSIF v_schedule.sched IS NOT NULL OR v_admit.flags & (${REPLACES} | ${IGNORES}) <> ${REPLACES} OR (v_admit.flags & ${FROM_FAILSTORE} <> 0 AND p_id < v_old.id) THEN
+  ELSIF v_schedule.sched IS NOT NULL OR NOT v_replaces THEN
     -- Only an id that the client made can be sent again. It is stored in an ended row that is not an instance.
     IF v_admit.flags & ${CLIENT_MADE_ID} = 0 THEN
       DELETE FROM lts.instance WHERE id = p_id;
