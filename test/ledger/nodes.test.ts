@@ -143,6 +143,30 @@ describe('a manual run that names its node', () => {
     expect(fleet.ran()['t']).toContain('a');
   });
 
+  it.each<[Partial<JobInput>, number, string]>([
+    [{}, 99, 'ba'],
+    [{ sharding: { count: 1 } }, 99, 'ba'],
+    [{}, 3, 'bba'],
+    [{ sharding: { count: 1 } }, 3, 'bba'],
+  ])('does not hold up the schedule %j if the node is away for %i minutes', async (job, minutes, nodes) => {
+    const fleet = await Fleet.open();
+    const { stage } = fleet;
+    await fleet.start('a');
+    const named = await fleet.start('b');
+    fleet.broken.add('b');
+    const times = { repeat_interval: 60 * minuteMs, repeat_count: -1, trigger_time: stage.clock.now() + 10 * minuteMs };
+    await fleet.submit('t', { ...times, ...retried, placement: { order: 'FIRST' }, ...job });
+    await fleet.do(stage.client.schedules.trigger({ ...name, node_id: 'b' }));
+    await stage.stop(named);
+    await stage.restartTracker();
+    for (let minute = 0; minute < 11; minute++) {
+      await stage.advance(minuteMs);
+      // A worker that joins makes the tracker look at once.
+      await stage.stop(await fleet.start(minute === minutes ? 'b' : 'c'));
+    }
+    expect(fleet.ran()).toEqual({ t: nodes });
+  });
+
   it.each<[Partial<JobInput>, string, string]>([
     [{}, 'typo', 'not connected'],
     [{ placement: { not_nodes: ['a'] } }, 'a', 'excludes it'],

@@ -7,38 +7,29 @@
  * may take the run, since its successor has one of its own. If the process stays away, the run is cancelled.
  */
 import { messageOf } from '../../../shared/errors/lts-error.js';
-import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { derivedId, timeOfId } from '../../../shared/ids.js';
 import { LogThrottle } from '../../../shared/log/log-throttle.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import { isReboot, neverAt } from '../../../shared/schedule/never.js';
 import { planFromText } from '../../../shared/schedule/schedule-plan.js';
-import type { Clock } from '../../../shared/time/clock.js';
 import { mayRun } from '../dispatch/choose-worker.js';
-import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { Worker } from '../dispatch/worker.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import { runPages } from '../store/find-runs.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import type { WithStatus } from '../store/status-store.js';
-import type { Cancellation } from './cancellation.js';
+import { type AbandonedRunDeps, AbandonedRuns } from './abandoned-runs.js';
 import type { ScheduleControl } from './schedule-control.js';
 
-export interface WorkerStartDeps {
-  store: WithStatus<'listNextSchedules' | 'listInstances' | 'findJobs'>;
+export interface WorkerStartDeps extends AbandonedRunDeps {
+  store: AbandonedRunDeps['store'] & WithStatus<'listNextSchedules'>;
   groups: OwnedGroups;
-  directory: WorkerDirectory;
   schedules: ScheduleControl;
-  cancellation: Cancellation;
   retentionMs: number;
-  clock: Clock;
   log: Logger;
 }
 
 /** Time by which a start may precede the schedule, since an application may start its worker and then apply its schedules. */
 const leadMs = 60_000;
-/** Absence of a process after which its runs are cancelled. */
-const maxAbsenceMs = 300_000;
 const passIntervalMs = { usual: 60_000, afterFailure: 5_000 };
 const pageSize = 1_000;
 
@@ -47,14 +38,14 @@ export class WorkerStarts {
   readonly #throttle: LogThrottle;
   /** The tasks whose run a worker has got. */
   readonly #served = new WeakMap<Worker, Set<string>>();
-  /** Monotonic time since which the process of a queued run is away, by run id. */
-  #absences = new Map<string, number>();
+  readonly #abandoned: AbandonedRuns;
   #nextPassAt = 0;
   #running: Promise<void> = Promise.resolve();
   #isQueued = false;
 
   constructor(deps: WorkerStartDeps) {
     this.#deps = deps;
+    this.#abandoned = new AbandonedRuns(deps);
     this.#throttle = new LogThrottle(deps.clock);
   }
 
@@ -78,19 +69,19 @@ export class WorkerStarts {
     const { store, groups, clock } = this.#deps;
     this.#isQueued = false;
     this.#nextPassAt = clock.monotonic() + passIntervalMs.usual;
-    const absences = new Map<string, number>();
+    const atStarts: ScheduleRow[] = [];
     for (let sched: number | undefined = 0; sched !== undefined;) {
       const rows: ScheduleRow[] = await store.status.listNextSchedules('', { nextAt: neverAt, sched }, pageSize);
       for (const row of rows.filter(runsAtStarts)) {
         if (!groups.isOpen(groups.partitionOf(row.nodeGroup))) continue;
         const workers = [...this.#deps.directory.ofGroup(row.nodeGroup).all].filter(({ confirmed }) => confirmed);
         await Promise.all(workers.map((worker) => this.#serve(row, worker).catch(this.#failed)));
-        await this.#cancelAbandoned(row, workers, absences).catch(this.#failed);
+        atStarts.push(row);
       }
       const last = rows[pageSize - 1];
       sched = last?.nextAt === neverAt ? last.sched : undefined;
     }
-    this.#absences = absences;
+    await this.#abandoned.pass(atStarts, this.#failed);
   }
 
   async #serve({ nodeGroup, taskId, type, policy, updatedAt }: ScheduleRow, worker: Worker): Promise<void> {
@@ -116,30 +107,6 @@ export class WorkerStarts {
       scheduledTime: 0,
     });
     this.#served.set(worker, served.add(taskId));
-  }
-
-  async #cancelAbandoned(
-    { nodeGroup, taskId }: ScheduleRow,
-    workers: readonly Worker[],
-    absences: Map<string, number>,
-  ): Promise<void> {
-    const { store, cancellation, clock } = this.#deps;
-    for await (const runs of runPages(store, { nodeGroup, taskId, states: ['WAITING', 'READY'] }))
-      for (const { id } of runs) {
-        const { pin } = decodeJob((await store.status.findJobs([id]))[0] ?? Buffer.alloc(0));
-        if (!pin?.process_id || workers.some(({ processId }) => processId === pin.process_id)) continue;
-        const since = this.#absences.get(id) ?? clock.monotonic();
-        absences.set(id, since);
-        if (clock.monotonic() - since < maxAbsenceMs) continue;
-        const message = `the process of ${pin.node_id} for whose start it was made is gone`;
-        await cancellation.cancel({
-          instance_id: id,
-          node_group: nodeGroup,
-          task_id: '',
-          message,
-          _message: 'message',
-        });
-      }
   }
 
   readonly #failed = (error: unknown): void => {
