@@ -210,3 +210,30 @@ it('runs a broadcast once on each worker, and passes over one that leaves before
   const { out, err } = await some;
   expect(out + err).toContain('1 of 1 shards succeeded; 1 worker had left: w3');
 });
+
+it('keeps the settings of shards that an update does not name', async () => {
+  cluster = await Cluster.start({ store: 'sqlite' });
+  const [notes, module] = [join(cluster.folder, 'notes'), join(cluster.folder, 'runners.mjs')];
+  writeFileSync(module, runners);
+  await cluster.startWorker('w', { runners: module, env: { NOTES: notes } });
+  const name = ['--task-id', 'nightly', '--group', group, '--target', cluster.tracker('a').address];
+  const runAfter = async (command: string): Promise<string> => {
+    writeFileSync(notes, '');
+    for (const words of [command, 'schedule trigger --wait']) {
+      const { code, err } = await lts([...words.split(' '), ...name]);
+      if (code !== 0) return err;
+    }
+    const lines = readFileSync(notes, 'utf8').trim().split('\n');
+    return lines
+      .map((line) => (JSON.parse(line) as Line).parameter)
+      .toSorted()
+      .join('');
+  };
+  expect(await runAfter('job submit --type city --cron @never --shards 0=a,1=b --disabled-shards 1')).toBe('a');
+  expect(await runAfter('schedule update --shards 0=a,1=b,2=c --allocation balanced')).toBe('ac');
+  expect(await runAfter('schedule update --loads 5,1 --clear disabled-shards')).toBe('abc');
+  expect(await runAfter('schedule update --broadcast')).toMatch(/w$/);
+  expect(await runAfter('schedule update --clear shards --clear loads')).toBe('');
+  for (const options of ['--max-parallel 2', '--clear loads'])
+    expect(await runAfter(`schedule update ${options}`)).toContain('has no shards');
+});

@@ -65,7 +65,7 @@ function streamOf(options: SubmitOptions): Job['stream'] {
 }
 
 /** Builds the job that the options describe. Throws UsageError. */
-export function jobFromOptions(options: SubmitOptions, nowMs: number): Job {
+export function jobFromOptions(options: SubmitOptions, nowMs: number, shardingOf = shardingFromOptions): Job {
   if (options.taskId === undefined || options.group === undefined)
     throw new UsageError('--task-id and --group are needed (or --file)');
   if (options.needFeedback === true && options.submitGroup === undefined)
@@ -98,7 +98,7 @@ export function jobFromOptions(options: SubmitOptions, nowMs: number): Job {
     on_worker_loss: options.onWorkerLoss === undefined ? undefined : losses[options.onWorkerLoss],
     max_lost: options.maxLost,
     placement: placementFromOptions(options),
-    sharding: shardingFromOptions(options),
+    sharding: shardingOf(options),
     stream: streamOf(options),
     followers: options.followers,
     follows_all: options.followsAll,

@@ -2,31 +2,40 @@ import type { ValuesOf } from '../../../shared/config/settings.js';
 import type { ShardAllocation } from '../../../shared/grpc/generated/lts/v1/ShardAllocation.js';
 import type { Sharding } from '../../../shared/grpc/generated/lts/v1/Sharding.js';
 import type { shardingOptions } from './submit-options.js';
+import { definedFields } from './defined-fields.js';
 import { UsageError } from '../usage-error.js';
 
-/** Builds the sharding from the options, or undefined if they have none. Throws UsageError. */
-export function shardingFromOptions({
-  shards,
-  disabledShards,
-  allocation,
-  broadcast,
-  maxParallel,
-  loads,
-}: ValuesOf<typeof shardingOptions>): Sharding | undefined {
+type ShardingOptions = ValuesOf<typeof shardingOptions>;
+
+/** Builds the sharding of a new job, or undefined if the options have none. Throws UsageError. */
+export function shardingFromOptions(options: ShardingOptions): Sharding | undefined {
+  const { shards, allocation, broadcast, maxParallel, loads } = options;
   if (loads !== undefined && allocation === undefined)
     throw new UsageError('--loads needs --allocation, such as balanced');
-  const others = disabledShards !== undefined || allocation !== undefined;
-  const limit = maxParallel === undefined ? {} : { max_parallel: maxParallel };
-  if (broadcast === true) {
-    if (shards === undefined && !others) return { broadcast, ...limit };
+  const sharding = givenSharding(options);
+  if (sharding === undefined || shards !== undefined || broadcast === true) return sharding;
+  if (maxParallel !== undefined) throw new UsageError('--max-parallel needs --shards or --broadcast');
+  throw new UsageError('--disabled-shards and --allocation need --shards, with all shards of the job');
+}
+
+/** Returns the members of the sharding that the options give, or undefined if they give none. Throws UsageError. */
+export function givenSharding(options: ShardingOptions): Sharding | undefined {
+  const { shards, disabledShards, allocation, broadcast, maxParallel, loads } = options;
+  if (broadcast === true && [shards, disabledShards, allocation, loads].some((given) => given !== undefined))
     throw new UsageError('give --broadcast or --shards, not both: with --broadcast, each worker has one shard');
-  }
-  if (shards === undefined) {
-    if (maxParallel !== undefined) throw new UsageError('--max-parallel needs --shards or --broadcast');
-    if (!others) return undefined;
-    throw new UsageError('--disabled-shards and --allocation need --shards, with all shards of the job');
-  }
-  const sharding: Sharding = { ...limit };
+  const members = definedFields({
+    broadcast: broadcast || undefined,
+    max_parallel: maxParallel,
+    loads,
+    disabled: disabledShards,
+    allocation: allocation && (`SHARD_ALLOCATION_${allocation.toUpperCase().replace('-', '_')}` as ShardAllocation),
+  });
+  if (shards !== undefined) return { ...parseShards(shards), ...members };
+  return Object.keys(members).length === 0 ? undefined : members;
+}
+
+function parseShards(shards: readonly string[]): Sharding {
+  const sharding: Sharding = {};
   const parameters: string[] = [];
   if (shards.length === 0) throw new UsageError('--shards is empty; give a number, parameters, or auto');
   for (const entry of shards) {
@@ -42,9 +51,5 @@ export function shardingFromOptions({
       );
   }
   if (parameters.length > 0) sharding.parameters = Array.from(parameters, (parameter) => parameter ?? '');
-  if (loads !== undefined) sharding.loads = loads;
-  if (disabledShards !== undefined) sharding.disabled = disabledShards;
-  if (allocation !== undefined)
-    sharding.allocation = `SHARD_ALLOCATION_${allocation.toUpperCase().replace('-', '_')}` as ShardAllocation;
   return sharding;
 }

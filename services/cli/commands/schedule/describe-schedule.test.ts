@@ -38,6 +38,10 @@ describe('describeSchedule', () => {
     );
   });
 
+  it('says that the runs of @reboot may overlap', () => {
+    expect(shown({ cron_expression: '@reboot' })).toContain('runs may overlap');
+  });
+
   it('shows when a schedule ended, and nothing that is not kept after that', () => {
     const text = shown(
       { cron_expression: '@daily' },

@@ -32,7 +32,12 @@ export function describeSchedule(schedule: Schedule__Output): string {
       'clocks',
       plan?.times.kind === 'cron' && zone !== '' ? `gap ${plan.times.gap}, overlap ${plan.times.overlap}` : '',
     ],
-    ['rely on previous', job?.rely_on_prev_cycle === false ? 'no, runs may overlap' : 'yes, never two runs at once'],
+    [
+      'rely on previous',
+      job?.rely_on_prev_cycle === false || plan?.blocking.strategy === 'CONCURRENT'
+        ? 'no, runs may overlap'
+        : 'yes, never two runs at once',
+    ],
     ['misfire', plan === undefined ? '' : misfireText(plan.misfire)],
     ['blocking', plan === undefined ? '' : blockingText(plan.blocking)],
     ['start', formatTime(job?.start_time ?? 0)],

@@ -9,6 +9,7 @@ import type { ClientHandler } from '../../command.js';
 import { clearable, type updateOptions } from './options.js';
 import { describeSchedule } from './describe-schedule.js';
 import { jobFromOptions } from '../../job-input/job-from-options.js';
+import { givenSharding } from '../../job-input/sharding-from-options.js';
 import { droppedValues, mergesValues, withMergedValues } from './named-values.js';
 import { scheduleIn, scheduleName } from './schedule-call.js';
 import { liveSchedule } from './schedule-changes.js';
@@ -21,14 +22,25 @@ type UpdateOptions = ValuesOf<typeof updateOptions>;
 export const updateSchedule: ClientHandler<UpdateOptions> = async ({ options, target, output }) => {
   const name = scheduleName(options);
   const change = changeOf(options);
-  const merges = mergesValues(options);
+  const cleared = (options.clear ?? []).map(clearedField);
+  // Any member of the sharding would give a schedule without shards one for each worker.
+  const needsShards =
+    options.shards === undefined &&
+    options.broadcast !== true &&
+    (change.sharding !== undefined || cleared.some((path) => path.startsWith('sharding.')));
+  const merges = mergesValues(options) || needsShards;
   const replaces = [options.env, options.header, options.param].some((given) => given !== undefined);
   const stored = merges || replaces ? await liveSchedule(name, target) : undefined;
   const job = stored?.job ? withMergedValues(change, stored.job, options) : change;
   if (merges && stored === undefined)
     throw new LtsError('NOT_FOUND', `group ${name.node_group} has no live schedule ${name.task_id}`);
-  const cleared = (options.clear ?? []).map(clearedField);
-  const fields = [...Object.entries(job).flatMap(([field, value]) => pathsOf(field, value, options)), ...cleared];
+  if (needsShards && !stored?.job?.sharding)
+    throw new UsageError('the schedule has no shards; give --shards or --broadcast');
+  // A field is cleared after its members, which would create it again.
+  const fields = [
+    ...Object.entries(job).flatMap(([field, value]) => pathsOf(field, value, options)),
+    ...cleared.toSorted().toReversed(),
+  ];
   if (fields.length === 0) throw new UsageError('say what changes, such as --cron "30 7 * * *"');
   await requireTrackersFor(change, target, 'update');
   // The version keeps a call that is redirected to another owner from undoing later changes.
@@ -52,7 +64,12 @@ function clearedField(option: string): string {
 /** Builds a job from the given options, without the defaults that `lts job submit` adds. */
 function changeOf(options: UpdateOptions): Job {
   const all = { replace: undefined, instanceId: undefined, file: undefined, wait: false, waitTimeout: 0, ...options };
-  const { task_id: _task, node_group: _group, instance_id: _id, ...job } = jobFromOptions(all, systemClock.now());
+  const {
+    task_id: _task,
+    node_group: _group,
+    instance_id: _id,
+    ...job
+  } = jobFromOptions(all, systemClock.now(), givenSharding);
   if (options.repeatCount === undefined) delete job.repeat_count;
   if (options.json === undefined && options.contentType === undefined) delete job.content_type;
   return job;
@@ -74,7 +91,15 @@ const nestedFields = new Set([
 const separateSubfields: Readonly<Record<string, string>> = { retry_policy: 'jitter', placement: 'resources' };
 
 /** Returns the update paths of a field: itself, or only its given subfields. */
-function pathsOf(field: string, value: unknown, { weekdays }: UpdateOptions): string[] {
+function pathsOf(field: string, value: unknown, { weekdays, shards, broadcast }: UpdateOptions): string[] {
+  if (field === 'sharding') {
+    const parts = new Set([
+      ...Object.keys(value as object),
+      ...(shards || broadcast ? ['count', 'parameters', 'broadcast'] : []),
+      ...(broadcast ? ['disabled', 'allocation', 'loads'] : []),
+    ]);
+    return Array.from(parts, (part) => `sharding.${part}`);
+  }
   const separate = separateSubfields[field];
   if (separate !== undefined) {
     const given = Object.keys(value as object);
