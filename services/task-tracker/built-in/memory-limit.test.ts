@@ -36,3 +36,14 @@ it.each([
 ])('lets a script with %s end if enforcing is %s', async (memory, isEnforced) => {
   expect(await run(`${hold(450)}; echo done`, memory, isEnforced)).toBe('done');
 });
+
+it('counts memory once while a script starts other programs', async () => {
+  // The long search keeps each child in the memory of its parent for most of its life.
+  const code = `import os, time
+kept = b"x" * 80_000_000
+os.environ["PATH"] = "/none:" * 5000 + os.environ["PATH"]
+end = time.time() + 2
+while time.time() < end: os.waitpid(os.posix_spawnp("true", ["true"], {}), 0)
+print("done")`;
+  expect(await run(`${systemPart('python')} -c '${code}'`, '140MiB', true)).toBe('done');
+});

@@ -12,11 +12,14 @@ const intervalMs = 200;
 export function limitMemory(tree: ProcessTree, booked: string, clock: Clock): () => Promise<string | undefined> {
   const maxBytes = (amountsOf({ booked })[0]?.[1] ?? Infinity) / 1_000;
   let killed: Promise<string> | undefined;
+  let previous = new Map<number, number>();
   const measure = (): void => {
     const pids = processesOf(tree);
-    const sum = (bytesOf: (pid: number) => number): number => pids.reduce((bytes, pid) => bytes + bytesOf(pid), 0);
     // The resident size is cheap to read, but counts a page again for each fork that shares it.
-    const used = sum(residentBytes) > maxBytes ? sum(proportionalBytes) : 0;
+    const mayExceed = pids.reduce((bytes, pid) => bytes + residentBytes(pid), 0) > maxBytes;
+    const current = new Map(mayExceed ? pids.map((pid) => [pid, proportionalBytes(pid)]) : []);
+    const used = confirmedBytes(previous, current);
+    previous = current;
     const cause = `out of memory: the script has booked memory=${booked}, and was stopped at ${Math.ceil(used / 2 ** 20)}MiB`;
     if (used > maxBytes) killed = endProcesses(tree, clock, 0).then(() => cause);
     else timer = clock.after(intervalMs, measure);
@@ -26,6 +29,16 @@ export function limitMemory(tree: ProcessTree, booked: string, clock: Clock): ()
     timer.cancel();
     return killed;
   };
+}
+
+/**
+ * Returns the memory of the largest process, or the sum of what each had in both measurements if that is more. Between
+ * vfork and exec, /proc shows all memory of a parent for its child too, so one sum proves nothing.
+ */
+function confirmedBytes(previous: ReadonlyMap<number, number>, current: ReadonlyMap<number, number>): number {
+  let sum = 0;
+  for (const [pid, bytes] of current) sum += Math.min(bytes, previous.get(pid) ?? 0);
+  return Math.max(sum, ...current.values());
 }
 
 function residentBytes(pid: number): number {
