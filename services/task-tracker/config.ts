@@ -82,7 +82,8 @@ export const taskTrackerSettings = defineSettings(
     archiveCacheSize: {
       schema: size({ min: 1024 * 1024, max: 1024 ** 4 }),
       default: '1GiB',
-      description: 'Maximum size of the cached archives of scripts. One archive with its files may take half of it.',
+      description:
+        'Maximum size of the cached archives and their copies for running scripts. One archive with its files may take half of it.',
     },
     enforceMemory: {
       schema: bool(),

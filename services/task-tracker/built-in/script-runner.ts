@@ -92,7 +92,7 @@ export function scriptRunner(
     };
     if (!script.archive_url) return runIn(script.folder || (existsSync(user.home) ? user.home : '/'));
     if (archives === undefined) throw new DoNotRetry('this worker may not fetch archives; it has no --allow-archives');
-    return archives.use(script, context.signal, runIn);
+    return archives.use(script, context, runIn);
   });
 }
 

@@ -1,11 +1,13 @@
-import { createHash } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { Header, type HeaderData } from 'tar';
-import { afterAll, beforeEach, expect, it } from 'vitest';
+import { afterAll, beforeEach, expect, it, onTestFinished } from 'vitest';
 import type { Script } from '../../../../shared/grpc/generated/lts/v1/Script.js';
 import { withSecretsOf } from '../../../../shared/job/kept-values.js';
 import { noSecrets } from '../../../../shared/secrets/secrets-file.js';
@@ -44,12 +46,15 @@ function archive(...entries: (HeaderData & { text?: string })[]): Script {
   return served(gzipSync(Buffer.concat([...blocks, Buffer.alloc(1_024)])));
 }
 
-function agent(allowed: Partial<Allowed> = {}): (script: Script, text?: string) => Promise<unknown> {
+function agent(
+  allowed: Partial<Allowed> = {},
+  archiveCacheBytes = 2 ** 20,
+): (script: Script, text?: string) => Promise<unknown> {
   const deps = {
     secrets: noSecrets,
     connections: [],
     clock: systemClock,
-    archiveCacheBytes: 2 ** 20,
+    archiveCacheBytes,
     enforceMemory: false,
   };
   const runner = builtInRunners({ ...shells, archives: [host], ...allowed }, deps)['lts.script'];
@@ -75,18 +80,47 @@ it('fetches an archive once, runs in it, and restores what a script has changed'
   expect([await run(app, 'bin/run'), fetches]).toEqual(['shop', 1]);
 });
 
-it('drops the least recently used archive, but none in use', async () => {
+function scratchFile(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'lts-test-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return join(folder, 'effects');
+}
+
+it('gives each attempt files of its own, and removes them', async () => {
+  const [run, file] = [agent(), scratchFile()];
+  const meet = `pwd >> ${file}; until [ $(wc -l < ${file}) -eq 2 ]; do sleep 0.05; done`;
+  const results = await Promise.all(['a', 'b'].map((name) => run(app, `echo ${name} > name; ${meet}; bin/run`)));
+  expect(results).toEqual(['a', 'b']);
+  expect(readFileSync(file, 'utf8').split('\n').filter(existsSync)).toEqual([]);
+});
+
+it('drops the least recently used archive', async () => {
   const run = agent();
-  const large = (letter: string): Script => archive({ path: 'data', text: letter.repeat(400_000) });
-  const folders: string[] = [];
-  for (const letter of 'abac') folders.push((await run(large(letter))) as string);
-  expect([folders.map(existsSync), fetches]).toEqual([[true, false, true, true], 3]);
-  const holding = ['a', 'c'].map((letter) =>
-    run(large(letter), `until [ -e ${folders[0]}/../go ]; do sleep 0.05; done`),
-  );
-  await expect(run(large('b'))).rejects.toThrow('fill the cache');
-  await Promise.all([...holding, run(large('a'), 'touch ../go')]);
-  expect(await run(large('b'), 'head -c 1 data')).toBe('b');
+  // Five of them fit beside the files of one.
+  const all = Array.from({ length: 6 }, () => archive({ path: 'data', text: randomBytes(150_000).toString('base64') }));
+  const counts: number[] = [];
+  for (const index of [0, 1, 2, 3, 4, 0, 5, 0, 1]) counts.push(await run(all[index] as Script).then(() => fetches));
+  expect(counts).toEqual([1, 2, 3, 4, 5, 5, 6, 6, 7]);
+});
+
+it('lets attempts wait while those that run fill the cache', async () => {
+  const [run, file] = [agent(), scratchFile()];
+  const letters = ['a', 'a', 'a', 'b', 'c'];
+  const text = `echo 1 >> ${file}; sleep 0.2; echo -1 >> ${file}; head -c 1 data`;
+  const runs = letters.map((letter) => run(archive({ path: 'data', text: letter.repeat(400_000) }), text));
+  expect([await Promise.all(runs), fetches]).toEqual([letters, 3]);
+  let running = 0;
+  for (const change of readFileSync(file, 'utf8').split('\n')) expect((running += Number(change))).toBeLessThan(3);
+});
+
+it('unpacks links to links, as shared libraries and pnpm have them', async () => {
+  const links = [link('lib64', 'lib'), link('lib/z.1', 'z.1.3'), link('lib/z', 'z.1'), link('bin/z', '../lib64/z')];
+  expect(await agent()(archive({ path: 'lib/z.1.3', text: 'z' }, ...links), 'cat bin/z')).toBe('z');
+});
+
+it('unpacks a file that compresses very well', async () => {
+  const empty = archive({ path: 'db', text: '\0'.repeat(20e6) });
+  expect(Number(await agent({}, 2 ** 26)(empty, 'wc -c < db'))).toBe(20e6);
 });
 
 it.each<[string, Script, RegExp, Partial<Allowed>?]>([
@@ -96,6 +130,14 @@ it.each<[string, Script, RegExp, Partial<Allowed>?]>([
   ['a link upwards', archive(link('a', '..')), /outside/],
   ['a hard link upwards', archive({ path: 'a', type: 'Link', linkpath: '../archive' }), /outside/],
   ['a chain of links upwards', archive(link('b', 'a/..'), link('a', '.')), /nothing inside/],
+  ['a file below a link', archive(link('a', '.'), { path: 'a/x' }), /both a link/],
+  ['a link below a link', archive(link('a', '.'), link('a/b', '..')), /both a link/],
+  [
+    'a sparse file',
+    archive({ path: 'x', type: 'ExtendedHeader', text: '22 GNU.sparse.major=1\n' }, { path: 'GNUSparseFile.0/db' }),
+    /sparse/,
+  ],
+  ['a name that cannot be decoded', archive({ path: 'M\uFFFDrz' }), /UTF-8/],
   ['a pipe', archive({ path: 'a', type: 'FIFO' }), /neither a file/],
   ['a large download', served(Buffer.alloc(600_000)), /too large/],
   ['large content', archive({ path: 'a', text: 'a'.repeat(600_000) }), /too large/],

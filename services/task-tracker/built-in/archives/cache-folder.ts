@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 let root: string | undefined;
 
-/** Creates the folder of one archive. All are removed when the process ends, or after a crash by the next process. */
+/** Creates a folder for an archive or a copy. All are removed when the process ends, or after a crash by the next process. */
 export function newCacheFolder(): string {
   if (root === undefined) process.once('exit', () => root && removeFolder(root));
   if (root === undefined || !isOwn(root)) {

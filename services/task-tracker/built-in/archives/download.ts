@@ -11,8 +11,8 @@ export interface Download {
   url: URL;
   sha256: string;
   file: string;
-  /** Called before bytes are written. Throws if there is no room for them. */
-  reserve: (bytes: number) => void;
+  /** Called before bytes are written. Resolves when there is room for them. */
+  reserve: (bytes: number, signal: AbortSignal) => Promise<void>;
 }
 
 const maxRedirects = 5;
@@ -32,7 +32,7 @@ export async function download(wanted: Download, routes: Routes, clock: Clock, s
           statusCode: status = 0,
           headers: { location },
         } = response;
-        if (status === 200) return await writeFile(wanted.file, verified(response, wanted), { mode: 0o600 });
+        if (status === 200) return await writeFile(wanted.file, verified(response, wanted, limited), { mode: 0o600 });
         if (!redirectStatuses.has(status) || !location || !URL.canParse(location, url.href))
           throw new RunFailed(`the archive ${url.origin}${url.pathname} cannot be fetched: status ${status}`);
         url = new URL(location, url);
@@ -45,10 +45,14 @@ export async function download(wanted: Download, routes: Routes, clock: Clock, s
   });
 }
 
-async function* verified(body: AsyncIterable<Buffer>, { sha256, reserve }: Download): AsyncGenerator<Buffer> {
+async function* verified(
+  body: AsyncIterable<Buffer>,
+  { sha256, reserve }: Download,
+  signal: AbortSignal,
+): AsyncGenerator<Buffer> {
   const hash = createHash('sha256');
   for await (const bytes of body) {
-    reserve(bytes.length);
+    await reserve(bytes.length, signal);
     hash.update(bytes);
     yield bytes;
   }
