@@ -60,7 +60,7 @@ export function fromGrpcError(error: unknown): LtsError {
   const proxied =
     named === undefined ? httpAnswer(call, 'the called address', 'look at its settings and its log') : undefined;
   if (proxied !== undefined) return proxied;
-  const reason = named !== undefined && named in reasons ? (named as Reason) : reasonOfCode(call.code);
+  const reason = named !== undefined && named in reasons ? (named as Reason) : reasonOfCode(call.code, call.details);
   const owner = call.metadata?.get(ownerKey)[0]?.toString();
   const instanceId = call.metadata?.get(instanceIdKey)[0]?.toString();
   const unknownCall = named === undefined ? missingMethod.exec(call.details ?? '')?.[1] : undefined;
@@ -76,7 +76,7 @@ export function fromGrpcError(error: unknown): LtsError {
   });
 }
 
-function reasonOfCode(code: status): Reason {
+function reasonOfCode(code: status, details = ''): Reason {
   switch (code) {
     case status.INVALID_ARGUMENT:
     case status.OUT_OF_RANGE:
@@ -96,6 +96,7 @@ function reasonOfCode(code: status): Reason {
     case status.UNIMPLEMENTED:
       return 'UNSUPPORTED';
     default:
-      return 'INTERNAL';
+      // A proxy resets the calls of a server that it has lost.
+      return details.startsWith('Received RST_STREAM') ? 'NO_TRACKER' : 'INTERNAL';
   }
 }
