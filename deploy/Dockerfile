@@ -43,7 +43,7 @@ VOLUME /data
 EXPOSE 7400 7401 7480 7490 7491
 # Drains: see docs/operations/deploy.md for how long each role may take.
 STOPSIGNAL SIGTERM
-HEALTHCHECK --interval=10s --timeout=5s --start-period=60s --retries=3 CMD curl -sS --fail-with-body --noproxy "*" "http://$LTS_PROBE_LISTEN/healthz"
+HEALTHCHECK --interval=10s --timeout=5s --start-period=60s --retries=3 CMD curl -sS --fail-with-body --noproxy "*" "http://$(echo "$LTS_PROBE_LISTEN" | sed 's/^:/0.0.0.0:/')/healthz"
 # Process 1 ignores signals that it does not handle yet, and has to wait for orphans: tini does both for Node.js.
 ENTRYPOINT ["/usr/bin/tini", "--", "node", "/app/dist/services/cli/main.js"]
 CMD ["--help"]

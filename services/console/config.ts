@@ -1,5 +1,5 @@
 import { accessSetting } from '../../shared/access/access-setting.js';
-import { address, bool, list, text } from '../../shared/config/kinds.js';
+import { address, bool, list, listenAddress, text } from '../../shared/config/kinds.js';
 import { requireInsecure } from '../../shared/config/require-insecure.js';
 import { defineSettings, type SettingsOf } from '../../shared/config/settings.js';
 
@@ -7,7 +7,7 @@ import { defineSettings, type SettingsOf } from '../../shared/config/settings.js
 export const consoleSettings = defineSettings(
   {
     listen: {
-      schema: address(),
+      schema: listenAddress(),
       default: '127.0.0.1:7480',
       description: 'Address on which the console serves HTTP, or HTTPS with an access folder.',
     },

@@ -1,4 +1,4 @@
-import { address, bool, duration, list, name, path, size, text } from '../../shared/config/kinds.js';
+import { address, bool, duration, list, listenAddress, name, path, size, text } from '../../shared/config/kinds.js';
 import { callerLimitSettings } from '../../shared/access/caller-limits.js';
 import {
   acceptPlainTextSetting,
@@ -16,7 +16,7 @@ import { defineSettings, type SettingsOf } from '../../shared/config/settings.js
 export const jobClientSettings = defineSettings(
   {
     listen: {
-      schema: address(),
+      schema: listenAddress(),
       default: '127.0.0.1:7400',
       description: 'Address on which the gateway serves gRPC. With port 0, the system chooses the port.',
     },

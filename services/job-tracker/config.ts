@@ -6,6 +6,7 @@ import {
   duration,
   int,
   list,
+  listenAddress,
   name,
   path,
   secret,
@@ -36,7 +37,7 @@ const wildcard = /^[0.:]+$/;
 export const jobTrackerSettings = defineSettings(
   {
     listen: {
-      schema: address(),
+      schema: listenAddress(),
       default: '127.0.0.1:7401',
       description: 'Address on which the tracker serves gRPC. With port 0, the system chooses the port.',
     },

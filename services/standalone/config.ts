@@ -1,4 +1,4 @@
-import { address, bool, int, name, orNone, path, size } from '../../shared/config/kinds.js';
+import { address, bool, int, listenAddress, name, orNone, path, size } from '../../shared/config/kinds.js';
 import { callerLimitSettings } from '../../shared/access/caller-limits.js';
 import {
   acceptPlainTextSetting,
@@ -30,12 +30,12 @@ const tracker = jobTrackerSettings.fields;
 export const standaloneSettings = defineSettings(
   {
     listen: {
-      schema: address(),
+      schema: listenAddress(),
       default: '127.0.0.1:7400',
       description: 'Address on which the gateway serves gRPC, for applications.',
     },
     trackerListen: {
-      schema: address(),
+      schema: listenAddress(),
       default: '127.0.0.1:7401',
       description: 'Address on which the JobTracker serves gRPC, for workers.',
     },
@@ -45,7 +45,7 @@ export const standaloneSettings = defineSettings(
         'Address at which workers on other machines reach the JobTracker, if it differs from the listen address.',
     },
     consoleListen: {
-      schema: orNone(address()),
+      schema: orNone(listenAddress()),
       default: '127.0.0.1:7480',
       description:
         'Address on which the console serves its pages. If it is taken, the rest starts without the console.',

@@ -1,5 +1,5 @@
 import { checkZookeeper } from '../../shared/access/access-setting.js';
-import { address, bool, duration, list, name, path, text } from '../../shared/config/kinds.js';
+import { bool, duration, list, listenAddress, name, path, text } from '../../shared/config/kinds.js';
 import { defineSettings, type SettingsOf } from '../../shared/config/settings.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { taskTrackerSettings } from '../task-tracker/config.js';
@@ -16,7 +16,7 @@ function checkTargets({ allowTargets }: { allowTargets: readonly string[] | unde
 export const xxlBridgeSettings = defineSettings(
   {
     listen: {
-      schema: address(),
+      schema: listenAddress(),
       default: '127.0.0.1:7490',
       description: 'Address on which executors reach the bridge by HTTP, as they reached their admin.',
     },

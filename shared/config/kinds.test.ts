@@ -1,9 +1,16 @@
 import { expect, it } from 'vitest';
-import { bool, duration, size } from './kinds.js';
+import { address, bool, decimal, duration, int, listenAddress, size } from './kinds.js';
 
 it.each([
   ['1Gi', 1024 ** 3, size()],
   ['512Ki', 512 * 1024, size()],
+  ['5e+06', 5_000_000, int()],
+  ['1.234567e+06', 1_234_567, int()],
+  ['1.2345678e+06', undefined, int()],
+  ['1e+21', undefined, int()],
+  ['2.5e+06', 2_500_000, decimal()],
+  [':7490', { host: '0.0.0.0', port: 7490 }, listenAddress()],
+  [':7490', undefined, address()],
   ['1i', undefined, size()],
   ['168h0m0s', 7 * 86_400_000, duration()],
   ['1m30.5s', 90_500, duration()],
@@ -13,5 +20,5 @@ it.each([
   ['True', true, bool()],
   ['FALSE', false, bool()],
 ])('reads "%s" of Kubernetes, Go or Ansible as %s', (text, value, { schema }) => {
-  expect(schema.safeParse(text).data).toBe(value);
+  expect(schema.safeParse(text).data).toEqual(value);
 });

@@ -141,10 +141,15 @@ export function negatable(): SettingKind<boolean> {
   return { ...bool(), isNegatable: true };
 }
 
+/** Writes out a number that Go, and so Helm, has given an exponent: 5e+06. */
+function withoutExponent(value: string): string {
+  return /^-?\d(?:\.\d+)?e\+\d\d$/.test(value) ? String(Number(value)) : value;
+}
+
 /** A whole number. */
 export function int(range: Range = {}): SettingKind<number> {
   const read = (value: string): number | undefined =>
-    /^-?\d{1,15}$/.test(value) ? inRange(Number(value), range) : undefined;
+    /^-?\d{1,15}$/.test(withoutExponent(value)) ? inRange(Number(value), range) : undefined;
   return fromText(
     'number',
     rangeForm('a whole number', range, (value) => value.toLocaleString('en-US')),
@@ -156,7 +161,7 @@ export function int(range: Range = {}): SettingKind<number> {
 /** A number that may have decimals. */
 export function decimal(range: Range = {}): SettingKind<number> {
   const read = (value: string): number | undefined =>
-    /^-?\d{1,15}(\.\d{1,15})?$/.test(value) ? inRange(Number(value), range) : undefined;
+    /^-?\d{1,15}(\.\d{1,15})?$/.test(withoutExponent(value)) ? inRange(Number(value), range) : undefined;
   return fromText(
     'number',
     rangeForm('a number', range, (value) => value.toLocaleString('en-US')),
@@ -214,6 +219,12 @@ export function size(range: Range = {}): SettingKind<number> {
 /** host:port. Port 0: the system chooses a free one. */
 export function address(): SettingKind<Address> {
   return fromText('host:port', 'host:port, such as 127.0.0.1:7401 or [::1]:7401', parseAddress, formatAddress);
+}
+
+/** An address to listen on. Without a host, as in :7490, it means 0.0.0.0. */
+export function listenAddress(): SettingKind<Address> {
+  const { word, form } = address();
+  return fromText(word, form, (value) => parseAddress(value.replace(/^:/, '0.0.0.0:')), formatAddress);
 }
 
 const hostName = String.raw`\*|(?:\*\.)?[\w-]+(?:\.[\w-]+)*(?:\/\d{1,2})?`;

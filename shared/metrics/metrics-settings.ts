@@ -1,5 +1,5 @@
 import { formatAddress } from '../config/address.js';
-import { address, orNone, secret } from '../config/kinds.js';
+import { listenAddress, orNone, secret } from '../config/kinds.js';
 import type { ValuesOf } from '../config/settings.js';
 import { LtsError } from '../errors/lts-error.js';
 import { isLoopback } from '../grpc/listen.js';
@@ -7,7 +7,7 @@ import { isLoopback } from '../grpc/listen.js';
 /** The settings of the metrics server, which every service has. */
 export const metricsSettings = {
   metricsListen: {
-    schema: orNone(address()),
+    schema: orNone(listenAddress()),
     default: 'none',
     description:
       'Address on which the process serves `/metrics` for Prometheus. Beyond loopback it needs --metrics-token or --insecure.',

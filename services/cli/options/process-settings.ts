@@ -1,4 +1,4 @@
-import { address, choice, orNone } from '../../../shared/config/kinds.js';
+import { choice, listenAddress, orNone } from '../../../shared/config/kinds.js';
 import { defineSettings } from '../../../shared/config/settings.js';
 import { metricsSettings } from '../../../shared/metrics/metrics-settings.js';
 
@@ -11,7 +11,7 @@ export const processSettings = defineSettings({
   },
   ...metricsSettings,
   probeListen: {
-    schema: orNone(address()),
+    schema: orNone(listenAddress()),
     default: 'none',
     description: 'Address on which the process serves `/healthz` and `/readyz`, in plain HTTP and without a token.',
   },
