@@ -84,7 +84,7 @@ export async function startJobClient(
     access: config.access && resolve(config.access),
   });
   const self = openHealthSocket({ dataDir: config.dataDir, service: 'job-client', state, log });
-  const watch = watchReadiness(deps, config.failStoreSize, (isReady) => serving.health.setServing(isReady));
+  const watch = watchReadiness(deps, config.failStoreSize, serving);
   const warnings = access && logWarnings(access.warnings, log, clock);
   return {
     address,

@@ -1,6 +1,7 @@
 import type { GetClusterResponse__Output } from '../../shared/grpc/generated/lts/v1/GetClusterResponse.js';
 import type { Timer } from '../../shared/time/clock.js';
 import { callAt } from './discover/call-owner.js';
+import type { RunningServices } from './rpc/serve.js';
 import type { ClientDeps } from './wire-client.js';
 
 const checkIntervalMs = 500;
@@ -10,7 +11,7 @@ const pollIntervalMs = 5_000;
  * Reports whether the gateway accepts jobs: while a tracker answers whose disk has room, or else while the FailStore has
  * room. Jobs that a tracker refuses for a full disk do not go to the FailStore.
  */
-export function watchReadiness(deps: ClientDeps, failStoreBytes: number, onChange: (isReady: boolean) => void): Timer {
+export function watchReadiness(deps: ClientDeps, failStoreBytes: number, { health, access }: RunningServices): Timer {
   const { router, clock, unsentJobs } = deps;
   let last: boolean | undefined;
   let isDiskLow = false;
@@ -26,10 +27,11 @@ export function watchReadiness(deps: ClientDeps, failStoreBytes: number, onChang
   };
   const check = (): void => {
     if (router.connected && clock.monotonic() - askedAt >= pollIntervalMs) void ask();
-    const isReady = router.connected
+    const hasRoom = router.connected
       ? !isDiskLow
       : (unsentJobs?.store.counts.bytes ?? Infinity) < failStoreBytes * 0.98;
-    if (isReady !== last) onChange(isReady);
+    const isReady = hasRoom && !access.refusesAll;
+    if (isReady !== last) health.setServing(isReady);
     last = isReady;
     timer = clock.after(checkIntervalMs, check, { unref: true });
   };

@@ -94,6 +94,11 @@ it.concurrent('is listed by a tracker without a registry, also after it went wit
   const address = `127.0.0.1:${await lastingPort()}`;
   const gateway = start(`${gatewayOf(address)} --node-id g1 ${as('gateway')}`);
   const through = await gateway.address();
+  // A gateway accepts tokens only after it has learned which are revoked.
+  const first = start(`job-tracker --listen ${address} ${as('tracker')}`);
+  await first.address();
+  await eventually(async () => (await run(`job list ${as('reader')}`, through)).code === 0);
+  await first.stop();
   // The tracker will refuse it, so it stays.
   const job = '--task-id t --group demo --cron @daily --calendar missing --zone UTC';
   const submitted = await run(`job submit ${job} ${as('sender')}`, through);

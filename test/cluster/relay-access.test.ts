@@ -1,13 +1,17 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Client } from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { isTransient } from '../../services/job-client/discover/owner-search.js';
 import { JobClient } from '../../services/job-client/index.js';
 import { type Runners, TaskTracker } from '../../services/task-tracker/index.js';
 import { openWorkCall } from '../../services/task-tracker/session/work-call.js';
 import { fromGrpcError } from '../../shared/errors/grpc-status.js';
+import { openClient } from '../../shared/grpc/channel.js';
 import type { WorkResponse__Output } from '../../shared/grpc/generated/lts/v1/WorkResponse.js';
+import type { ResponseOf, UnaryName } from '../../shared/grpc/methods.js';
+import { answerOf, startCall } from '../../shared/grpc/unary-call.js';
 import { newId } from '../../shared/ids.js';
 import { createAccess } from '../kit/access-folder.js';
 import { eventually } from '../kit/eventually.js';
@@ -28,11 +32,19 @@ function start(service: string, name: string, ...words: string[]): ServiceProces
   return made;
 }
 
+const limits = ['--caller-streams', '3', '--caller-jobs-per-second', '2'];
 const startTracker = (): ServiceProcess =>
-  start('job-tracker', 'tracker', '--listen', tracker, '--caller-streams', '3', '--grace', '5m');
+  start('job-tracker', 'tracker', '--listen', tracker, ...limits, '--grace', '5m');
 
 beforeAll(async () => {
-  const roles = { shop: 'work:shop*', greedy: 'work', leaked: 'work', sender: 'submit' };
+  const roles = {
+    shop: 'work:shop*',
+    greedy: 'work',
+    leaked: 'work',
+    sender: 'submit',
+    former: 'work',
+    fired: 'submit',
+  };
   await createAccess(join(folder, 'access'), roles);
   tracker = `127.0.0.1:${await lastingPort()}`;
   startTracker();
@@ -65,6 +77,29 @@ async function greet(name: string | undefined, group: string): Promise<string[]>
   return name !== undefined && isTransient(events[0] ?? '') ? greet(name, group) : events;
 }
 
+/** Returns the reason for which a call or its first job is refused, or else "ok". */
+async function ask(caller: string, name: UnaryName, request: object, address = gateway): Promise<string> {
+  const connection = openClient(Client, address, accessOf(caller));
+  try {
+    const answer = await answerOf((done) => startCall(connection, { name, request }, Infinity, done));
+    const [first] = (answer as Partial<ResponseOf<'JobService/SubmitJobs'>>).results ?? [];
+    return first?.outcome === 'SUBMIT_OUTCOME_REJECTED' ? first.reason : 'ok';
+  } catch (error) {
+    return fromGrpcError(error).reason;
+  } finally {
+    connection.close();
+  }
+}
+
+/** Like `ask`, until the answer is final. */
+const settled = (...call: Parameters<typeof ask>): Promise<string> =>
+  eventually(() => ask(...call).then((reason) => !isTransient(reason) && reason));
+
+const revoke = (name: string, target: string): Promise<unknown> =>
+  lts(['token', 'revoke', '--name', name, '--target', target, '--access', accessOf('admin')]);
+
+const part = { task_id: 'part', node_group: 'any', parent: { instance_id: newId(), fencing_token: 1 } };
+
 async function startWorker(nodeGroup: string, runners: Runners): Promise<void> {
   const worker = new TaskTracker({ trackers: [gateway], access: accessOf('shop'), nodeGroup, runners, dataDir: false });
   onTestFinished(() => worker.drain());
@@ -87,12 +122,45 @@ it('applies the limits of the tracker to the token of the worker', async () => {
 
 it('refuses a token that was revoked at the tracker, and ends its open stream', async () => {
   const open = await greet('leaked', 'any');
-  await lts(['token', 'revoke', '--name', 'leaked', '--target', tracker, '--access', accessOf('admin')]);
+  await revoke('leaked', tracker);
   expect(await greet('leaked', 'any')).toEqual(['TOKEN_INVALID']);
   // Open streams are checked every 20 s.
   const expected = ['welcome', 'TOKEN_INVALID'].slice(0, sized(1, 2));
   await eventually(() => open.length >= expected.length);
   expect(open.slice(0, expected.length)).toEqual(expected);
+});
+
+it('counts the parts of a worker against the limit of the tracker', async () => {
+  await settled('greedy', 'JobService/SubmitJobs', { jobs: Array(1_000).fill(part) });
+  for (const address of [tracker, gateway])
+    expect(await settled('greedy', 'JobService/SubmitJobs', { jobs: [part] }, address)).toBe('TOO_MANY_CALLS');
+});
+
+it('refuses the short calls of a worker as soon as the tracker does', async () => {
+  await revoke('former', tracker);
+  const request = { node_group: 'any', instance_id: newId(), jobs: [part] };
+  for (const name of [
+    'JobService/SubmitJobs',
+    'JobService/SaveCheckpoint',
+    'JobService/CancelJob',
+    'AdminService/GetInstance',
+  ] as const)
+    expect([name, await settled('former', name, request)]).toEqual([name, 'TOKEN_INVALID']);
+});
+
+it('stores no job of a revoked token after a start without a tracker', async () => {
+  const submit = (name: string, address: string): Promise<string> =>
+    ask(name, 'JobService/SubmitJobs', { jobs: [{ task_id: name, node_group: 'any' }] }, address);
+  const startGateway = (nodeId: string, trackers: string): ServiceProcess =>
+    start('job-client', 'gateway', '--listen', '127.0.0.1:0', '--node-id', nodeId, '--trackers', trackers);
+  await revoke('fired', tracker);
+  const first = startGateway('old', tracker);
+  await eventually(async () => (await submit('fired', await first.address())) === 'TOKEN_INVALID');
+  await first.stop();
+  const away = `127.0.0.1:${await lastingPort()}`;
+  const [old, fresh] = await Promise.all([startGateway('old', away).address(), startGateway('fresh', away).address()]);
+  const answers = await Promise.all([submit('fired', old), submit('sender', old), submit('fired', fresh)]);
+  expect(answers).toEqual(['TOKEN_INVALID', 'ok', 'NO_TRACKER']);
 });
 
 it.runIf(sized(false, true))('lets no worker without a token reach a tracker that needs one', async () => {

@@ -21,6 +21,8 @@ export interface CallDeps {
   oldTrackers?: OldTrackers | undefined;
   /** Logs a warning about a request that was accepted. */
   warn?: (warning: string) => void;
+  /** Metadata with the token of the caller for which `sendBatch` submits. Default: the token of this process. */
+  submitAs?: Metadata;
   /** Namespace of `callOwner`. */
   namespace?: string | undefined;
 }

@@ -1,7 +1,7 @@
-import { Client } from '@grpc/grpc-js';
+import { Client, type ClientUnaryCall } from '@grpc/grpc-js';
 import { contract, rawContract } from '../../../shared/grpc/contract.js';
 import type { FeedbackServiceClient } from '../../../shared/grpc/generated/lts/v1/FeedbackService.js';
-import { openClient, openStreamClient } from '../../../shared/grpc/channel.js';
+import { openClient, openForwardingClient, openStreamClient } from '../../../shared/grpc/channel.js';
 import { ConnectionPool } from '../../../shared/grpc/connection-pool.js';
 import { answerOf, startCall, type UnaryCall } from '../../../shared/grpc/unary-call.js';
 import type { Clock } from '../../../shared/time/clock.js';
@@ -11,7 +11,7 @@ import { SubmitStream } from '../submit/submit-stream.js';
 /** The gRPC clients of one address. Those for calls share a connection. */
 export interface ClientsOfTracker {
   /**
-   * Makes a unary call. Rejects with the error of gRPC.
+   * Makes a unary call. A token in its metadata replaces that of this process. Rejects with the error of gRPC.
    *
    * @param isHeld whether the call is a long poll, which uses a separate connection
    */
@@ -57,6 +57,7 @@ export class TrackerClients {
     const waits = new ConnectionPool(() => openStreamClient(Client, address, this.#access, this.#agent), {
       keepsIdle: true,
     });
+    const forwarding = new ConnectionPool(() => openForwardingClient(address, this.#access), { keepsIdle: true });
     const { path, requestSerialize, responseDeserialize } = contract.AdminService.service.WatchEnds;
     const ends = new EndStream(
       () => job.makeBidiStreamRequest(path, requestSerialize, responseDeserialize),
@@ -64,16 +65,16 @@ export class TrackerClients {
     );
     const clients: ClientsOfTracker = {
       send: (call, deadline, isHeld) =>
-        answerOf((answer) =>
-          isHeld
-            ? waits.call((client) => startCall(client, call, deadline, answer))
-            : startCall(job, call, deadline, answer),
-        ),
+        answerOf((answer) => {
+          const start = (client: Client): ClientUnaryCall => startCall(client, call, deadline, answer);
+          if (this.hasToken && call.metadata?.get('authorization').length) return forwarding.call(start);
+          return isHeld ? waits.call(start) : start(job);
+        }),
       submits,
       ends,
       feedback,
       close: () => {
-        for (const client of [submits, ends, job, waits, feedback]) client.close();
+        for (const client of [submits, ends, job, waits, forwarding, feedback]) client.close();
       },
     };
     this.#open.set(address, clients);

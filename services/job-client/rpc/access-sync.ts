@@ -9,15 +9,18 @@ import {
 import { rpcAt } from '../../../shared/access/rpc-table.js';
 import type { SubmittedSchedule } from '../../../shared/access/schedule-submits.js';
 import type { TokenChecks } from '../../../shared/access/tokens/token-checks.js';
-import { type LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { AuditEntry } from '../../../shared/grpc/generated/lts/v1/AuditEntry.js';
-import type { CallEnd, IncomingCall } from '../../../shared/grpc/handlers.js';
+import type { Authorize, CallEnd, IncomingCall } from '../../../shared/grpc/handlers.js';
 import { LogThrottle } from '../../../shared/log/log-throttle.js';
 import type { Logger } from '../../../shared/log/logger.js';
+import type { Subscription } from '../../../shared/registry/registry.js';
 import type { Timer } from '../../../shared/time/clock.js';
 import { withDeadline } from '../../../shared/time/deadline.js';
 import { every } from '../../../shared/time/every.js';
 import { type CallDeps, callOwner } from '../discover/call-owner.js';
+import { isWorkerCall } from './passed-metadata.js';
+import type { RevocationFile } from './revocation-file.js';
 
 const syncIntervalMs = 15_000;
 const callTimeoutMs = 5_000;
@@ -40,19 +43,46 @@ export class AccessSync {
   readonly #counts = new CallCounts();
   readonly #throttle: LogThrottle;
   readonly #timer: Timer;
+  readonly #routes: Subscription;
+  readonly #file: RevocationFile;
+  #knowsRevoked: boolean;
+  /** The reason why the last read of the revoked tokens has failed. */
+  #readFailure: string | undefined;
+  #retry: Promise<void> | undefined;
   #callTimeoutMs = callTimeoutMs;
   #waiting: AuditEntry[] = [];
   #last: Promise<void> = Promise.resolve();
 
   /** @param tokens undefined if the gateway asks for no tokens */
-  constructor(deps: CallDeps, tokens: TokenChecks | undefined, log: Logger) {
+  constructor(deps: CallDeps, tokens: TokenChecks | undefined, file: RevocationFile, log: Logger) {
     this.#deps = deps;
     this.#tokens = tokens;
     this.#log = log;
     this.#throttle = new LogThrottle(deps.clock);
     this.#timer = every(deps.clock, syncIntervalMs, () => void this.#round(deps.clock.now()));
-    void this.#round(0);
+    this.#file = file;
+    const revoked = file.read();
+    tokens?.revocations.set(revoked ?? []);
+    this.#knowsRevoked = revoked !== undefined;
+    this.#routes = deps.router.onChange(() => {
+      if (this.#readFailure !== undefined) void this.#sharedRound();
+    });
+    void this.#sharedRound();
   }
+
+  /** Whether all tokens are refused, because no tracker has ever told which are revoked. */
+  get refusesAll(): boolean {
+    return !this.#knowsRevoked && this.#readFailure !== undefined;
+  }
+
+  /** Checks a token once the revoked ones are known: a stored job is sent later with the token of the gateway. */
+  readonly authorize: Authorize = (call) => {
+    if (this.#knowsRevoked) return this.#tokens?.authorize(call);
+    return this.#sharedRound().then(() => {
+      if (this.#knowsRevoked) return this.#tokens?.authorize(call);
+      throw new LtsError('NO_TRACKER', `this gateway does not know yet which tokens are revoked: ${this.#readFailure}`);
+    });
+  };
 
   /** Observes each call before it is handled. Trackers record the calls that reach them. */
   readonly observe = (call: IncomingCall): Promise<CallEnd> | undefined => {
@@ -64,9 +94,10 @@ export class AccessSync {
     return record && Promise.resolve(async (error) => this.#send(withOutcome(record, error, clock.now())));
   };
 
-  /** Counts the jobs of a call. */
-  readonly count = (call: IncomingCall, request: unknown): void =>
-    this.#counts.recordHandled(call, request, this.#deps.clock.now());
+  /** Counts the jobs of a call, unless the tracker sees its token and counts them. */
+  readonly count = (call: IncomingCall, request: unknown): void => {
+    if (!isWorkerCall(call)) this.#counts.recordHandled(call, request, this.#deps.clock.now());
+  };
 
   /** Records or counts a call that was denied. */
   readonly refused = (call: IncomingCall, error: LtsError, jobs?: number): void => {
@@ -84,6 +115,7 @@ export class AccessSync {
   /** Sends the remaining records, if a tracker answers soon. */
   async close(): Promise<void> {
     this.#timer.cancel();
+    this.#routes.close();
     this.#callTimeoutMs = lastCallTimeoutMs;
     const last = this.#round(Number.POSITIVE_INFINITY);
     await withDeadline(last, leaveTimeoutMs, 'telling the trackers', this.#deps.clock).catch(() => undefined);
@@ -95,14 +127,18 @@ export class AccessSync {
     if (this.#waiting.push(toEntry(record)) === 1) void this.#round(this.#deps.clock.now());
   }
 
+  #sharedRound(): Promise<void> {
+    return (this.#retry ??= this.#round(0).finally(() => (this.#retry = undefined)));
+  }
+
   /** Queues a sync round, with the counts of the minutes that have ended by `until`. Rounds do not overlap. */
   #round(until: number): Promise<void> {
     this.#last = this.#last.then(async () => {
       const counts = this.#counts.take(until).map(toEntry);
       this.#waiting = [...this.#waiting, ...counts].slice(0, maxWaitingEntries);
       try {
-        await this.#record();
-        await this.#readTokens();
+        // A full disk, here or at the tracker, stops only one of the two.
+        await this.#readTokens().finally(() => this.#record());
       } catch (error) {
         const { reason, message } = toLtsError(error);
         if (this.#throttle.shouldLog(reason)) this.#log.warn('access.not_synced', { reason, why: message });
@@ -126,12 +162,17 @@ export class AccessSync {
       'AdminService/ListRevokedTokens',
       {},
       this.#callTimeoutMs,
-    );
-    this.#tokens.revocations.set(
-      revoked.map(({ name, token_id: tokenId, revoked_at: revokedAt }) => ({ name, tokenId, revokedAt })),
-    );
+    ).catch((error: unknown) => {
+      this.#readFailure = toLtsError(error).message;
+      throw error;
+    });
+    const all = revoked.map(({ name, token_id: tokenId, revoked_at: revokedAt }) => ({ name, tokenId, revokedAt }));
+    this.#tokens.revocations.set(all);
+    this.#knowsRevoked = true;
+    this.#readFailure = undefined;
     // A tracker without an access folder has no keys.
     if (keys.length > 0) this.#tokens.setSessionKeys(keys.map((key) => JSON.parse(key) as JWK));
+    this.#file.write(all);
   }
 }
 

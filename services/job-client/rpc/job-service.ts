@@ -6,9 +6,9 @@ import type { ReceivedOf } from '../../../shared/grpc/methods.js';
 import type { SubmitStreams } from '../../../shared/grpc/submit-streams.js';
 import type { Handlers, IncomingCall } from '../../../shared/grpc/handlers.js';
 import type { ClientDeps } from '../wire-client.js';
-import { fromBytes } from '../submit/pending-job.js';
+import { fromBytes, type PendingJob } from '../submit/pending-job.js';
 import { refusedValue, ResultList } from '../submit/submitter.js';
-import { passedMetadata } from './passed-metadata.js';
+import { isWorkerCall, passedMetadata } from './passed-metadata.js';
 
 const maxJobs = 1_000;
 
@@ -34,16 +34,19 @@ export function jobService(
     accepting();
     deps.submitter.requireRoom();
     const list = new ResultList(jobs.length, deps.submitter.outcomes);
+    const ofWorker: PendingJob[] | undefined = isWorkerCall(call) ? [] : undefined;
     jobs.forEach((bytes, index) => {
       try {
         const job = fromBytes(bytes, list, index, late);
-        deps.submitter.submit(noFailStore ? { ...job, noFailStore } : job);
+        if (ofWorker) ofWorker.push(job);
+        else deps.submitter.submit(noFailStore ? { ...job, noFailStore } : job);
       } catch (error) {
         list.settle(index, refusedValue(error));
       }
     });
+    if (ofWorker) await deps.submitter.submitAs(passedMetadata(call, true), ofWorker);
     const results = await list.all();
-    recordSchedules(submittedSchedules(call, jobs, results));
+    if (!ofWorker) recordSchedules(submittedSchedules(call, jobs, results));
     return results;
   };
   return {

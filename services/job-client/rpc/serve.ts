@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import type { Server } from '@grpc/grpc-js';
 import { CallerLimits } from '../../../shared/access/caller-limits.js';
 import { GroupGuard } from '../../../shared/access/group-guard.js';
@@ -24,12 +25,14 @@ import { FeedbackRelays } from './feedback-relay.js';
 import { addForwarded, type ForwardDeps } from './forward.js';
 import { jobService } from './job-service.js';
 import { RelayedWorkers } from './relayed-workers.js';
+import { RevocationFile } from './revocation-file.js';
 
 const services = servedBy('gateway');
 
 /** Handle of the gateway's running services. */
 export interface RunningServices {
   health: Health;
+  access: Pick<AccessSync, 'refusesAll'>;
   /**
    * Refuses new work with DRAINING and ends the receivers. Resolves when their acks are stored, or after a few seconds.
    */
@@ -48,9 +51,10 @@ export function serve(
   const accepting = (): void => {
     if (leaving) throw new LtsError('DRAINING', 'this gateway is leaving; call another one with the same ids');
   };
-  const sync = new AccessSync(deps, tokens, log);
+  const revokedPath = join(config.dataDir, `revoked-${config.cluster}-${config.nodeId ?? config.listen.port}.json`);
+  const sync = new AccessSync(deps, tokens, new RevocationFile(revokedPath), log);
   const handlers = createHandlers(log, {
-    authorize: tokens && exceptPlainText(tokens.authorize),
+    authorize: tokens && exceptPlainText(sync.authorize),
     guard: new GroupGuard(groupAt(deps)),
     observe: sync.observe,
     handling: sync.count,
@@ -79,6 +83,7 @@ export function serve(
   if (config.reflection ?? isLoopback(config.listen.host)) addReflection(server, services);
   return {
     health,
+    access: sync,
     stopTaking: async () => {
       leaving = true;
       streams.endAll();

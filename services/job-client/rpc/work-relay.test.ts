@@ -1,7 +1,7 @@
 import { once } from 'node:events';
-import { setTimeout } from 'node:timers/promises';
+import { type Duplex, Readable } from 'node:stream';
 import { Client, type ClientDuplexStream, Metadata, type Server } from '@grpc/grpc-js';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { fromGrpcError } from '../../../shared/errors/grpc-status.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { openStreamClient } from '../../../shared/grpc/channel.js';
@@ -72,12 +72,16 @@ it.each([
   ['worker', 'tracker'],
   ['tracker', 'worker'],
 ] as const)('stops reading the %s while the %s does not read, and then passes all bytes in order', async (from, to) => {
+  const piped = vi.spyOn(Readable.prototype, 'pipe');
+  onTestFinished(() => piped.mockRestore());
   const sides = await join();
+  const relay = { worker: piped.mock.contexts.at(-1) as Duplex, tracker: piped.mock.lastCall?.[0] as Duplex };
   const frames = Array.from({ length: 400 }, (_, number) => Buffer.alloc(64 * 1024, `frame ${number}`));
   let sent = 0;
   for (const frame of frames) sides[from].write(frame, () => sent++);
   sides[from].end();
-  await eventually(async () => sent > 16 && sent === (await setTimeout(200).then(() => sent)));
+  const isFull = (stream: Readable): boolean => stream.readableLength >= stream.readableHighWaterMark;
+  await eventually(() => sent === 400 || (isFull(sides[to]) && relay[to].writableNeedDrain && isFull(relay[from])));
   expect(sent).toBeLessThan(200);
   const received = (await sides[to].toArray()) as Buffer[];
   expect(Buffer.concat(received).equals(Buffer.concat(frames))).toBe(true);

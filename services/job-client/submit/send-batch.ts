@@ -131,7 +131,11 @@ async function submitJobs(
 ): Promise<SubmitJobsResponse__Output> {
   const { late = false, noFailStore = false } = jobs[0] ?? {};
   const request = { jobs: jobs.map((job) => job.bytes), from_fail_store: late, no_fail_store: noFailStore };
-  const response = await deps.clients.at(address).submits.send(request, limitMs);
+  const clients = deps.clients.at(address);
+  const call =
+    deps.submitAs && ({ name: 'JobService/SubmitJobs', request, hasRawJobs: true, metadata: deps.submitAs } as const);
+  const sent = call ? clients.send(call, deps.clock.now() + limitMs, false) : clients.submits.send(request, limitMs);
+  const response = (await sent) as SubmitJobsResponse__Output;
   if (response.results.length === jobs.length) return response;
   throw new LtsError('INTERNAL', `${address} returned ${response.results.length} results for ${jobs.length} jobs`);
 }

@@ -1,3 +1,4 @@
+import type { Metadata } from '@grpc/grpc-js';
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { rejectedResult } from '../../../shared/grpc/submit-refusal.js';
@@ -82,6 +83,12 @@ export class Submitter {
     this.#jobs++;
     this.#bytes += job.bytes.length;
     this.#batcherOf(job).add(job);
+  }
+
+  /** Submits jobs with the token of their caller, and so in a batch of their own, which is never stored. */
+  async submitAs(submitAs: Metadata, jobs: PendingJob[]): Promise<void> {
+    const unsent = await sendBatch({ ...this.#deps, submitAs }, jobs, this.#settings.timeoutMs);
+    for (const job of unsent.jobs) job.sink.settle(job.index, rejected(job, unsent.why));
   }
 
   /** Resolves when all submitted jobs have their answers. */
