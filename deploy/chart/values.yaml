@@ -17,7 +17,7 @@ registry: postgres
 
 zookeeper:
   servers: zookeeper:2181
-  # Logs in with the key `zookeeper-login` of the Secret, which has user:password.
+  # JobTrackers and gateways log in with the key `zookeeper-login` of the Secret, which has user:password.
   login: false
 
 # TLS and tokens. Each Secret has the files of one folder of `lts access init`.
@@ -29,7 +29,7 @@ access:
     worker: lts-access-worker
 
 # Variables for all pods, such as LTS_LOG_LEVEL. Each service below takes its own `settings` too.
-settings: {}
+settings: { LTS_MAX_BLOCKED: 10m }
 
 # Serves IPv4 and IPv6. Use 0.0.0.0 on nodes whose kernel has no IPv6.
 listenHost: "[::]"
@@ -75,7 +75,7 @@ workerDefaults:
   workThreads: 64
   # Time for runs to end when a pod stops.
   graceSeconds: 40
-  settings: { LTS_MAX_BLOCKED: 10m }
+  settings: {}
   storage: 1Gi
   resources: { requests: { cpu: 500m, memory: 256Mi }, limits: { memory: 1Gi } }
 

@@ -67,7 +67,6 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             - { name: LTS_GRACE, value: "40s" }
             - { name: LTS_GROUP, value: "demo" }
-            - { name: LTS_MAX_BLOCKED, value: "10m" }
             - { name: LTS_NODE_ID, value: "$(POD_NAME)" }
             - { name: LTS_RUNNERS, value: "/app/dist/services/standalone/sample-runners.js" }
             - { name: LTS_WORK_THREADS, value: "64" }

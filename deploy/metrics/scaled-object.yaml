@@ -18,8 +18,8 @@ spec:
       metadata:
         serverAddress: http://prometheus-operated.monitoring:9090
         query: >-
-          max(lts_slots{node_group="demo",state="busy"})
-          + max(lts_jobs{node_group="demo",state="ready"}) * (1 - max(lts_group_paused{node_group="demo"}))
+          max(lts_slots{namespace=~"lts|",node_group="demo",state="busy"})
+          + max(lts_jobs{namespace=~"lts|",node_group="demo",state="ready"}) * (1 - max(lts_group_paused{namespace=~"lts|",node_group="demo"}))
         threshold: "64"
         # A group has no series while it moves. That must not count as an empty queue.
         ignoreNullValues: "false"
@@ -30,7 +30,7 @@ spec:
       metadata:
         serverAddress: http://prometheus-operated.monitoring:9090
         query: >-
-          max(lts_ready_oldest_age_seconds{node_group="demo"})
-          * (max(lts_slots{node_group="demo",state="free"}) == bool 0) * (1 - max(lts_group_paused{node_group="demo"}))
+          max(lts_ready_oldest_age_seconds{namespace=~"lts|",node_group="demo"})
+          * (max(lts_slots{namespace=~"lts|",node_group="demo",state="free"}) == bool 0) * (1 - max(lts_group_paused{namespace=~"lts|",node_group="demo"}))
         threshold: "60"
         ignoreNullValues: "false"

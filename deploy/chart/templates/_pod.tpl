@@ -32,13 +32,24 @@ gateway or worker) and env; optionally port, stopSeconds and balanced (behind a 
 {{- $all := .root.Values }}
 {{- $keys := list }}
 {{- if eq .command "job-tracker" }}{{ $keys = append $keys "password" }}{{ end }}
-{{- if and (eq $all.registry "zookeeper") $all.zookeeper.login (ne .command "console") }}{{ $keys = append $keys "zookeeper-login" }}{{ end -}}
+{{- /* The login allows every change of the registry, so pods that run jobs use only LTS_TRACKERS. */}}
+{{- if and (eq $all.registry "zookeeper") $all.zookeeper.login (has .command (list "job-tracker" "job-client")) }}
+{{- $keys = append $keys "zookeeper-login" }}
+{{- $_ := merge .env (dict "LTS_ZOOKEEPER" $all.zookeeper.servers "LTS_ZOOKEEPER_LOGIN" "/secrets/zookeeper-login") }}
+{{- end }}
+{{- range $name, $_ := .env }}
+{{- if hasKey $all.settings $name }}
+{{- fail (printf "settings.%s would have no effect on %s; use the values or the settings of the service that you mean" $name $.name) }}
+{{- end }}
+{{- end }}
+{{- /* Running pods learn of other JobTrackers by themselves, and a restart would cut off their jobs. */}}
+{{- $settings := regexReplaceAll ",job-tracker-[0-9]+.job-tracker:7401" (include (print .root.Template.BasePath "/settings.yaml") .root) "" -}}
 selector:
   matchLabels: {{ include "lts.labels" .name }}
 template:
   metadata:
     labels: {{ include "lts.labels" .name }}
-    annotations: { checksum/settings: {{ include (print .root.Template.BasePath "/settings.yaml") .root | sha256sum | quote }} }
+    annotations: { checksum/settings: {{ sha256sum $settings | quote }} }
   spec:
     terminationGracePeriodSeconds: {{ .stopSeconds | default 30 }}
     automountServiceAccountToken: false

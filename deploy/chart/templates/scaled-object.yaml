@@ -2,6 +2,8 @@
 {{- range .Values.workers }}
 {{- $worker := mergeOverwrite (deepCopy $.Values.workerDefaults) . }}
 {{- $name := include "lts.workerName" . }}
+{{- /* Other releases may have a group of this name. A scrape without the Operator may set no namespace. */}}
+{{- $series := printf "namespace=~\"%s|\",node_group=%q" $.Release.Namespace .group }}
 ---
 # The trigger that asks for more replicas wins. The StatefulSet must have no `replicas`, or each apply resets the number.
 apiVersion: keda.sh/v1alpha1
@@ -22,8 +24,8 @@ spec:
       metadata:
         serverAddress: {{ $.Values.autoscaling.prometheus }}
         query: >-
-          max(lts_slots{node_group={{ quote .group }},state="busy"})
-          + max(lts_jobs{node_group={{ quote .group }},state="ready"}) * (1 - max(lts_group_paused{node_group={{ quote .group }}}))
+          max(lts_slots{ {{- $series }},state="busy"})
+          + max(lts_jobs{ {{- $series }},state="ready"}) * (1 - max(lts_group_paused{ {{- $series }}}))
         threshold: "{{ $worker.workThreads }}"
         # A group has no series while it moves. That must not count as an empty queue.
         ignoreNullValues: "false"
@@ -34,8 +36,8 @@ spec:
       metadata:
         serverAddress: {{ $.Values.autoscaling.prometheus }}
         query: >-
-          max(lts_ready_oldest_age_seconds{node_group={{ quote .group }}})
-          * (max(lts_slots{node_group={{ quote .group }},state="free"}) == bool 0) * (1 - max(lts_group_paused{node_group={{ quote .group }}}))
+          max(lts_ready_oldest_age_seconds{ {{- $series }}})
+          * (max(lts_slots{ {{- $series }},state="free"}) == bool 0) * (1 - max(lts_group_paused{ {{- $series }}}))
         threshold: "60"
         ignoreNullValues: "false"
 {{- end }}

@@ -5,8 +5,7 @@
 {{- $data := dict "LTS_CLUSTER" "default" "LTS_TRACKERS" (join "," $trackers) "LTS_REFLECTION" true }}
 {{- $_ := set $data "LTS_PROBE_LISTEN" (print .Values.listenHost ":7491") }}
 {{- if eq .Values.registry "zookeeper" }}
-{{- $_ = set $data "LTS_ZOOKEEPER" .Values.zookeeper.servers }}
-{{- if .Values.zookeeper.login }}{{ $_ = set $data "LTS_ZOOKEEPER_LOGIN" "/secrets/zookeeper-login" }}{{ end }}
+{{- if not .Values.zookeeper.login }}{{ $_ = set $data "LTS_ZOOKEEPER" .Values.zookeeper.servers }}{{ end }}
 {{- else }}
 {{- $_ = set $data "LTS_REGISTRY" "postgres" }}
 {{- end }}

@@ -1,10 +1,11 @@
-import { appendFileSync, cpSync, readFileSync } from 'node:fs';
+import { appendFileSync, cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { packageRoot } from '../../../shared/package-root.js';
 import { eventually } from '../../kit/eventually.js';
+import { promtool } from '../../metrics/prometheus.js';
 import { generatedFiles, renderChart } from '../chart.js';
-import { deployText } from '../deploy-files.js';
+import { deployText, type Manifest } from '../deploy-files.js';
 import { type ApiServer, startApiServer } from './api-server.js';
 import { runTool } from './run-tool.js';
 import { testFolder } from './test-folder.js';
@@ -52,8 +53,63 @@ it.each([
   [{ workers: [{ group: 'a' }] }, 'no runners'],
   [{ workers: [{ runners: 'a' }] }, 'no group'],
   [{ workers: ['a.b', 'a:b'].map((group) => ({ group, runners: 'a' })) }, 'task-tracker-a-b is taken'],
+  [{ access: { enable: true } }, 'enable'],
+  [{ access: { enabled: 'false' } }, 'enabled'],
+  [{ image: { tag: 1.1 } }, 'tag'],
+  [{ gateway: { storage: null } }, 'storage'],
+  [{ workers: [{ group: 'a', runners: 'a', grace: 600 }] }, 'grace'],
+  [{ workers: [{ group: 'a', runners: 'a', graceSeconds: '10m' }] }, 'graceSeconds'],
+  [{ workerDefaults: { settings: { LTS_GRACE: '10m' } } }, 'set graceSeconds'],
+  [{ settings: { LTS_GRACE: '10m' } }, 'would have no effect'],
 ])('the chart refuses %j', (values, why) => {
   expect(() => renderChart(values)).toThrow(why);
+});
+
+const workloadsOf = (values: object): Manifest[] =>
+  renderChart(values).filter(({ kind }) => /StatefulSet|Deployment/.test(kind));
+
+it('the chart replaces no pod for another number of JobTrackers', () => {
+  const podsWith = (replicas: number): unknown[] =>
+    workloadsOf({ tracker: { replicas } }).map(({ spec }) => (spec as { template?: object }).template);
+  expect(podsWith(4)).toEqual(podsWith(3));
+});
+
+it('the chart gives the login of ZooKeeper to no pod that runs jobs', () => {
+  const workloads = workloadsOf({ registry: 'zookeeper', zookeeper: { login: true } });
+  const holders = workloads.filter((each) => JSON.stringify(each).includes('zookeeper-login'));
+  expect(holders.map(({ metadata }) => metadata.name)).toEqual(['job-client', 'job-tracker']);
+});
+
+it('the chart scales and alerts by the series of its own namespace', () => {
+  const objects = renderChart({ autoscaling: { enabled: true }, monitoring: { enabled: true } }, 'live');
+  const specOf = (name: string): unknown => objects.find(({ kind }) => kind === name)?.spec;
+  const { triggers } = specOf('ScaledObject') as { triggers: { metadata: { query: string } }[] };
+  const series = {
+    'lts_slots{namespace="live",node_group="demo",state="busy"}': 5,
+    'lts_jobs{namespace="live",node_group="demo",state="ready"}': 900,
+    'lts_group_paused{namespace="live",node_group="demo"}': 0,
+    'lts_group_paused{namespace="staging",node_group="demo"}': 1,
+    'lts_partitions{namespace="staging"}': 64,
+    'lts_problem{namespace="staging",kind="NO_WORKER",severity="critical"}': 1,
+    'up{namespace="staging",job="lts"}': 0,
+  };
+  const gives = (expr: unknown, labels: string, value: number): object => ({
+    expr,
+    eval_time: '9m',
+    exp_samples: [{ labels, value }],
+  });
+  const scene = {
+    interval: '1m',
+    input_series: Object.entries(series).map(([name, value]) => ({ series: name, values: `${value}x10` })),
+    promql_expr_test: [
+      gives(triggers[0]?.metadata.query, '{}', 905),
+      gives('count by (alertname, namespace) (ALERTS)', '{alertname="LtsNoTracker",namespace="live"}', 1),
+    ],
+  };
+  const folder = testFolder();
+  writeFileSync(join(folder, 'rules'), JSON.stringify(specOf('PrometheusRule')));
+  writeFileSync(join(folder, 'cases'), JSON.stringify({ rule_files: ['rules'], tests: [scene] }));
+  expect(promtool(['test', 'rules', join(folder, 'cases')]).output).toContain('SUCCESS');
 });
 
 describe('an API server with Pod Security "restricted"', () => {
@@ -80,6 +136,13 @@ describe('an API server with Pod Security "restricted"', () => {
     await expect(api.kubectl(`run plain --image=plain -n ${name}`)).rejects.toThrow('violates PodSecurity');
     await api.helm(`upgrade lts deploy/chart -n ${name} --set settings.LTS_LOG_LEVEL=debug -f -`, values);
     expect(await generations(api, name)).toMatch(/^2( 2)+$/);
+  });
+
+  it('turns access on only if the running workers stay connected', async () => {
+    const upgrade = 'upgrade lts deploy/chart -n defaults --set access.enabled=true';
+    await expect(api.helm(upgrade)).rejects.toThrow('LTS_ACCEPT_PLAIN_TEXT');
+    await api.helm(`${upgrade} --set settings.LTS_ACCEPT_PLAIN_TEXT=true`);
+    await api.helm(upgrade);
   });
 
   it('takes the plain manifests by the steps of the manual', async () => {
