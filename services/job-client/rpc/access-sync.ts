@@ -138,7 +138,8 @@ export class AccessSync {
       this.#waiting = [...this.#waiting, ...counts].slice(0, maxWaitingEntries);
       try {
         // A full disk, here or at the tracker, stops only one of the two.
-        await this.#readTokens().finally(() => this.#record());
+        for (const step of await Promise.allSettled([this.#readTokens(), this.#record()]))
+          if (step.status === 'rejected') throw step.reason;
       } catch (error) {
         const { reason, message } = toLtsError(error);
         if (this.#throttle.shouldLog(reason)) this.#log.warn('access.not_synced', { reason, why: message });
