@@ -211,7 +211,7 @@ it('runs a broadcast once on each worker, and passes over one that leaves before
   expect(out + err).toContain('1 of 1 shards succeeded; 1 worker had left: w3');
 });
 
-it('keeps the settings of shards that an update does not name', async () => {
+it('keeps the settings of shards that an update without --shards does not name', async () => {
   cluster = await Cluster.start({ store: 'sqlite' });
   const [notes, module] = [join(cluster.folder, 'notes'), join(cluster.folder, 'runners.mjs')];
   writeFileSync(module, runners);
@@ -230,7 +230,11 @@ it('keeps the settings of shards that an update does not name', async () => {
       .join('');
   };
   expect(await runAfter('job submit --type city --cron @never --shards 0=a,1=b --disabled-shards 1')).toBe('a');
-  expect(await runAfter('schedule update --shards 0=a,1=b,2=c --allocation balanced')).toBe('ac');
+  expect(await runAfter('schedule update --allocation balanced')).toBe('a');
+  const replaced = await lts(['schedule', 'update', '--shards', '0=a,1=b,2=c', ...name]);
+  expect(replaced.err).toContain('--shards has dropped disabled, allocation;');
+  expect(await runAfter('schedule update --allocation balanced')).toBe('abc');
+  expect(await runAfter('schedule update --disabled-shards 1')).toBe('ac');
   expect(await runAfter('schedule update --loads 5,1 --clear disabled-shards')).toBe('abc');
   expect(await runAfter('schedule update --broadcast')).toMatch(/w$/);
   expect(await runAfter('schedule update --clear shards --clear loads')).toBe('');

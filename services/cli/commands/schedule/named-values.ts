@@ -1,3 +1,4 @@
+import { isEmptyValue } from '../../../../shared/grpc/empty-value.js';
 import { flagOf, type ValuesOf } from '../../../../shared/config/settings.js';
 import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import { headersOf, variablesOf } from '../../job-input/built-in-from-options.js';
@@ -70,12 +71,19 @@ function merged(
   return { ...Object.fromEntries(Object.entries(stored).filter(([name]) => !gone.has(keyOf(name)))), ...set };
 }
 
-/** Returns a warning for each of --env, --header and --param that drops stored entries. */
+function shardSettings({ sharding }: Job): object | undefined {
+  if (!sharding) return undefined;
+  const { count: _count, parameters: _parameters, broadcast: _broadcast, ...settings } = sharding;
+  return Object.fromEntries(Object.entries(settings).filter(([, value]) => !isEmptyValue(value)));
+}
+
+/** Returns a warning for each of --env, --header, --param and --shards that drops stored entries. */
 export function droppedValues(change: Job, stored: Job): string[] {
-  const maps: [flag: string, valuesOf: (job: Job) => Values | undefined, advice: string][] = [
+  const maps: [flag: string, valuesOf: (job: Job) => object | undefined, advice: string][] = [
     ['--env', (job) => job.script?.environment, '; --set-env keeps the others'],
     ['--header', (job) => job.web_call?.headers ?? job.grpc_call?.metadata, '; --set-header keeps the others'],
     ['--param', (job) => job.ext_params, ''],
+    ['--shards', shardSettings, '; give them again to keep them'],
   ];
   return maps.flatMap(([flag, valuesOf, advice]) => {
     const after = valuesOf(change);

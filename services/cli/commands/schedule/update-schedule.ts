@@ -29,7 +29,7 @@ export const updateSchedule: ClientHandler<UpdateOptions> = async ({ options, ta
     options.broadcast !== true &&
     (change.sharding !== undefined || cleared.some((path) => path.startsWith('sharding.')));
   const merges = mergesValues(options) || needsShards;
-  const replaces = [options.env, options.header, options.param].some((given) => given !== undefined);
+  const replaces = [options.env, options.header, options.param, options.shards].some((given) => given !== undefined);
   const stored = merges || replaces ? await liveSchedule(name, target) : undefined;
   const job = stored?.job ? withMergedValues(change, stored.job, options) : change;
   if (merges && stored === undefined)
@@ -50,7 +50,8 @@ export const updateSchedule: ClientHandler<UpdateOptions> = async ({ options, ta
   output.data(answer, () => describeSchedule(scheduleIn(answer)));
   for (const warning of [...voidSettings(answer.schedule?.job ?? {}), ...answer.warnings])
     output.message(`warning: ${warning}`);
-  for (const dropped of droppedValues(change, stored?.job ?? {})) output.message(dropped);
+  for (const dropped of droppedValues(needsShards ? { ...change, sharding: null } : change, stored?.job ?? {}))
+    output.message(dropped);
   return 'ok';
 };
 
@@ -92,14 +93,8 @@ const separateSubfields: Readonly<Record<string, string>> = { retry_policy: 'jit
 
 /** Returns the update paths of a field: itself, or only its given subfields. */
 function pathsOf(field: string, value: unknown, { weekdays, shards, broadcast }: UpdateOptions): string[] {
-  if (field === 'sharding') {
-    const parts = new Set([
-      ...Object.keys(value as object),
-      ...(shards || broadcast ? ['count', 'parameters', 'broadcast'] : []),
-      ...(broadcast ? ['disabled', 'allocation', 'loads'] : []),
-    ]);
-    return Array.from(parts, (part) => `sharding.${part}`);
-  }
+  if (field === 'sharding' && !shards && !broadcast)
+    return Object.keys(value as object).map((part) => `sharding.${part}`);
   const separate = separateSubfields[field];
   if (separate !== undefined) {
     const given = Object.keys(value as object);
