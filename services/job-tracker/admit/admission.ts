@@ -179,7 +179,7 @@ export class Admission {
     );
   }
 
-  /** @param isChecked whether its followers and its calendar have been checked */
+  /** @param isChecked whether its followers and its times have been checked */
   #admit(sent: Buffer, fromFailStore: boolean, settle: (result: SubmitResult) => void, isChecked = false): void {
     let id = '';
     try {
@@ -205,7 +205,7 @@ export class Admission {
       const answer = withWarnings(voidSettings(job), settle);
       // A schedule does not count as waiting work. Its runs do, and firing checks the backlog for them.
       if (isSchedule(job)) {
-        if ((job.followers.length > 0 || job.calendar) && !isChecked)
+        if ((job.followers.length > 0 || job.calendar || job.cron_expression.includes(';')) && !isChecked)
           return void this.#enrollChecked(job, bytes, fromFailStore, settle);
         this.held.releaseGroup(this.#groups.groups.get(job.node_group));
         const enroll = (done: typeof settle): void => this.#enrollment.enroll(job, admit, done);

@@ -1,4 +1,5 @@
 /** Ordinary ways to bill a period twice or never. In 2091, 1 April, 1 July and 30 September are Sundays. */
+import { played } from '../../kit/played.js';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type Fields, Office, timeOf } from './office.js';
 
@@ -424,4 +425,19 @@ describe('several cron expressions', () => {
     [{ cron_expression: '@daily;' }, 'between two'],
     [{ cron_expression: '@daily; 0 0 30 2 *' }, 'never'],
   ])('are refused in %j', (fields, text) => expect(office.submit(fields)).rejects.toThrow(text));
+});
+
+it.each([
+  ['0 3 * * MON-FRI; 0 5 1 * *', true],
+  ['0 3 * * MON-FRI; 0 3 1 * *', false],
+  ['0 * * * MON-FRI; 0 5 * * SAT', false],
+])('%s is warned of a period that runs twice: %s', async (cron_expression, isWarned) => {
+  const { client } = await played({});
+  const { message } = await client.submit({
+    task_id: 't',
+    node_group: 'g',
+    cron_expression,
+    data_period: { unit: 'DAY' },
+  });
+  expect(message.includes('runs twice')).toBe(isWarned);
 });
