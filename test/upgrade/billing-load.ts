@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -36,6 +37,26 @@ function jobsOf(customer: number): Library.JobInput[] {
     { ...job('transfer'), node_group: 'python' },
     { task_id: `payout-${customer}`, node_group: group, workflow: { steps } },
   ];
+}
+
+/** Requires each effect once and in its order, after all runs have ended. */
+async function expectEffects(file: string, customers: readonly number[], client: Library.JobClient): Promise<void> {
+  const lines = readFileSync(file, 'utf8').split('\n');
+  const after = (prefix: string): string[] =>
+    lines.filter((line) => line.startsWith(prefix)).map((line) => line.slice(prefix.length));
+  expect.soft(after('slow ')).toEqual(customers.flatMap((each) => [`${each} begins`, `${each} ends`]));
+  for (const customer of customers) {
+    const [dunning, transfer, payout] = ['dunning', 'transfer', 'payout'].map((kind) => after(`${kind} ${customer} `));
+    const { state } = await client.get({ task_id: `payout-${customer}`, node_group: group });
+    expect.soft({ customer, dunning, transfer, payout, state }).toEqual({
+      customer,
+      dunning: ['billed', 'reminded', `receipt-${customer}`],
+      transfer: ['debited', 'credited'],
+      payout: isApproved(customer) ? ['checked', 'debited', 'credited'] : ['checked'],
+      state: isApproved(customer) ? 'INSTANCE_STATE_SUCCEEDED' : 'INSTANCE_STATE_FAILED',
+    });
+  }
+  process.stdout.write(`${customers.length} customers, ${lines.length - 1} effects\n`);
 }
 
 /** Load with the features of 0.22.0: each customer has a job in an ordered key, a sleeper, an approval and jobs in Python. */
@@ -93,7 +114,7 @@ export class BillingLoad {
   async upgradeWorkers(release: Release, afterEach: () => Promise<void>): Promise<void> {
     for (const [index, worker] of this.#workers.entries()) {
       this.#pythons[index]?.child.kill('SIGTERM');
-      expect(await worker.stop()).toBe(0);
+      assert.equal(await worker.stop(), 0);
       await this.#pythons[index]?.result();
       await this.#startWorkers(release, index);
       await afterEach();
@@ -106,26 +127,8 @@ export class BillingLoad {
     for (const customer of this.#undecided.splice(0)) await this.#decide(customer);
   }
 
-  /** Requires each effect once and in its order, after all runs have ended. */
   async expectEffects(): Promise<void> {
-    const lines = readFileSync(this.#file, 'utf8').split('\n');
-    const after = (prefix: string): string[] =>
-      lines.filter((line) => line.startsWith(prefix)).map((line) => line.slice(prefix.length));
-    expect.soft(after('slow ')).toEqual(this.#customers.flatMap((each) => [`${each} begins`, `${each} ends`]));
-    for (const customer of this.#customers) {
-      const [dunning, transfer, payout] = ['dunning', 'transfer', 'payout'].map((kind) =>
-        after(`${kind} ${customer} `),
-      );
-      const { state } = await this.#client.get({ task_id: `payout-${customer}`, node_group: group });
-      expect.soft({ customer, dunning, transfer, payout, state }).toEqual({
-        customer,
-        dunning: ['billed', 'reminded', `receipt-${customer}`],
-        transfer: ['debited', 'credited'],
-        payout: isApproved(customer) ? ['checked', 'debited', 'credited'] : ['checked'],
-        state: isApproved(customer) ? 'INSTANCE_STATE_SUCCEEDED' : 'INSTANCE_STATE_FAILED',
-      });
-    }
-    process.stdout.write(`${this.#customers.length} customers, ${lines.length - 1} effects\n`);
+    await expectEffects(this.#file, this.#customers, this.#client);
   }
 
   async close(): Promise<void> {

@@ -3,9 +3,8 @@ import { parseDuration } from '../../../shared/time/duration.js';
 import { keepDelay } from '../../../shared/time/relative-time.js';
 import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
 import { shareClass } from '../../../shared/errors/share-class.js';
-import { isError, messageOfError } from './error-text.js';
+import { jsonText } from './json-text.js';
 import { watchSleep } from './sleep-use.js';
-import { messageOfValue } from './value-text.js';
 
 /** Time of a retry, or end of a sleep: a Date, milliseconds from now, or a duration such as "30s". */
 export type RetryWhen = Date | number | string;
@@ -58,7 +57,7 @@ export class Outcome {
   private constructor(outcome: AttemptOutcome__Output, message: unknown, when?: RetryWhen, min = 0) {
     this.outcome = outcome;
     // JavaScript passes results and errors too.
-    this.message = isError(message) ? messageOfError(message) : messageOfValue(message);
+    this.message = message instanceof Error ? String(message) : jsonText(message);
     this.retryAt = when === undefined ? 0 : timeOf(when, this, min);
   }
 

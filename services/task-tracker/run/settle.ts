@@ -4,7 +4,8 @@ import { delayOf } from '../../../shared/time/relative-time.js';
 import { DoNotRetry, NotStarted, Outcome, Postpone, RetryLater } from './outcome.js';
 import type { Run } from './run.js';
 import { isError, messageOfError } from './error-text.js';
-import { messageOfValue, toPlain } from './value-text.js';
+import { toPlain } from './json-text.js';
+import { messageOfValue } from './value-text.js';
 import { hasSleep, type SleepUse, sleepUse } from './sleep-use.js';
 
 /** Sets the outcome from the runner's return value. */
