@@ -15,6 +15,8 @@ export interface JournalEntry {
   signals?: readonly string[];
   /** The first step that began after the runner had seen this failure or timeout. */
   followedBy?: string;
+  /** Whether it came after a failure that a retry has reopened, so that the runner need not reach it again. */
+  isOptional?: true;
 }
 
 export interface Journal {
@@ -28,6 +30,8 @@ export interface Journal {
   entries: JournalEntry[];
   /** The step whose error has ended the run. */
   failedAt?: string | undefined;
+  /** The step that has ended the run with a result that cannot be stored. */
+  unsaved?: string;
 }
 
 export const journalPrefix = '{"lts.durable":';
@@ -64,14 +68,30 @@ export function stateOfEntry(entry: JournalEntry): EntryState {
   return signals?.length && value === undefined ? 'TIMED_OUT' : 'SUCCEEDED';
 }
 
+export function isFailure(entry: JournalEntry): boolean {
+  return ['FAILED', 'TIMED_OUT'].includes(stateOfEntry(entry));
+}
+
 /** Returns the result of an entry, its error, or the signals that it waits for. */
 export function detailOfEntry({ signals, error, value }: JournalEntry): string {
   return value === undefined ? (error?.message ?? signals?.join(', ') ?? '') : JSON.stringify(value);
 }
 
+/** Returns the step at which a retry would go on only by force, if there is one. */
+export function blockedStepOf({ unsaved, failedAt }: Journal): string | undefined {
+  return unsaved ?? failedAt;
+}
+
+/** Returns why it may be wrong to try a step again. */
+export function obstacleAt({ entries, unsaved }: Journal, name: string | undefined): string | undefined {
+  if (unsaved !== undefined && name === unsaved)
+    return `step ${name} has run, and would run again since its result could not be saved`;
+  const followedBy = entries.find((entry) => entry.name === name)?.followedBy;
+  return followedBy && `step ${followedBy} has run after the failure of step ${name}, and may have undone earlier work`;
+}
+
 /** Returns why a retry cannot go on at the failed step. Undefined if it can. */
 export function compensationIn(checkpoint: string | undefined): string | undefined {
   const journal = readJournal(checkpoint);
-  const { name, followedBy } = journal?.entries.find((entry) => entry.name === journal.failedAt) ?? {};
-  return followedBy && `step ${followedBy} has run after the failure of step ${name}, and may have undone earlier work`;
+  return journal && obstacleAt(journal, blockedStepOf(journal));
 }

@@ -22,6 +22,12 @@ export const stepNameCheck = matching(
   'give the name of a step: 1 to 64 of the characters A-Z a-z 0-9 . _ -',
   false,
 );
+/** Checks the name of a durable step. Those of workflows pass too. */
+export const durableNameCheck: FieldCheck = matching(
+  /^[^\p{C}]{1,128}$/u,
+  'give a text of 1 to 128 printable characters',
+  false,
+);
 const optionalName = matching(stepNameForm, 'give the name of a step', true);
 
 const conditionFields = message({ path: text(1_024), equals: comparedValue, above: number, below: number });
@@ -56,7 +62,11 @@ const forEach = message({
 
 const stepNames = listOf(stepNameCheck, maxSteps);
 
-export const rerunCheck = message({ from_steps: stepNames, succeeded_steps: stepNames, skipped_steps: stepNames });
+export const rerunCheck = message({
+  from_steps: listOf(durableNameCheck, maxSteps),
+  succeeded_steps: stepNames,
+  skipped_steps: stepNames,
+});
 
 /** Makes the check of a workflow, each member by itself, from the check of the job of a step. */
 export function workflowCheck(job: FieldCheck): FieldCheck {

@@ -11,7 +11,7 @@ interface Saga extends Scene {
   keys: string[];
   /** Moves the time, and returns the state and the message of the newest run. */
   after: (time: '1s' | '1h' | '30d') => Promise<string>;
-  retry: () => Promise<unknown>;
+  retry: (more?: { force?: boolean; from_steps?: string[] }) => Promise<unknown>;
 }
 
 export async function saga(
@@ -38,12 +38,13 @@ export async function saga(
     const { state, message } = await lts.client.get(task);
     return `${state.replace('INSTANCE_STATE_', '')} ${message}`.trim();
   };
-  const retry = async (): Promise<unknown> => {
+  const retry: Saga['retry'] = async (more) => {
     made.broken.clear();
     return lts.client.retry({
       node_group: 'g',
       instance_id: (await lts.client.get(task)).instance_id,
       only_failed: true,
+      ...more,
     });
   };
   return { ...made, keys, after, retry };

@@ -19,7 +19,7 @@ export async function repeatedState(
   const hasOtherData = (): boolean =>
     Boolean(root) && !decodeJob(earlier.job ?? Buffer.alloc(0)).payload.equals(payload);
   const state = await stateLeftBy(earlier, async () => hasOtherData() || hasParts(store, earlier));
-  if (!rerun?.from_steps.length) return state;
+  if (!rerun?.from_steps.length || earlier.type !== builtInTypes.workflow) return state;
   const unseen = Object.entries(state?.signals ?? {}).filter(([name]) => earlier.unseenSignals?.includes(name));
   return unseen.length > 0 ? { checkpoint: '', signals: Object.fromEntries(unseen) } : undefined;
 }

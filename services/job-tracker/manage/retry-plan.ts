@@ -3,11 +3,12 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import type { RetryJobsRequest__Output } from '../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { compensationIn, readJournal } from '../../../shared/workflow/journal.js';
+import { readJournal } from '../../../shared/workflow/journal.js';
 import { withFollowers } from '../../../shared/workflow/order-steps.js';
 import { enclosingRunOf } from '../status/enclosing-run.js';
 import { storedSteps } from '../status/stored-steps.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
+import { durableRerunOf } from './durable-rerun.js';
 import { choosesSteps, rerunOf } from './rerun-of.js';
 import {
   handlerOf,
@@ -40,17 +41,16 @@ export async function planRetry(store: Store, row: InstanceRow, request: RetryJo
   const job = jobOf(row);
   const around = await enclosingRunOf(store, row);
   const warnings = around === undefined ? [] : [aloneWarning(around)];
-  const hasSteps = readJournal(row.runState?.checkpoint) !== undefined;
+  const journal = readJournal(row.runState?.checkpoint);
+  const hasSteps = journal !== undefined;
   // The parts that a shard or part has added belong to its run, so alone it has nothing to go on from. A durable one has none.
   const keeps =
     (request.only_failed || choosesSteps(request)) && (row.parent === undefined || job.parent?.step || hasSteps);
   if (!keeps && hasSteps) warnings.push('its durable steps all run again, with new keys; --only-failed keeps them');
   if (!keeps) return { again: { repeats: '', rerun: null }, warning: warnings.join('; ') };
-  const compensation = compensationIn(row.runState?.checkpoint);
-  if (compensation) throw new LtsError('NOT_CHANGEABLE', `${compensation}; ${wholeAdvice}`);
   const isChosen = choosesSteps(request);
   const decided = job.workflow ? (await storedSteps(store, row, job.rerun)).rerun : {};
-  const rerun = rerunOf(job, decided, request);
+  const rerun = journal ? durableRerunOf(row, journal, request) : rerunOf(job, decided, request);
   if (job.workflow && row.scheduledAt > 0 && !isChosen) await refuseNewSteps(store, row);
   const {
     undoing = await handlerOf(store, row),

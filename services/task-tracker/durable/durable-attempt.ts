@@ -4,6 +4,7 @@ import { messageOf } from '../../../shared/errors/lts-error.js';
 import { maxSleepMs } from '../../../shared/job/run-state.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 import type { JournalEntry } from '../../../shared/workflow/journal.js';
+import type { JobContext } from '../run/job-context.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
 import { endingOf } from '../run/settle.js';
@@ -11,6 +12,7 @@ import { CallWindow } from './call-window.js';
 import { JournalWriter } from './journal-writer.js';
 import { tryStep, watched, type WatchedSignal } from './try-step.js';
 import { type ReceivedSignal, type StepContext, StepFailed } from './types.js';
+import { type PromiseUse, watchedPromise } from './watched-promise.js';
 
 interface StepOrder {
   work: (step: StepContext) => unknown;
@@ -31,10 +33,14 @@ interface Call {
   /** Number of the entries that the runner had seen when it called. */
   seen: number;
   isBusy: boolean;
+  use: PromiseUse;
   settle: (entry: JournalEntry) => void;
 }
 
 type End = { value: unknown } | { error: unknown };
+
+/** Time for other work of a runner whose open calls are all given up. After it, the runner must be awaiting one of them. */
+const givenUpTimeoutMs = 60_000;
 
 /** The step whose function is running. */
 const runningStep = new AsyncLocalStorage<Call>();
@@ -43,7 +49,8 @@ const runningStep = new AsyncLocalStorage<Call>();
  * One attempt of a durable run. The runner begins from the top, and each turn does one of these, in this order:
  *
  * 1. It gives the runner the oldest stored result that it has asked for. So races end as they did the first time.
- * 2. It begins the steps that are due, and ends the waits that are over. Their results are stored before step 1 sees them.
+ * 2. It ends the waits that are over, or else begins the steps that are due: a withdrawal comes before a charge. Their
+ *    results are stored before step 1 sees them.
  * 3. If nothing is running or being saved, it ends the attempt: with the runner's end, or with a sleep.
  *
  * A sleep, an abort and a failed save leave the runner's promises unsettled, so that no `catch` takes them for a failure.
@@ -56,13 +63,16 @@ export class DurableAttempt {
   readonly #beganAt: number;
   readonly #open = new Map<string, Call>();
   readonly #seen: JournalEntry[] = [];
-  /** Errors of steps that no code of the runner has waited for. */
-  readonly #unhandled = new Map<string, StepFailed>();
+  /** Errors of steps. One is unhandled unless the runner awaits it, and has got it before its end. */
+  readonly #failures: { error: StepFailed; use: PromiseUse | undefined }[] = [];
   #end: End | undefined;
   /** An error that ends the attempt without reaching the runner. */
   #stop: End | undefined;
   #finish: ((end: End) => void) | undefined;
   #isScheduled = false;
+  /** Whether an awaited signal has come that only the next attempt gets. */
+  #hasNewSignal = false;
+  #reading: Promise<string[]> | undefined;
   #holds = 0;
   readonly #window = new CallWindow();
   #timer: Timer | undefined;
@@ -111,12 +121,12 @@ export class DurableAttempt {
 
   /** Takes a call of `step`, `sleep` or `waitFor`. A wrong one fails the run. */
   call(name: string, orderOf: () => Order): Promise<unknown> {
-    let isAwaited = false;
+    const use: PromiseUse = { isAwaited: false, isCombined: false };
     const result = new Promise((resolve, reject) => {
       const settle = ({ value, error }: JournalEntry): void => {
         if (error === undefined) return resolve(value === undefined ? value : JSON.parse(JSON.stringify(value)));
         const failure = new StepFailed(name, error);
-        if (!isAwaited || this.#end !== undefined) this.#unhandled.set(name, failure);
+        this.#failures.push({ error: failure, use: this.#end ? undefined : use });
         // After the runner's end, a rejection would have no handler.
         if (this.#end === undefined) reject(failure);
       };
@@ -126,6 +136,7 @@ export class DurableAttempt {
           order: this.#checked(name, orderOf()),
           seen: this.#seen.length,
           isBusy: false,
+          use,
           settle,
         });
       } catch (error) {
@@ -136,13 +147,13 @@ export class DurableAttempt {
     });
     result.catch(() => undefined);
     this.#schedule();
-    const onUse = (): unknown => {
-      isAwaited = true;
-      this.#unhandled.delete(name);
-      return Promise;
-    };
-    // Both `await` and `then` read this member.
-    return Object.defineProperty(result, 'constructor', { get: onUse });
+    return watchedPromise(result, use);
+  }
+
+  /** Ends the attempt with an error, once its running steps are stored. */
+  fail(error: Error): void {
+    this.#stop ??= { error };
+    this.#schedule();
   }
 
   #checked(name: string, order: Order): Order {
@@ -190,7 +201,10 @@ export class DurableAttempt {
     // A signal that comes during an attempt is seen only by the next, and must not lose to a deadline here.
     const awaitsSignal = calls.some(({ order }) => 'signals' in order && order.signals.length > 0);
     const time = now();
+    const holdsSteps =
+      this.#hasNewSignal || calls.some((call) => 'signals' in call.order && (call.isBusy || this.#dueAt(call) <= time));
     for (const { call, at } of due.sort((a, b) => a.at - b.at || 0)) {
+      if (holdsSteps && 'work' in call.order) continue;
       const isDue = at <= (awaitsSignal && 'signals' in call.order ? this.#beganAt : time);
       if (isDue || this.#journal.find(call.name) === undefined) void this.#advance(call, isDue);
     }
@@ -202,9 +216,16 @@ export class DurableAttempt {
       return;
     }
     const end = this.#stop ?? (first ? this.#sleep(calls, first.at) : this.#runnerEnd());
-    if (end === undefined) return;
+    if (end === undefined) return this.#limitGivenUp();
     this.#finish?.(end);
     this.#finish = undefined;
+  }
+
+  #limitGivenUp(): void {
+    const [name] = this.#open.keys();
+    if (name === undefined) return;
+    const message = `the runner still waits for step ${name}, which its signal has given up; for a timeout, race it with a sleep`;
+    this.#timer = this.#clock.after(givenUpTimeoutMs, () => this.fail(new DoNotRetry(message)), { exact: true });
   }
 
   /** Returns the calls that may go on. After an error of the runner, those are the handlers of failed steps. */
@@ -233,12 +254,27 @@ export class DurableAttempt {
   /** Returns the end of an attempt in which nothing runs or waits. Undefined while the runner awaits something else. */
   #runnerEnd(): End | undefined {
     if (this.#end === undefined || 'error' in this.#end) return this.#end;
-    const [error] = this.#unhandled.values();
+    const error = this.#failures.find(({ use }) => !use?.isAwaited)?.error;
     const left = this.#wanted().flatMap(({ name, order }) => ('work' in order ? name : []));
-    if (error || left.length === 0) return error ? { error } : this.#end;
+    if (error) return { error };
+    if (left.length === 0) return this.#forgottenWait() ?? this.#end;
     // Such a step is forgotten work, or has lost a race. To run it and to drop it can both be wrong.
     const advice = 'await it, or give it up with its option signal';
     return { error: new DoNotRetry(`the runner returned before the end of step ${left.join(', ')}; ${advice}`) };
+  }
+
+  /** Returns an error for an open wait that cannot have lost a race, as in `forEach(async …)`. */
+  #forgottenWait(): End | undefined {
+    const wait = this.#wanted().find(
+      ({ use, seen }) => !use.isAwaited || (!use.isCombined && seen === this.#seen.length),
+    );
+    return (
+      wait && {
+        error: new DoNotRetry(
+          `the runner returned before the end of ${wait.name}; await it, or give it to Promise.race`,
+        ),
+      }
+    );
   }
 
   #deliver(): boolean {
@@ -268,7 +304,7 @@ export class DurableAttempt {
     const { name, order } = call;
     call.isBusy = true;
     try {
-      if ('work' in order) await this.#journal.record(await this.#try(call, order));
+      if ('work' in order) await this.#try(call, order);
       else if (isDue)
         await this.#journal.record({ name, signals: order.signals, value: this.#signalOf(order.signals) });
       else await this.#journal.record({ name, ...order });
@@ -279,11 +315,27 @@ export class DurableAttempt {
     this.#schedule();
   }
 
-  async #try(call: Call, order: StepOrder): Promise<JournalEntry> {
+  async #try(call: Call, order: StepOrder): Promise<void> {
     const { name } = call;
+    await this.#lookForSignals();
+    if (this.#hasNewSignal) return;
     const key = await this.#journal.beforeStep(name, this.#seen.slice(0, call.seen));
+    if (order.signal?.aborted) return;
     const work = (signal: AbortSignal): unknown =>
       order.scope.runInAsyncScope(() => runningStep.run(call, order.work, { key, signal }));
-    return tryStep(this.#context, this.abort, { ...order, name, work, tries: this.#journal.find(name)?.tries ?? 0 });
+    const tries = this.#journal.find(name)?.tries ?? 0;
+    await this.#journal.record(await tryStep(this.#context, this.abort, { ...order, name, work, tries }));
+  }
+
+  /** Asks the tracker for the signals of open waits. Steps that begin together share one call. */
+  async #lookForSignals(): Promise<void> {
+    const awaited = this.#wanted().flatMap(({ order }) => ('signals' in order ? order.signals : []));
+    if (awaited.length === 0) return;
+    const { calls, signal, instanceId, job } = this.#context as JobContext;
+    this.#reading ??= calls
+      .call(signal, 'AdminService/GetInstance', { instance_id: instanceId, node_group: job.nodeGroup })
+      .then(({ instance }) => Object.keys(instance?.run_state?.signals ?? {}))
+      .finally(() => (this.#reading = undefined));
+    if ((await this.#reading).some((name) => awaited.includes(name))) this.#hasNewSignal = true;
   }
 }

@@ -1,23 +1,26 @@
 import { AsyncResource } from 'node:async_hooks';
-import { listOf, matching, message, milliseconds, refuse, whole } from '../../../shared/job/field-checks.js';
+import { listOf, message, milliseconds, refuse, whole } from '../../../shared/job/field-checks.js';
 import { maxSignals, signalNameCheck } from '../../../shared/job/run-state.js';
 import { delayMsOf } from '../../../shared/job/library/shorthands.js';
 import { type Clock, systemClock } from '../../../shared/time/clock.js';
+import { durableNameCheck } from '../../../shared/workflow/workflow-fields.js';
 import type { JobContext } from '../run/job-context.js';
 import { completed } from '../run/lazy-result.js';
-import type { Outcome } from '../run/outcome.js';
+import { DoNotRetry, type Outcome } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
 import { DurableAttempt, type Order } from './durable-attempt.js';
 import { durableParts } from './durable-parts.js';
 import type { DurableContext, StepContext, StepOptions } from './types.js';
 
-const nameCheck = matching(/^[^\p{C}]{1,128}$/u, 'give a text of 1 to 128 printable characters', false);
 const optionsCheck = message({
   retries: whole(0, 1_000, ''),
   delay: milliseconds,
   signal: (value, field) => (value instanceof AbortSignal ? value : refuse(field, value, 'give an AbortSignal')),
 });
 const signalsCheck = listOf(signalNameCheck(false), maxSignals);
+
+/** The durable call of each attempt, by its signal. A second one would take the steps of the first for its own. */
+const attempts = new WeakMap<AbortSignal, DurableAttempt>();
 
 /**
  * Makes a runner whose steps, sleeps and waits are stored. After a sleep, a deployment or a crash the function runs again
@@ -30,7 +33,16 @@ export function durable<Result, Leading extends unknown[] = []>(
   return async (...args): Promise<Awaited<Result> | Outcome> => {
     const at = args.findLastIndex((each) => typeof (each as Partial<RunnerContext> | undefined)?.save === 'function');
     const context = args[at] as RunnerContext & { clock?: Clock };
+    const first = attempts.get(context.signal);
+    if (first !== undefined) {
+      const error = new DoNotRetry(
+        'a run can call only one durable function, once; loop inside it, or add a part for each item',
+      );
+      first.fail(error);
+      throw error;
+    }
     const attempt = new DurableAttempt(context, context.clock ?? systemClock);
+    attempts.set(context.signal, attempt);
     const given = args.with(at, contextOf(context, attempt)) as [...Leading, DurableContext];
     return (await attempt.run(async () => completed(body(...given)))) as Awaited<Result>;
   };
@@ -38,7 +50,7 @@ export function durable<Result, Leading extends unknown[] = []>(
 
 function contextOf(context: RunnerContext, attempt: DurableAttempt): DurableContext {
   const call = (name: string, orderOf: () => Order): Promise<unknown> =>
-    attempt.call(name, () => (nameCheck(name, 'the name of a step'), orderOf()));
+    attempt.call(name, () => (durableNameCheck(name, 'the name of a step'), orderOf()));
   const timeOf = (when: unknown, field: string): number => {
     if (when instanceof Date && when.getTime() > 0) return when.getTime();
     return context.now() + delayMsOf(when, field);

@@ -1,18 +1,35 @@
 import { messageOf } from '../../../shared/errors/lts-error.js';
+import { derivedId, timeOfId } from '../../../shared/ids.js';
 import { maxStateBytes } from '../../../shared/job/run-state.js';
 import { plainJson } from '../../../shared/text/plain-json.js';
 import {
   hasFailedParts,
+  isFailure,
   type Journal,
   type JournalEntry,
+  obstacleAt,
   readJournal,
   stateOfEntry,
 } from '../../../shared/workflow/journal.js';
+import type { DecodedJob } from '../run/decoded-job.js';
 import { DoNotRetry } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
 
-const isUnfollowedFailure = (entry: JournalEntry): boolean =>
-  entry.followedBy === undefined && ['FAILED', 'TIMED_OUT'].includes(stateOfEntry(entry));
+const isUnfollowedFailure = (entry: JournalEntry): boolean => entry.followedBy === undefined && isFailure(entry);
+
+/** Room that the journal keeps for the name of the step that ends the run. */
+const reservedBytes = 600;
+
+/** A retry begins anew what has not ended, the failures on which no step has built, and those that it names. */
+function entriesForRetry(journal: Journal, reopened: readonly string[]): JournalEntry[] {
+  const first = journal.entries.findIndex(({ name }) => reopened.includes(name));
+  return journal.entries
+    .map((each, at): JournalEntry => (first >= 0 && at > first ? { ...each, isOptional: true } : each))
+    .filter(
+      (each) =>
+        !(each.until !== undefined && each.error) && !isUnfollowedFailure(each) && !reopened.includes(each.name),
+    );
+}
 
 /** Keeps the journal of a durable run in its checkpoint. */
 export class JournalWriter {
@@ -29,16 +46,18 @@ export class JournalWriter {
     if (checkpoint !== undefined && stored === undefined)
       throw new DoNotRetry('the checkpoint of the run is not that of durable steps; finish it with its former runner');
     const isOwn = stored?.run === run;
-    // A retry begins anew what has not ended, and the failures on which no step has built.
-    const entries = stored?.entries.filter(
-      (each) => isOwn || (!(each.until !== undefined && each.error) && !isUnfollowedFailure(each)),
-    );
+    const reopened = isOwn ? [] : ((context.job as DecodedJob).fields.rerun?.from_steps ?? []);
+    if (stored?.unsaved !== undefined && !reopened.includes(stored.unsaved))
+      throw new DoNotRetry(
+        `${obstacleAt(stored, stored.unsaved)}; to do so, retry this run with --only-failed --force`,
+      );
+    const entries = stored && (isOwn ? stored.entries : entriesForRetry(stored, reopened));
     this.#context = context;
     this.#journal = { 'lts.durable': 1, key: stored?.key ?? run, run, entries: entries ?? [] };
     if (isOwn) this.#ready = Promise.resolve();
     const handlers = new Set(this.entries.map((each) => stateOfEntry(each) === 'FAILED' && each.followedBy));
     this.#required = this.entries
-      .filter((each) => each.signals === undefined && stateOfEntry(each) === 'SUCCEEDED')
+      .filter((each) => each.signals === undefined && stateOfEntry(each) === 'SUCCEEDED' && !each.isOptional)
       .flatMap(({ name }) => (!isOwn || context.retryTimes > 0 || handlers.has(name) ? name : []));
   }
 
@@ -62,13 +81,17 @@ export class JournalWriter {
     for (const failure of failures) failure.followedBy = name;
     if (failures.length > 0 || this.#ready === undefined) this.#ready = this.#save({}, `step ${name} cannot begin`);
     await this.#ready;
-    return `${this.#journal.key}/${name}`;
+    return derivedId(`${this.#journal.key}/${name}`, timeOfId(this.#journal.key));
   }
 
-  async record(entry: JournalEntry): Promise<void> {
+  record(entry: JournalEntry): Promise<void> {
     const problem = `step ${entry.name} has run, but cannot be saved`;
-    const stored = JSON.parse(orFail(problem, () => plainJson(entry, 'its result'))) as JournalEntry;
-    return this.#save({ entries: [...this.entries.filter(({ name }) => name !== entry.name), stored] }, problem);
+    try {
+      const stored = JSON.parse(orFail(problem, () => plainJson(entry, 'its result'))) as JournalEntry;
+      return this.#save({ entries: [...this.entries.filter(({ name }) => name !== entry.name), stored] }, problem);
+    } catch (error) {
+      return this.#save({ unsaved: entry.name }, problem).then(() => Promise.reject(error as Error));
+    }
   }
 
   /** Names the failure that ends the run, if the tracker needs that to refuse a retry. That would run failed parts again. */
@@ -81,7 +104,7 @@ export class JournalWriter {
 
   #save(change: Partial<Journal>, problem: string): Promise<void> {
     const journal = { ...this.#journal, ...change };
-    if (Buffer.byteLength(JSON.stringify(journal)) > maxStateBytes)
+    if (Buffer.byteLength(JSON.stringify(journal)) > maxStateBytes - (change.entries ? reservedBytes : 0))
       throw new DoNotRetry(
         `${problem}: the steps of a run have at most 64 KiB together; return ids in place of data, and run long loops as parts`,
       );

@@ -14,7 +14,7 @@ export type AsJson<T> = T extends { toJSON(): infer Json }
 
 /** The argument of a step's function. */
 export interface StepContext {
-  /** Idempotency key, the same for each try and for a retry of the run with `only_failed`. */
+  /** Idempotency key: a UUID, the same for each try and for a retry of the run with `only_failed`. */
   readonly key: string;
   /** Signal that aborts when the attempt should stop. */
   readonly signal: AbortSignal;

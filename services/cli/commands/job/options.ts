@@ -81,8 +81,9 @@ export const retryOptions = {
       'With --only-failed or chosen steps: goes on although the kept work may have been undone, or some may be repeated.',
   },
   fromStep: {
-    schema: list(text({ max: 64, word: 'step' })),
-    description: 'Reruns these steps of a workflow, all later ones and the failed ones. Other results are kept.',
+    schema: list(text({ max: 128, word: 'step' })),
+    description:
+      'Reruns these steps of a workflow, all later ones and the failed ones. Other results are kept. In a durable run, tries these failed steps again.',
   },
   succeededStep: {
     schema: list(text({ max: 64, word: 'step' })),

@@ -1,0 +1,29 @@
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import type { Rerun__Output } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
+import type { RetryJobsRequest__Output } from '../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
+import { refuse } from '../../../shared/job/field-checks.js';
+import { blockedStepOf, isFailure, type Journal, obstacleAt } from '../../../shared/workflow/journal.js';
+import type { InstanceRow } from '../store/status-store.js';
+import { refuseUnforced } from './retry-obstacles.js';
+
+/** Returns the failed steps that the retry of a durable run tries again, besides those on which no step has built. */
+export function durableRerunOf(
+  { state }: InstanceRow,
+  journal: Journal,
+  request: RetryJobsRequest__Output,
+): Rerun__Output | null {
+  const { from_steps: named, succeeded_steps, skipped_steps, force } = request;
+  if (succeeded_steps.length + skipped_steps.length > 0)
+    throw new LtsError('INVALID_ARGUMENT', 'only the steps of a workflow can be skipped or marked as succeeded');
+  // A success leaves no state to its retry.
+  if (named.length > 0 && state === 'SUCCEEDED')
+    throw new LtsError('NOT_CHANGEABLE', 'a durable run that has succeeded cannot go on');
+  const failed = new Set([journal.unsaved, ...journal.entries.filter(isFailure).map(({ name }) => name)]);
+  const steps = named.length > 0 ? named : [blockedStepOf(journal) ?? []].flat();
+  for (const name of steps) {
+    if (!failed.has(name)) refuse('from_steps', name, 'the run has no such failed step');
+    const obstacle = obstacleAt(journal, name);
+    if (obstacle && !force) refuseUnforced(obstacle);
+  }
+  return steps.length === 0 ? null : { from_steps: steps, succeeded_steps, skipped_steps };
+}
