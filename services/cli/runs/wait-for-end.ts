@@ -66,6 +66,7 @@ async function waitForOne(
       if (
         !(error instanceof LtsError) ||
         error.reason === 'INTERNAL' ||
+        error.reason === 'DUPLICATE_IGNORED' ||
         error.reason === 'UNSUPPORTED' ||
         error.reason === 'INVALID_ARGUMENT'
       )

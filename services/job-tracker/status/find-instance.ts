@@ -1,4 +1,4 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { GetInstanceRequest__Output } from '../../../shared/grpc/generated/lts/v1/GetInstanceRequest.js';
 import type { GetInstanceResponse } from '../../../shared/grpc/generated/lts/v1/GetInstanceResponse.js';
@@ -21,7 +21,7 @@ import { liveStates } from '../../../shared/job/run-states.js';
 export type Target = Pick<GetInstanceRequest__Output, 'instance_id' | 'task_id' | 'node_group'>;
 
 export interface FindDeps {
-  store: WithStatus<'findInstance' | 'findSchedule' | 'listInstances' | 'findJobs' | 'listByIds'>;
+  store: WithStatus<'findInstance' | 'findSchedule' | 'listInstances' | 'findJobs' | 'listByIds' | 'isIgnored'>;
   searches: Searches;
   ownership: Ownership;
   groups: OwnedGroups;
@@ -33,7 +33,18 @@ type WaitDeps = FindDeps & { runEnds: Pick<RunEnds, 'watch'> };
 /** Returns one instance. With `wait` it returns when the instance has ended. */
 export async function getInstance(deps: WaitDeps, request: GetInstanceRequest__Output): Promise<GetInstanceResponse> {
   const { store, groups } = deps;
-  const row = await findEnded(deps, request);
+  const row = await findEnded(deps, request).catch(async (error: unknown) => {
+    // A job from a FailStore is awaited until it is found, which an ignored one never is.
+    const { instance_id: id, wait } = request;
+    if (
+      wait > 0 &&
+      id !== '' &&
+      toLtsError(error).reason === 'INSTANCE_NOT_FOUND' &&
+      (await store.status.isIgnored(id))
+    )
+      throw new LtsError('DUPLICATE_IGNORED', `job ${id} was ignored: another job had its task_id; look up the task`);
+    throw error;
+  });
   const retry = row.endedAt > 0 ? await store.status.findInstance({ id: retryIdOf(row) }) : undefined;
   const instance = toInstance(row, groups);
   if (request.without_payload) withoutPayload(instance);

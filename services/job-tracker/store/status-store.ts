@@ -22,6 +22,8 @@ export interface StatusStore extends ScheduleQueries, KeyQueries {
    * none its run state. The list ends with the row that brings it to `pageBytes`.
    */
   findInstances(ids: readonly string[]): Promise<(InstanceRow | undefined)[]>;
+  /** Whether the submit with this id was ignored as a duplicate. */
+  isIgnored(id: string): Promise<boolean>;
   /** Returns the states of these instances, without those that do not exist. */
   findStates(ids: readonly string[]): Promise<KnownState[]>;
   /**

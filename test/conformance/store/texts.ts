@@ -66,6 +66,14 @@ export function textSearches(fixture: () => StoreFixture): void {
     expect(rows[2]?.job?.toString('utf8', 0, 2)).toBe('cc');
   });
 
+  it('tells the id of an ignored duplicate from other ids', async () => {
+    const open = await OpenStore.of(fixture().connect());
+    const [first, second] = [admit(), admit()];
+    await open.commit([first, second]);
+    const answers = [first.id, second.id, newId()].map((id) => open.store.status.isIgnored(id));
+    expect(await Promise.all(answers)).toEqual([false, true, false]);
+  });
+
   it('returns the same of many instances as of one', async () => {
     const open = await OpenStore.of(fixture().connect());
     const [ended, retried] = [await open.running({ taskId: 'ended' }), await open.running({ taskId: 'retried' })];

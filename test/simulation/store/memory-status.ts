@@ -119,6 +119,10 @@ export class MemoryStatus implements StatusStore {
     return page(rows, ids.length, (row) => (row?.endedAt ? (row.job ?? null) : null)).rows;
   }
 
+  isIgnored(id: string): Promise<boolean> {
+    return this.#run('isIgnored', ({ tables }) => tables.byId.get(id)?.first === 'duplicate');
+  }
+
   findStates(ids: readonly string[]): Promise<KnownState[]> {
     return this.#run('findStates', ({ tables }) =>
       ids.flatMap((id) => {

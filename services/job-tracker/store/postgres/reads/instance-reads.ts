@@ -215,6 +215,11 @@ export class InstanceReads {
     return rows.map((row) => (row.id === null ? undefined : instanceRow(row)));
   }
 
+  async isIgnored(id: string): Promise<boolean> {
+    const select = `SELECT 1 FROM lts.instance WHERE id = $1 AND answer = ${sqlCodes.ANSWER_DUPLICATE}`;
+    return (await this.#read(select, [id])).rows.length > 0;
+  }
+
   async findStates(ids: readonly string[]): Promise<KnownState[]> {
     const { rows } = await this.#read<Pick<InstanceData, 'id' | 'createdAt' | 'state'>>(statesSelect, [ids]);
     return rows.map((row) => ({ ...row, state: stateOf(row.state) }));

@@ -110,6 +110,7 @@ export class InstanceReads {
   readonly #fitting: Statement<[object], InstanceData>;
   readonly #byIds: Statement<[object], InstanceData>;
   readonly #states: Statement<[string], Pick<InstanceData, 'id' | 'createdAt' | 'state'>>;
+  readonly #ignored: Statement<[string]>;
   readonly #jobs: Statement<[string], Buffer>;
   readonly #rangeEnd: Statement<[Buffer, Buffer, number], Buffer>;
   readonly #search: RunSearch;
@@ -140,6 +141,7 @@ export class InstanceReads {
     this.#fitting = db.prepare(fittingSelect);
     this.#byIds = db.prepare(byIdsSelect);
     this.#states = db.prepare(statesSelect);
+    this.#ignored = db.prepare(`SELECT 1 FROM instance WHERE id = unhex(?, '-') AND answer = ${answers.duplicate}`);
     this.#jobs = db.prepare<[string], Buffer>(jobsSelect).pluck();
     this.#rangeEnd = db
       .prepare<[Buffer, Buffer, number], Buffer>(
@@ -244,6 +246,10 @@ export class InstanceReads {
       }
     });
     return rows;
+  }
+
+  isIgnored(id: string): boolean {
+    return this.#ignored.get(id) !== undefined;
   }
 
   findStates(ids: readonly string[]): KnownState[] {
