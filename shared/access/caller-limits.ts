@@ -29,6 +29,8 @@ export interface CallerLimitValues {
 interface CallerUsage {
   calls: number;
   streams: number;
+  /** Streams of WatchEnds. They count apart, so that waiting callers can still submit. */
+  waits: number;
   /** Jobs that may still be submitted. Negative after a large batch, whose jobs count against the next seconds. */
   jobs: number;
   filledAt: number;
@@ -49,10 +51,16 @@ export class CallerLimits {
    * Begins a call with this number of jobs, or a stream. Returns a function for its end. Throws TOO_MANY_CALLS, with the
    * time to wait if it is known.
    */
-  begin(name: string, kind: 'calls' | 'streams', jobs = 0): () => void {
+  begin(name: string, kind: 'calls' | 'streams' | 'waits', jobs = 0): () => void {
     const { callerCalls, callerStreams } = this.#limits;
     const maxOpen = (kind === 'calls' ? callerCalls : callerStreams) ?? Number.POSITIVE_INFINITY;
-    const use = this.#usageByCaller.get(name) ?? { calls: 0, streams: 0, jobs: 0, filledAt: Number.NEGATIVE_INFINITY };
+    const use = this.#usageByCaller.get(name) ?? {
+      calls: 0,
+      streams: 0,
+      waits: 0,
+      jobs: 0,
+      filledAt: Number.NEGATIVE_INFINITY,
+    };
     if (use[kind] >= maxOpen)
       throw new LtsError(
         'TOO_MANY_CALLS',
@@ -64,7 +72,7 @@ export class CallerLimits {
     return () => {
       use[kind]--;
       // The allowance is full again after a second without jobs.
-      if (use.calls + use.streams === 0 && this.#clock.monotonic() - use.filledAt > 1_000 && use.jobs >= 0)
+      if (use.calls + use.streams + use.waits === 0 && this.#clock.monotonic() - use.filledAt > 1_000 && use.jobs >= 0)
         this.#usageByCaller.delete(name);
     };
   }

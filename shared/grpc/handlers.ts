@@ -82,7 +82,7 @@ export function createHandlers(log: Logger, rules: CallRules = {}): Handlers {
           recordCaller(call, caller);
           onStreamRefused(call, (error) => refused?.(call, error));
           recheckToken(call, authorize, refuse);
-          if (limits !== undefined && isLimited(caller)) onEnd(call, limits.begin(caller.name, 'streams'));
+          if (limits !== undefined && isLimited(caller)) onEnd(call, limits.begin(caller.name, streamKindOf(call)));
         }
         begin(call);
       } catch (error) {
@@ -199,6 +199,10 @@ function beginLimited(
     rpc?.isPoll ? 'streams' : 'calls',
     rpc?.effect === 'submit' ? jobsIn(call.request) : 0,
   );
+}
+
+function streamKindOf(call: IncomingCall): 'streams' | 'waits' {
+  return rpcAt(call.getPath())?.name === 'AdminService/WatchEnds' ? 'waits' : 'streams';
 }
 
 /**
