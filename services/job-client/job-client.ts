@@ -39,7 +39,7 @@ import {
   countRuns,
   explainRun,
   type Explanation,
-  findRun,
+  runFinder,
   type GroupCounts,
   type LogLine,
   readAttempts,
@@ -262,7 +262,7 @@ export class JobClient {
   /** Waits like `run` for a job that was submitted before. Throws INSTANCE_NOT_FOUND. */
   async wait(run: RunName, options: RunOptions = {}): Promise<Instance> {
     const { instance_id: id, task_id: task = '' } = checkJobName(run);
-    return waitForSuccess(this.#runDeps, id || task, () => findRun(this.#deps, run), options);
+    return waitForSuccess(this.#runDeps, { name: id || task, id }, runFinder(this.#deps, run), options);
   }
 
   get #runDeps(): RunJobDeps {

@@ -24,11 +24,11 @@ export class LtsError extends Error {
   /** Delay before the caller should try again, in milliseconds. */
   readonly retryAfterMs: number | undefined;
   /**
-   * Whether the job of a failed submit may be stored and run. If so, send it again with `instanceId`, never with a new
-   * id.
+   * Whether the job of a failed submit or wait may be stored and run. If so, send it again with `instanceId`, never
+   * with a new id.
    */
   readonly mayBeStored: boolean;
-  /** Id of the job of a failed submit. */
+  /** Id of the job of a failed submit or wait. */
   readonly instanceId: string | undefined;
 
   constructor(reason: Reason, message: string, options: LtsErrorOptions = {}) {

@@ -15,7 +15,7 @@ import type { AwaitedRun__Output } from './generated/lts/v1/AwaitedRun.js';
 import type { Instance } from './generated/lts/v1/Instance.js';
 import type { WatchEndsRequest__Output } from './generated/lts/v1/WatchEndsRequest.js';
 import { failStream, type Handlers } from './handlers.js';
-import { maxRunsPerFrame } from './options.js';
+import { endsHeartbeatMs, maxRunsPerFrame } from './options.js';
 import { StreamWriter } from './stream-writer.js';
 
 /** Waits for the end of a run of exactly this group. Calls `done` once, and never before it returns. Throws LtsError. */
@@ -26,19 +26,20 @@ type Call = ServerDuplexStream<WatchEndsRequest__Output, Buffer>;
 const name = 'AdminService/WatchEnds';
 const maxRuns = 100_000;
 const maxUnreadBytes = 16 * 1024 * 1024;
-/** A frame ends before the answer that would exceed this. */
-const frameBytes = 256 * 1024;
-const heartbeatMs = 15_000;
+/** A frame ends before the answer that would exceed this. A slow link must drain 16 frames within the stall time. */
+const frameBytes = 64 * 1024;
 
 /** Serves WatchEnds, for tracker and gateway. */
 export class EndStreams {
   readonly #open = new Set<EndStream>();
   readonly #start: (call: Call) => void;
+  #isLeaving = false;
 
   constructor(watch: WatchEnd, clock: Clock, log: Logger) {
     this.#start = (call): void => {
       const stream: EndStream = new EndStream(call, { watch, clock, log, onClose: () => this.#open.delete(stream) });
       this.#open.add(stream);
+      if (this.#isLeaving) this.endAll();
     };
   }
 
@@ -47,7 +48,9 @@ export class EndStreams {
     server.addService({ WatchEnds: method }, { WatchEnds: handlers.duplex(this.#start) as UntypedHandleCall });
   }
 
+  /** Ends the open streams and all later ones, which would hold up the shutdown. */
   endAll(): void {
+    this.#isLeaving = true;
     for (const stream of this.#open) stream.fail(new LtsError('DRAINING', 'this node is leaving; wait at another one'));
   }
 }
@@ -75,7 +78,7 @@ class EndStream {
     [this.#call, this.#deps] = [call, deps];
     this.#writer = new StreamWriter<Buffer>(call, { onStall: (error) => this.fail(error), clock: deps.clock });
     this.#writer.onDrain(() => this.#flush());
-    this.#heartbeat = every(deps.clock, heartbeatMs, () => this.#queue(Buffer.alloc(0)));
+    this.#heartbeat = every(deps.clock, endsHeartbeatMs, () => this.#queue(Buffer.alloc(0)));
     call.on('data', (frame: WatchEndsRequest__Output) => this.#take(frame));
     call.on('end', () => {
       if (this.#state === 'open') this.#state = 'half-closed';

@@ -50,3 +50,6 @@ export const helloTimeoutMs = 10_000;
 
 /** Maximum number of runs in a request of WatchEnds. */
 export const maxRunsPerFrame = 1_000;
+
+/** Interval between the empty responses of WatchEnds. */
+export const endsHeartbeatMs = 15_000;

@@ -2,8 +2,9 @@ import { type ClientDuplexStream, status, type StatusObject } from '@grpc/grpc-j
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { WatchEndsRequest } from '../../../shared/grpc/generated/lts/v1/WatchEndsRequest.js';
 import type { WatchEndsResponse__Output } from '../../../shared/grpc/generated/lts/v1/WatchEndsResponse.js';
-import { maxRunsPerFrame } from '../../../shared/grpc/options.js';
+import { endsHeartbeatMs, maxRunsPerFrame } from '../../../shared/grpc/options.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
+import { every } from '../../../shared/time/every.js';
 
 export type EndCall = ClientDuplexStream<WatchEndsRequest, WatchEndsResponse__Output>;
 
@@ -14,6 +15,8 @@ type Done = (instance: Instance__Output | undefined) => void;
 const idleMs = 2_000;
 /** Time until the next call after one has broken, and after a node did not know the method. */
 const pauseMs = { broken: 1_000, unknown: 60_000 };
+/** Heartbeat periods without a frame after which a call counts as broken. A proxy answers pings for a dead node too. */
+const maxSilentPeriods = 3;
 
 /** Waits for the ends of runs at one address, over one call that stays open while it is in use. */
 export class EndStream {
@@ -24,6 +27,7 @@ export class EndStream {
   readonly #changed = new Set<string>();
   #call: EndCall | undefined;
   #idle: Timer | undefined;
+  #watchdog: Timer | undefined;
   #pausedUntil = 0;
 
   constructor(start: () => EndCall, clock: Clock) {
@@ -82,7 +86,12 @@ export class EndStream {
 
   #open(): EndCall {
     const call = this.#start();
+    let silentPeriods = 0;
+    this.#watchdog = every(this.#clock, endsHeartbeatMs, () => {
+      if (++silentPeriods >= maxSilentPeriods) this.#end(pauseMs.broken);
+    });
     call.on('data', ({ instances, refusals }: WatchEndsResponse__Output) => {
+      silentPeriods = 0;
       for (const instance of instances) this.#settle(instance.instance_id, instance);
       for (const { instance_id: id } of refusals) this.#settle(id, undefined);
       this.#endWhenIdle();
@@ -110,6 +119,7 @@ export class EndStream {
     const call = this.#call;
     [this.#call, this.#pausedUntil] = [undefined, this.#clock.monotonic() + forMs];
     this.#idle?.cancel();
+    this.#watchdog?.cancel();
     call?.cancel();
     for (const id of this.#waits.keys()) this.#settle(id, undefined);
   }

@@ -1,11 +1,13 @@
+import { toLtsError } from '../../../shared/errors/lts-error.js';
 import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.js';
 import type { ExplainInstanceResponse__Output } from '../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.js';
 import type { LogLine__Output } from '../../../shared/grpc/generated/lts/v1/LogLine.js';
 import type { Queue__Output } from '../../../shared/grpc/generated/lts/v1/Queue.js';
 import { groupCheck } from '../../../shared/job/job-names.js';
+import { backoffMs } from '../../../shared/time/backoff.js';
 import { type CallDeps, callOwner } from '../discover/call-owner.js';
 import { checkJobName, type RunName } from './check-requests.js';
-import { type AwaitedRun, readInstance } from './wait-for-end.js';
+import { type AwaitedRun, isRetryable, readInstance } from './wait-for-end.js';
 
 /** An attempt of a run. */
 export type Attempt = Attempt__Output;
@@ -18,9 +20,23 @@ export type GroupCounts = Pick<Queue__Output, 'waiting' | 'ready' | 'executing' 
 
 const timeoutMs = 10_000;
 
-export async function findRun(deps: CallDeps, run: RunName): Promise<AwaitedRun> {
+/** Returns a search for the run that outlasts an outage, as the wait for its end does. */
+export function runFinder(deps: CallDeps, run: RunName): (signal: AbortSignal) => Promise<AwaitedRun> {
+  return async (signal) => {
+    for (let tries = 0; ; tries++) {
+      try {
+        return await findRun(deps, run, signal);
+      } catch (error) {
+        if (!isRetryable(toLtsError(error).reason)) throw error;
+      }
+      await deps.clock.sleep(backoffMs(tries, 50, 1_000), signal);
+    }
+  };
+}
+
+async function findRun(deps: CallDeps, run: RunName, signal?: AbortSignal): Promise<AwaitedRun> {
   const name = checkJobName(run);
-  const id = name.instance_id || (await readInstance(deps, { ...name, without_payload: true })).instance_id;
+  const id = name.instance_id || (await readInstance(deps, { ...name, without_payload: true }, signal)).instance_id;
   const isStored = (run as { outcome?: string }).outcome === 'SUBMIT_OUTCOME_STORED_LOCALLY';
   return { id, nodeGroup: name.node_group ?? '', isStored };
 }

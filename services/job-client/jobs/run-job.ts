@@ -8,13 +8,14 @@ import type { JobInput } from '../../../shared/job/new-job.js';
 import type { Duration } from '../../../shared/job/new-fields.js';
 import { resultReader, type WithResultReader } from '../../../shared/job/library/typed-job.js';
 import { parseDuration } from '../../../shared/time/duration.js';
+import { newJobId } from '../submit/test-time.js';
 import { type AwaitedRun, type EndWaiter, unlessAborted } from './wait-for-end.js';
 
 /** Options of `run` and `wait`. */
 export interface RunOptions {
   /**
-   * Timeout in milliseconds or such as '30s', after which the promise rejects with DEADLINE_PASSED. The job continues. Default: no
-   * limit.
+   * Timeout in milliseconds or such as '30s', after which the promise rejects with DEADLINE_PASSED. The job
+   * continues, so the error has `mayBeStored` and `instanceId`. Default: no limit.
    */
   timeout?: Duration | undefined;
   /** Signal that ends the wait: the promise rejects with its reason. The job continues. */
@@ -48,7 +49,10 @@ export interface RunJobDeps {
 export async function runJob(deps: RunJobDeps, job: JobInput, options: RunOptions): Promise<Instance__Output> {
   if (isSchedule(job) || typeof job.repeat_interval === 'string')
     throw new LtsError('INVALID_ARGUMENT', `task ${job.task_id} is a schedule, which has no end; submit it`);
-  const instance = await waitForSuccess(deps, job.task_id, () => submitted(deps, job), options);
+  // The wait can end before the submit is answered.
+  const id = job.instance_id || newJobId(deps.clock);
+  const submit = (): Promise<AwaitedRun> => submitted(deps, { ...job, instance_id: id });
+  const instance = await waitForSuccess(deps, { name: job.task_id, id }, submit, options);
   const read = (job as WithResultReader)[resultReader];
   return read === undefined ? instance : Object.assign(instance, { result: read(instance) });
 }
@@ -56,8 +60,8 @@ export async function runJob(deps: RunJobDeps, job: JobInput, options: RunOption
 /** Waits for the end of the run that `find` names. Rejects with JobFailed unless it succeeds. */
 export async function waitForSuccess(
   deps: RunJobDeps,
-  name: string,
-  find: () => Promise<AwaitedRun>,
+  { name, id }: { name: string; id: string | undefined },
+  find: (signal: AbortSignal) => Promise<AwaitedRun>,
   { timeout: given, signal }: RunOptions,
 ): Promise<Instance__Output> {
   const timeout = typeof given === 'string' ? (parseDuration(given) ?? Number(given)) : given;
@@ -80,14 +84,25 @@ export async function waitForSuccess(
             ),
           { timeout: true },
         );
+  let run: AwaitedRun | undefined;
   try {
-    const instance = await deps.waiter.end(await unlessAborted(find(), ended.signal), ended.signal);
+    run = await unlessAborted(find(ended.signal), ended.signal);
+    const instance = await deps.waiter.end(run, ended.signal);
     if (instance.state === 'INSTANCE_STATE_SUCCEEDED') return instance;
     throw new JobFailed(instance);
+  } catch (error) {
+    const isOfWait = (run !== undefined || error === ended.signal.reason) && error !== signal?.reason;
+    throw isOfWait ? withUnknownOutcome(error, run?.id ?? id) : error;
   } finally {
     timer?.cancel();
     for (const each of sets) each.delete(ended);
   }
+}
+
+/** Marks the error of a wait like that of an unanswered submit: a retry under a new id would repeat the job. */
+function withUnknownOutcome(error: unknown, instanceId: string | undefined): unknown {
+  if (!(error instanceof LtsError) || !instanceId || error.reason === 'DUPLICATE_IGNORED') return error;
+  return new LtsError(error.reason, error.message, { cause: error.cause, mayBeStored: true, instanceId });
 }
 
 const followers = new WeakMap<AbortSignal, Set<AbortController>>();

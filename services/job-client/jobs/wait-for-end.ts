@@ -2,6 +2,7 @@ import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { GetInstanceRequest } from '../../../shared/grpc/generated/lts/v1/GetInstanceRequest.js';
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import { groupInNamespace } from '../../../shared/namespace/groups.js';
+import { backoffMs } from '../../../shared/time/backoff.js';
 import { callOwner, type CallDeps } from '../discover/call-owner.js';
 import { isTransient } from '../discover/owner-search.js';
 
@@ -14,7 +15,12 @@ const longPollTimeoutMs = 1_500;
  * polls.
  */
 const maxLongPolls = 50;
-const firstPauseMs = 20;
+/**
+ * Maximum concurrent polls for one owner. Further waits skip their poll, so that those of a broken stream do not crowd
+ * out the submits. Random pauses give each its turn.
+ */
+const maxPolls = 100;
+const firstPauseMs = 40;
 const maxPauseMs = 1_000;
 /** Number of consecutive misses after which an accepted job counts as gone. */
 const maxMisses = 5;
@@ -47,6 +53,8 @@ export async function readInstance(
  */
 export class EndWaiter {
   readonly #deps: CallDeps;
+  /** Number of open polls by the address of the owner. */
+  readonly #polls = new Map<string | undefined, number>();
   #longPolls = 0;
 
   constructor(deps: CallDeps) {
@@ -58,24 +66,26 @@ export class EndWaiter {
   async end({ id, nodeGroup, isStored, isGroupChecked }: AwaitedRun, signal: AbortSignal): Promise<Instance__Output> {
     const { clock, namespace } = this.#deps;
     let group = namespace && nodeGroup ? groupInNamespace(namespace, nodeGroup, 'node_group') : nodeGroup;
-    for (let pauseMs = firstPauseMs, misses = 0; ; pauseMs = Math.min(pauseMs * 2, maxPauseMs)) {
+    for (let tries = 0, misses = 0; ; tries++) {
       signal.throwIfAborted();
       const askedAt = clock.monotonic();
       try {
         const instance =
           (await this.#watch(id, group, signal)) ?? (await unlessAborted(this.#ask(id, group, signal), signal));
-        if (isGroupChecked && instance.job?.node_group !== group)
-          throw new LtsError('INSTANCE_NOT_FOUND', `group ${group} has no instance ${id}`);
-        group = instance.job?.node_group ?? group;
-        if (instance.ended_at > 0) return instance;
-        misses = 0;
+        if (instance !== undefined) {
+          if (isGroupChecked && instance.job?.node_group !== group)
+            throw new LtsError('INSTANCE_NOT_FOUND', `group ${group} has no instance ${id}`);
+          group = instance.job?.node_group ?? group;
+          if (instance.ended_at > 0) return instance;
+          misses = 0;
+        }
       } catch (error) {
         signal.throwIfAborted();
         const { reason } = toLtsError(error);
         if (reason === 'INSTANCE_NOT_FOUND' ? !isStored && ++misses >= maxMisses : !isRetryable(reason)) throw error;
       }
       // Older trackers do not support long polls and answer at once.
-      const leftMs = pauseMs - (clock.monotonic() - askedAt);
+      const leftMs = backoffMs(tries, firstPauseMs, maxPauseMs) - (clock.monotonic() - askedAt);
       if (leftMs > 0) await clock.sleep(leftMs, signal);
     }
   }
@@ -99,7 +109,11 @@ export class EndWaiter {
     });
   }
 
-  async #ask(id: string, nodeGroup: string, signal: AbortSignal): Promise<Instance__Output> {
+  /** Resolves with undefined if too many polls are open. */
+  async #ask(id: string, nodeGroup: string, signal: AbortSignal): Promise<Instance__Output | undefined> {
+    const owner = this.#deps.router.ownerOf(nodeGroup);
+    if (this.#polls.get(owner) === maxPolls) return undefined;
+    this.#countPolls(owner, 1);
     const isHeld = this.#longPolls < maxLongPolls;
     if (isHeld) this.#longPolls++;
     try {
@@ -107,11 +121,19 @@ export class EndWaiter {
       return await readInstance(this.#deps, { ...request, wait: isHeld ? longPollTimeoutMs : 0 }, signal);
     } finally {
       if (isHeld) this.#longPolls--;
+      this.#countPolls(owner, -1);
     }
+  }
+
+  #countPolls(owner: string | undefined, change: number): void {
+    const count = (this.#polls.get(owner) ?? 0) + change;
+    if (count === 0) this.#polls.delete(owner);
+    else this.#polls.set(owner, count);
   }
 }
 
-function isRetryable(reason: string): boolean {
+/** Whether a wait goes on after an error with this reason. */
+export function isRetryable(reason: string): boolean {
   return isTransient(reason) || reason === 'TOO_MANY_CALLS';
 }
 

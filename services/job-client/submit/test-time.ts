@@ -18,3 +18,8 @@ export function atTestTime(given: JobInput | undefined, clock: Clock): unknown {
     ...(delayMs !== undefined && { trigger_time: clock.now() + delayMs }),
   };
 }
+
+/** Makes the id of a job, in a test by the time of that. */
+export function newJobId(clock: Clock): string {
+  return clock.test?.newId(clock.now()) ?? newId();
+}
