@@ -7,8 +7,6 @@ import { lastingPort } from '../kit/ports.js';
 import { ServiceProcess } from '../kit/service-process.js';
 import { pythonWorker } from './programs.js';
 
-const jobs = 1_000;
-
 /** A service that comes back at its address after a kill. */
 async function restartable(...words: string[]): Promise<{ address: string; killAndRestart: () => Promise<void> }> {
   const address = `127.0.0.1:${await lastingPort()}`;
@@ -38,27 +36,32 @@ it.each(['sqlite', 'postgres'] as const)(
     const ways = [await startWay('one'), await startWay('two')];
     const client = new JobClient({ trackers: cluster.addresses, submitTimeout: 120_000 });
     onTestFinished(() => client.close());
-    const names = Array.from({ length: jobs }, (_, n) => `t${n}`);
-    await client.submitMany(names.map((task_id) => ({ task_id, node_group: group, type: 'takes', payload: '0.5' })));
+    const names: string[] = [];
     const worker = pythonWorker({ client: { url: ways.map(({ pages }) => `http://${pages.address}`) }, group });
     const begun = (): string[] => Array.from(worker.output.matchAll(/^begun (\S+)$/gm), ([, name = '']) => name);
 
+    /** Adds jobs, so that they outlast the faults on a machine of any speed, and waits until some begin. */
+    const goesOn = async (what: string): Promise<void> => {
+      const more = Array.from({ length: 125 }, (_, n) => `t${names.length + n}`);
+      const before = begun().length;
+      names.push(...more);
+      await client.submitMany(more.map((task_id) => ({ task_id, node_group: group, type: 'takes', payload: '0.5' })));
+      await eventually(() => begun().length > before + 20, { what });
+    };
     const killOwner = async (): Promise<void> => {
       const owner = await cluster.ownerOf(group);
       await owner.kill();
-      const before = begun().length;
-      await eventually(() => begun().length > before + 20, { what: 'work goes on at the next owner' });
+      await goesOn('work goes on at the next owner');
       await owner.start();
     };
     const faults = ways.flatMap(({ gateway, pages }) => [gateway.killAndRestart, killOwner, pages.killAndRestart]);
     for (const fault of faults) {
-      const before = begun().length;
-      await eventually(() => begun().length > before + 20, { what: 'work goes on' });
+      await goesOn('work goes on');
       await fault();
     }
     const succeeded = async (): Promise<number> =>
-      (await client.list({ node_group: group, states: ['SUCCEEDED'], page_size: jobs })).instances.length;
-    await eventually(async () => (await succeeded()) === jobs, { timeoutMs: 600_000, everyMs: 500 });
+      (await client.list({ node_group: group, states: ['SUCCEEDED'], page_size: names.length })).instances.length;
+    await eventually(async () => (await succeeded()) === names.length, { timeoutMs: 600_000, everyMs: 500 });
     // A job whose reply was lost has a second attempt, but its code has run only once.
     expect(begun().toSorted()).toEqual(names.toSorted());
   },

@@ -22,7 +22,7 @@ async function startCluster(start: typeof startStandalone, flags: Record<string,
   const free = { listen: '127.0.0.1:0', trackerListen: '127.0.0.1:0', consoleListen: '127.0.0.1:0' };
   const config = loadSettings(standaloneSettings, { flags: { ...free, dataDir, ...flags }, env: {} }).values;
   const suite = await start(config, { log: silentLogger });
-  const client = new JobClient({ gateway: suite.address });
+  const client = new JobClient({ gateway: suite.address, submitTimeout: 120_000 });
   return {
     suite,
     client,

@@ -34,8 +34,14 @@ describe.each([
       payload,
     }));
     const results = await client.submitMany(jobs);
-    expect(results.map(({ outcome }) => outcome)).toEqual(jobs.map(() => 'SUBMIT_OUTCOME_ACCEPTED'));
+    // On a busy machine, a takeover can outlast the time after which the gateway stores a job.
+    expect(results.map(({ outcome }) => outcome)).toEqual(
+      jobs.map(() => expect.stringMatching(/ACCEPTED|STORED_LOCALLY/)),
+    );
     submitted = [...submitted, ...results.map(({ instance_id }) => instance_id ?? '')];
+    await eventually(async () => (await admin.instances()).length >= submitted.length, {
+      what: 'a tracker has all jobs',
+    });
   }
 
   it('becomes healthy according to its own checks, in the declared order', async () => {

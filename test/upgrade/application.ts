@@ -24,6 +24,9 @@ export const workflow = {
   ],
 } as Library.NewJob['workflow'] & object;
 
+/** Number of jobs without a result at which the applications pause, so that a busy machine builds no endless backlog. */
+const maxOpenJobs = 100;
+
 /** The record of all submits and results of the applications. */
 export class Ledger {
   /** Instance ids by task, of the submits that were acknowledged. */
@@ -78,7 +81,9 @@ export class Application {
 
   async #submitAll(): Promise<void> {
     const replies: Promise<void>[] = [];
-    for (; !this.#stopped; await systemClock.sleep(100)) replies.push(this.#submit(++this.#ledger.submitted));
+    for (; !this.#stopped; await systemClock.sleep(100))
+      if (this.#ledger.submitted - this.#ledger.results.size < maxOpenJobs)
+        replies.push(this.#submit(++this.#ledger.submitted));
     await Promise.all(replies);
   }
 

@@ -165,10 +165,20 @@ export class BillingLoad {
   async #decide(customer: number): Promise<void> {
     const payout = { task_id: `payout-${customer}`, node_group: group };
     const decision = isApproved(customer) ? 'approve' : 'reject';
-    await this.#client.signal({ task_id: `dunning-${customer}`, node_group: group }, 'paid', `receipt-${customer}`);
-    await eventually(() => this.#client.workflows[decision](payout, { step: 'ok' }).then(() => true), {
-      everyMs: 250,
-      what: `${payout.task_id} asks for its approval`,
-    });
+    const dunning = { task_id: `dunning-${customer}`, node_group: group };
+    // A call without an answer is repeated, unless it has ended the run.
+    await eventually(
+      async () =>
+        (await this.#client.get(dunning)).ended_at > 0 || this.#client.signal(dunning, 'paid', `receipt-${customer}`),
+    );
+    await eventually(
+      async () =>
+        (await this.#client.get(payout)).ended_at > 0 ||
+        this.#client.workflows[decision](payout, { step: 'ok' }).then(() => true),
+      {
+        everyMs: 250,
+        what: `${payout.task_id} asks for its approval`,
+      },
+    );
   }
 }
