@@ -164,6 +164,11 @@ export class FailStoreFile {
     });
   }
 
+  behind({ key, seq }: StoredEntry, kind: string): StoredEntry[] {
+    const select = `SELECT ${infoColumns}, body FROM entries WHERE key = ? AND dead = 0 AND seq > ? AND kind = ?`;
+    return this.#run(() => this.#prepare(select).all(key, seq, kind) as Row[]).map((row) => ({ ...row, dead: false }));
+  }
+
   hasKey(key: string): boolean {
     if (this.#counts.entries === this.#counts.dead) return false;
     return this.#run(

@@ -58,6 +58,8 @@ export interface FailStore {
   list(options: ListOptions): EntryInfo[];
   /** Makes these dead entries, or all dead ones, pending again. Returns their number. */
   revive(ids: readonly string[] | 'all'): number;
+  /** Returns the pending entries of a kind that have the key of an entry, and come after it. */
+  behind(entry: StoredEntry, kind: string): StoredEntry[];
   /** Whether the key has a pending entry. */
   hasKey(key: string): boolean;
   /** Whether the order key has a pending entry. */

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { JobClient, type JobInput } from '../../services/job-client/index.js';
 import { TaskTracker } from '../../services/task-tracker/index.js';
+import { newId } from '../../shared/ids.js';
 import { createAccess } from '../kit/access-folder.js';
 import { eventually } from '../kit/eventually.js';
 import { type Ended, lts } from '../kit/lts.js';
@@ -113,4 +114,44 @@ it.concurrent('is listed by a tracker without a registry, also after it went wit
   expect((await run(`node list ${as('sender')}`, through)).err).toContain('NOT_PERMITTED');
   await gateway.stop();
   await eventually(async () => /^GATEWAY +g1 +GONE.* 1$/m.test(await list()));
+});
+
+it.concurrent('does not run a stored job that was cancelled, although a worker is free', async (test) => {
+  const { folder, start } = ownServices(test);
+  const address = await start('job-tracker --listen 127.0.0.1:0').address();
+  const ran: string[] = [];
+  const worker = new TaskTracker({
+    trackers: [address],
+    nodeGroup: 'demo',
+    runners: ({ job }) => void ran.push(job.taskId),
+    dataDir: false,
+  });
+  test.onTestFinished(() => worker.drain(0));
+  await worker.start();
+  const direct = new JobClient({ trackers: [address], submitTimeout: 60_000 });
+  test.onTestFinished(() => direct.close());
+  const job = (task_id: string): { task_id: string; node_group: string } => ({ task_id, node_group: 'demo' });
+  await direct.run(job('first'));
+  const known = { ...job('known'), instance_id: newId(), trigger_time: Date.UTC(2090, 0) };
+  await direct.submit(known);
+
+  const own = { dataDir: join(folder, 'client'), nodeId: 'shop' };
+  const offline = new JobClient({ ...own, trackers: [`127.0.0.1:${await lastingPort()}`], submitTimeout: 100 });
+  const stored = await offline.submitMany([job('by-id'), job('by-task'), known, job('kept')]);
+  await offline.cancel({ instance_id: stored[0]?.instance_id ?? '', node_group: 'demo' });
+  for (const task of ['by-task', 'known']) await offline.cancel(job(task));
+  stored.push(await offline.submit(job('by-id')));
+  await offline.close();
+
+  const online = new JobClient({ ...own, trackers: [address] });
+  test.onTestFinished(() => online.close());
+  const ends = await Promise.allSettled(stored.map((each) => direct.wait(each)));
+  expect(ran.toSorted()).toEqual(['by-id', 'first', 'kept']);
+  expect(ends.map((end) => end.status === 'rejected' && String(end.reason).includes('CANCELLED'))).toEqual([
+    true,
+    true,
+    true,
+    false,
+    false,
+  ]);
 });

@@ -46,7 +46,7 @@ export interface JobFilter extends Omit<ListInstancesRequest, 'states' | 'time_f
 /** Selects ended jobs to run again: one by its `instance_id`, or all that match the filter. */
 export interface JobRetry extends Omit<RetryJobsRequest, 'states' | 'ended_from' | 'ended_before' | 'payload'> {
   node_group: string;
-  /** Final states of the jobs. Default FAILED and LOST. */
+  /** Final states of the jobs. Default FAILED and LOST. Required if there is neither an id nor another filter. */
   states?: EnumName<'INSTANCE_STATE', FinalName>[];
   /** Earliest end, inclusive: milliseconds since 1970 UTC, or a Date. */
   ended_from?: number | Date;

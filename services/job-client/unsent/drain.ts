@@ -10,6 +10,7 @@ import type { CallDeps } from '../discover/call-owner.js';
 import { isTransient } from '../discover/owner-search.js';
 import type { PendingJob } from '../submit/pending-job.js';
 import { sendBatch } from '../submit/send-batch.js';
+import { heldForCancel } from './cancelled-jobs.js';
 import { orderKeyOfEntry, splitKey } from './entries.js';
 import type { UnsentJobs } from './unsent-jobs.js';
 import { Pass } from './pass.js';
@@ -184,8 +185,9 @@ export class Drain {
   async #sendSubmits(entries: readonly StoredEntry[]): Promise<SendOutcome[]> {
     const results: (SubmitResult__Output | undefined)[] = [];
     const sink = { settle: (index: number, result: SubmitResult__Output): void => void (results[index] = result) };
+    const held = entries.map((entry) => heldForCancel(this.#unsentJobs.store, entry, this.#clock.now()));
     const jobs = entries.map((entry, index): PendingJob => ({
-      bytes: entry.body,
+      bytes: held[index] ?? entry.body,
       ...splitKey(entry.key),
       instanceId: entry.id,
       sink,
@@ -205,7 +207,9 @@ export class Drain {
           key: entry.key.replace('\n', '/'),
           waiting: result.existing_instance_id,
         });
-      if (result.outcome !== 'SUBMIT_OUTCOME_REJECTED') return { entry, kind: 'taken', error: '' };
+      // An earlier try has stored the job with another due time.
+      const isKnown = held[index] !== undefined && result.reason === 'INSTANCE_ID_CONFLICT';
+      if (isKnown || result.outcome !== 'SUBMIT_OUTCOME_REJECTED') return { entry, kind: 'taken', error: '' };
       const error = `${result.reason}: ${result.message}`;
       if (result.reason === 'OLDER_TRACKER') return { entry, kind: 'later', error };
       return this.#outcomeOfRefusal(entry, result.code ?? status.INTERNAL, error);

@@ -164,6 +164,7 @@ function afterField(bytes: Buffer, wireType: number, at: number): number {
 }
 
 const instanceIdField = 17;
+const triggerTimeField = 8;
 /** The field numbers of cron_expression and repeat_interval. */
 const scheduleFieldNumbers: ReadonlySet<number> = new Set([18, 23]);
 const parentField = 33;
@@ -222,6 +223,11 @@ export function asPartOf(bytes: Buffer, { runId, repeats, knownResult, isStep, a
     parent[0] = tag;
   }
   return Buffer.concat([...kept, ...parent, ...(knownResult === undefined ? [] : knownResultOf(knownResult))]);
+}
+
+/** The bytes of a job with another due time. */
+export function withTriggerTime(bytes: Buffer, at: number): Buffer {
+  return Buffer.concat([...withoutFields(bytes, [triggerTimeField]), encodeSlowly({ trigger_time: at })]);
 }
 
 function knownResultOf(result: string): Buffer[] {
