@@ -303,7 +303,7 @@ function shards(): Kind {
       'sharding.count': '3',
       'sharding.disabled': '1',
       'sharding.parameters': [lines, '', 'a,b'],
-      'sharding.allocation': 'Equal numbers, where they ran last',
+      'sharding.allocation': 'Even loads in the group, with few moves',
       'sharding.max_parallel': '2',
       'placement.tags': ['ssd'],
       'placement.resources': [['gpu', '0.5']],
