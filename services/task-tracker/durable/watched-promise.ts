@@ -15,7 +15,7 @@ export function watchedPromise<T>(promise: Promise<T>, use: PromiseUse): Promise
     return watchedPromise(chain(onValue, onError), use);
   };
   // Both `await` and `then` read the constructor.
-  Object.defineProperty(promise, 'constructor', { get: () => ((use.isAwaited = true), Promise) });
+  void Object.defineProperty(promise, 'constructor', { get: () => ((use.isAwaited = true), Promise) });
   // oxlint-disable-next-line unicorn/no-thenable -- it is a promise.
   return Object.defineProperty(promise, 'then', { value: watchedChain });
 }
