@@ -68,12 +68,12 @@ export function encodeSlowly(job: Job): Buffer {
 /** Unsets the defaults that a decoded job has. An older tracker refuses a field that it does not know, even an empty one. */
 function dropDefaults(message: object, fields: readonly protobuf.Field[]): void {
   const values = message as Record<string, unknown>;
-  for (const { name, resolvedType: type, partOf: optional, long } of fields) {
+  for (const { name, resolvedType: type, partOf: optional, long, repeated, map } of fields) {
     if (!Object.hasOwn(values, name)) continue;
     const value = values[name];
     if (type !== null && 'fieldsArray' in type)
       for (const each of [value].flat()) dropDefaults(each as object, type.fieldsArray);
-    else if (!optional && !(long ? Number(value) : value)) values[name] = undefined;
+    else if (!optional && !repeated && !map && !(long ? Number(value) : value)) values[name] = undefined;
   }
 }
 
