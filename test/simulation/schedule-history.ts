@@ -40,6 +40,12 @@ interface Task {
 /** Outcomes after which the code of a run may continue: its worker was lost, or left without waiting for it. */
 const givenUp = new Set(['LOST', 'INTERRUPTED']);
 
+/** Returns how an attempt has ended. One that had timed out when its worker left without it is stored as an EXCEPTION. */
+export function endOfAttempt(record: Row['records'][number] | undefined): string {
+  if (record?.message.endsWith('the worker was shut down and the run did not stop')) return 'INTERRUPTED';
+  return record?.outcome ?? 'which the store has running';
+}
+
 /**
  * For how long an ended run may still cause discards, because the fire was being committed and clocks were set ahead
  * meanwhile.

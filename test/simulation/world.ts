@@ -10,7 +10,7 @@ import { WallClock } from './node-clock.js';
 import { Random } from './random.js';
 import { RewindHistory } from './rewind-history.js';
 import { type Process, Scheduler } from './scheduler.js';
-import { ScheduleHistory } from './schedule-history.js';
+import { endOfAttempt, ScheduleHistory } from './schedule-history.js';
 import type { SimSchedule } from './make-schedule.js';
 import type { Settings } from './settings.js';
 import { SimClient } from './sim-client.js';
@@ -102,8 +102,7 @@ export class World {
       rewinds ? undefined : this.history.violate(promise, message),
     );
     this.scheduleHistory.record = (id, attempt) =>
-      this.db.tables.byId.get(id)?.records.find((record) => record.attempt === attempt)?.outcome ??
-      'which the store has running';
+      endOfAttempt(this.db.tables.byId.get(id)?.records.find((record) => record.attempt === attempt));
     this.db.onApplied = (t, outcome) => {
       if (!rewinds) this.history.keys.applied(t, outcome, this.db.tables);
       this.scheduleHistory.applied(t, outcome, this.db.tables);

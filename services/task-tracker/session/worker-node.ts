@@ -178,7 +178,8 @@ export class WorkerNode implements SessionHost {
     for (const attempt of this.attempts.runningAttempts)
       if (attempt.result === undefined) {
         const end = this.#reports.stopping.endOf(attempt);
-        this.#reports.finish(attempt, end?.outcome ?? 'ATTEMPT_OUTCOME_INTERRUPTED', end?.message ?? message);
+        const text = end ? `${end.message}; ${message}` : message;
+        this.#reports.finish(attempt, end?.outcome ?? 'ATTEMPT_OUTCOME_INTERRUPTED', text);
       }
     this.pump();
   }
