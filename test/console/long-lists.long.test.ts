@@ -14,7 +14,11 @@ let page: Page;
 
 beforeAll(async () => {
   // The workers live in this process, which can be silent for long while the machine is busy.
-  [cluster, browser] = await Promise.all([startEmptyCluster({ pingInterval: '10m' }), startBrowser()]);
+  // A coordinator would be a further node in their groups.
+  [cluster, browser] = await Promise.all([
+    startEmptyCluster({ pingInterval: '10m', coordinate: 'none' }),
+    startBrowser(),
+  ]);
   ({ page } = await openPage(browser));
 });
 
@@ -137,6 +141,6 @@ it('of very many workers the first are shown, any is found, and only their chang
   await page.locator('[data-search]').fill(' CROWD-207 online');
   await cluster.client.submit({ task_id: 'job', node_group: 'crowd-207' });
   await page.locator('[data-row]', { hasText: 'crowd-207' }).getByText('1 / 1').waitFor();
-  expect(await page.locator('[data-row]').count()).toBe(1);
+  expect(await page.locator('[data-row]').allTextContents()).toEqual([expect.stringContaining('crowd-207')]);
   expect(Math.min(...events.map(({ length }) => length))).toBeLessThan((events[0]?.length ?? 0) / 4);
 });
