@@ -115,8 +115,9 @@ export class MemoryStatus implements StatusStore {
   }
 
   async findInstances(ids: readonly string[]): Promise<(InstanceRow | undefined)[]> {
-    const rows = await Promise.all(ids.map((id) => this.findInstance({ id })));
-    return page(rows, ids.length, (row) => (row?.endedAt ? (row.job ?? null) : null)).rows;
+    const found = await Promise.all(ids.map((id) => this.findInstance({ id })));
+    const rows = found.map((row) => row && { ...row, job: row.endedAt ? row.job : undefined });
+    return page(rows, ids.length, (row) => row?.job ?? null).rows;
   }
 
   isIgnored(id: string): Promise<boolean> {
