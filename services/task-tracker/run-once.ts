@@ -113,7 +113,12 @@ function runOf(given: JobInput, options: RunOnceOptions): Run {
     scheduledTime: scheduledTime?.getTime() ?? (Number(job.trigger_time) || systemClock.now()),
     fencingToken: attempt,
     retryTimes: attempt - 1,
-    state: { checkpoint: plainJson(checkpoint, 'checkpoint'), signals: asTexts(signals), unseen_signals: [] },
+    state: {
+      checkpoint: plainJson(checkpoint, 'checkpoint'),
+      signals: asTexts(signals),
+      unseen_signals: [],
+      signal_times: {},
+    },
   };
   const parameter = sharding?.parameters?.[shard?.index ?? 0] ?? '';
   const own = { ...(inputs && { inputs: asTexts(inputs) }), ...(shard && { shard: { parameter, ...shard } }) };

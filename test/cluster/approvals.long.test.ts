@@ -186,6 +186,7 @@ describe.each(['gateway', 'tracker'] as const)('at the %s', (node) => {
       checkpoint: '{"page":7}',
       signals: { packed: '{"card":"4111"}' },
       unseen_signals: [],
+      signal_times: { packed: expect.any(Number) as number },
     });
     const shown = (await run('ada', 'job', 'get', id)).out;
     expect(shown).toMatch(

@@ -42,7 +42,7 @@ async function readSignals(
   { id, type }: Execution,
   bytes: Buffer,
   own: RunState | undefined,
-): Promise<RunState | undefined> {
+): Promise<(RunState & { signal_times?: Record<string, number> }) | undefined> {
   const runs = await runsAround(store, id);
   // The cancel of a workflow in another group may still be on its way, or may have died with its tracker.
   if (runs[0] !== undefined && (await isAbandoned(store, runs[0]))) return cancel(runs[0]).then(() => own);
@@ -67,7 +67,7 @@ async function readSignals(
     const names = run.unseenSignals?.filter((name) => sees(name, run)) ?? [];
     if (names.length > 0) await see(run, names);
   }
-  return isRunner ? { checkpoint: own?.checkpoint ?? '', signals } : own;
+  return isRunner ? { checkpoint: own?.checkpoint ?? '', signals, signal_times: runs[0]?.signalTimes ?? {} } : own;
 }
 
 /** Whether a signal is meant for a wait among the steps, also with the suffix of an item. Only that wait can see it. */

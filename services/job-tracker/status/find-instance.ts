@@ -49,7 +49,11 @@ export async function getInstance(deps: WaitDeps, request: GetInstanceRequest__O
   const instance = toInstance(row, groups);
   if (request.without_payload) withoutPayload(instance);
   else if (row.runState !== undefined && (row.state !== 'SUCCEEDED' || row.unseenSignals || row.runState.checkpoint))
-    instance.run_state = { ...row.runState, unseen_signals: row.unseenSignals ?? [] };
+    instance.run_state = {
+      ...row.runState,
+      unseen_signals: row.unseenSignals ?? [],
+      signal_times: row.signalTimes ?? {},
+    };
   const steps = request.with_steps && (await stepCountsOf(store, row));
   return { instance: { ...instance, ...steps, retried_as: retry?.id ?? '' } };
 }

@@ -2,7 +2,7 @@ import { isId } from '../../../shared/ids.js';
 import { liveStates } from '../../../shared/job/run-states.js';
 import { partIds } from '../store/part-id.js';
 import type { InstanceFilter, InstanceRow, WithStatus } from '../store/status-store.js';
-import { partKey } from '../store/task-key.js';
+import { keyAfterParts, partKey } from '../store/task-key.js';
 
 /** A page of instances, and the token of the next one. */
 export interface TokenPage {
@@ -34,12 +34,11 @@ export async function listParts(
   const { nodeGroup, states, type = '', worker = '', from, until, limit } = filter;
   const hasOnlyStates = type + worker === '' && from === undefined && until === undefined;
   if (token.startsWith(liveMark) || (token === '' && hasOnlyStates && areLive(states))) {
-    const first = partKey(runId, '');
-    const after = token === '' ? first : token.slice(liveMark.length);
-    const { rows, nextAfter } = await store.status.listLive(nodeGroup, after, limit);
+    const after = token === '' ? partKey(runId, '') : token.slice(liveMark.length);
+    const { rows, nextAfter } = await store.status.listLive(nodeGroup, after, limit, keyAfterParts(runId));
     return {
       rows: rows.filter(({ parent, state }) => parent === runId && states.includes(state)),
-      next: nextAfter?.startsWith(first) === true ? liveMark + nextAfter : '',
+      next: nextAfter === undefined ? '' : liveMark + nextAfter,
       tokenOf: ({ taskId }) => liveMark + partKey(runId, taskId),
     };
   }

@@ -31,8 +31,8 @@ export interface StatusStore extends ScheduleQueries, KeyQueries {
    * brings it to `pageBytes`.
    */
   findJobs(ids: readonly string[]): Promise<Buffer[]>;
-  /** Lists live instances of a group without their jobs, task by task, after a key, for a number of tasks. */
-  listLive(nodeGroup: string, afterKey: string, limit: number): Promise<LivePage>;
+  /** Lists live instances of a group without their jobs, task by task, between two keys, for a number of tasks. */
+  listLive(nodeGroup: string, afterKey: string, limit: number, beforeKey?: string): Promise<LivePage>;
   /** Returns when the oldest kept instance arrived. */
   oldestArrival(): Promise<number | undefined>;
   /** Returns the time before which the size limit may have removed instances, or 0. */
@@ -151,6 +151,8 @@ export interface InstanceRow {
   runState?: RunState | undefined;
   /** Names of the signals that no runner and no wait has got. Only `findInstance` returns them. */
   unseenSignals?: string[] | undefined;
+  /** Arrival times of the signals that were sent to this live run. Only `findInstance` returns them. */
+  signalTimes?: Record<string, number> | undefined;
   /** Whether it has gone to sleep and not started since. Only `findInstance` returns this. */
   isAsleep?: true | undefined;
 }

@@ -64,6 +64,11 @@ export function partKey(runId: string, name: string): TaskKey {
   return runKey(partsTask(runId), false, name);
 }
 
+/** Returns a key that follows those of all parts of a run. */
+export function keyAfterParts(runId: string): string {
+  return unguardedRunKeys(partsTask(runId))[1];
+}
+
 /**
  * Returns the task id, parent and scheduled time that an instance's key stands for. `scheduledAt` is its first due
  * time.

@@ -176,8 +176,8 @@ export function queries(fixture: () => StoreFixture): void {
     await open.admitted({ taskId: 'a' });
     await open.admitted({ nodeGroup: 'second', taskId: 'a' });
     await open.one(finish(await open.running({ taskId: 'over' })));
-    const shown = async (after: string, limit: number): Promise<unknown[]> => {
-      const { rows, nextAfter } = await open.store.status.listLive('group', after, limit);
+    const shown = async (after: string, limit: number, before?: string): Promise<unknown[]> => {
+      const { rows, nextAfter } = await open.store.status.listLive('group', after, limit, before);
       return [
         ...rows.map(({ taskId, state, job }) => `${taskId} ${state}${job === undefined ? '' : ' with its job'}`),
         nextAfter,
@@ -186,6 +186,7 @@ export function queries(fixture: () => StoreFixture): void {
     const first = await shown('', 2);
     expect(first).toEqual(['a READY', 'b EXECUTING', 'b WAITING', expect.any(String)]);
     expect(await shown(String(first.at(-1)), 2)).toEqual(['c WAITING', undefined]);
+    expect(await shown('', 2, 'b')).toEqual(['a READY', undefined]);
     expect(await open.store.status.listLive('nobody', '', 2)).toEqual({ rows: [], nextAfter: undefined });
   });
 

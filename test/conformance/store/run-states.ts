@@ -153,6 +153,12 @@ export function runStates(fixture: () => StoreFixture): void {
     expect(await row()).not.toHaveProperty('unseenSignals');
   });
 
+  it('keeps the first arrival time of each signal', async () => {
+    await open.running({ id });
+    await open.commit(['a.1', 'b', 'a.1'].map((name, index) => signal(id, name, '', { at: t0 + index })));
+    expect((await row())?.signalTimes).toEqual({ 'a.1': t0, b: t0 + 1 });
+  });
+
   it('keeps the first value of a name, and refuses signals beyond the limits', async () => {
     const other = newId();
     await open.commit([admit({ id }), admit({ id: other, taskId: 'other' })]);

@@ -50,6 +50,7 @@ export class MemoryStatus implements StatusStore {
         ...keptStateOf(row),
         limitKey: row.policy.limitKey,
         ...(Boolean(row.kept?.unseen?.length) && { unseenSignals: row.kept?.unseen }),
+        ...(row.kept?.signalTimes && { signalTimes: row.kept.signalTimes }),
         ...(row.kept?.isAsleep && { isAsleep: true as const }),
       };
     });
@@ -145,9 +146,11 @@ export class MemoryStatus implements StatusStore {
     );
   }
 
-  listLive(nodeGroup: string, afterKey: string, limit: number): Promise<LivePage> {
+  listLive(nodeGroup: string, afterKey: string, limit: number, beforeKey?: string): Promise<LivePage> {
     return this.#run('listLive', ({ tables }) => {
-      const alive = [...tables.live.values()].filter((row) => row.nodeGroup === nodeGroup && row.key > afterKey);
+      const alive = [...tables.live.values()].filter(
+        (row) => row.nodeGroup === nodeGroup && row.key > afterKey && (beforeKey === undefined || row.key < beforeKey),
+      );
       const keys = [...new Set(alive.map(({ key }) => key))].toSorted((a, b) => (a < b ? -1 : 1)).slice(0, limit);
       const rows = keys.flatMap((key) =>
         alive.filter((row) => row.key === key).map((row) => instanceRow(row, undefined)),

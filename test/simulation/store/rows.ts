@@ -70,6 +70,7 @@ export interface KeptState {
   lastSave?: number;
   hasUnseen?: boolean;
   unseen?: string[];
+  signalTimes?: Record<string, number>;
   isAsleep?: boolean;
   isHandedOver?: boolean;
   dueBy?: number;

@@ -39,6 +39,7 @@ export function signal(tables: Tables, t: Signal): SignalOutcome {
     ...row.kept,
     hasUnseen: true,
     unseen: [...(row.kept?.unseen ?? []), t.name],
+    signalTimes: { ...row.kept?.signalTimes, [t.name]: t.at },
     signals: { ...row.kept?.signals, [t.name]: t.value },
   };
   if (!isNotDue || !(t.endsWait || row.kept.isAsleep)) return { kind: 'signal', result: 'stored' };

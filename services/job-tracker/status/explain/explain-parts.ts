@@ -2,7 +2,7 @@ import type { ExplainInstanceResponse } from '../../../../shared/grpc/generated/
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import type { WaitCause } from '../../../../shared/grpc/generated/lts/v1/WaitCause.js';
 import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { partKey } from '../../store/task-key.js';
+import { keyAfterParts, partKey } from '../../store/task-key.js';
 
 /** Maximum number of live parts that one explanation reads. It equals the limit on shards. */
 const maxParts = 1_000;
@@ -19,8 +19,8 @@ export async function explainParts(
   noun: 'shard' | 'part',
   explainPart: (id: string) => Promise<ExplainInstanceResponse>,
 ): Promise<WaitCause[]> {
-  const { rows } = await store.status.listLive(nodeGroup, partKey(id, ''), maxParts);
-  const live = rows.filter(({ parent }) => parent === id).toSorted((a, b) => a.seq - b.seq);
+  const { rows } = await store.status.listLive(nodeGroup, partKey(id, ''), maxParts, keyAfterParts(id));
+  const live = rows.toSorted((a, b) => a.seq - b.seq);
   const causes: WaitCause[] = [];
   for (const state of ['READY', 'WAITING', 'CANCELLING'] as const) {
     const [first, ...others] = live.filter((part) => part.state === state);

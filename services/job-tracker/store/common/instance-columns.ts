@@ -12,6 +12,8 @@ export interface InstanceColumns
   isAsleep?: number | boolean | null;
   /** A JSON list. */
   unseen?: string | null;
+  /** A JSON object. */
+  signalTimes?: string | null;
   policy: string | null;
   worker: string | null;
   /** Worker and start of the running attempt, or of the one with which the instance has ended. */
@@ -49,6 +51,7 @@ export function toInstanceRow(
   };
   if (data.lastWorker !== null) row.lastAttempt = { worker: data.lastWorker, assignedAt: data.assignedAt ?? 0 };
   if (data.unseen && data.unseen !== '[]') row.unseenSignals = JSON.parse(data.unseen) as string[];
+  if (data.signalTimes) row.signalTimes = JSON.parse(data.signalTimes) as Record<string, number>;
   if (data.job !== null) row.limitKey = policyOf(data.policy).limitKey;
   if (data.isAsleep) row.isAsleep = true;
   return Object.assign(

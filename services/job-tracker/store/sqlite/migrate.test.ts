@@ -33,6 +33,7 @@ const frozen: Record<string, string> = {
   '0023_begun_runs.sql': '607a7e5a358baf9537c323c9afc33f34a44b61b8b119a9c0c1c7ad8717d19705',
   '0024_key_rest.sql': 'e4d203bba68c260d5af1ee061bb6d73caf4dbbe41f5d3c0bec822764d044760d',
   '0025_periods.sql': 'cf8412de7226ec4ff8f12bcdc8fd27d78f11e0e760148c2394fcbbb1d1b1698d',
+  '0026_signal_times.sql': 'd60a3de4df3611dc587a62ec1b21a640b30ae18440ad1255fe8202c3408b341a',
 };
 
 describe('the migrations', () => {

@@ -54,9 +54,7 @@ const joins = `JOIN lts.node_group g USING (group_id)
 /** Rows with a higher answer are not instances, but ids of ignored duplicates and of ended schedules. */
 const isInstance = `i.answer < ${sqlCodes.ANSWER_DUPLICATE}`;
 
-const oneSelect = `SELECT ${columns}, i.job, l.is_asleep AS "isAsleep", coalesce(l.signals, e.signals)::text AS signals,
-  coalesce(l.checkpoint, e.checkpoint) AS checkpoint, coalesce(l.unseen, e.unseen)::text AS unseen
-  FROM lts.instance i ${joins} WHERE ${isInstance} AND i.id =`;
+const oneSelect = 'SELECT * FROM lts.instances_of(ARRAY[$1::uuid], true) WHERE id IS NOT NULL';
 
 /** Whether an instance belongs to a task: by the name of the task, or as a run of its schedule. */
 const ofTask = (key: string, task: string): string =>
@@ -110,11 +108,12 @@ const jobsSelect = byteLimited(
   'place',
 );
 
-const instancesSelect = byteLimited('SELECT * FROM lts.instances_of($1)', ['job', 'message'], 'place');
+const instancesSelect = byteLimited('SELECT * FROM lts.instances_of($1, false)', ['job', 'message'], 'place');
 
 /** The current instance of each task of a group, and the one that is blocked behind it. */
 const liveOfGroup = `WITH now AS MATERIALIZED (
-    SELECT id, seq, task_id FROM lts.live WHERE group_id = ${groupOf} AND state > ${sqlCodes.BLOCKED} AND task_id > $2 ORDER BY task_id LIMIT $3)
+    SELECT id, seq, task_id FROM lts.live WHERE group_id = ${groupOf} AND state > ${sqlCodes.BLOCKED} AND task_id > $2
+      AND ($4::text IS NULL OR task_id < $4) ORDER BY task_id LIMIT $3)
   SELECT ${columns}, NULL::bytea AS job, v.task_id AS "taskKey"
   FROM (SELECT id, task_id FROM now UNION ALL
       SELECT b.id, b.task_id FROM now JOIN lts.live b ON b.group_id = ${groupOf} AND b.task_id = now.task_id AND b.state = ${sqlCodes.BLOCKED}) v
@@ -129,14 +128,14 @@ export class InstanceReads {
   }
 
   async findInstance(target: InstanceTarget): Promise<InstanceRow | undefined> {
-    if ('id' in target) return this.#one('$1', [target.id]);
+    if ('id' in target) return this.#one(target.id);
     const { nodeGroup, taskId } = target;
     const { rows } = await this.#read<{ id: string }>(liveSelect, [nodeGroup, taskId]);
-    if (rows[0] !== undefined) return this.#one('$1', [rows[0].id]);
+    if (rows[0] !== undefined) return this.#one(rows[0].id);
     let before: number | undefined = Number.MAX_SAFE_INTEGER;
     while (before !== undefined) {
       const page: InstancePage = await this.listInstances({ nodeGroup, taskId, states: [], before, limit: 1 });
-      if (page.rows[0] !== undefined) return this.#one('$1', [page.rows[0].id]);
+      if (page.rows[0] !== undefined) return this.#one(page.rows[0].id);
       before = page.nextBefore;
     }
     return undefined;
@@ -229,8 +228,13 @@ export class InstanceReads {
     return (await this.#read<{ job: Buffer }>(jobsSelect, [ids])).rows.map(({ job }) => job);
   }
 
-  async listLive(nodeGroup: string, after: string, limit: number): Promise<LivePage> {
-    const { rows } = await this.#read<InstanceData & { taskKey: string }>(liveOfGroup, [nodeGroup, after, limit]);
+  async listLive(nodeGroup: string, after: string, limit: number, before?: string): Promise<LivePage> {
+    const { rows } = await this.#read<InstanceData & { taskKey: string }>(liveOfGroup, [
+      nodeGroup,
+      after,
+      limit,
+      before ?? null,
+    ]);
     return pageByTask(rows, limit, instanceRow);
   }
 
@@ -248,8 +252,8 @@ export class InstanceReads {
     return rows.map((row) => ({ ...row, outcome: outcomeOf(row.outcome), lateOutcome: outcomeOf(row.lateOutcome) }));
   }
 
-  async #one(id: string, values: unknown[]): Promise<InstanceRow | undefined> {
-    const { rows } = await this.#read<InstanceData>(`${oneSelect} ${id}`, values);
+  async #one(id: string): Promise<InstanceRow | undefined> {
+    const { rows } = await this.#read<InstanceData>(oneSelect, [id]);
     return rows[0] === undefined ? undefined : instanceRow(rows[0]);
   }
 }

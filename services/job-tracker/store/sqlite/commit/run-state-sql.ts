@@ -20,7 +20,7 @@ export interface RunStateSql {
   hasFence: Statement<[seq: number, fence: number]>;
   forgetLosses: Statement<[seq: number]>;
   save: Statement<[seq: number, sequence: number, checkpoint: string]>;
-  signal: Statement<[{ seq: number; signals: string; name: string }]>;
+  signal: Statement<[{ seq: number; signals: string; name: string; at: number }]>;
   /** For the live and for the ended run. The names are a JSON list. */
   see: Statement<[names: string, seq: number]>[];
   /** Returns whether the run has an unseen signal. */
@@ -51,8 +51,10 @@ export function prepareRunStateSql(db: Database): RunStateSql {
        ON CONFLICT DO UPDATE SET last_save = excluded.last_save, checkpoint = excluded.checkpoint WHERE last_save < excluded.last_save`,
     ),
     signal: db.prepare(
-      `INSERT INTO run_state (seq, has_unseen, signals, unseen) VALUES (@seq, 1, @signals, json_array(@name))
-       ON CONFLICT DO UPDATE SET has_unseen = 1, signals = @signals, unseen = json_insert(coalesce(unseen, '[]'), '$[#]', @name)`,
+      `INSERT INTO run_state (seq, has_unseen, signals, unseen, signal_times)
+       VALUES (@seq, 1, @signals, json_array(@name), json_object(@name, CAST(@at AS INTEGER)))
+       ON CONFLICT DO UPDATE SET has_unseen = 1, signals = @signals, unseen = json_insert(coalesce(unseen, '[]'), '$[#]', @name),
+         signal_times = json_patch(coalesce(signal_times, '{}'), excluded.signal_times)`,
     ),
     see: ['run_state', 'ended'].map((table) =>
       db.prepare<[string, number]>(

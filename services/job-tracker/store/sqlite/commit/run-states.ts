@@ -34,7 +34,7 @@ export function signal(w: WriterState, t: Signal): SignalOutcome {
   const notDue = dueAt > t.at && dueAt < heldUntil ? w.sql.waitingCounts.get(t.partition, dueAt, seq) : undefined;
   const refusal = signalRefusal(t, signals, notDue !== undefined);
   if (refusal !== undefined) return refusal;
-  w.states.signal.run({ seq, name: t.name, signals: JSON.stringify({ ...signals, [t.name]: t.value }) });
+  w.states.signal.run({ seq, name: t.name, at: t.at, signals: JSON.stringify({ ...signals, [t.name]: t.value }) });
   w.hasStates = 1;
   if (notDue === undefined || !(t.endsWait || stored?.isAsleep)) return { kind: 'signal', result: 'stored' };
   moveWaiting(w, seq, facts, t.at);

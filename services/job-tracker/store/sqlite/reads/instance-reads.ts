@@ -61,7 +61,7 @@ const joins = `JOIN node_group g ON g.group_id = i.group_id
 const isInstance = `i.answer < ${answers.duplicate}`;
 
 const oneSelect = `SELECT ${columns}, i.job, s.is_asleep AS isAsleep, coalesce(s.signals, e.signals) AS signals,
-  coalesce(s.checkpoint, e.checkpoint) AS checkpoint, coalesce(s.unseen, e.unseen) AS unseen
+  coalesce(s.checkpoint, e.checkpoint) AS checkpoint, coalesce(s.unseen, e.unseen) AS unseen, s.signal_times AS signalTimes
   FROM instance i ${joins} LEFT JOIN run_state s ON s.seq = i.seq`;
 
 const allSelect = `SELECT ${columns}, NULL AS job FROM instance i ${joins} WHERE i.seq >= ? AND i.seq < ? AND ${isInstance} ORDER BY i.seq DESC LIMIT ?`;
@@ -87,7 +87,7 @@ const jobsSelect = `SELECT coalesce(i.job, x'') FROM json_each(?) v LEFT JOIN in
 /** Selects the current and the next instance of each task, in the order of the tasks of a group. */
 const liveSelect = `SELECT ${columns}, NULL AS job, v.task_id AS taskKey
   FROM (SELECT task_id, seq, next_seq FROM task WHERE group_id = (SELECT group_id FROM node_group WHERE name = @nodeGroup) AND task_id > @after
-    ORDER BY task_id LIMIT @limit) v CROSS JOIN instance i ON i.seq IN (v.seq, v.next_seq) ${joins} ORDER BY v.task_id, i.seq`;
+    AND task_id < @before ORDER BY task_id LIMIT @limit) v CROSS JOIN instance i ON i.seq IN (v.seq, v.next_seq) ${joins} ORDER BY v.task_id, i.seq`;
 
 const attemptColumns = `coalesce(k.node_id, '') AS worker, coalesce(k.incarnation, '') AS incarnation, a.fence, a.assigned_at AS assignedAt`;
 
@@ -120,7 +120,10 @@ export class InstanceReads {
   readonly #seqById: Statement<[string], number>;
   readonly #knownSince: Statement<[], number>;
   readonly #oldest: Statement<[], number>;
-  readonly #live: Statement<[{ nodeGroup: string; after: string; limit: number }], InstanceData & { taskKey: string }>;
+  readonly #live: Statement<
+    [{ nodeGroup: string; after: string; before: string | Buffer; limit: number }],
+    InstanceData & { taskKey: string }
+  >;
 
   constructor(db: Database) {
     this.#byId = db.prepare(`${oneSelect} WHERE i.id = unhex(?, '-') AND ${isInstance}`);
@@ -261,8 +264,10 @@ export class InstanceReads {
     return page(this.#jobs.iterate(JSON.stringify(ids)), ids.length, (job) => job).rows;
   }
 
-  listLive(nodeGroup: string, after: string, limit: number): LivePage {
-    return pageByTask(this.#live.all({ nodeGroup, after, limit }), limit, (row) => instanceRow(row));
+  listLive(nodeGroup: string, after: string, limit: number, beforeKey?: string): LivePage {
+    // A blob sorts after every text.
+    const before = beforeKey ?? Buffer.alloc(1);
+    return pageByTask(this.#live.all({ nodeGroup, after, before, limit }), limit, (row) => instanceRow(row));
   }
 
   /** Ignores long-lived runs that a purge has passed. */

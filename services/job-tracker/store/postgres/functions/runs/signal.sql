@@ -22,6 +22,7 @@ BEGIN
   ELSE
     v_wakes := v_run.is_not_due AND (p_ends_wait OR v_run.is_asleep IS TRUE);
     UPDATE lts.live SET signals = v_signals, has_unseen = true, unseen = coalesce(unseen, '[]') || to_jsonb(p_name),
+      signal_times = coalesce(signal_times, '{}') || jsonb_build_object(p_name, p_at),
       due_at = CASE WHEN v_wakes THEN p_at ELSE due_at END WHERE seq = v_run.seq;
     IF v_wakes AND v_run.limit_key IS NOT NULL THEN
       PERFORM lts.note_keys(ARRAY[lts.key_note(p_part, p_group, v_run.limit_key)]);
