@@ -185,6 +185,7 @@ export class ChaosRun {
   async #drain(): Promise<void> {
     let left = '';
     let least = Infinity;
+    let unsent = Infinity;
     const hasShrunk = async (): Promise<boolean> => {
       const queues = (await Promise.all((await this.#owners()).map((admin) => admin.queues()))).flat();
       const busy = queues.filter((queue) => backlogOf(queue) > 0);
@@ -200,7 +201,13 @@ export class ChaosRun {
       return true;
     };
     try {
-      while (least > 0) await eventually(hasShrunk, { everyMs: 1_000, what: 'the backlog shrinks' });
+      while (least > 0)
+        await eventually(hasShrunk, { everyMs: 1_000, what: 'the backlog shrinks' }).catch(async (error: unknown) => {
+          // FailStores may fill the queues faster than the workers empty them.
+          const now = await this.#unknown();
+          if (now >= unsent) throw error;
+          [unsent, least] = [now, Infinity];
+        });
     } catch (error) {
       this.#options.say(`the queues do not get empty (waiting + ready + executing + owed): ${left}; ${String(error)}`);
     }
