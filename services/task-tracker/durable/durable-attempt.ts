@@ -12,7 +12,7 @@ import { CallWindow } from './call-window.js';
 import { JournalWriter } from './journal-writer.js';
 import { tryStep, watched, type WatchedSignal } from './try-step.js';
 import { type ReceivedSignal, type StepContext, StepFailed } from './types.js';
-import { type PromiseUse, watchedPromise } from './watched-promise.js';
+import { PromiseUse } from './promise-use.js';
 
 interface StepOrder {
   work: (step: StepContext) => unknown;
@@ -63,6 +63,8 @@ export class DurableAttempt {
   readonly #beganAt: number;
   readonly #open = new Map<string, Call>();
   readonly #seen: JournalEntry[] = [];
+  /** The uses of the calls that `#seen` has ended. */
+  readonly #endedUses: (PromiseUse | undefined)[] = [];
   /** Errors of steps. One is unhandled unless the runner awaits it, and has got it before its end. */
   readonly #failures: { error: StepFailed; use: PromiseUse | undefined }[] = [];
   #end: End | undefined;
@@ -121,7 +123,7 @@ export class DurableAttempt {
 
   /** Takes a call of `step`, `sleep` or `waitFor`. A wrong one fails the run. */
   call(name: string, orderOf: () => Order): Promise<unknown> {
-    const use: PromiseUse = { isAwaited: false, isCombined: false };
+    const use = new PromiseUse();
     const result = new Promise((resolve, reject) => {
       const settle = ({ value, error }: JournalEntry): void => {
         if (error === undefined) return resolve(value === undefined ? value : JSON.parse(JSON.stringify(value)));
@@ -147,7 +149,7 @@ export class DurableAttempt {
     });
     result.catch(() => undefined);
     this.#schedule();
-    return watchedPromise(result, use);
+    return use.watch(result);
   }
 
   /** Ends the attempt with an error, once its running steps are stored. */
@@ -202,7 +204,10 @@ export class DurableAttempt {
     const awaitsSignal = calls.some(({ order }) => 'signals' in order && order.signals.length > 0);
     const time = now();
     const holdsSteps =
-      this.#hasNewSignal || calls.some((call) => 'signals' in call.order && (call.isBusy || this.#dueAt(call) <= time));
+      this.#hasNewSignal ||
+      // A refund must not overtake the charge beside the step that has failed.
+      [...this.#open.values()].some((call) => call.isBusy && call.use.leftBy === 'all') ||
+      calls.some((call) => 'signals' in call.order && (call.isBusy || this.#dueAt(call) <= time));
     for (const { call, at } of due.sort((a, b) => a.at - b.at || 0)) {
       if (holdsSteps && 'work' in call.order) continue;
       const isDue = at <= (awaitsSignal && 'signals' in call.order ? this.#beganAt : time);
@@ -232,7 +237,9 @@ export class DurableAttempt {
   #liveCalls(): Call[] {
     const end = this.#end;
     const handlesFailure = ({ order, seen }: Call): boolean => 'work' in order && Boolean(this.#seen[seen - 1]?.error);
-    const calls = this.#wanted().filter((call) => end === undefined || ('error' in end && handlesFailure(call)));
+    const calls = this.#wanted()
+      .filter(({ order, use }) => !('work' in order && use.leftBy))
+      .filter((call) => end === undefined || ('error' in end && handlesFailure(call)));
     const skipped = (calls.length > 0 || (end && 'value' in end)) && this.#journal.skipped(this.#seen);
     if (skipped) {
       const message = `the runner goes on without step ${skipped}, which has run and may have undone earlier work; let the code reach it first, or run all of it again`;
@@ -265,13 +272,14 @@ export class DurableAttempt {
 
   /** Returns an error for an open wait that cannot have lost a race, as in `forEach(async …)`. */
   #forgottenWait(): End | undefined {
-    const wait = this.#wanted().find(
-      ({ use, seen }) => !use.isAwaited || (!use.isCombined && seen === this.#seen.length),
-    );
+    const open = [...this.#open.values()].map(({ use }) => use);
+    const mayHaveLost = ({ seen }: Call): boolean =>
+      seen < this.#seen.length && [...open, ...this.#endedUses.slice(seen)].some((use) => use?.isRaced);
+    const wait = this.#wanted().find((call) => !call.use.isAwaited || !(call.use.isCombined || mayHaveLost(call)));
     return (
       wait && {
         error: new DoNotRetry(
-          `the runner returned before the end of ${wait.name}; await it, or give it to Promise.race`,
+          `the runner returned before the end of ${wait.name}; await it. If it has lost a race, give Promise.race one of the steps or waits directly, not inside an async function`,
         ),
       }
     );
@@ -283,6 +291,7 @@ export class DurableAttempt {
     );
     if (entry === undefined) return false;
     this.#seen.push(entry);
+    this.#endedUses.push(this.#open.get(entry.name)?.use);
     this.#window.open();
     this.#open.get(entry.name)?.settle(entry);
     return this.#open.delete(entry.name);
@@ -291,13 +300,19 @@ export class DurableAttempt {
   #dueAt({ name, order }: Call): number {
     const until = this.#journal.find(name)?.until;
     if ('work' in order) return until ?? 0;
-    return this.#signalOf(order.signals) ? 0 : (until ?? order.until) || Infinity;
+    return Math.min((until ?? order.until) || Infinity, ...order.signals.map((each) => this.#arrivalOf(each)));
   }
 
-  #signalOf(names: readonly string[]): ReceivedSignal | undefined {
-    const { signals } = this.#context;
-    const name = names.find((each) => signals[each] !== undefined);
-    return name === undefined ? undefined : { name, value: signals[name] ?? '' };
+  #arrivalOf(signal: string): number {
+    if (this.#context.signals[signal] === undefined) return Infinity;
+    return Math.min((this.#context as Partial<JobContext>).arrivalOf?.(signal) ?? 0, this.#beganAt);
+  }
+
+  /** Returns the first listed signal that came before the deadline of a wait. */
+  #signalOf(wait: string, order: Exclude<Order, StepOrder>): ReceivedSignal | undefined {
+    const deadline = (this.#journal.find(wait)?.until ?? order.until) || this.#beganAt;
+    const name = order.signals.find((each) => this.#arrivalOf(each) <= deadline);
+    return name === undefined ? undefined : { name, value: this.#context.signals[name] ?? '' };
   }
 
   async #advance(call: Call, isDue: boolean): Promise<void> {
@@ -305,8 +320,7 @@ export class DurableAttempt {
     call.isBusy = true;
     try {
       if ('work' in order) await this.#try(call, order);
-      else if (isDue)
-        await this.#journal.record({ name, signals: order.signals, value: this.#signalOf(order.signals) });
+      else if (isDue) await this.#journal.record({ name, signals: order.signals, value: this.#signalOf(name, order) });
       else await this.#journal.record({ name, ...order });
     } catch (error) {
       this.#stop ??= { error };

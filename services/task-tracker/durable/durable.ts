@@ -10,6 +10,7 @@ import { DoNotRetry, type Outcome } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
 import { DurableAttempt, type Order } from './durable-attempt.js';
 import { durableParts } from './durable-parts.js';
+import { checkHooks } from './hook-io.js';
 import type { DurableContext, StepContext, StepOptions } from './types.js';
 
 const optionsCheck = message({
@@ -41,6 +42,8 @@ export function durable<Result, Leading extends unknown[] = []>(
       first.fail(error);
       throw error;
     }
+    const probe = checkHooks(context);
+    if (probe !== undefined) return probe;
     const attempt = new DurableAttempt(context, context.clock ?? systemClock);
     attempts.set(context.signal, attempt);
     const given = args.with(at, contextOf(context, attempt)) as [...Leading, DurableContext];

@@ -1,6 +1,7 @@
 import { unknownOptions } from '../../../shared/config/unknown-options.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { withDeadline } from '../../../shared/time/deadline.js';
+import { HookIo } from '../durable/hook-io.js';
 import { originKey } from '../typed/idle-runners.js';
 import { completed } from './lazy-result.js';
 import type { EndedParts, Runner, RunnerContext, Runners, RunnerWithOptions } from './runner.js';
@@ -79,16 +80,18 @@ async function callThrough(
   if (hook === undefined) return completed(work());
   let running: Promise<unknown> | undefined;
   let isLate = false;
+  const io = new HookIo(hook);
   const next = (): Promise<unknown> => {
     if (isLate) throw new Error('a hook has called next after its own end');
     if (running !== undefined) throw new Error('a hook has called next twice, which would run the job twice');
-    running = callThrough(inner, context, work);
+    running = io.next(context, () => callThrough(inner, context, work));
     running.catch(() => undefined);
     return running;
   };
   let returned: unknown;
   try {
     returned = await hook(context, next);
+    io.returned();
   } finally {
     isLate = true;
     await running?.catch(() => undefined);

@@ -139,6 +139,11 @@ export class JobContext implements RunnerContext {
     return Object.assign(Object.create(null) as Record<string, string>, this.#run.facts.state?.signals);
   }
 
+  /** Returns the time at which a signal came, or 0 if it came before the run. */
+  arrivalOf(name: string): number {
+    return Number(this.#run.facts.state?.signal_times?.[name]) || 0;
+  }
+
   get save(): RunnerContext['save'] {
     return (value) => {
       const [run, { calls }] = [this.#run, this.#deps];

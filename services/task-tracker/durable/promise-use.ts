@@ -1,0 +1,60 @@
+type Combinator = 'all' | 'race' | 'any';
+
+/** The calls of combinators that have ended, each known by its function `reject`. */
+const ended = new WeakSet<object>();
+
+/** What the runner has done with the promise of a call, and with the promises that are chained to it. */
+export class PromiseUse {
+  /** Whether it was awaited, or has a handler. */
+  isAwaited = false;
+  /** Whether `Promise.race` or `Promise.any` has got it. */
+  isRaced = false;
+  #lastCombinator: { name: Combinator; reject: object } | undefined;
+  /** Number of the `await` expressions and combinators that have got it. */
+  #consumers = 0;
+
+  get isCombined(): boolean {
+    return this.#lastCombinator !== undefined;
+  }
+
+  /** The combinator that was its only consumer, and has ended. */
+  get leftBy(): Combinator | undefined {
+    const last = this.#lastCombinator;
+    return last && this.#consumers === 1 && ended.has(last.reject) ? last.name : undefined;
+  }
+
+  watch<T>(promise: Promise<T>): Promise<T> {
+    const chain = promise.then.bind(promise);
+    const watchedChain: typeof chain = (onValue, onError) => {
+      const consumers = this.#consumers;
+      const name = onValue && onError && combinatorThatCalls(watchedChain);
+      if (name && onError) {
+        const end = (): unknown => ended.add(onError);
+        this.#lastCombinator = { name, reject: onError };
+        this.isRaced ||= name !== 'all';
+        void chain(name === 'race' ? end : undefined, end);
+      }
+      const next = chain(onValue, onError);
+      this.#consumers = consumers;
+      return this.watch(next);
+    };
+    // `await`, combinators and `then` each read the constructor once.
+    const get = (): PromiseConstructor => ((this.isAwaited = true), this.#consumers++, Promise);
+    void Object.defineProperty(promise, 'constructor', { get });
+    // oxlint-disable-next-line unicorn/no-thenable -- it is a promise.
+    return Object.defineProperty(promise, 'then', { value: watchedChain });
+  }
+}
+
+/** Only the stack tells combinators apart, and from an async function that returns the promise. */
+function combinatorThatCalls(callee: (...args: never[]) => unknown): Combinator | undefined {
+  // oxlint-disable-next-line typescript/unbound-method -- it is only put back.
+  const { prepareStackTrace, stackTraceLimit } = Error;
+  const trace: { stack?: unknown } = {};
+  Error.stackTraceLimit = 1;
+  Error.prepareStackTrace = (_, [frame]) => frame?.isAsync() === false && frame.getFunctionName();
+  Error.captureStackTrace(trace, callee);
+  const name = (['all', 'race', 'any'] as const).find((each) => each === trace.stack);
+  Object.assign(Error, { prepareStackTrace, stackTraceLimit });
+  return name;
+}
