@@ -11,6 +11,7 @@ import { ServiceProcess } from '../kit/service-process.js';
 import { sized } from '../kit/sized.js';
 import { blocksOf } from '../rules/blocks.js';
 import type { Library, Setup } from './conformance/case.js';
+import { FaultyProxy } from './conformance/faulty-proxy.js';
 import { Server } from './conformance/server.js';
 import { Stage } from './conformance/stage.js';
 import { describeConformance } from './conformance/suite.js';
@@ -115,6 +116,19 @@ it.runIf(sized(false, true))('the client awaits a job that is still in a FailSto
   await lonely.kill();
   program.child.stdin?.write('\n');
   expect(await program.result()).toContain('await DEADLINE_PASSED');
+});
+
+it.each(['trigger', 'one', 'many'])('a call whose replies are lost starts one run: %s', async (group) => {
+  const schedule = { task_id: 't', node_group: group, cron_expression: '0 3 29 2 *', rely_on_prev_cycle: false };
+  if (group === 'trigger') await server.client.submit(schedule);
+  const proxy = new FaultyProxy();
+  proxy.fault = 'drop';
+  onTestFinished(() => proxy.close());
+  const program = java('LostReply', await proxy.start(server.addresses.grpc, true), group);
+  await eventually(() => proxy.hits > 1);
+  proxy.fault = undefined;
+  await program.result();
+  expect((await server.client.list({ node_group: group })).instances).toHaveLength(1);
 });
 
 describe('a runner in Java', () => {

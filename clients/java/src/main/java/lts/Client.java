@@ -111,8 +111,9 @@ public final class Client implements AutoCloseable {
     return call(JobServiceGrpc.getCancelJobMethod(), request);
   }
 
-  /** Calls any unary method. It may be sent several times, so give it an instance_id where it has one. */
-  public <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
+  /** Calls any unary method. It may be sent several times, so new jobs and runs get an instance_id if they lack one. */
+  public <Q, R> R call(MethodDescriptor<Q, R> method, Q given) {
+    var request = RequestIds.addTo(given);
     // gRPC refuses such a request without a reason, which would look like the fault of a proxy.
     if (request instanceof MessageLite message && message.getSerializedSize() > 4 << 20)
       throw new LtsException("INVALID_ARGUMENT", "the request has more than 4 MiB; a payload may have 1 MiB", false, null);
