@@ -15,6 +15,7 @@ from typing import Any
 
 from ._connections import drop_broken_django_connections
 from ._link import Link, current_link
+from ._unawaited import has_unread_error, note_unawaited_tasks
 
 _LOOP_THREAD = "lts-asyncio"
 # All slots share the executor, and runs that wait for parts must not use it up.
@@ -46,16 +47,25 @@ def resolve(value: object, link: Link) -> object:
 async def _await_into(outcome: queue.SimpleQueue[object], value: Awaitable[object], link: Link) -> None:
     """Cancels the awaitable at a stop. The outcome comes only after its clean-up."""
     loop, running = asyncio.get_running_loop(), asyncio.current_task()
+    link.runner_task = running
 
     def cancel() -> None:
-        if running and not link.saw_stop and running.cancel():
+        if link.stop_reason == "SHUTDOWN" and link.runner_call and not link.runner_call.done():
+            # The call cannot be cancelled, and the next attempt would repeat it unless the runner gets its result.
+            link.runner_call.add_done_callback(lambda _: loop.call_soon(cancel))
+        elif running and not link.saw_stop and running.cancel():
             link.saw_stop = True
 
     link.on_stop = lambda: loop.call_soon_threadsafe(cancel)
     if link.stop_reason:
         loop.call_soon(cancel)
     try:
-        outcome.put(await value)
+        result = await value
+        # Hooks, which have no attempt, may start lasting tasks.
+        if link.emit and not inspect.isawaitable(result):
+            note_unawaited_tasks(link)
+            link.require_awaited()
+        outcome.put(result)
     except BaseException as error:
         # After a failure, asyncio.gather leaves its other tasks running.
         try:
@@ -68,9 +78,15 @@ async def _await_into(outcome: queue.SimpleQueue[object], value: Awaitable[objec
 def _tracked_task(loop: asyncio.AbstractEventLoop, coroutine: Any, **options: Any) -> asyncio.Task[Any]:
     task = asyncio.Task(coroutine, loop=loop, **options)
     if link := current_link.get():
-        link.asyncio_tasks.add(task)
-        task.add_done_callback(link.asyncio_tasks.discard)
+        tasks, is_run = link.asyncio_tasks, link.emit is not None
+        tasks.add(task)
+        task.add_done_callback(lambda done: None if is_run and has_unread_error(done) else tasks.discard(done))
     return task
+
+
+def _is_save(func: object) -> bool:
+    """Whether this is Task.save, as asyncio.to_thread wraps it."""
+    return isinstance(func, partial) and any(getattr(each, "__qualname__", "") == "Task.save" for each in func.args[:1])
 
 
 def _tracked_call(default: Executor, executor: Executor | None, func: Any, *args: Any) -> asyncio.Future[Any]:
@@ -79,12 +95,20 @@ def _tracked_call(default: Executor, executor: Executor | None, func: Any, *args
         drop_broken_django_connections()
         return func(*args)
 
+    link = current_link.get()
+    is_runner = link and link.runner_task is asyncio.current_task()
+    if link and is_runner and link.stop_reason == "SHUTDOWN" and not link.saw_stop and not _is_save(func):
+        link.saw_stop = True
+        raise asyncio.CancelledError()
     executor = executor or default
     future = executor.submit(in_thread) if isinstance(executor, ThreadPoolExecutor) else executor.submit(func, *args)
-    if link := current_link.get():
+    awaitable = asyncio.wrap_future(future)
+    if link:
         link.thread_calls.add(future)
         future.add_done_callback(link.thread_calls.discard)
-    return asyncio.wrap_future(future)
+        if is_runner:
+            link.runner_call = awaitable
+    return awaitable
 
 
 def _event_loop() -> asyncio.AbstractEventLoop:

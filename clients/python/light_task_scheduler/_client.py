@@ -7,13 +7,13 @@ import math
 import os
 import time
 import warnings
-from collections import deque
+from collections import OrderedDict
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from ._errors import BatchFailed, JobFailed, LtsError
 from ._http import CALL_TIMEOUT, Consoles, retry_pause
-from ._jobs import batches, is_schedule, new_job
+from ._jobs import batches, is_schedule, new_job, with_ids
 from ._namespace import check_namespace, in_namespace, require_own_run
 from ._values import Json, encode
 
@@ -48,16 +48,21 @@ class Client:
             raise ValueError("timeout must be above 0 seconds")
         self._consoles = Consoles(url, access, token, ca_file)
         self._timeout, self._namespace = timeout, check_namespace(namespace)
-        # Ids of the latest jobs that went to the FailStore of a gateway.
-        self._stored: deque[str] = deque(maxlen=100_000)
+        # Groups of the latest jobs that went to the FailStore of a gateway, by id. `get` cannot find these jobs.
+        self._stored: OrderedDict[str, str] = OrderedDict()
 
     def submit(self, *, timeout: float | None = None, **job: Any) -> Json:
         """Submits a job, and returns the result with `instance_id` and `outcome` once the job is durable.
 
         `payload` is text or bytes, and `payload_json` any JSON value. After an LtsError that `is_transient`, the job
-        may run: to send it again safely, give `instance_id=new_id()` yourself.
+        may run: to send it again safely, give `instance_id=error.instance_id`.
         """
-        result: Json = self.call("JobService/SubmitJob", {"job": new_job(job)}, retry_for=timeout)["result"]
+        written = new_job(job)
+        try:
+            result: Json = self.call("JobService/SubmitJob", {"job": written}, retry_for=timeout)["result"]
+        except LtsError as error:
+            error.instance_id = written["instance_id"]
+            raise
         self._note(job, result)
         return result
 
@@ -97,12 +102,12 @@ class Client:
 
     def cancel(self, instance_id: str) -> Json:
         """Cancels a run."""
-        group = self.get(instance_id)["job"]["node_group"]
+        group = self._stored.get(instance_id) or self.get(instance_id)["job"]["node_group"]
         return self.call("JobService/CancelJob", {"instance_id": instance_id, "node_group": group})
 
     def call(self, method: str, request: Json, *, retry_for: float | None = None, timeout: float | None = None) -> Json:
         """Calls any unary method, and repeats it after transient errors for `retry_for`. `timeout` limits one try."""
-        body = encode(in_namespace(self._namespace, request))
+        body = encode(in_namespace(self._namespace, with_ids(method, request)))
         until = time.monotonic() + (self._timeout if retry_for is None else retry_for)
         # A console that hangs must leave time for another.
         longest = min((until - time.monotonic()) / min(self._consoles.count, 2), CALL_TIMEOUT)
@@ -122,7 +127,9 @@ class Client:
 
     def _note(self, job: Json, result: Json) -> None:
         if result["outcome"] == "SUBMIT_OUTCOME_STORED_LOCALLY":
-            self._stored.append(result["instance_id"])
+            self._stored[result["instance_id"]] = job.get("node_group", "")
+            if len(self._stored) > 100_000:
+                self._stored.popitem(last=False)
         elif result["outcome"] == "SUBMIT_OUTCOME_DUPLICATE_IGNORED" and is_schedule(job):
             warnings.warn(f"schedule {job.get('task_id')} exists and stays as it is; replace_on_exist changes it")
 

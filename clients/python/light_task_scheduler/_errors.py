@@ -11,6 +11,9 @@ from ._values import Json
 class LtsError(Exception):
     """A refusal or a failed call. `reason` is stable, such as INVALID_ARGUMENT; `status` is 0 without a reply."""
 
+    #: Id of the job that `Client.submit` was sending.
+    instance_id = ""
+
     def __init__(self, reason: str, message: str, status: int = 0) -> None:
         super().__init__(reason, message, status)
         self.reason, self.message, self.status = reason, message, status

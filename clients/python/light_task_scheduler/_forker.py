@@ -7,16 +7,19 @@ kill the children when the worker dies. Each child leads a process group, which 
 from __future__ import annotations
 
 import contextlib
+import gc
+import io
 import os
 import signal
 import socket
+import stat
 import struct
 import sys
 from typing import Callable
 
 from ._connections import close_django_connections, cut_inherited_connections
 from ._logs import logger
-from ._signals import on_termination
+from ._signals import on_signals
 
 # A request is 0 with a socket to fork, or a process id to kill. The answer is the process id, or the exit code.
 _NUMBER = struct.Struct("i")
@@ -28,6 +31,16 @@ def flush_output() -> None:
             stream.flush()
 
 
+def flush_files() -> None:
+    """Writes out the buffers of open files, which a fork would copy, and os._exit or a kill would lose."""
+    for each in gc.get_objects():
+        if issubclass(type(each), (io.TextIOWrapper, io.BufferedWriter, io.BufferedRandom)):
+            with contextlib.suppress(OSError, ValueError):
+                # A pipe or socket could block.
+                if stat.S_ISREG(os.fstat(each.fileno()).st_mode):
+                    each.flush()
+
+
 def _fork(main: Callable[[], None], unneeded: socket.socket) -> int:
     flush_output()
     if pid := os.fork():
@@ -37,7 +50,7 @@ def _fork(main: Callable[[], None], unneeded: socket.socket) -> int:
         os.setsid()
         unneeded.close()
         # Service managers signal all processes, but only the worker decides when these end.
-        with on_termination(lambda: None):
+        with on_signals(lambda: None, signal.SIGTERM, signal.SIGINT):
             main()
         code = 0
     except BaseException:
@@ -85,6 +98,7 @@ class Forker:
 
     def __init__(self, child_main: Callable[[socket.socket], None]) -> None:
         close_django_connections()
+        flush_files()
         self._control, other = socket.socketpair()
         # The application may have set a default timeout for sockets.
         for each in (self._control, other):

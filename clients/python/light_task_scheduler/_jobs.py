@@ -16,6 +16,7 @@ from ._values import Json, encode, plain
 
 # Half of what nginx accepts by default.
 MAX_CALL_BYTES = 500_000
+_METHODS_WITH_ID = ("TriggerSchedule", "TriggerOnNode", "BackfillSchedule", "UpdateSchedule")
 _TEXT_MAPS = ("ext_params", "environment", "headers", "metadata", "inputs", "resources")
 
 
@@ -23,6 +24,22 @@ def new_id() -> str:
     """Returns a UUIDv7 (RFC 9562), as `instance_id` needs it."""
     rest = int.from_bytes(os.urandom(10), "big")
     return str(uuid.UUID(int=time.time_ns() // 1_000_000 << 80 | 7 << 76 | rest >> 68 << 64 | 2 << 62 | rest % 2**62))
+
+
+def with_ids(method: str, request: Json) -> Json:
+    """Returns a request that is safe to send twice."""
+    name = method.rpartition("/")[2]
+    if name == "SubmitJob" and "job" in request:
+        return {**request, "job": _with_id(request["job"])}
+    if name == "SubmitJobs" and "jobs" in request:
+        return {**request, "jobs": [_with_id(job) for job in request["jobs"]]}
+    return _with_id(request) if name in _METHODS_WITH_ID else request
+
+
+def _with_id(fields: Json) -> Json:
+    key = "instanceId" if "instanceId" in fields else "instance_id"
+    # A part is identified by its name.
+    return fields if fields.get(key) or fields.get("parent") else {**fields, key: new_id()}
 
 
 def is_schedule(job: Mapping[str, Any]) -> bool:

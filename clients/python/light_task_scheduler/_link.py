@@ -9,7 +9,7 @@ from concurrent.futures import Future
 from contextvars import ContextVar
 from typing import Any, Callable
 
-from ._errors import Stopped
+from ._errors import DoNotRetry, Stopped
 from ._values import Json, sendable
 
 #: Sends a kind of message and its value to the worker: ready, log, progress, waiting or end.
@@ -32,9 +32,14 @@ class Link:
         self.stop_reason = ""
         #: Whether the runner has learned of the stop, so that its work may be incomplete.
         self.saw_stop = False
-        #: Unfinished work that the runner has started on the event loop.
+        #: Unfinished work that the runner has started on the event loop, and tasks that have failed.
         self.asyncio_tasks: set[asyncio.Task[Any]] = set()
         self.thread_calls: set[Future[Any]] = set()
+        #: The latest of these calls that the runner's own task has made.
+        self.runner_call: asyncio.Future[Any] | None = None
+        self.runner_task: asyncio.Task[Any] | None = None
+        #: Name of an async function that the runner has called without awaiting it.
+        self.unawaited = ""
         self._stop = threading.Event()
 
     def send(self, kind: str, value: object) -> None:
@@ -49,6 +54,11 @@ class Link:
         self._stop.set()
         if on_stop := self.on_stop:
             on_stop()
+
+    def require_awaited(self) -> None:
+        # Other work of the runner may be done, so this must not cause a retry.
+        if self.unawaited and not self.saw_stop:
+            raise DoNotRetry(f"the runner has returned without awaiting {self.unawaited}")
 
     def sleep(self, seconds: float) -> None:
         if self._stop.wait(seconds):

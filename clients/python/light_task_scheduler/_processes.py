@@ -12,7 +12,7 @@ import socket
 import threading
 from typing import Callable
 
-from ._forker import Forker, flush_output
+from ._forker import Forker, flush_files, flush_output
 from ._reactor import Lane, Reactor
 from ._runners import Runners
 from ._slots import OnMessage
@@ -24,6 +24,7 @@ def serve_slot(runners: Runners, task_of: Callable[[Json], Task], channel: socke
     """The main function of a slot's process. Runners get its main thread, so they can use signals."""
     tasks: queue.SimpleQueue[Task | None] = queue.SimpleQueue()
     lock, pid = threading.RLock(), os.getpid()
+    begun: Task | None = None
     channel.settimeout(None)
     # The worker learns of this process's death by the end of the channel, so no other process may keep that open.
     channel.set_inheritable(False)
@@ -34,6 +35,9 @@ def serve_slot(runners: Runners, task_of: Callable[[Json], Task], channel: socke
             return
         if kind == "end":
             flush_output()
+            # The worker kills this process after such an end.
+            if begun and begun._link.stop_reason:
+                flush_files()
         with lock:
             channel.sendall(b"\n%b\n" % encode([kind, value]))
 
@@ -55,6 +59,7 @@ def serve_slot(runners: Runners, task_of: Callable[[Json], Task], channel: socke
     while os.getpid() == pid and (begun := tasks.get()):
         runners.perform(begun, emit)
     runners.stop()
+    flush_files()
 
 
 class ProcessSlot:

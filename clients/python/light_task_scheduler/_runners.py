@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import builtins
 import contextlib
 import traceback
 from typing import Any, Callable, ContextManager
@@ -12,6 +13,7 @@ from ._errors import DoNotRetry, RetryLater, Sleep, Stopped
 from ._link import Emit, Link, current_link, interruption
 from ._logs import logger
 from ._task import Task
+from ._unawaited import watch_dropped_coroutines
 from ._values import CUT_MARK, Json, encode, plain, sendable
 
 
@@ -27,6 +29,7 @@ class Runners:
     def start(self) -> None:
         for hook in self.start_hooks:
             resolve(hook(), Link())
+        watch_dropped_coroutines()
 
     def stop(self) -> None:
         for hook in reversed(self.stop_hooks):
@@ -50,13 +53,14 @@ class Runners:
         try:
             kept = task._parts.kept_result()
             return task._parts.finish(self._call(task) if kept is None else kept)
-        except DoNotRetry as error:
-            logger.error("run %s has failed: %s", task.instance_id, sendable(str(error)))
-            return {"outcome": "FAILED", "message": str(error)}
-        except RetryLater as error:
-            outcome = "SLEEPS" if isinstance(error, Sleep) else "LATER"
-            return {"outcome": outcome, "message": str(error), "delay": error.delay_ms}
-        except BaseException as error:
+        except BaseException as raised:
+            error = _deciding_error(raised)
+            if isinstance(error, DoNotRetry):
+                logger.error("run %s has failed: %s", task.instance_id, sendable(str(error)))
+                return {"outcome": "FAILED", "message": str(error)}
+            if isinstance(error, RetryLater):
+                outcome = "SLEEPS" if isinstance(error, Sleep) else "LATER"
+                return {"outcome": outcome, "message": str(error), "delay": error.delay_ms}
             if task._link.saw_stop:
                 return interruption(task._link.stop_reason)
             logger.exception("attempt %d of run %s has raised an exception", task.attempt, task.instance_id)
@@ -76,6 +80,7 @@ class Runners:
             result = resolve(self.by_type[task.job.get("type") or "default"](task), task._link)
             if task._link.saw_stop:
                 raise Stopped()
+            task._link.require_awaited()
             text = _result_text(result)
         return text
 
@@ -91,6 +96,16 @@ class _Unsuppressed:
 
     def __exit__(self, *failure: Any) -> None:
         self._wrapped.__exit__(*failure)
+
+
+def _deciding_error(error: BaseException) -> BaseException:
+    """Returns the member of an exception group, as a TaskGroup raises it, that chooses the outcome."""
+    if not isinstance(error, getattr(builtins, "BaseExceptionGroup", ())):
+        return error
+    members = [_deciding_error(each) for each in getattr(error, "exceptions")]
+    if all(isinstance(each, RetryLater) for each in members):
+        return members[0]
+    return next((each for each in members if isinstance(each, DoNotRetry)), error)
 
 
 def _result_text(result: object) -> str:

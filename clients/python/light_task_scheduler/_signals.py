@@ -11,9 +11,9 @@ from typing import Callable
 
 
 @contextlib.contextmanager
-def on_termination(callback: Callable[[], None]) -> Iterator[None]:
-    """Calls back at SIGTERM and SIGINT. Only the main thread can do so."""
-    numbers = (signal.SIGTERM, signal.SIGINT) if threading.current_thread() is threading.main_thread() else ()
+def on_signals(callback: Callable[[], None], *wanted: int) -> Iterator[None]:
+    """Calls back at these signals. Only the main thread can do so."""
+    numbers = wanted if threading.current_thread() is threading.main_thread() else ()
     pid = os.getpid()
 
     def on_signal(number: int, _frame: object) -> None:

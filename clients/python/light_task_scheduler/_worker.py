@@ -6,6 +6,7 @@ import contextlib
 import inspect
 import mmap
 import os
+import signal
 import socket
 import time
 from collections.abc import Mapping, Sequence
@@ -21,7 +22,7 @@ from ._processes import ProcessSlot, serve_slot
 from ._reactor import Lane, Reactor
 from ._runners import Runners
 from ._session import Session
-from ._signals import on_termination
+from ._signals import on_signals
 from ._slots import ThreadSlot
 from ._task import Task
 from ._values import Json
@@ -111,11 +112,13 @@ class Worker:
             reactor, pool = self._open(node, opened)
             session = Session(reactor, Exchange(self._client, node), pool, {**self._offer, "types": types})
             slots = f"{self._size} {'processes' if self._forks else 'threads'}"
-            with on_termination(self.stop):
+            # SIGTERM comes twice if a service manager signals all processes, and a wrapper forwards it too.
+            opened.enter_context(on_signals(self.stop, signal.SIGTERM))
+            with on_signals(self.stop, signal.SIGINT):
                 logger.info("worker %s of group %s runs %s in %s", node["node_id"], self._group, types, slots)
                 while not (self._stop_flag[0] or session.refusal):
                     self._turn(reactor, pool, session)
-            # From here on, a second signal has its former effect.
+            # From here on, SIGINT has its former effect.
             logger.info("worker %s stops; %d running jobs get %g s", node["node_id"], len(pool.running), self._grace)
             pool.is_closing, pool.grace_until = True, time.monotonic() + self._grace
             while (pool.slots or not session.is_idle) and time.monotonic() < pool.grace_until + 2 * STOP_TIMEOUT:

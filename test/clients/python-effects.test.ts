@@ -1,0 +1,141 @@
+// System parts: python.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { rpcs } from '../../shared/access/rpc-table.js';
+import { packageRoot } from '../../shared/package-root.js';
+import { stateOf, Suite } from '../kinds/suite.js';
+import { eventually } from '../kit/eventually.js';
+import { FaultyProxy } from './conformance/faulty-proxy.js';
+import { lonelyGateway } from './lonely-gateway.js';
+import { type Program, python } from './programs.js';
+
+const suite = new Suite();
+beforeAll(() => suite.start('sqlite', { hasConsole: true }));
+afterAll(() => suite.stop());
+const retry = { max_retry_times: 1, retry_policy: { delay: 1 } };
+
+function program(code: string, url = suite.consoleUrl): Program {
+  const head = `
+import asyncio, logging, os, time
+from light_task_scheduler import *
+logging.basicConfig(level=logging.INFO)
+client = Client('${url}', timeout=300)
+def say(text): os.write(1, f'<{text}>\\n'.encode())`;
+  return python('-c', `${head}\n${code}`);
+}
+
+/** Starts a worker whose runner is the function `run` of this code. */
+function start(group: string, options: string, code: string): Program {
+  return program(`worker = Worker(client, '${group}', ${options})\n${code}\nworker.runner()(run)\nworker.run()`);
+}
+
+async function droppingProxy(): Promise<[FaultyProxy, string]> {
+  const proxy = new FaultyProxy();
+  proxy.fault = 'drop';
+  onTestFinished(() => proxy.close());
+  return [proxy, `http://${await proxy.start(new URL(suite.consoleUrl).host, false)}`];
+}
+
+it.each([
+  ['trigger', `'ScheduleService/TriggerSchedule', job`],
+  ['one', `'JobService/SubmitJob', dict(job=job)`],
+  ['many', `'JobService/SubmitJobs', dict(jobs=[job])`],
+])('a call whose replies are lost starts one run: %s', async (group, call) => {
+  const work = { node_group: group };
+  if (group === 'trigger') await suite.submit('t', { ...work, cron_expression: '0 3 29 2 *' });
+  const worker = start(group, 'threads=1', `def run(task): say(task.job['task_id'])`);
+  const [proxy, url] = await droppingProxy();
+  const caller = program(`job = dict(node_group='${group}', task_id='t')\nclient.call(${call})`, url);
+  await worker.says('<t>');
+  await eventually(() => proxy.hits > 1);
+  proxy.fault = undefined;
+  await caller.result();
+  expect((await suite.client.list(work)).instances).toHaveLength(1);
+});
+
+it.each(['python/light_task_scheduler/_jobs.py', 'java/src/main/java/lts/RequestIds.java'])(
+  '%s knows each method that needs an id',
+  (file) => {
+    const source = readFileSync(join(packageRoot, 'clients', file), 'utf8');
+    expect(rpcs.filter(({ name, idField }) => idField && !source.includes(name.split('/')[1] ?? name))).toEqual([]);
+  },
+);
+
+it('a failed submit names the id with which to send it again', async () => {
+  const [, url] = await droppingProxy();
+  await program(`
+try: Client('${url}').submit(node_group='resend', timeout=1)
+except LtsError as error: client.submit(node_group='resend', instance_id=error.instance_id)`).result();
+  expect((await suite.client.list({ node_group: 'resend' })).instances).toHaveLength(1);
+});
+
+it('a job can be cancelled while it is in the FailStore', async () => {
+  const { json } = await lonelyGateway(join(suite.folder, 'lonely'));
+  const code = `print(client.cancel(client.submit(node_group='kept')['instance_id']))`;
+  expect(await program(`client = Client('http://${json}')\n${code}`).result()).toMatch(/CANCEL_OUTCOME_/);
+});
+
+it.each([
+  ['plain', 'def run(task): charge()', 'FAILED'],
+  ['await', 'async def run(task): charge()', 'FAILED'],
+  ['gather', 'async def run(task): asyncio.gather(charge(), charge())', 'FAILED'],
+  ['task', 'async def run(task): await asyncio.wait([asyncio.create_task(charge())])', 'FAILED'],
+  ['handled', 'async def run(task): await asyncio.gather(charge(), return_exceptions=True)', 'SUCCEEDED'],
+  ['cancelled', 'async def run(task): asyncio.create_task(charge()).cancel()', 'SUCCEEDED'],
+  ['library', 'async def run(task): asyncio.create_task(asyncio.sleep(3600))', 'SUCCEEDED'],
+])('work that was not awaited is no success: %s', async (group, code, state) => {
+  start(group, 'threads=1', `async def charge(): await asyncio.sleep(0.01); raise KeyError()\n${code}`);
+  const ended = await suite.run('t', { node_group: group, ...retry });
+  expect([stateOf(ended), ended.attempt]).toEqual([state, 1]);
+  if (state === 'FAILED') expect(ended.message).toContain('without awaiting charge');
+});
+
+it('DoNotRetry holds within a TaskGroup', async () => {
+  const code = `
+async def charge(): raise DoNotRetry('charged')
+async def run(task):
+    if not hasattr(asyncio, 'TaskGroup'): await charge()
+    async with asyncio.TaskGroup() as group: group.create_task(charge())`;
+  start('group', 'threads=1', code);
+  expect(await suite.run('t', { node_group: 'group', ...retry })).toMatchObject({ attempt: 1, message: 'charged' });
+});
+
+it('a shutdown lets a coroutine finish and save its blocking call, but begin no other', async () => {
+  const code = `
+def charge(task, customer):
+    worker.stop(); task._link._stop.wait(); time.sleep(0.1); say(customer)
+async def run(task):
+    for customer in range(task.checkpoint or 0, 2):
+        await asyncio.to_thread(charge, task, customer)
+        await asyncio.to_thread(task.save, customer + 1)`;
+  const id = await suite.submit('t', { node_group: 'deploys' });
+  for (const charged of ['<0>', '<1>'])
+    expect((await start('deploys', 'threads=1, grace=0', code).result()).match(/<\d>/g)).toEqual([charged]);
+  expect(stateOf(await suite.ended(id))).toBe('SUCCEEDED');
+});
+
+it('a SIGTERM that a wrapper repeats leaves running jobs their grace', async () => {
+  const worker = start('twice', 'threads=1, grace=600', `def run(task): say('begun'); input()`);
+  const id = await suite.submit('t', { node_group: 'twice' });
+  for (const line of ['<begun>', ' stops; ']) {
+    await worker.says(line);
+    worker.child.kill('SIGTERM');
+  }
+  worker.child.stdin?.write('\n');
+  await worker.result();
+  expect(stateOf(await suite.ended(id))).toBe('SUCCEEDED');
+});
+
+it.each([
+  ['retired', 'grace=600', ''],
+  ['stopped', 'grace=0, stop_wait=60', 'task.sleep(600)'],
+])('a process that is %s writes out its open files', async (group, options, rest) => {
+  const file = join(suite.folder, group);
+  const code = `
+ledger = open('${file}', 'a'); ledger.write('head ')
+def run(task): ledger.write('invoice'); worker.stop(); ${rest}`;
+  await suite.submit('t', { node_group: group });
+  await start(group, `processes=2, ${options}`, code).result();
+  expect(readFileSync(file, 'utf8')).toBe('head invoice');
+});
