@@ -193,7 +193,7 @@ export class Tracker {
     const { ownership, delivery } = this.deps;
     this.#stopped = true;
     for (const timer of this.#timers) timer.cancel();
-    const { store, clock, log } = this.#ports;
+    const { clock, log } = this.#ports;
     const inTime = (event: 'store.failed' | 'registry.failed', write: unknown): Promise<unknown> =>
       withDeadline(Promise.resolve(write), lastWriteTimeoutMs, 'a write of the shutdown', clock).catch(
         (error: unknown) => log.warn(event, { operation: 'leave', error }),
@@ -206,10 +206,7 @@ export class Tracker {
       new Promise<void>((resolve) => delivery.whenSettled(resolve)),
     ]);
     await inTime('store.failed', saved);
-    await inTime(
-      'store.failed',
-      ownership.release().then(() => store.continuity?.probe(true)),
-    );
+    await inTime('store.failed', ownership.release());
     delivery.dropAll(ownership.notOwner(''));
     await inTime('registry.failed', this.#lead?.leave());
   }

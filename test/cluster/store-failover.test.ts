@@ -4,7 +4,7 @@ import { eventually } from '../kit/eventually.js';
 import { lts } from '../kit/lts.js';
 import { startPgBouncer } from '../kit/pgbouncer.js';
 import type { Postgres } from '../kit/postgres.js';
-import { ReplicaPair } from '../kit/replica-pair.js';
+import { ReplicaPair, runSql } from '../kit/replica-pair.js';
 import { TcpProxy } from '../kit/tcp-proxy.js';
 import type { ClusterOptions } from './cluster.js';
 import { conclude } from './conclude.js';
@@ -14,6 +14,8 @@ interface Replicated {
   scene: RewindScene;
   pair: ReplicaPair;
   failOver: () => Promise<void>;
+  /** The link from the pooler to its server. */
+  route: TcpProxy | undefined;
 }
 
 /** Starts a cluster on a server with a replica. Trackers name both, or a pooler that is sent to the new primary. */
@@ -37,7 +39,7 @@ async function start(options: ClusterOptions, isPooled = false): Promise<Replica
     storeUrl: (primary) => (url ??= prepare(primary)),
     ...options,
   });
-  return { scene, pair, failOver: () => pair.failOver().then(() => route?.redirect(pair.standby.port)) };
+  return { scene, pair, route, failOver: () => pair.failOver().then(() => route?.redirect(pair.standby.port)) };
 }
 
 const tasks = (name: string): string[] => Array.from({ length: 60 }, (_, i) => `${name}${i}`);
@@ -103,6 +105,59 @@ describe('a replica that lags is promoted', () => {
     expect((await admin.instances()).map(({ job }) => job?.task_id)).toEqual(['on-the-new']);
     await pair.standby.kill('SIGQUIT');
     await eventually(async () => (await admin.cluster()).store_message.includes('former primary'), { everyMs: 200 });
+  });
+
+  it.each(['synchronous', 'that of a shutdown'])(
+    'the loss is reported although the last surviving write was %s',
+    async (kind) => {
+      const { scene, pair, failOver } = await start({});
+      const tracker = scene.cluster.tracker('a');
+      const from = Date.now();
+      if (kind === 'synchronous') await pair.makeSynchronous();
+      await expectGreaterToken(scene, 'kept');
+      await (kind === 'synchronous' ? tracker.kill() : tracker.process.stop());
+      await pair.lag();
+      const until = Date.now();
+      await runSql(pair.primary.url, 'ALTER SYSTEM RESET synchronous_standby_names');
+      await runSql(pair.primary.url, 'SELECT pg_reload_conf()');
+      await tracker.start();
+      await scene.submit('lost', { trigger_time: Date.now() + 3_600_000 });
+      await tracker.kill();
+      await failOver();
+      await tracker.start();
+      await expectProblem(scene, from, until);
+    },
+  );
+
+  it('a tracker leaves a primary that is still running', async () => {
+    const { scene, pair } = await start({ registry: 'postgres' });
+    const from = Date.now();
+    await expectGreaterToken(scene, 'before');
+    await pair.lag();
+    const until = Date.now();
+    await expectGreaterToken(scene, 'lost');
+    await runSql(pair.standby.url, 'SELECT pg_promote(true, 180)');
+    await expectProblem(scene, from, until);
+    await expectGreaterToken(scene, 'after');
+    const stored = await runSql(pair.standby.url, 'SELECT task_id FROM lts.instance ORDER BY seq');
+    expect(stored).toEqual([{ task_id: 'before' }, { task_id: 'after' }]);
+  });
+
+  it('a tracker does not follow a pooler back to the former primary', async () => {
+    const { scene, pair, route, failOver } = await start({}, true);
+    const { admin } = scene.cluster.tracker('a');
+    await pair.lag();
+    await failOver();
+    await expectGreaterToken(scene, 'on-the-new');
+    await pair.primary.restart();
+    route?.redirect(pair.primary.port);
+    await pair.standby.kill('SIGQUIT');
+    await eventually(async () => (await admin.cluster()).store_message.includes('former primary'), { everyMs: 200 });
+    expect(await runSql(pair.primary.url, "SELECT FROM lts.catalog WHERE kind = 'rewind'")).toEqual([]);
+    await pair.standby.restart();
+    route?.redirect(pair.standby.port);
+    await pair.primary.kill('SIGQUIT');
+    await expectGreaterToken(scene, 'back-on-the-new');
   });
 
   it('a run whose parts were lost adds them again, and sums up all of them once', async () => {

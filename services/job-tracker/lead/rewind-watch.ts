@@ -40,8 +40,9 @@ const claimsForMs = 86_400_000;
  * probe is refused stores a record and raises all epochs in the same step, which fences everything that any tracker has
  * prepared from its old memory. `lts store adopt` does the same. A tracker that sees a new record drops its memory.
  *
- * A move alone is no loss. A loss is certain if a tracker misses its write. Without synchronous replication it is likely
- * if a partition is taken from a holder that has not found its own, such as one that died with the server. Attempts from
+ * A move alone is no loss. A loss is certain if a tracker misses its write. It is likely if no tracker was running, or if
+ * a partition is taken from a holder that has not found its own, such as one that died with the server. With synchronous
+ * replication, one holder that finds its write is enough; without any, that may have been turned off. Attempts from
  * before a loss are in doubt: one that its worker does not list may have run, so it is never sent again.
  *
  * The step of the epochs can be too small if the store has also lost an earlier rewind. Workers then name the epoch
@@ -55,6 +56,8 @@ export class RewindWatch {
   #highestEpoch = 0;
   #lastCheck: Promise<unknown> = Promise.resolve();
   #isRaising = false;
+  /** Time of the last probe that passed. */
+  #passedAt = 0;
 
   constructor(deps: RewindWatchDeps) {
     this.#deps = deps;
@@ -105,8 +108,9 @@ export class RewindWatch {
     for (;;) {
       // The record is read first, so that a write fails if another tracker has recorded what the probe finds.
       const row = await store.catalog.findEntry(rewindEntry.kind, rewindEntry.name);
-      const found = await store.continuity?.probe(false);
+      const found = await store.continuity?.probe();
       if (found === undefined) {
+        this.#passedAt = this.#deps.clock.now();
         const next = this.#confirmed(row, taken);
         if (next === undefined) return this.#follow(rewindRecordOf(row));
         await store.catalog.putEntry(next, null);
@@ -123,12 +127,12 @@ export class RewindWatch {
   #confirmed(row: CatalogRow | undefined, taken: readonly HeldEpoch[]): CatalogRow | undefined {
     const record = rewindRecordOf(row);
     const { unconfirmed = [], noticedAt, lastCommitAt, epoch } = record;
-    const others = unconfirmed.map((holder) => (holder === this.#deps.incarnation ? '' : holder));
+    const isHolder = unconfirmed.includes(this.#deps.incarnation);
+    const others =
+      isHolder && record.wasSafe ? [] : unconfirmed.map((holder) => (holder === this.#deps.incarnation ? '' : holder));
     if (taken.some(({ partition }) => others[partition]))
       return afterRewind(row, { noticedAt, lastCommitAt, epoch, loss: 'likely' });
-    return unconfirmed.includes(this.#deps.incarnation)
-      ? nextRevision(row, { ...record, unconfirmed: others })
-      : undefined;
+    return isHolder ? nextRevision(row, { ...record, unconfirmed: others }) : undefined;
   }
 
   async #eventOf(found: Discontinuity, stored: RewindRecord): Promise<RewindEvent> {
@@ -143,11 +147,14 @@ export class RewindWatch {
       lastCommitAt,
       epoch: isRecorded && stored.epoch > this.#highestEpoch ? stored.epoch : raised,
     };
-    if (found.ownWrite === 'lost') return { ...event, loss: 'certain' };
+    if (found.ownWrite === 'lost')
+      return { ...event, loss: 'certain', lostUntil: this.#passedAt > noticedAt ? clock.now() : 0 };
     if (found.isRestored) return { ...event, loss: 'likely' };
-    if (!found.wasSafe) return { ...event, loss: 'none', unconfirmed: owners.map(({ incarnation }) => incarnation) };
-    // A tracker that has just started cannot tell a synchronous failover from a restore of the server's files.
-    return { ...event, loss: found.ownWrite === 'kept' ? 'none' : 'possible' };
+    const { wasSafe, ownWrite } = found;
+    if (wasSafe && ownWrite === 'kept') return { ...event, loss: 'none' };
+    const unconfirmed = owners.map(({ incarnation }) => incarnation);
+    if (ownWrite === 'none' && !unconfirmed.some(Boolean)) return { ...event, loss: 'likely' };
+    return { ...event, loss: 'none', unconfirmed, wasSafe };
   }
 
   #follow(record: RewindRecord): void {

@@ -19,10 +19,12 @@ export interface RewindRecord {
   doubtedBelow: number;
   losses: Loss[];
   /**
-   * By partition: the incarnation that held it at a change of server without synchronous replication. That tracker
-   * empties its entries when it has found its last write.
+   * By partition: the incarnation that held it at a change of server. That tracker empties its entries when it has found
+   * its last write.
    */
   unconfirmed?: string[];
+  /** Whether the last surviving write was synchronous, so that one tracker can confirm for all. */
+  wasSafe?: boolean;
 }
 
 /** The place of the record in the catalog. */
@@ -34,7 +36,7 @@ export interface Discontinuity {
   hasMoved: boolean;
   /** The fate of the last write that the store confirmed to this process. */
   ownWrite: 'kept' | 'lost' | 'none';
-  /** Whether the last surviving write waited for a standby, or was that of a tracker that shut down. */
+  /** Whether the last surviving write waited for a standby. Later ones may not have. */
   wasSafe: boolean;
   /** Whether the store has come from a dump. */
   isRestored?: boolean;
@@ -43,12 +45,8 @@ export interface Discontinuity {
 
 /** The calls of a store that can go back in time while it is open. Both take effect in the order of the commits. */
 export interface Continuity {
-  /**
-   * Writes a mark, as each commit does. While this finds a discontinuity, commits and takes fail too.
-   *
-   * @param isLast whether this process writes nothing more
-   */
-  probe(isLast: boolean): Promise<Discontinuity | undefined>;
+  /** Writes a mark, as each commit does. While this finds a discontinuity, commits and takes fail too. */
+  probe(): Promise<Discontinuity | undefined>;
   /**
    * Stores the next revision of the record, raises all epochs to `epoch`, and continues with the store as it is now.
    * Returns false, and changes nothing, if the stored revision is not the one before.
@@ -72,16 +70,23 @@ export function rewindRecordOf(row: Pick<CatalogRow, 'body'> | undefined): Rewin
 }
 
 /** A restore or a change of server. */
-export interface RewindEvent extends Pick<RewindRecord, 'noticedAt' | 'lastCommitAt' | 'epoch' | 'unconfirmed'> {
+export interface RewindEvent extends Pick<
+  RewindRecord,
+  'noticedAt' | 'lastCommitAt' | 'epoch' | 'unconfirmed' | 'wasSafe'
+> {
+  /** End of the lost time, if a tracker has worked on the former server after `noticedAt`. */
+  lostUntil?: number;
   /** Whether commits were lost. From `possible` on, attempts are in doubt; from `likely` on, users are told. */
   loss: 'none' | 'possible' | 'likely' | 'certain';
 }
 
 /** Returns the next revision of the record after an event. */
-export function afterRewind(row: CatalogRow | undefined, { loss, ...event }: RewindEvent): CatalogRow {
+export function afterRewind(row: CatalogRow | undefined, { loss, lostUntil = 0, ...event }: RewindEvent): CatalogRow {
   const before = rewindRecordOf(row);
-  const { noticedAt, lastCommitAt } = event;
-  const others = before.losses.filter((each) => each.lastCommitAt !== lastCommitAt).slice(1 - maxLosses);
+  const { lastCommitAt } = event;
+  const same = before.losses.find((each) => each.lastCommitAt === lastCommitAt);
+  const noticedAt = Math.max(event.noticedAt, lostUntil, same?.noticedAt ?? 0);
+  const others = before.losses.filter((each) => each !== same).slice(1 - maxLosses);
   const isCertain = loss === 'certain';
   return nextRevision(row, {
     ...event,

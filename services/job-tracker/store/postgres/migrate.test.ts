@@ -39,7 +39,7 @@ const frozen: Record<string, string> = {
   '0030_key_rest.sql': 'efeef573193a1607f5ff14b857d858dcfe7d8d4d80f01c2f823e6991fc3e625b',
   '0031_periods.sql': 'feb8403758b17be3d32f3f84ec44ceeed71f3a3b74a3e1e77a122908ee93635a',
   '0032_lone_key.sql': '7059bc62a2bd2d60b74659700f729b824782083441ab1af3d5252e334b20940f',
-  '0033_signal_times.sql': '57149c349f0af3598028d7ea95f3d2ecd8a877574be1f5dcf3947c4bb65cd574',
+  '0033_signal_times.sql': '4935b9e8448b1ee25ed86237a73be1437892788e53de630993233c47d8786d59',
 };
 
 describe('the migrations of PostgreSQL', () => {

@@ -16,7 +16,7 @@ export async function take(
 ): Promise<HeldEpoch[]> {
   const values = [numbersText(partitions), owner.nodeId, owner.incarnation, owner.pid, now, ...mark];
   const { rows } = await query<{ part: number; epoch: number }>(
-    'SELECT part, epoch FROM lts.take_at($1, $2, $3, $4, CASE WHEN lts.mark_write($6, $7, $8, false) THEN $5::bigint END)',
+    'SELECT part, epoch FROM lts.take_at($1, $2, $3, $4, CASE WHEN lts.mark_write($6, $7, $8) THEN $5::bigint END)',
     values,
   );
   const epochs = new Map(rows.map(({ part, epoch }) => [part, epoch]));

@@ -163,8 +163,11 @@ class PostgresStore implements QueueStore {
   readonly users: UserStore = new PostgresUsers(this.#background);
   readonly catalog = new PostgresCatalog(this.#read, this.#background);
   readonly continuity: Continuity = {
-    probe: (isLast) => this.#run('commit', (query) => this.#marks.probe(query, isLast)),
-    accept: (record, epoch) => this.#run('alone', (query) => this.#marks.accept(query, record, epoch)),
+    probe: () => this.#run('commit', (query) => this.#marks.probe(query)),
+    accept: async (record, epoch) => {
+      await this.#lanes.checkPrimary();
+      return this.#run('alone', (query) => this.#marks.accept(query, record, epoch));
+    },
     lastSentAt: () => this.#lanes.commits.lastSentAt,
   };
 

@@ -6,7 +6,7 @@ import type { RunStatement } from './connections/ordered-calls.js';
 type ProbeRow = Omit<Discontinuity, 'ownWrite'> & { hasMark: boolean };
 
 const probeText = `SELECT has_moved AS "hasMoved", has_mark AS "hasMark", was_safe AS "wasSafe", last_commit_at AS "lastCommitAt",
-  is_restored AS "isRestored" FROM lts.probe($1, $2, $3, $4, $5)`;
+  is_restored AS "isRestored" FROM lts.probe($1, $2, $3, $4)`;
 
 /** The first arguments of lts.mark_write. */
 export type Mark = [writer: string, confirmed: number, next: number];
@@ -27,10 +27,10 @@ export class WriteMarks {
     this.#confirmed = Math.max(this.#confirmed, number);
   }
 
-  async probe(query: RunStatement, isLast: boolean): Promise<Discontinuity | undefined> {
+  async probe(query: RunStatement): Promise<Discontinuity | undefined> {
     const mark = this.next();
     const [, confirmed] = mark;
-    const [refusal] = (await query<ProbeRow>(probeText, [...mark, isLast, this.#oldest])).rows;
+    const [refusal] = (await query<ProbeRow>(probeText, [...mark, this.#oldest])).rows;
     if (refusal === undefined) {
       this.confirm(mark);
       this.#oldest = confirmed;

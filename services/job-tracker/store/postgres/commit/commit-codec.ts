@@ -15,7 +15,7 @@ import { runStateColumns } from '../../common/run-state-columns.js';
 
 /** The call of `lts.commit`. functions/commit/commit.sql describes its arguments. The last one marks the write first. */
 export const commitText = `SELECT * FROM lts.commit(${Array.from({ length: 18 }, (_, i) => `$${i + 1}`).join(', ')},
-  CASE WHEN lts.mark_write($20, $21, $22, false) THEN $19::boolean END)`;
+  CASE WHEN lts.mark_write($20, $21, $22) THEN $19::boolean END)`;
 
 /** Maximum transitions of a commit. It has 8,192 numbers for owed results, two for each transition. */
 export const maxTransitions = 4_095;

@@ -3,7 +3,7 @@ import pg from 'pg';
 import { messageOf } from '../../../../../shared/errors/lts-error.js';
 import type { Clock } from '../../../../../shared/time/clock.js';
 import { driverAddress, invalidAddress, type PostgresAddress, type PostgresHost, readAddress } from './address.js';
-import { choosePrimary, type Writable } from './choose-primary.js';
+import { choosePrimary, isFormer, noteTimeline, type Timeline } from './choose-primary.js';
 import { withPassword } from './password-file.js';
 import { PgFailure } from '../pg-errors.js';
 
@@ -47,6 +47,8 @@ types.setTypeParser(1016, (text: string) => text.slice(1, -1).split(',').filter(
 
 /** An established connection, which may be lost later. */
 export class Connection {
+  /** The server's timeline when the connection was made. */
+  timeline: Timeline | undefined;
   readonly #client: pg.Client;
   readonly #socket = new Socket();
   readonly #clock: Clock;
@@ -71,16 +73,12 @@ export class Connection {
    */
   static async make(options: ConnectionOptions, clock: Clock, check?: Check): Promise<Connection> {
     const { hosts } = readAddress(options.url);
-    const [only] = hosts;
-    if (only !== undefined && hosts.length === 1) return Connection.#connect(options, only, clock, check);
-    const connect = async (host: PostgresHost): Promise<Writable<Connection>> => {
-      let timeline: number | undefined;
-      const connection = await Connection.#connect(options, host, clock, async (made) => {
-        await (check ?? requireWritable)(made);
-        timeline = await timelineOf(made);
+    const connect = (host: PostgresHost): Promise<Connection> =>
+      Connection.#connect(options, host, clock, async (made) => {
+        await (check ?? (hosts.length > 1 ? requireWritable : undefined))?.(made);
+        made.timeline = await timelineOf(made, made.#server);
+        if (made.timeline !== undefined) noteTimeline(made.timeline);
       });
-      return { connection, timeline };
-    };
     return choosePrimary(serverName(options.url), hosts.map(connect), clock);
   }
 
@@ -119,6 +117,7 @@ export class Connection {
 
   /** Sends one statement, or several without values, without waiting for earlier answers. */
   query<R extends pg.QueryResultRow>(text: string, values: readonly unknown[] | undefined): Promise<pg.QueryResult<R>> {
+    if (isFormer(this.timeline)) this.destroy(new Error('another server has been promoted'));
     if (this.#isLost) return Promise.reject(this.#why ?? new Error('the connection was lost'));
     return this.#unlessLost(this.#client.query<R>(text, values as unknown[] | undefined));
   }
@@ -190,18 +189,17 @@ export async function requireWritable(connection: Connection): Promise<void> {
   throw Object.assign(new Error(why), { code: '25006', severity: 'ERROR' });
 }
 
-/** Returns the number that grows with each promotion. Undefined if the server does not show its log, as hosted ones may. */
-async function timelineOf(connection: Connection): Promise<number | undefined> {
-  try {
-    const { rows } = await connection.query<{ file: string }>(
-      'SELECT pg_walfile_name(pg_current_wal_lsn()) AS file',
-      undefined,
+/** Undefined if the server does not show its log, as standbys and some hosted servers. */
+async function timelineOf(connection: Connection, server: string): Promise<Timeline | undefined> {
+  const read = (value: string): Promise<string | undefined> =>
+    connection.query<{ value: string }>(`SELECT ${value}::text AS value`, undefined).then(
+      ({ rows }) => rows[0]?.value,
+      (error: Error) => (connection.isLost ? Promise.reject(error) : undefined),
     );
-    return rows[0] && Number.parseInt(rows[0].file.slice(0, 8), 16);
-  } catch (error) {
-    if (connection.isLost) throw error;
-    return undefined;
-  }
+  const file = await read('pg_walfile_name(pg_current_wal_lsn())');
+  if (file === undefined) return undefined;
+  const installation = await read('(pg_control_system()).system_identifier');
+  return { family: `${server} ${installation}`, number: Number.parseInt(file.slice(0, 8), 16) };
 }
 
 function makeClient(

@@ -104,6 +104,7 @@ export class ServerHealth {
     }
     this.#warnings = warnings;
     this.#warnedAt = this.#clock.monotonic();
+    if (this.#lanes.mayMissPromotion) void this.#lanes.checkPrimary().catch(() => undefined);
   }
 
   #clockWarning(): StoreWarning[] {

@@ -1,5 +1,8 @@
 import type pg from 'pg';
 import type { Clock } from '../../../../../shared/time/clock.js';
+import { readAddress } from './address.js';
+import { OnlyFormerPrimary } from './choose-primary.js';
+import { Connection, requireWritable } from './connection.js';
 import { Lane, type LaneOptions } from './lane.js';
 import type { PgFailure } from '../pg-errors.js';
 
@@ -32,8 +35,10 @@ export class Lanes {
   readonly commits: Lane;
   readonly background: Lane;
   readonly #reads: Lane[];
+  readonly #options: LanesOptions;
 
   constructor(options: LanesOptions) {
+    this.#options = options;
     const lane = (what: string, isPatient: boolean, maxMs = Infinity): Lane => {
       const answerTimeoutMs = Math.min(options.answerTimeoutMs, maxMs);
       return new Lane({
@@ -67,6 +72,26 @@ export class Lanes {
   ): Promise<pg.QueryResult<R>> {
     const min = this.#reads.reduce((a, b) => (b.depth < a.depth ? b : a));
     return min.query<R>(text, values, timeoutMs);
+  }
+
+  /** Whether another server can become the primary while the connections stay open. */
+  get mayMissPromotion(): boolean {
+    return this.#options.pooled || readAddress(this.#options.url).hosts.length > 1;
+  }
+
+  /**
+   * Connects once more, so that the process learns of a promotion and leaves the former primary. Rejects only if it
+   * reaches none but that.
+   */
+  async checkPrimary(): Promise<void> {
+    const options = { ...this.#options, what: 'check', statementTimeoutMs: 0 };
+    try {
+      await (await Connection.make(options, options.clock, requireWritable)).close();
+    } catch (error) {
+      if (!(error instanceof OnlyFormerPrimary)) return;
+      this.#renew();
+      throw error;
+    }
   }
 
   async close(): Promise<void> {

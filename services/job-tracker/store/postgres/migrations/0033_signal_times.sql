@@ -1,5 +1,7 @@
 -- Additive. The arrival time of each signal.
 ALTER TABLE lts.live ADD COLUMN signal_times jsonb;
 
--- It gets a further argument. No release calls this form.
+-- Their arguments change. No release calls these forms.
 DROP FUNCTION IF EXISTS lts.instances_of(uuid[]);
+DROP FUNCTION IF EXISTS lts.mark_write(uuid, bigint, bigint, boolean);
+DROP FUNCTION IF EXISTS lts.probe(uuid, bigint, bigint, boolean, bigint);

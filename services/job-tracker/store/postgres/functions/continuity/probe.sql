@@ -1,10 +1,10 @@
 -- Marks a write and deletes the process's marks from p_oldest up to its confirmed one. Returns a row only if the write is
 -- refused.
-CREATE OR REPLACE FUNCTION lts.probe(p_writer uuid, p_confirmed bigint, p_next bigint, p_is_last boolean, p_oldest bigint)
+CREATE OR REPLACE FUNCTION lts.probe(p_writer uuid, p_confirmed bigint, p_next bigint, p_oldest bigint)
 RETURNS TABLE (has_moved boolean, has_mark boolean, was_safe boolean, last_commit_at bigint, is_restored boolean) LANGUAGE plpgsql
 SET enable_seqscan = off SET jit = off SET max_parallel_workers_per_gather = 0 AS $$
 BEGIN
-  PERFORM lts.mark_write(p_writer, p_confirmed, p_next, p_is_last);
+  PERFORM lts.mark_write(p_writer, p_confirmed, p_next);
   DELETE FROM lts.write_mark WHERE ctid = ANY (ARRAY(
     SELECT ctid FROM lts.write_mark WHERE writer = p_writer AND number >= p_oldest AND number < p_confirmed FOR UPDATE SKIP LOCKED));
   IF p_confirmed = 0 THEN

@@ -1,0 +1,11 @@
+import { expect, it } from 'vitest';
+import { afterRewind, rewindRecordOf } from './rewinds.js';
+
+it('the lost time reaches to the last tracker that has left the former server', () => {
+  const event = { noticedAt: 200, lastCommitAt: 100, epoch: 1_000, loss: 'certain' } as const;
+  const late = afterRewind(afterRewind(undefined, event), { ...event, lostUntil: 900 });
+  expect(rewindRecordOf(afterRewind(late, event))).toMatchObject({
+    noticedAt: 200,
+    losses: [{ lastCommitAt: 100, noticedAt: 900 }],
+  });
+});
