@@ -84,15 +84,14 @@ it.each<[string, (call: Call) => Promise<unknown>]>([
   expect(await after('30d')).toMatch(/^FAILED .*before the end of notice/);
 });
 
-it.each<[string, string, string[], AroundHook]>([
-  ['is a transaction', 'FAILED', [], (_, next) => setImmediate().then(next).finally(setImmediate)],
-  ['only loads', 'SUCCEEDED', ['book'], (_, next) => setImmediate().then(next)],
-  ['only reports', 'SUCCEEDED', ['book'], (_, next) => next().finally(setImmediate)],
-])('in a hook that %s, a durable run ends %s', async (_name, state, expected, hook) => {
-  const { lts, effects, submit, stateOf } = await scene((done) =>
-    withHooks({ saga: durable(({ step }) => step('book', () => done.push('book'))) }, { around: [hook] }),
-  );
-  const run = await submit(job);
-  await lts.advance('1m');
-  expect([await stateOf(run), effects]).toEqual([state, expected]);
+it.each([
+  [false, 'FAILED', []],
+  [true, 'SUCCEEDED', ['book']],
+])('in hooks with allowDurable %s, a durable run ends %s', async (allowDurable, state, expected) => {
+  const { effects, submit, stateOf } = await scene((done) => {
+    const claim: AroundHook = ({ attempt }, next) => setImmediate().then(attempt === 1 ? next : () => 'claimed');
+    const book = durable(({ step }) => step('book', () => done.push('book')));
+    return withHooks({ saga: book }, { around: [claim], allowDurable });
+  });
+  expect([await stateOf(await submit(job)), effects]).toEqual([state, expected]);
 });

@@ -104,7 +104,7 @@ export function runnersOf(ledger: Ledger, host: Host): Runners {
       return ledger.perform(job.text(), host);
     },
   };
-  return withHooks(runners, { around: [noteSignal] });
+  return withHooks(runners, { around: [noteSignal], allowDurable: true });
 }
 
 /** The lines that are done. */

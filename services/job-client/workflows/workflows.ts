@@ -1,3 +1,4 @@
+import type { LtsError } from '../../../shared/errors/lts-error.js';
 import type { ChangeWorkflowRequest } from '../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.js';
 import type { WorkflowChange } from '../../../shared/grpc/generated/lts/v1/WorkflowChange.js';
 import { flag, requestTime, text } from '../../../shared/job/field-checks.js';
@@ -44,7 +45,10 @@ export class Workflows {
     this.#requireOpen();
     return listSteps(
       (request) => callOwner(this.#deps, 'AdminService/ListInstances', request, callTimeoutMs),
-      await readInstance(this.#deps, { ...checkJobName(run), prefer_begun: true }),
+      // Of several runs that have begun, this shows the newest.
+      await readInstance(this.#deps, { ...checkJobName(run), prefer_begun: true }).catch((error: LtsError) =>
+        error.reason === 'INVALID_ARGUMENT' ? readInstance(this.#deps, checkJobName(run)) : Promise.reject(error),
+      ),
     );
   }
 

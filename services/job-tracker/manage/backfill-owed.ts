@@ -10,9 +10,10 @@ import type { Searches } from '../status/searches.js';
 import type { InstanceState } from '../store/instance-state.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import type { WithStatus } from '../store/status-store.js';
+import { hasSavedWork, type ObstacleStore } from './retry-obstacles.js';
 
 export interface OwedDeps {
-  store: WithStatus<'listInstances' | 'findJobs' | 'findLastRuns' | 'knownSince'>;
+  store: ObstacleStore & WithStatus<'listInstances' | 'findJobs' | 'findLastRuns' | 'knownSince'>;
   searches: Searches;
   lastRuns: { retentionMs: number };
   clock: Clock;
@@ -23,8 +24,9 @@ const pageRows = 1_000;
 const repeatableStates: readonly InstanceState[] = ['FAILED', 'LOST', 'CANCELLED', 'REPLACED', 'MISSED', 'DISCARDED'];
 
 /**
- * Returns the times of a backfill that have had no run, or only runs that are known to have failed. With a ledger,
- * slots are compared instead of times. Throws INVALID_ARGUMENT if it is not known whether a time has had a run.
+ * Returns the times of a backfill that have had no run, or only runs that are known to have failed without saved
+ * work. With a ledger, slots are compared instead of times. Throws INVALID_ARGUMENT if it is not known whether a time
+ * has had a run.
  */
 export async function owedAmong(
   deps: OwedDeps,
@@ -56,8 +58,35 @@ export async function owedAmong(
       'INVALID_ARGUMENT',
       `the outcome of ${named(unknown)} is not known, because the retention has passed; choose a period without them, or run all its times with again (--again)`,
     );
-  const warning = `the runs for ${named(deleted)} are not kept any more; if one has failed, repeat its time with --again`;
-  return { owed, warnings: deleted.length > 0 ? [warning] : [] };
+  const isHalfDone = matcher(await halfDoneRuns(store, stored, owed, ledger), ledger);
+  const halfDone = owed.filter(isHalfDone);
+  const warnings: string[] = [];
+  if (deleted.length > 0)
+    warnings.push(
+      `the runs for ${named(deleted)} are not kept any more; if one has failed, repeat its time with --again`,
+    );
+  if (halfDone.length > 0)
+    warnings.push(
+      `skipped ${named(halfDone)} whose runs have done part of their work; finish them with lts job retry --only-failed, or repeat all of it with --again`,
+    );
+  return { owed: owed.filter((time) => !isHalfDone(time)), warnings };
+}
+
+/** Returns the unsuccessful runs with saved work that may be for one of these times. */
+async function halfDoneRuns(
+  store: ObstacleStore,
+  runs: readonly LastRun[],
+  owed: readonly Occurrence[],
+  ledger: Ledger | undefined,
+): Promise<LastRun[]> {
+  const times = new Set(owed.map(({ at }) => at));
+  const found: LastRun[] = [];
+  for (const run of runs) {
+    const mayBeOwed =
+      repeatableStates.includes(run.state) && (ledger?.times.isOncePerPeriod || times.has(run.scheduledAt));
+    if (mayBeOwed && run.state !== 'MISSED' && (await hasSavedWork(store, run.id))) found.push(run);
+  }
+  return found;
 }
 
 function named(times: readonly Occurrence[]): string {

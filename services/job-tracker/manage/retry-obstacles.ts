@@ -6,7 +6,7 @@ import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
 import { PartSurvey } from '../../../shared/workflow/part-survey.js';
-import { compensationIn } from '../../../shared/workflow/journal.js';
+import { compensationIn, readJournal } from '../../../shared/workflow/journal.js';
 import { withFollowers } from '../../../shared/workflow/order-steps.js';
 import { planAgain } from '../../../shared/workflow/plan-again.js';
 import { proxiedStep, taskOfStep, unknownEnd } from '../../../shared/workflow/step-elsewhere.js';
@@ -51,6 +51,8 @@ export function undoingText({ name }: Step, runId: string): string {
 export interface RetriedSteps {
   /** The runs of the steps that would go on, by name. */
   resumed: Map<string, string>;
+  /** Names of the steps whose success stays, or that of their inner steps. */
+  kept: Set<string>;
   /** A text if a step may have undone earlier work. */
   undoing: string | undefined;
   /** Whether the caller has said which work no longer counts: a step before the handlers is named, or nothing is kept. */
@@ -75,6 +77,11 @@ export async function stepsOf(store: ObstacleStore, row: InstanceRow, rerun: Rer
   );
   return {
     resumed: new Map(resumed.map(([name, { id }]) => [name, id])),
+    kept: new Set(
+      steps.flatMap(({ name = '', job: own }) =>
+        plan.get(name) === 'KEEP' || (own?.workflow && plan.get(name) === 'RESUME') ? name : [],
+      ),
+    ),
     undoing: undoing && undoingText(undoing, row.id),
     redoesWork:
       (rerun?.from_steps ?? []).some((name) => begun.get(name)?.end === 'SUCCEEDED' && !aftermath.has(name)) ||
@@ -83,7 +90,7 @@ export async function stepsOf(store: ObstacleStore, row: InstanceRow, rerun: Rer
 }
 
 /** Returns why the failed run of a step cannot go on where it was, at any depth. Undefined if it can. */
-export async function obstacleOf(store: ObstacleStore, id: string): Promise<string | undefined> {
+export async function obstacleOf(store: ObstacleStore, id: string, isEdited = false): Promise<string | undefined> {
   const row = await store.status.findInstance({ id });
   if (row === undefined) return undefined;
   if (row.message.startsWith(unknownEnd)) return row.message;
@@ -93,16 +100,16 @@ export async function obstacleOf(store: ObstacleStore, id: string): Promise<stri
     last = await store.status.findInstance({ id: retryIdOf(last) });
   }
   const job = jobOf(row);
-  const { name = '', job: elsewhere } = proxiedStep(job) ?? {};
-  if (elsewhere) {
-    const task = { nodeGroup: elsewhere.node_group ?? '', taskId: taskOfStep(row.parent ?? '', name) };
-    const there = await store.status.findInstance(task);
-    return there && obstacleOf(store, there.id);
+  if (proxiedStep(job)) {
+    const there = await runElsewhere(store, row);
+    return there && obstacleOf(store, there.id, isEdited);
   }
+  if (isEdited && readJournal(row.runState?.checkpoint)?.entries.some(({ error }) => !error))
+    return 'its durable steps have run with the data before an edit of the schedule';
   if (!job.workflow) return compensationIn(row.runState?.checkpoint) ?? lostCheckpoint(store, row);
   const { resumed, undoing } = await stepsOf(store, row, null);
   let obstacle = undoing;
-  for (const inner of resumed.values()) obstacle ??= await obstacleOf(store, inner);
+  for (const inner of resumed.values()) obstacle ??= await obstacleOf(store, inner, isEdited);
   return obstacle;
 }
 
@@ -125,6 +132,32 @@ export async function lostCheckpoint(store: ObstacleStore, row: InstanceRow): Pr
   const wasPolled = leaseMsOf((await store.status.listAttempts(row.id)).at(-1)?.incarnation ?? '') !== undefined;
   const why = wasPolled ? 'only the Node.js library takes over parts' : survey.obstacle(checkpoint);
   return why && `run ${row.id} would begin without its checkpoint, because ${why}`;
+}
+
+/** Whether a run without success has done work that only `only_failed` would keep, at any depth. */
+export async function hasSavedWork(store: ObstacleStore, id: string): Promise<boolean> {
+  const row = await store.status.findInstance({ id });
+  if (!row?.attempts) return false;
+  const job = jobOf(row);
+  if (row.state === 'SUCCEEDED') return !job.wait;
+  if (!job.workflow)
+    return (
+      Boolean(row.runState?.checkpoint) ||
+      (await hasParts(store, row, ['SUCCEEDED'])) ||
+      hasFailedCheckpoint(store, row)
+    );
+  const there = await runElsewhere(store, row);
+  if (there) return hasSavedWork(store, there.id);
+  for await (const parts of partPages(store, row))
+    for (const part of parts) if (await hasSavedWork(store, part.id)) return true;
+  return false;
+}
+
+/** Returns the run in another group for which a step stands. */
+async function runElsewhere(store: ObstacleStore, proxy: InstanceRow): Promise<InstanceRow | undefined> {
+  const { name = '', job } = proxiedStep(jobOf(proxy)) ?? {};
+  if (!job) return undefined;
+  return store.status.findInstance({ nodeGroup: job.node_group ?? '', taskId: taskOfStep(proxy.parent ?? '', name) });
 }
 
 /** Whether a failed part may have a checkpoint. This spares most runs the reading of all their parts. */

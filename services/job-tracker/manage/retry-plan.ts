@@ -2,13 +2,12 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import type { RetryJobsRequest__Output } from '../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
-import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { readJournal } from '../../../shared/workflow/journal.js';
-import { withFollowers } from '../../../shared/workflow/order-steps.js';
 import { enclosingRunOf } from '../status/enclosing-run.js';
 import { storedSteps } from '../status/stored-steps.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { durableRerunOf } from './durable-rerun.js';
+import { editedSteps, refuseNewSteps, staleApproval } from './edited-steps.js';
 import { choosesSteps, rerunOf } from './rerun-of.js';
 import {
   handlerOf,
@@ -51,7 +50,6 @@ export async function planRetry(store: Store, row: InstanceRow, request: RetryJo
   const isChosen = choosesSteps(request);
   const decided = job.workflow ? (await storedSteps(store, row, job.rerun)).rerun : {};
   const rerun = journal ? durableRerunOf(row, journal, request) : rerunOf(job, decided, request);
-  if (job.workflow && row.scheduledAt > 0 && !isChosen) await refuseNewSteps(store, row);
   const {
     undoing = await handlerOf(store, row),
     obstacle,
@@ -63,43 +61,27 @@ export async function planRetry(store: Store, row: InstanceRow, request: RetryJo
   return { again: { repeats: row.id, rerun }, warning: warnings.concat(undoing ?? []).join('; ') };
 }
 
-/** A retry has the current steps of its schedule. Refuses it if a new one comes before a step that has succeeded. */
-async function refuseNewSteps(store: Store, row: InstanceRow): Promise<void> {
-  const { workflow, rerun } = jobOf(row);
-  const current = (await store.status.findSchedule(row.nodeGroup, row.taskId))?.job;
-  const steps = (current && decodeJob(current).workflow?.steps) ?? [];
-  const known = new Set(workflow?.steps.map(({ name }) => name));
-  const affected = withFollowers(
-    steps,
-    steps.flatMap(({ name }) => (known.has(name) ? [] : name)),
-  );
-  if (affected.size === 0) return;
-  const { begun } = await storedSteps(store, row, rerun);
-  const name = [...affected].find((each) => begun.get(each)?.end === 'SUCCEEDED');
-  if (name !== undefined)
-    throw new LtsError(
-      'NOT_CHANGEABLE',
-      `step ${name} has succeeded, and would run again after a new step of the schedule; undo that edit first, or confirm with --from-step ${name}`,
-    );
-}
-
 function aloneWarning(runId: string): string {
   return `it belongs to run ${runId}, which does not get the new result; to go on with that: lts job retry ${runId} --only-failed`;
 }
 
 /** Returns why a workflow cannot go on from its failed steps. Throws NOT_CHANGEABLE if it has none. */
 async function stepsObstacle(
-  store: ObstacleStore,
+  store: Store,
   row: InstanceRow,
   rerun: Rerun | null,
   isChosen: boolean,
 ): Promise<RetriedSteps & { obstacle?: string }> {
+  const edits = await editedSteps(store, row);
+  if (!isChosen) await refuseNewSteps(store, row, edits);
   const steps = await stepsOf(store, row, rerun);
   const { resumed } = steps;
   if (!isChosen && row.state === 'SUCCEEDED' && resumed.size === 0)
     throw new LtsError('NOT_CHANGEABLE', `run ${row.id} succeeded, and has gone on from its failures; ${stepAdvice}`);
+  const stale = staleApproval(edits, steps.kept);
+  if (stale !== undefined) return { ...steps, obstacle: stale };
   for (const [name, id] of resumed) {
-    const found = await obstacleOf(store, id);
+    const found = await obstacleOf(store, id, edits.changed.includes(name));
     if (found === undefined) continue;
     const advice = `run all of that step again with --from-step ${name}, or use --succeeded-step ${name}`;
     return { ...steps, obstacle: `step ${name} cannot go on: ${found}; ${advice}` };

@@ -115,20 +115,28 @@ export async function findInstance(
   );
 }
 
-/** Like `findInstance`, but a task means the run that has begun, or else the one behind which its newest run waits. */
+/**
+ * Like `findInstance`, but a task means the run that has begun, or else the one behind which its newest run waits. Throws
+ * INVALID_ARGUMENT if several have begun.
+ */
 export async function findBegun(
   deps: Pick<FindDeps, 'store' | 'searches' | 'ownership'>,
   request: Target,
 ): Promise<InstanceRow> {
   const newest = await findInstance(deps, request);
-  const { nodeGroup, taskId, attempts, endedAt, blocked, scheduledAt } = newest;
-  if (request.instance_id !== '' || attempts > 0 || endedAt > 0 || (!blocked && scheduledAt === 0)) return newest;
+  const { nodeGroup, taskId, endedAt, blocked, scheduledAt } = newest;
+  if (request.instance_id !== '' || endedAt > 0 || (!blocked && scheduledAt === 0)) return newest;
   return deps.searches.run(async () => {
+    const begun: string[] = [];
     for await (const rows of runPages(deps.store, { nodeGroup, taskId, states: liveStates })) {
-      const begun = rows.find((row) => row.attempts > 0 || (blocked && !row.blocked));
-      if (begun !== undefined) return (await deps.store.status.findInstance({ id: begun.id })) ?? newest;
+      begun.push(...rows.filter((row) => row.attempts > 0 || (blocked && !row.blocked)).map(({ id }) => id));
+      if (begun.length > 1)
+        throw new LtsError(
+          'INVALID_ARGUMENT',
+          `several runs of task ${taskId} have begun, such as ${begun[0]} and ${begun[1]}; name one by its instance id`,
+        );
     }
-    return newest;
+    return (begun[0] && (await deps.store.status.findInstance({ id: begun[0] }))) || newest;
   });
 }
 

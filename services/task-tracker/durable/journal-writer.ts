@@ -87,7 +87,7 @@ export class JournalWriter {
   record(entry: JournalEntry): Promise<void> {
     const problem = `step ${entry.name} has run, but cannot be saved`;
     try {
-      const stored = JSON.parse(orFail(problem, () => plainJson(entry, 'its result'))) as JournalEntry;
+      const stored = JSON.parse(orFail(problem, () => plainJson(entry, 'its result', refuseBuffer))) as JournalEntry;
       return this.#save({ entries: [...this.entries.filter(({ name }) => name !== entry.name), stored] }, problem);
     } catch (error) {
       return this.#save({ unsaved: entry.name }, problem).then(() => Promise.reject(error as Error));
@@ -104,7 +104,10 @@ export class JournalWriter {
 
   #save(change: Partial<Journal>, problem: string): Promise<void> {
     const journal = { ...this.#journal, ...change };
-    if (Buffer.byteLength(JSON.stringify(journal)) > maxStateBytes - (change.entries ? reservedBytes : 0))
+    const isTooLarge = (): boolean =>
+      Buffer.byteLength(JSON.stringify(journal)) > maxStateBytes - (change.entries ? reservedBytes : 0);
+    if (isTooLarge()) journal.entries = journal.entries.map(withShortError);
+    if (isTooLarge())
       throw new DoNotRetry(
         `${problem}: the steps of a run have at most 64 KiB together; return ids in place of data, and run long loops as parts`,
       );
@@ -112,6 +115,15 @@ export class JournalWriter {
     this.#journal = journal;
     return saved;
   }
+}
+
+function refuseBuffer(kind: string): void {
+  if (kind === 'Buffer') throw new Error('its result has a Buffer; return it as base64, or where it is stored');
+}
+
+/** The runner never sees the error of a step that is tried again, and the log has all of it. */
+function withShortError(entry: JournalEntry): JournalEntry {
+  return entry.error && entry.until !== undefined ? { ...entry, error: { message: 'see the log' } } : entry;
 }
 
 /** Ends the run for good if the work throws, since each retry would repeat the step and fail again. */

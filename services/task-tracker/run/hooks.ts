@@ -1,7 +1,6 @@
 import { unknownOptions } from '../../../shared/config/unknown-options.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { withDeadline } from '../../../shared/time/deadline.js';
-import { HookIo } from '../durable/hook-io.js';
 import { originKey } from '../typed/idle-runners.js';
 import { completed } from './lazy-result.js';
 import type { EndedParts, Runner, RunnerContext, Runners, RunnerWithOptions } from './runner.js';
@@ -16,6 +15,11 @@ export type AroundHook = (context: RunnerContext, next: () => Promise<unknown>) 
 export interface Hooks {
   /** Code around each attempt, and around `before` and `after` of shards. The first one is outermost. */
   around?: readonly AroundHook[] | undefined;
+  /**
+   * Lets durable runners run inside `around`. No hook may then hold a transaction, whose rollback would undo stored
+   * steps, or take the end of an attempt for that of its run. Default false.
+   */
+  allowDurable?: boolean | undefined;
   /** Runs before the worker takes its first job, and once in each thread of `thread: true`. Its error ends the start. */
   start?: (() => unknown) | undefined;
   /** Runs after the last attempt, for at most 10 s, if `start` has succeeded. A killed process or thread omits it. */
@@ -33,13 +37,16 @@ const lifecycleName = 'light-task-scheduler.lifecycle';
 /** Starts the hooks for one more worker, and resolves with the function that stops them after the last one. */
 type Lifecycle = () => Promise<() => Promise<void>>;
 
+/** The jobs of the attempts whose hooks do not allow a durable runner. */
+export const withoutDurable = new WeakSet<RunnerContext['job']>();
+
 /** Returns the same runners with hooks. Scripts, calls and workflows are not wrapped. Throws CONFIG_INVALID. */
 export function withHooks(runners: Runner, hooks: Hooks): Runner;
 export function withHooks(runners: Exclude<Runners, Runner>, hooks: Hooks): Exclude<Runners, Runner>;
 export function withHooks(runners: Runners, hooks: Hooks): Runners;
 export function withHooks(runners: Runners, hooks: Hooks): Runners {
   const { around = [], start, stop } = hooks;
-  const problems = unknownOptions(hooks, ['around', 'start', 'stop']);
+  const problems = unknownOptions(hooks, ['around', 'allowDurable', 'start', 'stop']);
   if (
     !Array.isArray(around) ||
     [...around, start, stop].some((each) => !['function', 'undefined'].includes(typeof each))
@@ -51,7 +58,10 @@ export function withHooks(runners: Runners, hooks: Hooks): Runners {
     around.length === 0 || typeof run !== 'function'
       ? run
       : Object.assign<typeof run, object>(
-          (context, ...more) => callThrough(around, context, () => run(context, ...more)),
+          (context, ...more) => {
+            if (hooks.allowDurable !== true) withoutDurable.add(context.job);
+            return callThrough(around, context, () => run(context, ...more));
+          },
           { [originKey]: Reflect.get(run, originKey) as unknown },
         );
   const wrapEntry = (entry: Runner | RunnerWithOptions): Runner | RunnerWithOptions => {
@@ -80,18 +90,16 @@ async function callThrough(
   if (hook === undefined) return completed(work());
   let running: Promise<unknown> | undefined;
   let isLate = false;
-  const io = new HookIo(hook);
   const next = (): Promise<unknown> => {
     if (isLate) throw new Error('a hook has called next after its own end');
     if (running !== undefined) throw new Error('a hook has called next twice, which would run the job twice');
-    running = io.next(context, () => callThrough(inner, context, work));
+    running = callThrough(inner, context, work);
     running.catch(() => undefined);
     return running;
   };
   let returned: unknown;
   try {
     returned = await hook(context, next);
-    io.returned();
   } finally {
     isLate = true;
     await running?.catch(() => undefined);
