@@ -22,7 +22,7 @@ test('throughput with --all-peers: each system with the calls in flight with whi
     '--all-peers',
     '--json',
   ]);
-  expect({ code, stderr }).toMatchObject({ code: 0 });
+  expect(code === 0 ? code : stderr).toBe(0);
   expect(inFlight(stdout)).toEqual({ 'light-task-scheduler': '8', ...peers });
   const measured = {
     jobs_per_s: positive,
@@ -58,7 +58,7 @@ test.each([
     '--peers',
     '--json',
   ]);
-  expect({ code, stderr }).toMatchObject({ code: 0 });
+  expect(code === 0 ? code : stderr).toBe(0);
   const measured = { jobs_per_s: positive, processor_us_per_job: positive, lost: 0, duplicates: 0 };
   expect(lastLine(stdout)).toMatchObject({
     ...measured,

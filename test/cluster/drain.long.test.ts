@@ -59,7 +59,10 @@ describe('nodes are drained and undrained under load', () => {
     await cluster.evenly(['a', 'c']);
     await admin.drain('c');
     await cluster.evenly(['a']);
-    await expect(admin.drain('a')).rejects.toThrow(/last tracker/);
+    // A tracker that has stood still answers UNAVAILABLE first.
+    const answer = (): Promise<string | false> =>
+      admin.drain('a').then(String, ({ message }: Error) => !message.includes('UNAVAILABLE') && message);
+    expect(await eventually(answer, { everyMs: 500 })).toMatch(/last tracker/);
     for (const name of ['b', 'c']) expect(await admin.undrain(name)).toBe(true);
     await cluster.evenly();
 

@@ -7,6 +7,9 @@ import { eventually } from '../kit/eventually.js';
 import { lts } from '../kit/lts.js';
 import { ServiceProcess } from '../kit/service-process.js';
 
+/** The sample plays two days before it serves. */
+const historyTimeoutMs = 900_000;
+
 const hourMs = 3_600_000;
 
 function newFolder(): string {
@@ -35,7 +38,10 @@ it('has two days of history after a start that was killed, and keeps them over a
 
   const hourly = ['job', 'list', '--group', 'shop', '--task-id', 'remove-old-files', '--limit', '100'];
   const first = start(folder, '--sample');
-  const runs = await json<{ instance_id: string; ended_at: number }[]>(await first.address(), ...hourly);
+  const runs = await json<{ instance_id: string; ended_at: number }[]>(
+    await first.address(historyTimeoutMs),
+    ...hourly,
+  );
   expect(runs.length).toBeGreaterThanOrEqual(48);
   expect(systemClock.now() - (runs.at(-1)?.ended_at ?? 0)).toBeGreaterThan(47 * hourMs);
   expect(await first.stop()).toBe(0);
@@ -55,7 +61,7 @@ it('has two days of history after a start that was killed, and keeps them over a
 it('runs with an access folder', async () => {
   const folder = newFolder();
   await lts(['access', 'init', '--dir', join(folder, 'access')]);
-  const target = await start(folder, '--sample', '--access', join(folder, 'access')).address();
+  const target = await start(folder, '--sample', '--access', join(folder, 'access')).address(historyTimeoutMs);
   const job = ['--task-id', 'hello', '--group', 'shop', '--type', 'echo', '--payload', 'world', '--wait'];
   const { out } = await lts(['job', 'submit', ...job, '--target', target, '--access', join(folder, 'access/admin')]);
   expect(out).toContain('SUCCEEDED');
