@@ -126,6 +126,7 @@ describe('a replica that lags is promoted', () => {
       await failOver();
       await tracker.start();
       await expectProblem(scene, from, until);
+      expect((await tracker.admin.instances()).map(({ job }) => job?.task_id)).toEqual(['kept']);
     },
   );
 

@@ -75,7 +75,7 @@ describe('another step of a rejected Promise.all', () => {
 
 it.each<[string, (call: Call) => Promise<unknown>]>([
   ['a step', (call) => call('report')],
-  ['Promise.all', (call) => Promise.all([call('report')])],
+  ['Promise.all', (call) => Promise.all([call('report'), call('mail')])],
 ])('a forgotten function that waits fails the run although %s follows', async (_name, rest) => {
   const { after } = await saga(async ({ sleep }, call) => {
     void (async () => [await sleep('notice', '1d'), await call('charge')])();
