@@ -69,7 +69,7 @@ export function scheduleService(handlers: Handlers, deps: ScheduleDeps): Record<
     ListSchedules: async (request) => {
       checkScheduleList(request);
       ownership.requireAccepting();
-      const page = await listSchedules({ store, calendars }, request, clock.now());
+      const page = await listSchedules({ store, calendars, clock }, request, clock.now());
       return { ...page, schedules: await withOwners(deps.catalog, page.schedules ?? []) };
     },
     ApplyDefinitions: (request, call) => applyDefinitions(deps, request, call),

@@ -18,7 +18,7 @@ import { causeOf, failedStates } from './failure-cause.js';
 import { toInstance } from './instance-views.js';
 import { chosenGroups } from './chosen-groups.js';
 import { isPartsToken, listParts, type TokenPage } from './list-parts.js';
-import { pageSize, pageToken } from './paging.js';
+import { pageSize, pageToken, type SearchClock, searchReads } from './paging.js';
 import { stepCountsOf } from './step-counts.js';
 import { TextSearch } from './text-search.js';
 import { type JobTexts, runsWithTexts } from './titles.js';
@@ -28,23 +28,21 @@ export interface ListDeps {
   store: WithStatus<'findInstance' | 'listInstances' | 'listByIds' | 'listLive' | 'findJobs'>;
   ownership: Pick<Ownership, 'requireAccepting'>;
   groups: OwnedGroups;
+  clock: SearchClock;
 }
-
-/** Maximum pages that one call reads to skip unwanted rows, and their size. */
-const maxPages = 20;
-const maxRows = 1_000;
 
 type InstancePage = Awaited<ReturnType<StatusStore['listInstances']>>;
 
 /** Returns a page of the matching instances, newest first, and how far back the search went. */
 export async function listInstances(
-  { store, ownership, groups }: ListDeps,
+  deps: ListDeps,
   request: ListInstancesRequest__Output,
 ): Promise<ListInstancesResponse> {
+  const { store, ownership, groups } = deps;
   ownership.requireAccepting();
   const limit = pageSize(request.page_size, 50, 1_000);
   const filter = { ...instanceFilter(request), limit };
-  const found = await (request.parent === '' ? search(store, request, filter) : partsOf(store, request, filter));
+  const found = await (request.parent === '' ? search(deps, request, filter) : partsOf(deps, request, filter));
   const rows = request.with_jobs
     ? await withJobs(found.rows, ({ id }) => store.status.findInstance({ id }))
     : await runsWithTexts(store, found.rows);
@@ -68,32 +66,32 @@ export async function listInstances(
 
 /** Searches among all instances. */
 async function search(
-  store: ListDeps['store'],
+  deps: ListDeps,
   request: ListInstancesRequest__Output,
   filter: Omit<InstanceFilter, 'before'>,
 ): Promise<TokenPage> {
   const placed = { ...filter, before: pageToken(request.page_token) };
   const wantsAll = (request.parent !== '' || request.with_parts) && request.cause + request.text === '';
   const { rows, nextBefore } = await (wantsAll
-    ? store.status.listInstances(placed)
-    : listWanted(store, placed, request));
+    ? deps.store.status.listInstances(placed)
+    : listWanted(deps, placed, request));
   return { rows, next: nextBefore === undefined ? '' : String(nextBefore), tokenOf: ({ seq }) => String(seq) };
 }
 
 async function partsOf(
-  store: ListDeps['store'],
+  deps: ListDeps,
   request: ListInstancesRequest__Output,
   filter: Omit<InstanceFilter, 'before'>,
 ): Promise<TokenPage> {
   const { parent, page_token: token } = request;
-  const nodeGroup = (await store.status.findInstance({ id: parent }))?.nodeGroup;
+  const nodeGroup = (await deps.store.status.findInstance({ id: parent }))?.nodeGroup;
   if (nodeGroup === undefined || !isChosen(nodeGroup, filter.nodeGroup))
     return { rows: [], next: '', tokenOf: () => '' };
   const found =
     request.cause + request.text === '' && !request.by_arrival && isPartsToken(token)
-      ? await listParts(store, parent, { ...filter, nodeGroup }, token)
+      ? await listParts(deps.store, parent, { ...filter, nodeGroup }, token)
       : undefined;
-  return found ?? search(store, request, { ...filter, nodeGroup });
+  return found ?? search(deps, request, { ...filter, nodeGroup });
 }
 
 /**
@@ -101,14 +99,14 @@ async function partsOf(
  * many were skipped.
  */
 async function listWanted(
-  store: ListDeps['store'],
+  { store, clock }: ListDeps,
   filter: InstanceFilter,
   request: ListInstancesRequest__Output,
 ): Promise<InstancePage> {
   const runs: InstanceRow[] = [];
   let { before } = filter;
-  for (let pages = 0; pages < maxPages; pages++) {
-    const read = await store.status.listInstances({ ...filter, before, limit: pages === 0 ? filter.limit : maxRows });
+  for (const limit of searchReads(filter.limit, clock)) {
+    const read = await store.status.listInstances({ ...filter, before, limit });
     const found = await wantedOf(store, read, request);
     runs.push(...found.rows);
     const { rows, full } = page(runs, filter.limit, ({ message }) => message);

@@ -9,6 +9,7 @@ import type { ScheduleRow } from '../store/schedule-store.js';
 import type { WithStatus } from '../store/status-store.js';
 import { chosenGroups } from './chosen-groups.js';
 import { failingSchedules } from './failing-schedules.js';
+import { type SearchClock, searchReads } from './paging.js';
 import { fromPageToken, toListedSchedule, toPageToken } from './schedule-views.js';
 import { TextSearch } from './text-search.js';
 import { type JobTexts, schedulesWithTexts } from './titles.js';
@@ -18,9 +19,6 @@ type Store = WithStatus<
   'listSchedules' | 'listNextSchedules' | 'findSchedule' | 'listInstances' | 'findInstance' | 'findJobs' | 'listByIds'
 >;
 
-/** Maximum pages that one call reads to skip unwanted rows, and their size. */
-const maxPages = 20;
-const maxRows = 1_000;
 /** Delay from which a fire is overdue. */
 const lateMs = 60_000;
 
@@ -37,7 +35,7 @@ interface Order {
 
 /** Returns a page of the matching schedules. */
 export async function listSchedules(
-  { store, calendars }: { store: Store; calendars: Pick<Calendars, 'allShown'> },
+  { store, calendars, clock }: { store: Store; calendars: Pick<Calendars, 'allShown'>; clock: SearchClock },
   request: ListSchedulesRequest__Output,
   now: number,
 ): Promise<ListSchedulesResponse> {
@@ -59,8 +57,7 @@ export async function listSchedules(
   const needsTexts = request.text !== '' || !request.with_jobs;
   const found: ScheduleRow[] = [];
   let token = request.page_token;
-  for (let pages = 0; pages < maxPages && found.length < limit; pages++) {
-    const size = pages === 0 ? limit : maxRows;
+  for (const size of searchReads(limit, clock)) {
     const rows = await order.read(token, size);
     const ofGroups = rows.filter(
       ({ nodeGroup, policy }) => chosen.has(nodeGroup) && (follower === '' || policy.followers?.includes(follower)),
@@ -72,7 +69,7 @@ export async function listSchedules(
     const isCut = read.length < ofGroups.length;
     const last = isCut ? read.at(-1) : rows[size - 1];
     token = last === undefined ? '' : order.tokenOf(last);
-    if (token === '' || isCut) break;
+    if (token === '' || isCut || found.length >= limit) break;
   }
   const first = found.slice(0, limit);
   const shown = request.with_jobs

@@ -3,6 +3,7 @@ import type { OwnedGroups } from '../../../services/job-tracker/queue/owned-grou
 import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
 import { listInstances } from '../../../services/job-tracker/status/list-instances.js';
 import { listSchedules } from '../../../services/job-tracker/status/list-schedules.js';
+import type { SearchClock } from '../../../services/job-tracker/status/paging.js';
 import { methodAt } from '../../../shared/grpc/contract.js';
 import type { ListInstancesRequest } from '../../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
 import type { ListInstancesResponse } from '../../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
@@ -18,9 +19,16 @@ function received(method: string, request: object): never {
   return definition?.requestDeserialize(definition.requestSerialize(request)) as never;
 }
 
-async function pagesOfRuns(store: QueueStore, request: ListInstancesRequest): Promise<ListInstancesResponse[]> {
+const standingClock: SearchClock = { monotonic: () => 0 };
+
+async function pagesOfRuns(
+  store: QueueStore,
+  request: ListInstancesRequest,
+  clock = standingClock,
+): Promise<ListInstancesResponse[]> {
   const parts = {
     store,
+    clock,
     ownership: { requireAccepting: () => undefined },
     groups: { executions: new Map() } as OwnedGroups,
   };
@@ -38,7 +46,7 @@ async function schedulesOf(store: QueueStore, request: ListSchedulesRequest): Pr
   let token = '';
   do {
     const page = await listSchedules(
-      { store, calendars: { allShown: (rows) => Promise.resolve([...rows]) } },
+      { store, clock: standingClock, calendars: { allShown: (rows) => Promise.resolve([...rows]) } },
       received('ScheduleService/ListSchedules', { ...request, page_token: token }),
       t0 + 100_000,
     );
@@ -107,6 +115,20 @@ export function textSearches(fixture: () => StoreFixture): void {
       Array.from({ length: 15 }, (_, i) => `t${42 - 3 * i}`),
     );
     expect(await pagesOfRuns(open.store, { text: 'needle' })).toMatchObject([{ instances: [], filtered: true }]);
+  });
+
+  it('ends a call of a slow search early, and skips no run', async () => {
+    const open = await OpenStore.of(fixture().connect());
+    const tasks = Array.from({ length: 2_500 }, (_, i) => (i % 100 === 0 ? `needle-${i}` : `hay-${i}`));
+    for (let at = 0; at < tasks.length; at += 500)
+      await open.commit(tasks.slice(at, at + 500).map((taskId) => admit({ taskId })));
+    let now = 0;
+    const pages = await pagesOfRuns(open.store, { text: 'needle' }, { monotonic: () => (now += 2_000) });
+    expect(pages).toHaveLength(2);
+    expect(pages.flatMap(({ instances = [] }) => instances.map(({ job }) => job?.task_id))).toEqual(
+      tasks.filter((task) => task.startsWith('needle')).toReversed(),
+    );
+    expect(await pagesOfRuns(open.store, { text: 'needle' })).toHaveLength(1);
   });
 
   it.each([1, 2, 100])('finds schedules by text and by their next time, in pages of %i', async (size) => {
