@@ -189,7 +189,8 @@ async function open(
     // The port is checked first, so that a refused start leaves nothing in the store.
     await endpoint.requireFree();
     if (registry.kind === 'zookeeper') await refuseSecondStore(registry, () => isStoreMissing(config, clock), clock);
-    await openStore(config, store, () => tracker.deps.ownership.open());
+    // No token can be checked without the revocations in the store.
+    await openStore(config, store, () => tracker.deps.ownership.open({ isRequired: access !== undefined }));
     if (refusal) throw refusal;
     // Opens the connections of the store now, so that no takeover waits for them.
     void Promise.allSettled([store.load([]), store.release([])]);

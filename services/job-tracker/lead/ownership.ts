@@ -82,13 +82,13 @@ export class Ownership {
   /**
    * Opens the store before any assignment, so that an unusable store stops the start. Rejects with STORE_FOREIGN,
    * STORE_NEWER, STORE_DAMAGED, STORE_UNSAFE or CONFIG_INVALID. Other failures may pass, so the store is opened again
-   * when it is needed.
+   * when it is needed, unless it is required now.
    */
-  async open(): Promise<void> {
+  async open({ isRequired = false } = {}): Promise<void> {
     try {
       this.#opened = await this.#openStore();
     } catch (error) {
-      if (permanentErrors.has(toLtsError(error).reason)) throw error;
+      if (isRequired || permanentErrors.has(toLtsError(error).reason)) throw error;
       this.#logFailure('open', error);
     }
   }

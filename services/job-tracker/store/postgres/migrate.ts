@@ -47,7 +47,7 @@ export const migrations: readonly Migration[] = readMigrations(
 );
 
 /**
- * Runs `work` in a transaction that alone may change the schema. `work` locks tables in the order of the files, commits
+ * Runs `work` in a transaction that alone may change the schema. `work` locks tables in the order of the files, reads
  * of running trackers in another one, so a deadlock can happen; `work` then runs again.
  */
 export async function alone<T>(connection: Connection, work: () => Promise<T>): Promise<T> {
@@ -122,6 +122,9 @@ export async function migrate(
   const missing = known.filter(({ version }) => present?.has(version) !== true);
   // No tracker of an older release uses a new store, so every file runs.
   const due = missing.filter(({ contracting }) => contract || !contracting || present === undefined);
+  // Commits lock their rows of this table before the queues, so they wait here and cannot deadlock with the files.
+  if (present !== undefined && due.length > 0)
+    await connection.query('LOCK lts.ownership IN EXCLUSIVE MODE', undefined);
   for (const { version, name, sql } of due) {
     await connection.query(sql, undefined);
     await connection.query('INSERT INTO lts.migration (version, name) VALUES ($1, $2)', [version, name]);

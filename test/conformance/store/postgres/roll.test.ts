@@ -84,7 +84,24 @@ it('changes to the next schema while a tracker of this release works: nothing fa
   expect((await columns('worker')).map(({ name }) => name)).not.toContain('used_at');
 });
 
-it('repeats a change of the schema after a deadlock with a commit', async () => {
+it('locks no table for a change of the schema while a commit is running', async () => {
+  const fixture = await server.fixture();
+  onTestFinished(() => fixture.destroy());
+  await fixture.connect().open();
+  const commit = new pg.Client({ connectionString: fixture.url });
+  await commit.connect();
+  onTestFinished(() => commit.end());
+  await commit.query('BEGIN; SELECT FROM lts.ownership FOR UPDATE; LOCK TABLE lts.instance IN ROW EXCLUSIVE MODE');
+  const next = fixture.connect({ migrations: nextRelease() });
+  const opened = eventually(() => next.open(), { what: 'the new release has migrated the store' });
+  await eventually(async () => (await fixture.sql('SELECT FROM pg_locks WHERE NOT granted')).length > 0, {
+    what: 'the new release waits',
+  });
+  await commit.query('LOCK TABLE lts.live IN ROW EXCLUSIVE MODE NOWAIT; COMMIT');
+  expect(await opened).toMatchObject({ cluster: 'test', partitions: 4 });
+});
+
+it('repeats a change of the schema after a deadlock with another transaction', async () => {
   const fixture = await server.fixture();
   onTestFinished(() => fixture.destroy());
   await fixture.connect().open();
