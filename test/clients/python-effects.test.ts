@@ -83,12 +83,68 @@ it.each([
   ['task', 'async def run(task): await asyncio.wait([asyncio.create_task(charge())])', 'FAILED'],
   ['handled', 'async def run(task): await asyncio.gather(charge(), return_exceptions=True)', 'SUCCEEDED'],
   ['cancelled', 'async def run(task): asyncio.create_task(charge()).cancel()', 'SUCCEEDED'],
+  ['dismissed', 'async def run(task): asyncio.gather(charge()).cancel(); await asyncio.sleep(0.1)', 'SUCCEEDED'],
   ['library', 'async def run(task): asyncio.create_task(asyncio.sleep(3600))', 'SUCCEEDED'],
 ])('work that was not awaited is no success: %s', async (group, code, state) => {
   start(group, 'threads=1', `async def charge(): await asyncio.sleep(0.01); raise KeyError()\n${code}`);
   const ended = await suite.run('t', { node_group: group, ...retry });
   expect([stateOf(ended), ended.attempt]).toEqual([state, 1]);
   if (state === 'FAILED') expect(ended.message).toContain('without awaiting charge');
+});
+
+it.each([
+  ['running', 'asyncio.create_task(charge()); await asyncio.sleep(0)'],
+  ['thread', 'asyncio.create_task(asyncio.to_thread(decline))'],
+  ['limited', 'asyncio.create_task(asyncio.wait_for(charge(), 600))'],
+  ['executor', 'asyncio.get_running_loop().run_in_executor(None, decline)'],
+  ['gathered', 'asyncio.gather(charge(), charge()); await asyncio.sleep(0)'],
+])('work that fails after its runner has returned is no success: %s', async (group, body) => {
+  const code = `
+def decline(): raise KeyError()
+async def charge(): await asyncio.to_thread(decline)
+async def run(task): ${body}`;
+  start(group, 'threads=1', code);
+  const ended = await suite.run('t', { node_group: group, ...retry });
+  expect([stateOf(ended), ended.attempt]).toEqual(['FAILED', 1]);
+  expect(ended.message).toContain('without awaiting');
+});
+
+it('a run ends after the tasks that it has left, and warns of an endless one', async () => {
+  const code = `
+async def charge(): await asyncio.to_thread(time.sleep, 0.2); worker.stop(); say('charged')
+async def beat(): await asyncio.Event().wait()
+async def run(task): task.beat = asyncio.create_task(beat()); asyncio.create_task(charge()); await asyncio.sleep(0)`;
+  const worker = start('left', 'processes=1, grace=600', code);
+  expect(stateOf(await suite.run('t', { node_group: 'left' }))).toBe('SUCCEEDED');
+  expect(await worker.result()).toMatch(/<charged>[^]*beat is still running/);
+});
+
+it.each([
+  ['together', 'await asyncio.gather(bill(task, 0), bill(task, 1))', 'SUCCEEDED'],
+  ['timed', 'await asyncio.wait_for(asyncio.gather(bill(task, 0), bill(task, 1)), 600)', 'SUCCEEDED'],
+  ['partly', 'await asyncio.gather(bill(task, 0, 2), bill(task, 1), return_exceptions=True)', 'READY'],
+])('a shutdown keeps the blocking calls of all tasks, and begins no other: %s', async (group, body, state) => {
+  const code = `
+import threading
+begun = threading.Barrier(2, worker.stop)
+def charge(task, customer):
+    if customer < 2: begun.wait(); task._link._stop.wait(); time.sleep(0.1 + customer / 10)
+    say(customer)
+async def bill(task, *customers):
+    for customer in customers: await asyncio.to_thread(charge, task, customer)
+async def run(task): ${body}`;
+  await suite.submit('t', { node_group: group });
+  const output = await start(group, 'threads=1, grace=0', code).result();
+  expect(output.match(/<\d>/g)?.toSorted()).toEqual(['<0>', '<1>']);
+  expect(stateOf(await suite.client.get({ node_group: group, task_id: 't' }))).toBe(state);
+});
+
+it('warns of a token that would leave the host without TLS', async () => {
+  const code = `
+for host in ('http://localhost', 'http://127.0.0.2', 'http://[::1]', 'https://tls.invalid', 'http://plain.invalid'):
+    Client(host, token='secret')
+Client('http://open.invalid')`;
+  expect((await program(code).result()).match(/(?<=token goes to )\S+/g)).toEqual(['plain.invalid']);
 });
 
 it('DoNotRetry holds within a TaskGroup', async () => {

@@ -7,6 +7,7 @@ import contextlib
 import inspect
 import os
 import queue
+import sys
 import threading
 from collections.abc import Awaitable
 from concurrent.futures import Executor, Future, ThreadPoolExecutor, wait as wait_for_futures
@@ -15,11 +16,13 @@ from typing import Any
 
 from ._connections import drop_broken_django_connections
 from ._link import Link, current_link
-from ._unawaited import has_unread_error, note_unawaited_tasks
+from ._unawaited import finish_started_work, has_unread_error, note_dropped_gather, note_unawaited_tasks, track_work
 
 _LOOP_THREAD = "lts-asyncio"
 # All slots share the executor, and runs that wait for parts must not use it up.
 _MAX_EXECUTOR_THREADS = 1_000
+# Turns of the loop in which the result of a blocking call reaches its runner, through gather, wait_for and the like.
+_RESULT_TURNS = 100
 # By process id, because a fork does not copy the thread of a loop.
 _event_loops: dict[int, asyncio.AbstractEventLoop] = {}
 
@@ -47,14 +50,18 @@ def resolve(value: object, link: Link) -> object:
 async def _await_into(outcome: queue.SimpleQueue[object], value: Awaitable[object], link: Link) -> None:
     """Cancels the awaitable at a stop. The outcome comes only after its clean-up."""
     loop, running = asyncio.get_running_loop(), asyncio.current_task()
-    link.runner_task = running
 
-    def cancel() -> None:
-        if link.stop_reason == "SHUTDOWN" and link.runner_call and not link.runner_call.done():
-            # The call cannot be cancelled, and the next attempt would repeat it unless the runner gets its result.
-            link.runner_call.add_done_callback(lambda _: loop.call_soon(cancel))
-        elif running and not link.saw_stop and running.cancel():
-            link.saw_stop = True
+    def cancel(turns: int = _RESULT_TURNS) -> None:
+        if link.stop_reason == "SHUTDOWN" and (calls := link.thread_calls.copy()):
+            # A call cannot be cancelled, and the next attempt would repeat it unless the runner gets its result.
+            calls.pop().add_done_callback(lambda _: loop.call_soon_threadsafe(cancel))
+        elif link.stop_reason == "SHUTDOWN" and turns:
+            loop.call_soon(cancel, turns - 1)
+        else:
+            if running and not link.saw_stop and running.cancel():
+                link.saw_stop = True
+            for held in link.held_calls:
+                held.cancel()
 
     link.on_stop = lambda: loop.call_soon_threadsafe(cancel)
     if link.stop_reason:
@@ -64,6 +71,10 @@ async def _await_into(outcome: queue.SimpleQueue[object], value: Awaitable[objec
         # Hooks, which have no attempt, may start lasting tasks.
         if link.emit and not inspect.isawaitable(result):
             note_unawaited_tasks(link)
+            link.require_awaited()
+            await finish_started_work(link)
+            if link.held_calls:
+                link.saw_stop = True
             link.require_awaited()
         outcome.put(result)
     except BaseException as error:
@@ -81,6 +92,7 @@ def _tracked_task(loop: asyncio.AbstractEventLoop, coroutine: Any, **options: An
         tasks, is_run = link.asyncio_tasks, link.emit is not None
         tasks.add(task)
         task.add_done_callback(lambda done: None if is_run and has_unread_error(done) else tasks.discard(done))
+        track_work(link, task, getattr(coroutine, "__qualname__", "a task"), sys._getframe(1))
     return task
 
 
@@ -96,18 +108,17 @@ def _tracked_call(default: Executor, executor: Executor | None, func: Any, *args
         return func(*args)
 
     link = current_link.get()
-    is_runner = link and link.runner_task is asyncio.current_task()
-    if link and is_runner and link.stop_reason == "SHUTDOWN" and not link.saw_stop and not _is_save(func):
-        link.saw_stop = True
-        raise asyncio.CancelledError()
+    if link and link.emit and link.stop_reason == "SHUTDOWN" and not link.saw_stop and not _is_save(func):
+        # It is cancelled with its runner, once the other tasks have got the results of their calls.
+        link.held_calls.append(asyncio.get_running_loop().create_future())
+        return link.held_calls[-1]
     executor = executor or default
     future = executor.submit(in_thread) if isinstance(executor, ThreadPoolExecutor) else executor.submit(func, *args)
     awaitable = asyncio.wrap_future(future)
     if link:
         link.thread_calls.add(future)
         future.add_done_callback(link.thread_calls.discard)
-        if is_runner:
-            link.runner_call = awaitable
+        track_work(link, awaitable, getattr(func, "__qualname__", "run_in_executor"), sys._getframe(1))
     return awaitable
 
 
@@ -125,6 +136,7 @@ def _event_loop() -> asyncio.AbstractEventLoop:
 def _keep_running(loop: asyncio.AbstractEventLoop) -> None:
     asyncio.set_event_loop(loop)
     loop.set_task_factory(_tracked_task)
+    loop.set_exception_handler(note_dropped_gather)
 
     def set_default_executor(executor: Executor) -> None:
         setattr(loop, "run_in_executor", partial(_tracked_call, executor))

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import contextlib
 import http.client
+import ipaddress
 import json
 import os
 import random
 import ssl
 import threading
 import time
+import warnings
 from collections.abc import Sequence
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -23,6 +25,13 @@ CALL_TIMEOUT = 30.0
 def retry_pause(failures: int) -> float:
     """Returns the seconds before the next try."""
     return min(0.05 * 2.0 ** min(failures, 6), 2.0) * random.uniform(0.5, 1)
+
+
+def _is_loopback(host: str) -> bool:
+    try:
+        return ipaddress.ip_address(host).is_loopback
+    except ValueError:
+        return host == "localhost"
 
 
 class _ConsoleResponse(http.client.HTTPResponse):
@@ -50,6 +59,9 @@ class Consoles:
         self.count = len(self._urls)
         self._token_file = None if access is None or token is not None else Path(access, "token")
         self._token = self._token_file.read_text().strip() if self._token_file else token
+        for each in self._urls:
+            if self._token and each.scheme == "http" and not _is_loopback(each.hostname or ""):
+                warnings.warn(f"the token goes to {each.hostname} without TLS; use https://", stacklevel=3)
         self._tls = None
         if any(each.scheme == "https" for each in self._urls):
             self._tls = ssl.create_default_context(cafile=ca_file)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import math
 import threading
 import time
 from concurrent.futures import Future
@@ -35,9 +36,12 @@ class Link:
         #: Unfinished work that the runner has started on the event loop, and tasks that have failed.
         self.asyncio_tasks: set[asyncio.Task[Any]] = set()
         self.thread_calls: set[Future[Any]] = set()
-        #: The latest of these calls that the runner's own task has made.
-        self.runner_call: asyncio.Future[Any] | None = None
-        self.runner_task: asyncio.Task[Any] | None = None
+        #: Tasks and blocking calls that application code has started, each with its name and its place in the code.
+        self.started_work: dict[asyncio.Future[Any], tuple[str, str]] = {}
+        #: Blocking calls that were not begun because of a shutdown.
+        self.held_calls: list[asyncio.Future[Any]] = []
+        #: Monotonic time of the job's time limit.
+        self.limit_at = math.inf
         #: Name of an async function that the runner has called without awaiting it.
         self.unawaited = ""
         self._stop = threading.Event()

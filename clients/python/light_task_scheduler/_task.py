@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import json
 import threading
+import time
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime, timezone
 from typing import Any, Dict, NamedTuple
@@ -107,6 +108,8 @@ class Task:
         self._lock = threading.Lock()
         self._saves = 0
         self._link = Link()
+        if limit := int(self.job.get("execution_timeout", 0)):
+            self._link.limit_at = time.monotonic() + limit / 1000
         self._parts = Parts(client, self._link, task)
 
     @property

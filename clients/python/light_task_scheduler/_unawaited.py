@@ -10,13 +10,22 @@ import os
 import re
 import sys
 import threading
+import time
 import warnings
-from types import CodeType
+import weakref
+from types import CodeType, FrameType
 from typing import Any
 
 from ._link import Link, current_link
+from ._logs import logger
 
 _NEVER_AWAITED = "coroutine '(.*)' was never awaited"
+# Seconds after which a task that a runner has left counts as a background task.
+_LEFT_TASK_WAIT = 5.0
+# Places in the code that have started such a task. Later runs do not wait for their tasks.
+_background_places: set[str] = set()
+_work_owners: weakref.WeakKeyDictionary[asyncio.Future[Any], tuple[weakref.ref[Link], str]]
+_work_owners = weakref.WeakKeyDictionary()
 
 
 def _is_application_code(code: CodeType | None) -> bool:
@@ -25,7 +34,7 @@ def _is_application_code(code: CodeType | None) -> bool:
     return code is not None and not (code.co_filename.startswith(standard) or "-packages" in code.co_filename)
 
 
-def has_unread_error(task: asyncio.Task[Any]) -> bool:
+def has_unread_error(task: asyncio.Future[Any]) -> bool:
     # Task.exception() would mark it as read.
     return bool(getattr(task, "_log_traceback", False))
 
@@ -37,6 +46,55 @@ def note_unawaited_tasks(link: Link) -> None:
         if _is_application_code(getattr(coroutine, "cr_code", None)) and not getattr(task, "_must_cancel", False):
             if has_unread_error(task) or inspect.getcoroutinestate(coroutine) == inspect.CORO_CREATED:
                 link.unawaited = coroutine.__qualname__
+
+
+def track_work(link: Link, work: asyncio.Future[Any], name: str, caller: FrameType | None) -> None:
+    """Notes a task or a blocking call if application code has started it, directly or through asyncio."""
+    while caller and caller.f_globals.get("__name__", "").startswith("asyncio."):
+        # A coroutine such as wait_for answers for what it starts, and the loop's callbacks belong to no runner.
+        if caller.f_code.co_flags & inspect.CO_COROUTINE or caller.f_code.co_name == "_run":
+            return
+        caller = caller.f_back
+    if link.emit and caller and _is_application_code(caller.f_code):
+        link.started_work[work] = name, f"{caller.f_code.co_filename}:{caller.f_lineno}"
+        _work_owners[work] = weakref.ref(link), name
+        work.add_done_callback(lambda _: has_unread_error(work) or link.started_work.pop(work))
+
+
+def note_dropped_gather(loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
+    """The loop's exception handler. A gather takes over the errors of its tasks, even if nobody awaits it."""
+    if not isinstance(context.get("exception"), asyncio.CancelledError):
+        for child in getattr(context.get("future"), "_children", ()):
+            if (owner := _work_owners.get(child)) and (link := owner[0]()):
+                link.unawaited = owner[1]
+    loop.default_exception_handler(context)
+
+
+async def finish_started_work(link: Link) -> None:
+    """Waits for the work that a runner has left running, and notes that which has failed unnoticed."""
+    def running() -> dict[asyncio.Future[Any], tuple[str, str]]:
+        return {work: about for work, about in link.started_work.items() if not work.done()}
+
+    now = time.monotonic()
+    until = now + min(_LEFT_TASK_WAIT, (link.limit_at - now) / 2)
+    while awaited := [work for work, (_, place) in running().items() if place not in _background_places]:
+        # An attempt outlasts its blocking calls in any case, so their outcome counts.
+        is_last = time.monotonic() >= until and not link.thread_calls
+        await asyncio.wait(awaited, timeout=0.05)
+        if is_last:
+            break
+    for name, place in running().values():
+        text = f"the runner has returned while {name} is still running ({place}); await or cancel it"
+        link.log(text, "WARN")
+        if place not in _background_places:
+            _background_places.add(place)
+            logger.warning(text)
+    if link.started_work:
+        # Lets the callbacks of a gather run.
+        await asyncio.sleep(0)
+    for work, (name, _) in link.started_work.items():
+        if has_unread_error(work):
+            link.unawaited = name
 
 
 @functools.cache
