@@ -109,6 +109,10 @@ it('the client fails over, resends safely, declares schedules and names its erro
   ]);
 });
 
+it('warns of a token that would leave the host without TLS', async () => {
+  expect((await java('PlainToken').result()).match(/(?<=token goes to )\S+/g)).toEqual(['plain.invalid:7400']);
+});
+
 it.runIf(sized(false, true))('the client awaits a job that is still in a FailStore', async () => {
   const lonely = await lonelyGateway(join(server.folder, 'lonely'));
   const program = java('StoredJob', `${lonely.grpc},${server.addresses.grpc}`);
@@ -158,6 +162,8 @@ describe('a runner in Java', () => {
   it.each([
     [{ inCents: 990 }, 'lacks in_cents'],
     [{ in_cents: 9.9 }, '9.9'],
+    [{ in_cents: 2 ** 63 }, 'is no long'],
+    [{ in_cents: '1.00000000000000001' }, 'is no long'],
     [{ in_cents: 1, per: 'WEEKS' }, '"WEEKS" is no'],
     [{ in_cents: 1, dry: 'yes' }, '"yes" is no'],
   ])('gets no made-up value for %j', async (members, cause) => {

@@ -7,6 +7,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.TlsChannelCredentials;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicReference;
@@ -48,6 +49,9 @@ public final class Access {
   ManagedChannel open(String address) {
     if (!address.matches("[^/\\s]+:\\d+"))
       throw new IllegalArgumentException("\"" + address + "\" is not the host:port of a gateway, such as 127.0.0.1:7400");
+    var isLoopback = address.matches("(?i)(localhost|127(\\.\\d+){3}|\\[::1]):\\d+");
+    if (this != NONE && credentials instanceof InsecureChannelCredentials && !isLoopback)
+      Log.write(Level.WARNING, "the token goes to " + address + " without TLS, so others can read it");
     var builder = Grpc.newChannelBuilder("dns:///" + address.replace("[", "%5B").replace("]", "%5D"), credentials);
     if (serverName != null) builder.overrideAuthority(serverName);
     return builder.maxInboundMessageSize(64 << 20).directExecutor().build();

@@ -14,12 +14,22 @@ import com.google.gson.stream.JsonWriter;
 import java.io.IOException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
+import java.math.BigDecimal;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Refuses the JSON for which Gson makes up a value: 0 for a missing number, null for an unknown constant, false for any text. */
 final class StrictTypes implements TypeAdapterFactory {
+  /** Gson would round these through a double, or let them overflow. */
+  private static final Map<Class<?>, Function<BigDecimal, Object>> WHOLE_NUMBERS = Map.of(
+      long.class, BigDecimal::longValueExact, Long.class, BigDecimal::longValueExact,
+      int.class, BigDecimal::intValueExact, Integer.class, BigDecimal::intValueExact,
+      short.class, BigDecimal::shortValueExact, Short.class, BigDecimal::shortValueExact,
+      byte.class, BigDecimal::byteValueExact, Byte.class, BigDecimal::byteValueExact);
+
   /** Returns the name of a member in JSON, and then the others by which it is read. */
   static List<String> namesOf(RecordComponent member) {
     var named = Stream.of(member.getDeclaringRecord().getDeclaredFields())
@@ -32,7 +42,7 @@ final class StrictTypes implements TypeAdapterFactory {
   public <T> TypeAdapter<T> create(Gson gson, TypeToken<T> token) {
     var type = token.getRawType();
     var isFlag = type == boolean.class || type == Boolean.class;
-    if (!isFlag && !type.isEnum() && !type.isRecord() && type != Optional.class) return null;
+    if (!isFlag && !WHOLE_NUMBERS.containsKey(type) && !type.isEnum() && !type.isRecord() && type != Optional.class) return null;
     var content = token.getType() instanceof ParameterizedType generic ? generic.getActualTypeArguments()[0] : Object.class;
     TypeAdapter<?> usual = type == Optional.class ? gson.getAdapter(TypeToken.get(content)) : gson.getDelegateAdapter(this, token);
     return new TypeAdapter<>() {
@@ -42,6 +52,7 @@ final class StrictTypes implements TypeAdapterFactory {
         if (type == Optional.class) return (T) Optional.ofNullable(usual.read(in));
         var json = gson.getAdapter(JsonElement.class).read(in);
         if (json.isJsonNull()) return null;
+        if (WHOLE_NUMBERS.containsKey(type)) return (T) wholeNumber(json, type);
         if (type.isRecord() && json.isJsonObject()) complete(json.getAsJsonObject(), type);
         // From a tree, Gson would read 9.9 as the whole number 9.
         var value = usual.fromJson(json.toString());
@@ -55,6 +66,14 @@ final class StrictTypes implements TypeAdapterFactory {
         out.jsonValue(Json.write(value, "value"));
       }
     };
+  }
+
+  private static Object wholeNumber(JsonElement json, Class<?> type) {
+    try {
+      return WHOLE_NUMBERS.get(type).apply(new BigDecimal(json.getAsJsonPrimitive().getAsString().strip()));
+    } catch (ArithmeticException | NumberFormatException | IllegalStateException error) {
+      throw new JsonParseException(json + " is no " + type.getSimpleName(), error);
+    }
   }
 
   /** Makes a missing Optional empty, and throws for a missing primitive. */
