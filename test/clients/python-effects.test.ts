@@ -119,6 +119,15 @@ async def run(task): task.beat = asyncio.create_task(beat()); asyncio.create_tas
   expect(await worker.result()).toMatch(/<charged>[^]*beat is still running/);
 });
 
+it('a run ends although a task that it has left always has a blocking call', async () => {
+  const code = `
+async def poll(task):
+    while not task.stopped: await asyncio.to_thread(time.sleep, 0.3)
+async def run(task): task.polls = [asyncio.create_task(poll(task))]; await asyncio.sleep(0.15); task.polls += [asyncio.create_task(poll(task))]; await asyncio.sleep(0)`;
+  start('polling', 'threads=1', code);
+  expect(stateOf(await suite.run('t', { node_group: 'polling' }))).toBe('SUCCEEDED');
+});
+
 it.each([
   ['together', 'await asyncio.gather(bill(task, 0), bill(task, 1))', 'SUCCEEDED'],
   ['timed', 'await asyncio.wait_for(asyncio.gather(bill(task, 0), bill(task, 1)), 600)', 'SUCCEEDED'],

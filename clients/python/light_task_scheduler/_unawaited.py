@@ -75,11 +75,14 @@ async def finish_started_work(link: Link) -> None:
     def running() -> dict[asyncio.Future[Any], tuple[str, str]]:
         return {work: about for work, about in link.started_work.items() if not work.done()}
 
-    now = time.monotonic()
+    now, calls = time.monotonic(), link.thread_calls.copy()
     until = now + min(_LEFT_TASK_WAIT, (link.limit_at - now) / 2)
     while awaited := [work for work, (_, place) in running().items() if place not in _background_places]:
-        # An attempt outlasts its blocking calls in any case, so their outcome counts.
-        is_last = time.monotonic() >= until and not link.thread_calls
+        is_over = time.monotonic() >= until
+        if not is_over:
+            calls = link.thread_calls.copy()
+        # An attempt outlasts its blocking calls in any case, so the outcome of those that began in time counts.
+        is_last = is_over and all(call.done() for call in calls)
         await asyncio.wait(awaited, timeout=0.05)
         if is_last:
             break
