@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
+import { npmEnv } from '../deploy/outside-project.js';
 
 interface Ended {
   code: number | null;
@@ -12,6 +13,8 @@ interface Ended {
 export function bench(args: string[]): Promise<Ended> {
   const child = spawn(process.execPath, [fileURLToPath(new URL('./main.js', import.meta.url)), ...args], {
     stdio: ['ignore', 'pipe', 'pipe'],
+    // It installs two of the peers.
+    env: npmEnv,
   });
   const output = { stdout: '', stderr: '' };
   child.stdout.on('data', (chunk: Buffer) => (output.stdout += chunk.toString()));
