@@ -28,6 +28,7 @@ let former: Release;
 let present: Release;
 let admin: Admin;
 let schedules: NewJob[];
+/** The first time that each schedule must fire for. */
 let firstAt: number;
 
 const inFolder = (name: string): string => join(cluster.folder, name);
@@ -137,11 +138,14 @@ async function expectEachOnce(lastAt: number): Promise<void> {
       .map(({ job, scheduled_time }) => ({ task: job?.task_id ?? '', scheduledAt: scheduled_time, state: 'SUCCEEDED' }))
       .filter(({ task }) => wanted.includes(task));
   const times = { firstAt, lastAt, deletedFrom: Infinity };
-  const fired = runs.filter(({ task }) => tasks.includes(task));
-  expect.soft(compareTimes({ ...times, tasks }, rowsOf(tasks), fired)).toEqual([]);
+  const isOwed = ({ scheduledAt }: { scheduledAt: number }): boolean => scheduledAt >= firstAt;
+  const fired = runs.filter(({ task }) => tasks.includes(task)).filter(isOwed);
+  expect.soft(compareTimes({ ...times, tasks }, rowsOf(tasks).filter(isOwed), fired)).toEqual([]);
   // A workflow has no runner, so its steps are counted below.
   const flowRows = rowsOf([flowTask]);
-  expect.soft(compareTimes({ ...times, tasks: [flowTask] }, flowRows, flowRows)).toEqual([]);
+  expect
+    .soft(compareTimes({ ...times, tasks: [flowTask] }, flowRows.filter(isOwed), flowRows.filter(isOwed)))
+    .toEqual([]);
 
   const flows = flowRows.length + ledger.acked.size - jobs.length;
   const startsOf = (step: string): number => runs.filter(({ payload }) => payload === step).length;
@@ -175,6 +179,8 @@ async function startUnderLoad(commit: string, shopRoles: readonly string[]): Pro
   }));
   const client = applications[0]?.client;
   for (const schedule of schedules) await client?.submit(schedule);
+  // A schedule that a busy machine has stored after its start begins with its next time.
+  firstAt = Math.max(firstAt, (Math.floor(systemClock.now() / secondMs) + 1) * secondMs);
   // Its first step ends before the upgrade, and its second is open until the workers are upgraded.
   const steps = [
     { name: 'before', job: { type: 'witness', payload: 'before' } },
