@@ -59,3 +59,14 @@ describe('a file of the server that cannot grow', () => {
     expect(failed('42501', 'aclcheck_error')).toMatchObject({ reason: 'CONFIG_INVALID', kind: 'denied' });
   });
 });
+
+it.each([
+  ['ERROR', '53100', true],
+  ['PANIC', '53100', false],
+  ['PANIK', '53100', false],
+  ['ПАНИКА', '58030', false],
+  ['FEHLER', '23505', true],
+])('after %s %s, a sent statement is certainly rolled back: %s', (severity, code, rolledBack) => {
+  const error = Object.assign(new Error('failed'), { code, severity });
+  expect(failureOf('host:5432/lts', error, true)).toMatchObject({ rolledBack });
+});

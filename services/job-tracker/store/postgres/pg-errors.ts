@@ -114,6 +114,9 @@ function hintOfAddress(error: unknown): string | undefined {
     : undefined;
 }
 
+/** SQLSTATEs of a failed write of the server's log. The driver gives the severity only in the server's language. */
+const panicStates = /^(53|58|XX|42501|42809)/;
+
 /**
  * Classifies an error. An ERROR ends the statement and undoes it. After a FATAL error or a lost connection the outcome
  * of a call that was sent is unknown, since it may have been committed before.
@@ -131,7 +134,8 @@ export function failureOf(server: string, error: unknown, sent: boolean): PgFail
   const isState = /^[0-9A-Z]{5}$/.test(code) && severity !== '';
   const sqlState = isState ? code : '';
   const row = isState ? table.find(({ codes }) => codes.test(sqlState)) : undefined;
-  const ends = !isState || severity === 'FATAL' || severity === 'PANIC' || /^(08|57P)/.test(sqlState);
+  const mayBePanic = severity !== 'ERROR' && panicStates.test(sqlState);
+  const ends = !isState || severity === 'FATAL' || severity === 'PANIC' || mayBePanic || /^(08|57P)/.test(sqlState);
   const kind = row?.kind ?? (isState ? 'other' : 'away');
   const hint =
     row?.hint ??
