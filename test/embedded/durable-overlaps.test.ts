@@ -5,8 +5,10 @@ import {
   durable,
   type DurableContext,
   Outcome,
+  type Runner,
   withHooks,
 } from '../../services/task-tracker/index.js';
+import { jobType } from '../../services/task-tracker/job-type.js';
 import { type Call, job, saga, task } from './saga.js';
 import { scene } from './scene.js';
 
@@ -94,4 +96,60 @@ it.each([
     return withHooks({ saga: book }, { around: [claim], allowDurable });
   });
   expect([await stateOf(await submit(job)), effects]).toEqual([state, expected]);
+});
+
+describe('a wrapper that awaits I/O before a durable runner', () => {
+  /** Its validation does I/O, which is not that of a wrapper. */
+  const validate = (value: unknown): Promise<{ value: unknown }> => setImmediate({ value });
+  const typed = jobType({ type: 'saga', node_group: 'g', payload: { '~standard': { validate } } });
+  const bookOf = (done: string[], isTyped: boolean): Runner => {
+    const body = async ({ step, sleep }: DurableContext): Promise<void> => {
+      await step('book', () => done.push('book'));
+      await step('mail', () => (done.includes('mail is up') ? 'sent' : Outcome.failed('mail is down')));
+      await sleep('rest', '1m');
+    };
+    if (!isTyped) return durable(body);
+    return typed.runner(durable((_payload: unknown, context: DurableContext) => body(context)))['saga'] as Runner;
+  };
+
+  it.each([false, true])('cannot roll back stored steps (typed: %s)', async (isTyped) => {
+    const { lts, effects, submit } = await scene((done) => ({
+      saga: async (context) => {
+        await setImmediate('BEGIN');
+        const committed = done.length;
+        try {
+          return await bookOf(done, isTyped)(context);
+        } catch (error) {
+          done.length = committed;
+          throw error;
+        }
+      },
+    }));
+    const run = await submit({ ...job, payload: '{}' });
+    effects.push('mail is up');
+    await lts.client.retry({ ...run, only_failed: true });
+    await lts.advance('1h');
+    const { state, message } = await lts.client.get(task);
+    expect([state, effects]).toEqual(['INSTANCE_STATE_FAILED', ['mail is up']]);
+    expect(message).toContain('allowDurable');
+  });
+
+  it.each([false, true])('runs with allowDurable (typed: %s)', async (isTyped) => {
+    const { lts, effects, submit, stateOf } = await scene((done) => {
+      const connected: Runner = (context) => setImmediate().then(() => bookOf(done, isTyped)(context));
+      return withHooks({ saga: connected }, { allowDurable: true });
+    });
+    effects.push('mail is up');
+    const run = await submit({ ...job, payload: '{}' });
+    await lts.advance('1h');
+    expect([await stateOf(run), effects]).toEqual(['SUCCEEDED', ['mail is up', 'book']]);
+  });
+
+  it('is not seen in the validation of a payload', async () => {
+    const { lts, effects, submit, stateOf } = await scene((done) => ({ saga: bookOf(done, true) }));
+    effects.push('mail is up');
+    const run = await submit({ ...job, payload: '{}' });
+    await lts.advance('1h');
+    expect([await stateOf(run), effects]).toEqual(['SUCCEEDED', ['mail is up', 'book']]);
+  });
 });

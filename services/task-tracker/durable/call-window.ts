@@ -8,6 +8,8 @@ const maxTicks = 32;
  * of the runner, such as the start of a transaction, whose rollback would undo steps that are stored as done.
  */
 export class CallWindow {
+  /** How often it has gone from closed to open. */
+  openings = 0;
   #ticksLeft = 0;
 
   get isOpen(): boolean {
@@ -15,7 +17,10 @@ export class CallWindow {
   }
 
   open(): void {
-    if (!this.isOpen) void this.#close();
+    if (!this.isOpen) {
+      this.openings++;
+      void this.#close();
+    }
     this.#ticksLeft = maxTicks;
   }
 

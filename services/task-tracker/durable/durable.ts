@@ -4,7 +4,6 @@ import { maxSignals, signalNameCheck } from '../../../shared/job/run-state.js';
 import { delayMsOf } from '../../../shared/job/library/shorthands.js';
 import { type Clock, systemClock } from '../../../shared/time/clock.js';
 import { durableNameCheck } from '../../../shared/workflow/workflow-fields.js';
-import { withoutDurable } from '../run/hooks.js';
 import type { JobContext } from '../run/job-context.js';
 import { completed } from '../run/lazy-result.js';
 import { DoNotRetry, type Outcome } from '../run/outcome.js';
@@ -12,6 +11,7 @@ import type { RunnerContext } from '../run/runner.js';
 import { DurableAttempt, type Order } from './durable-attempt.js';
 import { durableParts } from './durable-parts.js';
 import type { DurableContext, StepContext, StepOptions } from './types.js';
+import { checkWrappers } from './wrapper-check.js';
 
 const optionsCheck = message({
   retries: whole(0, 1_000, ''),
@@ -42,10 +42,7 @@ export function durable<Result, Leading extends unknown[] = []>(
       first.fail(error);
       throw error;
     }
-    if (withoutDurable.has(context.job))
-      throw new DoNotRetry(
-        'a durable runner inside around hooks needs allowDurable: true in withHooks. Set it only if no hook holds a transaction, whose rollback would undo stored steps, or marks the job as done after one attempt',
-      );
+    checkWrappers(context.job);
     const attempt = new DurableAttempt(context, context.clock ?? systemClock);
     attempts.set(context.signal, attempt);
     const given = args.with(at, contextOf(context, attempt)) as [...Leading, DurableContext];

@@ -1,6 +1,7 @@
 import { unknownOptions } from '../../../shared/config/unknown-options.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { withDeadline } from '../../../shared/time/deadline.js';
+import { noteHooks } from '../durable/wrapper-check.js';
 import { originKey } from '../typed/idle-runners.js';
 import { completed } from './lazy-result.js';
 import type { EndedParts, Runner, RunnerContext, Runners, RunnerWithOptions } from './runner.js';
@@ -16,8 +17,8 @@ export interface Hooks {
   /** Code around each attempt, and around `before` and `after` of shards. The first one is outermost. */
   around?: readonly AroundHook[] | undefined;
   /**
-   * Lets durable runners run inside `around`. No hook may then hold a transaction, whose rollback would undo stored
-   * steps, or take the end of an attempt for that of its run. Default false.
+   * Lets durable runners run inside `around`, and inside wrappers that await I/O first. None of them may then hold a
+   * transaction, whose rollback would undo stored steps, or take the end of an attempt for that of its run. Default false.
    */
   allowDurable?: boolean | undefined;
   /** Runs before the worker takes its first job, and once in each thread of `thread: true`. Its error ends the start. */
@@ -37,9 +38,6 @@ const lifecycleName = 'light-task-scheduler.lifecycle';
 /** Starts the hooks for one more worker, and resolves with the function that stops them after the last one. */
 type Lifecycle = () => Promise<() => Promise<void>>;
 
-/** The jobs of the attempts whose hooks do not allow a durable runner. */
-export const withoutDurable = new WeakSet<RunnerContext['job']>();
-
 /** Returns the same runners with hooks. Scripts, calls and workflows are not wrapped. Throws CONFIG_INVALID. */
 export function withHooks(runners: Runner, hooks: Hooks): Runner;
 export function withHooks(runners: Exclude<Runners, Runner>, hooks: Hooks): Exclude<Runners, Runner>;
@@ -55,11 +53,11 @@ export function withHooks(runners: Runners, hooks: Hooks): Runners {
   if (problems.length > 0) throw new LtsError('CONFIG_INVALID', `hooks: ${problems.join('; ')}`);
   const wrap = <More extends [] | [EndedParts]>(run: (context: RunnerContext, ...more: More) => unknown): typeof run =>
     // The check of the runners names an entry that is no function.
-    around.length === 0 || typeof run !== 'function'
+    (around.length === 0 && hooks.allowDurable !== true) || typeof run !== 'function'
       ? run
       : Object.assign<typeof run, object>(
           (context, ...more) => {
-            if (hooks.allowDurable !== true) withoutDurable.add(context.job);
+            noteHooks(context.job, hooks.allowDurable === true);
             return callThrough(around, context, () => run(context, ...more));
           },
           { [originKey]: Reflect.get(run, originKey) as unknown },

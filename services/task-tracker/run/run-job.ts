@@ -2,6 +2,7 @@ import type { Mastership } from '../../../shared/master/master-lease.js';
 import { isTruncated, truncationOf } from '../../../shared/text/truncated.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { Tracer } from '../../../shared/trace/open-telemetry.js';
+import { noteRunnerCall } from '../durable/wrapper-check.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 import { resumeEarlier } from '../parts/resume-earlier.js';
 import { runShards } from '../shards/run-shards.js';
@@ -78,11 +79,12 @@ function callRunner(run: Run, context: JobContext, perform: Perform, { runners, 
   if (toShard !== undefined) return runShards(context, toShard, runners.steps(toShard.type));
   const { hasParts, state } = run.facts;
   const mayResume = repeats !== '' && !state?.checkpoint;
-  if (!(mayResume || hasParts) || !calls || isPart || Object.hasOwn(ownRunners, type)) return perform(context, run);
+  const call = (): unknown => (noteRunnerCall(context.job), perform(context, run));
+  if (!(mayResume || hasParts) || !calls || isPart || Object.hasOwn(ownRunners, type)) return call();
   return (async () => {
     const ending = hasParts ? await keptEnding(context) : undefined;
     if (ending === undefined && mayResume) await resumeEarlier(context, repeats);
-    return ending ?? perform(context, run);
+    return ending ?? call();
   })();
 }
 

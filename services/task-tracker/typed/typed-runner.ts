@@ -2,6 +2,7 @@ import { type Failure, failureInput } from '../../../shared/definitions/failure.
 import { messageOf } from '../../../shared/errors/lts-error.js';
 import { plainJson } from '../../../shared/text/plain-json.js';
 import { stringItemType } from '../../../shared/workflow/step-items.js';
+import { hasAwaitedIo, noteRunnerCall } from '../durable/wrapper-check.js';
 import { firstRunOf } from '../parts/first-run.js';
 import type { JobContext } from '../run/job-context.js';
 import { completed } from '../run/lazy-result.js';
@@ -20,10 +21,16 @@ export async function payloadOf<Output>(
   // A test may pass a context of its own.
   const runOf = async (): Promise<string> =>
     'hasCalls' in context ? firstRunOf(context as JobContext, failedId) : (failedId ?? context.instanceId);
+  const isDirect = !hasAwaitedIo(context.job);
   let problem: string | undefined;
   for (const input of readingsOf(context, checker.type)) {
     const checked = await checker.validate(input);
-    if (!checked.issues) return forRun(checker, input, checked.value, runOf);
+    if (!checked.issues) {
+      const payload = await forRun(checker, input, checked.value, runOf);
+      // The I/O of the validation is not that of a wrapper.
+      if (isDirect) noteRunnerCall(context.job);
+      return payload;
+    }
     problem ??= checker.textOf(checked.issues);
   }
   throw new DoNotRetry(problem ?? '');
