@@ -47,7 +47,11 @@ async function startTracker(port = 0): Promise<FakeTrackerForClients> {
   return tracker;
 }
 
-async function startGateway(...ports: number[]): Promise<RunningJobClient> {
+function startGateway(...ports: number[]): Promise<RunningJobClient> {
+  return startGatewayWith(400, ports);
+}
+
+async function startGatewayWith(submitTimeout: number, ports: number[]): Promise<RunningJobClient> {
   const gateway = await startJobClient(
     {
       listen: { host: '127.0.0.1', port: 0 },
@@ -60,7 +64,7 @@ async function startGateway(...ports: number[]): Promise<RunningJobClient> {
       nodeId: 'gw-1',
       dataDir,
       failStoreSize: 1024 * 1024,
-      submitTimeout: 400,
+      submitTimeout,
       access: undefined,
       callerCalls: undefined,
       callerStreams: undefined,
@@ -322,6 +326,23 @@ describe('the gateway', () => {
       { ...minimalJob, ext_params: { k: 'v' }, instance_id: expect.stringMatching(/^[0-9a-f-]{36}$/) },
       { ...minimalJob, instance_id: id },
     ]);
+  });
+
+  it.each(['cancel', 'delete'])('does not send a %s again after its caller has given up', async (kind) => {
+    const tracker = await startTracker();
+    const { job, schedule, failStore } = clientsOf((await startGatewayWith(60_000, [portOf(tracker.address)])).address);
+    const refusals: ((error: LtsError) => void)[] = [];
+    const hold = (): never => new Promise((_resolve, reject) => refusals.push(reject)) as never;
+    tracker.onCancel = tracker.onSchedule = hold;
+    const ignore = (): void => undefined;
+    const sent = kind === 'cancel' ? job.cancelJob(minimalJob, ignore) : schedule.deleteSchedule(minimalJob, ignore);
+    await eventually(() => refusals.length === 1);
+    sent.cancel();
+    // This call shares the connection, so the gateway knows of the end when it answers.
+    await new Promise((answer) => failStore.listEntries({}, answer));
+    refusals[0]?.(new LtsError('STORE_FAILED', 'the store is away'));
+    await systemClock.sleep(1_000);
+    expect(refusals).toHaveLength(1);
   });
 
   it('passes the metadata of calls on, such as a token and the id of a trace', async () => {

@@ -50,3 +50,17 @@ it('counts a poll as a stream of its caller, so that open polls keep no result f
   expect(await call('TakeTasks', Promise.resolve({}))).toMatchObject({ details: expect.stringContaining('1 streams') });
   expect(await call('EndTask', Promise.resolve({}))).toBeNull();
 });
+
+it('does not handle a change whose caller has left while its record was prepared', async () => {
+  const call = { getPath: () => '/lts.v1.ScheduleService/DeleteSchedule', request: {}, cancelled: false };
+  const [handled, recorded]: [string[], unknown[]] = [[], []];
+  const handlers = createHandlers(silentLogger, {
+    observe: async () => {
+      await new Promise((resolve) => setImmediate(resolve));
+      call.cancelled = true;
+      return async (error) => void recorded.push(error?.reason);
+    },
+  });
+  await new Promise((answer) => handlers.unary(() => handled.push('delete'))(call as never, answer));
+  expect({ handled, recorded }).toEqual({ handled: [], recorded: ['CANCELLED'] });
+});

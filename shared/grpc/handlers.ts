@@ -123,7 +123,12 @@ async function answer<Req, Res>(
   const observed = (request: Req): Promise<Res> | Res => {
     isHandled = true;
     const begun = observe?.(call);
-    return begun === undefined ? handle(request, call) : withEnd(begun, () => handle(request, call));
+    if (begun === undefined) return handle(request, call);
+    return withEnd(begun, () => {
+      // The wait may have been long, and the change could undo what its caller has done since.
+      if (call.cancelled) throw new LtsError('CANCELLED', 'the caller gave up before the call was handled');
+      return handle(request, call);
+    });
   };
   try {
     const authorized = authorize?.(call);

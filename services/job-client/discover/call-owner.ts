@@ -80,7 +80,7 @@ export async function sendToOwner(
         else search.failed(address, last.reason);
       }
     }
-    if (!(await search.next(progress))) throw last;
+    if (!(await search.next(progress)) || call.signal?.aborted) throw last;
   }
 }
 

@@ -1,5 +1,5 @@
 import type { Server, UntypedHandleCall } from '@grpc/grpc-js';
-import { groupIn, type Message, type Rpc, textIn } from '../../../shared/access/rpc-row.js';
+import { groupIn, isChange, type Message, type Rpc, textIn } from '../../../shared/access/rpc-row.js';
 import { maxWaitMs, mayWait, rpcs } from '../../../shared/access/rpc-table.js';
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
@@ -63,7 +63,8 @@ export function addForwarded(server: Server, handlers: Handlers, deps: ForwardDe
         name: rpc.name as UnaryName,
         request: withId(rpc, request, bytes),
         metadata,
-        signal: mayWait(rpc) ? callerLeft(call) : undefined,
+        // A change that is repeated after its caller has given up could undo what that caller does next.
+        signal: mayWait(rpc) || isChange(rpc) ? callerLeft(call) : undefined,
         isNewer: unknownJobField(request) !== undefined,
       });
       return rpc.name === 'AlertService/ListProblems' ? withOwnProblems(deps, answer) : answer;

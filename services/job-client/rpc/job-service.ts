@@ -4,7 +4,7 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import type { ReceivedOf } from '../../../shared/grpc/methods.js';
 import type { SubmitStreams } from '../../../shared/grpc/submit-streams.js';
-import type { Handlers, IncomingCall } from '../../../shared/grpc/handlers.js';
+import { callerLeft, type Handlers, type IncomingCall } from '../../../shared/grpc/handlers.js';
 import type { ClientDeps } from '../wire-client.js';
 import { fromBytes, type PendingJob } from '../submit/pending-job.js';
 import { refusedValue, ResultList } from '../submit/submitter.js';
@@ -53,7 +53,7 @@ export function jobService(
     ...streams.handlers(handlers, submit),
     CancelJob: handlers.unary((request: ReceivedOf<'JobService/CancelJob'>, call) => {
       accepting();
-      return deps.canceller.cancel(request, passedMetadata(call, deps.clients.hasToken));
+      return deps.canceller.cancel(request, passedMetadata(call, deps.clients.hasToken), callerLeft(call));
     }) as UntypedHandleCall,
   };
 }

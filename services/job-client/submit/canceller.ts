@@ -22,11 +22,18 @@ export class Canceller {
   /**
    * Cancels a job. The cancel is stored only if the job is stored here; otherwise it fails with NO_TRACKER without a
    * tracker.
+   *
+   * @param signal ends the tries, since a late one would also cancel the jobs that its caller has submitted since
    */
-  async cancel(request: CancelJobRequest, metadata?: Metadata): Promise<CancelJobResponse__Output> {
+  async cancel(
+    request: CancelJobRequest,
+    metadata?: Metadata,
+    signal?: AbortSignal,
+  ): Promise<CancelJobResponse__Output> {
     check(request);
     const stored = this.#unsentJobs?.addCancel(request);
-    if (stored === undefined) return callOwner(this.#deps, 'JobService/CancelJob', request, this.#timeoutMs, metadata);
+    if (stored === undefined)
+      return callOwner(this.#deps, 'JobService/CancelJob', request, this.#timeoutMs, metadata, signal);
     await stored;
     const ids = request.instance_id ? [request.instance_id] : [];
     return {
