@@ -134,6 +134,25 @@ describe('the client library', () => {
     expect(ids).toEqual([expect.stringMatching(/^[0-9a-f-]{36}$/), ids[0], ids[0]]);
   });
 
+  it('names the run of a trigger whose outcome is unknown', async () => {
+    await connect();
+    const failureOf = (reason: 'STORE_FAILED' | 'BACKLOG_FULL'): Promise<unknown> => {
+      tracker.onSchedule = () => {
+        throw new LtsError(reason, 'no');
+      };
+      return client.schedules.trigger(name).catch((error: unknown) => error);
+    };
+    const unknown = (await failureOf('STORE_FAILED')) as LtsError;
+    expect(unknown).toMatchObject({ mayBeStored: true, instanceId: expect.stringMatching(/^[0-9a-f-]{36}$/) });
+    expect(unknown.message).toContain(unknown.instanceId);
+    for (const { request } of tracker.scheduleCalls) expect(request).toMatchObject({ instance_id: unknown.instanceId });
+    const refused = await eventually(async () => {
+      const error = (await failureOf('BACKLOG_FULL')) as LtsError;
+      return error.reason === 'BACKLOG_FULL' && error;
+    });
+    expect(refused).toMatchObject({ mayBeStored: false });
+  });
+
   it('refuses invalid calls before they are sent, and passes refusals of the tracker on', async () => {
     await connect();
     const { schedules } = client;

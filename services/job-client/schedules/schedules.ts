@@ -19,6 +19,7 @@ import {
   checkTrigger,
   type ScheduleName,
 } from '../../../shared/job/check-schedule-request.js';
+import { triggerFailure } from '../../../shared/errors/trigger-failure.js';
 import { type CallDeps, callOwner } from '../discover/call-owner.js';
 import type { CronReading, EnumName, JobInput } from '../../../shared/job/new-job.js';
 
@@ -157,11 +158,17 @@ export class Schedules {
     return this.#call('ScheduleService/DeleteSchedule', request);
   }
 
-  /** Starts an extra run, even if the schedule is suspended. */
+  /**
+   * Starts an extra run, even if the schedule is suspended. If the LtsError has `mayBeStored`, the run may start: repeat
+   * the call only with its `instanceId`.
+   */
   async trigger(trigger: NewTrigger): Promise<TriggerScheduleResponse__Output> {
     const checked = checkTrigger(trigger);
     const request = { ...checked, instance_id: checked.instance_id || newId(this.#deps.clock.now()) };
-    return this.#call(request.node_id ? 'ScheduleService/TriggerOnNode' : 'ScheduleService/TriggerSchedule', request);
+    const name = request.node_id ? 'ScheduleService/TriggerOnNode' : 'ScheduleService/TriggerSchedule';
+    return this.#call(name, request).catch((error: unknown) => {
+      throw triggerFailure(error, request.instance_id);
+    });
   }
 
   /** Returns the fire times of a cron expression. */

@@ -1,5 +1,6 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import { newId } from '../../../../shared/ids.js';
+import { triggerFailure } from '../../../../shared/errors/trigger-failure.js';
 import { systemClock } from '../../../../shared/time/clock.js';
 import type { ClientHandler } from '../../command.js';
 import type { triggerOptions } from './options.js';
@@ -12,18 +13,22 @@ import { waitForRuns } from '../../runs/wait-for-results.js';
 /** lts schedule trigger: starts an extra run of a schedule. */
 export const triggerSchedule: ClientHandler<ValuesOf<typeof triggerOptions>> = async ({ options, target, output }) => {
   const { param, payload, at, node } = options;
+  // The id keeps a call that is redirected to another owner from starting a second run.
+  const id = newId();
   const request = definedFields({
     ...scheduleName(options),
-    // The id keeps a call that is redirected to another owner from starting a second run.
-    instance_id: newId(),
+    instance_id: id,
     ext_params: param === undefined ? undefined : paramsOf(param),
     payload: payload === undefined ? undefined : Buffer.from(payload),
     scheduled_time: at === undefined ? undefined : parseTime('--at', at, systemClock.now()),
   });
-  const answer =
+  const sent =
     node !== undefined
-      ? await target.call('ScheduleService/TriggerOnNode', { ...request, node_id: node })
-      : await target.call('ScheduleService/TriggerSchedule', request);
+      ? target.call('ScheduleService/TriggerOnNode', { ...request, node_id: node })
+      : target.call('ScheduleService/TriggerSchedule', request);
+  const answer = await sent.catch((error: unknown) => {
+    throw triggerFailure(error, id);
+  });
   if (options.wait) return waitForRuns([answer.instance_id], options.waitTimeout, target, output);
   output.data(answer, () => ({
     head: ['instance id', 'run'],
