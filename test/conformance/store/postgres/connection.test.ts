@@ -53,6 +53,25 @@ it('adds the options and the name of the address to its own', async () => {
   expect(rows).toEqual([{ value: '7MB' }, { value: '9s' }, { value: 'lts/test/me/shop' }]);
 });
 
+it.each(['pg_current_wal_lsn', 'pg_control_system'])(
+  'is not made without a timeline after a passing error of %s, but is if the function is denied',
+  async (name) => {
+    const other = new pg.Client({ connectionString: server.url });
+    await other.connect();
+    onTestFinished(() => other.end());
+    const url = `${server.url}?options=${encodeURIComponent(`-c search_path=over_${name},pg_catalog`)}`;
+    const connectAfter = async (condition: string): Promise<Connection> => {
+      const result = name === 'pg_current_wal_lsn' ? 'lsn pg_lsn' : 'system_identifier bigint, OUT other int';
+      await other.query(`CREATE SCHEMA IF NOT EXISTS over_${name};
+        CREATE OR REPLACE FUNCTION over_${name}.${name}(OUT ${result}) LANGUAGE plpgsql AS 'BEGIN RAISE ${condition}; END'`);
+      return Connection.make({ url, what: 'test', who: 'me', pooled: false, statementTimeoutMs: 0 }, systemClock);
+    };
+    await expect(connectAfter('query_canceled')).rejects.toMatchObject({ code: '57014' });
+    await expect(connectAfter('out_of_memory')).rejects.toMatchObject({ code: '53200' });
+    await (await connectAfter('insufficient_privilege')).close();
+  },
+);
+
 it('takes the one of several hosts that accepts writes, also after a failover', async () => {
   const standby = await startStandby(server);
   onTestFinished(() => standby.stop());

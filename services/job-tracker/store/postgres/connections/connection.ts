@@ -189,12 +189,19 @@ export async function requireWritable(connection: Connection): Promise<void> {
   throw Object.assign(new Error(why), { code: '25006', severity: 'ERROR' });
 }
 
-/** Undefined if the server does not show its log, as standbys and some hosted servers. */
+/** SQLSTATEs of errors that pass: of the connection, a conflict, resources, a lock, a cancel, or the system. */
+const passingStates = /^(08|40|53|55P03|57|58)/;
+
+/**
+ * Undefined if the server does not show its log, as standbys and some hosted servers. Rejects after an error that passes,
+ * because a connection without a timeline would stay with a former primary.
+ */
 async function timelineOf(connection: Connection, server: string): Promise<Timeline | undefined> {
   const read = (value: string): Promise<string | undefined> =>
     connection.query<{ value: string }>(`SELECT ${value}::text AS value`, undefined).then(
       ({ rows }) => rows[0]?.value,
-      (error: Error) => (connection.isLost ? Promise.reject(error) : undefined),
+      (error: Error & { code?: string }) =>
+        connection.isLost || passingStates.test(error.code ?? '') ? Promise.reject(error) : undefined,
     );
   const file = await read('pg_walfile_name(pg_current_wal_lsn())');
   if (file === undefined) return undefined;
