@@ -66,7 +66,7 @@ export const events = {
   'failstore.stored': 'Something could not be sent and was stored on this disk.',
   'failstore.drained': 'Everything in the FailStore has been sent.',
   'failstore.left':
-    'A JobClient stopped with entries in its FailStore. Start one on the same data folder to send them.',
+    'A JobClient or worker stopped with entries in its FailStore. Start one on the same data folder to send them.',
   'failstore.taken_over': 'This process took over the FailStore of a dead one.',
   'failstore.duplicate':
     'A stored job was sent while another job of its task was already waiting: the waiting one stays.',

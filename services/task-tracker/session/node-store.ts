@@ -47,7 +47,11 @@ export function openNodeStore(settings: ThreadSettings, log: Logger): NodeStore 
     lines: new FailStoreLines(store, maxLineBytes, log),
     predecessors: () => store.predecessors,
     keepTakingOver: (clock, onTaken) => keepTakingOver(store, clock, onTaken),
-    close: () => store.close(),
+    close: () => {
+      const { entries, dead } = store.counts;
+      if (entries > 0) log.warn('failstore.left', { entries, dead, folder: resolve(store.folder) });
+      store.close();
+    },
   };
 }
 
