@@ -186,6 +186,19 @@ describe('a runner in Java', () => {
     expect(await stage.ended('awaited')).toBe('SUCCEEDED: released');
   });
 
+  it("is not retried beside an executor's future that outlasts its timeout", async () => {
+    await stage.run('outlasting', { do: 'complete-future' }, { execution_timeout: 100, ...retry });
+    expect(await stage.get('outlasting')).toMatchObject({ attempt: 1, message: 'whole' });
+  });
+
+  it("interrupts an executor's future after a cancel, and when it loses its slot", async () => {
+    await stage.begin('cancelled', { do: 'future' });
+    await stage.client.cancel(stage.nameOf('cancelled'));
+    expect(await stage.ended('cancelled')).toBe('CANCELLED: stopped by a cancel');
+    expect(await stage.run('endless', { do: 'future' }, { execution_timeout: 100 })).toMatch(/^FAILED.*timed out/);
+    for (const task of ['cancelled', 'endless']) await stage.silent(task);
+  });
+
   it('logs to its run with java.util.logging', async () => {
     await stage.run('logger', { do: 'logger', text: 'low stock' });
     const line = await eventually(async () => (await stage.client.logs(stage.nameOf('logger')))[0]);
@@ -194,10 +207,12 @@ describe('a runner in Java', () => {
 
   it('neither succeeds nor fails for good after an interrupt, unless it returns Done', async () => {
     expect(await stage.run('late', { do: 'swallow' }, { execution_timeout: 100 })).toMatch(/^FAILED.*timed out/);
-    const actions = ['swallow', 'give-up', 'future'];
-    for (const action of [...actions, 'complete']) await stage.begin(action, { do: action });
+    const actions = ['swallow', 'give-up'];
+    const complete = ['complete', 'complete-future'];
+    for (const action of [...actions, ...complete]) await stage.begin(action, { do: action });
     await stage.stopWorker('SIGTERM');
-    expect(await stage.get('complete')).toMatchObject({ state: 'INSTANCE_STATE_SUCCEEDED', message: 'whole' });
+    for (const action of complete)
+      expect(await stage.get(action)).toMatchObject({ state: 'INSTANCE_STATE_SUCCEEDED', message: 'whole' });
     for (const action of actions) expect((await stage.get(action)).state).toBe('INSTANCE_STATE_READY');
   });
 });

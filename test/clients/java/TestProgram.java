@@ -82,6 +82,12 @@ public class TestProgram {
     return switch (action.name) {
       case "future" -> CompletableFuture.completedStage(pool.submit(() -> hold(job)));
       case "deaf-future" -> CompletableFuture.supplyAsync(() -> block(job), pool);
+      case "complete-future" -> pool.submit(() -> {
+        note("tick", job);
+        while (!job.stopped()) Thread.sleep(10);
+        Thread.sleep(500);
+        return done(job, new Done("whole"));
+      });
       case "failed-future" -> CompletableFuture.failedFuture(new DoNotRetry("bad"));
       case "futures" -> List.of(new CompletableFuture<String>());
       case "stream" -> Stream.of("a").map(each -> done(job, each));

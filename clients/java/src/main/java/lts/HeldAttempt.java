@@ -89,8 +89,14 @@ final class HeldAttempt {
       if (stop == null || stop == Stop.SHUTDOWN || end != null || Time.now() - stoppedAt < waitMs) return;
       place.setStackTrace(thread.getStackTrace());
       finish(Outcomes.of(stop.outcome, stop.text + ", but the runner ignores its interrupt and may still be running"));
+      thread.interrupt();
     }
     Log.write(Level.ERROR, this + " ignores its interrupt; its slot goes to another thread\n" + Outcomes.describe(place));
+  }
+
+  /** Whether the runner can no longer prevent another attempt by finishing its work. */
+  synchronized boolean isGivenUp() {
+    return end != null || stop == Stop.CANCELLED || stop == Stop.LEASE_LOST;
   }
 
   synchronized Stop stopReason() {

@@ -17,7 +17,7 @@ public final class JobContext {
   /** Whether the runner has returned {@link Done}. */
   boolean isDone;
 
-  private final HeldAttempt attempt;
+  final HeldAttempt attempt;
   private final Client client;
   private final RunLogs logs;
   private final AtomicLong saves = new AtomicLong();

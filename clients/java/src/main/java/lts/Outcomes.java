@@ -26,7 +26,7 @@ final class Outcomes {
       });
       var result = runner.run(job);
       while (result instanceof Future || result instanceof CompletionStage)
-        result = await(result instanceof CompletionStage<?> stage ? stage.toCompletableFuture() : (Future<?>) result);
+        result = await(result instanceof CompletionStage<?> stage ? stage.toCompletableFuture() : (Future<?>) result, job);
       if (result instanceof Throwable error) return ofError(error);
       if (result instanceof Done done) {
         job.isDone = true;
@@ -55,13 +55,16 @@ final class Outcomes {
     }
   }
 
-  /** Only a FutureTask passes an interrupt on. A cancel of other futures would hide that their code still runs. */
-  private static Object await(Future<?> future) throws ExecutionException {
+  /**
+   * A cancel of a future hides that its code still runs, and discards its result. Only a FutureTask passes an interrupt on
+   * in return, so it is cancelled if that cannot cause another attempt.
+   */
+  private static Object await(Future<?> future, JobContext job) throws ExecutionException {
     while (true) {
       try {
         return future.get();
       } catch (InterruptedException stop) {
-        if (future instanceof FutureTask) future.cancel(true);
+        if (future instanceof FutureTask && job.attempt.isGivenUp()) future.cancel(true);
       }
     }
   }
