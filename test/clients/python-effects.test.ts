@@ -64,10 +64,11 @@ it.each(['python/light_task_scheduler/_jobs.py', 'java/src/main/java/lts/Request
 
 it('a failed submit names the id with which to send it again', async () => {
   const [, url] = await droppingProxy();
-  await program(`
+  const output = await program(`
 try: Client('${url}').submit(node_group='resend', timeout=1)
-except LtsError as error: client.submit(node_group='resend', instance_id=error.instance_id)`).result();
-  expect((await suite.client.list({ node_group: 'resend' })).instances).toHaveLength(1);
+except LtsError as error: say(error.instance_id); client.submit(node_group='resend', instance_id=error.instance_id)`).result();
+  const { instances } = await suite.client.list({ node_group: 'resend' });
+  expect(instances.map((run) => `<${run.instance_id}>`)).toEqual(output.match(/^<.*>$/gm));
 });
 
 it('a job can be cancelled while it is in the FailStore', async () => {
