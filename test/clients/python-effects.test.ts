@@ -110,6 +110,22 @@ async def run(task): ${body}`;
   expect(ended.message).toContain('without awaiting');
 });
 
+it('warns of a task that had failed unnoticed before it was cancelled', async () => {
+  const code = `
+async def charge(card): raise KeyError(card)
+async def run(task):
+    seen, unseen = tasks = [asyncio.create_task(charge(card)) for card in ('seen', 'unseen')]
+    await asyncio.wait(tasks)
+    seen.exception()
+    for each in tasks: each.cancel()
+    worker.stop()`;
+  const worker = start('hidden', 'threads=1, grace=600', code);
+  expect(stateOf(await suite.run('t', { node_group: 'hidden' }))).toBe('SUCCEEDED');
+  expect((await worker.result()).match(/charge had failed.*/g)).toEqual([expect.stringContaining("'unseen'")]);
+  const lines = await suite.client.logs({ node_group: 'hidden', task_id: 't' });
+  expect(lines).toMatchObject([{ level: 'LOG_LEVEL_WARN', text: expect.stringContaining("KeyError('unseen')") }]);
+});
+
 it('a run ends after the tasks that it has left, and warns of an endless one', async () => {
   const code = `
 async def charge(): await asyncio.to_thread(time.sleep, 0.2); worker.stop(); say('charged')

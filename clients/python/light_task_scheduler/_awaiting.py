@@ -16,7 +16,14 @@ from typing import Any
 
 from ._connections import drop_broken_django_connections
 from ._link import Link, current_link
-from ._unawaited import finish_started_work, has_unread_error, note_dropped_gather, note_unawaited_tasks, track_work
+from ._unawaited import (
+    WatchedTask,
+    finish_started_work,
+    has_unread_error,
+    note_dropped_gather,
+    note_unawaited_tasks,
+    track_work,
+)
 
 _LOOP_THREAD = "lts-asyncio"
 # All slots share the executor, and runs that wait for parts must not use it up.
@@ -87,7 +94,7 @@ async def _await_into(outcome: queue.SimpleQueue[object], value: Awaitable[objec
 
 
 def _tracked_task(loop: asyncio.AbstractEventLoop, coroutine: Any, **options: Any) -> asyncio.Task[Any]:
-    task = asyncio.Task(coroutine, loop=loop, **options)
+    task = WatchedTask(coroutine, loop=loop, **options)
     if link := current_link.get():
         tasks, is_run = link.asyncio_tasks, link.emit is not None
         tasks.add(task)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import functools
 import gc
 import inspect
@@ -18,6 +19,7 @@ from typing import Any
 
 from ._link import Link, current_link
 from ._logs import logger
+from ._values import sendable
 
 _NEVER_AWAITED = "coroutine '(.*)' was never awaited"
 # Seconds after which a task that a runner has left counts as a background task.
@@ -59,6 +61,19 @@ def track_work(link: Link, work: asyncio.Future[Any], name: str, caller: FrameTy
         link.started_work[work] = name, f"{caller.f_code.co_filename}:{caller.f_lineno}"
         _work_owners[work] = weakref.ref(link), name
         work.add_done_callback(lambda _: has_unread_error(work) or link.started_work.pop(work))
+
+
+class WatchedTask(asyncio.Task):  # type: ignore[type-arg]
+    """Warns of an unread error at a cancel, which asyncio then discards without a word."""
+
+    def cancel(self, msg: Any = None) -> bool:
+        if has_unread_error(self) and (owner := _work_owners.get(self)) and (link := owner[0]()):
+            error = self.exception()
+            with contextlib.suppress(Exception):
+                text = sendable(f"{owner[1]} had failed unnoticed before it was cancelled: {error!r}")
+                link.log(text, "WARN")
+                logger.warning(text)
+        return super().cancel(msg)
 
 
 def note_dropped_gather(loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
