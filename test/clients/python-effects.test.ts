@@ -17,7 +17,7 @@ const retry = { max_retry_times: 1, retry_policy: { delay: 1 } };
 
 function program(code: string, url = suite.consoleUrl): Program {
   const head = `
-import asyncio, logging, os, time
+import asyncio, contextlib, logging, os, time
 from light_task_scheduler import *
 logging.basicConfig(level=logging.INFO)
 client = Client('${url}', timeout=300)
@@ -82,6 +82,22 @@ it.each([
   ['await', 'async def run(task): charge()', 'FAILED'],
   ['gather', 'async def run(task): asyncio.gather(charge(), charge())', 'FAILED'],
   ['task', 'async def run(task): await asyncio.wait([asyncio.create_task(charge())])', 'FAILED'],
+  ['threaded', 'async def run(task): await asyncio.to_thread(charge)', 'FAILED'],
+  ['passed', 'async def pay(): return charge()\nasync def run(task): await asyncio.gather(pay(), pay())', 'FAILED'],
+  ['callback', 'def run(task):\n    with contextlib.ExitStack() as commit: commit.callback(charge)', 'FAILED'],
+  [
+    'fetched',
+    'async def run(task): await asyncio.gather(await asyncio.to_thread(charge), return_exceptions=True)',
+    'SUCCEEDED',
+  ],
+  [
+    'withdrawn',
+    `async def run(task):
+    held = [asyncio.create_task(asyncio.wait_for(charge(), 600))]
+    held[0].cancel(); await asyncio.wait(held); await asyncio.sleep(0)
+    with contextlib.ExitStack() as library: library.callback(held.clear)`,
+    'SUCCEEDED',
+  ],
   ['handled', 'async def run(task): await asyncio.gather(charge(), return_exceptions=True)', 'SUCCEEDED'],
   ['cancelled', 'async def run(task): asyncio.create_task(charge()).cancel()', 'SUCCEEDED'],
   ['dismissed', 'async def run(task): asyncio.gather(charge()).cancel(); await asyncio.sleep(0.1)', 'SUCCEEDED'],

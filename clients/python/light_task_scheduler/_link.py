@@ -6,6 +6,7 @@ import asyncio
 import math
 import threading
 import time
+from collections.abc import Coroutine
 from concurrent.futures import Future
 from contextvars import ContextVar
 from typing import Any, Callable
@@ -38,6 +39,10 @@ class Link:
         self.thread_calls: set[Future[Any]] = set()
         #: Tasks and blocking calls that application code has started, each with its name and its place in the code.
         self.started_work: dict[asyncio.Future[Any], tuple[str, str]] = {}
+        #: Coroutines that its tasks and blocking calls have returned.
+        self.returned_coroutines: list[Coroutine[Any, Any, Any]] = []
+        #: Whether the runner has cancelled a task, whose coroutines may then be dropped before they have begun.
+        self.has_cancelled_task = False
         #: Blocking calls that were not begun because of a shutdown.
         self.held_calls: list[asyncio.Future[Any]] = []
         #: Monotonic time of the job's time limit.

@@ -36,6 +36,10 @@ def _is_application_code(code: CodeType | None) -> bool:
     return code is not None and not (code.co_filename.startswith(standard) or "-packages" in code.co_filename)
 
 
+def _is_asyncio(frame: FrameType) -> bool:
+    return str(frame.f_globals.get("__name__")).startswith("asyncio.")
+
+
 def has_unread_error(task: asyncio.Future[Any]) -> bool:
     # Task.exception() would mark it as read.
     return bool(getattr(task, "_log_traceback", False))
@@ -52,7 +56,13 @@ def note_unawaited_tasks(link: Link) -> None:
 
 def track_work(link: Link, work: asyncio.Future[Any], name: str, caller: FrameType | None) -> None:
     """Notes a task or a blocking call if application code has started it, directly or through asyncio."""
-    while caller and caller.f_globals.get("__name__", "").startswith("asyncio."):
+    def note_result(_: object) -> None:
+        # A future keeps its result, so such a coroutine may be dropped only after the run. result() reads an error.
+        if link.emit and inspect.iscoroutine(result := getattr(work, "_result", None)):
+            link.returned_coroutines.append(result)
+
+    work.add_done_callback(note_result)
+    while caller and _is_asyncio(caller):
         # A coroutine such as wait_for answers for what it starts, and the loop's callbacks belong to no runner.
         if caller.f_code.co_flags & inspect.CO_COROUTINE or caller.f_code.co_name == "_run":
             return
@@ -64,7 +74,7 @@ def track_work(link: Link, work: asyncio.Future[Any], name: str, caller: FrameTy
 
 
 class WatchedTask(asyncio.Task):  # type: ignore[type-arg]
-    """Warns of an unread error at a cancel, which asyncio then discards without a word."""
+    """Notes each cancel, and warns of an unread error, which asyncio then discards without a word."""
 
     def cancel(self, msg: Any = None) -> bool:
         if has_unread_error(self) and (owner := _work_owners.get(self)) and (link := owner[0]()):
@@ -73,6 +83,8 @@ class WatchedTask(asyncio.Task):  # type: ignore[type-arg]
                 text = sendable(f"{owner[1]} had failed unnoticed before it was cancelled: {error!r}")
                 link.log(text, "WARN")
                 logger.warning(text)
+        if not self.done() and (link := current_link.get()):
+            link.has_cancelled_task = True
         return super().cancel(msg)
 
 
@@ -86,7 +98,7 @@ def note_dropped_gather(loop: asyncio.AbstractEventLoop, context: dict[str, Any]
 
 
 async def finish_started_work(link: Link) -> None:
-    """Waits for the work that a runner has left running, and notes that which has failed unnoticed."""
+    """Waits for the work that a runner has left running, and notes that which has failed unnoticed or has not begun."""
     def running() -> dict[asyncio.Future[Any], tuple[str, str]]:
         return {work: about for work, about in link.started_work.items() if not work.done()}
 
@@ -113,6 +125,9 @@ async def finish_started_work(link: Link) -> None:
     for work, (name, _) in link.started_work.items():
         if has_unread_error(work):
             link.unawaited = name
+    for coroutine in link.returned_coroutines:
+        if inspect.getcoroutinestate(coroutine) == inspect.CORO_CREATED:
+            link.unawaited = coroutine.__qualname__
 
 
 @functools.cache
@@ -125,7 +140,11 @@ def watch_dropped_coroutines() -> None:
         link, found = current_link.get(), re.match(_NEVER_AWAITED, str(event.exc_value))
         # The garbage collector also drops the coroutines of other runs.
         if link and found and getattr(collector, "phase", "") != "start":
-            if _is_application_code(sys._getframe(1).f_code):
+            dropper = sys._getframe(1)
+            # A library that expects a plain callback drops the application's coroutine. So does a cancel, on purpose.
+            is_intended = link.has_cancelled_task or _is_asyncio(dropper)
+            is_own = _is_application_code(getattr(event.object, "cr_code", None))
+            if _is_application_code(dropper.f_code) or is_own and not is_intended:
                 link.unawaited = found[1]
 
     gc.callbacks.append(lambda phase, _: setattr(collector, "phase", phase))
