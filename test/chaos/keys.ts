@@ -57,7 +57,7 @@ export function judgeKey(runs: readonly KeyedRun[], maxRunning: number, inOrder:
   const verdict: KeyVerdict = { violations: [], starts: starts.length, startsAtLimit: 0 };
   let running: typeof starts = [];
   for (const [index, start] of starts.entries()) {
-    running = running.filter(({ ended_at: end }) => end === 0 || leadMs(end, start.assigned_at) > clockToleranceMs);
+    running = running.filter((earlier) => wasRunningAt(earlier, start.assigned_at));
     if (running.length >= maxRunning)
       verdict.violations.push(`${start.name} began beside ${running.map(({ name }) => name).join(', ')}`);
     if (running.push(start) === maxRunning) verdict.startsAtLimit += 1;
@@ -66,6 +66,12 @@ export function judgeKey(runs: readonly KeyedRun[], maxRunning: number, inOrder:
       verdict.violations.push(`${previous.name} began before ${start.name}, which was accepted earlier`);
   }
   return verdict;
+}
+
+/** An end that is further ahead than the attempt has lasted lies in the past, by more than half an error of a clock. */
+function wasRunningAt({ assigned_at: begin, ended_at: end }: KeyedRun['attempts'][number], time: number): boolean {
+  const leftMs = leadMs(end, time);
+  return end === 0 || (leftMs > clockToleranceMs && leftMs <= leadMs(end, begin) + clockToleranceMs);
 }
 
 /** Returns by how much a time is later than another, without whole errors of a clock. */

@@ -38,3 +38,8 @@ it('finds a job that overtakes an earlier one or its retry, only in a key in ord
   const retried = [run('a', [1, 0, 10], [3, 2_000, 2_010]), run('b', [2, 500, 900])];
   expect(judgeKey(retried, 1, true).violations).toEqual(['b#1 began before a#2, which was accepted earlier']);
 });
+
+it('does not take a long pause between two attempts for a wrong clock', () => {
+  const later = 0.6 * hourMs;
+  expect(judgeKey([run('a', [1, 0, 900]), run('b', [2, later, later + 900])], 1, false).violations).toEqual([]);
+});
