@@ -29,7 +29,9 @@ import { refuseSecondStore } from './lead/store-identity.js';
 import { admitRegistry } from './store/named-registry.js';
 import type { QueueStore } from './store/queue-store.js';
 import { type Copied, copyStore } from './store/copy/copy-store.js';
+import { serverName } from './store/postgres/connections/connection.js';
 import { postgresUrlOf } from './store/postgres/connections/password-file.js';
+import { forgetTimelines, keepTimelines } from './store/postgres/connections/timelines.js';
 import { migrations, presentVersions } from './store/postgres/migrate.js';
 import { onConnection } from './store/postgres/open.js';
 import { createPostgresStore } from './store/postgres/postgres-store.js';
@@ -251,6 +253,7 @@ function createStore(
   const { postgresPooled: pooled, requireSyncReplica, acceptOff } = config;
   const url = postgresUrlOf(config);
   if (config.store === 'postgres' && url !== undefined) {
+    keepTimelines(serverName(url), config.dataDir);
     return createPostgresStore({
       url,
       pooled,
@@ -342,6 +345,7 @@ export async function adoptStoreOf(
   if (!force) refuseTrackers(await tools.trackers());
   const adopt = async (registry?: Registry): Promise<Adopted> => {
     if (registry && !force) refuseTrackers(await registeredTrackers(registry, systemClock));
+    forgetTimelines(config.dataDir);
     // A tracker that starts from now on takes its partitions under the raised epochs.
     const adopted = await adoptAbove(config.dataDir, (seenEpoch) =>
       tools.adopt({ seenEpoch, paused, now: systemClock.now() }),

@@ -107,6 +107,26 @@ describe('a replica that lags is promoted', () => {
     await eventually(async () => (await admin.cluster()).store_message.includes('former primary'), { everyMs: 200 });
   });
 
+  it('a tracker that is restarted while only the former primary is up waits for the new one', async () => {
+    const { scene, pair, failOver } = await start({});
+    const tracker = scene.cluster.tracker('a');
+    await pair.lag();
+    await failOver();
+    await expectGreaterToken(scene, 'on-the-new');
+    await tracker.kill();
+    await pair.standby.kill('SIGQUIT');
+    await pair.primary.restart();
+    await tracker.start();
+    const status = await eventually(async () => {
+      const answer = await tracker.admin.cluster();
+      return (answer.owned.length > 0 || answer.store_message.includes('former primary')) && answer;
+    });
+    expect([status.owned, status.store_message]).toEqual([[], expect.stringContaining('postgres-timelines')]);
+    await pair.standby.restart();
+    await expectGreaterToken(scene, 'back-on-the-new');
+    expect(await runSql(pair.primary.url, 'SELECT task_id FROM lts.instance')).toEqual([]);
+  });
+
   it.each(['synchronous', 'that of a shutdown'])(
     'the loss is reported although the last surviving write was %s',
     async (kind) => {

@@ -3,7 +3,8 @@ import pg from 'pg';
 import { messageOf } from '../../../../../shared/errors/lts-error.js';
 import type { Clock } from '../../../../../shared/time/clock.js';
 import { driverAddress, invalidAddress, type PostgresAddress, type PostgresHost, readAddress } from './address.js';
-import { choosePrimary, isFormer, noteTimeline, type Timeline } from './choose-primary.js';
+import { choosePrimary } from './choose-primary.js';
+import { isFormer, noteTimeline, type Timeline } from './timelines.js';
 import { withPassword } from './password-file.js';
 import { PgFailure } from '../pg-errors.js';
 
@@ -206,7 +207,7 @@ async function timelineOf(connection: Connection, server: string): Promise<Timel
   const file = await read('pg_walfile_name(pg_current_wal_lsn())');
   if (file === undefined) return undefined;
   const installation = await read('(pg_control_system()).system_identifier');
-  return { family: `${server} ${installation}`, number: Number.parseInt(file.slice(0, 8), 16) };
+  return { server, installation, number: Number.parseInt(file.slice(0, 8), 16) };
 }
 
 function makeClient(
