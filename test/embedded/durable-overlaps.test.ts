@@ -136,7 +136,10 @@ describe('a wrapper that awaits I/O before a durable runner', () => {
 
   it.each([false, true])('runs with allowDurable (typed: %s)', async (isTyped) => {
     const { lts, effects, submit, stateOf } = await scene((done) => {
-      const connected: Runner = (context) => setImmediate().then(() => bookOf(done, isTyped)(context));
+      const connected: Runner = async (context) => {
+        await setImmediate();
+        return bookOf(done, isTyped)(context);
+      };
       return withHooks({ saga: connected }, { allowDurable: true });
     });
     effects.push('mail is up');
