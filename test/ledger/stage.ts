@@ -12,6 +12,7 @@ import { type InProcessPeer, inProcessPeers } from '../../shared/grpc/in-process
 import { newId } from '../../shared/ids.js';
 import { silentLogger as log } from '../../shared/log/logger.js';
 import { TestClock } from '../../shared/time/test-clock.js';
+import { eventually } from '../kit/eventually.js';
 import { type PlayedTracker, type Site, startPlayedTracker } from './played-tracker.js';
 
 export const minuteMs = 60_000;
@@ -128,10 +129,14 @@ export class Stage {
   }
 
   async restartTracker(meanwhile?: () => void): Promise<void> {
+    const hasReceivers = (): boolean => this.#running.tracker.deps.delivery.hasReceivers;
+    const hadReceivers = hasReceivers();
     await this.#running.stop();
     meanwhile?.();
     this.#running = await startPlayedTracker(this.#site);
     this.#listen();
+    // After several restarts, the client's back-off is too long for the played time to skip it.
+    if (hadReceivers) await this.during(eventually(hasReceivers, { everyMs: 1 }));
     await this.settle();
     // All workers are back, and the played grace time for them would never end.
     this.#running.tracker.deps.directory.masters.settlesInMs = () => 0;
