@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 
 const source = new URL('../clients/python/light_task_scheduler/', import.meta.url);
 const target = new URL('../dist/python/', import.meta.url);
-const importLine = /^(?:from (\S+) )?import (.+)\n/gm;
+const importLine = /^(?:from (\S+) )?import (\([^)]*\)|.+)\n/gm;
 const imports = new Set();
 const modules = new Map();
 
@@ -15,7 +15,7 @@ function add(name) {
   for (const [line, from, names] of code.matchAll(importLine)) {
     if (from === undefined) imports.add(line.trim());
     else if (from.startsWith('.')) add(from.slice(1));
-    else for (const each of names.split(', ')) imports.add(`from ${from} import ${each}`);
+    else for (const each of names.match(/\w+(?: as \w+)?/g)) imports.add(`from ${from} import ${each}`);
   }
   modules.set(name, { head, code: code.replace(importLine, '').trim() });
 }
