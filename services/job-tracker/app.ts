@@ -29,9 +29,8 @@ import { refuseSecondStore } from './lead/store-identity.js';
 import { admitRegistry } from './store/named-registry.js';
 import type { QueueStore } from './store/queue-store.js';
 import { type Copied, copyStore } from './store/copy/copy-store.js';
-import { serverName } from './store/postgres/connections/connection.js';
 import { postgresUrlOf } from './store/postgres/connections/password-file.js';
-import { forgetTimelines, keepTimelines } from './store/postgres/connections/timelines.js';
+import { forgetTimelines } from './store/postgres/connections/timelines.js';
 import { migrations, presentVersions } from './store/postgres/migrate.js';
 import { onConnection } from './store/postgres/open.js';
 import { createPostgresStore } from './store/postgres/postgres-store.js';
@@ -253,9 +252,9 @@ function createStore(
   const { postgresPooled: pooled, requireSyncReplica, acceptOff } = config;
   const url = postgresUrlOf(config);
   if (config.store === 'postgres' && url !== undefined) {
-    keepTimelines(serverName(url), config.dataDir);
     return createPostgresStore({
       url,
+      dataDir: config.dataDir,
       pooled,
       requireSyncReplica,
       acceptOff,

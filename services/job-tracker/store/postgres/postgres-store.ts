@@ -40,7 +40,8 @@ import { PostgresCatalog } from './catalog.js';
 import { PostgresUsers } from './users.js';
 import { appendAudit, forgetAudit, listAudit, listRevocations, revoke } from './audit.js';
 import { Clashes, commit } from './commit/commit.js';
-import type { Connection } from './connections/connection.js';
+import { type Connection, serverName } from './connections/connection.js';
+import { keepTimelines } from './connections/timelines.js';
 import { FeedbackReads } from './reads/feedback-reads.js';
 import { ServerHealth } from './connections/health.js';
 import { InstanceReads } from './reads/instance-reads.js';
@@ -110,8 +111,9 @@ type OptionsWithoutDefault = 'registry' | 'lock' | 'migrations' | 'functions' | 
 /** Maximum time of a purge. Dropping a time partition first reads all of it. */
 const purgeTimeoutMs = 600_000;
 
-/** The queues in a PostgreSQL database. */
-export function createPostgresStore(options: PostgresStoreOptions): QueueStore {
+/** The queues in a PostgreSQL database. `dataDir` keeps the promotions that this process sees. */
+export function createPostgresStore({ dataDir, ...options }: PostgresStoreOptions & { dataDir?: string }): QueueStore {
+  if (dataDir !== undefined) keepTimelines(serverName(options.url), dataDir);
   return new PostgresStore(options);
 }
 
