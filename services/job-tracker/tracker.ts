@@ -7,6 +7,7 @@ import { Heartbeat } from './dispatch/heartbeat.js';
 import { GroupMasters } from './masters/group-masters.js';
 import { Lead } from './lead/lead.js';
 import type { PartitionListener } from './lead/ownership-ports.js';
+import { SharedTimelines } from './lead/shared-timelines.js';
 import { agreeOnStore } from './lead/store-identity.js';
 import { StoreReach } from './lead/store-reach.js';
 import type { TrackerPorts } from './tracker-ports.js';
@@ -46,6 +47,8 @@ export class Tracker {
   /** `lastSentAt` of the store at the last tick. */
   #seenCall = 0;
   readonly #reach: StoreReach;
+  /** Missing without ZooKeeper: a registry in the store goes back in time with it. */
+  readonly #timelines: SharedTimelines | undefined;
 
   constructor(ports: TrackerPorts) {
     this.#ports = ports;
@@ -56,6 +59,8 @@ export class Tracker {
     };
     const sessionTimeoutMs = ports.config.sessionTimeout;
     this.#reach = new StoreReach({ ...ports, sessionTimeoutMs, tickMs, isRegistered, onChange });
+    const timelines = ports.registry.kind === 'zookeeper' ? ports.store.continuity?.timelines : undefined;
+    this.#timelines = timelines && new SharedTimelines(ports.registry, timelines);
     this.deps = wireTracker(ports, {
       member: () => this.#member,
       isLive: (incarnation) => isRegistered(incarnation) && !this.#reach.isExcluded(incarnation),
@@ -110,7 +115,7 @@ export class Tracker {
       () => this.#stopped,
     );
     // No partition is taken before the store's clock is known, because due times would be guessed.
-    agreed
+    Promise.all([agreed, this.#timelines?.follow()])
       .then(() => clock.known(this.#ports.store, () => this.#stopped))
       .then(
         () => this.#stopped || lead.start(),
@@ -235,6 +240,7 @@ export class Tracker {
   #tick(): void {
     const { lost, delivery, repair, dueTimer, scheduler } = this.deps;
     if (this.#hasServer) this.#tickReach();
+    this.#timelines?.share();
     if (!this.#checking) void this.#checkStore();
     lost.sweep();
     this.deps.pollers.sweep();
@@ -266,6 +272,7 @@ export class Tracker {
   /** Starts over like a new owner of the same partitions, to which workers and receivers connect again. */
   #rewound(): void {
     const { ownership, groups, catalog, admission, releases, users } = this.deps;
+    this.#timelines?.share();
     ownership.takeAgain();
     this.#dropped([...Array(groups.total).keys()], (nodeGroup) => ownership.notOwner(nodeGroup));
     for (const cache of [catalog, admission.knownResults, releases, users.loginKeys]) cache.invalidate();

@@ -1,4 +1,5 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { eventually } from '../kit/eventually.js';
 import { lts } from '../kit/lts.js';
@@ -42,6 +43,7 @@ async function start(options: ClusterOptions, isPooled = false): Promise<Replica
   return { scene, pair, route, failOver: () => pair.failOver().then(() => route?.redirect(pair.standby.port)) };
 }
 
+const dataOf = ({ cluster }: RewindScene): string => join(cluster.folder, 'store');
 const tasks = (name: string): string[] => Array.from({ length: 60 }, (_, i) => `${name}${i}`);
 
 describe('a replica that lags is promoted', () => {
@@ -107,24 +109,63 @@ describe('a replica that lags is promoted', () => {
     await eventually(async () => (await admin.cluster()).store_message.includes('former primary'), { everyMs: 200 });
   });
 
-  it('a tracker that is restarted while only the former primary is up waits for the new one', async () => {
-    const { scene, pair, failOver } = await start({});
+  it.each<[string, ClusterOptions]>([
+    ['its data folder', { registry: 'postgres' }],
+    ['ZooKeeper', { zookeeper: true }],
+  ])(
+    'a tracker that starts while only the former primary is up waits, because %s knows better',
+    async (by, options) => {
+      const { scene, pair, failOver } = await start(options);
+      const tracker = scene.cluster.tracker('a');
+      await pair.lag();
+      await failOver();
+      await expectGreaterToken(scene, 'on-the-new');
+      await tracker.kill();
+      if (by === 'ZooKeeper') rmSync(join(dataOf(scene), 'postgres-timelines'));
+      await pair.standby.kill('SIGQUIT');
+      await pair.primary.restart();
+      await tracker.start();
+      const status = await eventually(async () => {
+        const answer = await tracker.admin.cluster();
+        return (answer.owned.length > 0 || answer.store_message.includes('former primary')) && answer;
+      });
+      expect([status.owned, status.store_message]).toEqual([[], expect.stringContaining('lts store adopt')]);
+      await pair.standby.restart();
+      await expectGreaterToken(scene, 'back-on-the-new');
+      expect(await runSql(pair.primary.url, 'SELECT task_id FROM lts.instance')).toEqual([]);
+    },
+  );
+
+  it('a tracker leaves the primary when another tracker, which alone reaches the replica, sees it promoted', async () => {
+    let pair: ReplicaPair | undefined;
+    const storeUrl = (primary: Postgres): Promise<string> => Promise.resolve(pair?.standby.url ?? primary.url);
+    const scene = await RewindScene.start({ store: 'postgres', partitions: 4, zookeeper: true, storeUrl });
+    const { cluster } = scene;
+    const replicas = (pair = await ReplicaPair.start(cluster.postgres as Postgres));
+    onTestFinished(() => replicas.stop());
+    await replicas.lag();
+    await runSql(replicas.standby.url, 'SELECT pg_promote(true, 180)');
+    await cluster.join('b');
+    const { admin } = cluster.tracker('a');
+    await eventually(async () => (await admin.cluster()).store_message.includes('former primary'), { everyMs: 200 });
+    await expectGreaterToken(scene, 'on-the-new');
+    expect(await runSql(replicas.primary.url, 'SELECT task_id FROM lts.instance')).toEqual([]);
+  });
+
+  it('the cluster goes back to the former primary once that is adopted', async () => {
+    const { scene, pair, failOver } = await start({ zookeeper: true });
     const tracker = scene.cluster.tracker('a');
     await pair.lag();
     await failOver();
     await expectGreaterToken(scene, 'on-the-new');
-    await tracker.kill();
+    await tracker.process.stop();
     await pair.standby.kill('SIGQUIT');
     await pair.primary.restart();
+    const store = ['--store', 'postgres', '--postgres-url', pair.url, '--data-dir', dataOf(scene)];
+    await lts(['store', 'adopt', ...store, '--zookeeper', scene.cluster.registry ?? '']);
     await tracker.start();
-    const status = await eventually(async () => {
-      const answer = await tracker.admin.cluster();
-      return (answer.owned.length > 0 || answer.store_message.includes('former primary')) && answer;
-    });
-    expect([status.owned, status.store_message]).toEqual([[], expect.stringContaining('postgres-timelines')]);
-    await pair.standby.restart();
-    await expectGreaterToken(scene, 'back-on-the-new');
-    expect(await runSql(pair.primary.url, 'SELECT task_id FROM lts.instance')).toEqual([]);
+    await expectGreaterToken(scene, 'on-the-former');
+    expect(await runSql(pair.primary.url, 'SELECT task_id FROM lts.instance')).toEqual([{ task_id: 'on-the-former' }]);
   });
 
   it.each(['synchronous', 'that of a shutdown'])(

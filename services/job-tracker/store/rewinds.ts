@@ -54,6 +54,20 @@ export interface Continuity {
   accept(record: CatalogRow, epoch: number): Promise<boolean>;
   /** Returns the monotonic time at which the last successful call on the connection of the commits was sent. */
   lastSentAt?(): number;
+  readonly timelines?: Timelines;
+}
+
+/** The number that grows with each promotion of a replica, and the installation in which it counts. */
+export interface Timeline {
+  installation: string;
+  number: number;
+}
+
+export interface Timelines {
+  /** Returns the timeline of the last server that this process has accepted. */
+  reached(): Timeline | undefined;
+  /** Refuses servers below this timeline from now on, also those that are connected. */
+  learn(timeline: Timeline): void;
 }
 
 /**

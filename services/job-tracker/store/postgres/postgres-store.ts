@@ -41,7 +41,7 @@ import { PostgresUsers } from './users.js';
 import { appendAudit, forgetAudit, listAudit, listRevocations, revoke } from './audit.js';
 import { Clashes, commit } from './commit/commit.js';
 import { type Connection, serverName } from './connections/connection.js';
-import { keepTimelines } from './connections/timelines.js';
+import { keepTimelines, timelinesOf } from './connections/timelines.js';
 import { FeedbackReads } from './reads/feedback-reads.js';
 import { ServerHealth } from './connections/health.js';
 import { InstanceReads } from './reads/instance-reads.js';
@@ -164,14 +164,7 @@ class PostgresStore implements QueueStore {
   readonly statistics: StatisticsStore = new PostgresStatistics(this.#read, this.#background);
   readonly users: UserStore = new PostgresUsers(this.#background);
   readonly catalog = new PostgresCatalog(this.#read, this.#background);
-  readonly continuity: Continuity = {
-    probe: () => this.#run('commit', (query) => this.#marks.probe(query)),
-    accept: async (record, epoch) => {
-      await this.#lanes.checkPrimary();
-      return this.#run('alone', (query) => this.#marks.accept(query, record, epoch));
-    },
-    lastSentAt: () => this.#lanes.commits.lastSentAt,
-  };
+  readonly continuity: Continuity;
 
   readonly readDemands = this.#queues.readDemands;
   readonly readFeedback = this.#feedback.readFeedback;
@@ -196,6 +189,15 @@ class PostgresStore implements QueueStore {
     this.#lanes = new Lanes(this.#options);
     this.#ordered = new OrderedCalls(this.#lanes.commits, clock, answerTimeoutMs);
     this.#health = new ServerHealth(this.#lanes, clock, requireSyncReplica, undefined, acceptOff);
+    this.continuity = {
+      probe: () => this.#run('commit', (query) => this.#marks.probe(query)),
+      accept: async (record, epoch) => {
+        await this.#lanes.checkPrimary();
+        return this.#run('alone', (query) => this.#marks.accept(query, record, epoch));
+      },
+      lastSentAt: () => this.#lanes.commits.lastSentAt,
+      timelines: timelinesOf(serverName(options.url)),
+    };
     const forgetting = {
       background: this.#background,
       onConnection: <T>(work: (connection: Connection) => Promise<T>): Promise<T> =>

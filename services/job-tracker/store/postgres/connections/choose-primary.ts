@@ -1,7 +1,7 @@
 import type { Clock } from '../../../../../shared/time/clock.js';
 import { withDeadline } from '../../../../../shared/time/deadline.js';
 import { failureOf, PgFailure } from '../pg-errors.js';
-import { isFormer, type Timeline, timelinesFileOf } from './timelines.js';
+import { isFormer, type ServerTimeline, timelinesFileOf } from './timelines.js';
 
 /** Time for the other hosts to answer after the first that accepts writes. */
 const othersTimeoutMs = 1_000;
@@ -9,14 +9,17 @@ const othersTimeoutMs = 1_000;
 export class OnlyFormerPrimary extends PgFailure {
   constructor(server: string) {
     const file = timelinesFileOf(server);
-    const back = `${file === undefined ? '' : `delete ${file} and `}restart this process`;
+    const back =
+      file === undefined
+        ? 'restart this process'
+        : `stop the JobTrackers, run lts store adopt, and delete ${file} on each`;
     const text = `store ${server}: only a former primary accepts writes; stop it and start the newer server. To go back to it and lose the newer commits, ${back}`;
     super('STORE_FAILED', text, { rolledBack: true, kind: 'away' });
   }
 }
 
 /** Chooses among the connections to all hosts of a store, and closes the others. */
-export async function choosePrimary<C extends { timeline: Timeline | undefined; close(): Promise<void> }>(
+export async function choosePrimary<C extends { timeline: ServerTimeline | undefined; close(): Promise<void> }>(
   server: string,
   tries: readonly Promise<C>[],
   clock: Clock,

@@ -4,7 +4,7 @@ import { messageOf } from '../../../../../shared/errors/lts-error.js';
 import type { Clock } from '../../../../../shared/time/clock.js';
 import { driverAddress, invalidAddress, type PostgresAddress, type PostgresHost, readAddress } from './address.js';
 import { choosePrimary } from './choose-primary.js';
-import { isFormer, noteTimeline, type Timeline } from './timelines.js';
+import { isFormer, noteTimeline, type ServerTimeline } from './timelines.js';
 import { withPassword } from './password-file.js';
 import { PgFailure } from '../pg-errors.js';
 
@@ -49,7 +49,7 @@ types.setTypeParser(1016, (text: string) => text.slice(1, -1).split(',').filter(
 /** An established connection, which may be lost later. */
 export class Connection {
   /** The server's timeline when the connection was made. */
-  timeline: Timeline | undefined;
+  timeline: ServerTimeline | undefined;
   readonly #client: pg.Client;
   readonly #socket = new Socket();
   readonly #clock: Clock;
@@ -197,7 +197,7 @@ const passingStates = /^(08|40|53|55P03|57|58)/;
  * Undefined if the server does not show its log, as standbys and some hosted servers. Rejects after an error that passes,
  * because a connection without a timeline would stay with a former primary.
  */
-async function timelineOf(connection: Connection, server: string): Promise<Timeline | undefined> {
+async function timelineOf(connection: Connection, server: string): Promise<ServerTimeline | undefined> {
   const read = (value: string): Promise<string | undefined> =>
     connection.query<{ value: string }>(`SELECT ${value}::text AS value`, undefined).then(
       ({ rows }) => rows[0]?.value,
@@ -206,7 +206,7 @@ async function timelineOf(connection: Connection, server: string): Promise<Timel
     );
   const file = await read('pg_walfile_name(pg_current_wal_lsn())');
   if (file === undefined) return undefined;
-  const installation = await read('(pg_control_system()).system_identifier');
+  const installation = (await read('(pg_control_system()).system_identifier')) ?? '';
   return { server, installation, number: Number.parseInt(file.slice(0, 8), 16) };
 }
 

@@ -1,6 +1,7 @@
 import { appendFileSync, readFileSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { makeDataFolder } from '../../../../../shared/disk/data-folder.js';
+import type { Timeline, Timelines } from '../../rewinds.js';
 
 /*
  * A former primary that keeps running, or is started again, accepts writes too. So the highest timeline wins, and a
@@ -8,21 +9,26 @@ import { makeDataFolder } from '../../../../../shared/disk/data-folder.js';
  * timelines anew.
  */
 
-/** The number that grows with each promotion, and the store and installation in which it counts. */
-export interface Timeline {
+/** A timeline with the name of its store. */
+export interface ServerTimeline extends Timeline {
   server: string;
-  installation: string | undefined;
-  number: number;
 }
 
-/** The highest timeline that has been seen, by store and installation. */
+/** The highest timeline that is known, by store and installation. */
 const highest = new Map<string, number>();
+
+/** The timeline of the last connection that was to no former primary, by store. */
+const reached = new Map<string, Timeline>();
+
+/** The lines that the files in the data folders have. */
+const written = new Set<string>();
 
 /** The data folder of each store, by the name of its server. */
 const folders = new Map<string, string>();
 
-const familyOf = ({ server, installation }: Timeline): string => `${server} ${installation}`;
+const familyOf = ({ server, installation }: ServerTimeline): string => `${server} ${installation}`;
 const highestOf = (family: string): number => highest.get(family) ?? 1;
+const raise = (family: string, number: number): void => void highest.set(family, Math.max(number, highestOf(family)));
 
 /** Has one line for each promotion. It is only appended to, since trackers may share a data folder. */
 const fileIn = (dataDir: string): string => resolve(dataDir, 'postgres-timelines');
@@ -36,8 +42,10 @@ export function keepTimelines(server: string, dataDir: string): void {
   } catch {
     return;
   }
-  for (const [, number, family = ''] of text.matchAll(/^(\d+) (.+)$/gm))
-    highest.set(family, Math.max(Number(number), highestOf(family)));
+  for (const [line, number, family = ''] of text.matchAll(/^(\d+) (.+)$/gm)) {
+    raise(family, Number(number));
+    written.add(line);
+  }
 }
 
 export function forgetTimelines(dataDir: string): void {
@@ -49,19 +57,30 @@ export function timelinesFileOf(server: string): string | undefined {
   return dataDir && fileIn(dataDir);
 }
 
-export function noteTimeline(timeline: Timeline): void {
+export function timelinesOf(server: string): Timelines {
+  return {
+    reached: () => reached.get(server),
+    learn: (timeline) => raise(familyOf({ ...timeline, server }), timeline.number),
+  };
+}
+
+/** Records the timeline of a new connection. */
+export function noteTimeline(timeline: ServerTimeline): void {
+  if (isFormer(timeline)) return;
   const [family, dataDir] = [familyOf(timeline), folders.get(timeline.server)];
-  if (timeline.number <= highestOf(family)) return;
-  highest.set(family, timeline.number);
-  if (dataDir === undefined) return;
+  raise(family, timeline.number);
+  reached.set(timeline.server, timeline);
+  const line = `${timeline.number} ${family}`;
+  if (dataDir === undefined || timeline.number === 1 || written.has(line)) return;
+  written.add(line);
   makeDataFolder(dataDir);
   try {
-    appendFileSync(fileIn(dataDir), `${timeline.number} ${family}\n`, { flush: true });
+    appendFileSync(fileIn(dataDir), `${line}\n`, { flush: true });
   } catch {
     // A tracker on PostgreSQL needs no writable folder, and has warned of it at its start.
   }
 }
 
-export function isFormer(timeline: Timeline | undefined): boolean {
+export function isFormer(timeline: ServerTimeline | undefined): boolean {
   return timeline !== undefined && timeline.number < highestOf(familyOf(timeline));
 }

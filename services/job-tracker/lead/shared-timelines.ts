@@ -1,0 +1,67 @@
+import { z } from 'zod';
+import { type DocumentValue, isGood, type Registry, type RegistryDocument } from '../../../shared/registry/registry.js';
+import type { Timelines } from '../store/rewinds.js';
+
+const path = 'timelines';
+
+/** The highest timeline of each installation of the store. */
+const schema = z.record(z.string().max(64), z.number().int().positive());
+type Highest = z.infer<typeof schema>;
+
+/**
+ * Shares the promotions of the store's replicas through ZooKeeper, so that a tracker which has never reached the new
+ * primary does not work on the former one.
+ *
+ * A tracker writes only the timeline to which it has connected itself, and keeps what it reads only in memory. So once
+ * an adoption has emptied the document, a forgotten data folder stops its own tracker and no other.
+ */
+export class SharedTimelines {
+  readonly #registry: Registry;
+  readonly #document: RegistryDocument;
+  readonly #timelines: Timelines;
+  #stored: DocumentValue | null | undefined;
+  #highest: Highest = {};
+
+  constructor(registry: Registry, timelines: Timelines) {
+    this.#registry = registry;
+    this.#document = registry.document(path);
+    this.#timelines = timelines;
+  }
+
+  /** Follows the document, and resolves when the store knows its timelines. */
+  follow(): Promise<void> {
+    return new Promise((known) => {
+      this.#document.watch((value) => {
+        [this.#stored, this.#highest] = [value, decode(value)];
+        for (const [installation, number] of Object.entries(this.#highest))
+          this.#timelines.learn({ installation, number });
+        known();
+      });
+    });
+  }
+
+  /** Writes this tracker's timeline if that is news. A write that fails or meets another is left to the next call. */
+  share(): void {
+    const reached = this.#timelines.reached();
+    if (reached === undefined || reached.number <= (this.#highest[reached.installation] ?? 1)) return;
+    if (this.#stored === undefined || !isGood(this.#registry.state)) return;
+    const text = JSON.stringify({ ...this.#highest, [reached.installation]: reached.number });
+    this.#document.write(Buffer.from(text), this.#stored?.version ?? 'create').catch(() => undefined);
+  }
+}
+
+/** Lets the trackers that start from now on accept any timeline. */
+export async function forgetSharedTimelines(registry: Registry): Promise<void> {
+  const document = registry.document(path);
+  const stored = await document.read();
+  if (stored !== null) await document.write(Buffer.from('{}'), stored.version);
+}
+
+/** Data from the registry is untrusted. An invalid document names no timeline. */
+function decode(value: DocumentValue | null): Highest {
+  try {
+    return value === null ? {} : schema.parse(JSON.parse(Buffer.from(value.data).toString('utf8')));
+  } catch {
+    return {};
+  }
+}
