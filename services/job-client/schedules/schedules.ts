@@ -167,7 +167,7 @@ export class Schedules {
     const request = { ...checked, instance_id: checked.instance_id || newId(this.#deps.clock.now()) };
     const name = request.node_id ? 'ScheduleService/TriggerOnNode' : 'ScheduleService/TriggerSchedule';
     return this.#call(name, request).catch((error: unknown) => {
-      throw triggerFailure(error, request.instance_id);
+      throw triggerFailure(error, request.instance_id, `instance_id ${request.instance_id}`);
     });
   }
 

@@ -159,6 +159,11 @@ export const triggerOptions = {
     description:
       'Scheduled time for which the run stands, such as a missed one: 2026-12-31T23:00:00Z, or milliseconds since 1970. Cannot be in the future. Default: now.',
   },
+  instanceId: {
+    schema: text({ word: 'id' }),
+    description:
+      'UUIDv7 of the run. Use the one that an error has named to repeat the trigger safely. Default: a new one.',
+  },
   wait: { schema: bool(), default: false, description: 'Waits until the run has ended.' },
   waitTimeout: { schema: duration(), default: '10m', description: 'Timeout of --wait.' },
 } as const;

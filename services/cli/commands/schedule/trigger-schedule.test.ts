@@ -2,15 +2,17 @@ import { expect, it } from 'vitest';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import { triggerSchedule } from './trigger-schedule.js';
 
-it('names the run of a trigger whose outcome is unknown', async () => {
-  let id = '';
+it('repeats a trigger of unknown outcome under the id that its error names', async () => {
+  const ids: string[] = [];
   const call = (_name: string, request: { instance_id: string }): Promise<never> => {
-    id = request.instance_id;
+    ids.push(request.instance_id);
     return Promise.reject(new LtsError('DEADLINE_PASSED', 'no answer'));
   };
-  const failed = triggerSchedule({ options: { taskId: 'bill', group: 'g' }, target: { call } } as never);
-  await expect(failed).rejects.toMatchObject({
-    reason: 'DEADLINE_PASSED',
-    message: expect.stringContaining(`lts job get ${id}`),
-  });
+  const trigger = (instanceId?: string): Promise<unknown> =>
+    triggerSchedule({ options: { taskId: 'bill', group: 'g', instanceId }, target: { call } } as never);
+  const first = trigger();
+  const error = { reason: 'DEADLINE_PASSED', message: expect.stringContaining(`--instance-id ${ids[0]}`) };
+  await expect(first).rejects.toMatchObject(error);
+  await expect(trigger(ids[0])).rejects.toMatchObject(error);
+  expect(ids).toEqual([ids[0], ids[0]]);
 });

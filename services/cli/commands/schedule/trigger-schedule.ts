@@ -14,7 +14,7 @@ import { waitForRuns } from '../../runs/wait-for-results.js';
 export const triggerSchedule: ClientHandler<ValuesOf<typeof triggerOptions>> = async ({ options, target, output }) => {
   const { param, payload, at, node } = options;
   // The id keeps a call that is redirected to another owner from starting a second run.
-  const id = newId();
+  const id = options.instanceId ?? newId();
   const request = definedFields({
     ...scheduleName(options),
     instance_id: id,
@@ -27,7 +27,7 @@ export const triggerSchedule: ClientHandler<ValuesOf<typeof triggerOptions>> = a
       ? target.call('ScheduleService/TriggerOnNode', { ...request, node_id: node })
       : target.call('ScheduleService/TriggerSchedule', request);
   const answer = await sent.catch((error: unknown) => {
-    throw triggerFailure(error, id);
+    throw triggerFailure(error, id, `--instance-id ${id}`);
   });
   if (options.wait) return waitForRuns([answer.instance_id], options.waitTimeout, target, output);
   output.data(answer, () => ({
