@@ -45,3 +45,11 @@ it('does not take a schedule for made that no tracker owns', async () => {
   tracker.onJob = () => notOwner('');
   expect(await createSchedules([{ node_group: 'g' }], target)).toMatchObject([{ reason: 'NOT_OWNER' }]);
 });
+
+it("shows a server's own reason for a timeout", async () => {
+  const [tracker, target] = await start();
+  tracker.onCancel = () => {
+    throw new LtsError('DEADLINE_PASSED', 'tracker-2 did not answer in time');
+  };
+  await expect(target.call('JobService/CancelJob', {})).rejects.toThrow('tracker-2 did not answer in time');
+});

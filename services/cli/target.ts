@@ -126,7 +126,7 @@ function withAdvice(error: unknown, address: string, timeoutMs: number): LtsErro
       { cause: error },
     );
   }
-  if (code === status.DEADLINE_EXCEEDED) {
+  if (code === status.DEADLINE_EXCEEDED && !hasReason(error)) {
     return new LtsError(
       'DEADLINE_PASSED',
       `${address} did not answer within ${timeoutMs} ms; the outcome is not known; see --timeout`,
