@@ -331,18 +331,26 @@ describe('the gateway', () => {
   it.each(['cancel', 'delete'])('does not send a %s again after its caller has given up', async (kind) => {
     const tracker = await startTracker();
     const { job, schedule, failStore } = clientsOf((await startGatewayWith(60_000, [portOf(tracker.address)])).address);
-    const refusals: ((error: LtsError) => void)[] = [];
-    const hold = (): never => new Promise((_resolve, reject) => refusals.push(reject)) as never;
-    tracker.onCancel = tracker.onSchedule = hold;
-    const ignore = (): void => undefined;
-    const sent = kind === 'cancel' ? job.cancelJob(minimalJob, ignore) : schedule.deleteSchedule(minimalJob, ignore);
-    await eventually(() => refusals.length === 1);
-    sent.cancel();
+    const tries: { task: string; refuse: (error: LtsError) => void }[] = [];
+    const hold = ({ task_id: task }: { task_id: string }): never =>
+      new Promise((_resolve, refuse) => tries.push({ task, refuse })) as never;
+    tracker.onCancel = hold;
+    tracker.onSchedule = (_method, request) => hold(request);
+    const send = (task: string): { cancel(): void } => {
+      const request = { ...minimalJob, task_id: task };
+      return kind === 'cancel' ? job.cancelJob(request, () => 0) : schedule.deleteSchedule(request, () => 0);
+    };
+    const abandoned = send('abandoned');
+    await eventually(() => tries.length === 1);
+    abandoned.cancel();
     // This call shares the connection, so the gateway knows of the end when it answers.
     await new Promise((answer) => failStore.listEntries({}, answer));
-    refusals[0]?.(new LtsError('STORE_FAILED', 'the store is away'));
-    await systemClock.sleep(1_000);
-    expect(refusals).toHaveLength(1);
+    // The retries of a later call would not come before the first retry of this one.
+    const awaited = send('awaited');
+    for (let at = 0; at < 5; at++)
+      (await eventually(() => tries[at])).refuse(new LtsError('STORE_FAILED', 'the store is away'));
+    awaited.cancel();
+    expect(tries.filter(({ task }) => task === 'abandoned')).toHaveLength(1);
   });
 
   it('passes the metadata of calls on, such as a token and the id of a trace', async () => {
