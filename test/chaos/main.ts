@@ -52,9 +52,10 @@ async function main(): Promise<number> {
   const folder = mkdtempSync(join(tmpdir(), 'lts-chaos-'));
   const say = (line: string): void => void process.stdout.write(`${line}\n`);
   say(`--seed ${seed}, ${minutes} min, files in ${folder}`);
-  const { violations, text: report } = await ChaosRun.run({ minutes, seed, store, registry, rate, folder, say });
+  const { violations, died, text: report } = await ChaosRun.run({ minutes, seed, store, registry, rate, folder, say });
   say(report);
-  if (violations.length === 0 && values.keep !== true) rmSync(folder, { recursive: true });
+  // The report names the log of each process that has ended by itself.
+  if (violations.length + died.length === 0 && values.keep !== true) rmSync(folder, { recursive: true });
   return violations.length === 0 ? 0 : 1;
 }
 

@@ -5,6 +5,7 @@ import type { RunOptions } from './run.js';
 
 /** Results of a run. */
 export interface Report {
+  died: readonly string[];
   violations: string[];
   text: string;
 }
@@ -43,7 +44,7 @@ export function makeReport(input: ReportInput): Report {
       ? 'no promise was broken'
       : `${violations.length} VIOLATIONS; --seed ${options.seed}; faults, logs and history: ${options.folder}`,
   ];
-  return { violations, text: lines.join('\n') };
+  return { died, violations, text: lines.join('\n') };
 }
 
 function faultTable(faults: readonly Happened[]): string {
