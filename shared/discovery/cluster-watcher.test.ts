@@ -140,6 +140,30 @@ describe('ClusterWatcher', () => {
     await eventually(() => watcher.ownerOf('g') === 'c:3');
   });
 
+  it('drops a hint from a tracker that had not seen the newest map yet', async () => {
+    const [one, two] = [await tracker(), await tracker()];
+    one.map = two.map = mapOf(2, one.address);
+    const watcher = watch({ trackers: [one.address, two.address] });
+    await eventually(() => watcher.connected);
+    const routes: (string | undefined)[] = [];
+    watcher.onChange(() => routes.push(watcher.ownerOf('g')));
+    watcher.recordOwner('g', 'displaced:1');
+    await eventually(() => routes.length > 1);
+    expect(routes).toEqual(['displaced:1', one.address]);
+  });
+
+  it('keeps the route of a hint if the watched tracker is the one with an old map', async () => {
+    const [one, two] = [await tracker(), await tracker()];
+    [one.map, two.map] = [mapOf(1, one.address), mapOf(2, two.address)];
+    const watcher = watch({ trackers: [one.address, two.address] });
+    await eventually(() => watcher.mapVersion === 1);
+    const routes = new Set<string | undefined>();
+    watcher.onChange(() => routes.add(watcher.ownerOf('g')));
+    watcher.recordOwner('g', two.address);
+    await eventually(() => watcher.mapVersion === 2);
+    expect([...routes]).toEqual([two.address]);
+  });
+
   it('gets the map even if many others of its process watch the same tracker', async () => {
     const one = await tracker();
     one.map = mapOf(1, 'a:1');

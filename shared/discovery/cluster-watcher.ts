@@ -25,6 +25,10 @@ import { TrackerSearch } from './tracker-search.js';
  * the registry was wiped or lives in the tracker, a map that is not newer but differs is taken after the stream has shown
  * nothing else for `settleMs`.
  *
+ * A hint takes precedence over the map, but its tracker may have been the one that was behind, and the displaced owner that
+ * it names may not know better either. So if no newer map follows a hint, another tracker is watched. If that has the same
+ * map, the hints are dropped.
+ *
  * A gateway that relays counts as the only tracker, and owns all groups for as long as it is watched.
  */
 
@@ -45,6 +49,9 @@ export interface ClusterWatcherOptions {
   /** Time for which a lower map version must persist to be accepted. Default 10,000 ms. */
   settleMs?: number;
 }
+
+/** Time in which the map is expected to catch up with a hint. */
+const hintTimeoutMs = 3_000;
 
 interface Watch {
   address: string;
@@ -70,6 +77,8 @@ export class ClusterWatcher {
   #next = 0;
   /** The tracker to skip at the next connection. */
   #skippedAddress: string | undefined;
+  #hintTimer: Timer | undefined;
+  #doubtsHints = false;
   #closed = false;
 
   constructor(options: ClusterWatcherOptions) {
@@ -129,7 +138,9 @@ export class ClusterWatcher {
 
   /** Remembers the owner that a NOT_OWNER or a Drain named, until a newer map comes. Empty or malformed ones are ignored. */
   recordOwner(nodeGroup: string, address: string): void {
-    if (this.#routes.recordOwner(nodeGroup, address)) this.#emit();
+    if (!this.#routes.recordOwner(nodeGroup, address)) return;
+    this.#hintTimer ??= this.#clock.after(hintTimeoutMs, () => this.#doubtHints(), { unref: true });
+    this.#emit();
   }
 
   /** Forgets the hint to a tracker that is alive but is not the owner. */
@@ -143,9 +154,7 @@ export class ClusterWatcher {
    */
   recordUnreachable(address: string): void {
     this.#routes.forgetHints(address);
-    if (this.#watch?.address !== address || !this.#watching || this.trackers.length < 2) return;
-    this.#skippedAddress = address;
-    this.#onStreamLost(this.#watch, 'it does not answer calls');
+    if (this.#watch?.address === address) this.#watchAnother('it does not answer calls');
   }
 
   /** Called after the routes or the trackers changed, and when a tracker answers again. */
@@ -160,10 +169,23 @@ export class ClusterWatcher {
     this.#search.end();
     this.#registrySubscription?.close();
     this.#retry?.cancel();
+    this.#hintTimer?.cancel();
     this.#watch?.close();
     this.#watch = undefined;
     this.#watching = false;
     this.#listeners.clear();
+  }
+
+  #watchAnother(why: string): void {
+    if (this.#watch === undefined || !this.#watching || this.trackers.length < 2) return;
+    this.#skippedAddress = this.#watch.address;
+    this.#onStreamLost(this.#watch, why);
+  }
+
+  #doubtHints(): void {
+    this.#hintTimer = undefined;
+    this.#doubtsHints = this.#routes.hasHints;
+    if (this.#doubtsHints) this.#watchAnother('a tracker names another owner than its map');
   }
 
   #connect(): void {
@@ -207,9 +229,10 @@ export class ClusterWatcher {
     if (this.#watch !== watch || map === null) return;
     watch.timer.cancel();
     const known = this.#routes.map;
-    if (known === undefined || map.version > known.version || (relays && !this.#watching)) this.#routes.take(map);
+    if (known === undefined || map.version > known.version || (relays && !this.#watching)) this.#setMap(map);
     else if (!isDeepStrictEqual(map, known))
       watch.timer = this.#clock.after(this.#options.settleMs ?? 10_000, () => this.#apply(map), { unref: true });
+    else if (this.#doubtsHints) this.#setMap(map);
     else if (this.#watching) return;
     if (!this.#watching)
       this.#options.log.info('stream.connected', {
@@ -224,8 +247,14 @@ export class ClusterWatcher {
   }
 
   #apply(map: ClusterMap__Output): void {
-    this.#routes.take(map);
+    this.#setMap(map);
     this.#emit();
+  }
+
+  #setMap(map: ClusterMap__Output): void {
+    this.#routes.take(map);
+    this.#hintTimer?.cancel();
+    [this.#hintTimer, this.#doubtsHints] = [undefined, false];
   }
 
   #onStreamLost(watch: Watch, why: string): void {

@@ -27,6 +27,10 @@ export class Routes {
     return this.#addresses;
   }
 
+  get hasHints(): boolean {
+    return this.#hints.size > 0;
+  }
+
   /** Takes a map and forgets the hints, which are older. */
   take(map: ClusterMap__Output): void {
     const byNode = new Map(
