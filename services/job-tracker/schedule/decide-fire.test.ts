@@ -168,6 +168,12 @@ describe('decideFire', () => {
     expect(times.nextAt).toBe(start + 6 * minute);
   });
 
+  it('discards an owed time whose run from a deleted schedule is still going', () => {
+    const live: LiveRun[] = [{ id: 'old', taskKey: `#t#${start + minute}`, phase: 'active', begun: true }];
+    const decision = fire({ job: cron({ misfire_policy: { action: 'FIRE_ALL' } }), late: 3.9 * minute, live });
+    expect(short(decision)).toEqual([[0, 2, 3].map((time) => [time, 'held']), [[1, 'DISCARDED']]]);
+  });
+
   it('counts only runs, and ends in the middle of the due times', () => {
     const decision = fire({
       job: repeat({ rely_on_prev_cycle: false, misfire_policy: { action: 'FIRE_ALL' } }),

@@ -292,6 +292,10 @@ class Decision {
     const { blocking } = this.#plan;
     // A schedule that limits its runs cannot fill the backlog.
     if (!this.#guarded && this.#backlog.room <= 0) return this.#pass('DISCARDED', time, this.#backlog.full, id);
+    const taskKey = this.#key(time);
+    // A deleted schedule may have left it, if the clock was set back since. The store would refuse the whole fire.
+    const same = this.#live.find((run) => run.begun && run.taskKey === taskKey);
+    if (same !== undefined) return this.#pass('DISCARDED', time, `run ${same.id} of this time is still going`, id);
     const decision = applyBlockingPolicy(
       owed || this.#isQueued?.(time) ? { ...blocking, strategy: 'SERIAL', queue: Number.POSITIVE_INFINITY } : blocking,
       this.#live,
@@ -301,7 +305,6 @@ class Decision {
     if (decision.does === 'hold') for (const each of decision.giveWay) this.#giveWayTo(each, { id, scheduledAt: time });
     // There is nothing to wait for if this fire has covered all live runs.
     const held = decision.does === 'hold' && this.#live.length >= blocking.limit;
-    const taskKey = this.#key(time);
     this.#runs.push({ id, taskKey, scheduledAt: time, held, counts: true });
     this.#runsLeft--;
     if (this.#guarded) this.#live = [...this.#live, { id, taskKey, phase: held ? 'held' : 'active', begun: true }];
