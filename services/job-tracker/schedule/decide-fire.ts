@@ -32,7 +32,7 @@ export interface DueSchedule {
   };
   plan: SchedulePlan;
   timetable: Timetable;
-  /** Live guarded runs of the schedule, oldest first. */
+  /** Live runs of the schedule, oldest first. Without a limit, only after a fire has failed. */
   live: readonly LiveRun[];
   /** Room for more jobs in the backlog of the group, and the message for times without room. */
   backlog: { room: number; full: string };
@@ -293,8 +293,8 @@ class Decision {
     // A schedule that limits its runs cannot fill the backlog.
     if (!this.#guarded && this.#backlog.room <= 0) return this.#pass('DISCARDED', time, this.#backlog.full, id);
     const taskKey = this.#key(time);
-    // A deleted schedule may have left it, if the clock was set back since. The store would refuse the whole fire.
-    const same = this.#live.find((run) => run.begun && run.taskKey === taskKey);
+    // An earlier schedule of the task may have left it, if the clock was set back since. The store would refuse the fire.
+    const same = this.#live.find((run) => run.taskKey === taskKey);
     if (same !== undefined) return this.#pass('DISCARDED', time, `run ${same.id} of this time is still going`, id);
     const decision = applyBlockingPolicy(
       owed || this.#isQueued?.(time) ? { ...blocking, strategy: 'SERIAL', queue: Number.POSITIVE_INFINITY } : blocking,

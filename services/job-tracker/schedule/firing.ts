@@ -13,7 +13,7 @@ import type { GroupQueue, OwnedGroups, OwnedPartition } from '../queue/owned-gro
 import type { Fire, FireOutcome, FireRun, ScheduleRow } from '../store/schedule-store.js';
 import { isManual, timeOf } from '../store/task-key.js';
 import type { Cancel } from '../store/transitions.js';
-import type { GivesWay } from './blocking.js';
+import type { GivesWay, LiveRun } from './blocking.js';
 import { type Calendars, mayHavePeriods } from './calendars.js';
 import { decideFire, type DueSchedule, type FireDecision, isGuardedPlan, lastAtAfter } from './decide-fire.js';
 import type { FiringRow } from './fire-window.js';
@@ -101,7 +101,7 @@ export class Firing {
       this.#groups.partitions.get(owned.partition) === owned
         ? this.fire(owned, row, fired, false, swept)
         : fired(undefined, undefined, undefined);
-    const reading = plan.calendar && this.#calendars.pendingRead();
+    const reading = (plan.calendar && this.#calendars.pendingRead()) ?? this.#unguarded.readAfterFailure(row);
     if (reading !== undefined) {
       void reading.then((error) => (error === undefined ? again() : fired(undefined, undefined, error)));
       return 0;
@@ -137,13 +137,17 @@ export class Firing {
       row,
       plan,
       timetable: facts ? candidates : timetable,
-      live: live.map(({ id, taskKey, phase }) => ({ id, taskKey, phase, begun: this.#groups.executions.has(id) })),
+      live: [...live, ...this.#unguarded.foundFor(row)].map((run) => this.#asLive(run)),
       backlog: this.#backlogOf(row, owned),
     };
     const newId = (): string => this.#newId(now);
     if (facts) this.#facts.delete(row);
     const decision = facts ? decidePeriods(due, facts, now, newId) : decideFire(due, now, newId);
     return this.#commit(owned, row, plan.blocking.limit, decision, now, fired);
+  }
+
+  #asLive({ id, taskKey, phase }: Omit<LiveRun, 'begun'>): LiveRun {
+    return { id, taskKey, phase, begun: this.#groups.executions.has(id) };
   }
 
   async #readFacts(row: ScheduleRow, again: () => unknown): Promise<void> {
@@ -194,6 +198,7 @@ export class Firing {
       periods,
     };
     this.store(owned, row, limit, { kind: 'fire', partition, ...change }, (outcome, error) => {
+      if (error !== undefined && limit === 0) this.#unguarded.failed(row);
       if (outcome?.applied !== true) return fired(undefined, outcome, error);
       this.#followUp(partition, row, decision);
       this.#count(decision);
