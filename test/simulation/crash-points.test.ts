@@ -65,7 +65,7 @@ describe('the owner dies at a certain point', () => {
     world.clients[0]?.schedules.enroll(scheduleOf(kind, world.newId()));
     await scheduler.runUntil(watchedMs);
     expect(hit(), 'the point was reached').toBe(nth);
-    const overdue = world.scheduleHistory.overdue(db.tables, world.storeWall.now() - startAgainMs, startAgainMs);
+    const overdue = world.scheduleHistory.overdue(db.tables, world.storeWall.now(), startAgainMs);
     world.clients[0]?.schedules.endAll();
     await scheduler.runUntil(watchedMs + settleMs);
     history.check(db.tables, true);

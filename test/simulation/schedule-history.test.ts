@@ -21,7 +21,8 @@ class PlayedSchedule {
     misfire: { action: 'FIRE_ONCE', threshold: minute, newest: 1, window: 0 },
   };
 
-  constructor(createdAt: number, nextAt: number) {
+  constructor(createdAt: number, nextAt: number, times: SimSchedule['times'] = 'cron') {
+    Object.assign(this.#schedule, { times, startAt: 0 });
     this.#history = new ScheduleHistory(new Map([['a', this.#schedule]]), false, (_, text) =>
       this.violations.push(text),
     );
@@ -54,6 +55,12 @@ class PlayedSchedule {
 
   setBack(nextAt: number): void {
     this.#history.setBack({ sched: 1, nextAt } as StoredSchedule);
+  }
+
+  /** Returns what the check at the end says about this next time. */
+  overdue(nextAt: number, now: number, slackMs: number): string[] {
+    const stored = { sched: 1, state: 'ACTIVE', nextAt };
+    return this.#history.overdue({ schedules: new Map([['task', stored]]) } as unknown as Tables, now, slackMs);
   }
 
   #commit(t: object, outcome: object): void {
@@ -138,4 +145,13 @@ it('allows a summary of missed times to begin at a time that was discarded befor
   expect(violationsWith(3, 57)).toEqual([]);
   expect(violationsWith(4, 56)).toEqual([expect.stringContaining('they are 57')]);
   expect(violationsWith(1, 57)).toEqual([expect.stringContaining('they are 59')]);
+});
+
+it('gives a fixed delay the same slack as a grid, for an owner whose clock is a little ahead', () => {
+  for (const times of ['cron', 'delay'] as const) {
+    const schedule = new PlayedSchedule(t0, t0, times);
+    const due = times === 'delay' ? t0 + minute : t0;
+    expect(schedule.overdue(due + 2_000, t0, 2_000)).toEqual([]);
+    expect(schedule.overdue(due + 2_001, t0, 2_000)).toEqual([expect.stringContaining('is silent until')]);
+  }
 });

@@ -136,26 +136,27 @@ export class ScheduleHistory {
   }
 
   /**
-   * Describes schedules whose next time was before `now`, schedules without one that have waited for nothing since
-   * then, and schedules that are silent for too long.
+   * Describes schedules whose next time has passed, schedules without one that wait for nothing, and schedules that are
+   * silent for too long. Each may be off by `slackMs`, since the owner needs time and its clock is not quite `now`.
    */
-  overdue(tables: Tables, now: number, timeoutMs: number): string[] {
+  overdue(tables: Tables, now: number, slackMs: number): string[] {
+    const since = now - slackMs;
     return [...tables.schedules.values()].flatMap(({ sched, taskId, nodeGroup, state, nextAt, id }) => {
       if (state === 'SUSPENDED') return [];
       const track = this.#tracks.get(sched);
       if (nextAt !== undefined && track !== undefined) {
-        const latest = track.schedule.times === 'delay' ? afterDelay(track, now) : openFrom(track, now + timeoutMs);
-        if (nextAt > latest + timeoutMs)
+        const latest = track.schedule.times === 'delay' ? afterDelay(track, now) : openFrom(track, now);
+        if (nextAt > latest + slackMs)
           return [`${id} (${taskId} of ${nodeGroup}) is silent until ${nextAt}, it should fire at ${latest}`];
       }
       if (nextAt !== undefined)
-        return nextAt >= now ? [] : [`${id} (${taskId} of ${nodeGroup}) was to fire ${now - nextAt} ms ago`];
+        return nextAt >= since ? [] : [`${id} (${taskId} of ${nodeGroup}) was to fire ${now - nextAt} ms ago`];
       const waits = [...tables.rows.values()].some(
         (row) =>
           row.taskId === taskId &&
           row.nodeGroup === nodeGroup &&
           !isManual(row.key) &&
-          (tables.live.has(row.seq) || row.endedAt >= now),
+          (tables.live.has(row.seq) || row.endedAt >= since),
       );
       return waits ? [] : [`${id} (${taskId} of ${nodeGroup}) rests, and none of its runs lives`];
     });
@@ -364,12 +365,12 @@ export class ScheduleHistory {
   }
 
   /**
-   * Checks promise 9: a time is discarded because of an active run, or because its runs have no limit and the backlog
-   * is full.
+   * Checks promise 9: a time is discarded because of an active run. If its runs have no limit, only because of one for
+   * the same time, or because the backlog is full.
    */
   #discarded(
     { id, blocking }: SimSchedule,
-    { scheduledAt, message }: PassedTime,
+    { scheduledAt, message, taskKey: key }: PassedTime,
     { at, runs }: Fire,
     tables: Tables,
   ): void {
@@ -377,10 +378,11 @@ export class ScheduleHistory {
     if (full !== null && (blocking.limit !== 0 || Number(full[1]) < Number(full[2])))
       this.#violate(9, `${id} discards ${scheduledAt}: ${message}`);
     if (full !== null) return;
-    if (blocking.limit === 0) this.#violate(9, `${id} discards ${scheduledAt}, its runs have no limit`);
     const met = /run ([0-9a-f-]{36})/.exec(message)?.[1];
+    const row = tables.byId.get(met ?? '');
+    if (blocking.limit === 0 && row?.key !== key)
+      this.#violate(9, `${id} discards ${scheduledAt}, its runs have no limit`);
     if (met === undefined || runs.some((run) => run.id === met)) return;
-    const row = tables.byId.get(met);
     const goneForMs = row === undefined ? Number.POSITIVE_INFINITY : tables.live.has(row.seq) ? 0 : at - row.endedAt;
     if (this.#steady && goneForMs > onItsWayMs)
       this.#violate(9, `${id} discards ${scheduledAt} (${message}) for ${met}, which is over since ${goneForMs} ms`);

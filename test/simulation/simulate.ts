@@ -93,7 +93,7 @@ async function recover(world: World, faults: Faults, operators: Operators): Prom
     if (history.startedAt.has(group) || !canStart(world, group)) continue;
     history.violate(18, `nothing of ${group} was started within ${resumeTimeoutMs} ms after the last fault`);
   }
-  for (const late of world.scheduleHistory.overdue(world.db.tables, world.storeWall.now() - slackMs, slackMs))
+  for (const late of world.scheduleHistory.overdue(world.db.tables, world.storeWall.now(), slackMs))
     history.violate(8, `${resumeTimeoutMs} ms after the last fault ${late}`);
   for (const { id, attempts, dueAt } of world.db.tables.in('WAITING'))
     if (attempts > 0 && dueAt < heldUntil && dueAt > world.storeWall.now() + longestRetryMs)
