@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { parseDocument } from '../../../shared/registry/document-json.js';
 import type { AssignedTracker, Assignment } from './assign.js';
 
 /** Schema of an entry. Data from the registry is untrusted, so its size and form are checked. */
@@ -27,9 +28,5 @@ export function encodeAssignment(assignment: Assignment): Uint8Array {
 
 /** Returns the assignment, or undefined for invalid bytes. */
 export function decodeAssignment(bytes: Uint8Array): Assignment | undefined {
-  try {
-    return schema.parse(JSON.parse(Buffer.from(bytes).toString('utf8')));
-  } catch {
-    return undefined;
-  }
+  return parseDocument(bytes, schema);
 }

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { Logger } from '../../../shared/log/logger.js';
+import { parseDocument } from '../../../shared/registry/document-json.js';
 import type { DocumentValue, Registry, RegistryDocument } from '../../../shared/registry/registry.js';
 import type { Clock } from '../../../shared/time/clock.js';
 
@@ -117,15 +118,12 @@ export class DrainedNodes {
 
   #decode(value: DocumentValue | null): DrainedNode[] {
     if (value === null) return [];
-    try {
-      return schema.parse(JSON.parse(Buffer.from(value.data).toString('utf8')));
-    } catch {
-      // Logs no details, because the error would list every wrong entry.
+    const nodes = parseDocument(value.data, schema);
+    if (nodes === undefined)
       this.#log.error('registry.failed', {
         what: 'the list of drained nodes in the registry cannot be read; no node counts as drained',
       });
-      return [];
-    }
+    return nodes ?? [];
   }
 }
 

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { parseDocument } from '../../../shared/registry/document-json.js';
 import { type DocumentValue, isGood, type Registry, type RegistryDocument } from '../../../shared/registry/registry.js';
 import type { Timelines } from '../store/rewinds.js';
 
@@ -57,11 +58,7 @@ export async function forgetSharedTimelines(registry: Registry): Promise<void> {
   if (stored !== null) await document.write(Buffer.from('{}'), stored.version);
 }
 
-/** Data from the registry is untrusted. An invalid document names no timeline. */
+/** An invalid document names no timeline. */
 function decode(value: DocumentValue | null): Highest {
-  try {
-    return value === null ? {} : schema.parse(JSON.parse(Buffer.from(value.data).toString('utf8')));
-  } catch {
-    return {};
-  }
+  return (value && parseDocument(value.data, schema)) ?? {};
 }

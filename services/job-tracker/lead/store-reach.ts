@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { parseDocument } from '../../../shared/registry/document-json.js';
 import { type DocumentValue, isGood, type Registry, type RegistryDocument } from '../../../shared/registry/registry.js';
 import type { Clock } from '../../../shared/time/clock.js';
 
@@ -120,11 +121,7 @@ export class StoreReach {
   }
 }
 
-/** Data from the registry is untrusted. An invalid document excludes nobody. */
+/** An invalid document excludes nobody. */
 function decode(value: DocumentValue | null): Entries {
-  try {
-    return value === null ? {} : schema.parse(JSON.parse(Buffer.from(value.data).toString('utf8')));
-  } catch {
-    return {};
-  }
+  return (value && parseDocument(value.data, schema)) ?? {};
 }
