@@ -136,6 +136,37 @@ describe('a replica that lags is promoted', () => {
     },
   );
 
+  it('a tracker with a new data folder and no ZooKeeper refuses a former primary that another has met, until it is adopted', async () => {
+    const { scene, pair, failOver } = await start({ registry: 'postgres' });
+    const tracker = scene.cluster.tracker('a');
+    await pair.lag();
+    await failOver();
+    await expectGreaterToken(scene, 'on-the-new');
+    await pair.standby.kill('SIGQUIT');
+    await pair.primary.restart();
+    // Its commits would wait for the standby that it has lost.
+    await runSql(pair.primary.url, "ALTER SYSTEM SET synchronous_standby_names = '*'");
+    await runSql(pair.primary.url, 'SELECT pg_reload_conf()');
+    const notes = "SELECT FROM lts.catalog WHERE kind = 'promotion'";
+    await eventually(async () => (await runSql(pair.primary.url, notes)).length === 1, { what: 'it is noted' });
+    await tracker.kill();
+    await runSql(pair.primary.url, 'ALTER SYSTEM RESET synchronous_standby_names');
+    await runSql(pair.primary.url, 'SELECT pg_reload_conf()');
+    rmSync(join(dataOf(scene), 'postgres-timelines'));
+    await tracker.start();
+    const status = await eventually(async () => {
+      const answer = await tracker.admin.cluster();
+      return (answer.owned.length > 0 || answer.store_message.includes('former primary')) && answer;
+    });
+    expect([status.owned, status.store_message]).toEqual([[], expect.stringContaining('lts store adopt')]);
+    await tracker.kill();
+    const store = ['--store', 'postgres', '--postgres-url', pair.url, '--data-dir', dataOf(scene)];
+    await lts(['store', 'adopt', ...store, '--registry', 'postgres', '--force']);
+    await tracker.start();
+    await expectGreaterToken(scene, 'on-the-former');
+    expect(await runSql(pair.primary.url, 'SELECT task_id FROM lts.instance')).toEqual([{ task_id: 'on-the-former' }]);
+  });
+
   it('a tracker leaves the primary when another tracker, which alone reaches the replica, sees it promoted', async () => {
     let pair: ReplicaPair | undefined;
     const storeUrl = (primary: Postgres): Promise<string> => Promise.resolve(pair?.standby.url ?? primary.url);

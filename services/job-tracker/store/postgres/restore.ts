@@ -4,6 +4,7 @@ import { acknowledged, afterRewind, epochSteps, type Loss, rewindEntry, rewindRe
 import type { AdoptedStore, AdoptOptions } from '../store-tools.js';
 import { PostgresCatalog } from './catalog.js';
 import type { RunStatement } from './connections/ordered-calls.js';
+import { deleteNotesText } from './connections/promotion-note.js';
 import { sqlCodes } from './sql-codes.js';
 import { acceptRewind } from './write-marks.js';
 
@@ -29,6 +30,7 @@ export async function recordRestore(query: RunStatement, options: AdoptOptions):
   const epoch = Math.max(facts.epoch, seenEpoch) + epochSteps.restore;
   const record = afterRewind(before, { noticedAt: now, lastCommitAt: facts.lastCommitAt, epoch, loss: 'certain' });
   if (!(await acceptRewind(query, record, epoch))) return recordRestore(query, options);
+  await query(deleteNotesText);
   const { rows } = await query<{ name: string }>(`SELECT name FROM lts.node_group WHERE ${isPausedSql}`);
   const groups = paused ? (await query<{ name: string }>(`UPDATE lts.node_group ${pauseAllSql}`)).rows : [];
   return { ...facts, epoch, pausedBefore: rows.map(({ name }) => name), pausedGroups: groups.map(({ name }) => name) };

@@ -18,8 +18,8 @@ export class OnlyFormerPrimary extends PgFailure {
   }
 }
 
-/** Chooses among the connections to all hosts of a store, and closes the others. */
-export async function choosePrimary<C extends { timeline: ServerTimeline | undefined; close(): Promise<void> }>(
+/** Chooses among the connections to all hosts of a store, and declines the others. */
+export async function choosePrimary<C extends { timeline: ServerTimeline | undefined; decline(): Promise<void> }>(
   server: string,
   tries: readonly Promise<C>[],
   clock: Clock,
@@ -32,7 +32,7 @@ export async function choosePrimary<C extends { timeline: ServerTimeline | undef
   await withDeadline(all, othersTimeoutMs, 'connecting', clock).catch(() => undefined);
   const best = (): C | undefined => found.filter(Boolean).find(({ timeline }) => !isFormer(timeline));
   const chosen = best() ?? (await all.then(best));
-  void all.then(() => found.forEach((each) => each === chosen || void each.close()));
+  void all.then(() => found.forEach((each) => each === chosen || void each.decline()));
   if (chosen === undefined) throw new OnlyFormerPrimary(server);
   return chosen;
 }

@@ -2,9 +2,11 @@ import { Socket } from 'node:net';
 import pg from 'pg';
 import { messageOf } from '../../../../../shared/errors/lts-error.js';
 import type { Clock } from '../../../../../shared/time/clock.js';
+import { withDeadline } from '../../../../../shared/time/deadline.js';
 import { driverAddress, invalidAddress, type PostgresAddress, type PostgresHost, readAddress } from './address.js';
 import { choosePrimary } from './choose-primary.js';
-import { isFormer, noteTimeline, type ServerTimeline } from './timelines.js';
+import { readNoteText, writeNoteText } from './promotion-note.js';
+import { isFormer, noteTimeline, type ServerTimeline, timelinesFileOf, timelinesOf } from './timelines.js';
 import { withPassword } from './password-file.js';
 import { PgFailure } from '../pg-errors.js';
 
@@ -146,6 +148,17 @@ export class Connection {
     timer.cancel();
   }
 
+  /** Closes a connection that was not chosen. Tells a former primary of the newer one, if this process was on that. */
+  async decline(): Promise<void> {
+    const [own, newer] = [this.timeline, timelinesOf(this.#server).reached()];
+    if (own !== undefined && newer?.installation === own.installation && newer.number > own.number) {
+      const note = this.#client.query(writeNoteText, [own.installation, newer.number, this.#clock.now()]);
+      // If this fails, the next connection tries again.
+      await withDeadline(note, goodByeTimeoutMs, 'noting a promotion', this.#clock).catch(() => undefined);
+    }
+    await this.close();
+  }
+
   #end(why: unknown): void {
     if (!this.#isLost) this.#why = why;
     this.#isLost = true;
@@ -198,15 +211,18 @@ const passingStates = /^(08|40|53|55P03|57|58)/;
  * because a connection without a timeline would stay with a former primary.
  */
 async function timelineOf(connection: Connection, server: string): Promise<ServerTimeline | undefined> {
-  const read = (value: string): Promise<string | undefined> =>
-    connection.query<{ value: string }>(`SELECT ${value}::text AS value`, undefined).then(
+  const read = <T = string>(text: string, values?: unknown[]): Promise<T | undefined> =>
+    connection.query<{ value: T }>(text, values).then(
       ({ rows }) => rows[0]?.value,
       (error: Error & { code?: string }) =>
         connection.isLost || passingStates.test(error.code ?? '') ? Promise.reject(error) : undefined,
     );
-  const file = await read('pg_walfile_name(pg_current_wal_lsn())');
+  const file = await read('SELECT pg_walfile_name(pg_current_wal_lsn()) AS value');
   if (file === undefined) return undefined;
-  const installation = (await read('(pg_control_system()).system_identifier')) ?? '';
+  const installation = (await read('SELECT (pg_control_system()).system_identifier::text AS value')) ?? '';
+  // Only trackers follow the note, so that a former primary can be adopted.
+  const newer = timelinesFileOf(server) === undefined ? undefined : await read<number>(readNoteText, [installation]);
+  if (newer !== undefined) timelinesOf(server).learn({ installation, number: newer });
   return { server, installation, number: Number.parseInt(file.slice(0, 8), 16) };
 }
 
