@@ -100,7 +100,7 @@ describe('the console', () => {
     await confirm('Save');
     await page.getByRole('row', { name: /^ops/ }).getByRole('button', { name: 'Send a test' }).click();
     await shows('The test notice was delivered to ops.', `${new URL(receiver.url).origin}/(hidden)`);
-    expect(receiver.accepted).toHaveLength(1);
+    expect(receiver.accepted.map(({ json }) => String(json.status))).toEqual(['firing', 'resolved']);
   });
 
   it('shows why a run waits, and how the shards of another one ended', async () => {

@@ -36,8 +36,8 @@ export const mutants: readonly Mutant[] = [
   {
     guard: 'a task that a blocked worker has returned does not begin',
     file: 'dist/services/task-tracker/run/runner-pool.js',
-    from: 'this.#deps.claims.begin(run.facts.handle)',
-    to: 'this.#deps.claims.begin(run.facts.handle) || true',
+    from: 'claims.begin(run.facts.handle)',
+    to: 'claims.begin(run.facts.handle) || true',
     proof: { project: 'cluster', test: 'dist/test/cluster/harmful-jobs.test.js', name: 'a blocked worker' },
   },
   {

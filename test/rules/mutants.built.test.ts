@@ -5,9 +5,8 @@ import { packageRoot } from '../../shared/package-root.js';
 import { mutants } from '../mutations/mutants.js';
 
 it('the text of each guard that `npm run mutations` removes occurs exactly once in its file', () => {
-  const inSource = mutants.filter(({ file }) => !file.startsWith('dist/'));
   const times = ({ file, from }: (typeof mutants)[number]): number =>
     readFileSync(join(packageRoot, file), 'utf8').split(from).length - 1;
-  expect(inSource.length).toBeGreaterThan(0);
-  expect(inSource.filter((mutant) => times(mutant) !== 1).map(({ guard }) => guard)).toEqual([]);
+  expect(mutants.length).toBeGreaterThan(0);
+  expect(mutants.filter((mutant) => times(mutant) !== 1).map(({ guard }) => guard)).toEqual([]);
 });
