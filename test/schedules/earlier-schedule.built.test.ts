@@ -33,6 +33,7 @@ describe.each([
     await fixture.cron(fields);
     const id = await fixture.got(1);
     await fixture.control.remove(fixture.name);
+    expect((await fixture.instance(id)).state).toBe('EXECUTING');
     await expectItToFireOn(id);
   });
 
