@@ -27,9 +27,9 @@ export class ClusterView {
     return this.#stale;
   }
 
-  /** Whether other trackers may have taken over, because this one reaches neither registry nor store. */
+  /** Whether other trackers may know better, because this one has no map yet, or reaches neither registry nor store. */
   get isUnconfirmed(): boolean {
-    return this.#isUnconfirmed;
+    return this.#isUnconfirmed || this.#version === 0;
   }
 
   /** Marks the map as stale while the tracker neither reaches the registry nor owns a partition. */

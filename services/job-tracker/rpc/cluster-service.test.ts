@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { Handlers } from '../../../shared/grpc/handlers.js';
 import { silentLogger } from '../../../shared/log/logger.js';
 import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import type { ClusterView } from '../lead/cluster-view.js';
+import { ClusterView } from '../lead/cluster-view.js';
 import { clusterService } from './cluster-service.js';
 
 it('sends the map again when nothing changes for long, until the watcher leaves', async () => {
@@ -30,4 +30,25 @@ it('sends the map again when nothing changes for long, until the watcher leaves'
   call.emit('cancelled');
   await clock.advance(60_000);
   expect(written).toHaveLength(4);
+});
+
+it('sends a watcher away while the tracker has no map, and keeps it once there is one', async () => {
+  const clock = new VirtualClock();
+  const handlers = { serverStream: (serve: unknown) => serve } as unknown as Handlers;
+  const view = new ClusterView();
+  view.judge(true, false);
+  const { WatchCluster } = clusterService(handlers, view, clock, silentLogger);
+  const watch = (): unknown[] => {
+    const errors: unknown[] = [];
+    const call = Object.assign(new EventEmitter(), { write: () => true }).on('error', (error) => errors.push(error));
+    (WatchCluster as unknown as (call: EventEmitter) => void)(call);
+    return errors;
+  };
+  const early = watch();
+  await clock.advance(2_000);
+  expect(early).toMatchObject([{ details: expect.stringContaining('watch another tracker') as string }]);
+  const late = watch();
+  view.update({ trackers: [], owners: [] } as never, 1);
+  await clock.advance(60_000);
+  expect(late).toEqual([]);
 });

@@ -63,6 +63,6 @@ export function clusterService(
 function stale(): LtsError {
   return new LtsError(
     'REGISTRY_UNAVAILABLE',
-    'this tracker does not reach the registry, and owns nothing or has lost the store too: its map may be old; watch another tracker',
+    'this tracker has not joined the cluster, or has lost the registry: its map may be old; watch another tracker',
   );
 }
