@@ -161,10 +161,32 @@ describe('a replica that lags is promoted', () => {
     expect([status.owned, status.store_message]).toEqual([[], expect.stringContaining('lts store adopt')]);
     await tracker.kill();
     const store = ['--store', 'postgres', '--postgres-url', pair.url, '--data-dir', dataOf(scene)];
+    for (const command of [['check'], ['backup', '--file', join(dataOf(scene), 'dump')]]) {
+      const { code, out, err } = await lts(['store', ...command, ...store]);
+      expect([code === 0, out + err]).toEqual([false, expect.stringContaining('former primary')]);
+    }
     await lts(['store', 'adopt', ...store, '--registry', 'postgres', '--force']);
     await tracker.start();
     await expectGreaterToken(scene, 'on-the-former');
     expect(await runSql(pair.primary.url, 'SELECT task_id FROM lts.instance')).toEqual([{ task_id: 'on-the-former' }]);
+  });
+
+  it('a tracker that names only the primary leaves it when another tracker notes a promotion, but not for a command', async () => {
+    let pair: ReplicaPair | undefined;
+    const storeUrl = (primary: Postgres): Promise<string> => Promise.resolve(pair?.url ?? primary.url);
+    const scene = await RewindScene.start({ store: 'postgres', partitions: 4, registry: 'postgres', storeUrl });
+    const { cluster } = scene;
+    const replicas = (pair = await ReplicaPair.start(cluster.postgres as Postgres));
+    onTestFinished(() => replicas.stop());
+    await replicas.lag();
+    await runSql(replicas.standby.url, 'SELECT pg_promote(true, 180)');
+    expect((await lts(['store', 'check', '--store', 'postgres', '--postgres-url', replicas.url])).code).toBe(0);
+    expect(await runSql(replicas.primary.url, "SELECT FROM lts.catalog WHERE kind = 'promotion'")).toEqual([]);
+    await cluster.join('b');
+    const { admin } = cluster.tracker('a');
+    await eventually(async () => (await admin.cluster()).store_message.includes('former primary'), { everyMs: 200 });
+    // Otherwise it would go on naming itself to its callers as the owner of everything.
+    await eventually(async () => (await admin.cluster()).registry !== 'CONNECTED', { what: 'it leaves the registry' });
   });
 
   it('a tracker leaves the primary when another tracker, which alone reaches the replica, sees it promoted', async () => {

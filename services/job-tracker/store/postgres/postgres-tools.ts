@@ -48,6 +48,8 @@ export class PostgresTools implements StoreTools {
         .map(({ name }) => `migration ${name} has not run; see lts store migrate`);
       if (identity.cluster !== this.#wanted.cluster)
         problems.push(`the store belongs to cluster "${identity.cluster}", but --cluster is "${this.#wanted.cluster}"`);
+      if (connection.isNoted)
+        problems.push('this server is a former primary, and JobTrackers refuse it; stop it and use the newer server');
       problems.push(...(await findProblems(connection)));
       const registry = (await namedRegistry(connection)) ?? '';
       return { store: server, identity, schema: Math.max(0, ...present), registry, problems };
@@ -128,7 +130,7 @@ export class PostgresTools implements StoreTools {
 
   #connected<T>(what: string, work: (connection: Connection, server: string) => Promise<T>): Promise<T> {
     return onConnection(
-      { url: this.#url, what, who: String(process.pid), pooled: this.#pooled },
+      { url: this.#url, what, who: String(process.pid), pooled: this.#pooled, ignoresNote: true },
       this.#clock,
       work,
       timeoutMs,

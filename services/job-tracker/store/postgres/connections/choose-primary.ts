@@ -8,11 +8,8 @@ const othersTimeoutMs = 1_000;
 
 export class OnlyFormerPrimary extends PgFailure {
   constructor(server: string) {
-    const file = timelinesFileOf(server);
-    const back =
-      file === undefined
-        ? 'restart this process'
-        : `stop the JobTrackers, run lts store adopt, and delete ${file} on each`;
+    const file = timelinesFileOf(server) ?? 'postgres-timelines';
+    const back = `stop the JobTrackers, run lts store adopt, and delete ${file} on each`;
     const text = `store ${server}: only a former primary accepts writes; stop it and start the newer server. To go back to it and lose the newer commits, ${back}`;
     super('STORE_FAILED', text, { rolledBack: true, kind: 'away' });
   }

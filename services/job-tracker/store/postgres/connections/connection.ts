@@ -6,7 +6,7 @@ import { withDeadline } from '../../../../../shared/time/deadline.js';
 import { driverAddress, invalidAddress, type PostgresAddress, type PostgresHost, readAddress } from './address.js';
 import { choosePrimary } from './choose-primary.js';
 import { readNoteText, writeNoteText } from './promotion-note.js';
-import { isFormer, noteTimeline, type ServerTimeline, timelinesFileOf, timelinesOf } from './timelines.js';
+import { isFormer, noteTimeline, type ServerTimeline, timelinesOf } from './timelines.js';
 import { withPassword } from './password-file.js';
 import { PgFailure } from '../pg-errors.js';
 
@@ -21,6 +21,8 @@ export interface ConnectionOptions {
   pooled: boolean;
   /** Time after which the server gives up a statement. 0 means never. */
   statementTimeoutMs: number;
+  /** Accepts a server on which a promotion is noted, so that it can be checked and adopted. */
+  ignoresNote?: boolean;
 }
 
 /** The server and the role of a connection, with the defaults of the driver, by the names of libpq. */
@@ -52,6 +54,8 @@ types.setTypeParser(1016, (text: string) => text.slice(1, -1).split(',').filter(
 export class Connection {
   /** The server's timeline when the connection was made. */
   timeline: ServerTimeline | undefined;
+  /** Whether a promotion was noted on the server then, even if the options ignore that. */
+  isNoted = false;
   readonly #client: pg.Client;
   readonly #socket = new Socket();
   readonly #clock: Clock;
@@ -79,8 +83,11 @@ export class Connection {
     const connect = (host: PostgresHost): Promise<Connection> =>
       Connection.#connect(options, host, clock, async (made) => {
         await (check ?? (hosts.length > 1 ? requireWritable : undefined))?.(made);
-        made.timeline = await timelineOf(made, made.#server);
-        if (made.timeline !== undefined) noteTimeline(made.timeline);
+        const timeline = await timelineOf(made, made.#server);
+        if (timeline === undefined) return;
+        made.isNoted = timeline.isNoted;
+        made.timeline = options.ignoresNote ? { ...timeline, isNoted: false } : timeline;
+        noteTimeline(made.timeline);
       });
     return choosePrimary(serverName(options.url), hosts.map(connect), clock);
   }
@@ -148,7 +155,7 @@ export class Connection {
     timer.cancel();
   }
 
-  /** Closes a connection that was not chosen. Tells a former primary of the newer one, if this process was on that. */
+  /** Closes a connection that was not chosen. Tells a former primary of the newer one, if this tracker was on that. */
   async decline(): Promise<void> {
     const [own, newer] = [this.timeline, timelinesOf(this.#server).reached()];
     if (own !== undefined && newer?.installation === own.installation && newer.number > own.number) {
@@ -211,8 +218,8 @@ const passingStates = /^(08|40|53|55P03|57|58)/;
  * because a connection without a timeline would stay with a former primary.
  */
 async function timelineOf(connection: Connection, server: string): Promise<ServerTimeline | undefined> {
-  const read = <T = string>(text: string, values?: unknown[]): Promise<T | undefined> =>
-    connection.query<{ value: T }>(text, values).then(
+  const read = (text: string, values?: unknown[]): Promise<string | undefined> =>
+    connection.query<{ value: string }>(text, values).then(
       ({ rows }) => rows[0]?.value,
       (error: Error & { code?: string }) =>
         connection.isLost || passingStates.test(error.code ?? '') ? Promise.reject(error) : undefined,
@@ -220,10 +227,8 @@ async function timelineOf(connection: Connection, server: string): Promise<Serve
   const file = await read('SELECT pg_walfile_name(pg_current_wal_lsn()) AS value');
   if (file === undefined) return undefined;
   const installation = (await read('SELECT (pg_control_system()).system_identifier::text AS value')) ?? '';
-  // Only trackers follow the note, so that a former primary can be adopted.
-  const newer = timelinesFileOf(server) === undefined ? undefined : await read<number>(readNoteText, [installation]);
-  if (newer !== undefined) timelinesOf(server).learn({ installation, number: newer });
-  return { server, installation, number: Number.parseInt(file.slice(0, 8), 16) };
+  const number = Number.parseInt(file.slice(0, 8), 16);
+  return { server, installation, number, isNoted: (await read(readNoteText, [installation, number])) !== undefined };
 }
 
 function makeClient(

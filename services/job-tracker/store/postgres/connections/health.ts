@@ -7,6 +7,7 @@ import type { DurabilitySetting } from '../../durability-settings.js';
 import { acksNotDurable } from './durability.js';
 import type { Lanes } from './lanes.js';
 import { PgFailure } from '../pg-errors.js';
+import { anyNoteText } from './promotion-note.js';
 import { acksNotReplicated, standbyMissing } from './replication.js';
 
 /** Limits beyond which there is a warning. */
@@ -104,7 +105,14 @@ export class ServerHealth {
     }
     this.#warnings = warnings;
     this.#warnedAt = this.#clock.monotonic();
-    if (this.#lanes.mayMissPromotion) void this.#lanes.checkPrimary().catch(() => undefined);
+    void this.#checkPrimary().catch(() => undefined);
+  }
+
+  /** Connections that stay open learn nothing of a promotion, so a new one is made if there may have been one. */
+  async #checkPrimary(): Promise<void> {
+    const lanes = this.#lanes;
+    if (lanes.mayMissPromotion || (await lanes.read(anyNoteText, undefined, readTimeoutMs)).rows.length > 0)
+      await lanes.checkPrimary();
   }
 
   #clockWarning(): StoreWarning[] {

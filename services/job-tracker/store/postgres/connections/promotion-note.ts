@@ -1,7 +1,8 @@
 /*
  * A tracker that has worked on a promoted replica and then meets the former primary leaves a note in that server's
- * catalog. So a tracker without any other record of the promotion refuses it too. An adoption deletes the note, and
- * it is gone once the server follows the new primary. Its name is the installation, and its revision the newer timeline.
+ * catalog. So trackers without another record of it refuse that server too, and so does a backup.
+ * An adoption deletes the note, and it is gone once the server follows the new primary. Its name is the installation,
+ * and its revision the newer timeline.
  */
 
 const kind = 'promotion';
@@ -11,6 +12,8 @@ export const writeNoteText = `INSERT INTO lts.catalog AS c (kind, name, revision
   SELECT '${kind}', $1::text, $2::bigint, $3::bigint, '{}' WHERE set_config('synchronous_commit', 'local', true) <> ''
   ON CONFLICT (kind, name) DO UPDATE SET revision = excluded.revision WHERE c.revision < excluded.revision`;
 
-export const readNoteText = `SELECT revision AS value FROM lts.catalog WHERE kind = '${kind}' AND name = $1`;
+export const anyNoteText = `SELECT FROM lts.catalog WHERE kind = '${kind}'`;
+
+export const readNoteText = `SELECT name AS value FROM lts.catalog WHERE kind = '${kind}' AND name = $1 AND revision > $2`;
 
 export const deleteNotesText = `DELETE FROM lts.catalog WHERE kind = '${kind}'`;

@@ -12,12 +12,14 @@ import type { Timeline, Timelines } from '../../rewinds.js';
 /** A timeline with the name of its store. */
 export interface ServerTimeline extends Timeline {
   server: string;
+  /** Whether a tracker has noted a newer timeline on this server. See promotion-note.ts. */
+  isNoted: boolean;
 }
 
 /** The highest timeline that is known, by store and installation. */
 const highest = new Map<string, number>();
 
-/** The timeline of the last connection that was to no former primary, by store. */
+/** The timeline of a tracker's last connection that was to no former primary, by store. Only this is told to others. */
 const reached = new Map<string, Timeline>();
 
 /** The lines that the files in the data folders have. */
@@ -26,7 +28,7 @@ const written = new Set<string>();
 /** The data folder of each store, by the name of its server. */
 const folders = new Map<string, string>();
 
-const familyOf = ({ server, installation }: ServerTimeline): string => `${server} ${installation}`;
+const familyOf = ({ server, installation }: Omit<ServerTimeline, 'isNoted'>): string => `${server} ${installation}`;
 const highestOf = (family: string): number => highest.get(family) ?? 1;
 const raise = (family: string, number: number): void => void highest.set(family, Math.max(number, highestOf(family)));
 
@@ -66,10 +68,13 @@ export function timelinesOf(server: string): Timelines {
 
 /** Records the timeline of a new connection. */
 export function noteTimeline(timeline: ServerTimeline): void {
-  if (isFormer(timeline)) return;
   const [family, dataDir] = [familyOf(timeline), folders.get(timeline.server)];
+  // Ends the tracker's older connections to this server, also those of its registry.
+  if (timeline.isNoted && dataDir !== undefined) raise(family, timeline.number + 1);
+  if (isFormer(timeline)) return;
   raise(family, timeline.number);
-  reached.set(timeline.server, timeline);
+  // A command may name other hosts than the cluster does, and an unknown installation could be any.
+  if (dataDir !== undefined && timeline.installation !== '') reached.set(timeline.server, timeline);
   const line = `${timeline.number} ${family}`;
   if (dataDir === undefined || timeline.number === 1 || written.has(line)) return;
   written.add(line);
@@ -82,5 +87,5 @@ export function noteTimeline(timeline: ServerTimeline): void {
 }
 
 export function isFormer(timeline: ServerTimeline | undefined): boolean {
-  return timeline !== undefined && timeline.number < highestOf(familyOf(timeline));
+  return timeline !== undefined && (timeline.isNoted || timeline.number < highestOf(familyOf(timeline)));
 }
