@@ -67,15 +67,17 @@ describe('BizLogs', () => {
     expect(logs.unacked).toBe(0);
   });
 
-  it('has at most four frames without an ack in flight', () => {
+  it('sends its first frame alone, and then has at most four without an ack in flight', () => {
     const logs = new BizLogs({ store: memory(0), clock: new VirtualClock(), onWaiting: () => undefined });
     logs.setHome(stream);
     for (let i = 0; i < 5_000; i++) logs.add(line('x'));
+    expect([logs.nextFrame(stream)?.logs?.sequence, logs.nextFrame(stream)]).toEqual([1, undefined]);
+    logs.ack(stream, { sequence: 1 });
     let frames = 0;
     while (logs.nextFrame(stream) !== undefined) frames++;
     expect(frames).toBe(4);
-    logs.ack(stream, { sequence: 1 });
-    expect(logs.nextFrame(stream)?.logs?.sequence).toBe(5);
+    logs.ack(stream, { sequence: 2 });
+    expect(logs.nextFrame(stream)?.logs?.sequence).toBe(6);
   });
 
   it('sends lines without an ack again on a new stream', () => {

@@ -82,7 +82,8 @@ export class BizLogs {
   }
 
   nextFrame(stream: ResultStream): WorkRequest | undefined {
-    if (stream !== this.#home || this.#inFlight.size >= maxFramesInFlight) return undefined;
+    // The first frame goes alone, so that its ack arrives before a proxy with a size limit ends the stream.
+    if (stream !== this.#home || this.#inFlight.has(1) || this.#inFlight.size >= maxFramesInFlight) return undefined;
     const frame = this.#nextStored() ?? this.#nextWaiting();
     if (frame === undefined) return undefined;
     const sequence = ++this.#sequence;

@@ -63,6 +63,24 @@ describe('Results', () => {
     expect(book.unacked).toBe(1);
   });
 
+  it('all get through a proxy that ends each stream after 1 MB, before any ack of that stream has come', () => {
+    const { book, finish } = setUp();
+    for (let i = 0; i < 60; i++) finish(`run-${i}`, 'x'.repeat(60_000));
+    for (let streams = 0; streams < 20 && book.unacked > 0; streams++) {
+      const stream = { closed: false };
+      book.setHome(stream);
+      for (let bytes = 0; bytes < 2 ** 20 && book.unacked > 0;) {
+        const frames = [];
+        for (let frame; (frame = book.nextFrame(stream));) frames.push(frame);
+        bytes += JSON.stringify(frames).length;
+        if (bytes < 2 ** 20)
+          for (const { results } of frames) book.ack(stream, { sequence: results?.sequence ?? 0, refusals: [] });
+      }
+      book.closed(stream);
+    }
+    expect(book.unacked).toBe(0);
+  });
+
   it('are stored on the disk after a second without an ack, and deleted when acked', async () => {
     const { book, clock, disk, finish } = setUp();
     const home = { closed: false };

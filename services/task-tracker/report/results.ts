@@ -41,6 +41,9 @@ export interface ResultsDeps {
  *
  * Results go to one stream, the home: the newest one that was told what this worker has. Acks of older frames and
  * streams still count, because they settle attempts and not places in a queue.
+ *
+ * A full first frame of a stream is sent alone until it is acknowledged. A proxy that ends each stream after some amount
+ * of data would otherwise cut off every ack, and the same results would be sent forever.
  */
 export class Results {
   readonly #deps: ResultsDeps;
@@ -52,6 +55,7 @@ export class Results {
   readonly #inFlight = new Map<ResultStream, Map<number, Attempt[]>>();
   #home: ResultStream | undefined;
   #sequence = 0;
+  #awaitsFirstAck = false;
   #deferred: Attempt[] = [];
   #refusedInARow = 0;
   #retry: Timer | undefined;
@@ -85,6 +89,11 @@ export class Results {
     return this.#unacked.size >= maxUnackedResults || this.#unackedChars >= maxUnackedChars;
   }
 
+  /** Whether nothing large may be sent, because the full first frame is not acknowledged yet. */
+  get awaitsFirstAck(): boolean {
+    return this.#awaitsFirstAck;
+  }
+
   add(attempt: Attempt, result: TaskResult): void {
     attempt.result = result;
     attempt.finishedAt = this.#deps.clock.monotonic();
@@ -98,6 +107,7 @@ export class Results {
   setHome(stream: ResultStream): void {
     if (this.#home !== stream) this.#sequence = 0;
     this.#home = stream;
+    this.#awaitsFirstAck = false;
     this.#deferred = [];
     this.#waiting = [...this.#unacked];
     this.#at = 0;
@@ -114,7 +124,7 @@ export class Results {
   }
 
   nextFrame(stream: ResultStream): WorkRequest | undefined {
-    if (stream !== this.#home || this.#at === this.#waiting.length) return undefined;
+    if (stream !== this.#home || this.#awaitsFirstAck || this.#at === this.#waiting.length) return undefined;
     const taken: Attempt[] = [];
     const results: TaskResult[] = [];
     const predecessors = new Set<string>();
@@ -133,6 +143,7 @@ export class Results {
     }
     if (taken.length === 0) return undefined;
     const sequence = ++this.#sequence;
+    this.#awaitsFirstAck = sequence === 1 && chars >= maxCharsPerFrame;
     let frames = this.#inFlight.get(stream);
     if (frames === undefined) this.#inFlight.set(stream, (frames = new Map()));
     frames.set(sequence, taken);
@@ -144,6 +155,7 @@ export class Results {
     const sent = frames?.get(ack.sequence);
     if (sent === undefined) return;
     frames?.delete(ack.sequence);
+    if (stream === this.#home) this.#awaitsFirstAck = false;
     const refusals =
       ack.refusals.length === 0
         ? undefined

@@ -226,7 +226,7 @@ export class WorkerNode implements SessionHost {
       frame ??
       (session.retired ? undefined : this.#takenOver.nextFrame()) ??
       this.#nextGrant(session) ??
-      this.lines.nextFrame(session) ??
+      (this.results.awaitsFirstAck ? undefined : this.lines.nextFrame(session)) ??
       (session.retired
         ? undefined
         : (this.waiting.nextFrame() ?? this.#reports.stopping.nextFrame() ?? this.#reports.progress.nextFrame()))
