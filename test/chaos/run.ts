@@ -1,10 +1,12 @@
 import { execFile } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Queue__Output } from '../../shared/grpc/generated/lts/v1/Queue.js';
 import { packageRoot } from '../../shared/package-root.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { readHistory, record } from '../checker/history.js';
+import { recordResent } from '../checker/record-resent.js';
 import { recordElection, recordStored } from '../cluster/conclude.js';
 import type { Admin } from '../cluster/admin.js';
 import { eventually } from '../kit/eventually.js';
@@ -14,7 +16,6 @@ import { hostMs } from './host-clock.js';
 import { inject } from './inject.js';
 import { checkKeys } from './keys.js';
 import { crashingWorker, planFaults } from './plan.js';
-import { recordResent } from './record-resent.js';
 import { makeReport, type Report } from './report.js';
 import { graceMs, partitions, sessionMs, type StoreKind, Topology, type TopologyOptions } from './topology.js';
 import { Usage } from './usage.js';
@@ -107,7 +108,9 @@ export class ChaosRun {
     this.#usage.conclude(this.#topology.history);
     await this.#commits?.read();
     this.#commits?.conclude(this.#topology.history);
-    recordResent(join(this.#options.folder, 'logs'), this.#topology.history);
+    const logs = join(this.#options.folder, 'logs');
+    for (const name of readdirSync(logs).filter((file) => /^[abc]-\d+\.log$/.test(file)))
+      recordResent(readFileSync(join(logs, name), 'utf8'), this.#topology.history);
     this.#over = true;
     const { violations, history } = await this.#check();
     return makeReport({

@@ -54,7 +54,8 @@ export class Tracker {
   admin: Admin;
   readonly #args: readonly string[];
   readonly #env: Record<string, string>;
-  #process: ServiceProcess | undefined;
+  /** All processes that it has had, the present one last. */
+  readonly processes: ServiceProcess[] = [];
 
   constructor(name: string, address: string, args: readonly string[], env: Record<string, string>) {
     this.name = name;
@@ -65,25 +66,26 @@ export class Tracker {
   }
 
   get process(): ServiceProcess {
-    if (this.#process === undefined) throw new Error(`tracker ${this.name} was not started`);
-    return this.#process;
+    const last = this.processes.at(-1);
+    if (last === undefined) throw new Error(`tracker ${this.name} was not started`);
+    return last;
   }
 
   get alive(): boolean {
-    return this.#process !== undefined && this.#process.ended === undefined;
+    return this.processes.length > 0 && this.process.ended === undefined;
   }
 
   /** Starts the process, and resolves when it serves. */
   async start(timeoutMs = 180_000): Promise<void> {
-    this.#process = new ServiceProcess(this.#args, this.#env);
-    await this.#process.address(timeoutMs);
+    this.processes.push(new ServiceProcess(this.#args, this.#env));
+    await this.process.address(timeoutMs);
   }
 
   /** Lets it leave, and starts it again with these words besides. From then on it is asked with this access folder. */
   async restart(more: readonly string[], access?: string): Promise<void> {
     await this.process.stop();
-    this.#process = new ServiceProcess([...this.#args, ...more], this.#env);
-    await this.#process.address();
+    this.processes.push(new ServiceProcess([...this.#args, ...more], this.#env));
+    await this.process.address();
     this.admin.close();
     this.admin = new Admin(this.address, undefined, access);
   }

@@ -7,6 +7,7 @@ import { systemClock } from '../../shared/time/clock.js';
 import { PostgresRegistry } from '../../services/job-tracker/store/postgres/registry/postgres-registry.js';
 import { checkHistory, type Violation } from '../checker/check-history.js';
 import { readHistory, record, resultLength } from '../checker/history.js';
+import { recordResent } from '../checker/record-resent.js';
 import { eventually } from '../kit/eventually.js';
 import type { Admin } from './admin.js';
 import { type Cluster, sessionMs } from './cluster.js';
@@ -33,6 +34,8 @@ export async function conclude(
   await eventually(async () => recordStored(cluster.history, (await cluster.owner()).admin, wanted).then(() => true));
   if (cluster.registry !== undefined)
     await recordElection(cluster.history, cluster.registry, cluster.liveTrackers.length);
+  for (const { output } of cluster.trackers.flatMap(({ processes }) => processes))
+    recordResent(output, cluster.history);
   const events = readHistory(cluster.history);
   if (!events.some(({ kind }) => kind === 'acked') || !events.some(({ kind }) => kind === 'stored'))
     throw new Error('the history is empty: it proves nothing');
