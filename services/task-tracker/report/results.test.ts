@@ -74,7 +74,7 @@ describe('Results', () => {
         for (let frame; (frame = book.nextFrame(stream));) frames.push(frame);
         bytes += JSON.stringify(frames).length;
         if (bytes < 2 ** 20)
-          for (const { results } of frames) book.ack(stream, { sequence: results?.sequence ?? 0, refusals: [] });
+          for (const { results } of frames) book.ack(stream, { sequence: Number(results?.sequence), refusals: [] });
       }
       book.closed(stream);
     }
