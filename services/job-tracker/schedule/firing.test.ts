@@ -12,6 +12,7 @@ import { runKey } from '../store/task-key.js';
 import { Firing } from './firing.js';
 import { GuardedRuns } from './guarded-runs.js';
 import { PlanCache } from './plan-cache.js';
+import { UnguardedRuns } from './unguarded-runs.js';
 
 const clock = new VirtualClock();
 const lines: unknown[] = [];
@@ -38,14 +39,15 @@ function fixture(isManual = true) {
     add: (fire: Fire, settle: Settle<Fire>) => void stored.push({ fire, settle }),
   } as unknown as CommitPipeline;
   const dispatcher = { reserve: () => undefined, enter: () => undefined } as never;
+  const guarded = new GuardedRuns(() => undefined);
   const firing = new Firing({
     periods: undefined as never,
     groups,
     pipeline,
     dispatcher,
     follow: followCommits(groups),
-    guarded: new GuardedRuns(() => undefined),
-    unguarded: { mayExist: () => false } as never,
+    guarded,
+    unguarded: new UnguardedRuns({ groups, guarded, store: {} as never, clock, log }),
     plans: new PlanCache(),
     calendars: {} as never,
     backlog: new Backlog(1_000),
