@@ -7,6 +7,7 @@ import { LtsError } from '../../shared/errors/lts-error.js';
 import { idGenerator, newId, timeOfId } from '../../shared/ids.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { eventually } from '../../test/kit/eventually.js';
+import { refusalOf } from '../../test/kit/refusal-of.js';
 import { lastingPort } from '../../test/kit/ports.js';
 import { FakeTrackerForClients } from '../../test/kit/fake-tracker-for-clients.js';
 import { JobClient, type JobClientOptions } from './index.js';
@@ -160,9 +161,8 @@ describe('submit', () => {
 
   it('fails with NO_TRACKER when nothing answers and nothing may be kept', async () => {
     const client = connect({ trackers: [`127.0.0.1:${await lastingPort()}`], submitTimeout: 500 });
-    const error = await errorOf(client.submit(job('a')));
-    expect(error.reason).toBe('NO_TRACKER');
-    expect((await errorOf(client.cancel({ task_id: 'a', node_group: 'g' }))).reason).toBe('NO_TRACKER');
+    expect((await refusalOf(() => client.submit(job('a'))))?.reason).toBe('NO_TRACKER');
+    expect((await refusalOf(() => client.cancel({ task_id: 'a', node_group: 'g' })))?.reason).toBe('NO_TRACKER');
   });
 
   it.each([
@@ -176,13 +176,11 @@ describe('submit', () => {
       () => client.cancel({ task_id: 'a', node_group: 'g' }),
       () => client.schedules.get({ task_id: 'a', node_group: 'g' }),
     ];
-    // On a busy machine the time may be over before the port has refused.
-    const isNamed = async (ask: () => Promise<unknown>): Promise<boolean> => {
-      const { reason, message } = await errorOf(ask());
-      return reason === 'NO_TRACKER' && message.includes(`${address} does not answer`) && message.includes(advice);
-    };
-    await Promise.all(asked.map((ask) => eventually(() => isNamed(ask), { what: `an error that says: ${advice}` })));
-    expect((await errorOf(client.submit(job('a')))).reason).toBe('NO_TRACKER');
+    for (const refusal of await Promise.all(asked.map(refusalOf))) {
+      expect(refusal?.reason).toBe('NO_TRACKER');
+      expect(refusal?.message).toContain(`${address} does not answer`);
+      expect(refusal?.message).toContain(advice);
+    }
   });
 
   it('refuses options and calls that cannot work', async () => {

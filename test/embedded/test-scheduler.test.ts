@@ -6,6 +6,7 @@ import { JobClient, newId, sqlOutbox } from '../../services/job-client/index.js'
 import { type Runner, Postpone, RetryLater, stream, TaskTracker } from '../../services/task-tracker/index.js';
 import { jobType } from '../../services/task-tracker/job-type.js';
 import { played } from '../kit/played.js';
+import { refusalOf } from '../kit/refusal-of.js';
 
 const now = '2027-03-01T00:00:00Z';
 const start = Date.parse(now);
@@ -288,7 +289,7 @@ describe('a test scheduler', () => {
     const client = new JobClient({ trackers: [lts.address], submitTimeout: 50 });
     await lts.close();
     await expect(lts.advance(1)).rejects.toThrow('the test scheduler is closed');
-    await expect(client.submit(job)).rejects.toMatchObject({ reason: 'NO_TRACKER' });
+    expect(await refusalOf(() => client.submit(job))).toMatchObject({ reason: 'NO_TRACKER' });
     await client.close();
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { systemClock } from '../../../shared/time/clock.js';
+import { type Clock, systemClock } from '../../../shared/time/clock.js';
 import { OwnerSearch } from './owner-search.js';
 import type { Router } from './router.js';
 
@@ -77,6 +77,17 @@ describe('the search for the owner of a group', () => {
     expect(search.pick('mail')).toBe('127.0.0.1:1');
     expect(await search.next(false)).toBe(true);
     expect(search.pick('mail')).toBe('127.0.0.1:2');
+  });
+
+  it.each([
+    ['a pause that has taken too long', 0, false],
+    ['a late redirect', 999, true],
+  ])('begins no try without time for an answer after %s', async (_name, spentMs, isRedirected) => {
+    let now = 0;
+    const clock = { monotonic: () => now, sleep: () => Promise.resolve(void (now = 999)) } as unknown as Clock;
+    const search = new OwnerSearch(router, clock, 1_000);
+    now = spentMs;
+    expect(await search.next(isRedirected)).toBe(false);
   });
 
   it('gives up an owner that was named but does not answer', async () => {

@@ -91,13 +91,17 @@ export class OwnerSearch {
 
   /** Timeout of one try. While other trackers can be tried, a silent one must not use up all the time. */
   get tryTimeoutMs(): number {
-    const left = Math.max(this.#deadline - this.#clock.monotonic(), 1);
+    const left = Math.max(this.#leftMs, 1);
     return this.#router.trackers.length > 1 ? Math.max(left * 0.5, Math.min(left, 250)) : left;
   }
 
   /** Whether the deadline has passed. */
   get isOver(): boolean {
-    return this.#clock.monotonic() >= this.#deadline;
+    return this.#leftMs <= 0;
+  }
+
+  get #leftMs(): number {
+    return this.#deadline - this.#clock.monotonic();
   }
 
   /**
@@ -145,9 +149,9 @@ export class OwnerSearch {
    * time is up.
    */
   async next(progress: boolean): Promise<boolean> {
-    const left = this.#deadline - this.#clock.monotonic();
+    const left = this.#leftMs;
     if (left <= 0) return false;
-    if (progress && this.#redirects < 4) {
+    if (progress && this.#redirects < 4 && left > this.#minTryMs) {
       this.#redirects++;
       return true;
     }
@@ -158,6 +162,7 @@ export class OwnerSearch {
     const pause = backoffMs(this.#pauseCount++, untried ? 10 : 50, 500);
     const hasTime = pause + this.#minTryMs < left;
     await this.#clock.sleep(hasTime ? pause : left);
-    return hasTime;
+    // The pause takes longer in a busy process.
+    return hasTime && this.#leftMs > this.#minTryMs;
   }
 }
