@@ -161,7 +161,8 @@ describe('a replica that lags is promoted', () => {
     expect([status.owned, status.store_message]).toEqual([[], expect.stringContaining('lts store adopt')]);
     await tracker.kill();
     const store = ['--store', 'postgres', '--postgres-url', pair.url, '--data-dir', dataOf(scene)];
-    for (const command of [['check'], ['backup', '--file', join(dataOf(scene), 'dump')]]) {
+    const changes = [['migrate'], ['acknowledge'], ['set-registry', '--registry', 'postgres']];
+    for (const command of [['check'], ['backup', '--file', join(dataOf(scene), 'dump')], ...changes]) {
       const { code, out, err } = await lts(['store', ...command, ...store]);
       expect([code === 0, out + err]).toEqual([false, expect.stringContaining('former primary')]);
     }

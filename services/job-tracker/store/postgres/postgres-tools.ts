@@ -18,6 +18,9 @@ import { acknowledgeLosses, recordRestore } from './restore.js';
 /** Maximum time of a check, a backup or a contracting migration. */
 const timeoutMs = 3_600_000;
 
+/** The steps of an adoption, which alone may use a former primary. */
+const adoptionSteps = new Set(['check', 'look', 'adopt']);
+
 /** Tools on the schema lts of one database. */
 export class PostgresTools implements StoreTools {
   readonly #url: string;
@@ -130,7 +133,7 @@ export class PostgresTools implements StoreTools {
 
   #connected<T>(what: string, work: (connection: Connection, server: string) => Promise<T>): Promise<T> {
     return onConnection(
-      { url: this.#url, what, who: String(process.pid), pooled: this.#pooled, ignoresNote: true },
+      { url: this.#url, what, who: String(process.pid), pooled: this.#pooled, ignoresNote: adoptionSteps.has(what) },
       this.#clock,
       work,
       timeoutMs,
