@@ -3,6 +3,7 @@ import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { checkJob } from '../../shared/job/check-job.js';
 import { CommitPipeline } from '../../services/job-tracker/queue/commit-pipeline.js';
 import type { LoadedPartition } from '../../services/job-tracker/store/queue-store.js';
+import { eventually } from '../kit/eventually.js';
 import { ScheduleFixture } from './schedule-fixture.js';
 
 const slots = 8;
@@ -110,6 +111,18 @@ describe('a schedule of which very many runs wait', () => {
     await allEnded();
     expect(fixture.worker.got.toSorted()).toEqual([...begun, ...others].toSorted());
     expect(await explain(behind)).toEqual([]);
+  });
+
+  it('is deleted and made again with a limit, which discards no time for the runs that must still end', async () => {
+    const goOn = holdEnds();
+    await fixture.control.remove(fixture.name);
+    for (const id of begun) await fixture.finish(id);
+    const firstTime = fixture.now + 1_000;
+    await fixture.repeat({ trigger_time: firstTime, blocking_policy: { strategy: 'DISCARD_LATER' } });
+    await fixture.fixture.ticks(5);
+    goOn();
+    await eventually(() => !fixture.fixture.parts.groups.isHalted('g', 'task'));
+    expect((await fixture.instance(await fixture.got(slots + 1))).scheduledAt).toBe(firstTime);
   });
 
   it('is deleted completely even if its owner dies in the middle', async () => {

@@ -174,6 +174,17 @@ describe('decideFire', () => {
     expect(short(decision)).toEqual([[0, 2, 3].map((time) => [time, 'held']), [[1, 'DISCARDED']]]);
   });
 
+  it.each([
+    [1, []],
+    [2, ['old']],
+  ])('lets only a later time cover the run for which a time is discarded (%i minutes late)', (late, covered) => {
+    const live: LiveRun[] = [{ id: 'old', taskKey: `#t#${start + minute}`, phase: 'active', begun: false }];
+    const job = cron({ blocking_policy: { strategy: 'COVER_EARLY' }, misfire_policy: { threshold: 5 * minute } });
+    const { passed, giveWay } = fire({ job, late: late * minute, live });
+    expect(passed[0]).toMatchObject({ scheduledAt: start + minute, state: 'DISCARDED' });
+    expect(giveWay.map(({ id }) => id)).toEqual(covered);
+  });
+
   it('counts only runs, and ends in the middle of the due times', () => {
     const decision = fire({
       job: repeat({ rely_on_prev_cycle: false, misfire_policy: { action: 'FIRE_ALL' } }),

@@ -201,7 +201,7 @@ function answeredBy({ runs, passed }: FireDecision): AnsweredTime[] {
 class Decision {
   readonly #runs: FireRun[] = [];
   readonly #passed: PassedTime[] = [];
-  readonly #giveWay: GivesWay[] = [];
+  #giveWay: GivesWay[] = [];
   readonly #taskId: string;
   readonly #plan: SchedulePlan;
   readonly #guarded: boolean;
@@ -295,7 +295,7 @@ class Decision {
     const taskKey = this.#key(time);
     // An earlier schedule of the task may have left it, if the clock was set back since. The store would refuse the fire.
     const same = this.#live.find((run) => run.taskKey === taskKey);
-    if (same !== undefined) return this.#pass('DISCARDED', time, `run ${same.id} of this time is still going`, id);
+    if (same !== undefined) return this.#leaveTo(same, time, id);
     const decision = applyBlockingPolicy(
       owed || this.#isQueued?.(time) ? { ...blocking, strategy: 'SERIAL', queue: Number.POSITIVE_INFINITY } : blocking,
       this.#live,
@@ -308,6 +308,12 @@ class Decision {
     this.#runs.push({ id, taskKey, scheduledAt: time, held, counts: true });
     this.#runsLeft--;
     if (this.#guarded) this.#live = [...this.#live, { id, taskKey, phase: held ? 'held' : 'active', begun: true }];
+  }
+
+  /** Discards a time in favour of its live run, which an earlier time of this fire must then not end. */
+  #leaveTo(run: LiveRun, time: number, id: string): void {
+    this.#giveWay = this.#giveWay.filter((each) => each.id !== run.id);
+    this.#pass('DISCARDED', time, `run ${run.id} of this time is still going`, id);
   }
 
   #giveWayTo(run: GivesWay, to: NamedRun): void {

@@ -184,6 +184,11 @@ export class Firing {
     const { runs, passed, nextAt, over, record, periods } = decision;
     const { nodeGroup, sched, version } = row;
     const { partition } = owned;
+    // The runs in the way may be among those that are being ended, so the time stays due until that is done.
+    if (passed.some(({ state }) => state === 'DISCARDED') && this.#groups.isHalted(nodeGroup, row.taskId)) {
+      fired(undefined, undefined, new LtsError('LOADING', `earlier runs of ${row.taskId} are being ended`));
+      return 0;
+    }
     const change = {
       nodeGroup,
       sched,
