@@ -170,6 +170,14 @@ describe('a runner in Java', () => {
     expect(await stage.run('misread', { do: 'charge', ...members })).toMatch(new RegExp(`^FAILED.*${cause}`));
   });
 
+  it.each([
+    [{ Cents: 990 }, /^FAILED.*lacks cents/],
+    [{ cents: null }, /^FAILED.*lacks cents/],
+    [{ cents: 0 }, /^SUCCEEDED.*0 for 12/],
+  ])('gives a class its own defaults, but no made-up 0, for %j', async (members, outcome) => {
+    expect(await stage.run('class', { do: 'fee', ...members })).toMatch(outcome);
+  });
+
   it('reads what it has saved, and the times of Python', async () => {
     const charge = { in_cents: 990, per: 'DAYS', dry: true, at: '2026-01-31 01:00:00+01:00', note: 'a' };
     const json = JSON.stringify({ ...charge, at: '2026-01-31T00:00:00Z' });

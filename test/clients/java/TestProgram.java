@@ -23,6 +23,15 @@ public class TestProgram {
   record Charge(@com.google.gson.annotations.SerializedName("in_cents") long cents, TimeUnit per, Boolean dry, Instant at,
       Optional<String> note) {}
 
+  static class Amount {
+    long cents;
+  }
+
+  static class Fee extends Amount {
+    int months = 12;
+    transient int hash;
+  }
+
   static final ExecutorService pool = Executors.newCachedThreadPool();
   static Options options;
 
@@ -99,6 +108,7 @@ public class TestProgram {
         job.save(job.json(Charge.class));
         yield done(job, job.checkpoint(Charge.class));
       }
+      case "fee" -> done(job, job.json(Fee.class).cents + " for " + job.json(Fee.class).months);
       case "raw" -> job.checkpoint(Set.class);
       case "unsaved" -> {
         job.save(new Object());
