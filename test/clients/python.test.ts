@@ -190,6 +190,14 @@ client.submit(task_id='naive', node_group='forms', trigger_time=datetime(2099, 1
     ]);
   });
 
+  it('takes None for no delay, and names the id when it gets a whole result', async () => {
+    const output = await printed(`
+result = client.submit(node_group='hurried', delay=None)
+for call in client.wait, client.get, client.cancel: print(fails(lambda: call(result)).message)`);
+    expect(output).toBe('instance_id is a dict; give result["instance_id"]\n'.repeat(3));
+    expect(await suite.client.counts('hurried')).toMatchObject({ ready: 1 });
+  });
+
   it('submits batches, and raises if one job is refused', async () => {
     const output = await printed(`
 print(len(client.submit_many(dict(node_group='batch') for _ in range(1001))))

@@ -27,6 +27,12 @@ def may_repeat(result: Json) -> bool:
     return is_refused(result) and bool(result.get("may_repeat") or result.get("code") == 14)
 
 
+def checked_id(instance_id: str) -> str:
+    if isinstance(instance_id, Mapping):
+        raise LtsError("INVALID_ARGUMENT", 'instance_id is a dict; give result["instance_id"]')
+    return instance_id
+
+
 class Client:
     """Calls the API through one or several consoles. Threads and forked processes may share it.
 
@@ -93,16 +99,16 @@ class Client:
 
     def wait(self, instance_id: str, timeout: float | None = None) -> Json:
         """Returns a run once it has SUCCEEDED; its `message` is the result. Raises JobFailed, or TimeoutError."""
-        return self._wait(instance_id, timeout, instance_id in self._stored)
+        return self._wait(checked_id(instance_id), timeout, instance_id in self._stored)
 
     def get(self, instance_id: str) -> Json:
         """Returns a run. Fields with their default value are left out."""
-        instance: Json = self.call("AdminService/GetInstance", {"instance_id": instance_id})["instance"]
+        instance: Json = self.call("AdminService/GetInstance", {"instance_id": checked_id(instance_id)})["instance"]
         return instance
 
     def cancel(self, instance_id: str) -> Json:
         """Cancels a run."""
-        group = self._stored.get(instance_id) or self.get(instance_id)["job"]["node_group"]
+        group = self._stored.get(checked_id(instance_id)) or self.get(instance_id)["job"]["node_group"]
         return self.call("JobService/CancelJob", {"instance_id": instance_id, "node_group": group})
 
     def call(self, method: str, request: Json, *, retry_for: float | None = None, timeout: float | None = None) -> Json:

@@ -23,8 +23,9 @@ export function withShorthands<T>(given: T): T {
 /** Converts `delay` to `trigger_time`. Throws INVALID_ARGUMENT. */
 export function withDelay<T>(given: T): T {
   const job = given as Values | null | undefined;
-  if (job?.['delay'] === undefined || job['delay'] === null) return job as T;
+  if (job?.['delay'] === undefined) return job as T;
   const { delay, ...fields } = job;
+  if (delay === null) return fields as T;
   if (fields['trigger_time']) refuse('delay', delay, 'the job has trigger_time; give only one');
   const [delayMs, id] = [delayMsOf(delay, 'delay'), fields['instance_id']];
   // A job that is sent again under its id must have the same content.
