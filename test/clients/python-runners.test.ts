@@ -262,16 +262,17 @@ describe('parts', () => {
   });
 
   it.each([
-    ['None', 'SUCCEEDED', '[null,1]'],
+    ['None', 'SUCCEEDED', JSON.stringify([null, 1, '"'.repeat(30_000)])],
     ['1 / 0', 'FAILED', '1 part did not succeed'],
   ])('after a deployment, a runner that had returned is not called again (part: %s)', async (part, state, message) => {
     const first = start(state, 'processes=1, grace=0, stop_wait=60');
-    const payload = `say('called'), task.add_parts([dict(name='a', type='part')])`;
+    const payload = `say('called'), task.add_parts([dict(name='a', type='part')]), '"' * 30000`;
     const parent = await suite.submit('t', { node_group: state, payload });
     await eventually(async () => (await suite.client.list({ parent })).instances.length === 1);
     // The only slot is free once the run waits.
     await run(state, 'worker.stop()');
     await first.result();
+    await suite.client.signal({ instance_id: parent, node_group: state }, 'late');
     const second = start(state, 'processes=1', `worker.runner('part')(lambda task: ${part})`);
     expect(await suite.ended(parent)).toMatchObject({ state: `INSTANCE_STATE_${state}`, message, attempt: 2 });
     expect(second.output).not.toContain('called');

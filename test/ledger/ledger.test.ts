@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { durable } from '../../services/task-tracker/index.js';
+import { durable, Outcome, type Runner } from '../../services/task-tracker/index.js';
 import { sized } from '../kit/sized.js';
 import { type Application, applicationOf, type Work } from './application.js';
 import { check, checkSeed, shrink } from './check-seed.js';
@@ -26,6 +26,40 @@ it.each<Partial<Work>>([{}, { kind: 'items' }, { elsewhere: true }])(
     expect(await check({ jobs, events: [], actions: [{ kind: 'cancel', at: 0, job: 'j0', worker: 0 }] })).toEqual([]);
   },
 );
+
+it('a signal stays unseen if a part fails the run before its runner wakes on another worker', async () => {
+  const lines: Work['lines'] = ['brokenParts', 'effect', 'effect', 'postpone'];
+  const jobs: Application['jobs'] = [{ name: 'j0', kind: 'runner', lines, progress: 'steps', at: 3 }];
+  expect(await check({ jobs, events: [], actions: [{ kind: 'note', at: 4, job: 'j0', worker: 0 }] })).toEqual([]);
+});
+
+it.each([
+  { cause: 'a signal', signal: 'paid', result: 'billed' },
+  { cause: 'a result that JSON doubles', result: '"\n'.repeat(30_000) },
+  { cause: 'a result over the limit', result: 'x'.repeat(70_000) },
+  { cause: 'many attempts', sleeps: 20, result: 'x'.repeat(60_000) },
+])('a deployment calls no runner again that has returned, with $cause', async ({ signal, sleeps = 0, result }) => {
+  const stage = await Stage.start();
+  onTestFinished(() => stage.close());
+  let bills = 0;
+  const bill: Runner = async ({ addParts, attempt }) => {
+    if (attempt <= sleeps) return Outcome.sleep(1_000);
+    bills++;
+    await addParts([{ name: 'mail', type: 'mail' }]);
+    return result;
+  };
+  const run = await stage.during(stage.client.submit({ task_id: 't', node_group: 'a', type: 'bill' }));
+  const first = await stage.startWorker('a', () => ({ runners: { bill } }));
+  for (let second = 0; second <= sleeps; second++) await stage.advance(1_000);
+  expect(bills).toBe(1);
+  if (signal) await stage.during(stage.client.signal({ task_id: 't', node_group: 'a' }, signal));
+  await stage.stop(first);
+  await stage.startWorker('a', () => ({ runners: { bill, mail: () => undefined } }));
+  await stage.advance(minuteMs);
+  const { state, truncated, message } = await stage.during(stage.client.get(run));
+  expect([bills, state, truncated]).toEqual([1, 'INSTANCE_STATE_SUCCEEDED', result.length > 65_536]);
+  expect(message.slice(0, 65_000)).toBe(result.slice(0, 65_000));
+});
 
 it('notices a missing and a repeated effect', async () => {
   const application: Application = {

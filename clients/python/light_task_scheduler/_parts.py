@@ -86,8 +86,8 @@ class Parts:
         except Stopped:
             end = interruption(self._link.stop_reason)
             if end["outcome"] == "INTERRUPTED":
-                kept = dict(outcome=_KEPT_OUTCOME, retryAt=0, signals=self._signals, failures=seen, message=result)
-                end["message"] = _KEPT_PREFIX + encode(kept).decode()
+                kept = dict(outcome=_KEPT_OUTCOME, retryAt=0, signals=self._signals, failures=seen)
+                end["message"] = f"{_KEPT_PREFIX}{encode(kept).decode()}\n{result}"
             return end
         if unseen > 0:
             raise DoNotRetry(f"{unseen} {'part' if unseen == 1 else 'parts'} did not succeed")
@@ -97,15 +97,15 @@ class Parts:
         """Returns the result that `finish` has kept in an earlier attempt, or None if the runner must be called."""
         for attempt in reversed(self._earlier_attempts() if self._must_wait else []):
             outcome, message = attempt.get("outcome"), attempt.get("message", "")
-            if outcome not in ("ATTEMPT_OUTCOME_INTERRUPTED", "ATTEMPT_OUTCOME_LOST") or attempt.get("truncated"):
+            if outcome not in ("ATTEMPT_OUTCOME_INTERRUPTED", "ATTEMPT_OUTCOME_LOST"):
                 break
             if message.startswith(_KEPT_PREFIX):
-                kept = json.loads(message.removeprefix(_KEPT_PREFIX))
-                # The tracker counts a new signal as seen by this attempt, so the runner must get it.
-                if kept["outcome"] != _KEPT_OUTCOME or kept["signals"] < self._signals:
+                line, _, result = message.removeprefix(_KEPT_PREFIX).partition("\n")
+                kept = json.loads(line)
+                if kept["outcome"] != _KEPT_OUTCOME:
                     break
                 self._seen_failures = kept["failures"]
-                return str(kept["message"])
+                return str(result)
         return None
 
     def _earlier_attempts(self) -> list[Json]:

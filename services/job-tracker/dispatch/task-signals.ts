@@ -1,6 +1,7 @@
 import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 import type { AnyJob } from '../../../shared/job/job-field.js';
+import { findKeptEnding } from '../../../shared/job/kept-ending.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 import { isAbandoned } from '../queue/proxies.js';
 import { runsAround } from '../queue/runs-around.js';
@@ -8,7 +9,7 @@ import type { RunState } from '../store/run-state-store.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
 export interface TaskSignalDeps {
-  store: WithStatus<'findInstance'>;
+  store: WithStatus<'findInstance' | 'listAttempts'>;
   groups: Pick<OwnedGroups, 'executions'>;
   /** Records that these signals of a run of any group have reached a runner or a wait. */
   see: (run: InstanceRow, names: string[]) => Promise<unknown>;
@@ -39,7 +40,7 @@ export function stateForTask(
 
 async function readSignals(
   { store, groups, see, cancel }: TaskSignalDeps,
-  { id, type }: Execution,
+  { id, type, attempt }: Execution,
   bytes: Buffer,
   own: RunState | undefined,
 ): Promise<(RunState & { signal_times?: Record<string, number> }) | undefined> {
@@ -63,9 +64,11 @@ async function readSignals(
     if (wait) return isOwn || (known !== undefined && name === wait.signal);
     return isRunner && !hasWaitFor(readGivenFields(run.job ?? bytes), name);
   };
+  const onlyWaitsForParts = async (): Promise<boolean> =>
+    attempt > 1 && findKeptEnding(attempt, await store.status.listAttempts(id)) !== undefined;
   for (const run of runs) {
     const names = run.unseenSignals?.filter((name) => sees(name, run)) ?? [];
-    if (names.length > 0) await see(run, names);
+    if (names.length > 0 && !(await onlyWaitsForParts())) await see(run, names);
   }
   return isRunner ? { checkpoint: own?.checkpoint ?? '', signals, signal_times: runs[0]?.signalTimes ?? {} } : own;
 }

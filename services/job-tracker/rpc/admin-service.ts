@@ -11,6 +11,8 @@ import type { ListNodesResponse } from '../../../shared/grpc/generated/lts/v1/Li
 import type { ReceivedOf } from '../../../shared/grpc/methods.js';
 import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
 import { isId } from '../../../shared/ids.js';
+import { findKeptEnding } from '../../../shared/job/kept-ending.js';
+import { maxTextBytes } from '../../../shared/text/cap-text.js';
 import type { AuditTrail } from '../audit/audit-trail.js';
 import type { RevokedTokens } from '../audit/revoked-tokens.js';
 import type { SharedCoordinators } from '../catalog/shared-coordinators.js';
@@ -127,7 +129,9 @@ async function listAttempts(
   const { id } = await findInstance(deps, { instance_id, task_id: '', node_group: '' });
   const rows = await deps.store.status.listAttempts(id);
   const max = textLimit(2 * rows.length);
-  return { attempts: rows.map((row) => toAttempt(row, max)) };
+  // A worker takes the result of the run from this message.
+  const kept = findKeptEnding(rows.at(-1)?.attempt ?? 0, rows);
+  return { attempts: rows.map((row) => toAttempt(row, row === kept ? maxTextBytes : max)) };
 }
 
 /** Delivers dead results again; returns how many. */

@@ -2,6 +2,7 @@
  * A runner may return before its parts end. If its worker stops meanwhile, the message of the interrupted attempt keeps
  * the returned outcome, and the next attempt only waits. A second call would repeat the runner's work, or skip its sleep.
  */
+import { findKeptEnding, keptEndingPrefix } from '../../../shared/job/kept-ending.js';
 import { attemptsOf } from '../parts/find-instance.js';
 import type { JobContext } from './job-context.js';
 import { Outcome, type RetryWhen } from './outcome.js';
@@ -9,15 +10,12 @@ import type { Run } from './run.js';
 
 interface Ending {
   outcome: Run['outcome'];
-  message: string;
   retryAt: number;
   delayMs: number | undefined;
   /** Numbers of the signals and the failed parts that the runner has seen. */
   signals: number;
   failures: number;
 }
-
-const prefix = 'the worker stopped during the wait for the parts; the runner had returned ';
 
 const outcomes: Partial<Record<Run['outcome'], (message: string, when?: RetryWhen) => Outcome>> = {
   ATTEMPT_OUTCOME_SUCCESS: (message) => Outcome.success(message),
@@ -31,10 +29,10 @@ export function keepEnding(run: Run): void {
   const { outcome, message, retryAt, retryDelayMs: delayMs, facts, parts } = run;
   if (outcomes[outcome] === undefined) return;
   const signals = Object.keys(facts.state?.signals ?? {}).length;
-  const ending: Ending = { outcome, retryAt, delayMs, signals, failures: parts?.seenFailures ?? 0, message };
+  const ending: Ending = { outcome, retryAt, delayMs, signals, failures: parts?.seenFailures ?? 0 };
   run.settle({
     outcome: 'ATTEMPT_OUTCOME_INTERRUPTED',
-    message: prefix + JSON.stringify(ending),
+    message: `${keptEndingPrefix}${JSON.stringify(ending)}\n${message}`,
     truncated: false,
     retryAt: 0,
   });
@@ -42,19 +40,14 @@ export function keepEnding(run: Run): void {
 
 /** Returns the outcome that an earlier attempt has kept. Undefined if the runner must be called. */
 export async function keptEnding(context: JobContext): Promise<Outcome | undefined> {
-  const last = (await attemptsOf(context.calls, context.signal, context.instanceId)).findLast(
-    ({ attempt, outcome, message }) =>
-      attempt < context.attempt &&
-      (outcome === 'ATTEMPT_OUTCOME_INTERRUPTED' ? message.startsWith(prefix) : outcome !== 'ATTEMPT_OUTCOME_LOST'),
-  );
-  if (last?.outcome !== 'ATTEMPT_OUTCOME_INTERRUPTED' || last.truncated) return undefined;
-  const { outcome, message, retryAt, delayMs, signals, failures } = JSON.parse(
-    last.message.slice(prefix.length),
-  ) as Ending;
-  // The tracker counts a new signal as seen by this attempt, so the runner must get it.
-  const hasNews = Object.keys(context.signals).length > signals;
-  if (hasNews && outcome !== 'ATTEMPT_OUTCOME_SLEEPS') return undefined;
+  const attempts = await attemptsOf(context.calls, context.signal, context.instanceId);
+  const kept = findKeptEnding(context.attempt, attempts)?.message.slice(keptEndingPrefix.length);
+  if (kept === undefined) return undefined;
+  const lineEnd = kept.indexOf('\n');
+  const { outcome, retryAt, delayMs, signals, failures } = JSON.parse(kept.slice(0, lineEnd)) as Ending;
+  // The tracker ends a sleep only for signals that come after the start of its attempt.
+  const isWoken = outcome === 'ATTEMPT_OUTCOME_SLEEPS' && Object.keys(context.signals).length > signals;
   context.parts.inherit(failures);
   const when = (context.clock.test && delayMs) ?? (retryAt === 0 ? undefined : new Date(retryAt));
-  return outcomes[outcome]?.(message, hasNews ? 0 : when);
+  return outcomes[outcome]?.(kept.slice(lineEnd + 1), isWoken ? 0 : when);
 }

@@ -1,0 +1,22 @@
+/**
+ * Start of the message of an interrupted attempt that keeps the outcome of its runner. One line of JSON follows, and then
+ * the result as it is, so that a truncation cuts only that.
+ */
+export const keptEndingPrefix = 'the worker stopped during the wait for the parts; the runner had returned ';
+
+/** An attempt of the contract or of the store, whose outcomes differ by a prefix. */
+interface AnyAttempt {
+  attempt: number;
+  outcome: string | undefined;
+  message: string;
+}
+
+/** Finds the earlier attempt with whose outcome the current one only waits for the parts, without calling the runner. */
+export function findKeptEnding<A extends AnyAttempt>(current: number, attempts: readonly A[]): A | undefined {
+  const last = attempts.findLast(
+    ({ attempt, outcome = '', message }) =>
+      attempt < current &&
+      (outcome.endsWith('INTERRUPTED') ? message.startsWith(keptEndingPrefix) : !outcome.endsWith('LOST')),
+  );
+  return last?.outcome?.endsWith('INTERRUPTED') ? last : undefined;
+}
