@@ -1,7 +1,7 @@
 import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 import type { AnyJob } from '../../../shared/job/job-field.js';
-import { findKeptEnding } from '../../../shared/job/kept-ending.js';
+import { findKeptEnding } from '../../../shared/workflow/kept-ending.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 import { isAbandoned } from '../queue/proxies.js';
 import { runsAround } from '../queue/runs-around.js';

@@ -11,7 +11,7 @@ import type { ListNodesResponse } from '../../../shared/grpc/generated/lts/v1/Li
 import type { ReceivedOf } from '../../../shared/grpc/methods.js';
 import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
 import { isId } from '../../../shared/ids.js';
-import { findKeptEnding } from '../../../shared/job/kept-ending.js';
+import { findKeptEnding } from '../../../shared/workflow/kept-ending.js';
 import { maxTextBytes } from '../../../shared/text/cap-text.js';
 import type { AuditTrail } from '../audit/audit-trail.js';
 import type { RevokedTokens } from '../audit/revoked-tokens.js';

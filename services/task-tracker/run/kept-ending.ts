@@ -2,7 +2,7 @@
  * A runner may return before its parts end. If its worker stops meanwhile, the message of the interrupted attempt keeps
  * the returned outcome, and the next attempt only waits. A second call would repeat the runner's work, or skip its sleep.
  */
-import { findKeptEnding, keptEndingPrefix } from '../../../shared/job/kept-ending.js';
+import { findKeptEnding, keptEndingPrefix } from '../../../shared/workflow/kept-ending.js';
 import { attemptsOf } from '../parts/find-instance.js';
 import type { JobContext } from './job-context.js';
 import { Outcome, type RetryWhen } from './outcome.js';
