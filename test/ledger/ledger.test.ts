@@ -61,6 +61,18 @@ it.each([
   expect(message.slice(0, 65_000)).toBe(result.slice(0, 65_000));
 });
 
+it('a stopping worker waits with its result for a tracker that restarts', async () => {
+  const stage = await Stage.start();
+  onTestFinished(() => stage.close());
+  const run = await stage.during(stage.client.submit({ task_id: 't', node_group: 'a' }));
+  const worker = await stage.startWorker('a', (host) => ({ runners: () => host.spend(minuteMs), deliverMs: 180_000 }));
+  await stage.settle();
+  await stage.stop(worker);
+  await stage.restartTracker(() => stage.clock.moveTo(stage.clock.now() + minuteMs));
+  await stage.during(worker.node.drain());
+  expect(await stage.during(stage.client.get(run))).toMatchObject({ state: 'INSTANCE_STATE_SUCCEEDED', attempt: 1 });
+});
+
 it('notices a missing and a repeated effect', async () => {
   const application: Application = {
     jobs: [{ name: 'j0', kind: 'runner', lines: ['effect'], at: 0 }],

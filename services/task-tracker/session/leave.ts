@@ -43,7 +43,9 @@ export async function leave(node: WorkerNode, limits: LeaveLimits, clock: Clock)
   await waitUntil(node, () => delivered() || hasNoOwner(), Math.min(ackWaitMs, limits.deliverMs), clock);
   // Once the results are stored, a kill loses nothing.
   node.results.storeAll();
-  await waitUntil(node, () => delivered() || hasNoOwner(), limits.deliverMs, clock);
+  // The owner may be back soon, as in a deployment. Results that stay here may never arrive, and their jobs run again.
+  const awaitsOwner = (): boolean => node.results.unacked > 0 && limits.graceMs > 0;
+  await waitUntil(node, () => delivered() || (hasNoOwner() && !awaitsOwner()), limits.deliverMs, clock);
   const session = node.link.owned;
   node.link.stop();
   if (session !== undefined && node.results.unacked === 0) {
