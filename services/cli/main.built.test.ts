@@ -508,7 +508,9 @@ describe('lts', () => {
     expect(await run(['schedule', 'suspend', ...name])).toMatchObject({
       code: 0,
       out: expect.stringMatching(/state +SUSPENDED/),
-      err: expect.stringMatching(/continue.*: 1; to stop one: lts job cancel i-runs\n.*cancelled: 2\n$/),
+      err: expect.stringMatching(
+        /continue.*: 1; to stop one: lts job cancel i-runs\n.*cancelled: 2\n.*start: 3 or more; .*\n$/,
+      ),
     });
     expect(await run(['schedule', 'resume', ...name])).toMatchObject({
       code: 0,

@@ -4,6 +4,7 @@ import type { BackfillScheduleRequest__Output } from '../../../shared/grpc/gener
 import type { BackfillScheduleResponse } from '../../../shared/grpc/generated/lts/v1/BackfillScheduleResponse.js';
 import { derivedId, isId, newId, timeOfId } from '../../../shared/ids.js';
 import { refuseSeconds } from '../../../shared/job/field-checks.js';
+import { counted } from '../../../shared/text/counted.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { timeSlices } from '../../../shared/time/time-slices.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
@@ -93,7 +94,9 @@ async function fill(deps: BackfillDeps, request: BackfillScheduleRequest__Output
         instanceId: derivedId(`backfill ${callId} ${time.nominal}`, timeOfId(callId)),
       }),
     );
-    ids.push(...(await Promise.all(made)).map(({ instanceId }) => instanceId));
+    const results = await Promise.allSettled(made);
+    for (const each of results) if (each.status === 'fulfilled') ids.push(each.value.instanceId);
+    for (const each of results) if (each.status === 'rejected') throw withProgress(each.reason, ids, open.length);
   }
   const started = open.filter((_, i) => ids[i] !== '').map(({ at }) => at);
   return {
@@ -102,6 +105,15 @@ async function fill(deps: BackfillDeps, request: BackfillScheduleRequest__Output
     skipped: times.length - started.length,
     warnings,
   };
+}
+
+/** Adds to the error of a backfill how many runs it has created, since these run all the same. */
+function withProgress(error: unknown, ids: readonly string[], wanted: number): unknown {
+  const created = ids.filter(Boolean).length;
+  if (created === 0 || !(error instanceof LtsError)) return error;
+  const { reason, message, owner } = error;
+  const progress = `The backfill has created ${counted(created, 'run')} of ${wanted}, oldest first`;
+  return new LtsError(reason, `${message}. ${progress}`, { cause: error, ...(owner && { owner }) });
 }
 
 /** Returns the period of a request. Throws INVALID_ARGUMENT. */

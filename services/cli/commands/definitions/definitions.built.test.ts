@@ -233,3 +233,11 @@ describe('values that lists do not show', () => {
     expect(await apply(job(neighbour))).toEqual([expect.stringMatching(/^CHANGED/)]);
   });
 });
+
+it('a suspension says that the runs of a backfill still start', async () => {
+  const name = ['--task-id', 'bill', '--group', 'backfilled'];
+  await run('job', 'submit', ...name, '--cron', '@yearly');
+  expect((await run('schedule', 'suspend', ...name)).err).toBe('');
+  await run('schedule', 'backfill', ...name, '--from', '2020-06-01T00:00:00Z', '--before', '2023-06-01T00:00:00Z');
+  expect((await run('schedule', 'suspend', ...name)).err).toMatch(/still start: 3; .*lts schedule delete/);
+});

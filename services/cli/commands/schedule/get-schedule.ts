@@ -1,6 +1,7 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { ClientHandler } from '../../command.js';
 import type { selectorOptions } from '../../options/common-options.js';
+import type { Target } from '../../target.js';
 import { describeSchedule } from './describe-schedule.js';
 import { scheduleIn, scheduleName } from './schedule-call.js';
 
@@ -28,8 +29,30 @@ export const suspendSchedule: ClientHandler<ScheduleSelector> = async ({ options
     output.message(
       `waiting runs that were cancelled: ${answer.cancelled_count}${answer.more ? '; the others are being cancelled now' : ''}`,
     );
+  // Runs that are still to be cancelled would be counted too.
+  const triggered = answer.more ? 'all, if there are any' : await countUnstarted(target, name);
+  if (triggered !== undefined)
+    output.message(
+      `runs of backfills and triggers that still start: ${triggered}; to hold them: lts queue pause ${name.node_group}; to cancel them: lts schedule delete`,
+    );
   return 'ok';
 };
+
+/** Counts the runs of a task that have not begun. Undefined for none, and after an error, since the suspension is done. */
+async function countUnstarted(
+  target: Target,
+  name: { node_group: string; task_id: string },
+): Promise<string | undefined> {
+  const page = await target
+    .call('AdminService/ListInstances', {
+      ...name,
+      states: ['INSTANCE_STATE_WAITING', 'INSTANCE_STATE_READY'],
+      page_size: 1_000,
+    })
+    .catch(() => undefined);
+  const count = page?.instances.filter(({ attempt }) => attempt === 0).length;
+  return count ? `${count}${page?.next_page_token ? ' or more' : ''}` : undefined;
+}
 
 /** lts schedule resume: lets a schedule fire again from now on. */
 export const resumeSchedule: ClientHandler<ScheduleSelector> = async ({ options, target, output }) => {

@@ -320,7 +320,7 @@ export const en = {
   suspend: 'Suspend',
   suspendTitle: (task: string): string => `Suspend ${task}?`,
   suspendHelp:
-    'It does not fire at its own times until it is resumed, but still starts as a follower. Waiting runs are cancelled, sleeping ones wait for the resume; running ones continue and are not retried.',
+    'It does not fire at its own times until it is resumed, but still starts as a follower. Runs of backfills and triggers still start. Other waiting runs are cancelled, sleeping ones wait for the resume; running ones continue and are not retried.',
   suspended: (task: string, running: string, cancelled: string): string =>
     `${task} is suspended. Runs that continue: ${running}, cancelled: ${cancelled}.`,
   resume: 'Resume',

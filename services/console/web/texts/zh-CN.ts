@@ -311,7 +311,7 @@ export const zhCN = {
   suspend: '暂停',
   suspendTitle: (task) => `暂停 ${task}？`,
   suspendHelp:
-    '恢复之前不再按自身时间触发，但仍会作为后续任务启动。等待中的运行会被取消，休眠中的会等到恢复，运行中的会继续，但不再重试。',
+    '恢复之前不再按自身时间触发，但仍会作为后续任务启动。补跑和手动触发的运行仍会启动。其他等待中的运行会被取消，休眠中的会等到恢复，运行中的会继续，但不再重试。',
   suspended: (task, running, cancelled) => `${task} 已暂停。继续运行：${running}，已取消：${cancelled}。`,
   resume: '恢复',
   resumed: (task) => `${task} 已恢复触发。`,
