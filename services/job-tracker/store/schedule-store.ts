@@ -14,6 +14,9 @@ import type { RunState } from './run-state-store.js';
 /** Due time of a run that waits for the end of another one. Such a run is released, never promoted. */
 export const heldUntil = 8_640_000_000_000_000;
 
+/** Age after which the periods of an ended schedule may be deleted: 400 days. Each later end in its group deletes two. */
+export const pastPeriodsMs: number = 400 * 86_400_000;
+
 /** A live schedule. */
 export interface ScheduleRow {
   /** Number of the schedule, given by the store. It stays when the schedule is replaced. */
@@ -349,6 +352,8 @@ export interface ScheduleQueries {
   listDefinitions(nodeGroup: string, taskId: string): Promise<PastDefinition[]>;
   /** Returns the text of `keepLastRuns`. */
   findLastRuns(sched: number): Promise<string | undefined>;
+  /** Returns the `periods` of the schedule of a task that ended last with any. They outlast the retention. */
+  findPastPeriods(nodeGroup: string, taskId: string): Promise<string | undefined>;
   /** Returns the schedule with its job. */
   findSchedule(nodeGroup: string, taskId: string): Promise<ScheduleRow | undefined>;
   /**

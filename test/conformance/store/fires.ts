@@ -47,6 +47,22 @@ export function fires(fixture: () => StoreFixture): void {
     expect(await open.store.status.findJobs([missed.id])).toEqual([missed.job]);
   });
 
+  it('keeps the periods of a schedule however it ends, for 400 days', async () => {
+    const open = await opened();
+    const past = (): Promise<string | undefined> => open.store.status.findPastPeriods('group', 'task');
+    for (const end of [alter('delete'), cancel({ taskId: 'task' }), undefined]) {
+      const periods = { from: undefined, to: end?.kind ?? 'over' };
+      await open.one(fire(await open.enrolled(), { runs: [], periods, over: end === undefined, at: t0 }));
+      if (end !== undefined) await open.one(end);
+      expect(await past()).toBe(periods.to);
+    }
+    for (const days of [399, 401]) {
+      await open.enrolled();
+      await open.one(alter('delete', { at: t0 + days * 86_400_000 }));
+      expect(await past()).toBe(days === 399 ? 'over' : undefined);
+    }
+  });
+
   it('makes a run with the job of the schedule, and sets the next time of the schedule', async () => {
     const open = await opened();
     const policy = { maxRetryTimes: 2, timeoutMs: 5_000, maxLost: 1, failOnLoss: true };

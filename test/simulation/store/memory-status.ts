@@ -264,6 +264,13 @@ export class MemoryStatus implements StatusStore {
     ]);
   }
 
+  findPastPeriods(nodeGroup: string, taskId: string): Promise<string | undefined> {
+    return this.#run(
+      'findPastPeriods',
+      ({ tables }) => tables.pastPeriods.get(taskKey({ nodeGroup, taskId }))?.periods,
+    );
+  }
+
   findLastRuns(sched: number): Promise<string | undefined> {
     return this.#run('findLastRuns', ({ tables }) => tables.lastRuns.get(sched));
   }

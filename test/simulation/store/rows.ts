@@ -112,6 +112,8 @@ export class Tables {
   readonly schedules = new Map<string, StoredSchedule>();
   /** Texts about the last runs, by the number of the schedule. */
   readonly lastRuns = new Map<number, string>();
+  /** Periods of ended schedules, by task. */
+  readonly pastPeriods = new Map<string, { nodeGroup: string; endedAt: number; periods: string }>();
   /** Earlier definitions of live schedules, newest first. */
   readonly definitions = new Map<string, PastDefinition[]>();
   /** Ended schedules and submissions that never became one, by id. */

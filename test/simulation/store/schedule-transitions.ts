@@ -8,6 +8,7 @@ import {
   type FireRun,
   heldUntil,
   type PassedTime,
+  pastPeriodsMs,
   type Release,
   type ReleaseOutcome,
 } from '../../../services/job-tracker/store/schedule-store.js';
@@ -238,6 +239,10 @@ function retire(tables: Tables, schedule: StoredSchedule, endedAt: number): void
   tables.schedules.delete(taskKey(schedule));
   tables.definitions.delete(taskKey(schedule));
   tables.lastRuns.delete(schedule.sched);
+  const { nodeGroup, periods } = schedule;
+  if (periods !== undefined) tables.pastPeriods.set(taskKey(schedule), { nodeGroup, endedAt, periods });
+  for (const [key, past] of tables.pastPeriods)
+    if (past.nodeGroup === nodeGroup && past.endedAt < endedAt - pastPeriodsMs) tables.pastPeriods.delete(key);
   tables.past.set(schedule.id, { ...schedule, endedAt });
 }
 

@@ -10,9 +10,10 @@ import type { Fire, ScheduleRow } from '../../store/schedule-store.js';
 import type { WithStatus } from '../../store/status-store.js';
 import { type Calendars, mayHavePeriods } from '../calendars.js';
 import type { PlanCache } from '../plan-cache.js';
-import { hasUnknownRuns, Ledger, withFollowed } from './ledger.js';
+import { hasUnknownRuns, Ledger, parseLedger, withFollowed } from './ledger.js';
 import { PeriodTimes } from './period-times.js';
 import { isDoneOrLive, isForPastPeriod, jobFor, runPeriodOf } from './run-periods.js';
+import { type SlotRange, SlotSet } from './slot-set.js';
 import { kindOf, slotsOf } from './slots.js';
 
 const maxEarlierRuns = 5;
@@ -23,8 +24,8 @@ export interface PeriodFacts {
   times: PeriodTimes;
   /** The times by which it has made its last run, if the ledger lacks that run and the definition has changed since. */
   former?: PeriodTimes | undefined;
-  /** Slots of the stored runs that the task has had before its ledger. */
-  earlier?: number[];
+  /** Slots of the runs that the task has had before its ledger. */
+  earlier?: SlotRange[];
 }
 
 /** A manual run, as far as periods are concerned. */
@@ -45,7 +46,7 @@ type Entered = Pick<ManualPeriod, 'job'> & Pick<Fire, 'periods'>;
 export interface PeriodDeps {
   plans: PlanCache;
   calendars: Calendars;
-  store: WithStatus<'findSchedule' | 'listDefinitions' | 'listInstances' | 'findJobs'>;
+  store: WithStatus<'findSchedule' | 'listDefinitions' | 'listInstances' | 'findJobs' | 'findPastPeriods'>;
 }
 
 /** Returns the ledger of a schedule, or undefined if it has no slots. */
@@ -55,7 +56,7 @@ export function ledgerOf(
   now: number,
 ): Ledger | undefined {
   const ledger = times.slots && new Ledger(row, times, now, former);
-  for (const slot of earlier) ledger?.ran.add(slot);
+  for (const range of earlier) ledger?.ran.add(...range);
   return ledger;
 }
 
@@ -163,20 +164,29 @@ export class Periods {
     if (periods && (!isApplied || this.#pending.get(sched) === periods.to)) this.#pending.delete(sched);
   }
 
-  /** Finds the last periods of an ended schedule with this name, or of this one as a mere follower. */
-  async #earlierSlots({ nodeGroup, taskId }: ScheduleRow, times: PeriodTimes): Promise<number[]> {
+  /**
+   * Finds the periods of an ended schedule with this name, or of this one as a mere follower. A period stays open if
+   * its last runs are known to have ended without success, as those that a delete has cancelled.
+   */
+  async #earlierSlots({ nodeGroup, taskId }: ScheduleRow, times: PeriodTimes): Promise<SlotRange[]> {
     const { store } = this.#deps;
-    const slots: number[] = [];
-    const runs = await newestRuns(store, { nodeGroup, taskId, states: [] }, maxEarlierRuns, 1);
-    for (const { id, manual, scheduledAt } of runs.filter(isDoneOrLive)) {
+    const past = parseLedger(await store.status.findPastPeriods(nodeGroup, taskId));
+    const slots = new SlotSet(past?.kind === times.slots?.kind ? past?.ran : []);
+    const [done, undone] = [new Set<number>(), new Set<number>()];
+    for (const run of await newestRuns(store, { nodeGroup, taskId, states: [] }, maxEarlierRuns, 1)) {
+      const { id, manual, scheduledAt } = run;
       const job = decodeJob((await store.status.findJobs([id]))[0] ?? Buffer.alloc(0));
       const plan = scheduledAt > 0 && !manual ? planOf(job, scheduledAt) : undefined;
       const slotsThen = plan && slotsOf(plan, times.rule, spreadOf(nodeGroup, taskId));
       const slot = times.slotOf(runPeriodOf(job, scheduledAt));
-      if (slot !== undefined && (job.cron_expression === '@never' || slotsThen?.kind === times.slots?.kind))
-        slots.push(slot);
+      if (slot === undefined) continue;
+      const isRunOfSlot = job.cron_expression === '@never' || slotsThen?.kind === times.slots?.kind;
+      if (isDoneOrLive(run) && (isRunOfSlot || slots.has(slot))) done.add(slot);
+      else if (isRunOfSlot) undone.add(slot);
     }
-    return slots;
+    for (const slot of undone) slots.delete(slot);
+    for (const slot of done) slots.add(slot);
+    return slots.ranges;
   }
 
   #timesOf(row: ScheduleRow, job: Buffer): PeriodTimes {

@@ -277,6 +277,16 @@ export const copiedTables: readonly CopiedTable[] = [
     select: 'SELECT group_id, task_id, version, uuid(id), created_at, job FROM schedule_version',
   },
   {
+    name: 'past_periods',
+    columns: [
+      ['group_id', 'int'],
+      ['task_id', 'text'],
+      ['ended_at', 'bigint'],
+      ['periods', 'text'],
+    ],
+    select: 'SELECT group_id, task_id, ended_at, periods FROM past_periods',
+  },
+  {
     name: 'counted',
     columns: [
       ['counted_id', 'int'],

@@ -40,6 +40,7 @@ const frozen: Record<string, string> = {
   '0031_periods.sql': 'feb8403758b17be3d32f3f84ec44ceeed71f3a3b74a3e1e77a122908ee93635a',
   '0032_lone_key.sql': '7059bc62a2bd2d60b74659700f729b824782083441ab1af3d5252e334b20940f',
   '0033_signal_times.sql': '4935b9e8448b1ee25ed86237a73be1437892788e53de630993233c47d8786d59',
+  '0034_past_periods.sql': 'a9403205214efa0146a62aed0c90da6d4a825a3b7f157ef8bd97209593139dd0',
 };
 
 describe('the migrations of PostgreSQL', () => {

@@ -1,6 +1,6 @@
 import { ignoredCode, leftCodes, outcomeCodes, stateCodes } from '../common/codes.js';
 import { parkedUntil, signalResults } from '../run-state-store.js';
-import type { Alter, AlterOutcome } from '../schedule-store.js';
+import { type Alter, type AlterOutcome, pastPeriodsMs } from '../schedule-store.js';
 import type { Placement } from '../transitions.js';
 
 /** Placements by their code in the result of a commit. */
@@ -33,6 +33,7 @@ export const sqlCodes = {
   NO_STATE: 0,
   HELD_BY_KEY: placements.indexOf('heldByKey'),
   PARKED_UNTIL: parkedUntil,
+  PAST_PERIODS_MS: pastPeriodsMs,
   OUTCOME_LOST: outcomeCodes.LOST,
   OUTCOME_SLEEPS: outcomeCodes.SLEEPS,
 

@@ -34,6 +34,7 @@ const frozen: Record<string, string> = {
   '0024_key_rest.sql': 'e4d203bba68c260d5af1ee061bb6d73caf4dbbe41f5d3c0bec822764d044760d',
   '0025_periods.sql': 'cf8412de7226ec4ff8f12bcdc8fd27d78f11e0e760148c2394fcbbb1d1b1698d',
   '0026_signal_times.sql': 'd60a3de4df3611dc587a62ec1b21a640b30ae18440ad1255fe8202c3408b341a',
+  '0027_past_periods.sql': '8abcd6e640978c7b9812534e7194c107b0b4779e1870128499d3065c8ddcd5ff',
 };
 
 describe('the migrations', () => {

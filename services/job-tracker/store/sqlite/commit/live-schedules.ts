@@ -1,4 +1,5 @@
 import { newSeries, type RanRecord, replacedSeries } from '../../ran-record.js';
+import { pastPeriodsMs } from '../../schedule-store.js';
 import { runKeyRanges } from '../../task-key.js';
 import { keepIdOnly } from './known-ids.js';
 import type { LiveRun, LiveSchedule } from './schedule-sql.js';
@@ -31,7 +32,9 @@ export function replacedSeriesOf(
 }
 
 /** Ends the schedule. Its id stays known until it is purged. */
-export function endSchedule(w: WriterState, { sched, seq }: LiveSchedule, at: number): void {
+export function endSchedule(w: WriterState, { sched, seq, groupId }: LiveSchedule, at: number): void {
+  w.schedules.keepPeriods.run(at, sched);
+  w.schedules.purgePeriods.run(groupId, at - pastPeriodsMs);
   w.schedules.remove.run(sched);
   keepIdOnly(w, seq, at);
 }

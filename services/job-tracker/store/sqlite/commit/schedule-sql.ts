@@ -48,6 +48,8 @@ type RunName =
   | 'move'
   | 'record'
   | 'setPeriods'
+  | 'keepPeriods'
+  | 'purgePeriods'
   | 'alter'
   | 'remove'
   | 'addRun'
@@ -95,6 +97,13 @@ export function prepareScheduleSql(db: Database): ScheduleSql {
     ),
     record: run('UPDATE schedule SET ran = ?, last_at = ?, moved_at = coalesce(?, moved_at) WHERE sched = ?'),
     setPeriods: run('UPDATE schedule SET periods = ? WHERE sched = ?'),
+    keepPeriods: run(
+      `INSERT OR REPLACE INTO past_periods (group_id, task_id, ended_at, periods)
+       SELECT group_id, task_id, ?, periods FROM schedule WHERE sched = ? AND periods IS NOT NULL`,
+    ),
+    purgePeriods: run(
+      'DELETE FROM past_periods WHERE rowid IN (SELECT rowid FROM past_periods WHERE group_id = ? AND ended_at < ? ORDER BY ended_at LIMIT 2)',
+    ),
     alter: run('UPDATE schedule SET version = version + 1, active = ?, next_at = ?, updated_at = ? WHERE sched = ?'),
     remove: run('DELETE FROM schedule WHERE sched = ?'),
     addRun: run(instanceOf('coalesce(?, job)', 'coalesce(?, policy)')),

@@ -52,7 +52,7 @@ BEGIN
       moved_at = CASE WHEN f.ran IS NULL THEN n.moved_at ELSE f.at END, periods = coalesce(f.periods, n.periods)
     FROM found f WHERE n.ctid = f.place AND f.was IS NOT NULL AND NOT f."over"
   ), entered AS (
-    UPDATE lts.schedule_next n SET periods = f.periods FROM found f WHERE n.ctid = f.place AND f.was IS NULL AND f.periods IS NOT NULL AND NOT f.again
+    UPDATE lts.schedule_next n SET periods = f.periods FROM found f WHERE n.ctid = f.place AND (f.was IS NULL OR f."over") AND f.periods IS NOT NULL AND NOT f.again
   )
   SELECT array_agg(f.ord) FILTER (WHERE NOT f.again), array_agg(f.ord) FILTER (WHERE f.again),
     array_agg(f.sched) FILTER (WHERE f."over" AND f.was IS NOT NULL), array_agg(f.at) FILTER (WHERE f."over" AND f.was IS NOT NULL),
