@@ -71,6 +71,7 @@ class Fixture {
     predecessors: string[] = [],
     nodeId = 'w',
     masterToken = 0,
+    monotonic = 0,
   ): { worker: Worker; session: WorkerSession; frames: RawWorkResponse[] } {
     const frames: RawWorkResponse[] = [];
     const stream = { write: (frame: RawWorkResponse) => frames.push(frame) > 0, once: () => undefined };
@@ -100,7 +101,7 @@ class Fixture {
       version: '',
       predecessors,
       master_token: masterToken,
-      monotonic: 0,
+      monotonic,
     };
     return { worker: this.directory.open(hello, 'peer', session), session, frames };
   }
@@ -269,6 +270,15 @@ describe('WorkerDirectory', () => {
     expect(kinds(frames)).toEqual(['welcome', 'owns', 'owns']);
     expect(worker.confirmed).toBe(false);
     expect(ids(worker.executions)).toEqual(['a']);
+  });
+
+  it('keeps a stream when an older Hello of its process arrives late', () => {
+    const late = new Fixture();
+    const { worker, session } = late.connect('one', [], 'w', 0, 2_000);
+    expect(() => late.connect('one', [], 'w', 0, 1_000)).toThrow(/older/);
+    expect([worker.session === session, late.ends]).toEqual([true, []]);
+    for (const time of [2_000, 3_000, 0]) late.connect('one', [], 'w', 0, time);
+    expect(late.ends).toEqual(['CANCELLED', 'CANCELLED', 'CANCELLED']);
   });
 
   it('lets the newer stream of one process supersede the older one', () => {

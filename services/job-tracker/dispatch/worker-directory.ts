@@ -109,10 +109,13 @@ export class WorkerDirectory {
         `hello.incarnation ${identity.incarnation} belongs to another node or group; create a new one at each process start`,
       );
     }
+    // A gateway that was frozen may relay a Hello that the worker has given up. It would retry after CANCELLED.
+    if (hello.monotonic > 0 && hello.monotonic < (known?.session?.helloTime ?? 0))
+      throw new LtsError('BAD_FRAME', 'hello.monotonic is older than that of the open stream of the same process');
     const worker = known ?? this.#add(identity, hello.node_group);
     worker.session?.end(new LtsError('CANCELLED', `the same process (${hello.incarnation}) opened a newer stream`));
     worker.session = session;
-    session.workerTime = hello.monotonic;
+    session.workerTime = session.helloTime = hello.monotonic;
     worker.introduced(hello, address);
     this.ofGroup(worker.group).changed();
     session.welcome(this.#settings.trackerId(), this.#settings.graceMs, this.#settings.pingIntervalMs);

@@ -63,6 +63,8 @@ export class WorkerSession {
   load = 0;
   /** Newest time of the worker's monotonic clock. 0 means the worker does not send it. */
   workerTime = 0;
+  /** Time of that clock in the Hello. */
+  helloTime = 0;
   /** Offset of the clock of the worker's host. */
   readonly clock = new ClockOffset();
   closed = false;
