@@ -52,6 +52,8 @@ export interface ClusterWatcherOptions {
 
 /** Time in which the map is expected to catch up with a hint. */
 const hintTimeoutMs = 3_000;
+/** Version of the map that stands for a gateway. */
+const relayVersion = -1;
 
 interface Watch {
   address: string;
@@ -107,6 +109,11 @@ export class ClusterWatcher {
   /** Version of the newest map; 0 before the first. */
   get mapVersion(): number {
     return this.#routes.map?.version ?? 0;
+  }
+
+  /** Whether the routes lead to a gateway that relays. */
+  get relays(): boolean {
+    return this.mapVersion === relayVersion;
   }
 
   /** Whether a tracker answers right now. */
@@ -302,7 +309,7 @@ export class ClusterWatcher {
 /** The map in which a gateway owns everything. Every map of a tracker is newer. */
 function relayMap(address: string): ClusterMap__Output {
   return {
-    version: -1,
+    version: relayVersion,
     partitions: 1,
     trackers: [{ node_id: address, address, leader: false }],
     owners: [{ partition: 0, node_id: address }],

@@ -48,6 +48,9 @@ export const ownConnectionOptions: ChannelOptions = { ...clientOptions, 'grpc.us
 /** Timeout for the first frame of a stream, in milliseconds. Then the stream is closed. */
 export const helloTimeoutMs = 10_000;
 
+/** Response header with which a gateway answers a Work call at once, to show that it is alive. */
+export const relayKey = 'lts-relay';
+
 /** Maximum number of runs in a request of WatchEnds. */
 export const maxRunsPerFrame = 1_000;
 

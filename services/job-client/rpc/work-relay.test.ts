@@ -127,3 +127,9 @@ it.each([
   worker.end(frame);
   expect(await errorOf(worker)).toMatchObject({ reason: 'BAD_FRAME' });
 });
+
+it('shows that it is alive before it has a Hello or a tracker', async () => {
+  const worker = await connect(gatewayRouter(await startTracker(() => undefined)));
+  const [headers] = (await once(worker, 'metadata')) as [Metadata];
+  expect(headers.get('lts-relay')).toEqual(['1']);
+});

@@ -9,7 +9,7 @@ import { methodNamed } from '../../../shared/grpc/contract.js';
 import type { WorkRequest__Output } from '../../../shared/grpc/generated/lts/v1/WorkRequest.js';
 import type { WorkResponse__Output } from '../../../shared/grpc/generated/lts/v1/WorkResponse.js';
 import { failStream, onEnd } from '../../../shared/grpc/handlers.js';
-import { helloTimeoutMs } from '../../../shared/grpc/options.js';
+import { helloTimeoutMs, relayKey } from '../../../shared/grpc/options.js';
 import { groupForm } from '../../../shared/job/job-names.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Subscription } from '../../../shared/registry/registry.js';
@@ -22,7 +22,8 @@ import type { Router } from '../discover/router.js';
  * Relays the stream of one worker to the owner of its group.
  *
  * States: waiting for Hello → searching (Hello goes to one tracker after the other, and the worker is not read) → joined
- * (frames pass as bytes, and a side is read only while the other one reads) → ended.
+ * (frames pass as bytes, and a side is read only while the other one reads) → ended. The response header goes out
+ * first, so that the worker can tell a gateway that searches from a frozen one.
  *
  * A joined stream never changes its tracker. If either side is lost, or the group moves, both sides end, and worker and
  * tracker recover as after any lost stream. So the relay acknowledges nothing, and has nothing to lose.
@@ -58,6 +59,7 @@ export class WorkRelay {
   constructor(worker: WorkerCall, deps: RelayDeps) {
     this.#worker = worker;
     this.#deps = deps;
+    worker.sendMetadata(Metadata.fromHttp2Headers({ [relayKey]: '1' }));
     const helloTimer = deps.clock.after(helloTimeoutMs, () =>
       this.#fail(new LtsError('BAD_FRAME', `no hello came within ${helloTimeoutMs} ms`)),
     );

@@ -23,6 +23,8 @@ const logIntervalMs = 30_000;
 
 /** The owners of groups. ClusterWatcher implements it. */
 export interface OwnerMap {
+  /** Whether the owner is a gateway that relays. */
+  readonly relays?: boolean;
   ownerOf(nodeGroup: string): string | undefined;
   recordOwner(nodeGroup: string, address: string): void;
   forgetOwner(address: string): void;
@@ -94,7 +96,7 @@ export class OwnerLink {
     this.#pause?.timer.cancel();
     this.#pause = undefined;
     try {
-      this.#current = new WorkSession(address, this.#deps.open, this.#host, clock);
+      this.#current = new WorkSession(address, this.#deps.open, this.#host, clock, owners.relays === true);
     } catch (error) {
       log.error('stream.lost', { stream: 'Work', address, error });
       this.#pauseBefore(address, brokenPauseMs);
@@ -114,7 +116,7 @@ export class OwnerLink {
    */
   retire(session: WorkSession): void {
     if (session.retired || session.closed) return;
-    session.retired = true;
+    session.retire();
     if (this.#current === session) this.#current = undefined;
     const timer = this.#deps.clock.after(retiredTimeoutMs, () => this.#endRetired(session), { unref: true });
     this.#retired.set(session, timer);

@@ -17,6 +17,7 @@ import type { Raw } from '../../../shared/grpc/contract.js';
 import { StreamWriter } from '../../../shared/grpc/stream-writer.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 import { StreamCredits } from './credits.js';
+import { SpareCalls } from './spare-calls.js';
 import type { WorkCall } from './work-call.js';
 
 /** Timeout for Welcome, in milliseconds. */
@@ -50,7 +51,8 @@ export interface SessionHost {
  * A Work stream.
  *
  * States: connecting (Hello was written) → welcomed → owned (each Owns was answered by an Inventory) → closed. A
- * `retired` session takes no more tasks and stays open for acks until its successor is owned.
+ * `retired` session takes no more tasks and stays open for acks until its successor is owned. While it connects to
+ * gateways, it may move to another call: see `spare-calls.ts`.
  */
 export class WorkSession {
   readonly address: string;
@@ -71,31 +73,46 @@ export class WorkSession {
   closed = false;
   readonly #host: SessionHost;
   readonly #clock: Clock;
-  readonly #call: WorkCall;
-  readonly #writer: StreamWriter<WorkRequest>;
+  readonly #spares: SpareCalls | undefined;
+  #call: WorkCall;
+  #writer: StreamWriter<WorkRequest>;
   /** Frames to send first: Hello, and the chunks of the newest Inventory. */
-  #first: WorkRequest[];
+  #first: WorkRequest[] = [];
   #pongNonce: number | undefined;
   #heardAt: number;
   #pongedAt = Infinity;
   #silenceMs = welcomeTimeoutMs;
   #watch: Timer;
 
-  constructor(address: string, open: (address: string) => WorkCall, host: SessionHost, clock: Clock) {
+  /** @param isRelayed whether the address is that of gateways */
+  constructor(
+    address: string,
+    open: (address: string) => WorkCall,
+    host: SessionHost,
+    clock: Clock,
+    isRelayed: boolean,
+  ) {
     this.address = address;
     this.#host = host;
     this.#clock = clock;
     this.#call = open(address);
-    const { stream } = this.#call;
-    this.#writer = new StreamWriter(stream, { clock, onStall: (error) => this.close(error) });
-    this.#writer.onDrain(() => this.pump());
-    stream.on('data', (frame: WorkResponse__Output) => this.#take(frame));
-    stream.on('error', (error) => this.close(fromGrpcError(error)));
-    stream.on('status', () => this.close(new LtsError('NO_TRACKER', 'the tracker ended the stream')));
+    this.#writer = this.#attach(this.#call);
+    if (isRelayed)
+      this.#spares = new SpareCalls(
+        this.#call,
+        () => open(address),
+        clock,
+        (call) => this.#moveTo(call),
+      );
     this.#heardAt = clock.monotonic();
     this.#watch = this.#watchSilence();
-    this.#first = [{ hello: { ...host.hello(), acks_in_tasks: true } }];
-    this.pump();
+    this.#sendHello();
+  }
+
+  /** Takes no more tasks, and stays with its present call. */
+  retire(): void {
+    this.retired = true;
+    this.#spares?.close();
   }
 
   /** Sends these frames first, instead of earlier ones that were not sent yet. */
@@ -122,6 +139,7 @@ export class WorkSession {
   /** Sends the goodbye frame and half-closes. The tracker then ends the stream. */
   leave(): void {
     if (this.closed || !this.#writer.ready) return;
+    this.#spares?.close();
     this.#writer.write({ goodbye: {} });
     this.#writer.close();
     this.#call.stream.end();
@@ -132,8 +150,40 @@ export class WorkSession {
     this.closed = true;
     this.#watch.cancel();
     this.#writer.close();
+    this.#spares?.close();
     this.#call.close();
     this.#host.onClosed(this, error);
+  }
+
+  /** Listens to a call for as long as it is that of the session, and returns its writer. */
+  #attach(call: WorkCall): StreamWriter<WorkRequest> {
+    const { stream } = call;
+    const close = (error: LtsError): void => {
+      if (call === this.#call) this.close(error);
+    };
+    const writer = new StreamWriter<WorkRequest>(stream, { clock: this.#clock, onStall: close });
+    writer.onDrain(() => this.pump());
+    stream.on('data', (frame: WorkResponse__Output) => {
+      if (call === this.#call) this.#take(frame);
+    });
+    stream.on('error', (error) => close(fromGrpcError(error)));
+    stream.on('status', () => close(new LtsError('NO_TRACKER', 'the tracker ended the stream')));
+    return writer;
+  }
+
+  #moveTo(call: WorkCall): void {
+    const silent = this.#call;
+    this.#call = call;
+    this.#writer.close();
+    silent.close();
+    this.#writer = this.#attach(call);
+    this.#heardAt = this.#clock.monotonic();
+    this.#sendHello();
+  }
+
+  #sendHello(): void {
+    this.#first = [{ hello: { ...this.#host.hello(), acks_in_tasks: true } }];
+    this.pump();
   }
 
   #next(): WorkRequest | undefined {
