@@ -25,12 +25,14 @@ import { withDeadline } from '../../shared/time/deadline.js';
 import { noticeSender } from './channels/send-notice.js';
 import { type JobTrackerConfig, registryOf } from './config.js';
 import { adoptAbove, adoptStore, refuseOlderTrackers, refuseTrackers, registeredTrackers } from './lead/adopt-store.js';
+import { loadSharedTimelines } from './lead/shared-timelines.js';
 import { refuseSecondStore } from './lead/store-identity.js';
 import { admitRegistry } from './store/named-registry.js';
 import type { QueueStore } from './store/queue-store.js';
 import { type Copied, copyStore } from './store/copy/copy-store.js';
+import { serverName } from './store/postgres/connections/connection.js';
 import { postgresUrlOf } from './store/postgres/connections/password-file.js';
-import { forgetTimelines } from './store/postgres/connections/timelines.js';
+import { forgetTimelines, loadTimelines, timelinesOf } from './store/postgres/connections/timelines.js';
 import { migrations, presentVersions } from './store/postgres/migrate.js';
 import { onConnection } from './store/postgres/open.js';
 import { createPostgresStore } from './store/postgres/postgres-store.js';
@@ -83,6 +85,8 @@ export interface RunningJobTracker {
 const flushTimeoutMs = 1_000;
 const closeTimeoutMs = 5_000;
 const registryTimeoutMs = 15_000;
+/** Time for which a command waits for a ZooKeeper that it can do without. */
+const optionalRegistryTimeoutMs = 3_000;
 
 /** Starts a JobTracker. Rejects with CONFIG_INVALID, or with the STORE_ reason, when it cannot. */
 export async function startJobTracker(
@@ -285,26 +289,46 @@ async function isStoreMissing(config: JobTrackerConfig, clock: Clock): Promise<b
   );
 }
 
-/** Returns the tools for the configured store. */
-export function openStoreTools(config: JobTrackerConfig, clock: Clock = systemClock): StoreTools {
+/** Returns the tools for the configured store. They know of the promotions in ZooKeeper only if that answers. */
+export async function openStoreTools(config: JobTrackerConfig, log: Logger): Promise<StoreTools> {
+  if (config.store === 'postgres')
+    await withZooKeeper(config, log, () => Promise.resolve(), optionalRegistryTimeoutMs).catch((error: unknown) =>
+      log.warn('registry.failed', { operation: 'read promotions', error }),
+    );
+  return toolsOf(config);
+}
+
+/** Returns the name of the configured PostgreSQL. Undefined for SQLite. */
+function serverOf(config: JobTrackerConfig): string | undefined {
+  const url = postgresUrlOf(config);
+  return config.store === 'postgres' && url !== undefined ? serverName(url) : undefined;
+}
+
+function toolsOf(config: JobTrackerConfig): StoreTools {
   const { cluster, partitions, postgresPooled, requireSyncReplica, acceptOff } = config;
   const url = postgresUrlOf(config);
   if (config.store === 'postgres' && url !== undefined) {
-    return new PostgresTools(url, postgresPooled, { cluster, partitions, requireSyncReplica, acceptOff }, clock);
+    loadTimelines(serverName(url), config.dataDir);
+    return new PostgresTools(url, postgresPooled, { cluster, partitions, requireSyncReplica, acceptOff }, systemClock);
   }
   return new SqliteTools({ file: sqliteFileOf(config), cluster, partitions: partitionsOf(config) }, config.lockWait);
 }
 
-/** Runs work with a connection to the cluster's ZooKeeper. Returns undefined if none is configured. */
+/** Connects to the cluster's ZooKeeper, loads its promotions and runs work. Returns undefined if none is configured. */
 async function withZooKeeper<T>(
   config: JobTrackerConfig,
   log: Logger,
   work: (registry: Registry) => Promise<T>,
+  timeoutMs = registryTimeoutMs,
 ): Promise<T | undefined> {
   if (config.zookeeper === undefined) return undefined;
+  const server = serverOf(config);
   const registry = createRegistry(config, log, systemClock);
   try {
-    await withDeadline(registry.start(), registryTimeoutMs, `reaching ZooKeeper ${config.zookeeper}`, systemClock);
+    const loaded = registry
+      .start()
+      .then(() => (server ? loadSharedTimelines(registry, timelinesOf(server)) : undefined));
+    await withDeadline(loaded, timeoutMs, `reaching ZooKeeper ${config.zookeeper}`, systemClock);
     return await work(registry);
   } finally {
     await registry.close();
@@ -317,10 +341,10 @@ function trackersInZooKeeper(config: JobTrackerConfig, log: Logger): Promise<rea
 
 /** Runs all migrations, unless a registered tracker needs what they remove. Returns their names. */
 export async function migrateStore(config: JobTrackerConfig, log: Logger): Promise<string[]> {
-  refuseOlderTrackers((await trackersInZooKeeper(config, log)) ?? (await openStoreTools(config).trackers()), version);
+  refuseOlderTrackers((await trackersInZooKeeper(config, log)) ?? (await toolsOf(config).trackers()), version);
   // A store that is created here equals one that a tracker creates.
   const isNew = await isStoreMissing(config, systemClock);
-  return openStoreTools(isNew ? { ...config, partitions: partitionsOf(config) } : config).migrate();
+  return toolsOf(isNew ? { ...config, partitions: partitionsOf(config) } : config).migrate();
 }
 
 /** Result of an adoption. */
@@ -332,24 +356,27 @@ export interface Adopted extends AdoptedStore {
 
 /**
  * Makes the configured store the cluster's, and raises its epochs so that workers that remember a later state follow
- * it. Throws TRACKERS_RUNNING.
+ * it. Unless forced, throws TRACKERS_RUNNING, or STORE_FAILED on a former primary.
  */
 export async function adoptStoreOf(
   config: JobTrackerConfig,
   { force, paused }: { force: boolean; paused: boolean },
   log: Logger,
 ): Promise<Adopted> {
-  const tools = openStoreTools(config);
+  const tools = toolsOf(config);
   const { storeId } = (await tools.check()).identity;
-  if (!force) refuseTrackers(await tools.trackers());
   const adopt = async (registry?: Registry): Promise<Adopted> => {
+    // Refuses a former primary first, so that nobody adds --force only because of the trackers.
+    if (!force) refuseTrackers(await tools.trackers());
     if (registry && !force) refuseTrackers(await registeredTrackers(registry, systemClock));
-    forgetTimelines(config.dataDir);
     // A tracker that starts from now on takes its partitions under the raised epochs.
     const adopted = await adoptAbove(config.dataDir, (seenEpoch) =>
-      tools.adopt({ seenEpoch, paused, now: systemClock.now() }),
+      tools.adopt({ seenEpoch, paused, force, now: systemClock.now() }),
     );
-    return { ...adopted, storeId, before: registry && (await adoptStore(registry, storeId)) };
+    const before = registry && (await adoptStore(registry, storeId));
+    const server = serverOf(config);
+    if (server !== undefined) forgetTimelines(server, config.dataDir);
+    return { ...adopted, storeId, before };
   };
   return (await withZooKeeper(config, log, adopt)) ?? adopt();
 }
@@ -364,6 +391,7 @@ export async function copyStoreOf(config: JobTrackerConfig, log: Logger): Promis
   if (url === undefined)
     throw new LtsError('CONFIG_INVALID', 'name the target of the copy with --store postgres and --postgres-url');
   refuseTrackers((await trackersInZooKeeper(config, log)) ?? []);
+  loadTimelines(serverName(url), dataDir);
   const lock = lockAlone(dataDir);
   try {
     const wanted = {

@@ -19,7 +19,7 @@ export const events = {
   'registry.connected': 'The registry session is established.',
   'registry.suspended': 'The registry does not answer; election and assignment pause.',
   'registry.lost': 'The registry session has ended; the node registers again.',
-  'registry.failed': 'A registry operation failed and is retried.',
+  'registry.failed': 'A registry operation failed. A service retries it.',
   'lead.gained': 'This tracker is now the leader, which assigns partitions.',
   'lead.lost': 'This tracker is no longer the leader.',
   'lead.withdrawn': 'This tracker alone has lost the store, and leaves its partitions and the lead to others.',

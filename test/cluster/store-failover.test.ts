@@ -1,4 +1,4 @@
-import { readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { eventually } from '../kit/eventually.js';
@@ -44,7 +44,23 @@ async function start(options: ClusterOptions, isPooled = false): Promise<Replica
 }
 
 const dataOf = ({ cluster }: RewindScene): string => join(cluster.folder, 'store');
+const recordOf = (scene: RewindScene): string => join(dataOf(scene), 'postgres-timelines');
 const tasks = (name: string): string[] => Array.from({ length: 60 }, (_, i) => `${name}${i}`);
+
+async function expectCommandsRefused(scene: RewindScene, store: readonly string[]): Promise<void> {
+  const check = await lts(['store', 'check', ...store]);
+  expect([check.code, check.out]).toEqual([1, expect.stringMatching(/problem.*former primary/)]);
+  const registry = scene.cluster.zookeeper ? 'zookeeper' : 'postgres';
+  const changes = [['migrate'], ['acknowledge'], ['set-registry', '--registry', registry], ['adopt', '--paused']];
+  for (const command of [['backup', '--file', join(dataOf(scene), 'dump')], ...changes]) {
+    const { code, err } = await lts(['store', ...command, ...store]);
+    expect([command, code === 0, err]).toEqual([
+      command,
+      false,
+      expect.stringMatching(/former primary.*adopt --force/),
+    ]);
+  }
+}
 
 describe('a replica that lags is promoted', () => {
   it.each<[string, ClusterOptions, boolean]>([
@@ -113,7 +129,7 @@ describe('a replica that lags is promoted', () => {
     ['its data folder', { registry: 'postgres' }],
     ['ZooKeeper', { zookeeper: true }],
   ])(
-    'a tracker that starts while only the former primary is up waits, because %s knows better',
+    'a tracker that starts while only the former primary is up waits, and commands fail, because %s knows better',
     async (by, options) => {
       const { scene, pair, failOver } = await start(options);
       const tracker = scene.cluster.tracker('a');
@@ -121,18 +137,31 @@ describe('a replica that lags is promoted', () => {
       await failOver();
       await expectGreaterToken(scene, 'on-the-new');
       await tracker.kill();
-      if (by === 'ZooKeeper') rmSync(join(dataOf(scene), 'postgres-timelines'));
+      if (by === 'ZooKeeper') rmSync(recordOf(scene));
       await pair.standby.kill('SIGQUIT');
       await pair.primary.restart();
-      await tracker.start();
+      const reversed = pair.url.replace(/@(.+),(.+)\//, '@$2,$1/');
+      await tracker.restart(['--postgres-url', reversed]);
       const status = await eventually(async () => {
         const answer = await tracker.admin.cluster();
         return (answer.owned.length > 0 || answer.store_message.includes('former primary')) && answer;
       });
       expect([status.owned, status.store_message]).toEqual([[], expect.stringContaining('lts store adopt')]);
+      const { zookeeper } = scene.cluster;
+      const store = ['--store', 'postgres', '--data-dir', dataOf(scene)];
+      if (zookeeper) store.push('--zookeeper', zookeeper.connect);
+      await expectCommandsRefused(scene, [...store, '--postgres-url', pair.primary.url]);
+      expect(await runSql(pair.primary.url, "SELECT FROM lts.catalog WHERE kind = 'promotion'")).toEqual([]);
+      expect(existsSync(recordOf(scene))).toBe(by !== 'ZooKeeper');
       await pair.standby.restart();
       await expectGreaterToken(scene, 'back-on-the-new');
       expect(await runSql(pair.primary.url, 'SELECT task_id FROM lts.instance')).toEqual([]);
+      await tracker.kill();
+      await zookeeper?.kill();
+      const file = join(dataOf(scene), 'dump');
+      expect(await lts(['store', 'backup', '--file', file, ...store, '--postgres-url', pair.url])).toMatchObject({
+        code: 0,
+      });
     },
   );
 
@@ -152,7 +181,7 @@ describe('a replica that lags is promoted', () => {
     await tracker.kill();
     await runSql(pair.primary.url, 'ALTER SYSTEM RESET synchronous_standby_names');
     await runSql(pair.primary.url, 'SELECT pg_reload_conf()');
-    rmSync(join(dataOf(scene), 'postgres-timelines'));
+    rmSync(recordOf(scene));
     await tracker.start();
     const status = await eventually(async () => {
       const answer = await tracker.admin.cluster();
@@ -161,11 +190,7 @@ describe('a replica that lags is promoted', () => {
     expect([status.owned, status.store_message]).toEqual([[], expect.stringContaining('lts store adopt')]);
     await tracker.kill();
     const store = ['--store', 'postgres', '--postgres-url', pair.url, '--data-dir', dataOf(scene)];
-    const changes = [['migrate'], ['acknowledge'], ['set-registry', '--registry', 'postgres']];
-    for (const command of [['check'], ['backup', '--file', join(dataOf(scene), 'dump')], ...changes]) {
-      const { code, out, err } = await lts(['store', ...command, ...store]);
-      expect([code === 0, out + err]).toEqual([false, expect.stringContaining('former primary')]);
-    }
+    await expectCommandsRefused(scene, store);
     await lts(['store', 'adopt', ...store, '--registry', 'postgres', '--force']);
     await tracker.start();
     await expectGreaterToken(scene, 'on-the-former');
@@ -216,7 +241,12 @@ describe('a replica that lags is promoted', () => {
     await pair.standby.kill('SIGQUIT');
     await pair.primary.restart();
     const store = ['--store', 'postgres', '--postgres-url', pair.url, '--data-dir', dataOf(scene)];
-    await lts(['store', 'adopt', ...store, '--zookeeper', scene.cluster.registry ?? '']);
+    const adopt = ['store', 'adopt', '--force', ...store, '--zookeeper', scene.cluster.registry ?? ''];
+    await runSql(pair.primary.url, 'ALTER TABLE lts.ownership ADD CONSTRAINT broken CHECK (false) NOT VALID');
+    expect([(await lts(adopt)).code === 0, existsSync(recordOf(scene))]).toEqual([false, true]);
+    await runSql(pair.primary.url, 'ALTER TABLE lts.ownership DROP CONSTRAINT broken');
+    expect([(await lts(adopt)).code, existsSync(recordOf(scene))]).toEqual([0, false]);
+    expect((await lts(['store', 'check', ...store])).code).toBe(0);
     await tracker.start();
     await expectGreaterToken(scene, 'on-the-former');
     expect(await runSql(pair.primary.url, 'SELECT task_id FROM lts.instance')).toEqual([{ task_id: 'on-the-former' }]);
@@ -270,10 +300,12 @@ describe('a replica that lags is promoted', () => {
     await pair.standby.kill('SIGQUIT');
     await eventually(async () => (await admin.cluster()).store_message.includes('former primary'), { everyMs: 200 });
     expect(await runSql(pair.primary.url, "SELECT FROM lts.catalog WHERE kind = 'rewind'")).toEqual([]);
+    rmSync(recordOf(scene));
     await pair.standby.restart();
     route?.redirect(pair.standby.port);
     await pair.primary.kill('SIGQUIT');
     await expectGreaterToken(scene, 'back-on-the-new');
+    expect(existsSync(recordOf(scene))).toBe(true);
   });
 
   it('a run whose parts were lost adds them again, and sums up all of them once', async () => {

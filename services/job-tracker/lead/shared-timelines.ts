@@ -34,8 +34,7 @@ export class SharedTimelines {
     return new Promise((known) => {
       this.#document.watch((value) => {
         [this.#stored, this.#highest] = [value, decode(value)];
-        for (const [installation, number] of Object.entries(this.#highest))
-          this.#timelines.learn({ installation, number });
+        learn(this.#timelines, this.#highest);
         known();
       });
     });
@@ -51,11 +50,20 @@ export class SharedTimelines {
   }
 }
 
+/** Reads the document once, for a command. */
+export async function loadSharedTimelines(registry: Registry, timelines: Timelines): Promise<void> {
+  learn(timelines, decode(await registry.document(path).read()));
+}
+
 /** Lets the trackers that start from now on accept any timeline. */
 export async function forgetSharedTimelines(registry: Registry): Promise<void> {
   const document = registry.document(path);
   const stored = await document.read();
   if (stored !== null) await document.write(Buffer.from('{}'), stored.version);
+}
+
+function learn(timelines: Timelines, highest: Highest): void {
+  for (const [installation, number] of Object.entries(highest)) timelines.learn({ installation, number });
 }
 
 /** An invalid document names no timeline. */

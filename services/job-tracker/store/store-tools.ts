@@ -20,6 +20,8 @@ export interface AdoptOptions {
   seenEpoch: number;
   /** Whether to pause all groups. */
   paused: boolean;
+  /** Whether to adopt even a former primary. */
+  force?: boolean;
   now: number;
 }
 

@@ -45,7 +45,11 @@ export const backupOptions = {
 } as const satisfies SettingFields;
 
 export const adoptOptions = {
-  force: { schema: bool(), default: false, description: 'Adopts the store even if trackers are registered.' },
+  force: {
+    schema: bool(),
+    default: false,
+    description: 'Adopts the store even if trackers are registered, or its server is a former primary.',
+  },
   paused: {
     schema: bool(),
     default: false,

@@ -11,7 +11,7 @@ const log = createLogger('store', 'warn');
 
 /** lts store check: checks the store, and exits with 1 if there are problems. */
 export const checkStore: StoreHandler<object> = async ({ config, output }) => {
-  const report = await openStoreTools(config).check();
+  const report = await (await openStoreTools(config, log)).check();
   const { store, identity, schema, registry, problems } = report;
   output.data(report, () =>
     formatRecord([
@@ -33,7 +33,7 @@ export const backupStore: StoreHandler<ValuesOf<typeof backupOptions>> = async (
   const isStreamed = options.file === '-';
   if (isStreamed && config.store !== 'postgres')
     throw new LtsError('INVALID_ARGUMENT', '--file - is for PostgreSQL; name a file for the copy of an SQLite store');
-  await openStoreTools(config).backup(options.file);
+  await (await openStoreTools(config, log)).backup(options.file);
   if (!isStreamed) output.data({ file: options.file }, () => `the store is copied to ${options.file}`);
   return 'ok';
 };
@@ -102,7 +102,7 @@ export const runAdopt: StoreHandler<ValuesOf<typeof adoptOptions>> = async ({ co
 
 /** lts store acknowledge: ends the problem STORE_REWOUND. */
 export const runAcknowledge: StoreHandler<object> = async ({ config, output }) => {
-  const losses = await openStoreTools(config).acknowledge();
+  const losses = await (await openStoreTools(config, log)).acknowledge();
   const acknowledged = losses.map((loss) => ({ noticed_at: loss.noticedAt, last_commit_at: loss.lastCommitAt }));
   const lines = losses.map((loss) => `acknowledged a rewind; last surviving commit: ${commitTime(loss.lastCommitAt)}`);
   output.data({ acknowledged }, () => lines.join('\n') || 'the store has no rewind to acknowledge');
@@ -122,7 +122,7 @@ export const runSetRegistry: StoreHandler<ValuesOf<typeof setRegistryOptions>> =
   const { registry } = config;
   if (registry === undefined)
     throw new LtsError('INVALID_ARGUMENT', `name the new registry with --registry: ${registryKinds.join(', ')}`);
-  const before = await openStoreTools(config).setRegistry(registry, options.force);
+  const before = await (await openStoreTools(config, log)).setRegistry(registry, options.force);
   const was = before === undefined ? '' : before === registry ? ', as before' : ` in place of ${before}`;
   output.data({ registry, before: before ?? null }, () => `the store names the registry ${registry}${was}`);
   return 'ok';

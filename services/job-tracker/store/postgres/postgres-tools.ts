@@ -7,7 +7,8 @@ import type { StoreIdentity } from '../queue-store.js';
 import type { Loss } from '../rewinds.js';
 import type { AdoptedStore, AdoptOptions, StoreReport, StoreTools } from '../store-tools.js';
 import { readAddress } from './connections/address.js';
-import type { Connection, Target } from './connections/connection.js';
+import type { Connection, ConnectionOptions, Target } from './connections/connection.js';
+import { isFormer } from './connections/timelines.js';
 import { dump } from './dump.js';
 import { findProblems } from './invariants.js';
 import { alone, migrate, migrations, presentVersions } from './migrate.js';
@@ -17,9 +18,6 @@ import { acknowledgeLosses, recordRestore } from './restore.js';
 
 /** Maximum time of a check, a backup or a contracting migration. */
 const timeoutMs = 3_600_000;
-
-/** The steps of an adoption, which alone may use a former primary. */
-const adoptionSteps = new Set(['check', 'look', 'adopt']);
 
 /** Tools on the schema lts of one database. */
 export class PostgresTools implements StoreTools {
@@ -36,7 +34,7 @@ export class PostgresTools implements StoreTools {
   }
 
   check(): Promise<StoreReport> {
-    return this.#connected('check', async (connection, server) => {
+    return this.#connected({ what: 'check', acceptsFormer: true }, async (connection, server) => {
       const present = await presentVersions(connection, server, migrations);
       if (present === undefined) throw new LtsError('NOT_FOUND', `${server} has no store; check postgresUrl`);
       const { rows } = await connection.query<StoreIdentity & Record<string, unknown>>(
@@ -51,7 +49,7 @@ export class PostgresTools implements StoreTools {
         .map(({ name }) => `migration ${name} has not run; see lts store migrate`);
       if (identity.cluster !== this.#wanted.cluster)
         problems.push(`the store belongs to cluster "${identity.cluster}", but --cluster is "${this.#wanted.cluster}"`);
-      if (connection.isNoted)
+      if (isFormer(connection.timeline))
         problems.push('this server is a former primary, and JobTrackers refuse it; stop it and use the newer server');
       problems.push(...(await findProblems(connection)));
       const registry = (await namedRegistry(connection)) ?? '';
@@ -61,14 +59,14 @@ export class PostgresTools implements StoreTools {
 
   migrate(): Promise<string[]> {
     return this.#connected(
-      'migrate',
+      { what: 'migrate' },
       async (connection, server) =>
         (await openStore(connection, server, { ...this.#wanted, contract: true })).migrated.ran,
     );
   }
 
   adopt(options: AdoptOptions): Promise<AdoptedStore> {
-    return this.#connected('adopt', (connection, server) =>
+    return this.#connected({ what: 'adopt', acceptsFormer: options.force ?? false }, (connection, server) =>
       alone(connection, async () => {
         await migrate(connection, server, migrations, false);
         await forgetTrackers(connection);
@@ -78,7 +76,7 @@ export class PostgresTools implements StoreTools {
   }
 
   acknowledge(): Promise<Loss[]> {
-    return this.#connected('acknowledge', async (connection, server) => {
+    return this.#connected({ what: 'acknowledge' }, async (connection, server) => {
       if ((await presentVersions(connection, server, migrations)) === undefined)
         throw new LtsError('NOT_FOUND', `${server} has no store; check postgresUrl`);
       return acknowledgeLosses((text, values) => connection.query(text, values));
@@ -86,13 +84,13 @@ export class PostgresTools implements StoreTools {
   }
 
   trackers(): Promise<readonly Member[]> {
-    return this.#connected('look', async (connection, server) =>
+    return this.#connected({ what: 'look' }, async (connection, server) =>
       (await presentVersions(connection, server, migrations)) === undefined ? [] : leasedTrackers(connection),
     );
   }
 
   setRegistry(kind: RegistryKind, force: boolean): Promise<string | undefined> {
-    return this.#connected('set-registry', async (connection, server) => {
+    return this.#connected({ what: 'set-registry' }, async (connection, server) => {
       if ((await presentVersions(connection, server, migrations)) === undefined)
         throw new LtsError('NOT_FOUND', `${server} has no store; check postgresUrl`);
       const before = await namedRegistry(connection);
@@ -131,9 +129,12 @@ export class PostgresTools implements StoreTools {
     });
   }
 
-  #connected<T>(what: string, work: (connection: Connection, server: string) => Promise<T>): Promise<T> {
+  #connected<T>(
+    use: Pick<ConnectionOptions, 'what' | 'acceptsFormer'>,
+    work: (connection: Connection, server: string) => Promise<T>,
+  ): Promise<T> {
     return onConnection(
-      { url: this.#url, what, who: String(process.pid), pooled: this.#pooled, ignoresNote: adoptionSteps.has(what) },
+      { url: this.#url, who: String(process.pid), pooled: this.#pooled, ...use },
       this.#clock,
       work,
       timeoutMs,

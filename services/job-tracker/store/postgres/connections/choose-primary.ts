@@ -9,17 +9,18 @@ const othersTimeoutMs = 1_000;
 export class OnlyFormerPrimary extends PgFailure {
   constructor(server: string) {
     const file = timelinesFileOf(server) ?? 'postgres-timelines';
-    const back = `stop the JobTrackers, run lts store adopt, and delete ${file} on each`;
+    const back = `stop the JobTrackers, run lts store adopt --force, and delete ${file} on each`;
     const text = `store ${server}: only a former primary accepts writes; stop it and start the newer server. To go back to it and lose the newer commits, ${back}`;
     super('STORE_FAILED', text, { rolledBack: true, kind: 'away' });
   }
 }
 
-/** Chooses among the connections to all hosts of a store, and declines the others. */
+/** Chooses among the connections to all hosts of a store, and declines the others. A former primary comes last. */
 export async function choosePrimary<C extends { timeline: ServerTimeline | undefined; decline(): Promise<void> }>(
   server: string,
   tries: readonly Promise<C>[],
   clock: Clock,
+  acceptsFormer = false,
 ): Promise<C> {
   const found: C[] = [];
   const all = Promise.allSettled(tries.map(async (each, at) => (found[at] = await each)));
@@ -28,7 +29,9 @@ export async function choosePrimary<C extends { timeline: ServerTimeline | undef
   });
   await withDeadline(all, othersTimeoutMs, 'connecting', clock).catch(() => undefined);
   const best = (): C | undefined => found.filter(Boolean).find(({ timeline }) => !isFormer(timeline));
-  const chosen = best() ?? (await all.then(best));
+  const newest = (): C | undefined =>
+    found.toSorted((a, b) => (b.timeline?.number ?? 0) - (a.timeline?.number ?? 0))[0];
+  const chosen = best() ?? (await all.then(best)) ?? (acceptsFormer ? newest() : undefined);
   void all.then(() => found.forEach((each) => each === chosen || void each.decline()));
   if (chosen === undefined) throw new OnlyFormerPrimary(server);
   return chosen;

@@ -21,8 +21,8 @@ export interface ConnectionOptions {
   pooled: boolean;
   /** Time after which the server gives up a statement. 0 means never. */
   statementTimeoutMs: number;
-  /** Accepts a server on which a promotion is noted, so that it can be checked and adopted. */
-  ignoresNote?: boolean;
+  /** Accepts a former primary if no other host accepts writes, so that it can be checked and adopted. */
+  acceptsFormer?: boolean;
 }
 
 /** The server and the role of a connection, with the defaults of the driver, by the names of libpq. */
@@ -54,8 +54,7 @@ types.setTypeParser(1016, (text: string) => text.slice(1, -1).split(',').filter(
 export class Connection {
   /** The server's timeline when the connection was made. */
   timeline: ServerTimeline | undefined;
-  /** Whether a promotion was noted on the server then, even if the options ignore that. */
-  isNoted = false;
+  readonly #acceptsFormer: boolean;
   readonly #client: pg.Client;
   readonly #socket = new Socket();
   readonly #clock: Clock;
@@ -67,6 +66,7 @@ export class Connection {
 
   private constructor(options: ConnectionOptions, host: PostgresHost, clock: Clock) {
     this.#clock = clock;
+    this.#acceptsFormer = options.acceptsFormer ?? false;
     this.#server = serverName(options.url);
     this.#client = makeClient(options, withPassword(readAddress(options.url)), host, this.#socket);
     this.#client.on('error', (error) => this.#end(error));
@@ -83,13 +83,10 @@ export class Connection {
     const connect = (host: PostgresHost): Promise<Connection> =>
       Connection.#connect(options, host, clock, async (made) => {
         await (check ?? (hosts.length > 1 ? requireWritable : undefined))?.(made);
-        const timeline = await timelineOf(made, made.#server);
-        if (timeline === undefined) return;
-        made.isNoted = timeline.isNoted;
-        made.timeline = options.ignoresNote ? { ...timeline, isNoted: false } : timeline;
-        noteTimeline(made.timeline);
+        made.timeline = await timelineOf(made, made.#server);
+        if (made.timeline !== undefined) noteTimeline(made.timeline);
       });
-    return choosePrimary(serverName(options.url), hosts.map(connect), clock);
+    return choosePrimary(serverName(options.url), hosts.map(connect), clock, options.acceptsFormer);
   }
 
   static async #connect(
@@ -127,7 +124,7 @@ export class Connection {
 
   /** Sends one statement, or several without values, without waiting for earlier answers. */
   query<R extends pg.QueryResultRow>(text: string, values: readonly unknown[] | undefined): Promise<pg.QueryResult<R>> {
-    if (isFormer(this.timeline)) this.destroy(new Error('another server has been promoted'));
+    if (!this.#acceptsFormer && isFormer(this.timeline)) this.destroy(new Error('another server has been promoted'));
     if (this.#isLost) return Promise.reject(this.#why ?? new Error('the connection was lost'));
     return this.#unlessLost(this.#client.query<R>(text, values as unknown[] | undefined));
   }

@@ -16,16 +16,13 @@ export interface ServerTimeline extends Timeline {
   isNoted: boolean;
 }
 
-/** The highest timeline that is known, by store and installation. */
+/** The highest known timeline, by store and installation. Stores on copied files share an installation. */
 const highest = new Map<string, number>();
 
 /** The timeline of a tracker's last connection that was to no former primary, by store. Only this is told to others. */
 const reached = new Map<string, Timeline>();
 
-/** The lines that the files in the data folders have. */
-const written = new Set<string>();
-
-/** The data folder of each store, by the name of its server. */
+/** The data folder of each tracker's store, by the name of its server. */
 const folders = new Map<string, string>();
 
 const familyOf = ({ server, installation }: Omit<ServerTimeline, 'isNoted'>): string => `${server} ${installation}`;
@@ -35,23 +32,39 @@ const raise = (family: string, number: number): void => void highest.set(family,
 /** Has one line for each promotion. It is only appended to, since trackers may share a data folder. */
 const fileIn = (dataDir: string): string => resolve(dataDir, 'postgres-timelines');
 
-/** Loads the timelines that earlier processes have seen, and stores later ones. A missing file means none. */
-export function keepTimelines(server: string, dataDir: string): void {
-  folders.set(server, dataDir);
-  let text: string;
+const hostsOf = (server: string): string[] => server.slice(0, server.lastIndexOf('/')).split(',');
+
+/** A missing file has no lines. */
+function linesIn(dataDir: string): string[] {
   try {
-    text = readFileSync(fileIn(dataDir), 'utf8');
+    return readFileSync(fileIn(dataDir), 'utf8').split('\n');
   } catch {
-    return;
-  }
-  for (const [line, number, family = ''] of text.matchAll(/^(\d+) (.+)$/gm)) {
-    raise(family, Number(number));
-    written.add(line);
+    return [];
   }
 }
 
-export function forgetTimelines(dataDir: string): void {
+/**
+ * Loads the timelines that trackers have recorded, whichever hosts they named. An unknown installation could be any, so
+ * its line applies only to a store that has one of its hosts.
+ */
+export function loadTimelines(server: string, dataDir: string): void {
+  for (const line of linesIn(dataDir)) {
+    const [, number, recorded = '', installation = ''] = /^(\d+) (.+) (\S*)$/.exec(line) ?? [];
+    if (number === undefined) continue;
+    if (installation !== '' || hostsOf(recorded).some((host) => hostsOf(server).includes(host)))
+      timelinesOf(server).learn({ installation, number: Number(number) });
+  }
+}
+
+/** Loads the recorded timelines, and records later ones. Only for trackers. */
+export function keepTimelines(server: string, dataDir: string): void {
+  folders.set(server, dataDir);
+  loadTimelines(server, dataDir);
+}
+
+export function forgetTimelines(server: string, dataDir: string): void {
   rmSync(fileIn(dataDir), { force: true });
+  for (const family of highest.keys()) if (family.startsWith(`${server} `)) highest.delete(family);
 }
 
 export function timelinesFileOf(server: string): string | undefined {
@@ -76,8 +89,7 @@ export function noteTimeline(timeline: ServerTimeline): void {
   // A command may name other hosts than the cluster does, and an unknown installation could be any.
   if (dataDir !== undefined && timeline.installation !== '') reached.set(timeline.server, timeline);
   const line = `${timeline.number} ${family}`;
-  if (dataDir === undefined || timeline.number === 1 || written.has(line)) return;
-  written.add(line);
+  if (dataDir === undefined || timeline.number === 1 || linesIn(dataDir).includes(line)) return;
   makeDataFolder(dataDir);
   try {
     appendFileSync(fileIn(dataDir), `${line}\n`, { flush: true });
