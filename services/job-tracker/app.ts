@@ -1,15 +1,11 @@
-import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { logWarnings } from '../../shared/access/access-warnings.js';
 import { serverAccess } from '../../shared/access/server-access.js';
 import { tlsOf } from '../../shared/access/access-setting.js';
 import { formatAddress } from '../../shared/config/address.js';
-import { makeDataFolder } from '../../shared/disk/data-folder.js';
-import { networkDiskOf } from '../../shared/disk/network-disk.js';
-import { LtsError, messageOf } from '../../shared/errors/lts-error.js';
-import { requireNativeBuild } from '../../shared/failstore/native-build.js';
-import { type OwnerLock, requireWritable, takeOwnerLock } from '../../shared/failstore/owner-lock.js';
+import { LtsError } from '../../shared/errors/lts-error.js';
 import type { Health } from '../../shared/grpc/health.js';
 import { newId } from '../../shared/ids.js';
 import type { Logger } from '../../shared/log/logger.js';
@@ -27,6 +23,7 @@ import { type JobTrackerConfig, registryOf } from './config.js';
 import { adoptAbove, adoptStore, refuseOlderTrackers, refuseTrackers, registeredTrackers } from './lead/adopt-store.js';
 import { loadSharedTimelines } from './lead/shared-timelines.js';
 import { refuseSecondStore } from './lead/store-identity.js';
+import { lockAlone, makeFolder } from './store/store-folder.js';
 import { admitRegistry } from './store/named-registry.js';
 import type { QueueStore } from './store/queue-store.js';
 import { type Copied, copyStore } from './store/copy/copy-store.js';
@@ -405,50 +402,6 @@ export async function copyStoreOf(config: JobTrackerConfig, log: Logger): Promis
     return await copyStore(source, { url, pooled, wanted }, systemClock);
   } finally {
     lock.release();
-  }
-}
-
-function makeFolder(dataDir: string, log: Logger): void {
-  makeDataFolder(dataDir);
-  try {
-    mkdirSync(dataDir, { recursive: true });
-  } catch (error) {
-    requireWritable(dataDir);
-    throw new LtsError(
-      'CONFIG_INVALID',
-      `data-dir: cannot make the folder ${dataDir}: ${messageOf(error)}; choose another --data-dir`,
-      { cause: error },
-    );
-  }
-  requireWritable(dataDir, (name) => /^(queue\.db|owner\.)/.test(name));
-  requireNativeBuild();
-  const network = networkDiskOf(dataDir);
-  if (network === undefined) return;
-  const what = `${dataDir} is on ${network}, where the locks of SQLite do not protect against other hosts; use a local disk, or PostgreSQL`;
-  // Earlier releases accepted some of these folders, so an existing store is still opened.
-  if (!existsSync(join(dataDir, 'queue.db'))) throw new LtsError('CONFIG_INVALID', `data-dir: ${what}`);
-  log.warn('store.failed', { operation: 'open', what });
-}
-
-/** Locks the data folder. Without a registry, nothing else keeps two trackers from fencing each other in turn. */
-function lockAlone(dataDir: string): OwnerLock {
-  const holderFile = join(dataDir, 'owner.pid');
-  const lock = takeOwnerLock(dataDir);
-  if (lock === undefined)
-    throw new LtsError(
-      'STORE_LOCKED',
-      `process ${holderIn(holderFile)} holds ${dataDir}; end it, or choose another --data-dir (trackers share one only with a ZooKeeper)`,
-    );
-  writeFileSync(holderFile, `${process.pid}\n`);
-  return lock;
-}
-
-/** Returns the holder for the error message, because the lock itself does not name it. */
-function holderIn(holderFile: string): string {
-  try {
-    return readFileSync(holderFile, 'utf8').trim();
-  } catch {
-    return '(unknown)';
   }
 }
 
