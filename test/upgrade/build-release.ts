@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageRoot } from '../../shared/package-root.js';
 
@@ -11,10 +11,14 @@ export function buildRelease(commit: string): string {
   const root = join(packageRoot, 'dist/releases', commit);
   if (existsSync(join(root, 'dist/.built'))) return root;
   rmSync(root, { recursive: true, force: true });
-  mkdirSync(root, { recursive: true });
+  // Several test files may build the same commit at once.
+  const own = `${root}.${process.pid}`;
+  mkdirSync(own, { recursive: true });
   const archive = execFileSync('git', ['archive', commit], { cwd: packageRoot, maxBuffer: 256 * 1024 * 1024 });
-  execFileSync('tar', ['-x', '-C', root], { input: archive });
-  symlinkSync(join(packageRoot, 'node_modules'), join(root, 'node_modules'));
-  execFileSync(process.execPath, ['deploy/build.mjs'], { cwd: root });
+  execFileSync('tar', ['-x', '-C', own], { input: archive });
+  symlinkSync(join(packageRoot, 'node_modules'), join(own, 'node_modules'));
+  execFileSync(process.execPath, ['deploy/build.mjs'], { cwd: own });
+  if (existsSync(root)) rmSync(own, { recursive: true });
+  else renameSync(own, root);
   return root;
 }
