@@ -189,7 +189,7 @@ export class Admission {
       const bytes = withValidTrace(sent, job);
       id = job.instance_id;
       if (id !== '') this.#checkId(id, now, fromFailStore);
-      const partition = this.#ownership.require(job.node_group);
+      const partition = this.#ownership.require(job.node_group, job.parent?.fencing_token);
       if (this.#view.older.length > 0) this.#requireUpdated(job);
       const completing = this.#polledParts.complete(job, bytes)?.then(
         (part) => this.#admit(part, fromFailStore, settle),

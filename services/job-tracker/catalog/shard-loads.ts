@@ -79,7 +79,7 @@ export class ShardLoads {
     groupCheck(nodeGroup, 'node_group');
     if (!isId(id)) refuse('instance_id', id, 'use that of the task');
     shardsCheck(request.shards, 'shards');
-    const partition = ownership.require(nodeGroup);
+    const partition = ownership.require(nodeGroup, fence);
     const execution = groups.executions.get(id);
     if (execution?.fence !== fence || execution.nodeGroup !== nodeGroup)
       throw new LtsError('ATTEMPT_OVER', `the attempt is not the current one of run ${id} in group ${nodeGroup}`);

@@ -123,12 +123,19 @@ export class Ownership {
     return this.#groups.partitions.get(partition)?.epoch;
   }
 
-  /** Returns the group's partition if this tracker owns it. Otherwise throws NOT_OWNER, LOADING or DRAINING. */
-  require(nodeGroup: string): number {
+  /**
+   * Returns the group's partition if this tracker owns it. Otherwise throws NOT_OWNER, LOADING or DRAINING.
+   *
+   * @param fence the fencing token of the attempt that calls
+   */
+  require(nodeGroup: string, fence?: number): number {
     this.#requireStaying();
     const partition = this.#groups.partitionOf(nodeGroup);
-    if (this.#groups.isOpen(partition)) return partition;
-    throw this.notOwner(nodeGroup);
+    if (!this.#groups.isOpen(partition)) throw this.notOwner(nodeGroup);
+    // A tracker that has not noticed a takeover would call the attempts of its successor over.
+    if (fence !== undefined && this.#groups.isBehind(partition, fence))
+      throw new LtsError('LOADING', `fencing_token ${fence} is from a later owner of group ${nodeGroup}; call again`);
+    return partition;
   }
 
   /**

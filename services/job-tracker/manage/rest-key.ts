@@ -15,7 +15,7 @@ export async function restKey(deps: RunStateDeps, request: RestKeyRequest__Outpu
   groupCheck(nodeGroup, 'node_group');
   if (!isId(id)) refuse('instance_id', id, 'use that of the task');
   milliseconds(delay, 'delay');
-  deps.ownership.require(nodeGroup);
+  deps.ownership.require(nodeGroup, fence);
   requireVersion('the rest of a key', widerKeysSince, deps.view.older);
   const execution = deps.groups.executions.get(id);
   if (execution?.fence !== fence || execution.nodeGroup !== nodeGroup)

@@ -309,6 +309,11 @@ export class OwnedGroups {
     return this.partitions.get(partition)?.epoch === Math.floor(fence / fencesPerEpoch);
   }
 
+  /** Whether this fence is of a later epoch than the one under which the partition is owned. */
+  isBehind(partition: number, fence: number): boolean {
+    return fence >= ((this.partitions.get(partition)?.epoch ?? 0) + 1) * fencesPerEpoch;
+  }
+
   /** Whether an attempt is from before a rewind, and its worker has not confirmed it. It may have ended long ago. */
   isInDoubt({ fence, onWorker }: Pick<Execution, 'fence' | 'onWorker'>): boolean {
     return !onWorker && fence < this.rewind.doubtedBelow * fencesPerEpoch;
