@@ -7,6 +7,7 @@ const fencesPerEpoch = 2 ** 32;
 it.each([
   ['an earlier epoch', 1, ['PARENT_OVER', 'ATTEMPT_OVER', 'ATTEMPT_OVER']],
   ['a later owner', 1_000, ['LOADING', 'LOADING', 'LOADING']],
+  ['no possible owner', 2_000_000, ['PARENT_OVER', 'ATTEMPT_OVER', 'ATTEMPT_OVER']],
 ])('a tracker answers the calls of an unknown attempt of %s (%i) with %j', async (_name, epoch, reasons) => {
   const office = await Office.open();
   onTestFinished(() => office.stage.close());

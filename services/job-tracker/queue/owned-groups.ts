@@ -106,6 +106,8 @@ const choresPartition = 0;
 
 /** Maximum number of fences of one epoch. Epochs stay below 2^21, so that a fence is an exact number. */
 const fencesPerEpoch = 2 ** 32;
+/** Maximum epochs by which a later owner is ahead, even after an adoption. A fence beyond that is bad input. */
+const maxEpochLead = 100_000;
 
 /** Minimum number of ready rows of a group in memory. */
 const minRowsInMemory = 64;
@@ -311,7 +313,8 @@ export class OwnedGroups {
 
   /** Whether this fence is of a later epoch than the one under which the partition is owned. */
   isBehind(partition: number, fence: number): boolean {
-    return fence >= ((this.partitions.get(partition)?.epoch ?? 0) + 1) * fencesPerEpoch;
+    const lead = Math.floor(fence / fencesPerEpoch) - (this.partitions.get(partition)?.epoch ?? 0);
+    return lead > 0 && lead <= maxEpochLead;
   }
 
   /** Whether an attempt is from before a rewind, and its worker has not confirmed it. It may have ended long ago. */
