@@ -14,12 +14,14 @@ import type { Admit } from '../store/transitions.js';
 import { taskName } from '../schedule/guarded-runs.js';
 import type { Scheduler } from '../schedule/scheduler.js';
 import { smallJobBytes } from '../store/queue-rows.js';
-import { refusal, toResult } from './answers.js';
+import { refusal, toResult, withWarnings } from './answers.js';
 import { refuse } from '../../../shared/job/field-checks.js';
 
 /** Maximum time for which a replaced schedule may catch up with its due times, and the interval between checks. */
 const maxCatchUpMs = 5_000;
 const pollIntervalMs = 100;
+
+const unreviewed = 'its earlier periods could not be read; check its next time with "lts schedule get"';
 
 type Settle = (result: SubmitResult) => void;
 
@@ -66,13 +68,16 @@ export class Enrollment {
         if (error !== undefined) return settle(refusal(enroll.id, error));
         if (enrolled.result === 'owes')
           return isFirst ? this.#poll(job, admit, settle, until) : this.#wait(job, admit, settle, until);
-        if (enrolled.result === 'accepted')
-          this.#scheduler.enrolled(enroll.partition, rowOf(enroll, enrolled, { ran: undefined, lastAt: undefined }));
-        else if (enrolled.result === 'replaced')
-          this.#scheduler.enrolled(enroll.partition, rowOf(enroll, enrolled, enrolled));
         const result = toResult(enroll.id, enrolled);
-        const warning = result.message === undefined ? unclearZone(job.time_zone) : undefined;
-        settle(warning === undefined ? result : { ...result, message: warning });
+        const answer = (warning?: string): void =>
+          withWarnings([unclearZone(job.time_zone) ?? [], warning ?? []].flat(), settle)(result);
+        if (enrolled.result !== 'accepted' && enrolled.result !== 'replaced') return answer();
+        const row = rowOf(enroll, enrolled, enrolled.result === 'replaced' ? enrolled : { lastAt: undefined });
+        this.#scheduler.enrolled(enroll.partition, row);
+        if (!job.data_period) return answer();
+        this.#scheduler
+          .reviewPeriods(enroll.partition, { ...row, job: enroll.job })
+          .then(answer, () => answer(unreviewed));
       },
       enroll.job.length,
     );

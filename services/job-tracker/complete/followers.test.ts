@@ -30,6 +30,8 @@ function open(schedules: Record<string, Job>): {
           nextBefore: undefined,
         }),
         findJobs: async (wanted) => wanted.map(() => Buffer.alloc(0)),
+        listByIds: async () => ({ rows: [], nextBefore: undefined }),
+        listAttempts: async () => [],
         findLastRuns: async () => undefined,
         findSchedule: async (nodeGroup, taskId) => {
           const job = schedules[taskId];

@@ -4,20 +4,20 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { derivedId, timeOfId } from '../../../shared/ids.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
+import type { ObstacleStore } from '../manage/retry-obstacles.js';
 import type { ScheduleControl } from '../manage/schedule-control.js';
 import type { Execution } from '../queue/owned-groups.js';
-import type { WithStatus } from '../store/status-store.js';
 import { periodRuleOf } from '../../../shared/calendar/data-period.js';
 import { isOncePerPeriod } from '../schedule/periods/periods.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
-import { isDoneOrLive, isForPastPeriod, type RunPeriod, runPeriodOf } from '../schedule/periods/run-periods.js';
+import { closesPeriod, isForPastPeriod, type RunPeriod, runPeriodOf } from '../schedule/periods/run-periods.js';
 import { join, type Joined, type JoinStore, type Leader, newest } from './join.js';
 
 /** Number of schedules behind a follower from which the search for a data period goes no deeper. */
 const maxSearchedFollowers = 100;
 
 export interface FollowerDeps {
-  store: JoinStore & WithStatus<'findInstance'>;
+  store: JoinStore & ObstacleStore;
   schedules: () => Pick<ScheduleControl, 'trigger'>;
   clock: Pick<Clock, 'now'>;
   log: Logger;
@@ -90,7 +90,7 @@ export class Followers {
       mayBeEarly: true,
       isOnlyFirst: !(await this.#mayRepeat(run, schedule, own, false)),
     };
-    // Its ledger lacks the runs of an ended schedule with its name.
+    // Its ledger lacks the runs from when its task had none.
     if (isPast && !(await this.#mayRepeat(run, schedule, own, true)))
       return log.info('follower.skipped', { group: nodeGroup, task: taskId, instanceId: run.id });
     try {
@@ -107,7 +107,7 @@ export class Followers {
   }
 
   /**
-   * Whether a follower may run again for a period: its leader was repeated after a success, or its own runs have failed.
+   * Whether a follower may run again for a period: its leader was repeated after a success, or its runs left it open.
    *
    * @param ifUnknown whether it may run if it has no known run for the period
    */
@@ -115,7 +115,7 @@ export class Followers {
     const { store } = this.#ports;
     const { nodeGroup } = follower;
     const isOwn = ({ period }: RunPeriod): boolean => period?.from === own.period?.from;
-    const done = await newest(store, follower, (each) => isOwn(each) && isDoneOrLive(each));
+    const done = await newest(store, follower, async (each) => isOwn(each) && closesPeriod(store, each));
     if (done === undefined && (ifUnknown || (await newest(store, follower, isOwn)))) return true;
     const leader = await store.status.findSchedule(nodeGroup, run.taskId);
     const isByPeriod = isOncePerPeriod(leader);

@@ -100,19 +100,15 @@ type Matches = ((run: Found) => boolean) | false;
 export async function newest(
   store: JoinStore,
   { nodeGroup, taskId, sched }: Pick<ScheduleRow, 'nodeGroup' | 'taskId'> & { sched?: number },
-  matches: Matches,
+  matches: Matches | ((run: Found) => Promise<boolean>),
 ): Promise<Found | undefined> {
   const filter = { nodeGroup, taskId, states: [] };
   if (!matches) return (await newestRuns(store, filter, 1)).map(withNominal)[0];
-  for await (const rows of runPages(store, filter, pageRows)) {
-    const found = (await withPeriods(store, rows)).find(matches);
-    if (found !== undefined) return found;
-  }
-  return sched === undefined
-    ? undefined
-    : keptRuns(await store.status.findLastRuns(sched))
-        .map(withNominal)
-        .find(matches);
+  for await (const rows of runPages(store, filter, pageRows))
+    for (const run of await withPeriods(store, rows)) if (await matches(run)) return run;
+  const kept = sched === undefined ? [] : keptRuns(await store.status.findLastRuns(sched));
+  for (const run of kept.map(withNominal)) if (await matches(run)) return run;
+  return undefined;
 }
 
 /** Whether the follower has been started since a time, so that it has used an end from then. */

@@ -2,15 +2,18 @@ import { dayMs } from '../../../shared/schedule/civil-date.js';
 import { planFromText } from '../../../shared/schedule/schedule-plan.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { type SliceClock, timeSlices } from '../../../shared/time/time-slices.js';
+import type { ObstacleStore } from '../manage/retry-obstacles.js';
 import type { Calendars } from '../schedule/calendars.js';
 import { newestRuns } from '../store/find-runs.js';
 import type { QueueStore } from '../store/queue-store.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import type { WithStatus } from '../store/status-store.js';
-import { keptRuns, type LastRun, withPeriods } from '../schedule/periods/run-periods.js';
+import { closesPeriod, keptRuns, type LastRun, withPeriods } from '../schedule/periods/run-periods.js';
 
 export interface LastRunDeps {
-  store: Pick<QueueStore, 'keepLastRuns'> & WithStatus<'listSchedules' | 'listInstances' | 'findLastRuns' | 'findJobs'>;
+  store: Pick<QueueStore, 'keepLastRuns'> &
+    ObstacleStore &
+    WithStatus<'listSchedules' | 'listInstances' | 'findLastRuns'>;
   calendars: Pick<Calendars, 'shownTimetable'>;
   retentionMs: number;
   clock: Pick<Clock, 'now'> & SliceClock;
@@ -63,7 +66,12 @@ export class LastRuns {
     const stored = await this.#stored(row, Infinity);
     if (stored.length === 0) return;
     const kept = await store.status.findLastRuns(row.sched);
-    const text = JSON.stringify(merged(kept, await withPeriods(store, stored)));
+    const runs = await withPeriods(store, stored);
+    for (const run of runs) {
+      const known = keptRuns(kept).find(({ id }) => id === run.id);
+      if (run.period && run.state !== 'SUCCEEDED') run.closesPeriod = await closesPeriod(store, known ?? run);
+    }
+    const text = JSON.stringify(merged(kept, runs));
     if (text !== kept) await store.keepLastRuns(row.sched, text);
   }
 

@@ -156,6 +156,16 @@ export class Scheduler {
     this.changed(partition, row);
   }
 
+  /** Settles which periods a submitted schedule inherits. Returns a warning if it leaves out the next one. */
+  async reviewPeriods(partition: number, row: ScheduleRow): Promise<string | undefined> {
+    const { warning, ledger } = await this.periods.review(row, () => this.#clock.now());
+    const owned = this.#groups.partitions.get(partition);
+    if (ledger === undefined || owned === undefined) return warning;
+    const fire = { ...unmovedFire(partition, row, this.#clock.now()), periods: { from: undefined, to: ledger } };
+    await new Promise((resolve) => this.#firing.store(owned, row, 0, fire, resolve));
+    return warning;
+  }
+
   /** Removes a schedule that does not fire any more, because it is suspended or over. */
   stopped(partition: number, nodeGroup: string, taskId: string): void {
     this.#resting.remove(nodeGroup, taskId);
@@ -185,7 +195,7 @@ export class Scheduler {
       await new Promise<boolean>((resolve) => this.#unguarded.count(owned, row, resolve));
     // The count may have found the run of an earlier call. Memory must not get it twice, or one entry would never end.
     if (this.#guarded.has(id)) return { kind: 'fire', applied: false, again: true, runs: [], held: false };
-    const { nodeGroup, taskId, sched, version } = row;
+    const { nodeGroup, taskId } = row;
     const task = this.#guarded.find(nodeGroup, taskId);
     // Without a limit of the schedule, that of the caller counts.
     const limit = isGuardedPlan(plan) ? plan.blocking.limit : atOnce;
@@ -205,19 +215,7 @@ export class Scheduler {
       ...(policy && { policy }),
       ...(job === undefined ? {} : { job }),
     };
-    const unmoved = { from: undefined, nextAt: undefined, over: false };
-    const fire: Fire = {
-      kind: 'fire',
-      partition,
-      nodeGroup,
-      sched,
-      version,
-      ...unmoved,
-      at,
-      runs: [run],
-      passed: [],
-      periods,
-    };
+    const fire: Fire = { ...unmovedFire(partition, row, at), runs: [run], periods };
     return new Promise((resolve, reject) => {
       this.#firing.store(owned, policy ? { ...row, policy } : row, limit, fire, (outcome, error) => {
         this.periods.settled(fire, outcome?.applied === true);
@@ -226,4 +224,10 @@ export class Scheduler {
       });
     });
   }
+}
+
+/** Returns an empty fire that leaves the next time as it is. */
+function unmovedFire(partition: number, { nodeGroup, sched, version }: ScheduleRow, at: number): Fire {
+  const unmoved = { from: undefined, nextAt: undefined, over: false };
+  return { kind: 'fire', partition, nodeGroup, sched, version, ...unmoved, at, runs: [], passed: [] };
 }

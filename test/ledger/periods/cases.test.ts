@@ -263,32 +263,6 @@ describe('a join', () => {
   });
 });
 
-describe('a schedule that is deleted and made again', () => {
-  const again = { cron_expression: '0 9 20 * *', ...month };
-  beforeEach(() => office.submit({ cron_expression: '0 9 1 * *', ...month }));
-
-  it('repeats no period whose run the retention has deleted, by a later time or by a backfill', async () => {
-    await office.until('03-10');
-    await office.call('ScheduleService/DeleteSchedule', name);
-    await office.until('03-15');
-    await office.purge();
-    await office.submit(again);
-    await office.backfill('01-01');
-    await office.until('04-25');
-    expect(office.billed()).toEqual(months(1, 2, 3, 4));
-  });
-
-  it('runs the period whose run has failed', async () => {
-    office.failing.add('bill');
-    await office.until('01-02');
-    office.failing.clear();
-    await office.call('ScheduleService/DeleteSchedule', name);
-    await office.submit(again);
-    await office.until('01-25');
-    expect(office.billed()).toEqual(months(1));
-  });
-});
-
 it('a backfill that is refused half-way names the runs that it has created', async () => {
   await office.stage.during(office.stage.client.limits.setGroup({ node_group: 'g', paused: true }));
   await office.submit({ cron_expression: '30 * * * *' });

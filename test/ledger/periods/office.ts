@@ -28,6 +28,8 @@ export class Office {
   readonly bills: Bill[] = [];
   /** Tasks whose runs fail before they have an effect. */
   readonly failing = new Set<string>();
+  /** Tasks whose runs save a checkpoint after their effect, and then fail. */
+  readonly failingLate = new Set<string>();
   readonly #passed = new Map<string, { task: string; date: string; from: number }>();
 
   private constructor(stage: Stage) {
@@ -44,12 +46,16 @@ export class Office {
     await office.stage.restartTracker();
     await office.stage.startWorker('g', (host) => ({
       runners: {
-        default: async ({ job, period, scheduledTime }) => {
+        default: async (context) => {
+          const { job, period, scheduledTime } = context;
           // Runs take time, so that those that meet would overlap.
           await host.spend(1_000);
           if (office.failing.has(job.taskId)) throw new Error('the bank is down');
           const [from, scheduledAt] = [Number(period?.from), Number(scheduledTime)];
           office.bills.push({ task: job.taskId, date: period?.date ?? '', from, scheduledAt, at: office.now });
+          if (!office.failingLate.has(job.taskId)) return;
+          await context.save('billed');
+          throw new Error('the mail server is down');
         },
       },
     }));
@@ -96,11 +102,13 @@ export class Office {
       .warnings;
   }
 
-  async submit(fields: Fields): Promise<void> {
-    await this.stage.during(
+  /** Returns the warning of the submit. */
+  async submit(fields: Fields): Promise<string> {
+    const { message } = await this.stage.during(
       this.stage.client.submit({ task_id: 'bill', node_group: 'g', time_zone: 'UTC', ...fields } as NewJob),
     );
     await this.stage.settle();
+    return message;
   }
 
   update(fields: Fields, task = 'bill'): Promise<ResponseOf<'ScheduleService/UpdateSchedule'>> {

@@ -30,9 +30,13 @@ export function editWarnings(
     warnings.push(
       `the new time has passed for the period of ${dates.join(', ')}, which is listed as MISSED; run it with "lts schedule backfill"`,
     );
-  if (next !== undefined && ledger.hasRun(next))
-    warnings.push(
-      `${formatInstant(next.at)} is left out, because the period of ${dateOfPeriod(rule, next.nominal)} has had its run`,
-    );
-  return warnings;
+  return warnings.concat(leftOutWarning(ledger, now) ?? []);
+}
+
+/** Says whether the first time from `from` on is left out. */
+export function leftOutWarning(ledger: Ledger, from: number): string | undefined {
+  const { times } = ledger;
+  const next = times.next(from);
+  if (next === undefined || times.rule === undefined || !ledger.hasRun(next)) return undefined;
+  return `${formatInstant(next.at)} is left out, because the period of ${dateOfPeriod(times.rule, next.nominal)} has had its run; if that did not succeed, retry it or trigger the schedule`;
 }

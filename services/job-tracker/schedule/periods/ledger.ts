@@ -22,7 +22,7 @@ import { type SlotRange, SlotSet } from './slot-set.js';
 export interface StoredLedger {
   /** See `Slots.kind`. */
   kind: string;
-  /** Hash of the fields that decide the time of each slot. Empty while the schedule has only followed others. */
+  /** Hash of the fields that decide the time of each slot. Empty until the schedule has had times of its own. */
   timing: string;
   /** The rule of the job, for lists, which read no jobs. */
   rule?: PeriodRule | undefined;
@@ -64,8 +64,13 @@ export function withFollowed(text: string | undefined, kind: string, slot: numbe
   if (ran.has(slot)) return undefined;
   ran.add(slot);
   ran.limit(maxRanges);
-  const untimed = { kind, timing: '', cursor: 0, ran: ran.ranges, passed: [], lost: [], nextAt: 0 };
-  return JSON.stringify({ since: now, ...kept, ...untimed } satisfies StoredLedger);
+  return untimedLedger(kind, ran.ranges, now, kept);
+}
+
+/** Returns a ledger that has only the periods with a run. */
+export function untimedLedger(kind: string, ran: SlotRange[], since: number, kept?: StoredLedger): string {
+  const untimed = { kind, timing: '', cursor: 0, ran, passed: [], lost: [], nextAt: 0 };
+  return JSON.stringify({ since, ...kept, ...untimed } satisfies StoredLedger);
 }
 
 const timings = new WeakMap<PeriodTimes, string>();

@@ -5,18 +5,17 @@ import { LtsError } from '../../../../shared/errors/lts-error.js';
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import { planFromText, planOf } from '../../../../shared/schedule/schedule-plan.js';
 import { spreadOf } from '../../../../shared/schedule/spread.js';
-import { newestRuns } from '../../store/find-runs.js';
 import type { Fire, ScheduleRow } from '../../store/schedule-store.js';
 import type { WithStatus } from '../../store/status-store.js';
 import { type Calendars, mayHavePeriods } from '../calendars.js';
 import type { PlanCache } from '../plan-cache.js';
-import { hasUnknownRuns, Ledger, parseLedger, withFollowed } from './ledger.js';
+import { earlierSlots, type EarlierStore } from './earlier-slots.js';
+import { leftOutWarning } from './edit-warnings.js';
+import { hasUnknownRuns, Ledger, untimedLedger, withFollowed } from './ledger.js';
 import { PeriodTimes } from './period-times.js';
-import { isDoneOrLive, isForPastPeriod, jobFor, runPeriodOf } from './run-periods.js';
+import { isForPastPeriod, jobFor, runPeriodOf } from './run-periods.js';
 import { type SlotRange, SlotSet } from './slot-set.js';
 import { kindOf, slotsOf } from './slots.js';
-
-const maxEarlierRuns = 5;
 
 /** The parts of a schedule's definition from which its ledger follows. */
 export interface PeriodFacts {
@@ -46,7 +45,7 @@ type Entered = Pick<ManualPeriod, 'job'> & Pick<Fire, 'periods'>;
 export interface PeriodDeps {
   plans: PlanCache;
   calendars: Calendars;
-  store: WithStatus<'findSchedule' | 'listDefinitions' | 'listInstances' | 'findJobs' | 'findPastPeriods'>;
+  store: EarlierStore & WithStatus<'findSchedule' | 'listDefinitions'>;
 }
 
 /** Returns the ledger of a schedule, or undefined if it has no slots. */
@@ -109,7 +108,8 @@ export class Periods {
     const { nodeGroup, taskId, lastAt = 0 } = row;
     const job = row.job ?? (await store.status.findSchedule(nodeGroup, taskId))?.job ?? Buffer.alloc(0);
     const times = this.#timesOf(row, job);
-    const facts = { job, times, earlier: beginsLedger(row, times) ? await this.#earlierSlots(row, times) : [] };
+    const begins = beginsLedger(row, times) || (row.periods === undefined && followsPastPeriods(job, row.createdAt));
+    const facts = { job, times, earlier: begins && times.rule ? await earlierSlots(store, row, times.rule) : [] };
     if (!needsFormer(row, times)) return facts;
     const last = (await store.status.listDefinitions(nodeGroup, taskId)).find(({ createdAt }) => createdAt <= lastAt);
     if (last === undefined) return facts;
@@ -130,6 +130,32 @@ export class Periods {
   }
 
   /**
+   * Compares a schedule that was just submitted with the periods that its task has had. A suspended one and a follower
+   * have no fire that would store them before the retention deletes the outcomes, so they get a `ledger` to begin with.
+   */
+  async review(submitted: ScheduleRow, now: () => number): Promise<{ warning?: string | undefined; ledger?: string }> {
+    const stored = await this.#deps.store.status.findSchedule(submitted.nodeGroup, submitted.taskId);
+    // It has ended at once if its only time is left out.
+    const row = stored?.id === submitted.id ? stored : submitted;
+    const facts = await this.find(row);
+    const rule = facts?.times.rule;
+    if (facts === undefined || rule === undefined) return {};
+    const { times, job, earlier = [] } = facts;
+    const at = now();
+    const isFollower = followsPastPeriods(job, at);
+    const begins = row.periods === undefined && (isFollower || (times.isOncePerPeriod && row.nextAt === undefined));
+    const first = begins && { ledger: untimedLedger(kindOf(rule), earlier, row.createdAt) };
+    const ledger = times.isOncePerPeriod ? ledgerOf(row, facts, at) : undefined;
+    if (ledger) return { ...first, warning: leftOutWarning(ledger, Math.max(at + 1, times.plan.startAt)) };
+    const { period } = runPeriodOf(decodeJob(job), at);
+    const hasRun = period && new SlotSet(earlier).has(unitOfPeriod(rule, period) ?? NaN);
+    return {
+      ...first,
+      ...(hasRun && { warning: `the period of ${period.date} has had its run, so no leader starts it` }),
+    };
+  }
+
+  /**
    * Returns the job of a manual run and the change of the ledger, or undefined if it must not run. The fire must go to
    * the pipeline at once, and `settled` must follow. A run ahead of its slot's time is extra, and is not entered.
    */
@@ -147,7 +173,9 @@ export class Periods {
     };
     if (times.rule && own.period && isForPastPeriod(fields, own)) {
       const followed = unitOfPeriod(times.rule, own.period);
-      return followed === undefined ? { job } : entered(withFollowed(from, kindOf(times.rule), followed, now));
+      if (followed === undefined) return { job };
+      const kind = kindOf(times.rule);
+      return entered(withFollowed(from ?? untimedLedger(kind, facts.earlier ?? [], now), kind, followed, now));
     }
     const slot = times.slotOf(own);
     const time = slot === undefined ? undefined : times.firstFrom(slot);
@@ -164,31 +192,6 @@ export class Periods {
     if (periods && (!isApplied || this.#pending.get(sched) === periods.to)) this.#pending.delete(sched);
   }
 
-  /**
-   * Finds the periods of an ended schedule with this name, or of this one as a mere follower. A period stays open if
-   * its last runs are known to have ended without success, as those that a delete has cancelled.
-   */
-  async #earlierSlots({ nodeGroup, taskId }: ScheduleRow, times: PeriodTimes): Promise<SlotRange[]> {
-    const { store } = this.#deps;
-    const past = parseLedger(await store.status.findPastPeriods(nodeGroup, taskId));
-    const slots = new SlotSet(past?.kind === times.slots?.kind ? past?.ran : []);
-    const [done, undone] = [new Set<number>(), new Set<number>()];
-    for (const run of await newestRuns(store, { nodeGroup, taskId, states: [] }, maxEarlierRuns, 1)) {
-      const { id, manual, scheduledAt } = run;
-      const job = decodeJob((await store.status.findJobs([id]))[0] ?? Buffer.alloc(0));
-      const plan = scheduledAt > 0 && !manual ? planOf(job, scheduledAt) : undefined;
-      const slotsThen = plan && slotsOf(plan, times.rule, spreadOf(nodeGroup, taskId));
-      const slot = times.slotOf(runPeriodOf(job, scheduledAt));
-      if (slot === undefined) continue;
-      const isRunOfSlot = job.cron_expression === '@never' || slotsThen?.kind === times.slots?.kind;
-      if (isDoneOrLive(run) && (isRunOfSlot || slots.has(slot))) done.add(slot);
-      else if (isRunOfSlot) undone.add(slot);
-    }
-    for (const slot of undone) slots.delete(slot);
-    for (const slot of done) slots.add(slot);
-    return slots.ranges;
-  }
-
   #timesOf(row: ScheduleRow, job: Buffer): PeriodTimes {
     const { plan } = this.#deps.plans.of(row);
     const open = plan.calendar && this.#deps.calendars.named(plan.calendar.name, row.nodeGroup);
@@ -202,6 +205,11 @@ export class Periods {
 
 function beginsLedger({ periods }: ScheduleRow, { isOncePerPeriod: isOnce }: PeriodTimes): boolean {
   return isOnce && (periods === undefined || periods.includes('"timing":""'));
+}
+
+function followsPastPeriods(job: Buffer, at: number): boolean {
+  const fields = decodeJob(job);
+  return isForPastPeriod(fields, runPeriodOf(fields, at));
 }
 
 function needsFormer(row: ScheduleRow, { slots }: PeriodTimes): boolean {

@@ -2,6 +2,7 @@ import { type FixedPeriod, fixedPeriodOf } from '../../../../shared/calendar/dat
 import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import { isNever } from '../../../../shared/schedule/never.js';
+import { hasSavedWork, type ObstacleStore } from '../../manage/retry-obstacles.js';
 import type { InstanceRow, WithStatus } from '../../store/status-store.js';
 
 /** The work that a run of a schedule stands for. */
@@ -12,15 +13,20 @@ export interface RunPeriod {
 }
 
 /** The end of a run, as a schedule keeps it beyond the retention. */
-export type LastRun = Pick<InstanceRow, 'id' | 'scheduledAt' | 'state' | 'endedAt'> & Partial<RunPeriod>;
+export interface LastRun extends Pick<InstanceRow, 'id' | 'scheduledAt' | 'state' | 'endedAt'>, Partial<RunPeriod> {
+  /** The result of `closesPeriod` while the run was stored. */
+  closesPeriod?: boolean;
+}
 
 /** Parses the text of `keepLastRuns`. The newest end comes first. */
 export function keptRuns(text: string | undefined): LastRun[] {
   return JSON.parse(text ?? '[]') as LastRun[];
 }
 
-export function isDoneOrLive({ state, endedAt }: LastRun): boolean {
-  return state === 'SUCCEEDED' || endedAt === 0;
+/** Whether another run for its period would repeat work: it is live, has succeeded, may have, or has saved work. */
+export async function closesPeriod(store: ObstacleStore, run: LastRun): Promise<boolean> {
+  if (run.endedAt === 0 || run.state === 'SUCCEEDED' || run.state === 'LOST') return true;
+  return run.closesPeriod ?? hasSavedWork(store, run.id);
 }
 
 export function runPeriodOf(job: Job__Output, scheduledAt: number): RunPeriod {

@@ -1,0 +1,45 @@
+import { type PeriodRule, unitOfPeriod } from '../../../../shared/calendar/data-period.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
+import { isNever } from '../../../../shared/schedule/never.js';
+import { planOf } from '../../../../shared/schedule/schedule-plan.js';
+import { spreadOf } from '../../../../shared/schedule/spread.js';
+import type { ObstacleStore } from '../../manage/retry-obstacles.js';
+import { newestRuns } from '../../store/find-runs.js';
+import type { ScheduleRow } from '../../store/schedule-store.js';
+import type { WithStatus } from '../../store/status-store.js';
+import { parseLedger } from './ledger.js';
+import { closesPeriod, runPeriodOf } from './run-periods.js';
+import { type SlotRange, SlotSet } from './slot-set.js';
+import { kindOf, slotsOf } from './slots.js';
+
+const maxEarlierRuns = 5;
+
+export type EarlierStore = ObstacleStore & WithStatus<'listInstances' | 'findPastPeriods'>;
+
+/**
+ * Finds the periods of an ended schedule with this name, or of this one as a mere follower. A period stays open if
+ * its last runs are known to have left it open, as those that a delete has cancelled.
+ */
+export async function earlierSlots(store: EarlierStore, row: ScheduleRow, rule: PeriodRule): Promise<SlotRange[]> {
+  const { nodeGroup, taskId } = row;
+  const kind = kindOf(rule);
+  const hasInherited = parseLedger(row.periods)?.kind === kind;
+  const past = hasInherited ? undefined : parseLedger(await store.status.findPastPeriods(nodeGroup, taskId));
+  const slots = new SlotSet(past?.kind === kind ? past.ran : []);
+  const [closed, open] = [new Set<number>(), new Set<number>()];
+  for (const run of await newestRuns(store, { nodeGroup, taskId, states: [] }, maxEarlierRuns, 1)) {
+    const { id, manual, scheduledAt } = run;
+    const job = decodeJob((await store.status.findJobs([id]))[0] ?? Buffer.alloc(0));
+    const plan = scheduledAt > 0 && !manual ? planOf(job, scheduledAt) : undefined;
+    const slotsThen = plan && slotsOf(plan, rule, spreadOf(nodeGroup, taskId));
+    const { period } = runPeriodOf(job, scheduledAt);
+    const slot = period && unitOfPeriod(rule, period);
+    if (slot === undefined) continue;
+    const isRunOfSlot = isNever(job.cron_expression) || slotsThen?.kind === kind;
+    if ((isRunOfSlot || slots.has(slot)) && (await closesPeriod(store, run))) closed.add(slot);
+    else if (isRunOfSlot) open.add(slot);
+  }
+  for (const slot of open) slots.delete(slot);
+  for (const slot of closed) slots.add(slot);
+  return slots.ranges;
+}
