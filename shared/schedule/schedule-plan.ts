@@ -276,7 +276,9 @@ function checkCron(job: ScheduleFields, interval: number, count: number): void {
     refuse(`${ofTimes} is given, but ${expression} has no times; leave it out`);
   // Midnight of a leader in Berlin still lies in the former month in UTC.
   if (job.data_period && !job.time_zone && isNever(expression ?? ''))
-    refuse('a data_period with @never needs a zone; give the time_zone of the schedule that it follows, or UTC');
+    refuse(
+      'a data_period with @never needs a zone; give the time_zone of the schedule that it follows, which is UTC if that has none',
+    );
   if (interval !== 0)
     refuse(`both cron_expression "${expression}" and repeat_interval ${interval} are given; give one of them`);
   if (count !== 0)

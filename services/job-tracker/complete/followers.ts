@@ -52,8 +52,12 @@ export class Followers {
     const turn = (this.#last.get(nodeGroup) ?? Promise.resolve()).then(async () => {
       const at = Math.max(this.#ports.clock.now(), this.#madeAt + 1);
       const { id, scheduledAt } = run;
-      const { taskId = '', job = Buffer.alloc(0) } = (await this.#ports.store.status.findInstance({ id })) ?? {};
-      const leader = { id, taskId, scheduledAt, ...runPeriodOf(decodeJob(job), scheduledAt) };
+      const {
+        taskId = '',
+        job = Buffer.alloc(0),
+        manual = false,
+      } = (await this.#ports.store.status.findInstance({ id })) ?? {};
+      const leader = { id, taskId, scheduledAt, isManual: manual, ...runPeriodOf(decodeJob(job), scheduledAt) };
       for (const task of run.policy.followers ?? []) await this.#start(leader, nodeGroup, task);
       await end(at);
     });
@@ -117,15 +121,14 @@ export class Followers {
     const isOwn = ({ period }: RunPeriod): boolean => period?.from === own.period?.from;
     const done = await newest(store, follower, async (each) => isOwn(each) && closesPeriod(store, each));
     if (done === undefined && (ifUnknown || (await newest(store, follower, isOwn)))) return true;
+    if (!run.isManual || (done !== undefined && done.endedAt > 0 && done.state !== 'SUCCEEDED')) return false;
     const leader = await store.status.findSchedule(nodeGroup, run.taskId);
+    // One of a leader's many runs in a period does not stand for that period.
+    if (!leader || !isOncePerPeriod(leader, periodRuleOf(decodeJob(follower.job ?? Buffer.alloc(0))))) return false;
     const isByPeriod = isOncePerPeriod(leader);
     const keyOf = ({ period, nominal }: RunPeriod): unknown => (isByPeriod ? period?.from : nominal);
     const key = keyOf(run);
-    const isRepeated = await newest(
-      store,
-      leader ?? { nodeGroup, taskId: run.taskId },
-      (each) => each.state === 'SUCCEEDED' && keyOf(each) === key,
-    );
+    const isRepeated = await newest(store, leader, (each) => each.state === 'SUCCEEDED' && keyOf(each) === key);
     return isRepeated !== undefined;
   }
 

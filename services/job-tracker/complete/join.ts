@@ -26,6 +26,8 @@ export interface Leader extends RunPeriod {
   id: string;
   taskId: string;
   scheduledAt: number;
+  /** Whether a request or another leader has started it, and not its schedule's time. */
+  isManual: boolean;
 }
 
 export interface Joined {

@@ -4,13 +4,13 @@ import { counted } from '../../../shared/text/counted.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { Ledger } from '../schedule/periods/ledger.js';
 import type { Occurrence } from '../schedule/periods/period-times.js';
-import { keptRuns, type LastRun, withPeriods } from '../schedule/periods/run-periods.js';
+import { closesPeriod, keptRuns, type LastRun, withPeriods } from '../schedule/periods/run-periods.js';
 import { RanTimes } from '../schedule/ran-times.js';
 import type { Searches } from '../status/searches.js';
 import type { InstanceState } from '../store/instance-state.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import type { WithStatus } from '../store/status-store.js';
-import { hasSavedWork, type ObstacleStore } from './retry-obstacles.js';
+import type { ObstacleStore } from './retry-obstacles.js';
 
 export interface OwedDeps {
   store: ObstacleStore & WithStatus<'listInstances' | 'findJobs' | 'findLastRuns' | 'knownSince'>;
@@ -67,12 +67,12 @@ export async function owedAmong(
     );
   if (halfDone.length > 0)
     warnings.push(
-      `skipped ${named(halfDone)} whose runs have done part of their work; finish them with lts job retry --only-failed, or repeat all of it with --again`,
+      `skipped ${named(halfDone)} whose runs were lost or have done part of their work; finish them with lts job retry --only-failed, or repeat all of it with --again`,
     );
   return { owed: owed.filter((time) => !isHalfDone(time)), warnings };
 }
 
-/** Returns the unsuccessful runs with saved work that may be for one of these times. */
+/** Returns the unsuccessful runs that were lost or have saved work, and may be for one of these times. */
 async function halfDoneRuns(
   store: ObstacleStore,
   runs: readonly LastRun[],
@@ -84,7 +84,7 @@ async function halfDoneRuns(
   for (const run of runs) {
     const mayBeOwed =
       repeatableStates.includes(run.state) && (ledger?.times.isOncePerPeriod || times.has(run.scheduledAt));
-    if (mayBeOwed && run.state !== 'MISSED' && (await hasSavedWork(store, run.id))) found.push(run);
+    if (mayBeOwed && run.state !== 'MISSED' && (await closesPeriod(store, run))) found.push(run);
   }
   return found;
 }

@@ -1,8 +1,10 @@
+import { parseLedger } from '../schedule/periods/ledger.js';
 import { isOncePerPeriod } from '../schedule/periods/periods.js';
 import { type RunPeriod, withPeriods } from '../schedule/periods/run-periods.js';
+import { isKindOfPeriods } from '../schedule/periods/slots.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
-type Store = WithStatus<'findInstance' | 'listInstances' | 'findSchedule' | 'findJobs'>;
+type Store = WithStatus<'findInstance' | 'listInstances' | 'findSchedule' | 'findJobs' | 'findPastPeriods'>;
 
 const pageRows = 1_000;
 
@@ -38,6 +40,13 @@ export class LaterRuns {
     return (newest.get(keys.get(seq) ?? `${scheduledAt}`) ?? 0) > seq;
   }
 
+  async #isByPeriod({ nodeGroup, taskId }: Pick<InstanceRow, 'nodeGroup' | 'taskId'>): Promise<boolean> {
+    const { status } = this.#store;
+    const schedule = await status.findSchedule(nodeGroup, taskId);
+    if (schedule !== undefined) return isOncePerPeriod(schedule);
+    return isKindOfPeriods(parseLedger(await status.findPastPeriods(nodeGroup, taskId))?.kind ?? '');
+  }
+
   async #readTo(
     seq: number,
     { newest, keys, reached }: ScheduleRuns,
@@ -47,8 +56,7 @@ export class LaterRuns {
     while (place !== undefined && place > seq) {
       const before = place === Infinity ? undefined : place;
       const page = await this.#store.status.listInstances({ ...task, states: [], before, limit: pageRows });
-      const schedule = await this.#store.status.findSchedule(task.nodeGroup, task.taskId);
-      const runs: (InstanceRow & Partial<RunPeriod>)[] = isOncePerPeriod(schedule)
+      const runs: (InstanceRow & Partial<RunPeriod>)[] = (await this.#isByPeriod(task))
         ? await withPeriods(this.#store, page.rows)
         : page.rows;
       for (const { seq: each, scheduledAt, period } of runs) {

@@ -37,7 +37,9 @@ const failedStates: readonly FinalState[] = ['FAILED', 'LOST', 'CANCELLED'];
 
 export interface RetryDeps {
   ownership: Pick<Ownership, 'require'>;
-  store: WithStatus<'findInstance' | 'findJobs' | 'listInstances' | 'listByIds' | 'findSchedule' | 'listAttempts'>;
+  store: WithStatus<
+    'findInstance' | 'findJobs' | 'listInstances' | 'listByIds' | 'findSchedule' | 'listAttempts' | 'findPastPeriods'
+  >;
   admission: Pick<Admission, 'retry'>;
   schedules: Pick<ScheduleControl, 'trigger'>;
   searches: Searches;

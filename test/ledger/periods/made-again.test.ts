@@ -1,7 +1,7 @@
 /** A period that has had a run gets another chance: by a new schedule of the same name, or by a leader. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { PlayedWorker } from '../stage.js';
-import { Office } from './office.js';
+import { Office, timeOf } from './office.js';
 
 let office: Office;
 beforeEach(async () => void (office = await Office.open()));
@@ -9,8 +9,16 @@ afterEach(() => office.stage.close());
 
 const name = { task_id: 'bill', node_group: 'g' };
 const month = { data_period: { unit: 'MONTH', offset: 0 } } as const;
+const follower = { cron_expression: '@never', data_period: { unit: 'MONTH', offset: -1 } } as const;
 const months = (...numbers: number[]): string[] => numbers.map((each) => `2091-0${each}-01`);
 const remove = (): Promise<unknown> => office.call('ScheduleService/DeleteSchedule', name);
+const trigger = (task: string, time?: string): Promise<unknown> =>
+  office.call('ScheduleService/TriggerSchedule', { ...name, task_id: task, scheduled_time: timeOf(time ?? 0) });
+
+async function retryFailed(): Promise<void> {
+  const { jobs } = await office.call('JobService/RetryJobs', { ...name, states: ['INSTANCE_STATE_FAILED'] });
+  expect(jobs.filter(({ reason }) => reason !== '')).toEqual([]);
+}
 
 async function purgeOn(date: string): Promise<void> {
   await office.until(date);
@@ -61,6 +69,57 @@ describe('a schedule that is made again', () => {
     },
   );
 
+  it.each<[string, () => Promise<unknown>]>([
+    ['a second retry', retryFailed],
+    ['a trigger', () => trigger('bill')],
+    [
+      'a retry while it is deleted once more',
+      async () => {
+        await remove();
+        await retryFailed();
+        await office.until('01-04');
+        await office.submit(again);
+      },
+    ],
+  ])('does not run a failed period that %s has made up for', async (_name, repair) => {
+    await failUntil('01-01T09:10');
+    await retryFailed();
+    await failUntil('01-01T09:20');
+    await remove();
+    await office.submit(again);
+    await repair();
+    await office.until('02-25');
+    expect(office.billed()).toEqual(months(1, 2));
+  });
+
+  it.each([
+    ['02-25', [2]],
+    ['03-25', []],
+  ])('on %s lists the months %j, whose time has passed in between, as missed', async (date, missed) => {
+    await office.until('01-30');
+    await remove();
+    await office.until(date);
+    await office.submit(again);
+    await office.until('04-25');
+    expect((await office.passed()).map((each) => each.date)).toEqual(months(...missed));
+    await office.backfill('01-01');
+    await office.until('04-26');
+    expect(office.billed().toSorted()).toEqual(months(1, 2, 3, 4));
+  });
+
+  it.each([false, true])('knows its periods after a change of the unit is undone (deleted: %s)', async (isDeleted) => {
+    const warnings: string[] = [];
+    await purgeOn('01-05');
+    for (const fields of [{ data_period: { unit: 'DAY' } } as const, {}]) {
+      if (isDeleted) await remove();
+      warnings.push(await office.submit({ ...again, ...fields, replace_on_exist: true }));
+      await office.until(office.now + 60_000);
+    }
+    await office.until('02-25');
+    expect(office.billed()).toEqual(months(1, 2));
+    expect(warnings).toEqual([expect.stringContaining('other bounds'), expect.stringMatching(leftOut)]);
+  });
+
   it('names the time that a replacement leaves out', async () => {
     await failUntil('01-02');
     expect(await office.submit({ cron_expression: '0 9 1 * *', ...month, replace_on_exist: true })).toBe('');
@@ -78,7 +137,6 @@ describe('a schedule that is made again', () => {
 
 describe('a monthly follower of a weekly leader', () => {
   const leader = { task_id: 'load', cron_expression: '0 9 * * THU', followers: ['bill'] };
-  const follower = { cron_expression: '@never', data_period: { unit: 'MONTH', offset: -1 } } as const;
   beforeEach(async () => {
     await office.until('02-01');
     await office.submit(follower);
@@ -103,32 +161,104 @@ describe('a monthly follower of a weekly leader', () => {
     expect(office.billed()).toEqual(months(1, 2));
   });
 
-  it('does not repeat an at-most-once run whose worker was killed', async () => {
-    const charged: string[] = [];
-    const startWorker = (): Promise<PlayedWorker> =>
-      office.stage.startWorker('once', (host) => ({
-        runners: {
-          default: async ({ period }) => {
-            if (period === undefined) return;
-            charged.push(period.date);
-            await host.spend(120_000);
-          },
-        },
-      }));
-    const worker = await startWorker();
-    await office.submit({ ...follower, node_group: 'once', on_worker_loss: 'FAIL' });
-    await office.submit({ ...leader, node_group: 'once' });
-    await office.until('02-01T09:01');
-    await office.stage.kill(worker);
-    await startWorker();
-    await office.until('03-10');
-    expect(charged).toEqual(months(1, 2));
+  it.each([
+    ['after a success', '02-01T09:50', false],
+    ['before one', '02-01T09:35', false],
+    ['when it is deleted', '02-01T09:50', true],
+  ])('bills once when its failed runs are retried %s', async (_name, date, isDeleted) => {
+    await office.update({ cron_expression: '0,20,40 9 * * THU' }, 'load');
+    await failUntil('02-01T09:30');
+    await office.until(date);
+    if (isDeleted) await remove();
+    await retryFailed();
+    await office.until('02-25');
+    expect(office.billed()).toEqual(months(1));
   });
+
+  it('does not run again when a week is repeated', async () => {
+    await office.until('02-10');
+    for (const time of ['02-01T09:00', '02-08T09:00']) await trigger('load', time);
+    await office.until('02-11');
+    expect(office.billed()).toEqual(months(1));
+  });
+
+  it.each(['@never', '0 9 1 * *'])(
+    'with %s does not repeat an at-most-once run whose worker was killed',
+    async (cron) => {
+      const charged: string[] = [];
+      const startWorker = (): Promise<PlayedWorker> =>
+        office.stage.startWorker('once', (host) => ({
+          runners: {
+            default: async ({ period }) => {
+              if (period === undefined) return;
+              charged.push(period.date);
+              await host.spend(120_000);
+            },
+          },
+        }));
+      const worker = await startWorker();
+      await office.submit({ ...follower, cron_expression: cron, node_group: 'once', on_worker_loss: 'FAIL' });
+      await office.submit({ ...leader, node_group: 'once' });
+      await office.until('02-01T09:01');
+      await office.stage.kill(worker);
+      await startWorker();
+      await office.until('02-05');
+      await office.call('ScheduleService/BackfillSchedule', {
+        ...name,
+        node_group: 'once',
+        time_from: timeOf('02-01'),
+      });
+      await office.until('03-10');
+      expect(charged).toEqual(months(1, 2));
+    },
+  );
 
   it.each([false, true])('does not repeat the saved work of a failed run (deleted: %s)', async (isDeleted) => {
     await failUntil('02-02', office.failingLate);
     if (isDeleted) await purgeOn('02-05');
     await office.until('03-10');
+    expect(office.billed()).toEqual(months(1, 2));
+  });
+});
+
+describe('a monthly follower of a monthly leader', () => {
+  const leader = { ...follower, task_id: 'load', cron_expression: '0 9 1 * *', followers: ['bill'] };
+  beforeEach(async () => {
+    await office.until('02-01');
+    await office.submit(follower);
+  });
+
+  it.each([{}, { data_period: null }])(
+    'runs again when the leader is repeated, down the chain (%j)',
+    async (fields) => {
+      await office.submit({ ...follower, task_id: 'between', followers: ['bill'] });
+      await office.submit({ ...leader, ...fields, followers: ['between'] });
+      await office.until('02-02');
+      await trigger('load', '02-01T09:00');
+      await office.until('02-03');
+      expect(office.billed()).toEqual(months(1, 1));
+    },
+  );
+
+  it('does not repeat saved work when the leader is repeated', async () => {
+    await office.submit(leader);
+    await failUntil('02-02', office.failingLate);
+    await trigger('load');
+    await office.until('02-03');
+    expect(office.billed()).toEqual(months(1));
+  });
+
+  it('runs once if the leader is triggered before its time', async () => {
+    await office.submit(leader);
+    await trigger('load');
+    await office.until('02-03');
+    expect(office.billed()).toEqual(months(1));
+  });
+
+  it('runs once behind a follower that two leaders start', async () => {
+    await office.submit({ task_id: 'between', cron_expression: '@never', followers: ['bill'] });
+    for (const task of ['one', 'two']) await office.submit({ ...leader, task_id: task, followers: ['between'] });
+    await office.until('03-03');
     expect(office.billed()).toEqual(months(1, 2));
   });
 });

@@ -7,9 +7,9 @@ import type { ObstacleStore } from '../../manage/retry-obstacles.js';
 import { newestRuns } from '../../store/find-runs.js';
 import type { ScheduleRow } from '../../store/schedule-store.js';
 import type { WithStatus } from '../../store/status-store.js';
-import { parseLedger } from './ledger.js';
+import { type Inherited, inheritedFrom, parseLedger } from './ledger.js';
 import { closesPeriod, runPeriodOf } from './run-periods.js';
-import { type SlotRange, SlotSet } from './slot-set.js';
+import { SlotSet } from './slot-set.js';
 import { kindOf, slotsOf } from './slots.js';
 
 const maxEarlierRuns = 5;
@@ -20,15 +20,18 @@ export type EarlierStore = ObstacleStore & WithStatus<'listInstances' | 'findPas
  * Finds the periods of an ended schedule with this name, or of this one as a mere follower. A period stays open if
  * its last runs are known to have left it open, as those that a delete has cancelled.
  */
-export async function earlierSlots(store: EarlierStore, row: ScheduleRow, rule: PeriodRule): Promise<SlotRange[]> {
+export async function earlierSlots(store: EarlierStore, row: ScheduleRow, rule: PeriodRule): Promise<Inherited> {
   const { nodeGroup, taskId } = row;
   const kind = kindOf(rule);
-  const hasInherited = parseLedger(row.periods)?.kind === kind;
-  const past = hasInherited ? undefined : parseLedger(await store.status.findPastPeriods(nodeGroup, taskId));
-  const slots = new SlotSet(past?.kind === kind ? past.ran : []);
+  const past = row.periods ? undefined : parseLedger(await store.status.findPastPeriods(nodeGroup, taskId));
+  const inherited = inheritedFrom(past, kind);
+  const slots = new SlotSet(inherited.ran);
+  // A retry may have run while there was no schedule to record it.
+  for (const range of inherited.reopened ?? []) slots.add(...range);
   const [closed, open] = [new Set<number>(), new Set<number>()];
   for (const run of await newestRuns(store, { nodeGroup, taskId, states: [] }, maxEarlierRuns, 1)) {
-    const { id, manual, scheduledAt } = run;
+    const { id, manual, scheduledAt, state } = run;
+    if (state === 'MISSED' || state === 'DISCARDED') continue;
     const job = decodeJob((await store.status.findJobs([id]))[0] ?? Buffer.alloc(0));
     const plan = scheduledAt > 0 && !manual ? planOf(job, scheduledAt) : undefined;
     const slotsThen = plan && slotsOf(plan, rule, spreadOf(nodeGroup, taskId));
@@ -39,7 +42,14 @@ export async function earlierSlots(store: EarlierStore, row: ScheduleRow, rule: 
     if ((isRunOfSlot || slots.has(slot)) && (await closesPeriod(store, run))) closed.add(slot);
     else if (isRunOfSlot) open.add(slot);
   }
+  const reopened = new SlotSet();
+  for (const slot of open) if (!closed.has(slot)) reopened.add(slot);
   for (const slot of open) slots.delete(slot);
   for (const slot of closed) slots.add(slot);
-  return slots.ranges;
+  return {
+    ran: slots.ranges,
+    reopened: reopened.ranges.length > 0 ? reopened.ranges : undefined,
+    others: inherited.others,
+    pending: past?.kind === kind && past.timing ? new SlotSet(past.passed).firstOutside(past.cursor) : undefined,
+  };
 }

@@ -5,6 +5,8 @@ import type { PeriodTimes } from './period-times.js';
 
 const maxNamedPeriods = 5;
 
+export const otherBounds = 'the new periods have other bounds, so the next one may overlap the last one or leave a gap';
+
 /** Says which periods an edit leaves without a run, and which time it leaves out. */
 export function editWarnings(
   before: PeriodTimes | undefined,
@@ -21,7 +23,7 @@ export function editWarnings(
   const [old, next] = [before.next(now), after.next(now)];
   const distance = (next?.slots[0] ?? 0) - (old?.slots[0] ?? 0);
   if (before.slots?.kind !== after.slots?.kind || (!after.slots?.isDense && distance % rule.length !== 0))
-    warnings.push('the new periods have other bounds, so the next one may overlap the last one or leave a gap');
+    warnings.push(otherBounds);
   if (before.slots?.isDense && !after.slots?.isDense && rule.length === 1 && after.plan.calendar?.openDay === undefined)
     warnings.push('the new times leave some periods without a run');
   const lost = ledger.overdue(now, maxNamedPeriods + 1).filter(({ obstacle }) => obstacle !== undefined);
@@ -38,5 +40,5 @@ export function leftOutWarning(ledger: Ledger, from: number): string | undefined
   const { times } = ledger;
   const next = times.next(from);
   if (next === undefined || times.rule === undefined || !ledger.hasRun(next)) return undefined;
-  return `${formatInstant(next.at)} is left out, because the period of ${dateOfPeriod(times.rule, next.nominal)} has had its run; if that did not succeed, retry it or trigger the schedule`;
+  return `${formatInstant(next.at)} is left out, because the period of ${dateOfPeriod(times.rule, next.nominal)} has had its run; if that did not succeed, retry it with --only-failed, or after the retention trigger the schedule`;
 }

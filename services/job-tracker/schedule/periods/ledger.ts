@@ -30,6 +30,10 @@ export interface StoredLedger {
   since: number;
   cursor: number;
   ran: SlotRange[];
+  /** Slots whose run of an earlier schedule has left them open. Any run for one answers it. */
+  reopened?: SlotRange[] | undefined;
+  /** The slots with a run from before a change of the kind, by kind, in case it is changed back. */
+  others?: Record<string, SlotRange[]> | undefined;
   /** Slots from the cursor on that are answered without a run. */
   passed: SlotRange[];
   /** Slots that are still to be listed as MISSED, with the reason. */
@@ -42,6 +46,13 @@ export interface StoredLedger {
   caughtUpAt?: number | undefined;
 }
 
+/** The part of a ledger that outlasts a change of its kind, and its schedule. */
+export interface Inherited extends Pick<StoredLedger, 'ran' | 'reopened' | 'others'> {
+  /** The slot that an earlier schedule would have answered next. */
+  pending?: number | undefined;
+}
+
+const maxOtherKinds = 4;
 /** Maximum ranges of slots with a run. Beyond it, old gaps count as run, so that a backfill repeats nothing. */
 const maxRanges = 100;
 /** Bounds of the search for gaps that an earlier release has left. */
@@ -49,6 +60,15 @@ const [maxReplayedMs, maxReplayedSlots] = [400 * dayMs, 400];
 
 export function parseLedger(text: string | undefined): StoredLedger | undefined {
   return text === undefined ? undefined : (JSON.parse(text) as StoredLedger);
+}
+
+/** Returns what a ledger passes on to one of this kind. */
+export function inheritedFrom(stored: StoredLedger | undefined, kind: string): Inherited {
+  if (stored === undefined) return { ran: [] };
+  if (stored.kind === kind) return { ran: stored.ran, reopened: stored.reopened, others: stored.others };
+  const { [kind]: ran = [], ...all } = { ...stored.others, [stored.kind]: stored.ran };
+  const others = Object.entries(all).filter(([, ranges]) => ranges.length > 0);
+  return { ran, others: others.length > 0 ? Object.fromEntries(others.slice(-maxOtherKinds)) : undefined };
 }
 
 /** Whether a schedule has made runs that its ledger lacks. */
@@ -60,16 +80,22 @@ export function hasUnknownRuns({ lastAt, periods }: ScheduleRow): boolean {
 export function withFollowed(text: string | undefined, kind: string, slot: number, now: number): string | undefined {
   const stored = parseLedger(text);
   const kept = stored?.kind === kind ? stored : undefined;
-  const ran = new SlotSet(kept?.ran);
+  const inherited = inheritedFrom(stored, kind);
+  const ran = new SlotSet(inherited.ran);
   if (ran.has(slot)) return undefined;
   ran.add(slot);
   ran.limit(maxRanges);
-  return untimedLedger(kind, ran.ranges, now, kept);
+  return untimedLedger(kind, { ...inherited, ran: ran.ranges }, now, kept);
 }
 
 /** Returns a ledger that has only the periods with a run. */
-export function untimedLedger(kind: string, ran: SlotRange[], since: number, kept?: StoredLedger): string {
-  const untimed = { kind, timing: '', cursor: 0, ran, passed: [], lost: [], nextAt: 0 };
+export function untimedLedger(
+  kind: string,
+  { ran, reopened, others }: Inherited,
+  since: number,
+  kept?: StoredLedger,
+): string {
+  const untimed = { kind, timing: '', cursor: 0, ran, reopened, others, passed: [], lost: [], nextAt: 0 };
   return JSON.stringify({ since, ...kept, ...untimed } satisfies StoredLedger);
 }
 
@@ -99,7 +125,16 @@ export class Ledger {
     const stored = parseLedger(row.periods);
     const known = stored?.kind === kind ? stored : undefined;
     const since = row.lastAt === undefined && stored === undefined ? 0 : now;
-    this.#state = known ?? { kind, timing, since, cursor: 0, ran: [], passed: [], lost: [], nextAt };
+    this.#state = known ?? {
+      kind,
+      timing,
+      since,
+      cursor: 0,
+      ...inheritedFrom(stored, kind),
+      passed: [],
+      lost: [],
+      nextAt,
+    };
     this.ran = new SlotSet(this.#state.ran);
     this.passed = new SlotSet(this.#state.passed);
     this.#lost = new SlotSet(this.#state.lost);
@@ -119,6 +154,29 @@ export class Ledger {
 
   get caughtUpAt(): number {
     return this.#state.caughtUpAt ?? -1;
+  }
+
+  /** Whether the task has had runs, but only for slots of another kind. */
+  get isOfNewKind(): boolean {
+    return this.#state.others !== undefined && this.ran.ranges.length === 0;
+  }
+
+  isReopened(slot: number): boolean {
+    return new SlotSet(this.#state.reopened).has(slot);
+  }
+
+  /** Adds the runs from before this ledger. A single time that passed between two schedules is MISSED. */
+  inherit({ ran, reopened, others, pending }: Inherited): void {
+    for (const range of ran) this.ran.add(...range);
+    this.#state.reopened ??= reopened;
+    this.#state.others ??= others;
+    const { createdAt } = this.#row;
+    const time = pending === undefined ? undefined : this.times.firstFrom(pending);
+    if (time === undefined || time.at >= createdAt || time.at < this.times.plan.startAt) return;
+    if ((this.times.firstFrom(time.slot + 1)?.at ?? Infinity) < createdAt) return;
+    this.#state.cursor = Math.min(this.#state.cursor, time.slot);
+    this.passed.delete(time.slot);
+    this.#lose(time.slot, 'the schedule was made again, and its time had passed');
   }
 
   hasRun({ slots }: Pick<Occurrence, 'slots'>): boolean {

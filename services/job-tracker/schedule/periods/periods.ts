@@ -1,5 +1,5 @@
 import { LRUCache } from 'lru-cache';
-import { periodRuleOf, unitOfPeriod } from '../../../../shared/calendar/data-period.js';
+import { type PeriodRule, periodRuleOf, unitOfPeriod } from '../../../../shared/calendar/data-period.js';
 import type { OpenTimes } from '../../../../shared/calendar/open-times.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
@@ -10,11 +10,11 @@ import type { WithStatus } from '../../store/status-store.js';
 import { type Calendars, mayHavePeriods } from '../calendars.js';
 import type { PlanCache } from '../plan-cache.js';
 import { earlierSlots, type EarlierStore } from './earlier-slots.js';
-import { leftOutWarning } from './edit-warnings.js';
-import { hasUnknownRuns, Ledger, untimedLedger, withFollowed } from './ledger.js';
+import { leftOutWarning, otherBounds } from './edit-warnings.js';
+import { hasUnknownRuns, type Inherited, Ledger, untimedLedger, withFollowed } from './ledger.js';
 import { PeriodTimes } from './period-times.js';
 import { isForPastPeriod, jobFor, runPeriodOf } from './run-periods.js';
-import { type SlotRange, SlotSet } from './slot-set.js';
+import { SlotSet } from './slot-set.js';
 import { kindOf, slotsOf } from './slots.js';
 
 /** The parts of a schedule's definition from which its ledger follows. */
@@ -24,7 +24,7 @@ export interface PeriodFacts {
   /** The times by which it has made its last run, if the ledger lacks that run and the definition has changed since. */
   former?: PeriodTimes | undefined;
   /** Slots of the runs that the task has had before its ledger. */
-  earlier?: SlotRange[];
+  earlier?: Inherited | undefined;
 }
 
 /** A manual run, as far as periods are concerned. */
@@ -49,19 +49,22 @@ export interface PeriodDeps {
 }
 
 /** Returns the ledger of a schedule, or undefined if it has no slots. */
-export function ledgerOf(
-  row: ScheduleRow,
-  { times, former, earlier = [] }: PeriodFacts,
-  now: number,
-): Ledger | undefined {
+export function ledgerOf(row: ScheduleRow, { times, former, earlier }: PeriodFacts, now: number): Ledger | undefined {
   const ledger = times.slots && new Ledger(row, times, now, former);
-  for (const range of earlier) ledger?.ran.add(...range);
+  if (earlier) ledger?.inherit(earlier);
   return ledger;
 }
 
-/** Whether the times of a schedule, read with its job, give each period at most one run. */
-export function isOncePerPeriod(row: ScheduleRow | undefined): boolean {
-  const rule = row?.job && periodRuleOf(decodeJob(row.job));
+/**
+ * Whether a schedule, read with its job, has at most one run in each period: by its times, or as a follower.
+ *
+ * @param other the rule of the periods, if not its own
+ */
+export function isOncePerPeriod(row: ScheduleRow | undefined, other?: PeriodRule): boolean {
+  if (row?.job === undefined) return false;
+  const own = periodRuleOf(decodeJob(row.job));
+  const rule = other ?? own;
+  if (followsPastPeriods(row.job, row.createdAt)) return own !== undefined && own.unit === rule?.unit;
   const slots = rule && slotsOf(planFromText(row.plan), rule, spreadOf(row.nodeGroup, row.taskId));
   return slots !== undefined && slots.timesOfDay === undefined;
 }
@@ -109,7 +112,11 @@ export class Periods {
     const job = row.job ?? (await store.status.findSchedule(nodeGroup, taskId))?.job ?? Buffer.alloc(0);
     const times = this.#timesOf(row, job);
     const begins = beginsLedger(row, times) || (row.periods === undefined && followsPastPeriods(job, row.createdAt));
-    const facts = { job, times, earlier: begins && times.rule ? await earlierSlots(store, row, times.rule) : [] };
+    const facts = {
+      job,
+      times,
+      earlier: begins && times.rule ? await earlierSlots(store, row, times.rule) : undefined,
+    };
     if (!needsFormer(row, times)) return facts;
     const last = (await store.status.listDefinitions(nodeGroup, taskId)).find(({ createdAt }) => createdAt <= lastAt);
     if (last === undefined) return facts;
@@ -140,15 +147,16 @@ export class Periods {
     const facts = await this.find(row);
     const rule = facts?.times.rule;
     if (facts === undefined || rule === undefined) return {};
-    const { times, job, earlier = [] } = facts;
+    const { times, job, earlier = { ran: [] } } = facts;
     const at = now();
     const isFollower = followsPastPeriods(job, at);
     const begins = row.periods === undefined && (isFollower || (times.isOncePerPeriod && row.nextAt === undefined));
     const first = begins && { ledger: untimedLedger(kindOf(rule), earlier, row.createdAt) };
     const ledger = times.isOncePerPeriod ? ledgerOf(row, facts, at) : undefined;
+    if (ledger?.isOfNewKind) return { ...first, warning: otherBounds };
     if (ledger) return { ...first, warning: leftOutWarning(ledger, Math.max(at + 1, times.plan.startAt)) };
     const { period } = runPeriodOf(decodeJob(job), at);
-    const hasRun = period && new SlotSet(earlier).has(unitOfPeriod(rule, period) ?? NaN);
+    const hasRun = period && new SlotSet(earlier.ran).has(unitOfPeriod(rule, period) ?? NaN);
     return {
       ...first,
       ...(hasRun && { warning: `the period of ${period.date} has had its run, so no leader starts it` }),
@@ -175,14 +183,14 @@ export class Periods {
       const followed = unitOfPeriod(times.rule, own.period);
       if (followed === undefined) return { job };
       const kind = kindOf(times.rule);
-      return entered(withFollowed(from ?? untimedLedger(kind, facts.earlier ?? [], now), kind, followed, now));
+      return entered(withFollowed(from ?? untimedLedger(kind, facts.earlier ?? { ran: [] }, now), kind, followed, now));
     }
     const slot = times.slotOf(own);
     const time = slot === undefined ? undefined : times.firstFrom(slot);
     if (time === undefined || time.slot !== slot) return { job };
     const ledger = ledgerOf({ ...row, periods: from }, facts, now) as Ledger;
     if (ledger.hasRun(time)) return entered(undefined);
-    if (time.at > now && !run.mayBeEarly) return { job };
+    if (time.at > now && !run.mayBeEarly && !ledger.isReopened(time.slot)) return { job };
     for (const each of time.slots) ledger.ran.add(each);
     return entered(ledger.text());
   }

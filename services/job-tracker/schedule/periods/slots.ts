@@ -47,6 +47,10 @@ export function kindOf({ length, unit }: PeriodRule): string {
   return `${length} ${unit}`;
 }
 
+export function isKindOfPeriods(kind: string): boolean {
+  return /^\d/.test(kind);
+}
+
 /** Returns the slots of a schedule, or undefined if it has none. */
 export function slotsOf(plan: SchedulePlan, rule: PeriodRule | undefined, spread: string): Slots | undefined {
   const { times, calendar } = plan;
