@@ -277,4 +277,31 @@ describe('parts', () => {
     expect(await suite.ended(parent)).toMatchObject({ state: `INSTANCE_STATE_${state}`, message, attempt: 2 });
     expect(second.output).not.toContain('called');
   });
+
+  it.each([
+    ['0.001', false],
+    ['None', true],
+  ])('a sleep of %s begins after the parts, also across a deployment', async (seconds, isSignalled) => {
+    const group = `nap${isSignalled}`;
+    const code = `
+def nap(task):
+    if task.checkpoint: return say('woke')
+    task.add_parts([dict(name='a', type='part')]); task.save('added'); say('saved')
+    raise Sleep(${seconds})`;
+    const first = start(group, 'processes=1, grace=0, stop_wait=60', code);
+    const parent = await suite.submit('t', { node_group: group, payload: 'nap(task)' });
+    await eventually(() => first.output.includes('saved'));
+    await run(group, 'worker.stop()');
+    await first.result();
+    if (isSignalled) await suite.client.signal({ instance_id: parent, node_group: group }, 'go');
+    const second = start(
+      group,
+      'processes=1',
+      `${code}\nworker.runner('part')(lambda task: (time.sleep(0.3), say('part')))`,
+    );
+    expect(stateOf(await suite.ended(parent))).toBe('SUCCEEDED');
+    const effects = (): string[] => `${first.output}${second.output}`.match(/^(saved|part|woke)$/gm) ?? [];
+    await eventually(() => effects().length >= 3);
+    expect(effects()).toEqual(['saved', 'part', 'woke']);
+  });
 });

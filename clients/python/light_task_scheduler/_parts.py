@@ -21,7 +21,7 @@ _FAILED_STATES = ["FAILED", "LOST", "CANCELLED"]
 _MAX_BATCH_PARTS = 125
 # Start of the message in which an interrupted attempt keeps its result. The Node.js library writes the same.
 _KEPT_PREFIX = "the worker stopped during the wait for the parts; the runner had returned "
-_KEPT_OUTCOME = "ATTEMPT_OUTCOME_SUCCESS"
+_OUTCOME_PREFIX = "ATTEMPT_OUTCOME_"
 
 
 class PartResult(NamedTuple):
@@ -78,23 +78,25 @@ class Parts:
         self._must_wait, self._seen_failures = False, failures
         return EndedParts(failures, self._results)
 
-    def finish(self, result: str) -> Json:
-        """Returns the end of a runner that has returned, after the parts that it has not waited for."""
+    def finish(self, ending: Json) -> Json:
+        """Returns the end of a runner that has returned or sleeps, after the parts that it has not waited for."""
         seen = self._seen_failures
         try:
             unseen = self.wait().failed - seen if self._must_wait and not self._is_part else 0
         except Stopped:
             end = interruption(self._link.stop_reason)
             if end["outcome"] == "INTERRUPTED":
-                kept = dict(outcome=_KEPT_OUTCOME, retryAt=0, signals=self._signals, failures=seen)
-                end["message"] = f"{_KEPT_PREFIX}{encode(kept).decode()}\n{result}"
+                outcome, delay = _OUTCOME_PREFIX + ending["outcome"], ending.get("delay", 0)
+                retry_at = delay and round(time.time() * 1000) + delay
+                kept = dict(outcome=outcome, retryAt=retry_at, signals=self._signals, failures=seen)
+                end["message"] = f"{_KEPT_PREFIX}{encode(kept).decode()}\n{ending['message']}"
             return end
         if unseen > 0:
             raise DoNotRetry(f"{unseen} {'part' if unseen == 1 else 'parts'} did not succeed")
-        return {"outcome": "SUCCESS", "message": result}
+        return ending
 
-    def kept_result(self) -> str | None:
-        """Returns the result that `finish` has kept in an earlier attempt, or None if the runner must be called."""
+    def kept_ending(self) -> Json | None:
+        """Returns the end that `finish` has kept in an earlier attempt, or None if the runner must be called."""
         for attempt in reversed(self._earlier_attempts() if self._must_wait else []):
             outcome, message = attempt.get("outcome"), attempt.get("message", "")
             if outcome not in ("ATTEMPT_OUTCOME_INTERRUPTED", "ATTEMPT_OUTCOME_LOST"):
@@ -102,10 +104,14 @@ class Parts:
             if message.startswith(_KEPT_PREFIX):
                 line, _, result = message.removeprefix(_KEPT_PREFIX).partition("\n")
                 kept = json.loads(line)
-                if kept["outcome"] != _KEPT_OUTCOME:
-                    break
                 self._seen_failures = kept["failures"]
-                return str(result)
+                ending = {"outcome": kept["outcome"].removeprefix(_OUTCOME_PREFIX), "message": result}
+                # The tracker ends a sleep only for signals that come after the start of its attempt.
+                if ending["outcome"] == "SLEEPS" and self._signals > kept["signals"]:
+                    ending["delay"] = 1
+                elif kept["retryAt"]:
+                    ending["delay"] = max(1, kept["retryAt"] - round(time.time() * 1000))
+                return ending
         return None
 
     def _earlier_attempts(self) -> list[Json]:

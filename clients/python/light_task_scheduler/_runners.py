@@ -51,21 +51,28 @@ class Runners:
 
     def _end_of(self, task: Task) -> Json:
         try:
-            kept = task._parts.kept_result()
-            return task._parts.finish(self._call(task) if kept is None else kept)
+            return task._parts.finish(task._parts.kept_ending() or self._success_or_sleep(task))
         except BaseException as raised:
             error = _deciding_error(raised)
             if isinstance(error, DoNotRetry):
                 logger.error("run %s has failed: %s", task.instance_id, sendable(str(error)))
                 return {"outcome": "FAILED", "message": str(error)}
             if isinstance(error, RetryLater):
-                outcome = "SLEEPS" if isinstance(error, Sleep) else "LATER"
-                return {"outcome": outcome, "message": str(error), "delay": error.delay_ms}
+                return {"outcome": "LATER", "message": str(error), "delay": error.delay_ms}
             if task._link.saw_stop:
                 return interruption(task._link.stop_reason)
             logger.exception("attempt %d of run %s has raised an exception", task.attempt, task.instance_id)
             # Lists show the first line of a message.
             return {"outcome": "EXCEPTION", "message": f"{type(error).__name__}: {error}\n{traceback.format_exc()}"}
+
+    def _success_or_sleep(self, task: Task) -> Json:
+        try:
+            return {"outcome": "SUCCESS", "message": self._call(task)}
+        except BaseException as raised:
+            error = _deciding_error(raised)
+            if not isinstance(error, Sleep):
+                raise
+            return {"outcome": "SLEEPS", "message": str(error), "delay": error.delay_ms}
 
     def _call(self, task: Task) -> str:
         """Calls the runner within its hooks. They see each failure, but cannot turn one into a success."""
