@@ -9,6 +9,7 @@ import { LtsError, toLtsError } from '../errors/lts-error.js';
 import type { Logger } from '../log/logger.js';
 import { systemClock } from '../time/clock.js';
 import { every } from '../time/every.js';
+import { afterPause } from '../time/process-pause.js';
 import { requireReadable } from './contract.js';
 
 /** Turns functions that return or throw into gRPC handlers; nothing that they throw escapes or leaks. */
@@ -125,12 +126,13 @@ async function answer<Req, Res>(
     const begun = observe?.(call);
     if (begun === undefined) return handle(request, call);
     return withEnd(begun, () => {
-      // The wait may have been long, and the change could undo what its caller has done since.
-      if (call.cancelled) throw new LtsError('CANCELLED', 'the caller gave up before the call was handled');
+      requireCaller(call);
       return handle(request, call);
     });
   };
   try {
+    const caughtUp = afterPause();
+    if (caughtUp !== undefined) await caughtUp.then(() => requireCaller(call));
     const authorized = authorize?.(call);
     const caller = authorized instanceof Promise ? await authorized : authorized;
     requireReadable(call.request);
@@ -150,6 +152,11 @@ async function answer<Req, Res>(
   } finally {
     leave?.();
   }
+}
+
+/** After a long wait, a change could undo what its caller has done since giving up. */
+function requireCaller({ cancelled }: { cancelled: boolean }): void {
+  if (cancelled) throw new LtsError('CANCELLED', 'the caller gave up before the call was handled');
 }
 
 async function withEnd<Res>(begun: Promise<CallEnd>, handle: () => Promise<Res> | Res): Promise<Res> {

@@ -103,6 +103,9 @@ export class SubmitStreams {
         metadata: call.metadata,
         getPath: () => call.getPath(),
         getPeer: () => call.getPeer(),
+        get cancelled(): boolean {
+          return call.cancelled;
+        },
       };
       handle(single as unknown as ServerUnaryCall<Batch, SubmitStreamResponse>, (error, reply) => {
         unanswered--;

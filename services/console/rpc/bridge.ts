@@ -4,6 +4,7 @@ import { isChange } from '../../../shared/access/rpc-row.js';
 import { mayWait, rpcAt } from '../../../shared/access/rpc-table.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { maxMessageBytes } from '../../../shared/grpc/options.js';
+import { afterPause } from '../../../shared/time/process-pause.js';
 import type { Sessions } from '../login/session.js';
 import type { Gateway } from './gateway.js';
 import { unaryMethods } from './methods.js';
@@ -47,7 +48,11 @@ export function bridge(gateway: Gateway, sessions: Sessions, onChange: () => voi
     if (method.path === renewPath && context.req.header('authorization') === undefined)
       throw new LtsError('UNSUPPORTED', 'the console itself renews the sessions of browsers; send a token as header');
     const rpc = rpcAt(method.path);
-    const signal = mayWait(rpc) ? context.req.raw.signal : undefined;
+    // A change that outlives its caller could undo what that caller does next.
+    const isWrite = rpc?.effect === 'change' || rpc?.effect === 'submit';
+    const signal = isWrite || mayWait(rpc) ? context.req.raw.signal : undefined;
+    await afterPause();
+    if (signal?.aborted) throw new LtsError('CANCELLED', 'the caller gave up before the call was handled');
     const options = { token: sessions.tokenOf(context), timeoutMs: readTimeout(context), signal };
     const response =
       rpc?.effect === 'login'

@@ -8,6 +8,7 @@ import type { MetricsServer } from '../../../../shared/metrics/metrics-server.js
 import { checkMetrics, type MetricsConfig } from '../../../../shared/metrics/metrics-settings.js';
 import type { Probes } from '../../../../shared/probes/serve-probes.js';
 import { tzdataVersion } from '../../../../shared/schedule/tzdata.js';
+import { watchPauses } from '../../../../shared/time/process-pause.js';
 import { exitCodes } from '../../exit-codes.js';
 import { processSettings } from '../../options/process-settings.js';
 import type { RunningService, ServiceCommand } from './service-command.js';
@@ -50,6 +51,7 @@ export async function serve(service: ServiceCommand, given: ServiceFlags): Promi
   // The signal came during start-up, so there is nothing to drain.
   if (running === undefined) process.exit(exitCodes.ok.code);
   collect = () => running.metrics?.() ?? '';
+  watchPauses();
   probes?.enter('running');
   log.info('process.started', {
     address: running.address,
