@@ -45,3 +45,24 @@ it('refuses all submissions that would replace a schedule which stays late, each
     Array.from({ length: 20 }, (_, i) => [`${i}`, 'TOO_MANY_CALLS']),
   );
 });
+
+it('accepts a stored schedule with a warning if its periods cannot be read in time', async () => {
+  const clock = new VirtualClock();
+  const pipeline = {
+    add: (_enroll: object, settle: (outcome: object) => void) => settle({ kind: 'enroll', result: 'accepted' }),
+  } as unknown as CommitPipeline;
+  const scheduler = { enrolled: () => undefined, reviewPeriods: () => new Promise(() => undefined) };
+  const job = {
+    node_group: 'g',
+    task_id: 't',
+    instance_id: '',
+    cron_expression: '@daily',
+    time_zone: '',
+    data_period: {},
+  };
+  const admit = { id: 'i', nodeGroup: 'g', taskId: 't', createdAt: clock.now(), job: Buffer.alloc(0) } as Admit;
+  const results: SubmitResult[] = [];
+  new Enrollment(pipeline, scheduler as never, clock).enroll(job as never, admit, (result) => results.push(result));
+  await clock.advance(1_000);
+  expect(results).toMatchObject([{ outcome: 'SUBMIT_OUTCOME_ACCEPTED', message: expect.stringContaining('periods') }]);
+});

@@ -8,6 +8,7 @@ import { planOf, planToText, type SchedulePlan, timetableOf } from '../../../sha
 import { spreadOf } from '../../../shared/schedule/spread.js';
 import { unclearZone } from '../../../shared/schedule/zone-names.js';
 import type { Clock } from '../../../shared/time/clock.js';
+import { withDeadline } from '../../../shared/time/deadline.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { Enroll, ScheduleRow } from '../store/schedule-store.js';
 import type { Admit } from '../store/transitions.js';
@@ -21,7 +22,10 @@ import { refuse } from '../../../shared/job/field-checks.js';
 const maxCatchUpMs = 5_000;
 const pollIntervalMs = 100;
 
-const unreviewed = 'its earlier periods could not be read; check its next time with "lts schedule get"';
+/** Maximum delay of the reply for a stored schedule, which must come before its caller's timeout. */
+const maxReviewMs = 500;
+const unreviewed =
+  'its earlier periods have not been read yet; if it had any, check its next time with "lts schedule get"';
 
 type Settle = (result: SubmitResult) => void;
 
@@ -75,9 +79,9 @@ export class Enrollment {
         const row = rowOf(enroll, enrolled, enrolled.result === 'replaced' ? enrolled : { lastAt: undefined });
         this.#scheduler.enrolled(enroll.partition, row);
         if (!job.data_period) return answer();
-        this.#scheduler
-          .reviewPeriods(enroll.partition, { ...row, job: enroll.job })
-          .then(answer, () => answer(unreviewed));
+        const isNew = enrolled.result === 'accepted';
+        const review = this.#scheduler.reviewPeriods(enroll.partition, { ...row, job: enroll.job }, isNew);
+        withDeadline(review, maxReviewMs, 'the review', this.#clock).then(answer, () => answer(unreviewed));
       },
       enroll.job.length,
     );

@@ -7,8 +7,8 @@ import type { Clock } from '../../../shared/time/clock.js';
 import type { ObstacleStore } from '../manage/retry-obstacles.js';
 import type { ScheduleControl } from '../manage/schedule-control.js';
 import type { Execution } from '../queue/owned-groups.js';
-import { periodRuleOf } from '../../../shared/calendar/data-period.js';
-import { isOncePerPeriod } from '../schedule/periods/periods.js';
+import { type PeriodRule, periodRuleOf } from '../../../shared/calendar/data-period.js';
+import { isOncePerPeriod, wasRepeated } from '../schedule/periods/periods.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import { closesPeriod, isForPastPeriod, type RunPeriod, runPeriodOf } from '../schedule/periods/run-periods.js';
 import { join, type Joined, type JoinStore, type Leader, newest } from './join.js';
@@ -90,13 +90,15 @@ export class Followers {
         : { scheduledTime: 0 };
     const own = runPeriodOf(job, last.nominal);
     const isPast = isForPastPeriod(job, own);
-    const once = (isPast || isOncePerPeriod(schedule)) && {
-      mayBeEarly: true,
-      isOnlyFirst: !(await this.#mayRepeat(run, schedule, own, false)),
-    };
+    const turn = isPast || isOncePerPeriod(schedule) ? await this.#turnOf(run, schedule, own) : undefined;
     // Its ledger lacks the runs from when its task had none.
-    if (isPast && !(await this.#mayRepeat(run, schedule, own, true)))
+    if (isPast && turn === 'closed')
       return log.info('follower.skipped', { group: nodeGroup, task: taskId, instanceId: run.id });
+    const once = turn && {
+      mayBeEarly: true,
+      isRepair: turn === 'open',
+      isOnlyFirst: turn === 'closed' || turn === 'unknown',
+    };
     try {
       const order = { nodeGroup, taskId, instanceId, extParams: {}, payload: undefined, ...time, ...once };
       if ((await schedules().trigger(order)).instanceId === '')
@@ -110,26 +112,33 @@ export class Followers {
     }
   }
 
-  /**
-   * Whether a follower may run again for a period: its leader was repeated after a success, or its runs left it open.
-   *
-   * @param ifUnknown whether it may run if it has no known run for the period
-   */
-  async #mayRepeat(run: Leader, follower: ScheduleRow, own: RunPeriod, ifUnknown: boolean): Promise<boolean> {
+  /** Judges a follower's period by its known runs. If it is `unknown`, the ledger decides. */
+  async #turnOf(run: Leader, follower: ScheduleRow, own: RunPeriod): Promise<'open' | 'repeat' | 'closed' | 'unknown'> {
     const { store } = this.#ports;
-    const { nodeGroup } = follower;
+    const rule = periodRuleOf(decodeJob(follower.job ?? Buffer.alloc(0)));
     const isOwn = ({ period }: RunPeriod): boolean => period?.from === own.period?.from;
     const done = await newest(store, follower, async (each) => isOwn(each) && closesPeriod(store, each));
-    if (done === undefined && (ifUnknown || (await newest(store, follower, isOwn)))) return true;
-    if (!run.isManual || (done !== undefined && done.endedAt > 0 && done.state !== 'SUCCEEDED')) return false;
-    const leader = await store.status.findSchedule(nodeGroup, run.taskId);
-    // One of a leader's many runs in a period does not stand for that period.
-    if (!leader || !isOncePerPeriod(leader, periodRuleOf(decodeJob(follower.job ?? Buffer.alloc(0))))) return false;
+    if (done === undefined && !wasRepeated(follower, rule, own) && (await newest(store, follower, isOwn)))
+      return 'open';
+    if (done !== undefined && done.endedAt > 0 && done.state !== 'SUCCEEDED') return 'closed';
+    if (await this.#repeatsSuccess(run, follower.nodeGroup, rule)) return 'repeat';
+    return done === undefined ? 'unknown' : 'closed';
+  }
+
+  /** Whether a leader's run repeats its success for a whole period of this rule. */
+  async #repeatsSuccess(run: Leader, nodeGroup: string, rule: PeriodRule | undefined): Promise<boolean> {
+    const { store } = this.#ports;
+    const leader = run.isManual ? await store.status.findSchedule(nodeGroup, run.taskId) : undefined;
+    if (leader === undefined || !isOncePerPeriod(leader, rule)) return false;
     const isByPeriod = isOncePerPeriod(leader);
     const keyOf = ({ period, nominal }: RunPeriod): unknown => (isByPeriod ? period?.from : nominal);
-    const key = keyOf(run);
-    const isRepeated = await newest(store, leader, (each) => each.state === 'SUCCEEDED' && keyOf(each) === key);
-    return isRepeated !== undefined;
+    // If its scheduled run has failed since the success, it only makes up for that.
+    const last = await newest(
+      store,
+      leader,
+      (each) => keyOf(each) === keyOf(run) && (each.state === 'SUCCEEDED' || !each.manual),
+    );
+    return last?.state === 'SUCCEEDED';
   }
 
   /** Returns the first job with a data period, among a schedule and those that start after it. */

@@ -37,7 +37,7 @@ export interface Joined {
   isByPeriod: boolean;
 }
 
-type Found = LastRun & RunPeriod;
+type Found = LastRun & RunPeriod & { manual?: boolean | undefined };
 const pageRows = 100;
 
 /**

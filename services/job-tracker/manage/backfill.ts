@@ -87,6 +87,7 @@ async function fill(deps: BackfillDeps, request: BackfillScheduleRequest__Output
         nominal: time.nominal,
         // The schedule itself, or a retry, may run the period meanwhile.
         isOnlyFirst: !again && ledger?.hasRun(time) === false,
+        isRepair: !again,
         extParams: {},
         payload: undefined,
         atOnce: atOnce || 1,

@@ -229,6 +229,7 @@ async function trigger(
     extParams: {},
     checkStart,
     mayBeEarly: !row.manual,
+    isRepair: row.state !== 'SUCCEEDED',
     // A scheduled time that never ran may have no stored job.
     nominal: job.length === 0 ? undefined : decodeJob(job).nominal_time || scheduledTime,
     given: job.length === 0 ? undefined : { ...givenIn(decodeJob(job), scheduledTime), ...again },

@@ -134,22 +134,22 @@ export async function lostCheckpoint(store: ObstacleStore, row: InstanceRow): Pr
   return why && `run ${row.id} would begin without its checkpoint, because ${why}`;
 }
 
-/** Whether a run without success has done work that only `only_failed` would keep, at any depth. */
-export async function hasSavedWork(store: ObstacleStore, id: string): Promise<boolean> {
+/** Whether a run without success has lost work of unknown outcome, or work that `only_failed` would keep, at any depth. */
+export async function mayHaveDoneWork(store: ObstacleStore, id: string): Promise<boolean> {
   const row = await store.status.findInstance({ id });
   if (!row?.attempts) return false;
   const job = jobOf(row);
-  if (row.state === 'SUCCEEDED') return !job.wait;
+  if (row.state === 'SUCCEEDED' || row.state === 'LOST') return !job.wait;
   if (!job.workflow)
     return (
       Boolean(row.runState?.checkpoint) ||
-      (await hasParts(store, row, ['SUCCEEDED'])) ||
+      (await hasParts(store, row, ['SUCCEEDED', 'LOST'])) ||
       hasFailedCheckpoint(store, row)
     );
   const there = await runElsewhere(store, row);
-  if (there) return hasSavedWork(store, there.id);
+  if (there) return mayHaveDoneWork(store, there.id);
   for await (const parts of partPages(store, row))
-    for (const part of parts) if (await hasSavedWork(store, part.id)) return true;
+    for (const part of parts) if (await mayHaveDoneWork(store, part.id)) return true;
   return false;
 }
 

@@ -64,7 +64,8 @@ export interface ShownSchedule {
 }
 
 /** A request for a manual run. */
-export interface TriggerOrder extends StartedSchedule, Pick<ManualPeriod, 'nominal' | 'isOnlyFirst' | 'mayBeEarly'> {
+export interface TriggerOrder
+  extends StartedSchedule, Pick<ManualPeriod, 'nominal' | 'isOnlyFirst' | 'mayBeEarly' | 'isRepair'> {
   /** UUIDv7 of the run. If empty, one is generated. */
   instanceId: string;
   /** Parameters that replace those of the job. Empty keeps them. */
@@ -312,6 +313,7 @@ export class ScheduleControl {
         nominal,
         isOnlyFirst,
         mayBeEarly,
+        isRepair: order.isRepair,
         ...(order.atOnce === undefined ? {} : { atOnce: order.atOnce }),
       });
       if (made === undefined) return { instanceId: '', waits: false };

@@ -20,6 +20,7 @@ import { HeldRuns } from './held-runs.js';
 import { PlanCache } from './plan-cache.js';
 import { RestingSchedules } from './resting-schedules.js';
 import { type ManualPeriod, type PeriodDeps, type PeriodFacts, Periods } from './periods/periods.js';
+import { SubmitReviews } from './periods/review-submit.js';
 
 export interface SchedulerDeps {
   groups: OwnedGroups;
@@ -60,6 +61,7 @@ export class Scheduler {
   readonly #unguarded: UnguardedRuns;
   readonly fires: FireTotals;
   readonly #firing: Firing;
+  readonly #reviews: SubmitReviews;
   readonly #held: HeldRuns;
   readonly #resting: RestingSchedules;
   readonly #clock: Clock;
@@ -75,6 +77,7 @@ export class Scheduler {
     this.#onChanged = deps.onChanged;
     this.#unguarded = new UnguardedRuns(deps);
     this.periods = new Periods({ ...deps, plans: this.plans });
+    this.#reviews = new SubmitReviews({ ...deps, periods: this.periods });
     this.#firing = new Firing({ ...deps, periods: this.periods, unguarded: this.#unguarded, plans: this.plans });
     this.fires = this.#firing.totals;
     this.ending = new EndingRuns(deps);
@@ -156,9 +159,9 @@ export class Scheduler {
     this.changed(partition, row);
   }
 
-  /** Settles which periods a submitted schedule inherits. Returns a warning if it leaves out the next one. */
-  async reviewPeriods(partition: number, row: ScheduleRow): Promise<string | undefined> {
-    const { warning, ledger } = await this.periods.review(row, () => this.#clock.now());
+  /** Settles which periods a submitted schedule inherits. Returns a warning if it leaves one out. */
+  async reviewPeriods(partition: number, row: ScheduleRow, isNew: boolean): Promise<string | undefined> {
+    const { warning, ledger } = await this.#reviews.of(row, isNew);
     const owned = this.#groups.partitions.get(partition);
     if (ledger === undefined || owned === undefined) return warning;
     const fire = { ...unmovedFire(partition, row, this.#clock.now()), periods: { from: undefined, to: ledger } };

@@ -1,7 +1,7 @@
 /** A period that has had a run gets another chance: by a new schedule of the same name, or by a leader. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { PlayedWorker } from '../stage.js';
-import { Office, timeOf } from './office.js';
+import { type Fields, Office, timeOf } from './office.js';
 
 let office: Office;
 beforeEach(async () => void (office = await Office.open()));
@@ -10,13 +10,18 @@ afterEach(() => office.stage.close());
 const name = { task_id: 'bill', node_group: 'g' };
 const month = { data_period: { unit: 'MONTH', offset: 0 } } as const;
 const follower = { cron_expression: '@never', data_period: { unit: 'MONTH', offset: -1 } } as const;
+const atMostOnce = { on_worker_loss: 'FAIL' } as const;
 const months = (...numbers: number[]): string[] => numbers.map((each) => `2091-0${each}-01`);
 const remove = (): Promise<unknown> => office.call('ScheduleService/DeleteSchedule', name);
 const trigger = (task: string, time?: string): Promise<unknown> =>
   office.call('ScheduleService/TriggerSchedule', { ...name, task_id: task, scheduled_time: timeOf(time ?? 0) });
 
-async function retryFailed(): Promise<void> {
-  const { jobs } = await office.call('JobService/RetryJobs', { ...name, states: ['INSTANCE_STATE_FAILED'] });
+async function retryFailed(task = 'bill'): Promise<void> {
+  const { jobs } = await office.call('JobService/RetryJobs', {
+    ...name,
+    task_id: task,
+    states: ['INSTANCE_STATE_FAILED'],
+  });
   expect(jobs.filter(({ reason }) => reason !== '')).toEqual([]);
 }
 
@@ -99,7 +104,7 @@ describe('a schedule that is made again', () => {
     await office.until('01-30');
     await remove();
     await office.until(date);
-    await office.submit(again);
+    expect(await office.submit(again)).toMatch(/period of 2091-02-01.*backfill/);
     await office.until('04-25');
     expect((await office.passed()).map((each) => each.date)).toEqual(months(...missed));
     await office.backfill('01-01');
@@ -118,6 +123,30 @@ describe('a schedule that is made again', () => {
     await office.until('02-25');
     expect(office.billed()).toEqual(months(1, 2));
     expect(warnings).toEqual([expect.stringContaining('other bounds'), expect.stringMatching(leftOut)]);
+  });
+
+  it('warns of a failed period whose time has passed', async () => {
+    await failUntil('01-25');
+    await remove();
+    expect(await office.submit(again)).toMatch(/period of 2091-01-01.*backfill/);
+  });
+
+  it('does not run a missed period that was retried while it was deleted', async () => {
+    await office.update({ misfire_policy: { action: 'SKIP' } });
+    await office.outage('01-01T10:00');
+    await office.until('01-01T10:05');
+    await remove();
+    await office.call('JobService/RetryJobs', { ...name, states: ['INSTANCE_STATE_MISSED'] });
+    await office.until('01-02');
+    await office.submit(again);
+    await office.until('02-25');
+    expect(office.billed()).toEqual(months(1, 2));
+  });
+
+  it('warns of the open period when it becomes a follower', async () => {
+    await office.until('02-01');
+    const { warnings } = await office.update({ cron_expression: '@never' });
+    expect(warnings).toEqual([expect.stringMatching(/only leaders.*2091-02-01/)]);
   });
 
   it('names the time that a replacement leaves out', async () => {
@@ -175,6 +204,39 @@ describe('a monthly follower of a weekly leader', () => {
     expect(office.billed()).toEqual(months(1));
   });
 
+  it.each(['@never', '0 9 20 * *'])('keeps a billed period closed after a failed trigger, as %s', async (cron) => {
+    await purgeOn('02-03');
+    await trigger('bill');
+    await failUntil('02-04');
+    await remove();
+    await office.submit({ ...follower, cron_expression: cron });
+    await office.until('02-25');
+    expect(office.billed()).toEqual(months(1));
+  });
+
+  it('is started until it succeeds, also after a failed retry', async () => {
+    await failUntil('02-01T09:10');
+    await retryFailed();
+    await failUntil('02-16');
+    await office.until('02-25');
+    expect(office.billed()).toEqual(months(1));
+  });
+
+  it('lists the period as missed whose time has passed when it gets times', async () => {
+    await office.until('02-25');
+    await office.update({ followers: [] }, 'load');
+    await office.until('03-10');
+    await office.update({ cron_expression: '0 9 5 * *' });
+    await office.until('04-10');
+    expect([office.billed(), (await office.passed()).map(({ date }) => date)]).toEqual([months(1, 3), months(2)]);
+  });
+
+  it('warns when it is made again with another unit', async () => {
+    await office.until('02-02');
+    await remove();
+    expect(await office.submit({ ...follower, data_period: { unit: 'WEEK' } })).toContain('other bounds');
+  });
+
   it('does not run again when a week is repeated', async () => {
     await office.until('02-10');
     for (const time of ['02-01T09:00', '02-08T09:00']) await trigger('load', time);
@@ -182,36 +244,37 @@ describe('a monthly follower of a weekly leader', () => {
     expect(office.billed()).toEqual(months(1));
   });
 
-  it.each(['@never', '0 9 1 * *'])(
-    'with %s does not repeat an at-most-once run whose worker was killed',
-    async (cron) => {
-      const charged: string[] = [];
-      const startWorker = (): Promise<PlayedWorker> =>
-        office.stage.startWorker('once', (host) => ({
-          runners: {
-            default: async ({ period }) => {
-              if (period === undefined) return;
-              charged.push(period.date);
-              await host.spend(120_000);
-            },
+  it.each<Fields>([
+    atMostOnce,
+    { ...atMostOnce, cron_expression: '0 9 1 * *' },
+    { workflow: { steps: [{ name: 'charge', job: atMostOnce }] } },
+  ])('with %j does not repeat an at-most-once run whose worker was killed', async (fields) => {
+    const charged: string[] = [];
+    const startWorker = (): Promise<PlayedWorker> =>
+      office.stage.startWorker('once', (host) => ({
+        runners: {
+          default: async ({ period }) => {
+            if (period === undefined) return;
+            charged.push(period.date);
+            await host.spend(120_000);
           },
-        }));
-      const worker = await startWorker();
-      await office.submit({ ...follower, cron_expression: cron, node_group: 'once', on_worker_loss: 'FAIL' });
-      await office.submit({ ...leader, node_group: 'once' });
-      await office.until('02-01T09:01');
-      await office.stage.kill(worker);
-      await startWorker();
-      await office.until('02-05');
-      await office.call('ScheduleService/BackfillSchedule', {
-        ...name,
-        node_group: 'once',
-        time_from: timeOf('02-01'),
-      });
-      await office.until('03-10');
-      expect(charged).toEqual(months(1, 2));
-    },
-  );
+        },
+      }));
+    const worker = await startWorker();
+    await office.submit({ ...follower, ...fields, node_group: 'once' });
+    await office.submit({ ...leader, node_group: 'once' });
+    await office.until('02-01T09:01');
+    await office.stage.kill(worker);
+    await startWorker();
+    await office.until('02-05');
+    await office.call('ScheduleService/BackfillSchedule', {
+      ...name,
+      node_group: 'once',
+      time_from: timeOf('02-01'),
+    });
+    await office.until('03-10');
+    expect(charged).toEqual(months(1, 2));
+  });
 
   it.each([false, true])('does not repeat the saved work of a failed run (deleted: %s)', async (isDeleted) => {
     await failUntil('02-02', office.failingLate);
@@ -255,10 +318,40 @@ describe('a monthly follower of a monthly leader', () => {
     expect(office.billed()).toEqual(months(1));
   });
 
+  it('runs once if the leader then fails at its time, and is retried', async () => {
+    await office.submit(leader);
+    await trigger('load');
+    await office.until('02-01T08:00');
+    office.failing.add('load');
+    await failUntil('02-01T09:10');
+    await retryFailed('load');
+    await office.until('02-03');
+    expect([office.billed('load'), office.billed()]).toEqual([months(1, 1), months(1)]);
+  });
+
   it('runs once behind a follower that two leaders start', async () => {
     await office.submit({ task_id: 'between', cron_expression: '@never', followers: ['bill'] });
     for (const task of ['one', 'two']) await office.submit({ ...leader, task_id: task, followers: ['between'] });
     await office.until('03-03');
     expect(office.billed()).toEqual(months(1, 2));
   });
+});
+
+it('all periods that were shifted to the one time between two schedules are listed as missed', async () => {
+  const daily = {
+    cron_expression: '0 9 * * *',
+    calendar: { name: 'c', shift: 'NEXT' },
+    data_period: { unit: 'DAY', offset: 0 },
+  } as const;
+  await office.submit(daily);
+  await office.until('01-08T08:00');
+  await remove();
+  await office.until('01-08T10:00');
+  await office.submit(daily);
+  await office.until('01-10');
+  expect((await office.passed()).map(({ date }) => date).toSorted()).toEqual([
+    '2091-01-06',
+    '2091-01-07',
+    '2091-01-08',
+  ]);
 });

@@ -7,7 +7,7 @@ import type { ObstacleStore } from '../../manage/retry-obstacles.js';
 import { newestRuns } from '../../store/find-runs.js';
 import type { ScheduleRow } from '../../store/schedule-store.js';
 import type { WithStatus } from '../../store/status-store.js';
-import { type Inherited, inheritedFrom, parseLedger } from './ledger.js';
+import { type Inherited, inheritedFrom, parseLedger, type StoredLedger } from './ledger.js';
 import { closesPeriod, runPeriodOf } from './run-periods.js';
 import { SlotSet } from './slot-set.js';
 import { kindOf, slotsOf } from './slots.js';
@@ -39,17 +39,25 @@ export async function earlierSlots(store: EarlierStore, row: ScheduleRow, rule: 
     const slot = period && unitOfPeriod(rule, period);
     if (slot === undefined) continue;
     const isRunOfSlot = isNever(job.cron_expression) || slotsThen?.kind === kind;
-    if ((isRunOfSlot || slots.has(slot)) && (await closesPeriod(store, run))) closed.add(slot);
-    else if (isRunOfSlot) open.add(slot);
+    // Without a schedule, a retry is a plain job.
+    if ((isRunOfSlot || scheduledAt === 0 || slots.has(slot)) && (await closesPeriod(store, run))) closed.add(slot);
+    else if (isRunOfSlot && !new SlotSet(inherited.repeated).has(slot)) open.add(slot);
   }
   const reopened = new SlotSet();
   for (const slot of open) if (!closed.has(slot)) reopened.add(slot);
   for (const slot of open) slots.delete(slot);
   for (const slot of closed) slots.add(slot);
   return {
+    ...inherited,
     ran: slots.ranges,
     reopened: reopened.ranges.length > 0 ? reopened.ranges : undefined,
-    others: inherited.others,
-    pending: past?.kind === kind && past.timing ? new SlotSet(past.passed).firstOutside(past.cursor) : undefined,
+    pending: pendingOf(past ?? parseLedger(row.periods), kind),
   };
+}
+
+function pendingOf(stored: StoredLedger | undefined, kind: string): number | undefined {
+  if (stored?.kind !== kind) return undefined;
+  if (stored.timing) return new SlotSet(stored.passed).firstOutside(stored.cursor);
+  const last = stored.ran.at(-1);
+  return last && last[1] + 1;
 }

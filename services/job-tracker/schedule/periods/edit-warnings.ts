@@ -1,5 +1,6 @@
 import { dateOfPeriod, type PeriodRule } from '../../../../shared/calendar/data-period.js';
 import { formatInstant } from '../../../../shared/schedule/instant.js';
+import { neverAt } from '../../../../shared/schedule/never.js';
 import type { Ledger } from './ledger.js';
 import type { PeriodTimes } from './period-times.js';
 
@@ -18,6 +19,11 @@ export function editWarnings(
     return ['earlier runs had no data_period, so the next run may repeat the period of the last one'];
   if (!before?.isOncePerPeriod || after.rule === undefined) return [];
   const rule: PeriodRule = after.rule;
+  const owed = after.next(now)?.at === neverAt ? before.next(now) : undefined;
+  if (owed && before.rule)
+    return [
+      `only leaders start it now; if they have run for the period of ${dateOfPeriod(before.rule, owed.nominal)} without it, trigger it`,
+    ];
   if (ledger === undefined || !after.isOncePerPeriod) return ['the new times can give a period several runs'];
   const warnings: string[] = [];
   const [old, next] = [before.next(now), after.next(now)];

@@ -32,6 +32,8 @@ export interface StoredLedger {
   ran: SlotRange[];
   /** Slots whose run of an earlier schedule has left them open. Any run for one answers it. */
   reopened?: SlotRange[] | undefined;
+  /** Slots that were run again on request. A failure among their runs does not show that all have failed. */
+  repeated?: SlotRange[] | undefined;
   /** The slots with a run from before a change of the kind, by kind, in case it is changed back. */
   others?: Record<string, SlotRange[]> | undefined;
   /** Slots from the cursor on that are answered without a run. */
@@ -47,7 +49,7 @@ export interface StoredLedger {
 }
 
 /** The part of a ledger that outlasts a change of its kind, and its schedule. */
-export interface Inherited extends Pick<StoredLedger, 'ran' | 'reopened' | 'others'> {
+export interface Inherited extends Pick<StoredLedger, 'ran' | 'reopened' | 'repeated' | 'others'> {
   /** The slot that an earlier schedule would have answered next. */
   pending?: number | undefined;
 }
@@ -65,7 +67,8 @@ export function parseLedger(text: string | undefined): StoredLedger | undefined 
 /** Returns what a ledger passes on to one of this kind. */
 export function inheritedFrom(stored: StoredLedger | undefined, kind: string): Inherited {
   if (stored === undefined) return { ran: [] };
-  if (stored.kind === kind) return { ran: stored.ran, reopened: stored.reopened, others: stored.others };
+  if (stored.kind === kind)
+    return { ran: stored.ran, reopened: stored.reopened, repeated: stored.repeated, others: stored.others };
   const { [kind]: ran = [], ...all } = { ...stored.others, [stored.kind]: stored.ran };
   const others = Object.entries(all).filter(([, ranges]) => ranges.length > 0);
   return { ran, others: others.length > 0 ? Object.fromEntries(others.slice(-maxOtherKinds)) : undefined };
@@ -88,14 +91,22 @@ export function withFollowed(text: string | undefined, kind: string, slot: numbe
   return untimedLedger(kind, { ...inherited, ran: ran.ranges }, now, kept);
 }
 
+export function withRepeated(text: string, slot: number): string {
+  const stored = parseLedger(text);
+  const repeated = new SlotSet(stored?.repeated);
+  repeated.add(slot);
+  repeated.limit(maxRanges);
+  return JSON.stringify({ ...stored, repeated: repeated.ranges });
+}
+
 /** Returns a ledger that has only the periods with a run. */
 export function untimedLedger(
   kind: string,
-  { ran, reopened, others }: Inherited,
+  { ran, reopened, repeated, others }: Inherited,
   since: number,
   kept?: StoredLedger,
 ): string {
-  const untimed = { kind, timing: '', cursor: 0, ran, reopened, others, passed: [], lost: [], nextAt: 0 };
+  const untimed = { kind, timing: '', cursor: 0, ran, reopened, repeated, others, passed: [], lost: [], nextAt: 0 };
   return JSON.stringify({ since, ...kept, ...untimed } satisfies StoredLedger);
 }
 
@@ -156,27 +167,34 @@ export class Ledger {
     return this.#state.caughtUpAt ?? -1;
   }
 
-  /** Whether the task has had runs, but only for slots of another kind. */
-  get isOfNewKind(): boolean {
-    return this.#state.others !== undefined && this.ran.ranges.length === 0;
-  }
-
   isReopened(slot: number): boolean {
     return new SlotSet(this.#state.reopened).has(slot);
   }
 
   /** Adds the runs from before this ledger. A single time that passed between two schedules is MISSED. */
-  inherit({ ran, reopened, others, pending }: Inherited): void {
+  inherit({ ran, reopened, repeated, others, pending }: Inherited): void {
     for (const range of ran) this.ran.add(...range);
     this.#state.reopened ??= reopened;
     this.#state.others ??= others;
+    this.#state.repeated ??= repeated;
+    const gap: SlotTime[] = [];
+    for (const time of pending === undefined ? [] : this.leftBehind(pending)) {
+      // Times that meet are a millisecond apart.
+      if (time.at - (gap[0] ?? time).at >= 1_000) return;
+      gap.push(time);
+    }
+    for (const { slot } of gap.filter(({ at }) => at >= this.times.plan.startAt)) {
+      this.#state.cursor = Math.min(this.#state.cursor, slot);
+      this.passed.delete(slot);
+      this.#lose(slot, 'its time had passed when the schedule was made again or changed');
+    }
+  }
+
+  /** Lists the slots from this one on that have had no run, and whose time was before the present definition. */
+  *leftBehind(slot: number): Generator<SlotTime> {
     const { createdAt } = this.#row;
-    const time = pending === undefined ? undefined : this.times.firstFrom(pending);
-    if (time === undefined || time.at >= createdAt || time.at < this.times.plan.startAt) return;
-    if ((this.times.firstFrom(time.slot + 1)?.at ?? Infinity) < createdAt) return;
-    this.#state.cursor = Math.min(this.#state.cursor, time.slot);
-    this.passed.delete(time.slot);
-    this.#lose(time.slot, 'the schedule was made again, and its time had passed');
+    for (const time of this.times.upTo(slot, createdAt))
+      if (time.at < createdAt && !time.isClosed && !this.ran.has(time.slot)) yield time;
   }
 
   hasRun({ slots }: Pick<Occurrence, 'slots'>): boolean {

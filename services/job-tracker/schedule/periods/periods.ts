@@ -10,10 +10,18 @@ import type { WithStatus } from '../../store/status-store.js';
 import { type Calendars, mayHavePeriods } from '../calendars.js';
 import type { PlanCache } from '../plan-cache.js';
 import { earlierSlots, type EarlierStore } from './earlier-slots.js';
-import { leftOutWarning, otherBounds } from './edit-warnings.js';
-import { hasUnknownRuns, type Inherited, Ledger, untimedLedger, withFollowed } from './ledger.js';
+import { Lanes } from './lanes.js';
+import {
+  hasUnknownRuns,
+  type Inherited,
+  Ledger,
+  untimedLedger,
+  parseLedger,
+  withFollowed,
+  withRepeated,
+} from './ledger.js';
 import { PeriodTimes } from './period-times.js';
-import { isForPastPeriod, jobFor, runPeriodOf } from './run-periods.js';
+import { isForPastPeriod, jobFor, type RunPeriod, runPeriodOf } from './run-periods.js';
 import { SlotSet } from './slot-set.js';
 import { kindOf, slotsOf } from './slots.js';
 
@@ -38,6 +46,8 @@ export interface ManualPeriod {
   isOnlyFirst?: boolean | undefined;
   /** Whether it answers its slot even ahead of its time, as a retry and the run after a leader do. */
   mayBeEarly?: boolean | undefined;
+  /** Whether it makes up for a run that did not succeed. Otherwise a second run for a slot may repeat a success. */
+  isRepair?: boolean | undefined;
 }
 
 type Entered = Pick<ManualPeriod, 'job'> & Pick<Fire, 'periods'>;
@@ -69,6 +79,12 @@ export function isOncePerPeriod(row: ScheduleRow | undefined, other?: PeriodRule
   return slots !== undefined && slots.timesOfDay === undefined;
 }
 
+/** Whether a period of a schedule was run again on request. */
+export function wasRepeated({ periods }: ScheduleRow, rule: PeriodRule | undefined, { period }: RunPeriod): boolean {
+  const slot = rule && period && unitOfPeriod(rule, period);
+  return slot !== undefined && new SlotSet(parseLedger(periods)?.repeated).has(slot);
+}
+
 /** Finds the facts about the periods of schedules, and enters manual runs into their ledgers. */
 export class Periods {
   readonly #deps: PeriodDeps;
@@ -76,6 +92,7 @@ export class Periods {
   readonly #times = new LRUCache<string, { open: OpenTimes | undefined; times: PeriodTimes }>({ max: 20_000 });
   /** The ledger after the last manual run that is being stored, by schedule. The next one builds on it. */
   readonly #pending = new Map<number, string>();
+  readonly #lanes = new Lanes(8);
 
   constructor(deps: PeriodDeps) {
     this.#deps = deps;
@@ -112,11 +129,8 @@ export class Periods {
     const job = row.job ?? (await store.status.findSchedule(nodeGroup, taskId))?.job ?? Buffer.alloc(0);
     const times = this.#timesOf(row, job);
     const begins = beginsLedger(row, times) || (row.periods === undefined && followsPastPeriods(job, row.createdAt));
-    const facts = {
-      job,
-      times,
-      earlier: begins && times.rule ? await earlierSlots(store, row, times.rule) : undefined,
-    };
+    const rule = begins ? times.rule : undefined;
+    const facts = { job, times, earlier: rule && (await this.#lanes.run(() => earlierSlots(store, row, rule))) };
     if (!needsFormer(row, times)) return facts;
     const last = (await store.status.listDefinitions(nodeGroup, taskId)).find(({ createdAt }) => createdAt <= lastAt);
     if (last === undefined) return facts;
@@ -137,33 +151,6 @@ export class Periods {
   }
 
   /**
-   * Compares a schedule that was just submitted with the periods that its task has had. A suspended one and a follower
-   * have no fire that would store them before the retention deletes the outcomes, so they get a `ledger` to begin with.
-   */
-  async review(submitted: ScheduleRow, now: () => number): Promise<{ warning?: string | undefined; ledger?: string }> {
-    const stored = await this.#deps.store.status.findSchedule(submitted.nodeGroup, submitted.taskId);
-    // It has ended at once if its only time is left out.
-    const row = stored?.id === submitted.id ? stored : submitted;
-    const facts = await this.find(row);
-    const rule = facts?.times.rule;
-    if (facts === undefined || rule === undefined) return {};
-    const { times, job, earlier = { ran: [] } } = facts;
-    const at = now();
-    const isFollower = followsPastPeriods(job, at);
-    const begins = row.periods === undefined && (isFollower || (times.isOncePerPeriod && row.nextAt === undefined));
-    const first = begins && { ledger: untimedLedger(kindOf(rule), earlier, row.createdAt) };
-    const ledger = times.isOncePerPeriod ? ledgerOf(row, facts, at) : undefined;
-    if (ledger?.isOfNewKind) return { ...first, warning: otherBounds };
-    if (ledger) return { ...first, warning: leftOutWarning(ledger, Math.max(at + 1, times.plan.startAt)) };
-    const { period } = runPeriodOf(decodeJob(job), at);
-    const hasRun = period && new SlotSet(earlier.ran).has(unitOfPeriod(rule, period) ?? NaN);
-    return {
-      ...first,
-      ...(hasRun && { warning: `the period of ${period.date} has had its run, so no leader starts it` }),
-    };
-  }
-
-  /**
    * Returns the job of a manual run and the change of the ledger, or undefined if it must not run. The fire must go to
    * the pipeline at once, and `settled` must follow. A run ahead of its slot's time is extra, and is not entered.
    */
@@ -174,22 +161,27 @@ export class Periods {
     const fields = decodeJob(job ?? facts.job);
     const own = runPeriodOf(fields, scheduledAt);
     const from = this.#pending.get(row.sched) ?? row.periods;
-    const entered = (to: string | undefined): Entered | undefined => {
-      if (to === undefined) return run.isOnlyFirst ? undefined : { job };
+    const entered = (to: string): Entered => {
       this.#pending.set(row.sched, to);
       return { job, periods: { from, to } };
+    };
+    const again = (text: string, slot: number): Entered | undefined => {
+      if (run.isOnlyFirst) return undefined;
+      return run.isRepair ? { job } : entered(withRepeated(text, slot));
     };
     if (times.rule && own.period && isForPastPeriod(fields, own)) {
       const followed = unitOfPeriod(times.rule, own.period);
       if (followed === undefined) return { job };
       const kind = kindOf(times.rule);
-      return entered(withFollowed(from ?? untimedLedger(kind, facts.earlier ?? { ran: [] }, now), kind, followed, now));
+      const before = from ?? untimedLedger(kind, facts.earlier ?? { ran: [] }, now);
+      const after = withFollowed(before, kind, followed, now);
+      return after === undefined ? again(before, followed) : entered(after);
     }
     const slot = times.slotOf(own);
     const time = slot === undefined ? undefined : times.firstFrom(slot);
     if (time === undefined || time.slot !== slot) return { job };
     const ledger = ledgerOf({ ...row, periods: from }, facts, now) as Ledger;
-    if (ledger.hasRun(time)) return entered(undefined);
+    if (ledger.hasRun(time)) return again(ledger.text(), time.slot);
     if (time.at > now && !run.mayBeEarly && !ledger.isReopened(time.slot)) return { job };
     for (const each of time.slots) ledger.ran.add(each);
     return entered(ledger.text());
@@ -215,7 +207,7 @@ function beginsLedger({ periods }: ScheduleRow, { isOncePerPeriod: isOnce }: Per
   return isOnce && (periods === undefined || periods.includes('"timing":""'));
 }
 
-function followsPastPeriods(job: Buffer, at: number): boolean {
+export function followsPastPeriods(job: Buffer, at: number): boolean {
   const fields = decodeJob(job);
   return isForPastPeriod(fields, runPeriodOf(fields, at));
 }

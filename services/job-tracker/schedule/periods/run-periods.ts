@@ -2,7 +2,7 @@ import { type FixedPeriod, fixedPeriodOf } from '../../../../shared/calendar/dat
 import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import { isNever } from '../../../../shared/schedule/never.js';
-import { hasSavedWork, type ObstacleStore } from '../../manage/retry-obstacles.js';
+import { mayHaveDoneWork, type ObstacleStore } from '../../manage/retry-obstacles.js';
 import type { InstanceRow, WithStatus } from '../../store/status-store.js';
 
 /** The work that a run of a schedule stands for. */
@@ -26,7 +26,7 @@ export function keptRuns(text: string | undefined): LastRun[] {
 /** Whether another run for its period would repeat work: it is live, has succeeded, may have, or has saved work. */
 export async function closesPeriod(store: ObstacleStore, run: LastRun): Promise<boolean> {
   if (run.endedAt === 0 || run.state === 'SUCCEEDED' || run.state === 'LOST') return true;
-  return run.closesPeriod ?? hasSavedWork(store, run.id);
+  return run.closesPeriod ?? mayHaveDoneWork(store, run.id);
 }
 
 export function runPeriodOf(job: Job__Output, scheduledAt: number): RunPeriod {

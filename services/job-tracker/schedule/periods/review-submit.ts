@@ -1,0 +1,79 @@
+import { dateOfPeriod, type PeriodRule, unitOfPeriod } from '../../../../shared/calendar/data-period.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
+import type { Clock } from '../../../../shared/time/clock.js';
+import type { ScheduleRow } from '../../store/schedule-store.js';
+import type { WithStatus } from '../../store/status-store.js';
+import { leftOutWarning, otherBounds } from './edit-warnings.js';
+import { Lanes } from './lanes.js';
+import { type Inherited, inheritedFrom, type Ledger, parseLedger, untimedLedger } from './ledger.js';
+import { followsPastPeriods, ledgerOf, type Periods } from './periods.js';
+import { runPeriodOf } from './run-periods.js';
+import { SlotSet } from './slot-set.js';
+import { kindOf } from './slots.js';
+
+interface ReviewDeps {
+  periods: Periods;
+  store: WithStatus<'findSchedule' | 'findPastPeriods'>;
+  clock: Pick<Clock, 'now'>;
+}
+
+export interface Review {
+  warning?: string | undefined;
+  /** The first ledger of a suspended schedule or a follower. No fire would store it before the retention has passed. */
+  ledger?: string | undefined;
+}
+
+/** Compares schedules that were just submitted with the periods that their tasks have had. */
+export class SubmitReviews {
+  readonly #deps: ReviewDeps;
+  readonly #lanes = new Lanes(8);
+
+  constructor(deps: ReviewDeps) {
+    this.#deps = deps;
+  }
+
+  /** @param submitted the row with its job, but without the ledger of a schedule that it has replaced */
+  of(submitted: ScheduleRow, isNew: boolean): Promise<Review> {
+    const { status } = this.#deps.store;
+    const { nodeGroup, taskId } = submitted;
+    return this.#lanes.run(async () => {
+      if (isNew) return (await status.findPastPeriods(nodeGroup, taskId)) ? this.#review(submitted) : {};
+      // It has ended at once if its only time is left out.
+      const row = (await status.findSchedule(nodeGroup, taskId)) ?? submitted;
+      return row.id === submitted.id ? this.#review(row) : {};
+    });
+  }
+
+  async #review(row: ScheduleRow): Promise<Review> {
+    const facts = await this.#deps.periods.find(row);
+    const rule = facts?.times.rule;
+    if (facts === undefined || rule === undefined) return {};
+    const { times, job, earlier = { ran: [] } } = facts;
+    const [now, kind] = [this.#deps.clock.now(), kindOf(rule)];
+    const timed = times.isOncePerPeriod ? ledgerOf(row, facts, now) : undefined;
+    if (timed === undefined && !followsPastPeriods(job, now)) return {};
+    const isFirst = row.periods === undefined && (timed === undefined || row.nextAt === undefined);
+    const ledger = isFirst ? untimedLedger(kind, earlier, row.createdAt) : undefined;
+    const { ran, others } = row.periods === undefined ? earlier : inheritedFrom(parseLedger(row.periods), kind);
+    if (others !== undefined && ran.length === 0) return { ledger, warning: otherBounds };
+    const warning = timed
+      ? (leftOutWarning(timed, Math.max(now + 1, times.plan.startAt)) ?? gapWarning(timed, rule, earlier))
+      : followerWarning(job, rule, earlier, now);
+    return { ledger, warning };
+  }
+}
+
+function gapWarning(ledger: Ledger, rule: PeriodRule, { reopened, pending }: Inherited): string | undefined {
+  const from = reopened?.[0]?.[0] ?? pending;
+  const [first] = from === undefined ? [] : ledger.leftBehind(from);
+  return (
+    first &&
+    `the period of ${dateOfPeriod(rule, first.nominal)} is not done, and its time has passed; run it and any later ones with "lts schedule backfill"`
+  );
+}
+
+function followerWarning(job: Buffer, rule: PeriodRule, { ran }: Inherited, now: number): string | undefined {
+  const { period } = runPeriodOf(decodeJob(job), now);
+  const hasRun = period && new SlotSet(ran).has(unitOfPeriod(rule, period) ?? NaN);
+  return hasRun ? `the period of ${period.date} has had its run, so it is left out` : undefined;
+}
