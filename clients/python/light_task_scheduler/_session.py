@@ -1,15 +1,20 @@
 """Decides what a worker sends and when.
 
-Three lanes each have at most one call open, so that none delays another: ends, which also take tasks for the slots that
+It awaits at most one call of each kind, so that none delays another: ends, which also take tasks for the slots that
 they free; extensions; and the poll of idle slots. An end is repeated until it is answered. After a failure, the next
 report of an attempt has no log lines, so that they never cost a lease or a result. Lines that are left follow the end.
+
+A frozen gateway stays in a load balancer's rotation. So while reports have no reply, spare calls repeat them, and the
+first reply counts. The first call stays open, because it may only be slow, and it alone carries log lines and a poll.
 """
 
 from __future__ import annotations
 
+import random
 import time
 from collections.abc import Iterable
-from functools import partial
+from functools import cached_property, partial
+from typing import Any, Callable
 
 from ._attempt import Attempt
 from ._errors import LtsError
@@ -30,13 +35,34 @@ _MIN_CALL_BYTES = 4_096
 _MAX_ITEMS = 1_000
 # Failed tries after which log lines, or a result that is too large for a proxy, are given up.
 _MAX_TRIES = 5
+_MAX_SPARE_PAUSE = 2.0
+# Speed of the slowest supported link. Copies of a large request must not crowd out the first.
+_BYTES_PER_SECOND = 100_000
+
+
+class _Call:
+    def __init__(self, kind: str, items: dict[Attempt, Json], asked: int, spare_pause: float) -> None:
+        self.kind, self.items, self.asked = kind, items, asked
+        self.sent_at = time.monotonic()
+        self.spare_at = self.sent_at + spare_pause
+        self.has_spares = False
+
+    @cached_property
+    def spare_items(self) -> dict[Attempt, Json]:
+        return {each: {key: item[key] for key in item if key != "logs"} for each, item in self.items.items()}
+
+    @cached_property
+    def upload_seconds(self) -> float:
+        return len(encode(list(self.spare_items.values()))) / _BYTES_PER_SECOND
 
 
 class Session:
     def __init__(self, reactor: Reactor, exchange: Exchange, pool: Pool, offer: Json) -> None:
         self._exchange, self._pool, self._offer = exchange, pool, offer
         self._lease: float = offer["lease"] / 1000
-        self._lanes = {kind: Lane(reactor) for kind in ("ends", "extends", "poll")}
+        self._reactor = reactor
+        self._lanes = [Lane(reactor) for _ in range(3)]
+        self._awaited: dict[str, _Call] = {}
         #: The refusal of a poll, which ends the worker.
         self.refusal: LtsError | None = None
         self.gather_until = 0.0
@@ -56,16 +82,22 @@ class Session:
     def end_and_take(self, now: float) -> None:
         pool = self._pool
         is_gathering = now < self.gather_until and not all(each.end for each in self._last_taken)
-        if not (self._lanes["ends"].open_calls or is_gathering):
+        if not ("ends" in self._awaited or is_gathering):
             if items := self._items("ends", (each for each in pool.ended if self._can_end(each, now))):
                 poll = None if any(each.failures for each in items) else self._poll(len(items))
                 self._ends_with_poll = len(items) if poll else 0
                 self._start("ends", items, poll)
-        if not self._lanes["poll"].open_calls and now >= self._poll_at and (poll := self._poll(self._ends_with_poll)):
+        if "poll" not in self._awaited and now >= self._poll_at and (poll := self._poll(self._ends_with_poll)):
             self._start("poll", {}, poll)
 
+    def send_spares(self, now: float) -> None:
+        for call in self._awaited.values():
+            if call.items and now >= call.spare_at and now >= call.spare_at + call.upload_seconds:
+                call.has_spares, call.spare_at = True, now + self._spare_pause()
+                self._send(call.kind, call.spare_items, None, partial(self._on_spare_reply, call, now))
+
     def extend(self, now: float) -> None:
-        if self._lanes["extends"].open_calls:
+        if "extends" in self._awaited:
             return
         due = [each for each in (*self._pool.running.values(), *self._trailing) if now >= each.extend_at]
         due += [each for each in self._pool.ended if each.lines and not each.failures and not each.lines_in_flight]
@@ -113,19 +145,58 @@ class Session:
         return items
 
     def _start(self, kind: str, items: dict[Attempt, Json], poll: Json | None) -> None:
+        call = self._awaited[kind] = _Call(kind, items, poll["max_tasks"] if poll else 0, self._spare_pause())
+        self._asked += call.asked
+        self._send(kind, items, poll, partial(self._on_reply, call))
+
+    def _spare_pause(self) -> float:
+        # With equal pauses, round robin could give one kind of call the frozen gateway each time.
+        return min(self._lease / 30, _MAX_SPARE_PAUSE) * random.uniform(0.5, 1)
+
+    def _send(self, kind: str, items: dict[Attempt, Json], poll: Json | None, then: Callable[[Any], None]) -> None:
         request: Json = {kind: list(items.values())} if items else {}
         if poll:
             request["poll"] = poll
-        asked = poll["max_tasks"] if poll else 0
-        self._asked += asked
         # A console that hangs must leave time to reach the next one within the lease.
         timeout = min(self._lease / 3, CALL_TIMEOUT) if items else CALL_TIMEOUT
-        then = partial(self._on_reply, kind, items, asked, time.monotonic())
-        self._lanes[kind].start(partial(self._exchange.call, request, timeout), then)
+        lane = next((each for each in self._lanes if not each.open_calls), None)
+        if lane is None:
+            self._lanes.append(lane := Lane(self._reactor))
+        lane.start(partial(self._exchange.call, request, timeout), then)
 
-    def _on_reply(self, kind: str, items: dict[Attempt, Json], asked: int, at: float, reply: Json | Exception) -> None:
-        now = time.monotonic()
-        self._asked -= asked
+    def _on_reply(self, call: _Call, reply: Json | Exception) -> None:
+        self._asked -= call.asked
+        if self._awaited.get(call.kind) is call:
+            self._settle(call, call.items, call.sent_at, reply)
+        else:
+            self._settle_lines(call, reply)
+        if isinstance(reply, Exception):
+            return
+        # A late reply may have used up a part of its leases.
+        leased_at = min(time.monotonic(), call.sent_at + _POLL_WAIT) if call.kind == "poll" else call.sent_at
+        taken = [Attempt(task, self._lease, leased_at) for task in reply.get("tasks", ())]
+        for attempt in taken:
+            self._pool.take(attempt)
+        if call.kind == "ends":
+            self._last_taken = taken
+
+    def _on_spare_reply(self, call: _Call, sent_at: float, reply: Json | Exception) -> None:
+        if self._awaited.get(call.kind) is call and not isinstance(reply, Exception):
+            self._settle(call, call.spare_items, sent_at, reply)
+
+    def _settle_lines(self, call: _Call, reply: Json | Exception) -> None:
+        """Handles the log lines of a call that a spare one has overtaken."""
+        for index, (attempt, item) in enumerate(call.items.items()):
+            if "logs" not in item:
+                continue
+            if isinstance(reply, Exception) or reply[call.kind][index].get("error", {}).get("retryable"):
+                self._plan_retry(attempt, item)
+            else:
+                self._drop_sent_lines(attempt)
+
+    def _settle(self, call: _Call, items: dict[Attempt, Json], at: float, reply: Json | Exception) -> None:
+        now, kind = time.monotonic(), call.kind
+        del self._awaited[kind]
         if kind == "ends":
             self._ends_with_poll, self.gather_until = 0, now + min(now - at, _MAX_GATHER_SECONDS)
         if isinstance(reply, Exception):
@@ -139,21 +210,14 @@ class Session:
                 if attempt.failures >= _MAX_TRIES:
                     self._warn(error)
             else:
-                self._on_answer(kind, attempt, item, answer, at)
-        # A late reply may have used up a part of its leases.
-        leased_at = min(now, at + _POLL_WAIT) if kind == "poll" else at
-        taken = [Attempt(task, self._lease, leased_at) for task in reply.get("tasks", ())]
-        for attempt in taken:
-            self._pool.take(attempt)
-        if kind == "ends":
-            self._last_taken = taken
+                self._on_answer(call, attempt, item, answer, at)
 
-    def _on_answer(self, kind: str, attempt: Attempt, item: Json, answer: Json, sent_at: float) -> None:
+    def _on_answer(self, call: _Call, attempt: Attempt, item: Json, answer: Json, sent_at: float) -> None:
         if "logs" in item:
             self._drop_sent_lines(attempt)
-        if kind == "ends":
+        if call.kind == "ends":
             del self._pool.ended[attempt]
-            if "error" in answer or answer.get("was_over") and not attempt.failures:
+            if "error" in answer or answer.get("was_over") and not (attempt.failures or call.has_spares):
                 cause = answer.get("error", "its attempt was over")
                 logger.error("the result of run %s does not count: %s", attempt.instance_id, cause)
             if attempt.lines:
@@ -165,7 +229,7 @@ class Session:
                 attempt.renewed_at = sent_at
             attempt.plan_extension(sent_at)
         attempt.failures = 0
-        has_backlog = len(attempt.lines) > (0 if attempt.end else 100)
+        has_backlog = not attempt.lines_in_flight and len(attempt.lines) > (0 if attempt.end else 100)
         if has_backlog or attempt.awaited_type and not item.get("waiting"):
             attempt.extend_at = 0
 

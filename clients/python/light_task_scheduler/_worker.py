@@ -154,4 +154,5 @@ class Worker:
             self._tick_at = now + _TICK
             pool.supervise(now)
             session.extend(now)
+            session.send_spares(now)
         reactor.turn((session.gather_until if session.gather_until > now else self._tick_at) - now)
