@@ -75,7 +75,8 @@ export function checkOptions(options: TaskTrackerOptions): CheckedOptions {
     graceMs: options.graceMs ?? 10_000,
     stopWaitMs: options.stopWaitMs,
     maxBlockedMs: options.maxBlockedMs,
-    deliverMs: options.deliverMs ?? 5_000,
+    // A frozen peer is noticed after three missed pings, which take 6 s. The rest is for reaching another.
+    deliverMs: options.deliverMs ?? 10_000,
     log: options.log,
     tracing: options.tracing,
   };

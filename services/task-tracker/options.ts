@@ -80,7 +80,7 @@ export interface TaskTrackerOptions {
    * least 1,000. Needs `dataDir`. Default: no limit.
    */
   maxBlockedMs?: number;
-  /** Maximum wait at shutdown for results to be acknowledged, in milliseconds. Default 5,000. */
+  /** Maximum wait at shutdown for results to be acknowledged, in milliseconds. Default 10,000. */
   deliverMs?: number;
   /** Logger from `createLogger` or pino, `console`, or false for silence. Default: a process warning for each lasting trouble. */
   log?: LogOption;

@@ -33,7 +33,7 @@ import { IdleRunners } from './typed/idle-runners.js';
 import type { Run } from './run/run.js';
 
 /** Time of a shutdown beyond `graceMs` and `deliverMs`. With it, the sum stays below the 60 s of the deploy files. */
-const shutdownReserveMs = 12_000;
+const shutdownReserveMs = 9_000;
 /** Minimum time for stop hooks and the export of spans, however late the shutdown is. */
 const minCleanUpMs = 5_000;
 

@@ -3,8 +3,10 @@ import { describe, expect, it } from 'vitest';
 import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.js';
 import { silentLogger } from '../../../shared/log/logger.js';
 import { VirtualClock } from '../../../test/kit/virtual-clock.js';
+import { checkOptions } from '../check-options.js';
 import { MemoryLines } from '../report/line-store.js';
 import { noResultStore } from '../report/result-store.js';
+import { leave } from './leave.js';
 import { TaskClaims } from './task-claims.js';
 import type { WorkCall } from './work-call.js';
 import { WorkerNode } from './worker-node.js';
@@ -60,6 +62,25 @@ class Fixture {
 }
 
 describe('a worker that stops', () => {
+  it('waits with a result until it has left a frozen gateway and reached another', async () => {
+    const fixture = new Fixture();
+    const { node, stream, frames, clock } = fixture;
+    const welcome = { grace: 15_000, ping_interval: 2_000 };
+    fixture.sendTasks('a');
+    void leave(node, checkOptions({ trackers: ['a:1'], nodeGroup: 'g', runners: ignore, graceMs: 1 }), clock);
+    // The run gets its result, and the gateway sends its last frame.
+    await clock.advance(3_001);
+    expect(fixture.results).toHaveLength(1);
+    stream.emit('data', { welcome });
+    // Three missed pings, and three more picks of the frozen gateway.
+    await clock.advance(9_500);
+    frames.length = 0;
+    stream.emit('data', { welcome });
+    stream.emit('data', { owns: { store_id: 's', partitions: [{ partition: 0, epoch: 1 }], question: 1 } });
+    await clock.advance(100);
+    expect(fixture.results).toMatchObject([{ instance_id: 'a' }]);
+  });
+
   it('announces that before its interrupted runs, also if its stream was full', () => {
     const fixture = new Fixture();
     const { node, stream, frames } = fixture;
