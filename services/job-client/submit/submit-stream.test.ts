@@ -1,5 +1,6 @@
+import { EventEmitter } from 'node:events';
 import { type Server, type ServiceDefinition, status } from '@grpc/grpc-js';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { reasonKey } from '../../../shared/errors/grpc-status.js';
 import { openClient } from '../../../shared/grpc/channel.js';
@@ -10,6 +11,7 @@ import { createServer, listen } from '../../../shared/grpc/listen.js';
 import { SubmitStreams } from '../../../shared/grpc/submit-streams.js';
 import { silentLogger } from '../../../shared/log/logger.js';
 import { systemClock } from '../../../shared/time/clock.js';
+import { VirtualClock } from '../../../test/kit/virtual-clock.js';
 import { SubmitStream } from './submit-stream.js';
 
 const undo: (() => void)[] = [];
@@ -71,6 +73,31 @@ describe('a submit stream', () => {
     expect(refused).toMatchObject({ code: status.UNAVAILABLE, details: 'elsewhere' });
     expect((refused as { metadata: Map<string, string[]> }).metadata.get(reasonKey)).toEqual(['NOT_OWNER']);
     expect(await send('yes')).toEqual(['yes']);
+  });
+
+  it('leaves a call at its first timeout, and cancels it when its last batch has timed out', async () => {
+    const clock = new VirtualClock();
+    const [frozen, live] = [1, 2].map(() =>
+      Object.assign(new EventEmitter(), {
+        write: vi.fn<() => void>(),
+        end: vi.fn<() => void>(),
+        cancel: vi.fn<() => void>(),
+      }),
+    );
+    const calls = [frozen, live];
+    const stream = new SubmitStream({ submitStream: () => calls.shift() } as never, clock);
+    const send = (limitMs: number): Promise<unknown> => stream.send({ jobs: [] }, limitMs).catch(() => 'failed');
+    const sent = [send(100), send(200), send(200)];
+    await clock.advance(100);
+    sent.push(send(500));
+    expect(live?.write).toHaveBeenCalledOnce();
+    expect(frozen?.cancel).not.toHaveBeenCalled();
+    frozen?.emit('data', { number: 2, results: [], error: null });
+    await clock.advance(100);
+    expect(frozen?.cancel).toHaveBeenCalledOnce();
+    expect(live?.end).not.toHaveBeenCalled();
+    live?.emit('data', { number: 4, results: [], error: null });
+    expect(await Promise.all(sent)).toEqual(['failed', { results: [] }, 'failed', { results: [] }]);
   });
 
   it('calls a node of an older release for each batch', async () => {

@@ -67,15 +67,19 @@ export class SubmitStream {
   }
 
   #sendOn(
-    { call, waiting }: OpenCall,
+    open: OpenCall,
     { jobs, from_fail_store, no_fail_store }: Raw<SubmitJobsRequest>,
     limitMs: number,
   ): Promise<Answer> {
+    const { call, waiting } = open;
     const number = ++this.#number;
     return new Promise((resolve, reject) => {
       const timer = this.#clock.after(limitMs, () => {
         waiting.delete(number);
         reject(statusOf(status.DEADLINE_EXCEEDED, 'Deadline exceeded'));
+        // The node may be frozen. A load balancer chooses again only for a new call, and nobody would end this one.
+        if (this.#open === open) this.#end();
+        if (waiting.size === 0) call.cancel();
       });
       waiting.set(number, { resolve, reject, timer });
       call.write({ number, jobs, from_fail_store, no_fail_store } as unknown as SubmitStreamRequest);
