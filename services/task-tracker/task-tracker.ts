@@ -281,6 +281,7 @@ export class TaskTracker {
         return this.#started.resolve();
       case 'connected':
         this.#calls.address = message.tracker;
+        this.#calls.isRelayed = message.isRelayed;
         this.#calls.holdsWaits = message.holdsWaits;
         this.#metrics.connected = true;
         return this.#connected.resolve();

@@ -5,6 +5,7 @@ import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/meth
 import type { UnaryCall } from '../../../shared/grpc/unary-call.js';
 import { backoffMs } from '../../../shared/time/backoff.js';
 import type { Clock } from '../../../shared/time/clock.js';
+import { withSpareTries } from './spare-tries.js';
 import { StepNews } from './step-news.js';
 import { Semaphore } from './semaphore.js';
 
@@ -40,6 +41,8 @@ export type OwnerRequest<Name extends UnaryName> = Name extends 'JobService/Subm
 /** Sends calls to one address. */
 interface Connection {
   send(call: UnaryCall, deadline: number): Promise<unknown>;
+  /** Closes the connection once its calls have ended. */
+  retire(): void;
   close(): void;
 }
 
@@ -54,13 +57,14 @@ export class OwnerCalls {
   connecting = 0;
   #address: string;
   /** Address of the work stream. The owner is found again from there when the one in use is lost. */
-  readonly #home: { address: string };
+  readonly #home: { address: string; isRelayed: boolean };
   readonly #access: string | undefined;
   readonly #reads = new Semaphore(maxReads);
   /** Connections by address. A group has few owners in the life of a worker. */
   readonly #open = new Map<string, Promise<Connection>>();
+  #isClosed = false;
 
-  constructor(address: string, clock: Clock, access?: string, home = { address }) {
+  constructor(address: string, clock: Clock, access?: string, home = { address, isRelayed: false }) {
     this.#access = access;
     this.#address = address;
     this.#home = home;
@@ -72,6 +76,11 @@ export class OwnerCalls {
     this.#address = address;
     this.#home.address = address;
     this.news.requestPoll();
+  }
+
+  /** Whether the work stream goes through a gateway. */
+  set isRelayed(isRelayed: boolean) {
+    this.#home.isRelayed = isRelayed;
   }
 
   /** Creates the calls to the owner of another group, which is found from this address. */
@@ -93,8 +102,7 @@ export class OwnerCalls {
     for (let tries = 0; ; tries++) {
       signal.throwIfAborted();
       try {
-        const send = async (): Promise<unknown> =>
-          (await this.#connection()).send({ name, request }, this.clock.now() + callTimeoutMs);
+        const send = (): Promise<unknown> => this.#send({ name, request });
         const isRead = name.startsWith('AdminService/');
         const response = (await (isRead ? this.#reads.run(signal, send) : send())) as ResponseOf<Name>;
         check?.(response);
@@ -110,29 +118,63 @@ export class OwnerCalls {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     for (const connection of await Promise.all(this.#open.values())) connection.close();
   }
 
-  #connection(): Promise<Connection> {
+  async #send(call: UnaryCall): Promise<unknown> {
+    if (!this.#home.isRelayed) return (await this.#connection()).send(call, this.clock.now() + callTimeoutMs);
+    let used: Promise<Connection> | undefined;
+    const isRefusal = (error: unknown): boolean => !isTransient(fromGrpcError(error).reason);
+    return withSpareTries(this.clock, payloadBytes(call.request), isRefusal, async (signal) => {
+      // The work stream may have moved to another gateway.
+      if (used !== undefined) this.#address = this.#home.address;
+      used = this.#connection(used);
+      return (await used).send({ ...call, signal }, this.clock.now() + callTimeoutMs);
+    });
+  }
+
+  /** @param silent a connection to replace, because some load balancers choose only once for each */
+  #connection(silent?: Promise<Connection>): Promise<Connection> {
     const address = this.#address;
-    let connection = this.#open.get(address);
-    if (connection !== undefined) return connection;
+    const known = this.#open.get(address);
+    if (known !== undefined && (known !== silent || this.#isClosed)) return known;
+    void known?.then((replaced) => replaced.retire());
     this.connecting++;
-    this.#open.set(address, (connection = connect(address, this.#access).finally(() => this.connecting--)));
+    const connection = connect(address, this.#access, known !== undefined).finally(() => this.connecting--);
+    this.#open.set(address, connection);
     return connection;
   }
 }
 
-/** Connects to an address. Loads gRPC on demand, because most workers add no parts. */
-async function connect(address: string, access: string | undefined): Promise<Connection> {
-  const [{ rawContract }, { openClient }, { answerOf, startCall }] = await Promise.all([
+/** Estimates the size of a request by its parts or its checkpoint. */
+function payloadBytes({ jobs = [], value = '' }: { jobs?: Uint8Array[]; value?: string }): number {
+  return jobs.reduce((sum, job) => sum + job.length, value.length);
+}
+
+/**
+ * Connects to an address. Loads gRPC on demand, because most workers add no parts.
+ *
+ * @param isOwn whether to avoid the connection that the clients of this process share
+ */
+async function connect(address: string, access: string | undefined, isOwn: boolean): Promise<Connection> {
+  const [{ rawContract }, { openClient, openStreamClient }, { answerOf, startCall }] = await Promise.all([
     import('../../../shared/grpc/contract.js'),
     import('../../../shared/grpc/channel.js'),
     import('../../../shared/grpc/unary-call.js'),
   ]);
-  const client = openClient(rawContract.JobService, address, access);
+  const client = (isOwn ? openStreamClient : openClient)(rawContract.JobService, address, access);
+  // Each open call uses the connection, and so does its owner until it retires it.
+  let users = 1;
+  const release = (): void => {
+    if (--users === 0) client.close();
+  };
   return {
-    send: (call, deadline) => answerOf((answer) => startCall(client, { ...call, hasRawJobs: true }, deadline, answer)),
+    send: (call, deadline) => {
+      users++;
+      return answerOf((answer) => startCall(client, { ...call, hasRawJobs: true }, deadline, answer)).finally(release);
+    },
+    retire: release,
     close: () => client.close(),
   };
 }

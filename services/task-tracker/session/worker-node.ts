@@ -261,7 +261,8 @@ export class WorkerNode implements SessionHost {
     this.lines.setHome(session);
     this.link.established();
     this.#isNew = false;
-    this.#deps.post({ kind: 'connected', tracker: session.address, holdsWaits: session.holdsWaits });
+    const isRelayed = this.#deps.owners.relays === true;
+    this.#deps.post({ kind: 'connected', tracker: session.address, holdsWaits: session.holdsWaits, isRelayed });
   }
 
   onTasks(session: WorkSession, tasks: readonly RawTask[]): void {
