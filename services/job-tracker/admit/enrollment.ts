@@ -8,7 +8,6 @@ import { planOf, planToText, type SchedulePlan, timetableOf } from '../../../sha
 import { spreadOf } from '../../../shared/schedule/spread.js';
 import { unclearZone } from '../../../shared/schedule/zone-names.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import { withDeadline } from '../../../shared/time/deadline.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { Enroll, ScheduleRow } from '../store/schedule-store.js';
 import type { Admit } from '../store/transitions.js';
@@ -79,12 +78,22 @@ export class Enrollment {
         const row = rowOf(enroll, enrolled, enrolled.result === 'replaced' ? enrolled : { lastAt: undefined });
         this.#scheduler.enrolled(enroll.partition, row);
         if (!job.data_period) return answer();
-        const isNew = enrolled.result === 'accepted';
-        const review = this.#scheduler.reviewPeriods(enroll.partition, { ...row, job: enroll.job }, isNew);
-        withDeadline(review, maxReviewMs, 'the review', this.#clock).then(answer, () => answer(unreviewed));
+        void this.#review(enroll.partition, { ...row, job: enroll.job }, enrolled.result === 'accepted').then(answer);
       },
       enroll.job.length,
     );
+  }
+
+  /** Returns the warning about the periods of a stored schedule. Never rejects. */
+  #review(partition: number, row: ScheduleRow, isNew: boolean): Promise<string | undefined> {
+    return new Promise((resolve) => {
+      const giveUp = (): void => resolve(unreviewed);
+      const timer = this.#clock.after(maxReviewMs, giveUp, { exact: true });
+      void this.#scheduler
+        .reviewPeriods(partition, row, isNew)
+        .then(resolve, giveUp)
+        .finally(() => timer.cancel());
+    });
   }
 
   #wait(job: Job__Output, admit: Admit, settle: Settle, until: number): void {

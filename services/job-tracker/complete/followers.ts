@@ -4,7 +4,7 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { derivedId, timeOfId } from '../../../shared/ids.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import type { ObstacleStore } from '../manage/retry-obstacles.js';
+import type { ObstacleStore } from '../queue/done-work.js';
 import type { ScheduleControl } from '../manage/schedule-control.js';
 import type { Execution } from '../queue/owned-groups.js';
 import { type PeriodRule, periodRuleOf } from '../../../shared/calendar/data-period.js';

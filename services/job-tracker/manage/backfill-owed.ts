@@ -10,7 +10,7 @@ import type { Searches } from '../status/searches.js';
 import type { InstanceState } from '../store/instance-state.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import type { WithStatus } from '../store/status-store.js';
-import type { ObstacleStore } from './retry-obstacles.js';
+import type { ObstacleStore } from '../queue/done-work.js';
 
 export interface OwedDeps {
   store: ObstacleStore & WithStatus<'listInstances' | 'findJobs' | 'findLastRuns' | 'knownSince'>;

@@ -35,7 +35,8 @@ import { jobOf, type RunStateDeps } from './run-state.js';
 import type { Cancellation } from './cancellation.js';
 import { type StepPart, storedSteps } from '../status/stored-steps.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
-import { followsFailure, obstacleOf, type ObstacleStore, refuseUnforced, undoingText } from './retry-obstacles.js';
+import type { ObstacleStore } from '../queue/done-work.js';
+import { followsFailure, obstacleOf, refuseUnforced, undoingText } from './retry-obstacles.js';
 
 export interface ChangeDeps {
   ownership: Pick<Ownership, 'require'>;

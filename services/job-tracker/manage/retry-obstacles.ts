@@ -9,19 +9,15 @@ import { PartSurvey } from '../../../shared/workflow/part-survey.js';
 import { compensationIn, readJournal } from '../../../shared/workflow/journal.js';
 import { withFollowers } from '../../../shared/workflow/order-steps.js';
 import { planAgain } from '../../../shared/workflow/plan-again.js';
-import { proxiedStep, taskOfStep, unknownEnd } from '../../../shared/workflow/step-elsewhere.js';
+import { proxiedStep, unknownEnd } from '../../../shared/workflow/step-elsewhere.js';
 import { withItemSteps } from '../../../shared/workflow/step-items.js';
 import { leaseMsOf } from '../dispatch/poll-incarnation.js';
-import { hasParts, partPages, partsWithJobs } from '../queue/part-pages.js';
+import { hasFailedCheckpoint, type ObstacleStore, runElsewhere } from '../queue/done-work.js';
+import { hasParts, partsWithJobs } from '../queue/part-pages.js';
 import { storedSteps } from '../status/stored-steps.js';
 import { retryIdOf } from '../store/retry-id.js';
-import type { InstanceRow, WithStatus } from '../store/status-store.js';
+import type { InstanceRow } from '../store/status-store.js';
 import { jobOf } from './run-state.js';
-
-export type ObstacleStore = WithStatus<'findInstance' | 'listByIds' | 'findJobs' | 'listAttempts'>;
-
-/** Number of parts from which reading them all in pages is cheaper. */
-const maxSingleReads = 200;
 
 export function refuseUnforced(obstacle: string): never {
   throw new LtsError('NOT_CHANGEABLE', obstacle + forceAdvice);
@@ -132,39 +128,4 @@ export async function lostCheckpoint(store: ObstacleStore, row: InstanceRow): Pr
   const wasPolled = leaseMsOf((await store.status.listAttempts(row.id)).at(-1)?.incarnation ?? '') !== undefined;
   const why = wasPolled ? 'only the Node.js library takes over parts' : survey.obstacle(checkpoint);
   return why && `run ${row.id} would begin without its checkpoint, because ${why}`;
-}
-
-/** Whether a run without success has lost work of unknown outcome, or work that `only_failed` would keep, at any depth. */
-export async function mayHaveDoneWork(store: ObstacleStore, id: string): Promise<boolean> {
-  const row = await store.status.findInstance({ id });
-  if (!row?.attempts) return false;
-  const job = jobOf(row);
-  if (row.state === 'SUCCEEDED' || row.state === 'LOST') return !job.wait;
-  if (!job.workflow)
-    return (
-      Boolean(row.runState?.checkpoint) ||
-      (await hasParts(store, row, ['SUCCEEDED', 'LOST'])) ||
-      hasFailedCheckpoint(store, row)
-    );
-  const there = await runElsewhere(store, row);
-  if (there) return mayHaveDoneWork(store, there.id);
-  for await (const parts of partPages(store, row))
-    for (const part of parts) if (await mayHaveDoneWork(store, part.id)) return true;
-  return false;
-}
-
-/** Returns the run in another group for which a step stands. */
-async function runElsewhere(store: ObstacleStore, proxy: InstanceRow): Promise<InstanceRow | undefined> {
-  const { name = '', job } = proxiedStep(jobOf(proxy)) ?? {};
-  if (!job) return undefined;
-  return store.status.findInstance({ nodeGroup: job.node_group ?? '', taskId: taskOfStep(proxy.parent ?? '', name) });
-}
-
-/** Whether a failed part may have a checkpoint. This spares most runs the reading of all their parts. */
-async function hasFailedCheckpoint(store: ObstacleStore, run: InstanceRow): Promise<boolean> {
-  let reads = 0;
-  for await (const rows of partPages(store, run, ['FAILED', 'LOST', 'CANCELLED']))
-    for (const { id } of rows.filter(({ attempts }) => attempts > 0))
-      if (++reads > maxSingleReads || (await store.status.findInstance({ id }))?.runState?.checkpoint) return true;
-  return false;
 }

@@ -9,11 +9,11 @@ import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { durableRerunOf } from './durable-rerun.js';
 import { editedSteps, refuseNewSteps, staleApproval } from './edited-steps.js';
 import { choosesSteps, rerunOf } from './rerun-of.js';
+import type { ObstacleStore } from '../queue/done-work.js';
 import {
   handlerOf,
   lostCheckpoint,
   obstacleOf,
-  type ObstacleStore,
   refuseUnforced,
   type RetriedSteps,
   stepsOf,

@@ -8,6 +8,7 @@ import { isFiring, type UpcomingFire } from './fire-window.js';
 import type { Firing } from './firing.js';
 import { maxLateSchedules, PartitionFires } from './partition-fires.js';
 import { LateQueue } from './late-queue.js';
+import { Lanes } from './periods/lanes.js';
 import { ReadTurns } from './read-turns.js';
 
 /** Length of the period whose fires are in memory. The next read follows after half of it. */
@@ -43,6 +44,7 @@ const maxTurnMs = 10;
  * fire is dropped and the schedule is read again.
  */
 export class FireTimer {
+  readonly #reviewLanes = new Lanes(4);
   readonly #groups: OwnedGroups;
   readonly #store: Pick<QueueStore, 'readSchedules' | 'readSchedule'>;
   readonly #firing: Firing;
@@ -144,8 +146,8 @@ export class FireTimer {
         if (rows > 0) this.review(partition, row);
       });
     };
-    this.#store
-      .readSchedule(nodeGroup, taskId)
+    this.#reviewLanes
+      .run(() => this.#store.readSchedule(nodeGroup, taskId))
       .then(fire)
       .catch((error: unknown) => this.#logFailure('read a schedule', error));
   }
