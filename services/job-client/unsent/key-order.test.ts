@@ -167,6 +167,9 @@ it('sorts the entries of a dead neighbour in among its own', async () => {
   await dead.close();
   while (heir.unsentJobs?.store.takeOver().more);
   await submit(heir, 'a.4');
+  // A batch from before the takeover may still wait for its connection.
+  const tries = triesOf(heir);
+  await drainUntil(heir, () => triesOf(heir) > tries);
   await tracker.start(port);
   await drainUntil(heir, () => accepted.size === 4);
   expect([...accepted]).toEqual(['a.1', 'a.2', 'a.3', 'a.4']);
