@@ -1,5 +1,6 @@
 import { toLtsError } from '../../../shared/errors/lts-error.js';
 import type { Logger } from '../../../shared/log/logger.js';
+import { Semaphore } from '../../../shared/semaphore.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import type { QueueStore } from '../store/queue-store.js';
@@ -8,7 +9,6 @@ import { isFiring, type UpcomingFire } from './fire-window.js';
 import type { Firing } from './firing.js';
 import { maxLateSchedules, PartitionFires } from './partition-fires.js';
 import { LateQueue } from './late-queue.js';
-import { Lanes } from './periods/lanes.js';
 import { ReadTurns } from './read-turns.js';
 
 /** Length of the period whose fires are in memory. The next read follows after half of it. */
@@ -44,7 +44,7 @@ const maxTurnMs = 10;
  * fire is dropped and the schedule is read again.
  */
 export class FireTimer {
-  readonly #reviewLanes = new Lanes(4);
+  readonly #reviewReads = new Semaphore(4);
   readonly #groups: OwnedGroups;
   readonly #store: Pick<QueueStore, 'readSchedules' | 'readSchedule'>;
   readonly #firing: Firing;
@@ -146,7 +146,7 @@ export class FireTimer {
         if (rows > 0) this.review(partition, row);
       });
     };
-    this.#reviewLanes
+    this.#reviewReads
       .run(() => this.#store.readSchedule(nodeGroup, taskId))
       .then(fire)
       .catch((error: unknown) => this.#logFailure('read a schedule', error));

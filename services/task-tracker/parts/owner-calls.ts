@@ -7,7 +7,7 @@ import { backoffMs } from '../../../shared/time/backoff.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { withSpareTries } from './spare-tries.js';
 import { StepNews } from './step-news.js';
-import { Semaphore } from './semaphore.js';
+import { Semaphore } from '../../../shared/semaphore.js';
 
 const callTimeoutMs = 30_000;
 /**
@@ -104,7 +104,7 @@ export class OwnerCalls {
       try {
         const send = (): Promise<unknown> => this.#send({ name, request });
         const isRead = name.startsWith('AdminService/');
-        const response = (await (isRead ? this.#reads.run(signal, send) : send())) as ResponseOf<Name>;
+        const response = (await (isRead ? this.#reads.run(send, signal) : send())) as ResponseOf<Name>;
         check?.(response);
         return response;
       } catch (error) {

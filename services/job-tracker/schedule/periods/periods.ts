@@ -5,12 +5,12 @@ import { LtsError } from '../../../../shared/errors/lts-error.js';
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import { planFromText, planOf } from '../../../../shared/schedule/schedule-plan.js';
 import { spreadOf } from '../../../../shared/schedule/spread.js';
+import { Semaphore } from '../../../../shared/semaphore.js';
 import type { Fire, ScheduleRow } from '../../store/schedule-store.js';
 import type { WithStatus } from '../../store/status-store.js';
 import { type Calendars, mayHavePeriods } from '../calendars.js';
 import type { PlanCache } from '../plan-cache.js';
 import { earlierSlots, type EarlierStore } from './earlier-slots.js';
-import { Lanes } from './lanes.js';
 import {
   hasUnknownRuns,
   type Inherited,
@@ -92,7 +92,7 @@ export class Periods {
   readonly #times = new LRUCache<string, { open: OpenTimes | undefined; times: PeriodTimes }>({ max: 20_000 });
   /** The ledger after the last manual run that is being stored, by schedule. The next one builds on it. */
   readonly #pending = new Map<number, string>();
-  readonly #lanes = new Lanes(8);
+  readonly #reads = new Semaphore(8);
 
   constructor(deps: PeriodDeps) {
     this.#deps = deps;
@@ -130,7 +130,7 @@ export class Periods {
     const times = this.#timesOf(row, job);
     const begins = beginsLedger(row, times) || (row.periods === undefined && followsPastPeriods(job, row.createdAt));
     const rule = begins ? times.rule : undefined;
-    const facts = { job, times, earlier: rule && (await this.#lanes.run(() => earlierSlots(store, row, rule))) };
+    const facts = { job, times, earlier: rule && (await this.#reads.run(() => earlierSlots(store, row, rule))) };
     if (!needsFormer(row, times)) return facts;
     const last = (await store.status.listDefinitions(nodeGroup, taskId)).find(({ createdAt }) => createdAt <= lastAt);
     if (last === undefined) return facts;

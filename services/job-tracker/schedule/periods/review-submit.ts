@@ -1,10 +1,10 @@
 import { dateOfPeriod, type PeriodRule, unitOfPeriod } from '../../../../shared/calendar/data-period.js';
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
+import { Semaphore } from '../../../../shared/semaphore.js';
 import type { Clock } from '../../../../shared/time/clock.js';
 import type { ScheduleRow } from '../../store/schedule-store.js';
 import type { WithStatus } from '../../store/status-store.js';
 import { leftOutWarning, otherBounds } from './edit-warnings.js';
-import { Lanes } from './lanes.js';
 import { type Inherited, inheritedFrom, type Ledger, parseLedger, untimedLedger } from './ledger.js';
 import { followsPastPeriods, ledgerOf, type Periods } from './periods.js';
 import { runPeriodOf } from './run-periods.js';
@@ -26,7 +26,7 @@ export interface Review {
 /** Compares schedules that were just submitted with the periods that their tasks have had. */
 export class SubmitReviews {
   readonly #deps: ReviewDeps;
-  readonly #lanes = new Lanes(8);
+  readonly #reads = new Semaphore(8);
 
   constructor(deps: ReviewDeps) {
     this.#deps = deps;
@@ -36,7 +36,7 @@ export class SubmitReviews {
   of(submitted: ScheduleRow, isNew: boolean): Promise<Review> {
     const { status } = this.#deps.store;
     const { nodeGroup, taskId } = submitted;
-    return this.#lanes.run(async () => {
+    return this.#reads.run(async () => {
       if (isNew) return (await status.findPastPeriods(nodeGroup, taskId)) ? this.#review(submitted) : {};
       // It has ended at once if its only time is left out.
       const row = (await status.findSchedule(nodeGroup, taskId)) ?? submitted;

@@ -4,7 +4,7 @@ import type { Routes } from '../../../../shared/calls/routes.js';
 import type { Script__Output } from '../../../../shared/grpc/generated/lts/v1/Script.js';
 import { formatAmount } from '../../../../shared/job/resources.js';
 import type { Clock } from '../../../../shared/time/clock.js';
-import { Semaphore } from '../../parts/semaphore.js';
+import { Semaphore } from '../../../../shared/semaphore.js';
 import { DoNotRetry } from '../../run/outcome.js';
 import type { RunnerContext } from '../../run/runner.js';
 import { RunFailed } from '../run-failed.js';
@@ -51,7 +51,7 @@ export class ArchiveCache {
     this.#archives.set(key, archive);
     archive.users++;
     try {
-      const file = await archive.fetching.run(attempt.signal, () => this.#fetch(archive, url, sha256, attempt));
+      const file = await archive.fetching.run(() => this.#fetch(archive, url, sha256, attempt), attempt.signal);
       const bytes = archive.unpackedBytes;
       await this.#reserve(bytes, 1, attempt);
       try {

@@ -8,7 +8,7 @@ export class Semaphore {
   }
 
   /** Runs the action when a slot is free. Rejects with the reason of the signal if it aborts before that. */
-  async run<T>(signal: AbortSignal, action: () => Promise<T>): Promise<T> {
+  async run<T>(action: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     if (this.#free > 0) this.#free--;
     else await this.#wait(signal);
     try {
@@ -20,20 +20,20 @@ export class Semaphore {
     }
   }
 
-  #wait(signal: AbortSignal): Promise<void> {
-    signal.throwIfAborted();
+  #wait(signal: AbortSignal | undefined): Promise<void> {
+    signal?.throwIfAborted();
     return new Promise((resolve, reject) => {
       const begin = (): void => {
         this.#waiting.delete(begin);
-        signal.removeEventListener('abort', leave);
+        signal?.removeEventListener('abort', leave);
         resolve();
       };
       const leave = (): void => {
         this.#waiting.delete(begin);
-        reject(signal.reason as Error);
+        reject(signal?.reason as Error);
       };
       this.#waiting.add(begin);
-      signal.addEventListener('abort', leave, { once: true });
+      signal?.addEventListener('abort', leave, { once: true });
     });
   }
 }

@@ -8,7 +8,7 @@ it('runs two at once and the others in their order, passes over one that stops, 
   const stop = new AbortController();
   const run = (name: string, { signal } = new AbortController()): Promise<unknown> =>
     semaphore
-      .run(signal, () => new Promise((_, reject) => void begun.set(name, reject)))
+      .run(() => new Promise((_, reject) => void begun.set(name, reject)), signal)
       .catch((error: unknown) => error);
   const stopped = [run('a'), run('b'), run('c', stop), run('d'), run('e')][2];
   stop.abort('cancelled');
