@@ -59,6 +59,7 @@ import { RunCounter } from './statistics/run-counter.js';
 import { Releases } from './statistics/releases.js';
 import { DueTimer } from './queue/due-timer.js';
 import { GuardedRuns } from './schedule/guarded-runs.js';
+import { PastRetries } from './manage/past-retries.js';
 import { ScheduleControl } from './manage/schedule-control.js';
 import { Calendars } from './schedule/calendars.js';
 import { Scheduler } from './schedule/scheduler.js';
@@ -132,6 +133,7 @@ export interface TrackerDeps {
   admission: Admission;
   cancellation: Cancellation;
   schedules: ScheduleControl;
+  pastRetries: PastRetries;
   workerStarts: WorkerStarts;
   shardLoads: ShardLoads;
   limits: LimitSetting;
@@ -354,6 +356,7 @@ function wireRequests(deps: TrackerDeps, { config, registry, newId, log }: Track
   const releaseHeld = (nodeGroup: string): void => deps.admission.held.releaseGroup(groups.groups.get(nodeGroup));
   deps.cancellation = new Cancellation(ownership, pipeline, follow, deps.scheduler, deps.runParts, clock, releaseHeld);
   deps.schedules = new ScheduleControl({ ...deps, checkId, newId });
+  deps.pastRetries = new PastRetries(deps.store);
   deps.workerStarts = new WorkerStarts({ ...deps, retentionMs: config.retention, log });
   deps.shardLoads = new ShardLoads(deps);
   deps.limits = new LimitSetting(deps);

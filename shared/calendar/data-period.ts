@@ -102,7 +102,10 @@ export function startOfUnit(unit: Unit, zone: Zone, number: number): number {
 }
 
 /** Returns the number of the unit with which a period starts, in whatever zone, or undefined if it has another length. */
-export function unitOfPeriod({ unit, length }: PeriodRule, { from, until, date }: FixedPeriod): number | undefined {
+export function unitOfPeriod(
+  { unit, length }: Pick<PeriodRule, 'unit' | 'length'>,
+  { from, until, date }: FixedPeriod,
+): number | undefined {
   if (unit === 'HOUR') return until - from === length * hourMs ? Math.floor(from / hourMs) : undefined;
   const [utc, start] = [zoneOf(''), (parseDate(date) ?? 0) * dayMs];
   const number = unitOf(unit, utc, start);

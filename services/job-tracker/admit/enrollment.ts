@@ -74,11 +74,18 @@ export class Enrollment {
         const result = toResult(enroll.id, enrolled);
         const answer = (warning?: string): void =>
           withWarnings([unclearZone(job.time_zone) ?? [], warning ?? []].flat(), settle)(result);
-        if (enrolled.result !== 'accepted' && enrolled.result !== 'replaced') return answer();
-        const row = rowOf(enroll, enrolled, enrolled.result === 'replaced' ? enrolled : { lastAt: undefined });
-        this.#scheduler.enrolled(enroll.partition, row);
+        // The first reply to a resent submit may be lost, and its warning with it.
+        const first = enrolled.result === 'again' ? enrolled.first : enrolled.result;
+        if (first !== 'accepted' && first !== 'replaced') return answer();
+        const stored = 'sched' in enrolled ? enrolled : undefined;
+        const row = rowOf(
+          enroll,
+          stored ?? { sched: 0, version: 0 },
+          stored?.result === 'replaced' ? stored : { lastAt: undefined },
+        );
+        if (stored) this.#scheduler.enrolled(enroll.partition, row);
         if (!job.data_period) return answer();
-        void this.#review(enroll.partition, { ...row, job: enroll.job }, enrolled.result === 'accepted').then(answer);
+        void this.#review(enroll.partition, { ...row, job: enroll.job }, first === 'accepted').then(answer);
       },
       enroll.job.length,
     );

@@ -7,10 +7,19 @@ import type { Clock } from '../../../shared/time/clock.js';
 import type { ObstacleStore } from '../queue/done-work.js';
 import type { ScheduleControl } from '../manage/schedule-control.js';
 import type { Execution } from '../queue/owned-groups.js';
-import { type PeriodRule, periodRuleOf } from '../../../shared/calendar/data-period.js';
-import { isOncePerPeriod, wasRepeated } from '../schedule/periods/periods.js';
+import { type PeriodRule, periodRuleOf, unitOfPeriod } from '../../../shared/calendar/data-period.js';
+import { isOncePerPeriod } from '../schedule/periods/periods.js';
+import { SlotSet } from '../schedule/periods/slot-set.js';
+import { parseLedger } from '../schedule/periods/stored-ledger.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
-import { closesPeriod, isForPastPeriod, type RunPeriod, runPeriodOf } from '../schedule/periods/run-periods.js';
+import {
+  closesPeriod,
+  hasLeftOpen,
+  isForPastPeriod,
+  keptRuns,
+  type RunPeriod,
+  runPeriodOf,
+} from '../schedule/periods/run-periods.js';
 import { join, type Joined, type JoinStore, type Leader, newest } from './join.js';
 
 /** Number of schedules behind a follower from which the search for a data period goes no deeper. */
@@ -118,11 +127,22 @@ export class Followers {
     const rule = periodRuleOf(decodeJob(follower.job ?? Buffer.alloc(0)));
     const isOwn = ({ period }: RunPeriod): boolean => period?.from === own.period?.from;
     const done = await newest(store, follower, async (each) => isOwn(each) && closesPeriod(store, each));
-    if (done === undefined && !wasRepeated(follower, rule, own) && (await newest(store, follower, isOwn)))
+    if (done === undefined && (await newest(store, follower, isOwn)) && (await this.#mayBeOpen(follower, rule, own)))
       return 'open';
     if (done !== undefined && done.endedAt > 0 && done.state !== 'SUCCEEDED') return 'closed';
     if (await this.#repeatsSuccess(run, follower.nodeGroup, rule)) return 'repeat';
     return done === undefined ? 'unknown' : 'closed';
+  }
+
+  /** Whether the ledger allows a period to be open: it was not repeated, and has no run of unknown outcome. */
+  async #mayBeOpen(follower: ScheduleRow, rule: PeriodRule | undefined, { period }: RunPeriod): Promise<boolean> {
+    const { store } = this.#ports;
+    const slot = rule && period && unitOfPeriod(rule, period);
+    const { repeated, runs = [] } = parseLedger(follower.periods) ?? {};
+    if (slot !== undefined && new SlotSet(repeated).has(slot)) return false;
+    const kept = keptRuns(await store.status.findLastRuns(follower.sched));
+    for (const [each, id] of runs) if (each === slot && !(await hasLeftOpen(store, kept, id))) return false;
+    return true;
   }
 
   /** Whether a leader's run repeats its success for a whole period of this rule. */

@@ -1,7 +1,7 @@
-import { parseLedger } from '../schedule/periods/ledger.js';
 import { isOncePerPeriod } from '../schedule/periods/periods.js';
 import { type RunPeriod, withPeriods } from '../schedule/periods/run-periods.js';
 import { isKindOfPeriods } from '../schedule/periods/slots.js';
+import { parseLedger } from '../schedule/periods/stored-ledger.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
 type Store = WithStatus<'findInstance' | 'listInstances' | 'findSchedule' | 'findJobs' | 'findPastPeriods'>;
@@ -44,7 +44,7 @@ export class LaterRuns {
     const { status } = this.#store;
     const schedule = await status.findSchedule(nodeGroup, taskId);
     if (schedule !== undefined) return isOncePerPeriod(schedule);
-    return isKindOfPeriods(parseLedger(await status.findPastPeriods(nodeGroup, taskId))?.kind ?? '');
+    return isKindOfPeriods(parseLedger((await status.findPastPeriods(nodeGroup, taskId))?.periods)?.kind ?? '');
   }
 
   async #readTo(

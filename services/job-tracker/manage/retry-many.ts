@@ -26,6 +26,7 @@ import type { Admission } from '../admit/admission.js';
 import { causeOf } from '../status/failure-cause.js';
 import { endedFilter } from '../status/ended-filter.js';
 import { LaterRuns } from './later-runs.js';
+import type { PastRetries } from './past-retries.js';
 import { choosesSteps } from './rerun-of.js';
 import { retryIdOf } from '../store/retry-id.js';
 import { taskOfStep } from '../../../shared/workflow/step-elsewhere.js';
@@ -42,6 +43,7 @@ export interface RetryDeps {
   >;
   admission: Pick<Admission, 'retry'>;
   schedules: Pick<ScheduleControl, 'trigger'>;
+  pastRetries: PastRetries;
   searches: Searches;
   clock: Clock;
   /** The check of the jobs that the caller may start. */
@@ -156,19 +158,20 @@ async function retryAll(
     rows.map(async (row) => {
       const stored = (await deps.store.status.findInstance({ id: row.id })) ?? row;
       const plan = await planRetry(deps.store, stored, request).catch((error: unknown) => toLtsError(error));
-      return { row, job: stored.job ?? Buffer.alloc(0), plan };
+      const job = stored.job ?? Buffer.alloc(0);
+      return { row, job, plan, hasLedger: await deps.pastRetries.concerns(row, job) };
     }),
   );
-  const start = async ({ row, job, plan }: (typeof planned)[number]): Promise<Retried> => {
+  const start = async ({ row, job, plan, hasLedger }: (typeof planned)[number]): Promise<Retried> => {
     if (plan instanceof LtsError) return { row, ...refused(plan, retryIdOf(row)) };
-    const outcome = request.dry_run ? {} : await runAgain(deps, row, job, request.payload, plan.again);
+    const outcome = request.dry_run ? {} : await runAgain(deps, { row, job, hasLedger }, request.payload, plan.again);
     return { row, ...(plan.warning && { message: plan.warning }), ...outcome };
   };
   const retried: Promise<Retried>[] = [];
   for (const each of planned) {
     retried.push(start(each));
     // A run of a schedule is stored only after reads, which the next run would overtake.
-    if (each.row.scheduledAt > 0) await Promise.all(retried);
+    if (each.row.scheduledAt > 0 || each.hasLedger) await Promise.all(retried);
   }
   return Promise.all(retried);
 }
@@ -177,8 +180,7 @@ type Outcome = Omit<RetriedJob, 'instance'>;
 
 async function runAgain(
   deps: RetryDeps,
-  row: InstanceRow,
-  job: Buffer,
+  { row, job, hasLedger }: { row: InstanceRow; job: Buffer; hasLedger: boolean },
   payload: Buffer | undefined,
   again: InheritedFields,
 ): Promise<Outcome> {
@@ -199,10 +201,23 @@ async function runAgain(
     deps.checkStart?.(decodeJob(job));
     const now = deps.clock.now();
     const { bytes, dueAt } = oneShotOf(row, withTaskOfPart(row, job), id, payload, now);
-    return toOutcome(await deps.admission.retry(asRepeated(withLinkedTrace(bytes), again), id, dueAt), id);
+    const admit = (): Promise<Outcome> => admitRetry(deps, asRepeated(withLinkedTrace(bytes), again), id, dueAt);
+    return await (hasLedger ? deps.pastRetries.run(row, bytes, admit, hasNoRun) : admit());
   } catch (error) {
     return refused(toLtsError(error), id);
   }
+}
+
+async function admitRetry({ admission }: RetryDeps, job: Buffer, id: string, dueAt: number): Promise<Outcome> {
+  try {
+    return toOutcome(await admission.retry(job, id, dueAt), id);
+  } catch (error) {
+    return refused(toLtsError(error), id);
+  }
+}
+
+function hasNoRun({ new_instance_id: id }: Outcome): boolean {
+  return id === undefined;
 }
 
 /** Fields that the new run inherits from the ended one. */

@@ -6,14 +6,14 @@ import type { ObstacleStore } from '../queue/done-work.js';
 import type { Calendars } from '../schedule/calendars.js';
 import { newestRuns } from '../store/find-runs.js';
 import type { QueueStore } from '../store/queue-store.js';
-import type { ScheduleRow } from '../store/schedule-store.js';
+import type { PastPeriods, ScheduleRow } from '../store/schedule-store.js';
 import type { WithStatus } from '../store/status-store.js';
 import { closesPeriod, keptRuns, type LastRun, withPeriods } from '../schedule/periods/run-periods.js';
 
 export interface LastRunDeps {
-  store: Pick<QueueStore, 'keepLastRuns'> &
+  store: Pick<QueueStore, 'keepLastRuns' | 'changePastPeriods'> &
     ObstacleStore &
-    WithStatus<'listSchedules' | 'listInstances' | 'findLastRuns'>;
+    WithStatus<'listSchedules' | 'listInstances' | 'findLastRuns' | 'findSchedule' | 'listPastPeriods'>;
   calendars: Pick<Calendars, 'shownTimetable'>;
   retentionMs: number;
   clock: Pick<Clock, 'now'> & SliceClock;
@@ -26,7 +26,8 @@ const maxPagesOnRequest = 3;
 
 /**
  * Keeps the ends of the last runs in the rows of schedules that fire rarely, so that they outlast the retention. A sweep
- * copies them before the retention deletes anything (retention.ts), so the end of a run costs nothing.
+ * copies them before the retention deletes anything (retention.ts), so the end of a run costs nothing. Ended schedules
+ * with a ledger of periods keep theirs too.
  */
 export class LastRuns {
   readonly #deps: LastRunDeps;
@@ -47,39 +48,65 @@ export class LastRuns {
     return merged(kept, await this.#stored(row, maxPagesOnRequest));
   }
 
-  /** Copies the ends of all rare schedules. Stops early if `goesOn` says so. Rejects if the store fails. */
+  /** Copies the ends of all rare and ended schedules. Stops early if `goesOn` says so. Rejects if the store fails. */
   async sweep(goesOn: () => boolean): Promise<void> {
     const { store, clock } = this.#deps;
     const giveWay = timeSlices(clock);
-    let rows: ScheduleRow[] = [];
-    do {
-      rows = await store.status.listSchedules({ nodeGroup: '', state: undefined, after: rows.at(-1), limit: pageRows });
-      for (const row of rows) {
-        await giveWay();
-        if (goesOn() && this.#isRare(row)) await this.#keep(row);
-      }
-    } while (rows.length === pageRows && goesOn());
+    const visit = async <Row>(
+      list: (after?: Row) => Promise<Row[]>,
+      keep: (row: Row) => Promise<void>,
+    ): Promise<void> => {
+      let rows: Row[] = [];
+      do {
+        rows = await list(rows.at(-1));
+        for (const row of rows) {
+          await giveWay();
+          if (goesOn()) await keep(row);
+        }
+      } while (rows.length === pageRows && goesOn());
+    };
+    await visit<ScheduleRow>(
+      (after) => store.status.listSchedules({ nodeGroup: '', state: undefined, after, limit: pageRows }),
+      (row) => this.#keep(row),
+    );
+    await visit<PastPeriods>(
+      (after) => store.status.listPastPeriods(after, pageRows),
+      (past) => this.#keepPast(past),
+    );
   }
 
   async #keep(row: ScheduleRow): Promise<void> {
     const { store } = this.#deps;
-    const stored = await this.#stored(row, Infinity);
+    const stored = this.#isRare(row) ? await this.#stored(row, Infinity) : [];
     if (stored.length === 0) return;
     const kept = await store.status.findLastRuns(row.sched);
+    const text = await this.#text(kept, stored);
+    if (text !== kept) await store.keepLastRuns(row.sched, text);
+  }
+
+  /** Follows the runs of an ended schedule, and their retries, until none is stored or a successor has its ledger. */
+  async #keepPast({ nodeGroup, taskId, periods, lastRuns: kept }: PastPeriods): Promise<void> {
+    const { store } = this.#deps;
+    const runs = await newestRuns(store, { nodeGroup, taskId, states: [] }, maxLastRuns);
+    const mayHaveRuns = runs.length > 0 && (await store.status.findSchedule(nodeGroup, taskId))?.periods === undefined;
+    const lastRuns = await this.#text(kept, endsOf(runs));
+    if (lastRuns !== kept || !mayHaveRuns)
+      await store.changePastPeriods({ nodeGroup, taskId, from: periods, lastRuns, mayHaveRuns });
+  }
+
+  async #text(kept: string | undefined, stored: readonly LastRun[]): Promise<string> {
+    const { store } = this.#deps;
     const runs = await withPeriods(store, stored);
     for (const run of runs) {
       const known = keptRuns(kept).find(({ id }) => id === run.id);
       if (run.period && run.state !== 'SUCCEEDED') run.closesPeriod = await closesPeriod(store, known ?? run);
     }
-    const text = JSON.stringify(merged(kept, runs));
-    if (text !== kept) await store.keepLastRuns(row.sched, text);
+    return JSON.stringify(merged(kept, runs));
   }
 
   async #stored({ nodeGroup, taskId }: ScheduleRow, maxPages: number): Promise<LastRun[]> {
     const runs = await newestRuns(this.#deps.store, { nodeGroup, taskId, states: [] }, maxLastRuns, maxPages);
-    return runs
-      .filter(({ scheduledAt, endedAt }) => scheduledAt > 0 && endedAt > 0)
-      .map(({ id, scheduledAt, state, endedAt }) => ({ id, scheduledAt, state, endedAt }));
+    return endsOf(runs.filter(({ scheduledAt }) => scheduledAt > 0));
   }
 
   /** Whether a schedule fires at most twice within the next retention, or within a day if that is longer. */
@@ -100,6 +127,12 @@ export class LastRuns {
       return false;
     }
   }
+}
+
+function endsOf(runs: readonly LastRun[]): LastRun[] {
+  return runs
+    .filter(({ endedAt }) => endedAt > 0)
+    .map(({ id, scheduledAt, state, endedAt }) => ({ id, scheduledAt, state, endedAt }));
 }
 
 function merged(kept: string | undefined, stored: readonly LastRun[]): LastRun[] {

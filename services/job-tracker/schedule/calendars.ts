@@ -17,7 +17,8 @@ import type { Clock } from '../../../shared/time/clock.js';
 import { timeSlices } from '../../../shared/time/time-slices.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import { namespaceOf } from '../../../shared/namespace/names.js';
-import { hasUnknownRuns, Ledger, parseLedger, timingOf } from './periods/ledger.js';
+import { Ledger, timingOf } from './periods/ledger.js';
+import { hasUnknownRuns, parseLedger } from './periods/stored-ledger.js';
 import { PeriodTimes } from './periods/period-times.js';
 
 /** The tracker's copy of the calendars. */

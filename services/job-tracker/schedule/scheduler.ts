@@ -40,7 +40,6 @@ export interface SchedulerDeps {
 
 /** A manual run. */
 export interface ManualRun extends Pick<FireRun, 'runState' | 'policy'>, ManualPeriod {
-  id: string;
   facts?: PeriodFacts | undefined;
   /** Maximum number of such runs at the same time. Only for schedules without a limit of their own. */
   atOnce?: number;
@@ -160,10 +159,11 @@ export class Scheduler {
   }
 
   /** Settles which periods a submitted schedule inherits. Returns a warning if it leaves one out. */
-  async reviewPeriods(partition: number, row: ScheduleRow, isNew: boolean): Promise<string | undefined> {
-    const { warning, ledger } = await this.#reviews.of(row, isNew);
+  async reviewPeriods(partition: number, submitted: ScheduleRow, isNew: boolean): Promise<string | undefined> {
+    const { warning, first } = await this.#reviews.of(submitted, isNew);
     const owned = this.#groups.partitions.get(partition);
-    if (ledger === undefined || owned === undefined) return warning;
+    if (first === undefined || owned === undefined) return warning;
+    const { row, ledger } = first;
     const fire = { ...unmovedFire(partition, row, this.#clock.now()), periods: { from: undefined, to: ledger } };
     await new Promise((resolve) => this.#firing.store(owned, row, 0, fire, resolve));
     return warning;

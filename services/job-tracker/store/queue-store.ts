@@ -11,7 +11,7 @@ import type {
 } from './queue-rows.js';
 import type { FeedbackRow, FeedbackSettlement, LogRow } from './log-and-feedback-rows.js';
 import type { Continuity } from './rewinds.js';
-import type { LoadedSchedules, ScheduleReads } from './schedule-store.js';
+import type { LoadedSchedules, PastPeriodsChange, ScheduleReads } from './schedule-store.js';
 import type { StatisticsStore } from './statistics-store.js';
 import type { StatusStore } from './status-store.js';
 import type { StoreHealth } from './store-health.js';
@@ -106,6 +106,8 @@ export interface QueueStore extends ScheduleReads {
   resendFeedback(ids: readonly string[], submitNodeGroup: string, now: number): Promise<number>;
   /** Stores a text about the last runs of a live schedule, in the background. It stays when the schedule is replaced. */
   keepLastRuns(sched: number, text: string): Promise<void>;
+  /** Changes the periods of an ended schedule durably, in the background. Returns whether it took effect. */
+  changePastPeriods(change: PastPeriodsChange): Promise<boolean>;
   /**
    * Deletes old instances with all that belongs to them, in the background: those that were created, by the time in
    * their ids, and ended before `before`. Deletes up to `limit` of them, the oldest first, or more where whole days go

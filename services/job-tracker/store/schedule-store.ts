@@ -327,6 +327,24 @@ export interface PastSchedule {
   answeredAt: number | undefined;
 }
 
+/** The ledger of the schedule of a task that ended last with one. It outlasts the retention. */
+export interface PastPeriods {
+  nodeGroup: string;
+  taskId: string;
+  periods: string;
+  /** At first, the schedule's text of `keepLastRuns`. */
+  lastRuns: string | undefined;
+}
+
+/** A change of `PastPeriods`. It takes effect only if their `periods` are still `from`. Omitted fields stay. */
+export interface PastPeriodsChange extends Pick<PastPeriods, 'nodeGroup' | 'taskId'> {
+  from: string;
+  periods?: string;
+  lastRuns?: string;
+  /** Whether `listPastPeriods` has them, as it does when their schedule ends. */
+  mayHaveRuns: boolean;
+}
+
 /** An earlier definition of a live schedule. */
 export interface PastDefinition {
   /** The last version of the schedule that had it. */
@@ -352,8 +370,9 @@ export interface ScheduleQueries {
   listDefinitions(nodeGroup: string, taskId: string): Promise<PastDefinition[]>;
   /** Returns the text of `keepLastRuns`. */
   findLastRuns(sched: number): Promise<string | undefined>;
-  /** Returns the `periods` of the schedule of a task that ended last with any. They outlast the retention. */
-  findPastPeriods(nodeGroup: string, taskId: string): Promise<string | undefined>;
+  findPastPeriods(nodeGroup: string, taskId: string): Promise<PastPeriods | undefined>;
+  /** Lists the periods of ended schedules that may have stored runs, in a fixed order, after one of them. */
+  listPastPeriods(after: Pick<PastPeriods, 'nodeGroup' | 'taskId'> | undefined, limit: number): Promise<PastPeriods[]>;
   /** Returns the schedule with its job. */
   findSchedule(nodeGroup: string, taskId: string): Promise<ScheduleRow | undefined>;
   /**

@@ -11,7 +11,7 @@ import { eventually } from '../../kit/eventually.js';
 import { type Ended, lts as runLts } from '../../kit/lts.js';
 import { ServiceProcess } from '../../kit/service-process.js';
 import { unpack } from '../../upgrade/fixtures.js';
-import { admit, alter, enroll, finish, fireRun, limit, OpenStore, owner, retry, start, t0 } from './fixture.js';
+import { admit, alter, enroll, finish, fire, fireRun, limit, OpenStore, owner, retry, start, t0 } from './fixture.js';
 import { type PostgresFixture, SharedPostgres } from './postgres/fixture.js';
 
 const root = mkdtempSync(join(tmpdir(), 'lts-copy-'));
@@ -61,6 +61,7 @@ async function contentOf(store: QueueStore): Promise<unknown> {
     logs: await Promise.all(rows.map(({ id }) => store.status.listLogs(id, 0, 0, 100))),
     schedules: await store.status.listSchedules({ nodeGroup: '', state: undefined, after: undefined, limit: 100 }),
     lastRuns: await store.status.findLastRuns((await store.status.findSchedule('group', 'fires'))?.sched ?? 0),
+    pastPeriods: await store.status.listPastPeriods(undefined, 100),
     feedback: [
       await store.status.listFeedback('clients', false, 100),
       await store.status.listFeedback('clients', true, 100),
@@ -96,13 +97,19 @@ it('the copy has schedules, waiting jobs, owed results, limits, ended jobs and t
   await open.enrolled({ taskId: 'rests' });
   await open.one(alter('suspend', { taskId: 'rests' }));
   const past = enroll({ taskId: 'past' });
-  await open.one(past);
+  const ending = await open.enrolled(past);
+  await open.one(fire(ending, { periods: { from: undefined, to: 'ledger' } }));
+  await open.store.keepLastRuns(ending.sched, '[1]');
   await open.one(alter('delete', { taskId: 'past' }));
   await open.one(limit({ backlog: 5_000, maxRunning: 3, startsPerSecond: 0.5 }));
   const channel = { kind: 'channel', name: 'ops', revision: 1, body: '{"text":"告警"}', changedAt: t0 };
   await open.store.catalog.putEntry(channel, null);
   const before = await contentOf(open.store);
-  expect(before).toMatchObject({ lastRuns: '[]', channels: [channel] });
+  expect(before).toMatchObject({
+    lastRuns: '[]',
+    pastPeriods: [{ periods: 'ledger', lastRuns: '[1]' }],
+    channels: [channel],
+  });
   const { storeId } = await open.store.open();
   const held = open.held[0]?.epoch ?? 0;
   await open.store.close();

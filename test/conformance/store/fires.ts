@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { newId } from '../../../shared/ids.js';
-import { type FireRun, heldUntil } from '../../../services/job-tracker/store/schedule-store.js';
+import { type FireRun, heldUntil, type PastPeriods } from '../../../services/job-tracker/store/schedule-store.js';
 import { runKey } from '../../../services/job-tracker/store/task-key.js';
 import {
   admit,
@@ -49,7 +49,8 @@ export function fires(fixture: () => StoreFixture): void {
 
   it('keeps the periods of a schedule however it ends, for 400 days', async () => {
     const open = await opened();
-    const past = (): Promise<string | undefined> => open.store.status.findPastPeriods('group', 'task');
+    const past = async (): Promise<string | undefined> =>
+      (await open.store.status.findPastPeriods('group', 'task'))?.periods;
     for (const end of [alter('delete'), cancel({ taskId: 'task' }), undefined]) {
       const periods = { from: undefined, to: end?.kind ?? 'over' };
       await open.one(fire(await open.enrolled(), { runs: [], periods, over: end === undefined, at: t0 }));
@@ -61,6 +62,35 @@ export function fires(fixture: () => StoreFixture): void {
       await open.one(alter('delete', { at: t0 + days * 86_400_000 }));
       expect(await past()).toBe(days === 399 ? 'over' : undefined);
     }
+  });
+
+  it('keeps the last runs of ended schedules, and changes them only with the periods that were read', async () => {
+    const open = await opened();
+    const { store } = open;
+    const end = async (nodeGroup: string, taskId: string): Promise<PastPeriods> => {
+      const schedule = await open.enrolled({ nodeGroup, taskId });
+      await store.keepLastRuns(schedule.sched, taskId);
+      await open.one(fire(schedule, { nodeGroup, runs: [], periods: { from: undefined, to: 'ended' } }));
+      await open.one(alter('delete', { nodeGroup, taskId }));
+      return { nodeGroup, taskId, periods: 'ended', lastRuns: taskId };
+    };
+    const all = [await end('group', 'b'), await end('group', 'c'), await end('other', 'a')];
+    const first = await store.status.listPastPeriods(undefined, 2);
+    expect([first, await store.status.listPastPeriods(first.at(-1), 2)]).toEqual([all.slice(0, 2), all.slice(2)]);
+    const task = { nodeGroup: 'group', taskId: 'b' };
+    expect([
+      await store.changePastPeriods({ ...task, from: 'ended', periods: 'retried', mayHaveRuns: true }),
+      await store.changePastPeriods({ ...task, from: 'retried', lastRuns: 'swept', mayHaveRuns: false }),
+      await store.changePastPeriods({ ...task, from: 'ended', lastRuns: 'stale', mayHaveRuns: true }),
+    ]).toEqual([true, true, false]);
+    expect(await store.status.findPastPeriods('group', 'b')).toEqual({
+      ...task,
+      periods: 'retried',
+      lastRuns: 'swept',
+    });
+    expect(await store.status.listPastPeriods(undefined, 5)).toEqual(all.slice(1));
+    await end('group', 'b');
+    expect(await store.status.listPastPeriods(undefined, 5)).toEqual(all);
   });
 
   it('makes a run with the job of the schedule, and sets the next time of the schedule', async () => {

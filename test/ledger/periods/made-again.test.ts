@@ -1,5 +1,6 @@
 /** A period that has had a run gets another chance: by a new schedule of the same name, or by a leader. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { newId } from '../../../shared/ids.js';
 import type { PlayedWorker } from '../stage.js';
 import { type Fields, Office, timeOf } from './office.js';
 
@@ -28,6 +29,11 @@ async function retryFailed(task = 'bill'): Promise<void> {
 async function purgeOn(date: string): Promise<void> {
   await office.until(date);
   await office.purge();
+}
+
+async function purgeUnseenOn(date: string): Promise<void> {
+  await office.until(date);
+  await office.purgeUnseen();
 }
 
 async function failUntil(date: string, failing = office.failing): Promise<void> {
@@ -64,15 +70,64 @@ describe('a schedule that is made again', () => {
     },
   );
 
+  it.each<[string, (() => Promise<unknown>)[]]>([
+    ['after the delete', [remove, () => purgeOn('01-15')]],
+    ['before the delete', [() => purgeOn('01-15'), remove]],
+    ['after a failed retry', [remove, retryFailed, () => failUntil('01-03'), () => purgeOn('01-15')]],
+    ['between two deletes', [remove, () => office.submit(again), () => purgeOn('01-15'), remove]],
+    ['after two deletes', [remove, () => office.submit(again), remove, () => purgeOn('01-15')]],
+  ])('runs a failed period whose runs the retention has deleted %s', async (_name, steps) => {
+    await failUntil('01-01T10:00');
+    for (const step of steps) await step();
+    expect(await office.submit(again)).toBe('');
+    await office.until('02-25');
+    expect(office.billed()).toEqual(months(1, 2));
+  });
+
   it.each([{}, { suspended: true }, { end_time: Date.UTC(2091, 0, 25) }])(
-    'names the time that it leaves out for a run of unknown outcome, with %j',
+    'names the time that it leaves out for a run of unknown outcome, also to a resent submit, with %j',
     async (fields) => {
       await failUntil('01-02');
       await remove();
-      await purgeOn('01-15');
-      expect(await office.submit({ ...again, ...fields })).toMatch(leftOut);
+      await purgeUnseenOn('01-15');
+      const job = { ...again, ...fields, instance_id: newId(office.now) };
+      expect(await office.submit(job)).toMatch(leftOut);
+      expect(await office.submit(job)).toMatch(leftOut);
     },
   );
+
+  it.each<[string, (() => Promise<unknown>)[]]>([
+    ['a retry', [retryFailed, () => purgeUnseenOn('01-10'), remove]],
+    ['a backfill', [() => office.backfill('01-01'), () => purgeUnseenOn('01-10'), remove]],
+    ['a retry after the delete', [remove, retryFailed, () => purgeUnseenOn('01-10')]],
+    [
+      'the next schedule',
+      [remove, () => office.submit({ ...again, cron_expression: '0 9 5 * *' }), () => purgeUnseenOn('01-10'), remove],
+    ],
+  ])('does not trust a kept failure if the success of %s was not kept', async (_name, steps) => {
+    await failUntil('01-01T10:00');
+    await office.purge();
+    for (const step of steps) await step();
+    expect(await office.submit(again)).toMatch(leftOut);
+    await office.until('02-25');
+    expect(office.billed()).toEqual(months(1, 2));
+  });
+
+  it('runs a failed period whose retry was refused', async () => {
+    await failUntil('01-01T10:00');
+    await remove();
+    const [failed] = (await office.call('AdminService/ListInstances', name)).instances;
+    await office.submit({ trigger_time: timeOf('01-03'), time_zone: '' });
+    const { jobs } = await office.call('JobService/RetryJobs', {
+      node_group: 'g',
+      instance_id: failed?.instance_id ?? '',
+    });
+    expect(jobs.map(({ outcome }) => outcome)).toEqual(['RETRY_OUTCOME_DUPLICATE_IGNORED']);
+    await purgeOn('01-15');
+    await office.submit(again);
+    await office.until('01-25');
+    expect(office.billed()).toEqual(['', ...months(1)]);
+  });
 
   it.each<[string, () => Promise<unknown>]>([
     ['a second retry', retryFailed],
@@ -131,14 +186,18 @@ describe('a schedule that is made again', () => {
     expect(await office.submit(again)).toMatch(/period of 2091-01-01.*backfill/);
   });
 
-  it('does not run a missed period that was retried while it was deleted', async () => {
+  it.each([
+    ['stored', (date: string) => office.until(date)],
+    ['deleted', purgeOn],
+    ['deleted unseen', purgeUnseenOn],
+  ])('does not run a missed period whose retry without a schedule is %s', async (_name, passTo) => {
     await office.update({ misfire_policy: { action: 'SKIP' } });
     await office.outage('01-01T10:00');
     await office.until('01-01T10:05');
     await remove();
     await office.call('JobService/RetryJobs', { ...name, states: ['INSTANCE_STATE_MISSED'] });
-    await office.until('01-02');
-    await office.submit(again);
+    await passTo('01-02');
+    expect(await office.submit(again)).toMatch(leftOut);
     await office.until('02-25');
     expect(office.billed()).toEqual(months(1, 2));
   });
@@ -186,6 +245,31 @@ describe('a monthly follower of a weekly leader', () => {
     await remove();
     expect(await office.submit(follower)).toBe('');
     await purgeOn('02-05');
+    await office.until('03-10');
+    expect(office.billed()).toEqual(months(1, 2));
+  });
+
+  it('runs a failed period when it is made again after the retention', async () => {
+    await failUntil('02-02');
+    await remove();
+    await purgeOn('02-05');
+    expect(await office.submit(follower)).toBe('');
+    await failUntil('02-09');
+    await purgeOn('02-10');
+    await office.until('03-10');
+    expect(office.billed()).toEqual(months(1, 2));
+  });
+
+  it.each<[string, (() => Promise<unknown>)[]]>([
+    ['whose success was not kept', [retryFailed, () => purgeUnseenOn('02-05')]],
+    [
+      'between two schedules',
+      [remove, retryFailed, () => office.until('02-01T10:10'), () => office.submit(follower), () => purgeOn('02-05')],
+    ],
+  ])('does not repeat a period after a retry %s', async (_name, steps) => {
+    await failUntil('02-01T10:00');
+    await office.purge();
+    for (const step of steps) await step();
     await office.until('03-10');
     expect(office.billed()).toEqual(months(1, 2));
   });

@@ -1,4 +1,6 @@
 import { Client } from '@grpc/grpc-js';
+import { vi } from 'vitest';
+import { LastRuns } from '../../../services/job-tracker/recover/last-runs.js';
 import { retentionRoundMs } from '../../../services/job-tracker/recover/retention.js';
 import { fromGrpcError } from '../../../shared/errors/grpc-status.js';
 import { openClient } from '../../../shared/grpc/channel.js';
@@ -135,6 +137,12 @@ export class Office {
   async purge(): Promise<void> {
     await this.passed();
     await this.stage.purge();
+  }
+
+  /** Lets the retention delete runs without keeping their ends, as the size limit may. */
+  async purgeUnseen(): Promise<void> {
+    const sweep = vi.spyOn(LastRuns.prototype, 'sweep').mockResolvedValue();
+    await this.purge().finally(() => sweep.mockRestore());
   }
 
   async call<Name extends UnaryName>(name: Name, request: RequestOf<Name>): Promise<ResponseOf<Name>> {

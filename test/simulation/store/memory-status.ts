@@ -7,6 +7,7 @@ import type { ReadyKey } from '../../../services/job-tracker/store/queue-rows.js
 import { keyOf } from '../../../services/job-tracker/store/ready-key.js';
 import type {
   PastDefinition,
+  PastPeriods,
   PastSchedule,
   ScheduleKey,
   ScheduleRow,
@@ -264,10 +265,20 @@ export class MemoryStatus implements StatusStore {
     ]);
   }
 
-  findPastPeriods(nodeGroup: string, taskId: string): Promise<string | undefined> {
-    return this.#run(
-      'findPastPeriods',
-      ({ tables }) => tables.pastPeriods.get(taskKey({ nodeGroup, taskId }))?.periods,
+  findPastPeriods(nodeGroup: string, taskId: string): Promise<PastPeriods | undefined> {
+    return this.#run('findPastPeriods', ({ tables }) => {
+      const past = tables.pastPeriods.get(taskKey({ nodeGroup, taskId }));
+      return past && { nodeGroup, taskId, periods: past.periods, lastRuns: past.lastRuns };
+    });
+  }
+
+  listPastPeriods(after: Pick<PastPeriods, 'nodeGroup' | 'taskId'> | undefined, limit: number): Promise<PastPeriods[]> {
+    return this.#run('listPastPeriods', ({ tables }) =>
+      [...tables.pastPeriods]
+        .filter(([key, { mayHaveRuns }]) => mayHaveRuns && (after === undefined || key > taskKey(after)))
+        .toSorted(([a], [b]) => (a < b ? -1 : 1))
+        .slice(0, limit)
+        .map(([, { nodeGroup, taskId, periods, lastRuns }]) => ({ nodeGroup, taskId, periods, lastRuns })),
     );
   }
 

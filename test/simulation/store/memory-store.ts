@@ -24,7 +24,12 @@ import type {
   StoredOwner,
   StoreIdentity,
 } from '../../../services/job-tracker/store/queue-store.js';
-import type { GuardedRun, ScheduleKey, ScheduleRow } from '../../../services/job-tracker/store/schedule-store.js';
+import type {
+  GuardedRun,
+  PastPeriodsChange,
+  ScheduleKey,
+  ScheduleRow,
+} from '../../../services/job-tracker/store/schedule-store.js';
 import type { StoreHealth } from '../../../services/job-tracker/store/store-health.js';
 import type { Outcome } from '../../../services/job-tracker/store/transitions.js';
 import type { UserStore } from '../../../services/job-tracker/store/user-store.js';
@@ -33,6 +38,7 @@ import type { StatusStore } from '../../../services/job-tracker/store/status-sto
 import { MemoryContinuity } from './memory-continuity.js';
 import type { MemoryDatabase } from './memory-database.js';
 import { MemoryStatus } from './memory-status.js';
+import { taskKey } from './rows.js';
 
 /** Number of lines in one step of the background queue. */
 const stepLines = 200;
@@ -181,6 +187,14 @@ export class MemoryStore implements QueueStore {
   keepLastRuns(sched: number, text: string): Promise<void> {
     return this.#run('keepLastRuns', ({ tables }) => {
       if ([...tables.schedules.values()].some((row) => row.sched === sched)) tables.lastRuns.set(sched, text);
+    });
+  }
+
+  changePastPeriods({ from, ...change }: PastPeriodsChange): Promise<boolean> {
+    return this.#run('changePastPeriods', ({ tables }) => {
+      const past = tables.pastPeriods.get(taskKey(change));
+      if (past?.periods === from) tables.pastPeriods.set(taskKey(change), { ...past, ...change });
+      return past?.periods === from;
     });
   }
 

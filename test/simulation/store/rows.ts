@@ -15,6 +15,7 @@ import {
   heldUntil,
   type LeftRuns,
   type PastDefinition,
+  type PastPeriods,
   type ScheduleRow,
 } from '../../../services/job-tracker/store/schedule-store.js';
 import type { AttemptRow } from '../../../services/job-tracker/store/status-store.js';
@@ -113,7 +114,7 @@ export class Tables {
   /** Texts about the last runs, by the number of the schedule. */
   readonly lastRuns = new Map<number, string>();
   /** Periods of ended schedules, by task. */
-  readonly pastPeriods = new Map<string, { nodeGroup: string; endedAt: number; periods: string }>();
+  readonly pastPeriods = new Map<string, PastPeriods & { endedAt: number; mayHaveRuns: boolean }>();
   /** Earlier definitions of live schedules, newest first. */
   readonly definitions = new Map<string, PastDefinition[]>();
   /** Ended schedules and submissions that never became one, by id. */

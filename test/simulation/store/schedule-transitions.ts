@@ -238,9 +238,11 @@ function newRun(
 function retire(tables: Tables, schedule: StoredSchedule, endedAt: number): void {
   tables.schedules.delete(taskKey(schedule));
   tables.definitions.delete(taskKey(schedule));
+  const { nodeGroup, taskId, periods } = schedule;
+  const lastRuns = tables.lastRuns.get(schedule.sched);
   tables.lastRuns.delete(schedule.sched);
-  const { nodeGroup, periods } = schedule;
-  if (periods !== undefined) tables.pastPeriods.set(taskKey(schedule), { nodeGroup, endedAt, periods });
+  if (periods !== undefined)
+    tables.pastPeriods.set(taskKey(schedule), { nodeGroup, taskId, endedAt, periods, lastRuns, mayHaveRuns: true });
   for (const [key, past] of tables.pastPeriods)
     if (past.nodeGroup === nodeGroup && past.endedAt < endedAt - pastPeriodsMs) tables.pastPeriods.delete(key);
   tables.past.set(schedule.id, { ...schedule, endedAt });

@@ -33,7 +33,7 @@ export function decidePeriods(due: Due, facts: PeriodFacts, now: number, newId: 
   for (const run of decision.runs) {
     const { nominal, slots } = occurrenceAt(run.scheduledAt);
     if (nominal !== run.scheduledAt) run.job = jobFor(job, nominal);
-    for (const slot of slots) ledger?.ran.add(slot);
+    ledger?.enter(slots, run.id);
   }
   if (ledger === undefined) return decision;
   decision.passed.forEach((time: PassedTime, i) => {

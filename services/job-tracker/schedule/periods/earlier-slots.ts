@@ -7,52 +7,81 @@ import type { ObstacleStore } from '../../queue/done-work.js';
 import { newestRuns } from '../../store/find-runs.js';
 import type { ScheduleRow } from '../../store/schedule-store.js';
 import type { WithStatus } from '../../store/status-store.js';
-import { type Inherited, inheritedFrom, parseLedger, type StoredLedger } from './ledger.js';
-import { closesPeriod, runPeriodOf } from './run-periods.js';
+import { closesPeriod, hasLeftOpen, keptRuns, type LastRun, runPeriodOf } from './run-periods.js';
 import { SlotSet } from './slot-set.js';
 import { kindOf, slotsOf } from './slots.js';
-
-const maxEarlierRuns = 5;
+import {
+  type EnteredRun,
+  type Inherited,
+  inheritedFrom,
+  maxEnteredRuns,
+  newestEntered,
+  parseLedger,
+  type StoredLedger,
+} from './stored-ledger.js';
 
 export type EarlierStore = ObstacleStore & WithStatus<'listInstances' | 'findPastPeriods'>;
+
+interface EarlierRun extends LastRun {
+  /** Whether its job shows that it is the run of its period, and not an extra one. */
+  isRunOfSlot?: boolean;
+}
 
 /**
  * Finds the periods of an ended schedule with this name, or of this one as a mere follower. A period stays open if
  * its last runs are known to have left it open, as those that a delete has cancelled.
  */
 export async function earlierSlots(store: EarlierStore, row: ScheduleRow, rule: PeriodRule): Promise<Inherited> {
-  const { nodeGroup, taskId } = row;
   const kind = kindOf(rule);
-  const past = row.periods ? undefined : parseLedger(await store.status.findPastPeriods(nodeGroup, taskId));
-  const inherited = inheritedFrom(past, kind);
-  const slots = new SlotSet(inherited.ran);
-  // A retry may have run while there was no schedule to record it.
-  for (const range of inherited.reopened ?? []) slots.add(...range);
-  const [closed, open] = [new Set<number>(), new Set<number>()];
-  for (const run of await newestRuns(store, { nodeGroup, taskId, states: [] }, maxEarlierRuns, 1)) {
-    const { id, manual, scheduledAt, state } = run;
-    if (state === 'MISSED' || state === 'DISCARDED') continue;
+  const past = row.periods ? undefined : await store.status.findPastPeriods(row.nodeGroup, row.taskId);
+  const [ledger, kept] = [parseLedger(past?.periods), keptRuns(past?.lastRuns)];
+  const inherited = inheritedFrom(ledger, kind);
+  const [ran, reopened] = [new SlotSet(inherited.ran), new SlotSet(inherited.reopened)];
+  const [open, closing]: [number[], EnteredRun[]] = [[], []];
+  for (const [slot, id] of inherited.runs ?? [])
+    if (await hasLeftOpen(store, kept, id)) open.push(slot);
+    else closing.push([slot, id]);
+  // A ledger lacks plain jobs, and the runs of earlier releases.
+  const runs: EarlierRun[] = [...(await storedRuns(store, row, rule)), ...kept];
+  const unentered: EnteredRun[] = [];
+  for (const run of runs.toReversed()) {
+    const slot = run.period && unitOfPeriod(rule, run.period);
+    if (slot === undefined || run.state === 'MISSED' || run.state === 'DISCARDED') continue;
+    const counts = run.isRunOfSlot || run.scheduledAt === 0 || ran.has(slot) || reopened.has(slot);
+    if (counts && (await closesPeriod(store, run))) unentered.push([slot, run.id]);
+    else if (run.isRunOfSlot) open.push(slot);
+  }
+  const repeated = new SlotSet(inherited.repeated);
+  for (const slot of open.filter((each) => !repeated.has(each))) {
+    ran.delete(slot);
+    reopened.add(slot);
+  }
+  for (const [slot] of [...unentered, ...closing]) ran.add(slot);
+  for (const range of ran.ranges) reopened.delete(...range);
+  return {
+    ...inherited,
+    ran: ran.ranges,
+    runs: newestEntered([...unentered, ...closing].toSorted(([a], [b]) => a - b)),
+    reopened: reopened.ranges.length > 0 ? reopened.ranges.slice(-maxEnteredRuns) : undefined,
+    pending: pendingOf(ledger ?? parseLedger(row.periods), kind),
+  };
+}
+
+async function storedRuns(
+  store: EarlierStore,
+  { nodeGroup, taskId }: ScheduleRow,
+  rule: PeriodRule,
+): Promise<EarlierRun[]> {
+  const runs: EarlierRun[] = [];
+  for (const run of await newestRuns(store, { nodeGroup, taskId, states: [] }, maxEnteredRuns, 1)) {
+    const { id, manual, scheduledAt } = run;
     const job = decodeJob((await store.status.findJobs([id]))[0] ?? Buffer.alloc(0));
     const plan = scheduledAt > 0 && !manual ? planOf(job, scheduledAt) : undefined;
     const slotsThen = plan && slotsOf(plan, rule, spreadOf(nodeGroup, taskId));
-    const { period } = runPeriodOf(job, scheduledAt);
-    const slot = period && unitOfPeriod(rule, period);
-    if (slot === undefined) continue;
-    const isRunOfSlot = isNever(job.cron_expression) || slotsThen?.kind === kind;
-    // Without a schedule, a retry is a plain job.
-    if ((isRunOfSlot || scheduledAt === 0 || slots.has(slot)) && (await closesPeriod(store, run))) closed.add(slot);
-    else if (isRunOfSlot && !new SlotSet(inherited.repeated).has(slot)) open.add(slot);
+    const isRunOfSlot = isNever(job.cron_expression) || slotsThen?.kind === kindOf(rule);
+    runs.push({ ...run, ...runPeriodOf(job, scheduledAt), isRunOfSlot });
   }
-  const reopened = new SlotSet();
-  for (const slot of open) if (!closed.has(slot)) reopened.add(slot);
-  for (const slot of open) slots.delete(slot);
-  for (const slot of closed) slots.add(slot);
-  return {
-    ...inherited,
-    ran: slots.ranges,
-    reopened: reopened.ranges.length > 0 ? reopened.ranges : undefined,
-    pending: pendingOf(past ?? parseLedger(row.periods), kind),
-  };
+  return runs;
 }
 
 function pendingOf(stored: StoredLedger | undefined, kind: string): number | undefined {

@@ -9,106 +9,29 @@
  *   a slot that an edit has moved into the past       is MISSED, because a changed schedule does not fire for the past
  *   a slot whose time passed during a suspension      is skipped
  *   runs that a release without ledgers has made      are entered by the rule of that release, and its gaps are MISSED
+ *
+ * The ledger outlasts its schedule, together with the last runs (recover/last-runs.ts). A retry without a schedule is
+ * entered there (manage/past-retries.ts), and the next schedule of the task inherits it (earlier-slots.ts).
  */
 import { createHash } from 'node:crypto';
-import type { PeriodRule } from '../../../../shared/calendar/data-period.js';
 import { dayMs } from '../../../../shared/schedule/civil-date.js';
 import type { ScheduleRow } from '../../store/schedule-store.js';
 import { RanTimes } from '../ran-times.js';
 import type { Occurrence, PeriodTimes, SlotTime } from './period-times.js';
-import { type SlotRange, SlotSet } from './slot-set.js';
+import { SlotSet } from './slot-set.js';
+import {
+  type EnteredRun,
+  hasUnknownRuns,
+  type Inherited,
+  inheritedFrom,
+  maxRanges,
+  newestEntered,
+  parseLedger,
+  type StoredLedger,
+} from './stored-ledger.js';
 
-/** The JSON in `ScheduleRow.periods`. */
-export interface StoredLedger {
-  /** See `Slots.kind`. */
-  kind: string;
-  /** Hash of the fields that decide the time of each slot. Empty until the schedule has had times of its own. */
-  timing: string;
-  /** The rule of the job, for lists, which read no jobs. */
-  rule?: PeriodRule | undefined;
-  /** Time from which the ledger knows all runs. */
-  since: number;
-  cursor: number;
-  ran: SlotRange[];
-  /** Slots whose run of an earlier schedule has left them open. Any run for one answers it. */
-  reopened?: SlotRange[] | undefined;
-  /** Slots that were run again on request. A failure among their runs does not show that all have failed. */
-  repeated?: SlotRange[] | undefined;
-  /** The slots with a run from before a change of the kind, by kind, in case it is changed back. */
-  others?: Record<string, SlotRange[]> | undefined;
-  /** Slots from the cursor on that are answered without a run. */
-  passed: SlotRange[];
-  /** Slots that are still to be listed as MISSED, with the reason. */
-  lost: SlotRange[];
-  reason?: string | undefined;
-  /** The times of the row after the last fire that wrote the ledger. */
-  nextAt: number;
-  lastAt?: number | undefined;
-  /** Time of the last fire for overdue slots. Times up to it wait for their runs, and are not discarded. */
-  caughtUpAt?: number | undefined;
-}
-
-/** The part of a ledger that outlasts a change of its kind, and its schedule. */
-export interface Inherited extends Pick<StoredLedger, 'ran' | 'reopened' | 'repeated' | 'others'> {
-  /** The slot that an earlier schedule would have answered next. */
-  pending?: number | undefined;
-}
-
-const maxOtherKinds = 4;
-/** Maximum ranges of slots with a run. Beyond it, old gaps count as run, so that a backfill repeats nothing. */
-const maxRanges = 100;
 /** Bounds of the search for gaps that an earlier release has left. */
 const [maxReplayedMs, maxReplayedSlots] = [400 * dayMs, 400];
-
-export function parseLedger(text: string | undefined): StoredLedger | undefined {
-  return text === undefined ? undefined : (JSON.parse(text) as StoredLedger);
-}
-
-/** Returns what a ledger passes on to one of this kind. */
-export function inheritedFrom(stored: StoredLedger | undefined, kind: string): Inherited {
-  if (stored === undefined) return { ran: [] };
-  if (stored.kind === kind)
-    return { ran: stored.ran, reopened: stored.reopened, repeated: stored.repeated, others: stored.others };
-  const { [kind]: ran = [], ...all } = { ...stored.others, [stored.kind]: stored.ran };
-  const others = Object.entries(all).filter(([, ranges]) => ranges.length > 0);
-  return { ran, others: others.length > 0 ? Object.fromEntries(others.slice(-maxOtherKinds)) : undefined };
-}
-
-/** Whether a schedule has made runs that its ledger lacks. */
-export function hasUnknownRuns({ lastAt, periods }: ScheduleRow): boolean {
-  return lastAt !== undefined && lastAt > (parseLedger(periods)?.lastAt ?? -1);
-}
-
-/** Enters a period of a schedule without times into its ledger. Returns undefined if the period has had a run. */
-export function withFollowed(text: string | undefined, kind: string, slot: number, now: number): string | undefined {
-  const stored = parseLedger(text);
-  const kept = stored?.kind === kind ? stored : undefined;
-  const inherited = inheritedFrom(stored, kind);
-  const ran = new SlotSet(inherited.ran);
-  if (ran.has(slot)) return undefined;
-  ran.add(slot);
-  ran.limit(maxRanges);
-  return untimedLedger(kind, { ...inherited, ran: ran.ranges }, now, kept);
-}
-
-export function withRepeated(text: string, slot: number): string {
-  const stored = parseLedger(text);
-  const repeated = new SlotSet(stored?.repeated);
-  repeated.add(slot);
-  repeated.limit(maxRanges);
-  return JSON.stringify({ ...stored, repeated: repeated.ranges });
-}
-
-/** Returns a ledger that has only the periods with a run. */
-export function untimedLedger(
-  kind: string,
-  { ran, reopened, repeated, others }: Inherited,
-  since: number,
-  kept?: StoredLedger,
-): string {
-  const untimed = { kind, timing: '', cursor: 0, ran, reopened, repeated, others, passed: [], lost: [], nextAt: 0 };
-  return JSON.stringify({ since, ...kept, ...untimed } satisfies StoredLedger);
-}
 
 const timings = new WeakMap<PeriodTimes, string>();
 
@@ -171,9 +94,18 @@ export class Ledger {
     return new SlotSet(this.#state.reopened).has(slot);
   }
 
+  enter(slots: readonly number[], id: string): void {
+    for (const slot of slots) this.ran.add(slot);
+    this.#state.runs = newestEntered(
+      this.#state.runs,
+      slots.map((slot): EnteredRun => [slot, id]),
+    );
+  }
+
   /** Adds the runs from before this ledger. A single time that passed between two schedules is MISSED. */
-  inherit({ ran, reopened, repeated, others, pending }: Inherited): void {
+  inherit({ ran, runs, reopened, repeated, others, pending }: Inherited): void {
     for (const range of ran) this.ran.add(...range);
+    this.#state.runs = newestEntered(runs, this.#state.runs);
     this.#state.reopened ??= reopened;
     this.#state.others ??= others;
     this.#state.repeated ??= repeated;

@@ -11,19 +11,20 @@ import type { WithStatus } from '../../store/status-store.js';
 import { type Calendars, mayHavePeriods } from '../calendars.js';
 import type { PlanCache } from '../plan-cache.js';
 import { earlierSlots, type EarlierStore } from './earlier-slots.js';
-import {
-  hasUnknownRuns,
-  type Inherited,
-  Ledger,
-  untimedLedger,
-  parseLedger,
-  withFollowed,
-  withRepeated,
-} from './ledger.js';
+import { Ledger } from './ledger.js';
 import { PeriodTimes } from './period-times.js';
-import { isForPastPeriod, jobFor, type RunPeriod, runPeriodOf } from './run-periods.js';
+import { isForPastPeriod, jobFor, runPeriodOf } from './run-periods.js';
 import { SlotSet } from './slot-set.js';
 import { kindOf, slotsOf } from './slots.js';
+import {
+  followerLedger,
+  hasUnknownRuns,
+  type Inherited,
+  parseLedger,
+  untimedLedger,
+  withRepeated,
+  withRun,
+} from './stored-ledger.js';
 
 /** The parts of a schedule's definition from which its ledger follows. */
 export interface PeriodFacts {
@@ -37,6 +38,7 @@ export interface PeriodFacts {
 
 /** A manual run, as far as periods are concerned. */
 export interface ManualPeriod {
+  id: string;
   scheduledAt: number;
   /** Job that replaces that of the schedule. */
   job: Buffer | undefined;
@@ -77,12 +79,6 @@ export function isOncePerPeriod(row: ScheduleRow | undefined, other?: PeriodRule
   if (followsPastPeriods(row.job, row.createdAt)) return own !== undefined && own.unit === rule?.unit;
   const slots = rule && slotsOf(planFromText(row.plan), rule, spreadOf(row.nodeGroup, row.taskId));
   return slots !== undefined && slots.timesOfDay === undefined;
-}
-
-/** Whether a period of a schedule was run again on request. */
-export function wasRepeated({ periods }: ScheduleRow, rule: PeriodRule | undefined, { period }: RunPeriod): boolean {
-  const slot = rule && period && unitOfPeriod(rule, period);
-  return slot !== undefined && new SlotSet(parseLedger(periods)?.repeated).has(slot);
 }
 
 /** Finds the facts about the periods of schedules, and enters manual runs into their ledgers. */
@@ -156,7 +152,7 @@ export class Periods {
    */
   enter(row: ScheduleRow, facts: PeriodFacts, run: ManualPeriod, now: number): Entered | undefined {
     const { times } = facts;
-    const { scheduledAt, nominal = times.at(scheduledAt).nominal } = run;
+    const { id, scheduledAt, nominal = times.at(scheduledAt).nominal } = run;
     const job = nominal === scheduledAt ? run.job : jobFor(run.job ?? facts.job, nominal);
     const fields = decodeJob(job ?? facts.job);
     const own = runPeriodOf(fields, scheduledAt);
@@ -167,15 +163,15 @@ export class Periods {
     };
     const again = (text: string, slot: number): Entered | undefined => {
       if (run.isOnlyFirst) return undefined;
-      return run.isRepair ? { job } : entered(withRepeated(text, slot));
+      return entered(run.isRepair ? withRun(text, [slot, id]) : withRepeated(text, slot));
     };
     if (times.rule && own.period && isForPastPeriod(fields, own)) {
       const followed = unitOfPeriod(times.rule, own.period);
       if (followed === undefined) return { job };
       const kind = kindOf(times.rule);
-      const before = from ?? untimedLedger(kind, facts.earlier ?? { ran: [] }, now);
-      const after = withFollowed(before, kind, followed, now);
-      return after === undefined ? again(before, followed) : entered(after);
+      const text = from ? followerLedger(from, kind, now) : untimedLedger(kind, facts.earlier ?? { ran: [] }, now);
+      const hasRun = new SlotSet(parseLedger(text)?.ran).has(followed);
+      return hasRun ? again(text, followed) : entered(withRun(text, [followed, id]));
     }
     const slot = times.slotOf(own);
     const time = slot === undefined ? undefined : times.firstFrom(slot);
@@ -183,7 +179,7 @@ export class Periods {
     const ledger = ledgerOf({ ...row, periods: from }, facts, now) as Ledger;
     if (ledger.hasRun(time)) return again(ledger.text(), time.slot);
     if (time.at > now && !run.mayBeEarly && !ledger.isReopened(time.slot)) return { job };
-    for (const each of time.slots) ledger.ran.add(each);
+    ledger.enter(time.slots, id);
     return entered(ledger.text());
   }
 

@@ -5,11 +5,12 @@ import type { Clock } from '../../../../shared/time/clock.js';
 import type { ScheduleRow } from '../../store/schedule-store.js';
 import type { WithStatus } from '../../store/status-store.js';
 import { leftOutWarning, otherBounds } from './edit-warnings.js';
-import { type Inherited, inheritedFrom, type Ledger, parseLedger, untimedLedger } from './ledger.js';
+import type { Ledger } from './ledger.js';
 import { followsPastPeriods, ledgerOf, type Periods } from './periods.js';
 import { runPeriodOf } from './run-periods.js';
 import { SlotSet } from './slot-set.js';
 import { kindOf } from './slots.js';
+import { type Inherited, inheritedFrom, parseLedger, untimedLedger } from './stored-ledger.js';
 
 interface ReviewDeps {
   periods: Periods;
@@ -20,7 +21,7 @@ interface ReviewDeps {
 export interface Review {
   warning?: string | undefined;
   /** The first ledger of a suspended schedule or a follower. No fire would store it before the retention has passed. */
-  ledger?: string | undefined;
+  first?: { row: ScheduleRow; ledger: string } | undefined;
 }
 
 /** Compares schedules that were just submitted with the periods that their tasks have had. */
@@ -32,15 +33,16 @@ export class SubmitReviews {
     this.#deps = deps;
   }
 
-  /** @param submitted the row with its job, but without the ledger of a schedule that it has replaced */
+  /** @param submitted the row with its job. It counts only if the schedule has ended at once. */
   of(submitted: ScheduleRow, isNew: boolean): Promise<Review> {
     const { status } = this.#deps.store;
     const { nodeGroup, taskId } = submitted;
     return this.#reads.run(async () => {
-      if (isNew) return (await status.findPastPeriods(nodeGroup, taskId)) ? this.#review(submitted) : {};
-      // It has ended at once if its only time is left out.
+      if (isNew && (await status.findPastPeriods(nodeGroup, taskId)) === undefined) return {};
       const row = (await status.findSchedule(nodeGroup, taskId)) ?? submitted;
-      return row.id === submitted.id ? this.#review(row) : {};
+      if (row.id !== submitted.id) return {};
+      // The warnings follow from what a new schedule inherits, which its own ledger does not show.
+      return this.#review(isNew ? { ...row, periods: undefined, lastAt: undefined } : row);
     });
   }
 
@@ -53,19 +55,19 @@ export class SubmitReviews {
     const timed = times.isOncePerPeriod ? ledgerOf(row, facts, now) : undefined;
     if (timed === undefined && !followsPastPeriods(job, now)) return {};
     const isFirst = row.periods === undefined && (timed === undefined || row.nextAt === undefined);
-    const ledger = isFirst ? untimedLedger(kind, earlier, row.createdAt) : undefined;
+    const first = isFirst ? { row, ledger: untimedLedger(kind, earlier, row.createdAt) } : undefined;
     const { ran, others } = row.periods === undefined ? earlier : inheritedFrom(parseLedger(row.periods), kind);
-    if (others !== undefined && ran.length === 0) return { ledger, warning: otherBounds };
+    if (others !== undefined && ran.length === 0) return { first, warning: otherBounds };
     const warning = timed
       ? (leftOutWarning(timed, Math.max(now + 1, times.plan.startAt)) ?? gapWarning(timed, rule, earlier))
       : followerWarning(job, rule, earlier, now);
-    return { ledger, warning };
+    return { first, warning };
   }
 }
 
 function gapWarning(ledger: Ledger, rule: PeriodRule, { reopened, pending }: Inherited): string | undefined {
-  const from = reopened?.[0]?.[0] ?? pending;
-  const [first] = from === undefined ? [] : ledger.leftBehind(from);
+  const from = Math.min(reopened?.[0]?.[0] ?? Infinity, pending ?? Infinity);
+  const [first] = from === Infinity ? [] : ledger.leftBehind(from);
   return (
     first &&
     `the period of ${dateOfPeriod(rule, first.nominal)} is not done, and its time has passed; run it and any later ones with "lts schedule backfill"`

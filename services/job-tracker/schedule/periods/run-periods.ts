@@ -29,6 +29,13 @@ export async function closesPeriod(store: ObstacleStore, run: LastRun): Promise<
   return run.closesPeriod ?? mayHaveDoneWork(store, run.id);
 }
 
+/** Whether a run is known to have left its period open, by its row or by its kept end. */
+export async function hasLeftOpen(store: ObstacleStore, kept: readonly LastRun[], id: string): Promise<boolean> {
+  const run =
+    kept.find((each) => each.id === id && each.closesPeriod !== undefined) ?? (await store.status.findInstance({ id }));
+  return run !== undefined && !(await closesPeriod(store, run));
+}
+
 export function runPeriodOf(job: Job__Output, scheduledAt: number): RunPeriod {
   const nominal = job.nominal_time || scheduledAt;
   return { nominal, period: job.data_period ? fixedPeriodOf(job.data_period, job.time_zone, nominal) : undefined };

@@ -1,5 +1,11 @@
 import { LRUCache } from 'lru-cache';
-import { type PeriodRule, type Unit, unitOf } from '../../../../shared/calendar/data-period.js';
+import {
+  type FixedPeriod,
+  type PeriodRule,
+  type Unit,
+  unitOf,
+  unitOfPeriod,
+} from '../../../../shared/calendar/data-period.js';
 import { dayMs } from '../../../../shared/schedule/civil-date.js';
 import { type CronFields, nextTimeOfDay } from '../../../../shared/schedule/cron-fields.js';
 import { CronTimetable } from '../../../../shared/schedule/cron-timetable.js';
@@ -45,6 +51,12 @@ export function isMoved({ times, calendar }: SchedulePlan): boolean {
 /** Returns the kind of slots that are the periods of a rule. */
 export function kindOf({ length, unit }: PeriodRule): string {
   return `${length} ${unit}`;
+}
+
+/** Returns the slot of a period among those of a kind, if they are periods with its bounds. */
+export function slotOfKind(kind: string, period: FixedPeriod): number | undefined {
+  const [length, unit] = kind.split(' ');
+  return isKindOfPeriods(kind) ? unitOfPeriod({ unit: unit as Unit, length: Number(length) }, period) : undefined;
 }
 
 export function isKindOfPeriods(kind: string): boolean {

@@ -283,8 +283,10 @@ export const copiedTables: readonly CopiedTable[] = [
       ['task_id', 'text'],
       ['ended_at', 'bigint'],
       ['periods', 'text'],
+      ['last_runs', 'text'],
+      ['may_have_runs', 'int', 'may_have_runs <> 0'],
     ],
-    select: 'SELECT group_id, task_id, ended_at, periods FROM past_periods',
+    select: 'SELECT group_id, task_id, ended_at, periods, last_runs, may_have_runs FROM past_periods',
   },
   {
     name: 'counted',

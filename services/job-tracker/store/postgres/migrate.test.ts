@@ -41,6 +41,7 @@ const frozen: Record<string, string> = {
   '0032_lone_key.sql': '7059bc62a2bd2d60b74659700f729b824782083441ab1af3d5252e334b20940f',
   '0033_signal_times.sql': '4935b9e8448b1ee25ed86237a73be1437892788e53de630993233c47d8786d59',
   '0034_past_periods.sql': 'a9403205214efa0146a62aed0c90da6d4a825a3b7f157ef8bd97209593139dd0',
+  '0035_past_runs.sql': '040cbcb91229851e5b626b52f4cae09c9db7b6b01b8fc0aa7b3a1d60bac60ce4',
 };
 
 describe('the migrations of PostgreSQL', () => {

@@ -51,6 +51,7 @@ import type { FunctionTexts } from './function-texts.js';
 import type { Migration } from './migrate.js';
 import { BlockIndexer } from './search/index-blocks.js';
 import { appendLogs, keepLastRuns, resendFeedback, settleFeedback } from './background-writes.js';
+import { changePastPeriods, findPastPeriods, listPastPeriods } from './past-periods.js';
 import { onConnection, openStore } from './open.js';
 import { type CallKind, OrderedCalls, type RunStatement } from './connections/ordered-calls.js';
 import { load, nextDue, readExecuting, readReady, recount, seekReady } from './reads/owner-reads.js';
@@ -68,7 +69,6 @@ import {
   findPastSchedule,
   findSchedule,
   findLastRuns,
-  findPastPeriods,
   listDefinitions,
   listNextSchedules,
   listSchedules,
@@ -152,6 +152,7 @@ class PostgresStore implements QueueStore {
       listDefinitions,
       findLastRuns,
       findPastPeriods,
+      listPastPeriods,
       findSchedule,
       findPastSchedule,
       listKeys,
@@ -174,6 +175,7 @@ class PostgresStore implements QueueStore {
   readonly settleFeedback = settleFeedback.bind(undefined, this.#background);
   readonly resendFeedback = resendFeedback.bind(undefined, this.#background);
   readonly keepLastRuns = keepLastRuns.bind(undefined, this.#background);
+  readonly changePastPeriods = changePastPeriods.bind(undefined, this.#background);
 
   constructor(options: PostgresStoreOptions) {
     this.#options = {

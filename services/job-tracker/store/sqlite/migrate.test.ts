@@ -35,6 +35,7 @@ const frozen: Record<string, string> = {
   '0025_periods.sql': 'cf8412de7226ec4ff8f12bcdc8fd27d78f11e0e760148c2394fcbbb1d1b1698d',
   '0026_signal_times.sql': 'd60a3de4df3611dc587a62ec1b21a640b30ae18440ad1255fe8202c3408b341a',
   '0027_past_periods.sql': '8abcd6e640978c7b9812534e7194c107b0b4779e1870128499d3065c8ddcd5ff',
+  '0028_past_runs.sql': '665a100977eb8204bae43cc0a2df227baf50e2f72ee9b18fd5ef48d3e52397ef',
 };
 
 describe('the migrations', () => {

@@ -110,6 +110,7 @@ class SqliteStore implements QueueStore {
   readonly settleFeedback = this.#writes.settleFeedback;
   readonly resendFeedback = this.#writes.resendFeedback;
   readonly keepLastRuns = this.#writes.keepLastRuns;
+  readonly changePastPeriods = this.#writes.changePastPeriods;
   readonly indexArrivals = this.#writes.indexArrivals;
   readonly shrink = this.#writes.shrink;
   readonly readUnguardedRuns = this.#writes.readUnguardedRuns;

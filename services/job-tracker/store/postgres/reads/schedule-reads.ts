@@ -157,16 +157,6 @@ export async function findPastSchedule(
   return past === undefined ? undefined : { ...past, nodeGroup, taskId };
 }
 
-export async function findPastPeriods(
-  query: RunStatement,
-  nodeGroup: string,
-  taskId: string,
-): Promise<string | undefined> {
-  const text = `SELECT periods FROM lts.past_periods
-    WHERE group_id = (SELECT group_id FROM lts.node_group WHERE name = $1) AND task_id = $2`;
-  return (await query<{ periods: string }>(text, [nodeGroup, taskId])).rows[0]?.periods;
-}
-
 export async function findLastRuns(query: RunStatement, sched: number): Promise<string | undefined> {
   const text = 'SELECT last_runs AS text FROM lts.schedule WHERE sched = $1';
   return (await query<{ text: string | null }>(text, [sched])).rows[0]?.text ?? undefined;

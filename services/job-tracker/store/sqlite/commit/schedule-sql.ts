@@ -98,8 +98,8 @@ export function prepareScheduleSql(db: Database): ScheduleSql {
     record: run('UPDATE schedule SET ran = ?, last_at = ?, moved_at = coalesce(?, moved_at) WHERE sched = ?'),
     setPeriods: run('UPDATE schedule SET periods = ? WHERE sched = ?'),
     keepPeriods: run(
-      `INSERT OR REPLACE INTO past_periods (group_id, task_id, ended_at, periods)
-       SELECT group_id, task_id, ?, periods FROM schedule WHERE sched = ? AND periods IS NOT NULL`,
+      `INSERT OR REPLACE INTO past_periods (group_id, task_id, ended_at, periods, last_runs)
+       SELECT group_id, task_id, ?, periods, last_runs FROM schedule WHERE sched = ? AND periods IS NOT NULL`,
     ),
     purgePeriods: run(
       'DELETE FROM past_periods WHERE rowid IN (SELECT rowid FROM past_periods WHERE group_id = ? AND ended_at < ? ORDER BY ended_at LIMIT 2)',

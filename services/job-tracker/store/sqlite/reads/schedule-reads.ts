@@ -57,7 +57,6 @@ export class ScheduleReads {
   readonly #active: Statement<[ListValues], ScheduleData>;
   readonly #suspended: Statement<[ListValues], ScheduleData>;
   readonly #next: Statement<[ScheduleKey & Pick<ListValues, 'groups' | 'limit'>], ScheduleData>;
-  readonly #pastPeriods: Statement<[string, string], { periods: string }>;
   readonly #lastRuns: Statement<[number], string | null>;
   readonly #definitions: Statement<[string, string], Omit<PastDefinition, 'id'> & { id: Buffer }>;
   readonly #find: Statement<[string, string], ScheduleData>;
@@ -79,9 +78,6 @@ export class ScheduleReads {
     this.#definitions = db.prepare(
       `SELECT version, id, created_at AS createdAt, job FROM schedule_version
        WHERE group_id = (SELECT group_id FROM node_group WHERE name = ?) AND task_id = ? ORDER BY version DESC`,
-    );
-    this.#pastPeriods = db.prepare(
-      'SELECT periods FROM past_periods WHERE group_id = (SELECT group_id FROM node_group WHERE name = ?) AND task_id = ?',
     );
     this.#lastRuns = db.prepare<[number], string | null>('SELECT last_runs FROM schedule WHERE sched = ?').pluck();
     this.#find = db.prepare(`SELECT ${scheduleColumns}, i.job ${from()} WHERE g.name = ? AND s.task_id = ?`);
@@ -116,10 +112,6 @@ export class ScheduleReads {
 
   listDefinitions(nodeGroup: string, taskId: string): PastDefinition[] {
     return this.#definitions.all(nodeGroup, taskId).map((row) => ({ ...row, id: idFromBytes(row.id) }));
-  }
-
-  findPastPeriods(nodeGroup: string, taskId: string): string | undefined {
-    return this.#pastPeriods.get(nodeGroup, taskId)?.periods;
   }
 
   findLastRuns(sched: number): string | undefined {

@@ -3,6 +3,7 @@ import { bindAll, methodsOf } from '../../common/facets.js';
 import { listAudit, listRevocations } from '../audit.js';
 import { catalogReads } from '../catalog.js';
 import { openForReading, usedBytes } from '../database.js';
+import { findPastPeriods, listPastPeriods } from '../past-periods.js';
 import { FeedbackReads } from '../reads/feedback-reads.js';
 import { InstanceReads } from '../reads/instance-reads.js';
 import { KeyReads } from '../reads/key-reads.js';
@@ -19,7 +20,7 @@ const callsOf = (db: Database) => ({
   ...methodsOf(new KeyReads(db)),
   ...methodsOf(new ScheduleReads(db)),
   ...bindAll(db, { listAudit, listRevocations, readCounts, listReleases, size: usedBytes }),
-  ...bindAll(db, catalogReads),
+  ...bindAll(db, { ...catalogReads, findPastPeriods, listPastPeriods }),
   close: (): void => void db.close(),
 });
 

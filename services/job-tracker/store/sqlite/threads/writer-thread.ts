@@ -18,6 +18,7 @@ import { answer, servedBy } from './serve-calls.js';
 import { Shrinking } from '../retention/shrink.js';
 import { forgetCounts, saveRelease, writeCounts } from '../statistics.js';
 import { catalogWrites } from '../catalog.js';
+import { changePastPeriods } from '../past-periods.js';
 import { raiseEpochs } from '../restore.js';
 import { userCalls } from '../users.js';
 import type { CallMessage, ThreadPort } from './store-thread.js';
@@ -45,7 +46,7 @@ const directCalls = (writer: Writer, finishBackground: () => void) => ({
 const backgroundCalls = (writer: Writer, shrinking: Shrinking) => ({
   ...bindAll(writer, { appendLogs, settleFeedback, resendFeedback, purge, indexArrivals: indexBlocks }),
   ...bindAll(writer, { appendAudit, forgetAudit, revoke, writeCounts, forgetCounts, saveRelease }),
-  ...inTransactions(writer, { ...userCalls, ...catalogWrites, keepLastRuns, raiseEpochs }),
+  ...inTransactions(writer, { ...userCalls, ...catalogWrites, keepLastRuns, changePastPeriods, raiseEpochs }),
   shrink: (maxBytes: number, until: number, limit: number) => shrinking.run(maxBytes, until, limit),
 });
 

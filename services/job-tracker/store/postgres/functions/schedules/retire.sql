@@ -7,8 +7,8 @@ BEGIN
   DELETE FROM lts.schedule WHERE sched = p_sched RETURNING * INTO v_gone;
   DELETE FROM lts.schedule_next WHERE sched = p_sched RETURNING periods INTO v_periods;
   IF v_periods IS NOT NULL THEN
-    INSERT INTO lts.past_periods (group_id, task_id, ended_at, periods) VALUES (v_gone.group_id, v_gone.task_id, p_at, v_periods)
-    ON CONFLICT (group_id, task_id) DO UPDATE SET ended_at = p_at, periods = v_periods;
+    INSERT INTO lts.past_periods (group_id, task_id, ended_at, periods, last_runs) VALUES (v_gone.group_id, v_gone.task_id, p_at, v_periods, v_gone.last_runs)
+    ON CONFLICT (group_id, task_id) DO UPDATE SET ended_at = p_at, periods = v_periods, last_runs = v_gone.last_runs, may_have_runs = true;
   END IF;
   DELETE FROM lts.past_periods WHERE ctid = ANY (ARRAY(
     SELECT ctid FROM lts.past_periods WHERE group_id = v_gone.group_id AND ended_at < p_at - ${PAST_PERIODS_MS} ORDER BY ended_at LIMIT 2));
