@@ -31,12 +31,16 @@ export class LaterRuns {
 
   /** Runs that only wait count as well. */
   async has({ nodeGroup, taskId, scheduledAt, seq }: InstanceRow): Promise<boolean> {
-    if (scheduledAt === 0) return ((await this.#store.status.findInstance({ nodeGroup, taskId }))?.seq ?? 0) > seq;
+    const { status } = this.#store;
+    const hasAny = async (): Promise<boolean> => ((await status.findInstance({ nodeGroup, taskId }))?.seq ?? 0) > seq;
+    // The retry of a run of an ended schedule is a plain job with a period.
+    if (scheduledAt === 0 && (await status.findPastPeriods(nodeGroup, taskId)) === undefined) return hasAny();
     const before =
       this.#schedules.get(taskId) ?? Promise.resolve({ newest: new Map(), keys: new Map(), reached: Infinity });
     const runs = before.then((read) => this.#readTo(seq, read, { nodeGroup, taskId }));
     this.#schedules.set(taskId, runs);
     const { newest, keys } = await runs;
+    if (scheduledAt === 0 && !keys.has(seq)) return hasAny();
     return (newest.get(keys.get(seq) ?? `${scheduledAt}`) ?? 0) > seq;
   }
 

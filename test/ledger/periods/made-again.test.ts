@@ -113,6 +113,34 @@ describe('a schedule that is made again', () => {
     expect(office.billed()).toEqual(months(1, 2));
   });
 
+  it('does not retry the failed retry of a period that the next schedule has billed', async () => {
+    await failUntil('01-01T09:10');
+    await remove();
+    await retryFailed();
+    await failUntil('01-01T09:20');
+    await office.submit({ ...again, cron_expression: '30 9 1 * *' });
+    await office.until('01-01T09:40');
+    await remove();
+    await retryFailed();
+    await office.until('01-02');
+    expect(office.billed()).toEqual(months(1));
+  });
+
+  it('retries a failed retry after one for another period has succeeded', async () => {
+    await office.until('02-01');
+    office.failing.add('bill');
+    await office.until('02-01T09:10');
+    await trigger('bill', '01-01T09:00');
+    await office.until('02-01T09:20');
+    await remove();
+    for (const minute of [30, 40, 50]) {
+      await retryFailed();
+      await office.until(`02-01T09:${minute}`);
+      office.failing.clear();
+    }
+    expect(office.billed()).toEqual(months(1, 2, 1));
+  });
+
   it('runs a failed period whose retry was refused', async () => {
     await failUntil('01-01T10:00');
     await remove();
