@@ -40,6 +40,8 @@ export interface StoredRule {
   inner?: true;
   /** With `workflows`: it has a step in another group, at any depth. */
   elsewhere?: true;
+  /** Whether the attempts of the run only wait for its parts. See `only-waits.ts`. */
+  onlyWaits?: true;
   maxPerNode?: number;
   /** Amounts that the job needs on its node. */
   resources?: Amounts;

@@ -29,7 +29,7 @@ export interface ReadyDemands {
   more: boolean;
 }
 
-/** Settings of an instance that decide what happens after an attempt. Fixed at admission. */
+/** Settings of an instance that decide what happens after an attempt. Fixed at admission, except for `only-waits.ts`. */
 export interface RunPolicy {
   maxRetryTimes: number;
   /** Timeout of an attempt in milliseconds. 0 means no limit. */

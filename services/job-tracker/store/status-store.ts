@@ -125,6 +125,8 @@ export interface InstanceRow {
   blocked: boolean;
   /** The key of its policy. Only `findInstance` returns it. */
   limitKey?: string | undefined;
+  /** Whether its policy has the mark of `only-waits.ts`. */
+  onlyWaits?: true | undefined;
   /** Whether the instance is due and held by its key. `dueAt` is then its first due time. */
   heldByKey?: true | undefined;
   /** Whether it has slept and waits for the resume of its schedule. `dueAt` is then its first due time. */

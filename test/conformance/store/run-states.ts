@@ -1,7 +1,8 @@
 import { beforeEach, expect, it } from 'vitest';
 import { allKeys } from '../../../services/job-tracker/store/key-store.js';
+import { withOnlyWaits, withoutOnlyWaits } from '../../../services/job-tracker/store/only-waits.js';
 import type { InstanceRow } from '../../../services/job-tracker/store/status-store.js';
-import type { Transition } from '../../../services/job-tracker/store/transitions.js';
+import type { FinishOutcome, Transition } from '../../../services/job-tracker/store/transitions.js';
 import { newId } from '../../../shared/ids.js';
 import { maxSignals, maxStateBytes } from '../../../shared/job/run-state.js';
 import { journalPrefix } from '../../../shared/workflow/journal.js';
@@ -196,6 +197,21 @@ export function runStates(fixture: () => StoreFixture): void {
     const seq = (await row())?.seq ?? -1;
     expect(await ready(start(seq), sleep(seq, later))).toEqual(whileAsleep);
     expect(await ready(signal(id, 'go', ''))).toEqual(['task']);
+  });
+
+  it('replaces the policy of a run together with the end of its attempt', async () => {
+    const own = { ...defaultPolicy, failOnLoss: true };
+    const marked = withOnlyWaits(own);
+    const runs = [0, 1, 2].map((i) => fireRun(t0 + i, { start: { worker, fence: 1 } }));
+    const [plain = -1, changed = -1, stale = -1] = await open.made(await open.enrolled(), runs);
+    const next = { dueAt: t0, retryTimes: 0, lostTimes: 0, isHandOver: true, policy: marked } as const;
+    const ends = [handOver(plain), handOver(changed, { next }), handOver(stale, { next, attempt: 2 }), handOver(stale)];
+    const policies = (await open.commit(ends)).map((end) => (end as FinishOutcome).ready?.policy);
+    expect(policies).toEqual([defaultPolicy, marked, undefined, defaultPolicy]);
+    expect(await row(runs[1]?.id)).toMatchObject({ onlyWaits: true });
+    const retried = { dueAt: later, retryTimes: 1, lostTimes: 0, policy: withoutOnlyWaits(marked) };
+    await open.commit([start(changed, { attempt: 2 }), retry(changed, later, { attempt: 2, next: retried })]);
+    expect((await open.one(promote(later))).ready.map(({ policy }) => policy)).toEqual([own]);
   });
 
   it('lets a run between two workers outlive a suspension, and has sleepers wait for the resume', async () => {

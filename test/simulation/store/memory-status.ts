@@ -333,6 +333,7 @@ function instanceRow(row: Row, job: Buffer | undefined): InstanceRow {
     state: stateOf(row),
     blocked: row.state === 'BLOCKED',
     titled: row.policy.titled,
+    ...(row.policy.placement?.onlyWaits && { onlyWaits: true }),
     createdAt,
     ...dueOf(dueAt, scheduledAt),
     ...namesOf(key, scheduledAt),

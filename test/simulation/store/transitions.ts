@@ -238,6 +238,7 @@ function finish(tables: Tables, t: Finish): FinishOutcome {
   if ('dueAt' in t.next) {
     const { dueAt, retryTimes, lostTimes } = t.next;
     Object.assign(row, { dueAt, retryTimes, lostTimes, last: false });
+    if (t.next.policy) Object.assign(row, { policy: t.next.policy });
     if (t.next.isHandOver) row.kept = { ...row.kept, isHandedOver: true };
     if (outcome === 'SLEEPS') row.kept = { ...row.kept, isAsleep: true };
     if (outcome === 'SLEEPS' && row.kept?.hasUnseen) row.dueAt = t.at;

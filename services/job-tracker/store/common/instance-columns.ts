@@ -1,6 +1,7 @@
 import { dueOf } from '../key-store.js';
 import type { InstanceRow } from '../status-store.js';
 import { namesOf } from '../task-key.js';
+import { onlyWaits } from '../only-waits.js';
 import { policyOf } from './policy-text.js';
 import { type RunStateColumns, runStateOf } from './run-state-columns.js';
 
@@ -28,6 +29,7 @@ export function toInstanceRow(
   data: InstanceColumns,
   { id, state, blocked }: Pick<InstanceRow, 'id' | 'state' | 'blocked'>,
 ): InstanceRow {
+  const policy = policyOf(data.policy);
   const row: InstanceRow = {
     seq: data.seq,
     id,
@@ -37,7 +39,7 @@ export function toInstanceRow(
     priority: data.priority,
     state,
     blocked,
-    titled: policyOf(data.policy).titled,
+    titled: policy.titled,
     createdAt: data.createdAt,
     dueAt: data.dueAt,
     scheduledAt: data.scheduledAt,
@@ -52,7 +54,8 @@ export function toInstanceRow(
   if (data.lastWorker !== null) row.lastAttempt = { worker: data.lastWorker, assignedAt: data.assignedAt ?? 0 };
   if (data.unseen && data.unseen !== '[]') row.unseenSignals = JSON.parse(data.unseen) as string[];
   if (data.signalTimes) row.signalTimes = JSON.parse(data.signalTimes) as Record<string, number>;
-  if (data.job !== null) row.limitKey = policyOf(data.policy).limitKey;
+  if (data.job !== null) row.limitKey = policy.limitKey;
+  if (onlyWaits(policy)) row.onlyWaits = true;
   if (data.isAsleep) row.isAsleep = true;
   return Object.assign(
     row,

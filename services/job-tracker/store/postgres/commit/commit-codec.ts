@@ -20,6 +20,9 @@ export const commitText = `SELECT * FROM lts.commit(${Array.from({ length: 18 },
 /** Maximum transitions of a commit. It has 8,192 numbers for owed results, two for each transition. */
 export const maxTransitions = 4_095;
 
+/** Length of a row of functions/commit/end_row.sql. */
+const numbersPerEnd = 12;
+
 /** In a round, `ends` and `hands` name each arrival only once. */
 interface Round {
   admits: number;
@@ -64,6 +67,8 @@ export class BatchPacker {
   readonly #hands: number[] = [];
   readonly #ends: number[] = [];
   readonly #messages = new ArrayText();
+  /** New policies of runs, by the index of their end. */
+  readonly #policies: (string | undefined)[] = [];
   readonly #alone: number[] = [];
   readonly #aloneTexts = new ArrayText();
   readonly #inRound = new Set<number>();
@@ -289,7 +294,9 @@ export class BatchPacker {
     if ('state' in t.next) this.#ends.push(stateCodes[t.next.state], 0, 0, 0);
     else this.#ends.push(t.next.isHandOver ? -1 : 0, t.next.dueAt, t.next.retryTimes, t.next.lostTimes);
     this.#messages.add(message);
-    if (message !== '') this.#hasMessages = true;
+    const policy = 'state' in t.next ? undefined : t.next.policy;
+    if (policy !== undefined) this.#policies[this.#ends.length / numbersPerEnd - 1] = policyText(policy);
+    if (message !== '' || policy !== undefined) this.#hasMessages = true;
     this.#round.ends++;
   }
 
@@ -369,6 +376,7 @@ export class BatchPacker {
 
   #finish({ epochs }: CommitBatch, careful: boolean): unknown[] {
     this.#closeRound();
+    for (const policy of this.#policies) this.#messages.add(policy ?? '');
     const sorted = epochs.toSorted((a, b) => a.partition - b.partition);
     return [
       numbersText(sorted.map(({ partition }) => partition)),

@@ -14,6 +14,7 @@ import type {
 } from '../../transitions.js';
 import { isManual, isRunKey, taskIdOf } from '../../task-key.js';
 import { outcomeCodes, stateCodes } from '../../common/codes.js';
+import { policyText } from '../../common/policy-text.js';
 import { recordEnd } from './ended-row.js';
 import type { Facts } from './facts-cache.js';
 import { giveTurns, heldRun, startInKey } from './key-turns.js';
@@ -146,6 +147,7 @@ function runAgain(w: WriterState, t: Finish, facts: Facts, next: NextAttempt): F
       ...(w.schedules.isLastAttempt.get(t.seq, t.attempt) === 1 ? { scheduleStopped: true } : {}),
     };
   w.sql.removeExecuting.run(t.seq);
+  if (next.policy !== undefined) w.sql.setPolicy.run(policyText(next.policy), t.seq);
   const task = w.sql.task.get(facts.groupId, facts.taskId);
   if (task?.seq !== t.seq) throw new Error(`instance ${t.seq} executes but is not current of its task`);
   const wantedAt = outcome === 'SLEEPS' && fallAsleep(w, t.seq) ? t.at : next.dueAt;

@@ -30,6 +30,7 @@ export function prepareWriterSql(db: Database): WriterSql {
     ),
     answered: run('UPDATE instance SET answer = ?, related_id = ? WHERE seq = ?'),
     setPriority: run('UPDATE instance SET priority = ? WHERE seq = ?'),
+    setPolicy: run('UPDATE instance SET policy = ? WHERE seq = ?'),
     setDue: run('UPDATE instance SET due_at = ? WHERE seq = ?'),
     removeInstance: run('DELETE FROM instance WHERE seq = ?'),
     typeOf: db.prepare<[number], string>('SELECT type FROM instance WHERE seq = ?').pluck(),
@@ -167,6 +168,7 @@ type RunName =
   | 'addInstance'
   | 'answered'
   | 'setPriority'
+  | 'setPolicy'
   | 'setDue'
   | 'removeInstance'
   | 'addTask'

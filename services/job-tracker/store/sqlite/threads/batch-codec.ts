@@ -2,7 +2,7 @@ import type { GroupLimits } from '../../group-limits.js';
 import type { WorkerIdentity } from '../../queue-rows.js';
 import type { CommitBatch, HeldEpoch } from '../../queue-store.js';
 import type { Bounded } from '../../schedule-store.js';
-import type { Transition } from '../../transitions.js';
+import type { NextAttempt, Transition } from '../../transitions.js';
 import { finalStateOf, outcomeCodes, outcomeOf, stateCodes } from '../../common/codes.js';
 import { JobPacker } from './packed-jobs.js';
 import { policyOf, policyText } from '../../common/policy-text.js';
@@ -103,7 +103,10 @@ export class BatchPacker {
           t.at,
         );
         if ('state' in t.next) this.numbers.push(stateCodes[t.next.state]);
-        else this.numbers.push(t.next.isHandOver ? -1 : 0, t.next.dueAt, t.next.retryTimes, t.next.lostTimes);
+        else {
+          this.numbers.push(t.next.isHandOver ? -1 : 0, t.next.dueAt, t.next.retryTimes, t.next.lostTimes);
+          this.#strings.push(t.next.policy === undefined ? '' : policyText(t.next.policy));
+        }
         break;
       case 'reassign':
         this.numbers.push(t.seq, t.attempt, ...this.#worker(t.worker), t.at);
@@ -373,8 +376,14 @@ export class BatchReader {
               retryTimes: this.number(),
               lostTimes: this.number(),
               ...(state < 0 && { isHandOver: true }),
+              ...this.#nextPolicy(),
             }
           : { state: finalStateOf(state) },
     };
+  }
+
+  #nextPolicy(): Pick<NextAttempt, 'policy'> {
+    const text = this.text();
+    return text === '' ? {} : { policy: policyOf(text) };
   }
 }

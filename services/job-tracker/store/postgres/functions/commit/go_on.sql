@@ -1,5 +1,6 @@
 -- Ends attempts whose instance continues: it waits for its retry, sleeps, or is ready at once. An instance that is being
 -- cancelled does not continue, nor does a run whose schedule was deleted, or suspended unless it sleeps or is handed over.
+-- p_messages has a message for each end of the batch. A new policy for each may follow; '' or none keeps the old one.
 CREATE OR REPLACE FUNCTION lts.go_on(p_rows int[], p_ends bigint[], p_messages text[]) RETURNS SETOF lts.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_ords bigint[];
@@ -8,6 +9,8 @@ DECLARE
   v_ready boolean[];
   v_over bigint[];
   v_notes text[];
+  v_ends CONSTANT int := cardinality(p_ends) / 12;
+  v_changed record;
 BEGIN
   WITH found AS (
     SELECT k, e.ord, l.ctid AS at, e.outcome = ${OUTCOME_SLEEPS} AS sleeps,
@@ -41,6 +44,15 @@ BEGIN
   END IF;
   IF v_ords IS NULL THEN
     RETURN;
+  END IF;
+  IF cardinality(p_messages) > v_ends THEN
+    FOR v_changed IN
+      SELECT l.id, p_messages[v_ends + k] AS policy
+      FROM unnest(p_rows) k, lts.end_row(p_ends, k) e, LATERAL (SELECT id FROM lts.live WHERE seq = e.seq OFFSET 0) l
+      WHERE e.ord = ANY (v_ords) AND p_messages[v_ends + k] <> ''
+    LOOP
+      UPDATE lts.instance SET policy = v_changed.policy WHERE id = v_changed.id;
+    END LOOP;
   END IF;
   RETURN NEXT lts.outcome(lts.outcome_kind('ended'), 0, v_ords || array_fill(0::bigint, ARRAY[cardinality(v_ords)]));
   RETURN QUERY SELECT (lts.outcome(lts.outcome_kind('waiting'), v_ords[k], ARRAY[v_dues[k]])).* FROM generate_subscripts(v_ords, 1) k WHERE NOT v_ready[k];
