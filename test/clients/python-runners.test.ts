@@ -278,6 +278,26 @@ describe('parts', () => {
     expect(second.output).not.toContain('called');
   });
 
+  it('an at-most-once run whose runner had returned survives deployments and a kill', async () => {
+    const group = 'once';
+    const options = 'processes=1, grace=0, stop_wait=60, lease=5';
+    const workers = [start(group, options)];
+    const payload = `say('called') or task.add_parts([dict(name='a', type='part')]) and 'billed'`;
+    const parent = await suite.submit('t', { node_group: group, payload, on_worker_loss: 'FAIL' });
+    await eventually(async () => (await suite.client.list({ parent })).instances.length === 1);
+    for (const end of ['worker.stop()', 'worker.stop()', 'kill']) {
+      // The only slot is free once the run waits.
+      await run(group, end === 'kill' ? 'None' : end);
+      const last = workers.at(-1) as Program;
+      if (end === 'kill') process.kill(-Number(last.child.pid), 'SIGKILL');
+      else await last.result();
+      workers.push(start(group, options, end === 'kill' ? `worker.runner('part')(lambda task: say('part'))` : ''));
+    }
+    expect(await suite.ended(parent)).toMatchObject({ state: 'INSTANCE_STATE_SUCCEEDED', message: 'billed' });
+    const said = workers.flatMap(({ output }) => output.match(/^(called|part)$/gm) ?? []);
+    expect(said).toEqual(['called', 'part']);
+  });
+
   it.each([
     ['0.001', false],
     ['None', true],

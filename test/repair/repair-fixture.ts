@@ -66,6 +66,7 @@ export class FakeWorker {
       cut_types: [],
       coordinator: null,
       is_new: false,
+      kept_endings: false,
       known_epochs: [],
       work_threads: slots,
       host: '',

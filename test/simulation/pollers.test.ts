@@ -62,6 +62,7 @@ describe('a worker that polls', () => {
     host: '',
     pid: 0,
     process_id: '',
+    kept_endings: false,
     version: '',
     max_tasks: 1,
     wait: 0,

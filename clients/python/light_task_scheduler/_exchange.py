@@ -40,7 +40,8 @@ class Exchange:
 
     def _combined(self, request: Json, timeout: float) -> Json:
         if poll := request.get("poll"):
-            request = {**request, "poll": {**poll, **self._origin, "tags": [*poll["tags"], "lts.can:period"]}}
+            abilities = {"tags": [*poll["tags"], "lts.can:period"], "kept_endings": True}
+            request = {**request, "poll": {**poll, **self._origin, **abilities}}
         reply = self._post("ExchangeTasks", request, timeout)
         if any(len(reply.get(kind, ())) != len(request.get(kind, ())) for kind in ("ends", "extends")):
             raise LtsError("BAD_REPLY", "the reply does not answer each item")

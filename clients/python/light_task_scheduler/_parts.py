@@ -48,7 +48,7 @@ class Parts:
         self._client, self._link, self._task, self._job = client, link, task, task["job"]
         self._is_part = "parent" in self._job and not self._job["parent"].get("step")
         self._signals = len(task.get("run_state", {}).get("signals", {}))
-        self._must_wait = bool(task.get("has_parts"))
+        self._must_wait = bool(task.get("has_parts") or task.get("kept_ending"))
         self._seen_failures = 0
         self._newest_id = ""
 
@@ -97,22 +97,28 @@ class Parts:
 
     def kept_ending(self) -> Json | None:
         """Returns the end that `finish` has kept in an earlier attempt, or None if the runner must be called."""
+        # An at-most-once run gets the message with its task, so that no failed read can lead to a second call.
+        if kept := self._task.get("kept_ending"):
+            return self._resume_ending(kept)
         for attempt in reversed(self._earlier_attempts() if self._must_wait else []):
             outcome, message = attempt.get("outcome"), attempt.get("message", "")
             if outcome not in ("ATTEMPT_OUTCOME_INTERRUPTED", "ATTEMPT_OUTCOME_LOST"):
                 break
             if message.startswith(_KEPT_PREFIX):
-                line, _, result = message.removeprefix(_KEPT_PREFIX).partition("\n")
-                kept = json.loads(line)
-                self._seen_failures = kept["failures"]
-                ending = {"outcome": kept["outcome"].removeprefix(_OUTCOME_PREFIX), "message": result}
-                # The tracker ends a sleep only for signals that come after the start of its attempt.
-                if ending["outcome"] == "SLEEPS" and self._signals > kept["signals"]:
-                    ending["delay"] = 1
-                elif kept["retryAt"]:
-                    ending["delay"] = max(1, kept["retryAt"] - round(time.time() * 1000))
-                return ending
+                return self._resume_ending(message)
         return None
+
+    def _resume_ending(self, message: str) -> Json:
+        line, _, result = message.removeprefix(_KEPT_PREFIX).partition("\n")
+        kept = json.loads(line)
+        self._seen_failures = kept["failures"]
+        ending = {"outcome": kept["outcome"].removeprefix(_OUTCOME_PREFIX), "message": result}
+        # The tracker ends a sleep only for signals that come after the start of its attempt.
+        if ending["outcome"] == "SLEEPS" and self._signals > kept["signals"]:
+            ending["delay"] = 1
+        elif kept["retryAt"]:
+            ending["delay"] = max(1, kept["retryAt"] - round(time.time() * 1000))
+        return ending
 
     def _earlier_attempts(self) -> list[Json]:
         try:

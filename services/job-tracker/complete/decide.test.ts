@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type AttemptOutcome, mayFollow } from '../store/instance-state.js';
+import { withOnlyWaits } from '../store/only-waits.js';
+import { ruleOf } from '../store/placement-rule.js';
 import type { RunPolicy } from '../store/queue-rows.js';
 import { decide, type EndHints, type FinishedRun } from './decide.js';
 
@@ -14,8 +16,46 @@ const run = (more: Partial<FinishedRun> = {}): FinishedRun => ({
   ...more,
 });
 const now = 1_000_000;
+const once: RunPolicy = { ...policy, failOnLoss: true, placement: ruleOf('{"tags":["bank"]}') };
+const waiting = withOnlyWaits(once);
+const handOver = { dueAt: now, retryTimes: 0, lostTimes: 0, isHandOver: true } as const;
 
 const cases: [string, FinishedRun, AttemptOutcome, EndHints, ReturnType<typeof decide>][] = [
+  [
+    'a kept ending marks an at-most-once run',
+    run({ policy: once }),
+    'INTERRUPTED',
+    { isEndingKept: true },
+    { ...handOver, policy: waiting },
+  ],
+  [
+    'the loss of an attempt that only waits is not counted',
+    run({ policy: waiting }),
+    'LOST',
+    { isEndingKept: true },
+    handOver,
+  ],
+  [
+    'a wait that has not begun keeps the mark',
+    run({ policy: waiting, attempt: 2 }),
+    'INTERRUPTED',
+    { neverBegan: true },
+    handOver,
+  ],
+  [
+    'a sleep removes the mark',
+    run({ policy: waiting }),
+    'SLEEPS',
+    { isEndingKept: true, retryAt: now },
+    { dueAt: now, retryTimes: 0, lostTimes: 0, policy: once },
+  ],
+  [
+    'a kept ending does not outlive its schedule',
+    run({ policy: once }),
+    'INTERRUPTED',
+    { isEndingKept: true, scheduleStopped: true },
+    { state: 'LOST' },
+  ],
   ['success ends', run(), 'SUCCESS', {}, { state: 'SUCCEEDED' }],
   ['failed ends without a retry', run(), 'FAILED', {}, { state: 'FAILED' }],
   [

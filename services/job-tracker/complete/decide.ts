@@ -1,5 +1,6 @@
 import { maxSleepMs } from '../../../shared/job/run-state.js';
 import type { AttemptOutcome } from '../store/instance-state.js';
+import { onlyWaits, withOnlyWaits, withoutOnlyWaits } from '../store/only-waits.js';
 import type { RunPolicy } from '../store/queue-rows.js';
 import type { Finish } from '../store/transitions.js';
 import { retryDelay } from './retry-delay.js';
@@ -20,6 +21,8 @@ export interface EndHints {
   retryAt?: number;
   /** INTERRUPTED: the attempt has certainly not begun. */
   neverBegan?: boolean;
+  /** INTERRUPTED, LOST: the outcome of the runner is kept, so that the next attempt need not call it. */
+  isEndingKept?: boolean;
   /** LOST: the run was on its last chance, but had to share its worker with a later suspect. */
   wasJoined?: boolean;
   /** The schedule was deleted or suspended, so the instance gets no further attempt. */
@@ -37,7 +40,8 @@ const maxRetryDelayMs = 366 * 86_400_000;
  *   CANCELLED.
  * - LATER and EXCEPTION use up a retry. A loss counts against max_lost. An interruption or a sleep uses up nothing.
  * - The last loss is not counted if the attempt was not kept apart (`dispatch/separation.ts`).
- * - A job that must not run twice ends LOST unless the attempt has certainly not begun.
+ * - A job that must not run twice ends LOST unless the attempt has certainly not begun, or the outcome of its runner is
+ *   kept. Its next attempts then only wait for its parts (`store/only-waits.ts`), and their losses are not counted.
  * - An instance whose schedule has stopped gets no further attempt: LATER and EXCEPTION end it FAILED, a loss LOST, an
  *   interruption or a sleep CANCELLED. But the store lets a hand-over and a sleep pass a suspension.
  */
@@ -48,6 +52,16 @@ export function decide(run: FinishedRun, outcome: AttemptOutcome, hints: EndHint
   if (outcome === 'FAILED') return { state: 'FAILED' };
   if (run.cancelling) return { state: 'CANCELLED' };
   const goesOn = hints.neverBegan && run.attempt === 1 ? {} : ({ isHandOver: true } as const);
+  const isWaitCut = hints.isEndingKept && (outcome === 'INTERRUPTED' || outcome === 'LOST');
+  if (policy.failOnLoss && isWaitCut && !hints.scheduleStopped)
+    return {
+      dueAt: now,
+      retryTimes,
+      lostTimes,
+      ...goesOn,
+      ...(!onlyWaits(policy) && { policy: withOnlyWaits(policy) }),
+    };
+  const callsRunner = onlyWaits(policy) && { policy: withoutOnlyWaits(policy) };
   switch (outcome) {
     case 'LATER':
     case 'EXCEPTION': {
@@ -56,11 +70,11 @@ export function decide(run: FinishedRun, outcome: AttemptOutcome, hints: EndHint
         outcome === 'LATER' && retryAt > 0
           ? Math.min(retryAt, now + maxRetryDelayMs)
           : now + retryDelay(policy.retry, retryTimes + 1, run.id);
-      return { dueAt: Math.max(wished, now), retryTimes: retryTimes + 1, lostTimes };
+      return { dueAt: Math.max(wished, now), retryTimes: retryTimes + 1, lostTimes, ...callsRunner };
     }
     case 'SLEEPS':
       if (hints.scheduleStopped) return { state: 'CANCELLED' };
-      return { dueAt: Math.max(retryAt || now + maxSleepMs, now), retryTimes, lostTimes };
+      return { dueAt: Math.max(retryAt || now + maxSleepMs, now), retryTimes, lostTimes, ...callsRunner };
     case 'LOST': {
       const losses = hints.wasJoined ? lostTimes : lostTimes + 1;
       if (policy.failOnLoss || losses >= policy.maxLost || hints.scheduleStopped) return { state: 'LOST' };

@@ -1,14 +1,20 @@
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
+import { isOlder } from '../../../shared/older-releases.js';
 import type { Clock } from '../../../shared/time/clock.js';
+import { keptEndingPrefix } from '../../../shared/workflow/kept-ending.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
+import { onlyWaits } from '../store/only-waits.js';
 import type { AttemptEnd } from '../store/transitions.js';
 import { decide, type EndHints } from './decide.js';
 import type { Followers } from './followers.js';
 import { refuseSleep } from './refuse-sleep.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import type { RunParts } from './run-parts.js';
+
+/** First release whose trackers send `kept_ending`. */
+const keptEndingsSince = '0.23.0';
 
 /** Called once the end is stored (applied), was not the current attempt's (not applied), or could not be stored. */
 export type Settled = (applied: boolean, error?: LtsError) => void;
@@ -28,7 +34,7 @@ interface SettlementDeps {
   follow: FollowCommits;
   followers: Pick<Followers, 'before'>;
   runParts: Pick<RunParts, 'hasUnfinished' | 'cancelBeforeEnd'>;
-  groups: Pick<OwnedGroups, 'executions' | 'runningParts'>;
+  groups: Pick<OwnedGroups, 'executions' | 'runningParts' | 'isInDoubt'>;
   clock: Pick<Clock, 'now'>;
   view: Pick<ClusterView, 'older'>;
 }
@@ -58,7 +64,7 @@ export class AttemptSettlement {
     const refusal = end.outcome === 'SLEEPS' && refuseSleep(execution.attempt, (hints.retryAt ?? 0) - at, view.older);
     if (refusal) return this.finish(execution, { ...end, ...refusal }, { ...hints, retryAt: 0 }, settled);
     const isOwnEnd = end.outcome === 'SUCCESS' || end.outcome === 'FAILED';
-    const next = decide(execution, end.outcome, hints, at);
+    const next = decide(execution, end.outcome, this.#withKeptEnding(execution, end, hints), at);
     const { partition, seq, attempt } = execution;
     execution.finishing = true;
     const isUnchecked =
@@ -92,6 +98,20 @@ export class AttemptSettlement {
       undefined,
       execution.nodeGroup,
     );
+  }
+
+  /**
+   * Adds the hint that the outcome of an at-most-once runner is kept. There is none while a tracker may take over that
+   * would send the task again without it, or if a rewind may have lost parts or later attempts.
+   */
+  #withKeptEnding(execution: Execution, { outcome, message }: AttemptEnd, hints: EndHints): EndHints {
+    const { view, groups } = this.#deps;
+    const isEndingKept =
+      execution.policy.failOnLoss &&
+      (onlyWaits(execution.policy) || (outcome === 'INTERRUPTED' && message.startsWith(keptEndingPrefix))) &&
+      !groups.isInDoubt(execution) &&
+      !view.older.some(({ version }) => isOlder(version, keptEndingsSince));
+    return isEndingKept ? { ...hints, isEndingKept } : hints;
   }
 
   /**

@@ -3,11 +3,14 @@ import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import { riskOf, type RunAtRisk } from '../queue/loss-risk.js';
 import { busyOf, type Execution, type GroupQueue, type OwnedGroups } from '../queue/owned-groups.js';
+import { onlyWaits } from '../store/only-waits.js';
 import { type Demanding, readDemand } from '../store/placement-rule.js';
 import type { ReadyRow, RunPolicy } from '../store/queue-rows.js';
 import type { RunState } from '../store/run-state-store.js';
+import type { WithStatus } from '../store/status-store.js';
 import { shiftClaiming } from './claiming-rows.js';
 import type { GroupWorkers } from './group-workers.js';
+import { keptEndingFor } from './kept-ending.js';
 import { isTooLate, type LateRunDeps, LateRuns } from './late-runs.js';
 import { hasPlacement, ReadyReads, type ReadyStore } from './ready-reads.js';
 import { Reservation } from './reservation.js';
@@ -49,6 +52,7 @@ export class Dispatcher {
   readonly #pipeline: CommitPipeline;
   readonly #follow: FollowCommits;
   readonly #reads: ReadyReads;
+  readonly #store: WithStatus<'listAttempts'>;
   readonly #clock: Clock;
   readonly #runParts: PartChecks;
   readonly #resting = new Set<string>();
@@ -66,7 +70,7 @@ export class Dispatcher {
     workers: WorkerDirectory,
     pipeline: CommitPipeline,
     follow: FollowCommits,
-    store: ReadyStore & LateRunDeps['store'],
+    store: ReadyStore & LateRunDeps['store'] & WithStatus<'listAttempts'>,
     clock: Clock,
     runParts: PartChecks,
   ) {
@@ -75,6 +79,7 @@ export class Dispatcher {
     this.#pipeline = pipeline;
     this.#follow = follow;
     this.#reads = new ReadyReads(groups, store, clock, (group) => this.dispatch(group));
+    this.#store = store;
     this.#clock = clock;
     this.#runParts = runParts;
     this.lateRuns = new LateRuns({ pipeline, follow, store, clock });
@@ -331,21 +336,35 @@ export class Dispatcher {
       (full) => ((state = full), true),
       () => this.#clock.sleep(restMs).then(() => false),
     );
-    if (found === undefined && read === undefined) return this.#write(session, execution, job, state);
+    let keptEnding: string | undefined;
+    const kept = onlyWaits(execution.policy)
+      ? keptEndingFor(this.#store, execution).then(
+          (ending) => ((keptEnding = ending), true),
+          () => this.#clock.sleep(restMs).then(() => false),
+        )
+      : undefined;
+    if (found === undefined && read === undefined && kept === undefined)
+      return this.#write(session, execution, job, state);
     execution.resending = true;
     session.reserve(job.length);
-    void Promise.all([found, read]).then((reads) => {
+    void Promise.all([found, read, kept]).then((reads) => {
       session.unreserve(job.length);
       execution.resending = false;
       if (this.#groups.executions.get(execution.id) !== execution || execution.finishing) return;
       if (!reads.includes(false) && !session.closed && worker.session === session && !execution.cancelling)
-        this.#write(session, execution, job, state);
+        this.#write(session, execution, job, state, keptEnding);
       else this.#workers.notSent(worker, execution);
       this.#workers.flush();
     });
   }
 
-  #write(session: WorkerSession, execution: Execution, job: Buffer, state: RunState | undefined): void {
+  #write(
+    session: WorkerSession,
+    execution: Execution,
+    job: Buffer,
+    state: RunState | undefined,
+    keptEnding?: string,
+  ): void {
     execution.onWorker = true;
     session.task({
       instance_id: execution.id,
@@ -358,6 +377,7 @@ export class Dispatcher {
       retry_times: execution.retryTimes,
       ...(execution.attempt > 1 && this.#runParts.hasParts(execution.id) && { has_parts: true }),
       ...(state && { run_state: state }),
+      ...(keptEnding !== undefined && { kept_ending: keptEnding }),
     });
     this.#workers.touched(session);
   }

@@ -91,6 +91,7 @@ export class PollingWorkers {
     const offer = Object.entries(resources).map((entry) => entry.join('='));
     const description = [group, nodeId, shards, ...[types, tags, offer].map((texts) => texts.toSorted())];
     if (request.process_id) description.push(request.process_id);
+    if (request.kept_endings) description.push('kept_endings');
     const identity = { nodeId, incarnation: pollIncarnation(request.lease, description) };
     const known = directory.find(identity);
     const open = known && this.#streams.get(known);

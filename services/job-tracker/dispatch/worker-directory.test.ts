@@ -94,6 +94,7 @@ class Fixture {
       cut_types: [],
       coordinator: null,
       is_new: false,
+      kept_endings: true,
       known_epochs: [],
       work_threads: 4,
       host: '',

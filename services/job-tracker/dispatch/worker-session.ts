@@ -333,6 +333,11 @@ export class WorkerSession {
 }
 
 /** Returns the approximate size of a task on the wire. */
-export function sizeOf({ job, run_state: state }: RawTask): number {
-  return job.length + taskBytes + (state ? Buffer.byteLength(JSON.stringify(state)) : 0);
+export function sizeOf({ job, run_state: state, kept_ending: kept }: RawTask): number {
+  return (
+    job.length +
+    taskBytes +
+    (state ? Buffer.byteLength(JSON.stringify(state)) : 0) +
+    (kept ? Buffer.byteLength(kept) : 0)
+  );
 }

@@ -5,6 +5,7 @@ import { amountsOf } from '../../../shared/job/resources.js';
 import { isId, timeOfId } from '../../../shared/ids.js';
 import type { Timer } from '../../../shared/time/clock.js';
 import type { Execution } from '../queue/owned-groups.js';
+import { keptEndingsTag } from '../store/only-waits.js';
 import type { StoredRule } from '../store/placement-rule.js';
 import type { WorkerIdentity } from '../store/queue-rows.js';
 import { leaseMsOf } from './poll-incarnation.js';
@@ -34,7 +35,7 @@ const maxStrays = 20_000;
 
 const builtIn: ReadonlySet<string> = new Set(Object.values(builtInTypes));
 
-type Offer = Pick<Hello__Output, 'types' | 'tags' | 'resources'>;
+type Offer = Pick<Hello__Output, 'types' | 'tags' | 'resources' | 'kept_endings'>;
 
 /** One process of a TaskTracker, as the owner knows it. It has a session, or its grace time runs. */
 export class Worker {
@@ -119,6 +120,7 @@ export class Worker {
       predecessors,
       coordinator,
       is_new: isNew,
+      kept_endings,
     }: Hello__Output,
     address: string,
   ): void {
@@ -132,7 +134,7 @@ export class Worker {
       release: release.slice(0, maxNameLength),
       address,
     };
-    this.#offers({ types, tags, resources });
+    this.#offers({ types, tags, resources, kept_endings });
     this.runsShards = shards;
     this.cutTypes = new Set(cutTypes);
     this.runsWorkflows = workflows;
@@ -156,9 +158,9 @@ export class Worker {
     return true;
   }
 
-  #offers({ types, tags, resources }: Offer): void {
+  #offers({ types, tags, resources, kept_endings: obeysKeptEndings }: Offer): void {
     this.types = new Set(types);
-    this.tags = new Set(tags);
+    this.tags = new Set(obeysKeptEndings ? [...tags, keptEndingsTag] : tags);
     this.offer = new Map(amountsOf(resources).map(([name, amount]) => [name, { amount, text: resources[name] ?? '' }]));
   }
 

@@ -1,6 +1,7 @@
 /*
  * A runner may return before its parts end. If its worker stops meanwhile, the message of the interrupted attempt keeps
  * the returned outcome, and the next attempt only waits. A second call would repeat the runner's work, or skip its sleep.
+ * An at-most-once run gets that message with its task, so that no failed read can lead to a second call.
  */
 import { findKeptEnding, keptEndingPrefix } from '../../../shared/workflow/kept-ending.js';
 import { attemptsOf } from '../parts/find-instance.js';
@@ -41,13 +42,20 @@ export function keepEnding(run: Run): void {
 /** Returns the outcome that an earlier attempt has kept. Undefined if the runner must be called. */
 export async function keptEnding(context: JobContext): Promise<Outcome | undefined> {
   const attempts = await attemptsOf(context.calls, context.signal, context.instanceId);
-  const kept = findKeptEnding(context.attempt, attempts)?.message.slice(keptEndingPrefix.length);
-  if (kept === undefined) return undefined;
+  const kept = findKeptEnding(context.attempt, attempts);
+  return kept && resumeEnding(context, kept.message);
+}
+
+/** Returns the outcome that a message keeps, and lets the attempt wait for the parts. Throws if it is malformed. */
+export function resumeEnding(context: JobContext, message: string): Outcome {
+  const kept = message.slice(keptEndingPrefix.length);
   const lineEnd = kept.indexOf('\n');
   const { outcome, retryAt, delayMs, signals, failures } = JSON.parse(kept.slice(0, lineEnd)) as Ending;
   // The tracker ends a sleep only for signals that come after the start of its attempt.
   const isWoken = outcome === 'ATTEMPT_OUTCOME_SLEEPS' && Object.keys(context.signals).length > signals;
   context.parts.inherit(failures);
   const when = (context.clock.test && delayMs) ?? (retryAt === 0 ? undefined : new Date(retryAt));
-  return outcomes[outcome]?.(kept.slice(lineEnd + 1), isWoken ? 0 : when);
+  const make = outcomes[outcome];
+  if (make === undefined) throw new Error(`an earlier attempt has kept the unknown outcome ${outcome}`);
+  return make(kept.slice(lineEnd + 1), isWoken ? 0 : when);
 }

@@ -8,7 +8,7 @@ import { resumeEarlier } from '../parts/resume-earlier.js';
 import { runShards } from '../shards/run-shards.js';
 import type { ReportBuffer } from '../report/report-buffer.js';
 import { JobContext } from './job-context.js';
-import { keepEnding, keptEnding } from './kept-ending.js';
+import { keepEnding, keptEnding, resumeEnding } from './kept-ending.js';
 import { completed, isPromiseLike } from './lazy-result.js';
 import { ownRunners, type Perform, type RunnerTable } from './runner-table.js';
 import type { Run } from './run.js';
@@ -76,6 +76,7 @@ export function runJob(run: Run, deps: RunJobDeps): void {
 
 function callRunner(run: Run, context: JobContext, perform: Perform, { runners, calls }: RunJobDeps): unknown {
   const { toShard, repeats, isPart, type } = run.job;
+  if (run.facts.keptEnding !== undefined) return resumeEnding(context, run.facts.keptEnding);
   if (toShard !== undefined) return runShards(context, toShard, runners.steps(toShard.type));
   const { hasParts, state } = run.facts;
   const mayResume = repeats !== '' && !state?.checkpoint;

@@ -24,6 +24,8 @@ export interface TaskFacts {
   retryTimes: number;
   /** Whether an earlier attempt has added parts. */
   hasParts?: boolean;
+  /** Message that keeps the outcome of an at-most-once runner. If it is set, the runner must not be called. */
+  keptEnding?: string | undefined;
   /** Checkpoint and signals, if the run has any. */
   state?: RunState__Output | undefined;
   /** In a runner's own thread: the trace context that the attempt has on the main thread. */

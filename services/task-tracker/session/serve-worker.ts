@@ -113,6 +113,7 @@ function open(settings: ThreadSettings, clock: Clock, post: Post, log: Logger): 
       shards: true,
       cut_types: [...settings.cutTypes],
       workflows: true,
+      kept_endings: true,
       ...(settings.coordinator && { coordinator: settings.coordinator }),
       host: hostname(),
       pid: process.pid,

@@ -24,6 +24,8 @@ export interface TaskBatch {
   jobs: Uint8Array;
   /** Checkpoints and signals by handle. Missing if no task has any. */
   states?: Map<number, RunState__Output>;
+  /** Kept endings by handle. Missing if no task has one. */
+  keptEndings?: Map<number, string>;
 }
 
 const numbersPerRow = 7;
@@ -34,6 +36,7 @@ export class TaskBatchWriter {
   readonly #handles: number[] = [];
   #jobBytes = 0;
   #states: TaskBatch['states'];
+  #keptEndings: TaskBatch['keptEndings'];
 
   get count(): number {
     return this.#tasks.length;
@@ -44,6 +47,7 @@ export class TaskBatchWriter {
     this.#handles.push(handle);
     this.#jobBytes += task.job.length;
     if (task.run_state) (this.#states ??= new Map()).set(handle, task.run_state);
+    if (task.kept_ending) (this.#keptEndings ??= new Map()).set(handle, task.kept_ending);
   }
 
   /** Finishes the batch. Its two buffers belong to it alone and can be transferred. */
@@ -71,6 +75,7 @@ export class TaskBatchWriter {
       numbers,
       jobs,
       ...(this.#states && { states: this.#states }),
+      ...(this.#keptEndings && { keptEndings: this.#keptEndings }),
     };
   }
 }
@@ -93,6 +98,7 @@ export function readTasks(batch: TaskBatch, take: (facts: TaskFacts, job: Buffer
       hasParts: numbers[at++] === 1,
     };
     if (batch.states !== undefined) facts.state = batch.states.get(facts.handle);
+    if (batch.keptEndings !== undefined) facts.keptEnding = batch.keptEndings.get(facts.handle);
     const to = numbers[at++] as number;
     take(facts, jobs.subarray(from, to));
     from = to;

@@ -93,6 +93,7 @@ const tasks = fc.record({
           fencing_token: int64,
           retry_times: int32,
           has_parts: fc.boolean(),
+          kept_ending: word,
         },
         { requiredKeys: [] },
       ),

@@ -147,6 +147,7 @@ function writeTask(w: WireWriter, task: Task): void {
   w.int64(7, task.fencing_token);
   w.int32(8, task.retry_times);
   w.bool(9, task.has_parts);
+  w.text(11, task.kept_ending);
 }
 
 function readTask(r: WireReader): Record<keyof Task, unknown> {
@@ -161,6 +162,7 @@ function readTask(r: WireReader): Record<keyof Task, unknown> {
     retry_times: r.int32(8),
     has_parts: r.bool(9),
     run_state: null,
+    kept_ending: r.text(11),
   };
 }
 

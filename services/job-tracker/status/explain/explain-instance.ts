@@ -10,6 +10,8 @@ import type { GroupWorkers } from '../../dispatch/group-workers.js';
 import type { WorkerDirectory } from '../../dispatch/worker-directory.js';
 import type { Ownership } from '../../lead/ownership.js';
 import type { OwnedGroups } from '../../queue/owned-groups.js';
+import { markedRule } from '../../store/only-waits.js';
+import type { PlacementRule } from '../../store/placement-rule.js';
 import type { QueueStore } from '../../store/queue-store.js';
 import type { ScheduleRow } from '../../store/schedule-store.js';
 import type { StoreHealth } from '../../store/store-health.js';
@@ -142,7 +144,7 @@ export async function explainInstance(
   const causes = explain({
     instance,
     byKey: keyRow && explainKey(nodeGroup, keyRow, group?.keyLimits ?? {}, clock.now(), main),
-    placement: instance.job && placementOf(readGivenFields(instance.job)),
+    placement: placementOfRun(instance),
     apart: explainSeparation(group?.ready.aside.find(instance.seq), workers),
     workers,
     limit,
@@ -162,4 +164,9 @@ export async function explainInstance(
     now: clock.now(),
   });
   return { instance_id: instance.id, state: `INSTANCE_STATE_${instance.state}`, causes };
+}
+
+function placementOfRun({ job, onlyWaits }: InstanceRow): PlacementRule | undefined {
+  const rule = job && placementOf(readGivenFields(job));
+  return onlyWaits ? markedRule(rule) : rule;
 }

@@ -5,6 +5,7 @@ import { formatAmount } from '../../../../shared/job/resources.js';
 import type { ClusterView } from '../../lead/cluster-view.js';
 import type { DrainedNodes } from '../../lead/drained-nodes.js';
 import type { StoreClock } from '../../queue/store-clock.js';
+import { keptEndingsTag } from '../../store/only-waits.js';
 import type { Node } from '../../../../shared/grpc/generated/lts/v1/Node.js';
 import type { Clock } from '../../../../shared/time/clock.js';
 import type { Worker } from '../../dispatch/worker.js';
@@ -70,7 +71,7 @@ export function toNode(worker: Worker, directory: WorkerDirectory, clock: Clock)
     version: worker.info.version,
     pid: worker.info.pid,
     host: worker.info.host,
-    tags: [...worker.tags].filter((tag) => !capabilityTags.includes(tag)),
+    tags: [...worker.tags].filter((tag) => !capabilityTags.includes(tag) && tag !== keptEndingsTag),
     resources: [...worker.offer].map(([name, { text }]) => ({
       name,
       offered: text,

@@ -1,0 +1,175 @@
+/** Runs with `on_worker_loss: FAIL` whose workers stop while they only wait for their parts. */
+import { Client } from '@grpc/grpc-js';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import type { NewJob } from '../../shared/job/new-job.js';
+import { Outcome, type Runner } from '../../services/task-tracker/index.js';
+import { OwnerCalls } from '../../services/task-tracker/parts/owner-calls.js';
+import { LtsError } from '../../shared/errors/lts-error.js';
+import { openClient } from '../../shared/grpc/channel.js';
+import { methodNamed } from '../../shared/grpc/contract.js';
+import type { WorkResponse__Output } from '../../shared/grpc/generated/lts/v1/WorkResponse.js';
+import { newId } from '../../shared/ids.js';
+import { type Host, minuteMs, type PlayedWorker, Stage } from './stage.js';
+
+const name = { task_id: 't', node_group: 'a' };
+const atMostOnce = { type: 'bill', on_worker_loss: 'FAIL' } as const;
+const work = methodNamed('WorkerService/Work');
+
+interface Billing {
+  stage: Stage;
+  /** Calls of the runner and of its parts, in their order. */
+  effects: string[];
+  /** The worker on which the runner was called first. */
+  first: PlayedWorker;
+  /** Starts a worker for the run, without a runner for its parts. */
+  startBiller: () => Promise<PlayedWorker>;
+  /** Starts a worker for the parts, and lets them end. */
+  runParts: () => Promise<void>;
+  /** Returns the state and the message of the run. */
+  outcome: () => Promise<string>;
+}
+
+type Ending = (context: Parameters<Runner>[0], host: Host) => unknown;
+
+/** Starts a run that adds two parts and then ends as `ending` does. No worker runs the parts yet. */
+async function startBilling(ending: Ending = () => 'billed', job: Partial<NewJob> = atMostOnce): Promise<Billing> {
+  const stage = await Stage.start();
+  onTestFinished(() => stage.close());
+  const effects: string[] = [];
+  const billOn =
+    (host: Host): Runner =>
+    async (context) => {
+      effects.push('bill');
+      await context.addParts(['x', 'y'].map((part) => ({ name: part, type: 'mail', payload: part })));
+      return ending(context, host);
+    };
+  const mail: Runner = ({ job: part }) => void effects.push(part.payload.toString());
+  const startBiller = async (): Promise<PlayedWorker> => {
+    const worker = await stage.startWorker('a', (host) => ({ runners: { bill: billOn(host) } }));
+    await stage.settle();
+    return worker;
+  };
+  const runParts = async (): Promise<void> => {
+    await stage.startWorker('a', () => ({ runners: { mail } }));
+    await stage.advance(minuteMs);
+  };
+  const run = await stage.during(stage.client.submit({ ...name, ...job }));
+  const outcome = async (): Promise<string> => {
+    const { state, message } = await stage.during(stage.client.get(run));
+    return `${state.replace('INSTANCE_STATE_', '')}: ${message}`;
+  };
+  return { stage, effects, first: await startBiller(), startBiller, runParts, outcome };
+}
+
+/** Connects a worker that does not know kept endings. Each task that it gets counts as a call of the runner. */
+async function startPlainWorker({ stage, effects }: Billing): Promise<void> {
+  const stream = openClient(Client, stage.address).makeBidiStreamRequest(
+    work.path,
+    work.requestSerialize,
+    work.responseDeserialize,
+  );
+  stream.on('error', () => undefined);
+  stream.on('data', ({ owns, tasks, ping }: WorkResponse__Output) => {
+    if (ping) stream.write({ pong: { nonce: ping.nonce } });
+    if (tasks) effects.push(...tasks.tasks.map(() => 'plain bill'));
+    if (!owns) return;
+    stream.write({ inventory: { end: true, question: owns.question } });
+    stream.write({ slots: { granted: 10 } });
+  });
+  stream.write({
+    hello: { node_id: 'plain', node_group: 'a', incarnation: newId(), work_threads: 10, types: ['bill'] },
+  });
+  await stage.settle();
+}
+
+it('a run survives deployments, kills of the workers that took it over, and restarts of the tracker', async () => {
+  const { stage, effects, first, startBiller, runParts, outcome } = await startBilling();
+  await stage.stop(first);
+  await stage.restartTracker();
+  await stage.stop(await startBiller());
+  for (let kills = 0; kills < 4; kills++) {
+    const worker = await startBiller();
+    await stage.restartTracker();
+    await stage.kill(worker);
+  }
+  await startBiller();
+  await runParts();
+  expect([await outcome(), effects]).toEqual(['SUCCEEDED: billed', ['bill', 'x', 'y']]);
+});
+
+it('a step of a workflow survives a deployment', async () => {
+  const job = { workflow: { steps: [{ name: 's', job: atMostOnce }] } };
+  const { stage, effects, first, startBiller, runParts, outcome } = await startBilling(undefined, job);
+  await stage.stop(first);
+  await startBiller();
+  await runParts();
+  expect([await outcome(), effects]).toEqual([expect.stringMatching(/^SUCCEEDED/), ['bill', 'x', 'y']]);
+});
+
+it.each([false, true])('a run waits for a worker that knows kept endings (tracker restarts: %s)', async (restarts) => {
+  const billing = await startBilling();
+  const { stage, effects, first, startBiller, runParts, outcome } = billing;
+  await stage.stop(first);
+  if (restarts) await stage.restartTracker();
+  await startPlainWorker(billing);
+  await runParts();
+  expect([await outcome(), effects]).toEqual([expect.stringMatching(/^READY/), ['bill', 'x', 'y']]);
+  expect(JSON.stringify(await stage.during(stage.client.explain(name)))).toContain('kept_endings');
+  await startBiller();
+  expect([await outcome(), effects]).toEqual(['SUCCEEDED: billed', ['bill', 'x', 'y']]);
+});
+
+it('a worker that may not read the attempts does not call the runner', async () => {
+  const { stage, effects, first, startBiller, runParts, outcome } = await startBilling();
+  await stage.stop(first);
+  const call = Reflect.get(OwnerCalls.prototype, 'call');
+  const spy = vi.spyOn(OwnerCalls.prototype, 'call').mockImplementation(function (this: OwnerCalls, ...args) {
+    if (args[1] === 'AdminService/ListAttempts') return Promise.reject(new LtsError('NOT_PERMITTED', 'no role'));
+    return call.apply(this, args);
+  });
+  onTestFinished(() => spy.mockRestore());
+  await startBiller();
+  await runParts();
+  expect([await outcome(), effects]).toEqual(['SUCCEEDED: billed', ['bill', 'x', 'y']]);
+});
+
+it.each(['sleep', 'later'] as const)('after a kept %s, the loss of a worker ends the run again', async (pause) => {
+  const ending: Ending = ({ attempt }, host) => (attempt === 1 ? Outcome[pause]('1h') : host.spend(600 * minuteMs));
+  const billing = await startBilling(ending, { ...atMostOnce, max_retry_times: 1 });
+  const { stage, effects, first, startBiller, runParts, outcome } = billing;
+  await stage.stop(first);
+  const second = await startBiller();
+  await runParts();
+  expect(effects).toEqual(['bill', 'x', 'y']);
+  await stage.advance(60 * minuteMs);
+  await stage.kill(second);
+  await startBiller();
+  expect([await outcome(), effects]).toEqual([expect.stringMatching(/^LOST/), ['bill', 'x', 'y', 'bill']]);
+});
+
+it.each<[string, Ending | undefined, 'stop' | 'kill']>([
+  ['its runner has not returned', ({ waitForParts }) => waitForParts(), 'stop'],
+  ['the worker is killed that alone has its outcome', undefined, 'kill'],
+])('a run is lost if %s', async (_name, ending, how) => {
+  const { stage, effects, first, startBiller, runParts, outcome } = await startBilling(ending);
+  await stage[how](first);
+  await startBiller();
+  await runParts();
+  expect([await outcome(), effects]).toEqual([expect.stringMatching(/^LOST/), ['bill']]);
+});
+
+it('a job with shards survives a deployment of the worker that has cut it', async () => {
+  const stage = await Stage.start();
+  onTestFinished(() => stage.close());
+  const shards: number[] = [];
+  const bill: Runner = ({ shard }) => void shards.push(shard?.index ?? -1);
+  const job = { ...name, ...atMostOnce, sharding: { count: 2 }, placement: { tags: ['bank'] } };
+  const run = await stage.during(stage.client.submit(job));
+  const first = await stage.startWorker('a', () => ({ runners: { bill } }));
+  await stage.settle();
+  await stage.stop(first);
+  await stage.startWorker('a', () => ({ runners: { bill }, tags: ['bank'] }));
+  await stage.advance(minuteMs);
+  const { state, attempt } = await stage.during(stage.client.get(run));
+  expect([state, attempt, shards.toSorted((a, b) => a - b)]).toEqual(['INSTANCE_STATE_SUCCEEDED', 2, [0, 1]]);
+});
