@@ -76,6 +76,8 @@ export interface PartsOwner {
   signal: AbortSignal;
   /** Called when the run no longer needs its slot. */
   onWaiting(): void;
+  /** Called when its last open wait is over, so that its own code goes on. */
+  onWaited?(): void;
   /** Called before the first parts are added. Steps do not count, since a workflow adds again those that it misses. */
   onFirstAdd?(): void;
   /** Writes a line to the log of the run. */
@@ -101,6 +103,7 @@ export class RunParts {
   readonly #owner: PartsOwner;
   readonly #calls: OwnerCalls;
   #added = 0;
+  #openWaits = 0;
   /** Calls that are not answered yet. */
   readonly #adding = new Set<Promise<number>>();
   /** Number of calls that have added parts. */
@@ -238,8 +241,13 @@ export class RunParts {
       throw new LtsError('INVALID_ARGUMENT', 'a part cannot wait for parts; the run that it belongs to waits for all');
     this.needsNoSlot();
     const adds = this.#adds;
-    await Promise.all(this.#adding);
-    await this.#untilEnded(poll);
+    this.#openWaits++;
+    try {
+      await Promise.all(this.#adding);
+      await this.#untilEnded(poll);
+    } finally {
+      if (--this.#openWaits === 0) this.#owner.onWaited?.();
+    }
     let failures = 0;
     for await (const part of this.list(failed)) if (counts?.(part) ?? true) failures++;
     await this.#requireStored();

@@ -38,6 +38,10 @@ export class ReportBuffer {
     this.#post({ kind: 'waits', handle });
   }
 
+  hasWaited(handle: number): void {
+    this.#post({ kind: 'hasWaited', handle });
+  }
+
   ended(run: Run): void {
     this.#ended ??= new EndedBatchWriter();
     this.#ended.add({

@@ -240,6 +240,7 @@ export class JobContext implements RunnerContext {
         trace: run.trace,
         signal,
         onWaiting,
+        onWaited: () => reportBuffer.hasWaited(handle),
         onFirstAdd: () => reportBuffer.addsParts(handle),
         warn: (text) => log.warn(text),
       },

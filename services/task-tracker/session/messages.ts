@@ -45,6 +45,8 @@ export type ToStream =
   | { kind: 'addsParts'; handle: number }
   /** The run only waits for its parts, and needs no slot. */
   | { kind: 'waits'; handle: number }
+  /** The wait is over, and the runner's code goes on. It still takes no slot. */
+  | { kind: 'hasWaited'; handle: number }
   /** The reports of one tick. Lines of a run come before its end. */
   | { kind: 'report'; ended: EndedBatch | undefined; lines: RunLine[] | undefined; progress: RunProgress[] | undefined }
   /** Answer to a pulse. */

@@ -9,7 +9,7 @@ export class WaitingRuns {
   readonly #runs = new Set<Attempt>();
   /** Runs that the tracker does not know of yet. */
   readonly #unreported = new Set<Attempt>();
-  /** Runs that were not asked to stop. */
+  /** Runs that are still in their wait, and were not asked to stop. */
   readonly #unstopped = new Set<Attempt>();
 
   /** Number of slots that these runs do not need. */
@@ -22,6 +22,11 @@ export class WaitingRuns {
     this.#runs.add(attempt);
     this.#unreported.add(attempt);
     this.#unstopped.add(attempt);
+  }
+
+  /** Gives a run whose own code goes on the grace time of a shutdown again. */
+  hasWaited(attempt: Attempt | undefined): void {
+    if (attempt !== undefined) this.#unstopped.delete(attempt);
   }
 
   /** Returns the runs to stop when the worker leaves, each once. */
