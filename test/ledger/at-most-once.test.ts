@@ -1,6 +1,6 @@
-/** Runs with `on_worker_loss: FAIL` whose workers stop while they only wait for their parts. */
+/** Runs with `on_worker_loss: FAIL` whose workers stop while they only wait for their parts, or call a hook. */
 import { Client } from '@grpc/grpc-js';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { NewJob } from '../../shared/job/new-job.js';
 import { Outcome, type Runner } from '../../services/task-tracker/index.js';
 import { OwnerCalls } from '../../services/task-tracker/parts/owner-calls.js';
@@ -158,6 +158,24 @@ it.each<[string, Ending | undefined, 'stop' | 'kill']>([
   expect([await outcome(), effects]).toEqual([expect.stringMatching(/^LOST/), ['bill']]);
 });
 
+it.each([atMostOnce, { type: 'bill' }])(
+  'a runner that works on after its wait gets the grace time (%j)',
+  async (job) => {
+    const ending: Ending = async ({ waitForParts, signal }, host) => {
+      await waitForParts();
+      await host.spend(10 * minuteMs);
+      signal.throwIfAborted();
+      return 'summed up';
+    };
+    const { stage, effects, first, startBiller, runParts, outcome } = await startBilling(ending, job);
+    await runParts();
+    await startBiller();
+    await stage.stop(first);
+    await stage.advance(20 * minuteMs);
+    expect([await outcome(), effects]).toEqual(['SUCCEEDED: summed up', ['bill', 'x', 'y']]);
+  },
+);
+
 it('a job with shards survives a deployment of the worker that has cut it', async () => {
   const stage = await Stage.start();
   onTestFinished(() => stage.close());
@@ -172,4 +190,79 @@ it('a job with shards survives a deployment of the worker that has cut it', asyn
   await stage.advance(minuteMs);
   const { state, attempt } = await stage.during(stage.client.get(run));
   expect([state, attempt, shards.toSorted((a, b) => a - b)]).toEqual(['INSTANCE_STATE_SUCCEEDED', 2, [0, 1]]);
+});
+
+/** Starts a job with two shards, whose hooks and shards each take ten minutes after their effect. */
+async function startSharded(job: Partial<NewJob> = atMostOnce): Promise<Omit<Billing, 'runParts'>> {
+  const stage = await Stage.start();
+  onTestFinished(() => stage.close());
+  const effects: string[] = [];
+  const startBiller = async (tags: string[] = []): Promise<PlayedWorker> => {
+    const worker = await stage.startWorker('a', (host) => {
+      const slow =
+        (effect: string): Runner =>
+        async ({ signal }) => {
+          effects.push(effect);
+          await host.spend(10 * minuteMs);
+          signal.throwIfAborted();
+        };
+      return { tags, runners: { bill: { before: slow('before'), run: slow('shard'), after: slow('after') } } };
+    });
+    await stage.settle();
+    return worker;
+  };
+  const shards = { sharding: { count: 2 }, placement: { tags: ['bank'] } };
+  await stage.during(stage.client.submit({ ...name, ...job, ...shards }));
+  const first = await startBiller();
+  await startBiller(['bank']);
+  const outcome = async (): Promise<string> => {
+    const { state, message } = await stage.during(stage.client.get(name));
+    return `${state.replace('INSTANCE_STATE_', '')}: ${message}`;
+  };
+  return { stage, effects, first, startBiller, outcome };
+}
+
+const all = ['before', 'shard', 'shard', 'after'];
+
+it.each([5, 15, 25])(
+  'a job with hooks survives a stop after %i minutes, whose grace time they meet',
+  async (minutes) => {
+    const { stage, effects, first, outcome } = await startSharded();
+    await stage.advance(minutes * minuteMs);
+    await stage.stop(first);
+    await stage.advance(60 * minuteMs);
+    expect([await outcome(), effects]).toEqual([expect.stringMatching(/^SUCCEEDED/), all]);
+  },
+);
+
+describe.each(['abort', 'kill'] as const)('the %s of the worker that has cut a job with shards', (how) => {
+  it.each([
+    ['in before', 5, /^FAILED: .*before/, ['before']],
+    ['between the hooks', 15, /^SUCCEEDED/, all],
+    ['in after', 25, /^FAILED: .*after.*--only-failed/, all],
+  ])('%s calls no hook twice', async (_name, minutes, ending, expected) => {
+    const { stage, effects, first, outcome } = await startSharded();
+    await stage.advance(minutes * minuteMs);
+    await stage[how](first);
+    await stage.advance(60 * minuteMs);
+    expect([await outcome(), effects]).toEqual([expect.stringMatching(ending), expected]);
+  });
+
+  it('calls the hook again if the job may run twice', async () => {
+    const { stage, effects, first, outcome } = await startSharded({ type: 'bill' });
+    await stage.advance(25 * minuteMs);
+    await stage[how](first);
+    await stage.advance(60 * minuteMs);
+    expect([await outcome(), effects]).toEqual([expect.stringMatching(/^SUCCEEDED/), [...all, 'after']]);
+  });
+
+  it('lets a retry of the failed work call only after', async () => {
+    const { stage, effects, first, outcome } = await startSharded();
+    await stage.advance(25 * minuteMs);
+    await stage[how](first);
+    await stage.advance(minuteMs);
+    await stage.during(stage.client.retry({ ...name, states: ['FAILED'], only_failed: true }));
+    await stage.advance(60 * minuteMs);
+    expect([await outcome(), effects]).toEqual([expect.stringMatching(/^SUCCEEDED/), [...all, 'after']]);
+  });
 });

@@ -14,6 +14,8 @@ export async function mayHaveDoneWork(store: ObstacleStore, id: string): Promise
   if (!row?.attempts) return false;
   const job = decodeJob(row.job ?? Buffer.alloc(0));
   if (row.state === 'SUCCEEDED' || row.state === 'LOST') return !job.wait;
+  // Such a run fails where a lost attempt may have been in a hook.
+  if (job.sharding && job.on_worker_loss === 'ON_WORKER_LOSS_FAIL' && (await hasLostAttempt(store, id))) return true;
   if (!job.workflow)
     return (
       Boolean(row.runState?.checkpoint) ||
@@ -25,6 +27,10 @@ export async function mayHaveDoneWork(store: ObstacleStore, id: string): Promise
   for await (const parts of partPages(store, row))
     for (const part of parts) if (await mayHaveDoneWork(store, part.id)) return true;
   return false;
+}
+
+async function hasLostAttempt(store: ObstacleStore, id: string): Promise<boolean> {
+  return (await store.status.listAttempts(id)).some(({ outcome }) => outcome === 'LOST' || outcome === 'INTERRUPTED');
 }
 
 /** Returns the run in another group for which a step stands. */

@@ -10,6 +10,7 @@ import type { NewPart, RunnerContext, Shard, ShardSteps } from '../run/runner.js
 import { earlierRuns } from '../parts/find-instance.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 import { addInTurns } from './add-shards.js';
+import { refuseLostHook } from './lost-hooks.js';
 import { dependsOnNodes, namedNodes, planShards, type PlannedShard } from './plan-shards.js';
 import type { RunParts, WaitHooks } from '../parts/run-parts.js';
 import { completed } from '../run/lazy-result.js';
@@ -30,7 +31,9 @@ export async function runShards(context: ShardedContext, job: Job__Output, steps
   const { runId, shards: earlier } = await earlierShards(context, job, limit);
   const takesOver = earlier.some(({ count }) => needsWorkers || count === shardCount(sharding));
   // Shards that have run do not run again, so a second `before` would undo their work.
-  const prepared = stored.length === 0 && !takesOver ? await steps.before?.(context) : undefined;
+  const prepares = steps.before !== undefined && stored.length === 0 && !takesOver;
+  if (prepares) await refuseLostHook(context, job, 'before');
+  const prepared = prepares ? await steps.before?.(context) : undefined;
   const ending = endingOf(await completed(prepared));
   if (ending !== undefined) return ending;
   // Shards of an earlier attempt stay as they are, even if there are other workers now.
@@ -54,8 +57,9 @@ export async function runShards(context: ShardedContext, job: Job__Output, steps
     await addInTurns(context, { added: newParts, names, maxParallel }, hooks.poll);
   }
   const ended = await parts.wait(hooks);
-  if (steps.after !== undefined && shards.length > 0) return steps.after(context, ended);
-  return resultOf(parts, shards, hooks);
+  if (steps.after === undefined || shards.length === 0) return resultOf(parts, shards, hooks);
+  await refuseLostHook(context, job, 'after');
+  return steps.after(context, ended);
 }
 
 /** The context of a run with shards. */

@@ -1,5 +1,6 @@
 /** A period that has had a run gets another chance: by a new schedule of the same name, or by a leader. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import type { Runner } from '../../../services/task-tracker/index.js';
 import { newId } from '../../../shared/ids.js';
 import type { PlayedWorker } from '../stage.js';
 import { type Fields, Office, timeOf } from './office.js';
@@ -360,18 +361,18 @@ describe('a monthly follower of a weekly leader', () => {
     atMostOnce,
     { ...atMostOnce, cron_expression: '0 9 1 * *' },
     { workflow: { steps: [{ name: 'charge', job: atMostOnce }] } },
+    { ...atMostOnce, type: 'prepared', sharding: { count: 1 } },
   ])('with %j does not repeat an at-most-once run whose worker was killed', async (fields) => {
     const charged: string[] = [];
     const startWorker = (): Promise<PlayedWorker> =>
-      office.stage.startWorker('once', (host) => ({
-        runners: {
-          default: async ({ period }) => {
-            if (period === undefined) return;
-            charged.push(period.date);
-            await host.spend(120_000);
-          },
-        },
-      }));
+      office.stage.startWorker('once', (host) => {
+        const charge: Runner = async ({ period }) => {
+          if (period === undefined) return;
+          charged.push(period.date);
+          await host.spend(120_000);
+        };
+        return { runners: { default: charge, prepared: { before: charge, run: () => undefined } } };
+      });
     const worker = await startWorker();
     await office.submit({ ...follower, ...fields, node_group: 'once' });
     await office.submit({ ...leader, node_group: 'once' });
