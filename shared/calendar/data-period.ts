@@ -1,6 +1,7 @@
 import type { DataPeriod } from '../grpc/generated/lts/v1/DataPeriod.js';
 import { matching, message, oneOf, refuse, requestTime, whole } from '../job/field-checks.js';
 import { dayMs, formatDate, parseDate, toCivilDate, toDayNumber } from '../schedule/civil-date.js';
+import { formatInstant } from '../schedule/instant.js';
 import { type Zone, zoneOf } from '../schedule/zone.js';
 
 /** A period with its bounds, in milliseconds since 1970 UTC. `date` is the local date of its start. */
@@ -73,6 +74,11 @@ export function fixedPeriodOf(period: DataPeriod, zoneName: string, scheduledAt:
 /** Returns the local date on which the period for a time starts. */
 export function dateOfPeriod(rule: PeriodRule, time: number): string {
   return formatDate(unitOf('DAY', zoneOf(rule.zone), startOf(rule, time, rule.offset)));
+}
+
+/** Names the period for a time in a message: by its date, or by its start if the unit is an hour. */
+export function nameOfPeriod(rule: PeriodRule, time: number): string {
+  return (rule.unit === 'HOUR' && formatInstant(startOf(rule, time, rule.offset))) || dateOfPeriod(rule, time);
 }
 
 /** Returns the start of the unit that is `count` units after the one that contains `time`. */

@@ -84,8 +84,8 @@ const headlines: Record<ProblemKindName, readonly [Headline, Headline]> = {
   RUN_STALLED: [(w) => `A run of ${w.jobs} makes no progress`, (w) => `${w.jobs} 的运行没有进展`],
   TASK_BLOCKED: [(w) => `Due runs of ${w.jobs} are blocked`, (w) => `${w.jobs} 的到期运行被阻塞`],
   FOLLOWER_MISSING: [
-    (w) => `Group ${w.group} has no schedule for the follower ${w.subject}`,
-    (w) => `分组 ${w.group} 没有后续调度 ${w.subject}`,
+    (w) => `The follower ${w.subject} of group ${w.group} was not started`,
+    (w) => `分组 ${w.group} 的后续调度 ${w.subject} 未被启动`,
   ],
   KEY_BLOCKED: [
     (w) => `Key ${w.subject} of group ${w.group} is blocked; ${w.count} waiting`,

@@ -76,6 +76,7 @@ export class Enrollment {
           withWarnings([unclearZone(job.time_zone) ?? [], warning ?? []].flat(), settle)(result);
         // The first reply to a resent submit may be lost, and its warning with it.
         const first = enrolled.result === 'again' ? enrolled.first : enrolled.result;
+        if (first === 'duplicate') return void this.#inTime(this.#scheduler.reviews.ofDuplicate(enroll)).then(answer);
         if (first !== 'accepted' && first !== 'replaced') return answer();
         const stored = 'sched' in enrolled ? enrolled : undefined;
         const row = rowOf(
@@ -85,21 +86,23 @@ export class Enrollment {
         );
         if (stored) this.#scheduler.enrolled(enroll.partition, row);
         if (!job.data_period) return answer();
-        void this.#review(enroll.partition, { ...row, job: enroll.job }, first === 'accepted').then(answer);
+        const review = this.#scheduler.reviewPeriods(
+          enroll.partition,
+          { ...row, job: enroll.job },
+          first === 'accepted',
+        );
+        void this.#inTime(review, unreviewed).then(answer);
       },
       enroll.job.length,
     );
   }
 
-  /** Returns the warning about the periods of a stored schedule. Never rejects. */
-  #review(partition: number, row: ScheduleRow, isNew: boolean): Promise<string | undefined> {
+  /** Returns the warning of a review, or the fallback if it fails or takes too long. */
+  #inTime(review: Promise<string | undefined>, fallback?: string): Promise<string | undefined> {
     return new Promise((resolve) => {
-      const giveUp = (): void => resolve(unreviewed);
+      const giveUp = (): void => resolve(fallback);
       const timer = this.#clock.after(maxReviewMs, giveUp, { exact: true });
-      void this.#scheduler
-        .reviewPeriods(partition, row, isNew)
-        .then(resolve, giveUp)
-        .finally(() => timer.cancel());
+      void review.then(resolve, giveUp).finally(() => timer.cancel());
     });
   }
 

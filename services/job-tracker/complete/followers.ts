@@ -9,12 +9,11 @@ import type { ScheduleControl } from '../manage/schedule-control.js';
 import type { Execution } from '../queue/owned-groups.js';
 import { type PeriodRule, periodRuleOf, unitOfPeriod } from '../../../shared/calendar/data-period.js';
 import { isOncePerPeriod } from '../schedule/periods/periods.js';
-import { SlotSet } from '../schedule/periods/slot-set.js';
+import { mayBeOpen } from '../schedule/periods/open-slots.js';
 import { parseLedger } from '../schedule/periods/stored-ledger.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import {
   closesPeriod,
-  hasLeftOpen,
   isForPastPeriod,
   keptRuns,
   type RunPeriod,
@@ -134,15 +133,11 @@ export class Followers {
     return done === undefined ? 'unknown' : 'closed';
   }
 
-  /** Whether the ledger allows a period to be open: it was not repeated, and has no run of unknown outcome. */
   async #mayBeOpen(follower: ScheduleRow, rule: PeriodRule | undefined, { period }: RunPeriod): Promise<boolean> {
     const { store } = this.#ports;
     const slot = rule && period && unitOfPeriod(rule, period);
-    const { repeated, runs = [] } = parseLedger(follower.periods) ?? {};
-    if (slot !== undefined && new SlotSet(repeated).has(slot)) return false;
     const kept = keptRuns(await store.status.findLastRuns(follower.sched));
-    for (const [each, id] of runs) if (each === slot && !(await hasLeftOpen(store, kept, id))) return false;
-    return true;
+    return slot === undefined || mayBeOpen(store, parseLedger(follower.periods) ?? {}, kept, slot);
   }
 
   /** Whether a leader's run repeats its success for a whole period of this rule. */

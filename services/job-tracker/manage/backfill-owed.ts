@@ -3,13 +3,14 @@ import { formatInstant } from '../../../shared/schedule/instant.js';
 import { counted } from '../../../shared/text/counted.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { Ledger } from '../schedule/periods/ledger.js';
+import { mayBeOpen } from '../schedule/periods/open-slots.js';
 import type { Occurrence } from '../schedule/periods/period-times.js';
 import { closesPeriod, keptRuns, type LastRun, withPeriods } from '../schedule/periods/run-periods.js';
 import { RanTimes } from '../schedule/ran-times.js';
 import type { Searches } from '../status/searches.js';
 import type { InstanceState } from '../store/instance-state.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
-import type { WithStatus } from '../store/status-store.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { ObstacleStore } from '../queue/done-work.js';
 
 export interface OwedDeps {
@@ -18,6 +19,8 @@ export interface OwedDeps {
   lastRuns: { retentionMs: number };
   clock: Clock;
 }
+
+type StoredRun = LastRun & Pick<InstanceRow, 'manual'>;
 
 const pageRows = 1_000;
 /** States of rows whose time a backfill runs again. */
@@ -43,15 +46,27 @@ export async function owedAmong(
     ledger,
   );
   const hasRow = matcher(stored, ledger);
+  // Later runs are deleted after the scheduled one.
+  const hasFirstRow = matcher(
+    stored.filter(({ manual, scheduledAt }) => !manual && scheduledAt > 0),
+    ledger,
+  );
   const keptSince = Math.max(clock.now() - lastRuns.retentionMs, await store.status.knownSince());
   const { since } = new RanTimes(row);
+  const isUnknown = ({ at }: Occurrence): boolean => at < keptSince && (ledger?.isUnknown(at) ?? at >= since);
+  const isOpen = async (time: Occurrence): Promise<boolean> => {
+    if (time.at >= keptSince || hasFirstRow(time)) return true;
+    if (isUnknown(time)) return false;
+    for (const slot of time.slots) if (!(await mayBeOpen(store, ledger?.entries ?? {}, kept, slot))) return false;
+    return true;
+  };
   const [owed, deleted, unknown]: [Occurrence[], Occurrence[], Occurrence[]] = [[], [], []];
   for (const time of times) {
     // Without a ledger, the schedule would run its due times once more.
     if (isDone(time) || (!ledger && time.at >= (row.nextAt ?? Infinity))) continue;
-    if (hasRow(time)) owed.push(time);
+    if (hasRow(time) && (await isOpen(time))) owed.push(time);
     else if (ledger?.hasRun(time)) deleted.push(time);
-    else (time.at >= since && time.at < Math.min(keptSince, ledger?.since ?? Infinity) ? unknown : owed).push(time);
+    else (isUnknown(time) ? unknown : owed).push(time);
   }
   if (unknown.length > 0)
     throw new LtsError(
@@ -113,13 +128,20 @@ async function storedRuns(
   { nodeGroup, taskId }: ScheduleRow,
   from: number,
   ledger: Ledger | undefined,
-): Promise<LastRun[]> {
-  const runs: LastRun[] = [];
+): Promise<StoredRun[]> {
+  const runs: StoredRun[] = [];
   let before: number | undefined;
   do {
     const filter = { nodeGroup, taskId, states: [], before, limit: pageRows };
     const page = await searches.run(() => store.status.listInstances(filter));
-    const rows = page.rows.map(({ id, scheduledAt, state, endedAt }) => ({ id, scheduledAt, state, endedAt }));
+    const rows = page.rows.map(({ id, scheduledAt, createdAt, state, endedAt, manual }) => ({
+      id,
+      scheduledAt,
+      createdAt,
+      state,
+      endedAt,
+      manual,
+    }));
     runs.push(...(ledger ? await withPeriods(store, rows) : rows));
     // A run is created after its scheduled time.
     before = (page.rows.at(-1)?.createdAt ?? from) < from ? undefined : page.nextBefore;

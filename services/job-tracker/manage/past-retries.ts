@@ -1,6 +1,6 @@
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { taskName } from '../schedule/guarded-runs.js';
-import { runPeriodOf } from '../schedule/periods/run-periods.js';
+import { periodOfRow } from '../schedule/periods/run-periods.js';
 import { slotOfKind } from '../schedule/periods/slots.js';
 import { parseLedger, withRepeated, withRun } from '../schedule/periods/stored-ledger.js';
 import type { QueueStore } from '../store/queue-store.js';
@@ -49,7 +49,7 @@ export class PastRetries {
   }
 
   async #enter(row: InstanceRow, job: Buffer): Promise<LedgerChange | undefined> {
-    const { period } = runPeriodOf(decodeJob(job), row.scheduledAt);
+    const { period } = periodOfRow(decodeJob(job), row);
     for (;;) {
       const from = (await this.#store.status.findPastPeriods(row.nodeGroup, row.taskId))?.periods;
       const slot = period && slotOfKind(parseLedger(from)?.kind ?? '', period);

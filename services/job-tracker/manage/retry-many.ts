@@ -17,6 +17,7 @@ import { fixedPeriodOf } from '../../../shared/calendar/data-period.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { withLinkedTrace } from '../../../shared/trace/job-bytes.js';
 import type { Ownership } from '../lead/ownership.js';
+import { periodOfRow } from '../schedule/periods/run-periods.js';
 import { isFinal, type FinalState } from '../store/instance-state.js';
 import { hasParts } from '../queue/part-pages.js';
 import type { Searches } from '../status/searches.js';
@@ -284,8 +285,7 @@ function oneShotOf(
   if (payload === undefined && !isSchedule(job) && !job.data_period)
     return { bytes: withInstanceId(stored, id), dueAt };
   // The period gets fixed bounds, because the retry may lack the zone or the due time from which they follow.
-  const firstDueAt = scheduledAt || Math.max(job.trigger_time, createdAt);
-  const period = job.data_period && fixedPeriodOf(job.data_period, job.time_zone, firstDueAt);
+  const { period = null } = periodOfRow(job, { scheduledAt, createdAt });
   const changed = { ...job, instance_id: id, data_period: period, ...(payload === undefined ? {} : { payload }) };
   if (!isSchedule(job)) return { bytes: encodeJob(changed), dueAt };
   const oneShot = Object.entries(changed).filter(([field]) => jobFieldNamed(field)?.kind !== 'timetable');

@@ -7,7 +7,7 @@ import type { Calendars } from '../schedule/calendars.js';
 import { newestRuns } from '../store/find-runs.js';
 import type { QueueStore } from '../store/queue-store.js';
 import type { PastPeriods, ScheduleRow } from '../store/schedule-store.js';
-import type { WithStatus } from '../store/status-store.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { closesPeriod, keptRuns, type LastRun, withPeriods } from '../schedule/periods/run-periods.js';
 
 export interface LastRunDeps {
@@ -21,6 +21,8 @@ export interface LastRunDeps {
 
 const maxLastRuns = 12;
 const pageRows = 1_000;
+/** Time after its last run for which an ended schedule's task is followed: plain jobs may do its monthly work. */
+const followedMs = 62 * dayMs;
 /** Maximum pages of a search while a user waits. */
 const maxPagesOnRequest = 3;
 
@@ -45,7 +47,7 @@ export class LastRuns {
   async of(row: ScheduleRow): Promise<LastRun[]> {
     const kept = await this.#deps.store.status.findLastRuns(row.sched);
     if (kept === undefined && !this.#isRare(row)) return [];
-    return merged(kept, await this.#stored(row, maxPagesOnRequest));
+    return merged(kept, (await this.#stored(row, maxPagesOnRequest)).map(endOf));
   }
 
   /** Copies the ends of all rare and ended schedules. Stops early if `goesOn` says so. Rejects if the store fails. */
@@ -80,33 +82,42 @@ export class LastRuns {
     const stored = this.#isRare(row) ? await this.#stored(row, Infinity) : [];
     if (stored.length === 0) return;
     const kept = await store.status.findLastRuns(row.sched);
-    const text = await this.#text(kept, stored);
+    const text = JSON.stringify(merged(kept, await this.#endsToKeep(kept, stored)));
     if (text !== kept) await store.keepLastRuns(row.sched, text);
   }
 
-  /** Follows the runs of an ended schedule, and their retries, until none is stored or a successor has its ledger. */
+  /** Follows the runs of an ended schedule's task until none has come for long, or a successor has its ledger. */
   async #keepPast({ nodeGroup, taskId, periods, lastRuns: kept }: PastPeriods): Promise<void> {
-    const { store } = this.#deps;
-    const runs = await newestRuns(store, { nodeGroup, taskId, states: [] }, maxLastRuns);
-    const mayHaveRuns = runs.length > 0 && (await store.status.findSchedule(nodeGroup, taskId))?.periods === undefined;
-    const lastRuns = await this.#text(kept, endsOf(runs));
+    const { store, clock } = this.#deps;
+    const stored = await newestRuns(store, { nodeGroup, taskId, states: [] }, maxLastRuns);
+    const ends = await this.#endsToKeep(
+      kept,
+      stored.filter(({ endedAt }) => endedAt > 0),
+    );
+    const runs = merged(
+      kept,
+      ends.filter(({ period }) => period),
+    );
+    const isActive = stored.length > 0 || clock.now() - (runs[0]?.endedAt ?? 0) < followedMs;
+    const mayHaveRuns = isActive && (await store.status.findSchedule(nodeGroup, taskId))?.periods === undefined;
+    const lastRuns = JSON.stringify(runs);
     if (lastRuns !== kept || !mayHaveRuns)
       await store.changePastPeriods({ nodeGroup, taskId, from: periods, lastRuns, mayHaveRuns });
   }
 
-  async #text(kept: string | undefined, stored: readonly LastRun[]): Promise<string> {
+  async #endsToKeep(kept: string | undefined, stored: readonly InstanceRow[]): Promise<LastRun[]> {
     const { store } = this.#deps;
-    const runs = await withPeriods(store, stored);
+    const runs = (await withPeriods(store, stored)).map(endOf);
     for (const run of runs) {
       const known = keptRuns(kept).find(({ id }) => id === run.id);
       if (run.period && run.state !== 'SUCCEEDED') run.closesPeriod = await closesPeriod(store, known ?? run);
     }
-    return JSON.stringify(merged(kept, runs));
+    return runs;
   }
 
-  async #stored({ nodeGroup, taskId }: ScheduleRow, maxPages: number): Promise<LastRun[]> {
+  async #stored({ nodeGroup, taskId }: ScheduleRow, maxPages: number): Promise<InstanceRow[]> {
     const runs = await newestRuns(this.#deps.store, { nodeGroup, taskId, states: [] }, maxLastRuns, maxPages);
-    return endsOf(runs.filter(({ scheduledAt }) => scheduledAt > 0));
+    return runs.filter(({ scheduledAt, endedAt }) => scheduledAt > 0 && endedAt > 0);
   }
 
   /** Whether a schedule fires at most twice within the next retention, or within a day if that is longer. */
@@ -129,10 +140,8 @@ export class LastRuns {
   }
 }
 
-function endsOf(runs: readonly LastRun[]): LastRun[] {
-  return runs
-    .filter(({ endedAt }) => endedAt > 0)
-    .map(({ id, scheduledAt, state, endedAt }) => ({ id, scheduledAt, state, endedAt }));
+function endOf({ id, scheduledAt, state, endedAt, nominal, period }: LastRun): LastRun {
+  return { id, scheduledAt, state, endedAt, ...(nominal !== undefined && { nominal, period }) };
 }
 
 function merged(kept: string | undefined, stored: readonly LastRun[]): LastRun[] {

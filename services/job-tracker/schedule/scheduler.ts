@@ -60,7 +60,7 @@ export class Scheduler {
   readonly #unguarded: UnguardedRuns;
   readonly fires: FireTotals;
   readonly #firing: Firing;
-  readonly #reviews: SubmitReviews;
+  readonly reviews: SubmitReviews;
   readonly #held: HeldRuns;
   readonly #resting: RestingSchedules;
   readonly #clock: Clock;
@@ -76,7 +76,7 @@ export class Scheduler {
     this.#onChanged = deps.onChanged;
     this.#unguarded = new UnguardedRuns(deps);
     this.periods = new Periods({ ...deps, plans: this.plans });
-    this.#reviews = new SubmitReviews({ ...deps, periods: this.periods });
+    this.reviews = new SubmitReviews({ ...deps, periods: this.periods });
     this.#firing = new Firing({ ...deps, periods: this.periods, unguarded: this.#unguarded, plans: this.plans });
     this.fires = this.#firing.totals;
     this.ending = new EndingRuns(deps);
@@ -160,7 +160,7 @@ export class Scheduler {
 
   /** Settles which periods a submitted schedule inherits. Returns a warning if it leaves one out. */
   async reviewPeriods(partition: number, submitted: ScheduleRow, isNew: boolean): Promise<string | undefined> {
-    const { warning, first } = await this.#reviews.of(submitted, isNew);
+    const { warning, first } = await this.reviews.of(submitted, isNew);
     const owned = this.#groups.partitions.get(partition);
     if (first === undefined || owned === undefined) return warning;
     const { row, ledger } = first;

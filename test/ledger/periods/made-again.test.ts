@@ -253,6 +253,7 @@ describe('a schedule that is made again', () => {
 });
 
 describe('a monthly follower of a weekly leader', () => {
+  const openJanuary = /unless a leader starts it again for the period of 2091-01-01/;
   const leader = { task_id: 'load', cron_expression: '0 9 * * THU', followers: ['bill'] };
   beforeEach(async () => {
     await office.until('02-01');
@@ -272,7 +273,7 @@ describe('a monthly follower of a weekly leader', () => {
   it('runs a failed period when it is made again, though the retention passes first', async () => {
     await failUntil('02-02');
     await remove();
-    expect(await office.submit(follower)).toBe('');
+    expect(await office.submit(follower)).toMatch(openJanuary);
     await purgeOn('02-05');
     await office.until('03-10');
     expect(office.billed()).toEqual(months(1, 2));
@@ -282,7 +283,7 @@ describe('a monthly follower of a weekly leader', () => {
     await failUntil('02-02');
     await remove();
     await purgeOn('02-05');
-    expect(await office.submit(follower)).toBe('');
+    expect(await office.submit(follower)).toMatch(openJanuary);
     await failUntil('02-09');
     await purgeOn('02-10');
     await office.until('03-10');

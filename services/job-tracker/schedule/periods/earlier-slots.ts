@@ -6,8 +6,9 @@ import { spreadOf } from '../../../../shared/schedule/spread.js';
 import type { ObstacleStore } from '../../queue/done-work.js';
 import { newestRuns } from '../../store/find-runs.js';
 import type { ScheduleRow } from '../../store/schedule-store.js';
-import type { WithStatus } from '../../store/status-store.js';
-import { closesPeriod, hasLeftOpen, keptRuns, type LastRun, runPeriodOf } from './run-periods.js';
+import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import { hasLeftOpen } from './open-slots.js';
+import { closesPeriod, keptRuns, type LastRun, periodOfRow } from './run-periods.js';
 import { SlotSet } from './slot-set.js';
 import { kindOf, slotsOf } from './slots.js';
 import {
@@ -15,6 +16,7 @@ import {
   type Inherited,
   inheritedFrom,
   maxEnteredRuns,
+  maxRanges,
   newestEntered,
   parseLedger,
   type StoredLedger,
@@ -22,7 +24,11 @@ import {
 
 export type EarlierStore = ObstacleStore & WithStatus<'listInstances' | 'findPastPeriods'>;
 
+/** Maximum runs that are read if the last ones have not succeeded. A backfill creates so many. */
+const maxUnfinishedRuns = 1_000;
+
 interface EarlierRun extends LastRun {
+  manual?: boolean | undefined;
   /** Whether its job shows that it is the run of its period, and not an extra one. */
   isRunOfSlot?: boolean;
 }
@@ -49,7 +55,7 @@ export async function earlierSlots(store: EarlierStore, row: ScheduleRow, rule: 
     if (slot === undefined || run.state === 'MISSED' || run.state === 'DISCARDED') continue;
     const counts = run.isRunOfSlot || run.scheduledAt === 0 || ran.has(slot) || reopened.has(slot);
     if (counts && (await closesPeriod(store, run))) unentered.push([slot, run.id]);
-    else if (run.isRunOfSlot) open.push(slot);
+    else if (run.isRunOfSlot || (run.manual && ran.has(slot))) open.push(slot);
   }
   const repeated = new SlotSet(inherited.repeated);
   for (const slot of open.filter((each) => !repeated.has(each))) {
@@ -62,7 +68,7 @@ export async function earlierSlots(store: EarlierStore, row: ScheduleRow, rule: 
     ...inherited,
     ran: ran.ranges,
     runs: newestEntered([...unentered, ...closing].toSorted(([a], [b]) => a - b)),
-    reopened: reopened.ranges.length > 0 ? reopened.ranges.slice(-maxEnteredRuns) : undefined,
+    reopened: reopened.ranges.length > 0 ? reopened.ranges.slice(-maxRanges) : undefined,
     pending: pendingOf(ledger ?? parseLedger(row.periods), kind),
   };
 }
@@ -73,13 +79,17 @@ async function storedRuns(
   rule: PeriodRule,
 ): Promise<EarlierRun[]> {
   const runs: EarlierRun[] = [];
-  for (const run of await newestRuns(store, { nodeGroup, taskId, states: [] }, maxEnteredRuns, 1)) {
+  const newest = (count: number): Promise<InstanceRow[]> =>
+    newestRuns(store, { nodeGroup, taskId, states: [] }, count, 1);
+  const last = await newest(maxEnteredRuns);
+  const mayBeMore = last.length === maxEnteredRuns && last.at(-1)?.state !== 'SUCCEEDED';
+  for (const run of mayBeMore ? await newest(maxUnfinishedRuns) : last) {
     const { id, manual, scheduledAt } = run;
     const job = decodeJob((await store.status.findJobs([id]))[0] ?? Buffer.alloc(0));
     const plan = scheduledAt > 0 && !manual ? planOf(job, scheduledAt) : undefined;
     const slotsThen = plan && slotsOf(plan, rule, spreadOf(nodeGroup, taskId));
     const isRunOfSlot = isNever(job.cron_expression) || slotsThen?.kind === kindOf(rule);
-    runs.push({ ...run, ...runPeriodOf(job, scheduledAt), isRunOfSlot });
+    runs.push({ ...run, ...periodOfRow(job, run), isRunOfSlot });
   }
   return runs;
 }

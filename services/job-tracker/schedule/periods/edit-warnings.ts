@@ -1,4 +1,4 @@
-import { dateOfPeriod, type PeriodRule } from '../../../../shared/calendar/data-period.js';
+import { nameOfPeriod, type PeriodRule } from '../../../../shared/calendar/data-period.js';
 import { formatInstant } from '../../../../shared/schedule/instant.js';
 import { neverAt } from '../../../../shared/schedule/never.js';
 import type { Ledger } from './ledger.js';
@@ -22,7 +22,7 @@ export function editWarnings(
   const owed = after.next(now)?.at === neverAt ? before.next(now) : undefined;
   if (owed && before.rule)
     return [
-      `only leaders start it now; if they have run for the period of ${dateOfPeriod(before.rule, owed.nominal)} without it, trigger it`,
+      `only leaders start it now; if they have run for the period of ${nameOfPeriod(before.rule, owed.nominal)} without it, trigger it`,
     ];
   if (ledger === undefined || !after.isOncePerPeriod) return ['the new times can give a period several runs'];
   const warnings: string[] = [];
@@ -33,7 +33,7 @@ export function editWarnings(
   if (before.slots?.isDense && !after.slots?.isDense && rule.length === 1 && after.plan.calendar?.openDay === undefined)
     warnings.push('the new times leave some periods without a run');
   const lost = ledger.overdue(now, maxNamedPeriods + 1).filter(({ obstacle }) => obstacle !== undefined);
-  const dates = lost.map(({ nominal }, i) => (i < maxNamedPeriods ? dateOfPeriod(rule, nominal) : 'later ones'));
+  const dates = lost.map(({ nominal }, i) => (i < maxNamedPeriods ? nameOfPeriod(rule, nominal) : 'later ones'));
   if (dates.length > 0)
     warnings.push(
       `the new time has passed for the period of ${dates.join(', ')}, which is listed as MISSED; run it with "lts schedule backfill"`,
@@ -46,5 +46,10 @@ export function leftOutWarning(ledger: Ledger, from: number): string | undefined
   const { times } = ledger;
   const next = times.next(from);
   if (next === undefined || times.rule === undefined || !ledger.hasRun(next)) return undefined;
-  return `${formatInstant(next.at)} is left out, because the period of ${dateOfPeriod(times.rule, next.nominal)} has had its run; if that did not succeed, retry it with --only-failed, or after the retention trigger the schedule`;
+  return `${formatInstant(next.at)} is left out, because the period of ${nameOfPeriod(times.rule, next.nominal)} has had its run; if that did not succeed, retry it with --only-failed, or after the retention trigger the schedule`;
+}
+
+/** Says how to run the period of a follower without times. */
+export function triggerAdvice(rule: PeriodRule, nominal: number): string {
+  return `unless a leader starts it again for the period of ${nameOfPeriod(rule, nominal)}, run "lts schedule trigger" with --at ${formatInstant(nominal)}`;
 }

@@ -18,7 +18,7 @@ import { dayMs } from '../../../../shared/schedule/civil-date.js';
 import type { ScheduleRow } from '../../store/schedule-store.js';
 import { RanTimes } from '../ran-times.js';
 import type { Occurrence, PeriodTimes, SlotTime } from './period-times.js';
-import { SlotSet } from './slot-set.js';
+import { type SlotRange, SlotSet } from './slot-set.js';
 import {
   type EnteredRun,
   hasUnknownRuns,
@@ -74,6 +74,7 @@ export class Ledger {
     this.#lost = new SlotSet(this.#state.lost);
     const isBehind = hasUnknownRuns(row);
     if (isBehind) this.#state.since = now;
+    if (this.#state.since > 0) this.#addUnknown([new RanTimes(row).since, this.#state.since - 1]);
     if (isBehind && former.slots?.kind === kind) this.#enterEarlierRuns(former, known, now);
     else if (isBehind || !known?.timing) this.#beginAt(nextAt);
     if (this.#state.timing === timing) this.#skipSuspended();
@@ -82,8 +83,14 @@ export class Ledger {
     Object.assign(this.#state, { timing, rule: times.rule, lastAt: row.lastAt });
   }
 
-  get since(): number {
-    return this.#state.since;
+  /** The runs and repeats that it has entered. */
+  get entries(): Pick<StoredLedger, 'runs' | 'repeated'> {
+    return this.#state;
+  }
+
+  /** Whether it would lack a run for this time. */
+  isUnknown(time: number): boolean {
+    return new SlotSet(this.#state.unknown).has(time);
   }
 
   get caughtUpAt(): number {
@@ -103,8 +110,9 @@ export class Ledger {
   }
 
   /** Adds the runs from before this ledger. A single time that passed between two schedules is MISSED. */
-  inherit({ ran, runs, reopened, repeated, others, pending }: Inherited): void {
+  inherit({ unknown = [], ran, runs, reopened, repeated, others, pending }: Inherited): void {
     for (const range of ran) this.ran.add(...range);
+    for (const range of unknown) this.#addUnknown(range);
     this.#state.runs = newestEntered(runs, this.#state.runs);
     this.#state.reopened ??= reopened;
     this.#state.others ??= others;
@@ -232,6 +240,14 @@ export class Ledger {
       else if (!this.#isAnswered(each)) this.#lose(slot, 'the schedule was changed, and its new time had passed');
     }
     this.#passBetween(updatedAt, times.plan.startAt);
+  }
+
+  #addUnknown([from, until]: SlotRange): void {
+    if (from > until) return;
+    const unknown = new SlotSet(this.#state.unknown);
+    unknown.add(from, until);
+    unknown.limit(maxRanges);
+    this.#state.unknown = unknown.ranges;
   }
 
   #lose(slot: number, reason: string): void {

@@ -1,10 +1,11 @@
-import { dateOfPeriod, type PeriodRule, unitOfPeriod } from '../../../../shared/calendar/data-period.js';
+import { nameOfPeriod, type PeriodRule, startOfUnit, unitOfPeriod } from '../../../../shared/calendar/data-period.js';
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
+import { zoneOf } from '../../../../shared/schedule/zone.js';
 import { Semaphore } from '../../../../shared/semaphore.js';
 import type { Clock } from '../../../../shared/time/clock.js';
 import type { ScheduleRow } from '../../store/schedule-store.js';
 import type { WithStatus } from '../../store/status-store.js';
-import { leftOutWarning, otherBounds } from './edit-warnings.js';
+import { leftOutWarning, otherBounds, triggerAdvice } from './edit-warnings.js';
 import type { Ledger } from './ledger.js';
 import { followsPastPeriods, ledgerOf, type Periods } from './periods.js';
 import { runPeriodOf } from './run-periods.js';
@@ -46,6 +47,12 @@ export class SubmitReviews {
     });
   }
 
+  /** Warns if a schedule was ignored as the duplicate of a job that is no schedule. */
+  async ofDuplicate({ nodeGroup, taskId }: Pick<ScheduleRow, 'nodeGroup' | 'taskId'>): Promise<string | undefined> {
+    if (await this.#reads.run(() => this.#deps.store.status.findSchedule(nodeGroup, taskId))) return undefined;
+    return `no schedule was created, because a job of task ${taskId} has not ended; submit it again after that job`;
+  }
+
   async #review(row: ScheduleRow): Promise<Review> {
     const facts = await this.#deps.periods.find(row);
     const rule = facts?.times.rule;
@@ -58,24 +65,37 @@ export class SubmitReviews {
     const first = isFirst ? { row, ledger: untimedLedger(kind, earlier, row.createdAt) } : undefined;
     const { ran, others } = row.periods === undefined ? earlier : inheritedFrom(parseLedger(row.periods), kind);
     if (others !== undefined && ran.length === 0) return { first, warning: otherBounds };
-    const warning = timed
-      ? (leftOutWarning(timed, Math.max(now + 1, times.plan.startAt)) ?? gapWarning(timed, rule, earlier))
-      : followerWarning(job, rule, earlier, now);
-    return { first, warning };
+    const warnings = timed
+      ? [gapWarning(timed, rule, earlier), leftOutWarning(timed, Math.max(now + 1, times.plan.startAt))]
+      : followerWarnings(job, rule, earlier, now);
+    return { first, warning: warnings.filter(Boolean).join('; ') || undefined };
   }
 }
 
-function gapWarning(ledger: Ledger, rule: PeriodRule, { reopened, pending }: Inherited): string | undefined {
-  const from = Math.min(reopened?.[0]?.[0] ?? Infinity, pending ?? Infinity);
+function firstOpenSlot({ reopened }: Inherited): number {
+  return reopened?.[0]?.[0] ?? Infinity;
+}
+
+function gapWarning(ledger: Ledger, rule: PeriodRule, earlier: Inherited): string | undefined {
+  const from = Math.min(firstOpenSlot(earlier), earlier.pending ?? Infinity);
   const [first] = from === Infinity ? [] : ledger.leftBehind(from);
   return (
     first &&
-    `the period of ${dateOfPeriod(rule, first.nominal)} is not done, and its time has passed; run it and any later ones with "lts schedule backfill"`
+    `the period of ${nameOfPeriod(rule, first.nominal)} is not recorded as done, and its time has passed; run it and any later ones with "lts schedule backfill"`
   );
 }
 
-function followerWarning(job: Buffer, rule: PeriodRule, { ran }: Inherited, now: number): string | undefined {
+function followerWarnings(job: Buffer, rule: PeriodRule, earlier: Inherited, now: number): string[] {
   const { period } = runPeriodOf(decodeJob(job), now);
-  const hasRun = period && new SlotSet(ran).has(unitOfPeriod(rule, period) ?? NaN);
-  return hasRun ? `the period of ${period.date} has had its run, so it is left out` : undefined;
+  const current = period && unitOfPeriod(rule, period);
+  if (current === undefined) return [];
+  const ran = new SlotSet(earlier.ran);
+  const pending = ran.firstOutside(earlier.pending ?? current);
+  // The leader of the current period may be still to come.
+  const open = Math.min(firstOpenSlot(earlier), pending < current ? pending : Infinity);
+  const advice = (): string => triggerAdvice(rule, startOfUnit(rule.unit, zoneOf(rule.zone), open - rule.offset));
+  return [
+    ...(open <= current ? [`not all periods are recorded as done; ${advice()}, and likewise for later ones`] : []),
+    ...(ran.has(current) ? [`the period of ${nameOfPeriod(rule, now)} has had its run, so it is left out`] : []),
+  ];
 }

@@ -12,6 +12,8 @@ export interface RunPeriod {
   period?: FixedPeriod | undefined;
 }
 
+type RunTimes = Pick<InstanceRow, 'scheduledAt' | 'createdAt'>;
+
 /** The end of a run, as a schedule keeps it beyond the retention. */
 export interface LastRun extends Pick<InstanceRow, 'id' | 'scheduledAt' | 'state' | 'endedAt'>, Partial<RunPeriod> {
   /** The result of `closesPeriod` while the run was stored. */
@@ -29,16 +31,14 @@ export async function closesPeriod(store: ObstacleStore, run: LastRun): Promise<
   return run.closesPeriod ?? mayHaveDoneWork(store, run.id);
 }
 
-/** Whether a run is known to have left its period open, by its row or by its kept end. */
-export async function hasLeftOpen(store: ObstacleStore, kept: readonly LastRun[], id: string): Promise<boolean> {
-  const run =
-    kept.find((each) => each.id === id && each.closesPeriod !== undefined) ?? (await store.status.findInstance({ id }));
-  return run !== undefined && !(await closesPeriod(store, run));
-}
-
 export function runPeriodOf(job: Job__Output, scheduledAt: number): RunPeriod {
   const nominal = job.nominal_time || scheduledAt;
   return { nominal, period: job.data_period ? fixedPeriodOf(job.data_period, job.time_zone, nominal) : undefined };
+}
+
+/** Returns the period of a stored run. That of a plain job follows from its first due time. */
+export function periodOfRow(job: Job__Output, { scheduledAt, createdAt }: RunTimes): RunPeriod {
+  return runPeriodOf(job, scheduledAt || Math.max(job.trigger_time, createdAt));
 }
 
 /** Whether a schedule without times runs for a period that is over. One that is not over gets a run each time. */
@@ -53,7 +53,7 @@ export function jobFor(bytes: Buffer, nominal: number): Buffer {
 }
 
 /** Adds to runs what their jobs say about their periods. */
-export async function withPeriods<Row extends Pick<InstanceRow, 'id' | 'scheduledAt'>>(
+export async function withPeriods<Row extends RunTimes & { id: string }>(
   store: WithStatus<'findJobs'>,
   rows: readonly Row[],
 ): Promise<(Row & RunPeriod)[]> {
@@ -61,7 +61,7 @@ export async function withPeriods<Row extends Pick<InstanceRow, 'id' | 'schedule
   while (found.length < rows.length)
     for (const job of await store.status.findJobs(rows.slice(found.length).map(({ id }) => id))) {
       const row = rows[found.length] as Row;
-      found.push({ ...row, ...runPeriodOf(decodeJob(job), row.scheduledAt) });
+      found.push({ ...row, ...periodOfRow(decodeJob(job), row) });
     }
   return found;
 }

@@ -15,6 +15,8 @@ export interface StoredLedger {
   rule?: PeriodRule | undefined;
   /** Time from which the ledger knows all runs. */
   since: number;
+  /** Ranges of time in which this or an earlier schedule of the task has fired without a ledger. */
+  unknown?: SlotRange[] | undefined;
   cursor: number;
   ran: SlotRange[];
   /** The last runs, oldest first. One whose outcome is unknown keeps its slot closed, whatever the others show. */
@@ -38,7 +40,7 @@ export interface StoredLedger {
 }
 
 /** The part of a ledger that outlasts a change of its kind, and its schedule. */
-export interface Inherited extends Pick<StoredLedger, 'ran' | 'runs' | 'reopened' | 'repeated' | 'others'> {
+export interface Inherited extends Pick<StoredLedger, 'unknown' | 'ran' | 'runs' | 'reopened' | 'repeated' | 'others'> {
   /** The slot that an earlier schedule would have answered next. */
   pending?: number | undefined;
 }
@@ -57,6 +59,7 @@ export function inheritedFrom(stored: StoredLedger | undefined, kind: string): I
   if (stored === undefined) return { ran: [] };
   if (stored.kind === kind)
     return {
+      unknown: stored.unknown,
       ran: stored.ran,
       runs: stored.runs,
       reopened: stored.reopened,
@@ -65,7 +68,11 @@ export function inheritedFrom(stored: StoredLedger | undefined, kind: string): I
     };
   const { [kind]: ran = [], ...all } = { ...stored.others, [stored.kind]: stored.ran };
   const others = Object.entries(all).filter(([, ranges]) => ranges.length > 0);
-  return { ran, others: others.length > 0 ? Object.fromEntries(others.slice(-maxOtherKinds)) : undefined };
+  return {
+    unknown: stored.unknown,
+    ran,
+    others: others.length > 0 ? Object.fromEntries(others.slice(-maxOtherKinds)) : undefined,
+  };
 }
 
 /** Whether a schedule has made runs that its ledger lacks. */
@@ -103,13 +110,14 @@ export function withRepeated(text: string, slot: number): string {
 /** Returns a ledger that has only the periods with a run. */
 export function untimedLedger(
   kind: string,
-  { ran, runs, reopened, repeated, others }: Inherited,
+  { unknown, ran, runs, reopened, repeated, others }: Inherited,
   since: number,
   kept?: StoredLedger,
 ): string {
   const untimed = {
     kind,
     timing: '',
+    unknown,
     cursor: 0,
     ran,
     runs,
