@@ -2,7 +2,7 @@
 import { Client } from '@grpc/grpc-js';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { NewJob } from '../../shared/job/new-job.js';
-import { Outcome, type Runner } from '../../services/task-tracker/index.js';
+import { Outcome, type Runner, type RunnerWithOptions } from '../../services/task-tracker/index.js';
 import { OwnerCalls } from '../../services/task-tracker/parts/owner-calls.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { openClient } from '../../shared/grpc/channel.js';
@@ -147,8 +147,8 @@ it.each(['sleep', 'later'] as const)('after a kept %s, the loss of a worker ends
   expect([await outcome(), effects]).toEqual([expect.stringMatching(/^LOST/), ['bill', 'x', 'y', 'bill']]);
 });
 
-it.each<[string, Ending | undefined, 'stop' | 'kill']>([
-  ['its runner has not returned', ({ waitForParts }) => waitForParts(), 'stop'],
+it.each<[string, Ending | undefined, 'abort' | 'kill']>([
+  ['its runner has not returned within the grace time', ({ waitForParts }) => waitForParts(), 'abort'],
   ['the worker is killed that alone has its outcome', undefined, 'kill'],
 ])('a run is lost if %s', async (_name, ending, how) => {
   const { stage, effects, first, startBiller, runParts, outcome } = await startBilling(ending);
@@ -175,6 +175,64 @@ it.each([atMostOnce, { type: 'bill' }])(
     expect([await outcome(), effects]).toEqual(['SUCCEEDED: summed up', ['bill', 'x', 'y']]);
   },
 );
+
+it('a runner that is in its wait gets the grace time, because no other worker could go on', async () => {
+  const ending: Ending = ({ waitForParts }) => waitForParts().then(() => 'summed up');
+  const { stage, effects, first, runParts, outcome } = await startBilling(ending);
+  await stage.stop(first);
+  await runParts();
+  expect([await outcome(), effects]).toEqual(['SUCCEEDED: summed up', ['bill', 'x', 'y']]);
+});
+
+it('a run warns once that its parts may run twice', async () => {
+  const { stage } = await startBilling();
+  await stage.advance(minuteMs);
+  const lines = await stage.during(stage.client.logs(name));
+  expect(lines.map(({ text }) => text)).toEqual([expect.stringContaining('does not apply to its parts')]);
+});
+
+it.each([
+  ['returns', atMostOnce, /^SUCCEEDED: booked/],
+  ['returns', { type: 'bill' }, /^SUCCEEDED: booked/],
+  ['waits', atMostOnce, /^FAILED: .*after/],
+])('a hook that adds a part and %s is called once across a deployment (%j)', async (how, job, ending) => {
+  const stage = await Stage.start();
+  onTestFinished(() => stage.close());
+  const effects: string[] = [];
+  const after: Runner = async ({ addParts, waitForParts }) => {
+    effects.push('after');
+    await addParts([{ name: 'receipt', type: 'mail' }]);
+    if (how === 'waits') await waitForParts();
+    return 'booked';
+  };
+  const bill = { run: (): void => undefined, after };
+  await stage.during(stage.client.submit({ ...name, ...job, sharding: { count: 2 } }));
+  const first = await stage.startWorker('a', () => ({ runners: { bill } }));
+  await stage.advance(minuteMs);
+  await stage.abort(first);
+  await stage.advance(minuteMs);
+  await stage.startWorker('a', () => ({ runners: { bill, mail: () => void effects.push('receipt') } }));
+  await stage.advance(minuteMs);
+  const { state, message } = await stage.during(stage.client.get(name));
+  const outcome = `${state.replace('INSTANCE_STATE_', '')}: ${message}`;
+  expect([outcome, effects]).toEqual([expect.stringMatching(ending), ['after', 'receipt']]);
+});
+
+it('a hook is called if the interruption of the wait is stored after the end of the last shard', async () => {
+  const stage = await Stage.start();
+  onTestFinished(() => stage.close());
+  const runnersOf = (host: Host): Record<string, RunnerWithOptions> => ({
+    bill: { run: () => host.spend(10 * minuteMs), after: () => 'booked' },
+  });
+  await stage.during(stage.client.submit({ ...name, ...atMostOnce, sharding: { count: 2 } }));
+  const first = await stage.startWorker('a', (host) => ({ runners: runnersOf(host) }));
+  await stage.advance(minuteMs);
+  // The shards end at once, and in the same millisecond as the attempt.
+  await stage.abort(first);
+  await stage.startWorker('a', (host) => ({ runners: runnersOf(host) }));
+  await stage.advance(minuteMs);
+  expect(await stage.during(stage.client.get(name))).toMatchObject({ message: 'booked', attempt: 2 });
+});
 
 it('a job with shards survives a deployment of the worker that has cut it', async () => {
   const stage = await Stage.start();

@@ -127,7 +127,7 @@ export class SimRunner {
     if (!job.workflow) this.#send({ kind: 'addsParts', handle });
     if (isCut) return this.#runSteps(run, job);
     addParts(this.#world, this.#process, this.#ownerOf, facts, job, parts);
-    this.#send({ kind: 'waits', handle });
+    this.#send({ kind: 'waits', handle, canHandOver: true });
     this.#waitForParts(handle, run, parts);
   }
 
@@ -157,7 +157,7 @@ export class SimRunner {
       ownerOf: this.#ownerOf,
     };
     (job.workflow ? runSimulated : runSharded)(around, facts, job, stop.signal, () =>
-      this.#send({ kind: 'waits', handle }),
+      this.#send({ kind: 'waits', handle, canHandOver: true }),
     ).then(
       (succeeded) => this.#end(handle, succeeded ? 'SUCCESS' : 'FAILED'),
       () => stop.signal.aborted || this.#end(handle, 'EXCEPTION'),

@@ -15,6 +15,7 @@ from ._jobs import batches, written_job
 from ._link import Link, interruption
 from ._values import Json, encode
 
+_LOSS_WARNING = "on_worker_loss FAIL of a run does not apply to its parts; give each part FAIL or REQUEUE"
 _LIVE_STATES = ["WAITING", "READY", "EXECUTING", "CANCELLING"]
 _FAILED_STATES = ["FAILED", "LOST", "CANCELLED"]
 # Other jobs of the group wait for the commit of a batch.
@@ -49,6 +50,7 @@ class Parts:
         self._is_part = "parent" in self._job and not self._job["parent"].get("step")
         self._signals = len(task.get("run_state", {}).get("signals", {}))
         self._must_wait = bool(task.get("has_parts") or task.get("kept_ending"))
+        self._warns_of_loss = self._job.get("on_worker_loss") == "ON_WORKER_LOSS_FAIL"
         self._seen_failures = 0
         self._newest_id = ""
 
@@ -137,6 +139,9 @@ class Parts:
         for field in ("task_id", "node_group", "limit_key", "delay"):
             if field in job:
                 raise DoNotRetry(f"part {job['name']} has a {field}, which parts cannot have")
+        if self._warns_of_loss and "on_worker_loss" not in job:
+            self._warns_of_loss = False
+            self._link.log(_LOSS_WARNING, "WARN")
         job.update({key: self._job[key] for key in ("node_group", "trace_parent", "trace_state") if key in self._job})
         job["parent"] = {key: self._task[key] for key in ("instance_id", "fencing_token")}
         job["task_id"] = str(job.pop("name"))

@@ -15,6 +15,7 @@ const refused = (reason: string): SubmitResult => ({ outcome: 'SUBMIT_OUTCOME_RE
 function open(answers: SubmitResult[] = [], states: string[] = [], more: Partial<PartsOwner> = {}) {
   const sent: { name: string; parent: string }[][] = [];
   let hasWaited = false;
+  const run = { attempt: 1, state: 'INSTANCE_STATE_EXECUTING' };
   const instances = states.map((state, i) => ({
     instance_id: `i${i}`,
     job: { task_id: String(i + 1) },
@@ -27,6 +28,7 @@ function open(answers: SubmitResult[] = [], states: string[] = [], more: Partial
       instances: instances.filter(({ state }) => asked.length === 0 || asked.includes(state)).toReversed(),
       next_page_token: '',
     }),
+    'AdminService/GetInstance': () => ({ instance: { job: { node_group: 'g' }, ...run } }),
     'JobService/SubmitJobs': ({ jobs }: { jobs: Buffer[] }) => {
       const parts = jobs.map(decodeJob);
       sent.push(parts.map(({ task_id, parent }) => ({ name: task_id, parent: parent?.instance_id ?? '' })));
@@ -53,12 +55,22 @@ function open(answers: SubmitResult[] = [], states: string[] = [], more: Partial
     onWaiting: () => (hasWaited = true),
     ...more,
   };
-  return { parts: new RunParts(owner, calls), owner, sent, time, instanceId, hasWaited: () => hasWaited };
+  return { parts: new RunParts(owner, calls), owner, run, sent, time, instanceId, hasWaited: () => hasWaited };
 }
 
 const names = (sent: { name: string }[][]): string[][] => sent.map((batch) => batch.map(({ name }) => name));
 
 describe('RunParts', () => {
+  it.each([{ attempt: 2 }, { state: 'INSTANCE_STATE_LOST' }, { state: 'INSTANCE_STATE_READY' }])(
+    'ends the wait of an attempt that the tracker has given up (%j)',
+    async (stored) => {
+      const { parts, run } = open([], ['INSTANCE_STATE_SUCCEEDED'], { attempt: 1 });
+      expect(await parts.wait()).toMatchObject({ failed: 0 });
+      Object.assign(run, stored);
+      await expect(parts.wait()).rejects.toMatchObject({ reason: 'PARENT_OVER' });
+    },
+  );
+
   it('counts a node once that an older tracker lists with two processes', async () => {
     expect(await open().parts.fittingWorkers()).toEqual([
       { nodeId: 'a', running: 2 },

@@ -42,6 +42,7 @@ export const liveStates: InstanceState[] = [
   'INSTANCE_STATE_EXECUTING',
   'INSTANCE_STATE_CANCELLING',
 ];
+const onWorker: InstanceState[] = ['INSTANCE_STATE_EXECUTING', 'INSTANCE_STATE_CANCELLING'];
 const failed: InstanceState[] = ['INSTANCE_STATE_FAILED', 'INSTANCE_STATE_LOST', 'INSTANCE_STATE_CANCELLED'];
 
 /** A step of a workflow, as a job with its name as task_id. */
@@ -57,6 +58,8 @@ export interface NewStep {
 export interface PartsOwner {
   instanceId: string;
   fencingToken: number;
+  /** If it is given, a wait ends only while the tracker has this attempt as the current one. */
+  attempt?: number;
   nodeGroup: string;
   taskId: string;
   /** Whether the run is itself a part. The parts that it adds then belong to its parent. */
@@ -74,8 +77,10 @@ export interface PartsOwner {
   /** The trace that the parts continue. */
   trace?: TraceContext | undefined;
   signal: AbortSignal;
-  /** Called when the run no longer needs its slot. */
-  onWaiting(): void;
+  /** Whether the run has `on_worker_loss: FAIL`. */
+  isAtMostOnce?: boolean;
+  /** Called when the run no longer needs its slot, with whether another worker could go on with it. */
+  onWaiting(canHandOver: boolean): void;
   /** Called when its last open wait is over, so that its own code goes on. */
   onWaited?(): void;
   /** Called before the first parts are added. Steps do not count, since a workflow adds again those that it misses. */
@@ -115,6 +120,7 @@ export class RunParts {
   /** Whether a part has a user-defined name, which says nothing about its order. */
   #hasNames = false;
   #hasWarnedOfKey = false;
+  #hasWarnedOfLoss = false;
   /** Ids of the parts 100, 200 and so on, from which results are listed. */
   readonly #cursors: string[] = [];
   /** Encoded fields that make a job a part. Appending them is the fastest way to set them. */
@@ -194,8 +200,8 @@ export class RunParts {
   }
 
   /** Releases the slot of the run. */
-  needsNoSlot(): void {
-    this.#owner.onWaiting();
+  needsNoSlot(canHandOver = true): void {
+    this.#owner.onWaiting(canHandOver);
   }
 
   async #sendAll<T>(
@@ -235,11 +241,16 @@ export class RunParts {
     return count;
   }
 
-  /** Waits until all parts have ended, also those that are still being added. */
-  async wait({ poll, counts }: WaitHooks = {}): Promise<EndedParts> {
+  /**
+   * Waits until all parts have ended, also those that are still being added.
+   *
+   * @param hooks given if the worker itself waits, and not the code of a runner
+   */
+  async wait(hooks?: WaitHooks): Promise<EndedParts> {
+    const { poll, counts } = hooks ?? {};
     if (this.#owner.isPart)
       throw new LtsError('INVALID_ARGUMENT', 'a part cannot wait for parts; the run that it belongs to waits for all');
-    this.needsNoSlot();
+    this.needsNoSlot(hooks !== undefined || !this.#owner.isAtMostOnce);
     const adds = this.#adds;
     this.#openWaits++;
     try {
@@ -251,8 +262,18 @@ export class RunParts {
     let failures = 0;
     for await (const part of this.list(failed)) if (counts?.(part) ?? true) failures++;
     await this.#requireStored();
+    await this.#requireCurrent();
     this.#waited = { adds, failures };
     return { failed: failures, results: () => this.#results(counts) };
+  }
+
+  /** After a pause of the worker, another attempt may have gone on. The code after the wait must not begin here too. */
+  async #requireCurrent(): Promise<void> {
+    const { signal, nodeGroup, instanceId, attempt } = this.#owner;
+    if (attempt === undefined) return;
+    const run = await findInstance(this.#calls, signal, { instance_id: instanceId, node_group: nodeGroup });
+    if (run?.attempt === attempt && onWorker.includes(run.state)) return;
+    throw new LtsError('PARENT_OVER', `attempt ${attempt} of this run is over`);
   }
 
   /** Parts that a rewind of the store has lost would pass for ended ones. The newest is lost first. */
@@ -291,7 +312,7 @@ export class RunParts {
     if (this.#adding.size > 0) return Promise.all(this.#adding).then(() => this.finish(returned) ?? returned);
     const { adds, failures: seen } = this.#waited;
     if (this.#adds === adds || this.#owner.isPart) return undefined;
-    return this.wait().then(({ failed: all }) => {
+    return this.wait({}).then(({ failed: all }) => {
       const failures = all - seen;
       return failures <= 0
         ? returned
@@ -304,6 +325,10 @@ export class RunParts {
     if (key && !this.#hasWarnedOfKey)
       this.#owner.warn(`the limit_key ${key} does not apply to parts; give it to the run`);
     this.#hasWarnedOfKey ||= Boolean(key);
+    if (this.#owner.isAtMostOnce && !part.on_worker_loss && !this.#hasWarnedOfLoss) {
+      this.#hasWarnedOfLoss = true;
+      this.#owner.warn('on_worker_loss FAIL of a run does not apply to its parts; give each part FAIL or REQUEUE');
+    }
     // The numbers begin at 1 in each attempt, so the part would silently count as one that is added already.
     if (name === undefined && this.#owner.isResumed)
       throw new LtsError(

@@ -34,8 +34,8 @@ export class ReportBuffer {
   }
 
   /** Reports that the run now only waits for its parts. */
-  waits(handle: number): void {
-    this.#post({ kind: 'waits', handle });
+  waits(handle: number, canHandOver: boolean): void {
+    this.#post({ kind: 'waits', handle, canHandOver });
   }
 
   hasWaited(handle: number): void {

@@ -223,15 +223,17 @@ export class JobContext implements RunnerContext {
     const run = this.#run;
     const { handle, instanceId, fencingToken, state, hasParts = false } = run.facts;
     const { nodeGroup, taskId, isPart, repeats } = run.job;
-    const onWaiting = (): void => reportBuffer.waits(handle);
+    const onWaiting = (canHandOver: boolean): void => reportBuffer.waits(handle, canHandOver);
     const { root, signal, log } = this;
     return (run.parts ??= new RunParts(
       {
         instanceId,
         fencingToken,
+        attempt: this.attempt,
         nodeGroup,
         taskId,
         isPart,
+        isAtMostOnce: run.job.fields.on_worker_loss === 'ON_WORKER_LOSS_FAIL',
         isResumed: Boolean(state?.checkpoint) && (hasParts || isPart),
         mayHaveSlept: this.attempt > 1 && (hasParts || isPart),
         repeats,

@@ -77,8 +77,13 @@ export function runJob(run: Run, deps: RunJobDeps): void {
 function callRunner(run: Run, context: JobContext, perform: Perform, { runners, calls }: RunJobDeps): unknown {
   const { toShard, repeats, isPart, type } = run.job;
   if (run.facts.keptEnding !== undefined) return resumeEnding(context, run.facts.keptEnding);
-  if (toShard !== undefined) return runShards(context, toShard, runners.steps(toShard.type));
   const { hasParts, state } = run.facts;
+  if (toShard !== undefined) {
+    const steps = runners.steps(toShard.type);
+    // A hook may have added parts and returned.
+    if (!hasParts || !(steps.before || steps.after)) return runShards(context, toShard, steps);
+    return keptEnding(context).then((ending) => ending ?? runShards(context, toShard, steps));
+  }
   const mayResume = repeats !== '' && !state?.checkpoint;
   const call = (): unknown => (noteRunnerCall(context.job), perform(context, run));
   if (!(mayResume || hasParts) || !calls || isPart || Object.hasOwn(ownRunners, type)) return call();

@@ -44,7 +44,7 @@ export type ToStream =
   /** The run is about to add its first parts. */
   | { kind: 'addsParts'; handle: number }
   /** The run only waits for its parts, and needs no slot. */
-  | { kind: 'waits'; handle: number }
+  | { kind: 'waits'; handle: number; canHandOver: boolean }
   /** The wait is over, and the runner's code goes on. It still takes no slot. */
   | { kind: 'hasWaited'; handle: number }
   /** The reports of one tick. Lines of a run come before its end. */

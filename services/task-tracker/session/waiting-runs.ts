@@ -9,7 +9,7 @@ export class WaitingRuns {
   readonly #runs = new Set<Attempt>();
   /** Runs that the tracker does not know of yet. */
   readonly #unreported = new Set<Attempt>();
-  /** Runs that are still in their wait, and were not asked to stop. */
+  /** Runs whose wait another worker could go on with, and that were not asked to stop. */
   readonly #unstopped = new Set<Attempt>();
 
   /** Number of slots that these runs do not need. */
@@ -17,11 +17,11 @@ export class WaitingRuns {
     return this.#runs.size;
   }
 
-  add(attempt: Attempt | undefined): void {
+  add(attempt: Attempt | undefined, canHandOver: boolean): void {
     if (attempt?.running !== true) return;
     this.#runs.add(attempt);
     this.#unreported.add(attempt);
-    this.#unstopped.add(attempt);
+    if (canHandOver) this.#unstopped.add(attempt);
   }
 
   /** Gives a run whose own code goes on the grace time of a shutdown again. */

@@ -130,7 +130,7 @@ export class WorkerNode implements SessionHost {
     if (message.kind === 'report') this.#reports.take(message);
     else if (message.kind === 'begun') this.#reports.begun(message.run);
     else if (message.kind === 'addsParts') this.attempts.addsParts(message.handle);
-    else if (message.kind === 'waits') this.waiting.add(this.attempts.byHandle(message.handle));
+    else if (message.kind === 'waits') this.waiting.add(this.attempts.byHandle(message.handle), message.canHandOver);
     else if (message.kind === 'hasWaited') this.waiting.hasWaited(this.attempts.byHandle(message.handle));
     else if (message.kind === 'alive') this.#watchdog.answered();
   }

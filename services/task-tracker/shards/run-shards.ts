@@ -10,7 +10,7 @@ import type { NewPart, RunnerContext, Shard, ShardSteps } from '../run/runner.js
 import { earlierRuns } from '../parts/find-instance.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 import { addInTurns } from './add-shards.js';
-import { refuseLostHook } from './lost-hooks.js';
+import { refuseLostHook, whileWaiting } from './lost-hooks.js';
 import { dependsOnNodes, namedNodes, planShards, type PlannedShard } from './plan-shards.js';
 import type { RunParts, WaitHooks } from '../parts/run-parts.js';
 import { completed } from '../run/lazy-result.js';
@@ -51,14 +51,14 @@ export async function runShards(context: ShardedContext, job: Job__Output, steps
   const hooks: ShardHooks = sharding.broadcast ? await broadcastHooks(context, job, shards, runId) : {};
   const newParts = added.map((shard) => partOf(job, shard));
   const { max_parallel: maxParallel } = sharding;
-  if (maxParallel === 0) await parts.add(newParts);
-  else {
-    const names = new Set(shards.map(({ index }) => String(index)));
-    await addInTurns(context, { added: newParts, names, maxParallel }, hooks.poll);
-  }
-  const ended = await parts.wait(hooks);
+  const names = new Set(shards.map(({ index }) => String(index)));
+  const ended = await whileWaiting(context, async () => {
+    if (maxParallel === 0) await parts.add(newParts);
+    else await addInTurns(context, { added: newParts, names, maxParallel }, hooks.poll);
+    return parts.wait(hooks);
+  });
   if (steps.after === undefined || shards.length === 0) return resultOf(parts, shards, hooks);
-  await refuseLostHook(context, job, 'after');
+  await refuseLostHook(context, job, 'after', names);
   return steps.after(context, ended);
 }
 
