@@ -62,7 +62,7 @@ import { GuardedRuns } from './schedule/guarded-runs.js';
 import { PastRetries } from './manage/past-retries.js';
 import { ScheduleControl } from './manage/schedule-control.js';
 import { Calendars } from './schedule/calendars.js';
-import { Scheduler } from './schedule/scheduler.js';
+import { Scheduler, type SchedulerDeps } from './schedule/scheduler.js';
 import { StoreClock } from './queue/store-clock.js';
 import { TrackerMetrics } from './metrics.js';
 import type { TrackerPorts } from './tracker-ports.js';
@@ -349,7 +349,12 @@ function wireRequests(deps: TrackerDeps, { config, registry, newId, log }: Track
   deps.catalog = new Catalog(deps.store.catalog, clock);
   deps.coordinators = new SharedCoordinators(deps);
   deps.calendars = new Calendars({ ...deps, log });
-  deps.scheduler = new Scheduler({ ...deps, newId, log, onChanged: (row) => deps.workerStarts.scheduleChanged(row) });
+  const onChanged: SchedulerDeps['onChanged'] = (row) => {
+    deps.workerStarts.scheduleChanged(row);
+    for (const subject of row.policy.followers ?? [])
+      deps.problems.followerMissed({ node_group: row.nodeGroup, subject, instance_id: '', leader: row.taskId });
+  };
+  deps.scheduler = new Scheduler({ ...deps, newId, log, onChanged });
   const enrollment = new Enrollment(pipeline, deps.scheduler, clock);
   deps.admission = new Admission({ ...deps, enrollment, checkId, newId, minStartRate: config.minStartRate });
   dispatcher.onSlotsLeft((group) => deps.admission.held.slotsFreed(group));

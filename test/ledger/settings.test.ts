@@ -195,7 +195,7 @@ it('no setting of a script or a call is ignored', async () => {
   expect(ignored).toEqual([]);
 });
 
-it('the library logs a warning of a submit and of an update once, and apply returns it', async () => {
+it('the library logs a warning of a submit and of an update once, and apply also returns it', async () => {
   const logged: unknown[] = [];
   const log: Logger = {
     ...{ debug() {}, info() {}, error() {} },
@@ -221,5 +221,5 @@ it('the library logs a warning of a submit and of an update once, and apply retu
   expect(changes.flatMap(({ warnings }) => warnings)).toEqual([logged[1]]);
   await client.limits.setGroup({ node_group: 'g', key_in_order: true });
   await client.limits.setKey({ node_group: 'g', limit_key: 'k', max_running: 5 });
-  expect(logged[2]).toContain('max_running has no effect');
+  expect(logged.slice(2)).toEqual([`s: ${String(logged[1])}`, expect.stringContaining('max_running has no effect')]);
 });

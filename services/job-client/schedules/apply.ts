@@ -70,5 +70,8 @@ export async function applyDefinitions(
     ...declared
   } = checked;
   const target: DefinitionTarget = { namespace, call: (name, request) => callOwner(deps, name, request, timeoutMs) };
-  return applyOwned(target, { ...declared, handlers, isDryRun, prunes, force });
+  const applied = await applyOwned(target, { ...declared, handlers, isDryRun, prunes, force });
+  // Applications apply at their start, and rarely read the result.
+  for (const { name, warnings } of applied.changes) for (const warning of warnings) deps.warn?.(`${name}: ${warning}`);
+  return applied;
 }

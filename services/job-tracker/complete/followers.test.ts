@@ -33,6 +33,7 @@ function open(schedules: Record<string, Job>): {
         listByIds: async () => ({ rows: [], nextBefore: undefined }),
         listAttempts: async () => [],
         findLastRuns: async () => undefined,
+        findPastPeriods: async () => undefined,
         findSchedule: async (nodeGroup, taskId) => {
           const job = schedules[taskId];
           if (job === undefined) return undefined;

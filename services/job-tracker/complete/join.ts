@@ -19,7 +19,7 @@ import { newestRuns, runPages } from '../store/find-runs.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import type { WithStatus } from '../store/status-store.js';
 
-export type JoinStore = WithStatus<'listInstances' | 'findSchedule' | 'findJobs' | 'findLastRuns'>;
+export type JoinStore = WithStatus<'listInstances' | 'findSchedule' | 'findJobs' | 'findLastRuns' | 'findPastPeriods'>;
 
 /** A run that has succeeded. */
 export interface Leader extends RunPeriod {
@@ -38,6 +38,7 @@ export interface Joined {
 }
 
 type Found = LastRun & RunPeriod & { manual?: boolean | undefined };
+type Task = Pick<ScheduleRow, 'nodeGroup' | 'taskId'> & { sched?: number | undefined };
 const pageRows = 100;
 
 /**
@@ -101,30 +102,34 @@ type Matches = ((run: Found) => boolean) | false;
 /** Returns the newest run of a task that matches, also among those that its schedule keeps beyond the retention. */
 export async function newest(
   store: JoinStore,
-  { nodeGroup, taskId, sched }: Pick<ScheduleRow, 'nodeGroup' | 'taskId'> & { sched?: number },
+  { nodeGroup, taskId, sched }: Task,
   matches: Matches | ((run: Found) => Promise<boolean>),
 ): Promise<Found | undefined> {
   const filter = { nodeGroup, taskId, states: [] };
   if (!matches) return (await newestRuns(store, filter, 1)).map(withNominal)[0];
   for await (const rows of runPages(store, filter, pageRows))
     for (const run of await withPeriods(store, rows)) if (await matches(run)) return run;
-  const kept = sched === undefined ? [] : keptRuns(await store.status.findLastRuns(sched));
-  for (const run of kept.map(withNominal)) if (await matches(run)) return run;
+  for (const run of await keptOf(store, { nodeGroup, taskId, sched })) if (await matches(run)) return run;
   return undefined;
 }
 
 /** Whether the follower has been started since a time, so that it has used an end from then. */
 async function hasRunSince(store: JoinStore, follower: ScheduleRow, since: number, matches: Matches): Promise<boolean> {
-  const { nodeGroup, taskId, sched } = follower;
+  const { nodeGroup, taskId } = follower;
   for await (const rows of runPages(store, { nodeGroup, taskId, states: [] }, matches ? pageRows : 1)) {
     const later = rows.filter(({ createdAt }) => createdAt >= since);
     if (matches ? (await withPeriods(store, later)).some(matches) : later.length > 0) return true;
     if (later.length < rows.length) return false;
   }
   if (!matches) return false;
-  return keptRuns(await store.status.findLastRuns(sched)).some(
-    (run) => run.endedAt >= since && matches(withNominal(run)),
-  );
+  return (await keptOf(store, follower)).some((run) => run.endedAt >= since && matches(run));
+}
+
+/** Returns the runs that the schedule of a task keeps beyond the retention, then those of the one before it. */
+async function keptOf({ status }: JoinStore, { nodeGroup, taskId, sched }: Task): Promise<Found[]> {
+  const own = sched === undefined ? undefined : await status.findLastRuns(sched);
+  const past = await status.findPastPeriods(nodeGroup, taskId);
+  return [...keptRuns(own), ...keptRuns(past?.lastRuns)].map(withNominal);
 }
 
 function withNominal(run: LastRun): Found {

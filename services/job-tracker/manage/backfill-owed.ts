@@ -55,7 +55,7 @@ export async function owedAmong(
   const { since } = new RanTimes(row);
   const isUnknown = ({ at }: Occurrence): boolean => at < keptSince && (ledger?.isUnknown(at) ?? at >= since);
   const isOpen = async (time: Occurrence): Promise<boolean> => {
-    if (time.at >= keptSince || hasFirstRow(time)) return true;
+    if (hasFirstRow(time)) return true;
     if (isUnknown(time)) return false;
     for (const slot of time.slots) if (!(await mayBeOpen(store, ledger?.entries ?? {}, kept, slot))) return false;
     return true;
@@ -74,11 +74,16 @@ export async function owedAmong(
       `the outcome of ${named(unknown)} is not known, because the retention has passed; choose a period without them, or run all its times with again (--again)`,
     );
   const isHalfDone = matcher(await halfDoneRuns(store, stored, owed, ledger), ledger);
-  const halfDone = owed.filter(isHalfDone);
+  const wasHalfDone = matcher(
+    kept.filter((run) => run.closesPeriod),
+    ledger,
+  );
+  const halfDone = [...deleted.filter(wasHalfDone), ...owed.filter(isHalfDone)];
+  const unseen = deleted.filter((time) => !wasHalfDone(time));
   const warnings: string[] = [];
-  if (deleted.length > 0)
+  if (unseen.length > 0)
     warnings.push(
-      `the runs for ${named(deleted)} are not kept any more; if one has failed, repeat its time with --again`,
+      `the runs for ${named(unseen)} are not kept any more; if one has failed, repeat its time with --again`,
     );
   if (halfDone.length > 0)
     warnings.push(

@@ -4,6 +4,7 @@ import type { BackfillScheduleRequest__Output } from '../../../shared/grpc/gener
 import type { BackfillScheduleResponse } from '../../../shared/grpc/generated/lts/v1/BackfillScheduleResponse.js';
 import { derivedId, isId, newId, timeOfId } from '../../../shared/ids.js';
 import { refuseSeconds } from '../../../shared/job/field-checks.js';
+import { neverAt } from '../../../shared/schedule/never.js';
 import { counted } from '../../../shared/text/counted.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { timeSlices } from '../../../shared/time/time-slices.js';
@@ -63,7 +64,11 @@ async function fill(deps: BackfillDeps, request: BackfillScheduleRequest__Output
   const facts = await deps.scheduler.periods.read(row);
   const ledger = ledgerOf(row, facts, now);
   const times = await timesOf(deps, row, facts.times, from, until);
-  const { owed: open, warnings } = again ? { owed: times, warnings: [] } : await owedAmong(deps, row, times, ledger);
+  const { owed: open, warnings } = again
+    ? { owed: times, warnings: [] as string[] }
+    : await owedAmong(deps, row, times, ledger);
+  if (facts.times.next(now)?.at === neverAt)
+    warnings.push(`schedule ${taskId} has no times of its own; run a past period with "lts schedule trigger --at"`);
   if (open.length > maxRuns)
     throw new LtsError(
       'INVALID_ARGUMENT',

@@ -1,3 +1,4 @@
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { isOncePerPeriod } from '../schedule/periods/periods.js';
 import { type RunPeriod, withPeriods } from '../schedule/periods/run-periods.js';
 import { isKindOfPeriods } from '../schedule/periods/slots.js';
@@ -19,7 +20,8 @@ interface ScheduleRuns {
 
 /**
  * Finds out whether a task has run again since one of its runs ended: under its task_id or, for a schedule, for the
- * same scheduled time, or the same period if it runs once for each. It caches its reads, so use it for one step only.
+ * same scheduled time, or the same period if it runs once for each. Plain jobs with periods are compared by
+ * them too. It caches its reads, so use it for one step only.
  */
 export class LaterRuns {
   readonly #store: Store;
@@ -30,17 +32,17 @@ export class LaterRuns {
   }
 
   /** Runs that only wait count as well. */
-  async has({ nodeGroup, taskId, scheduledAt, seq }: InstanceRow): Promise<boolean> {
+  async has({ id, nodeGroup, taskId, scheduledAt, seq }: InstanceRow): Promise<boolean> {
     const { status } = this.#store;
-    const hasAny = async (): Promise<boolean> => ((await status.findInstance({ nodeGroup, taskId }))?.seq ?? 0) > seq;
-    // The retry of a run of an ended schedule is a plain job with a period.
-    if (scheduledAt === 0 && (await status.findPastPeriods(nodeGroup, taskId)) === undefined) return hasAny();
+    const isPlain = scheduledAt === 0;
+    if (isPlain && !decodeJob((await status.findJobs([id]))[0] ?? Buffer.alloc(0)).data_period)
+      return ((await status.findInstance({ nodeGroup, taskId }))?.seq ?? 0) > seq;
+    const name = `${taskId} ${isPlain}`;
     const before =
-      this.#schedules.get(taskId) ?? Promise.resolve({ newest: new Map(), keys: new Map(), reached: Infinity });
-    const runs = before.then((read) => this.#readTo(seq, read, { nodeGroup, taskId }));
-    this.#schedules.set(taskId, runs);
+      this.#schedules.get(name) ?? Promise.resolve({ newest: new Map(), keys: new Map(), reached: Infinity });
+    const runs = before.then((read) => this.#readTo(seq, read, { nodeGroup, taskId }, isPlain));
+    this.#schedules.set(name, runs);
     const { newest, keys } = await runs;
-    if (scheduledAt === 0 && !keys.has(seq)) return hasAny();
     return (newest.get(keys.get(seq) ?? `${scheduledAt}`) ?? 0) > seq;
   }
 
@@ -55,14 +57,14 @@ export class LaterRuns {
     seq: number,
     { newest, keys, reached }: ScheduleRuns,
     task: Pick<InstanceRow, 'nodeGroup' | 'taskId'>,
+    isPlain: boolean,
   ): Promise<ScheduleRuns> {
     let place = reached;
     while (place !== undefined && place > seq) {
       const before = place === Infinity ? undefined : place;
       const page = await this.#store.status.listInstances({ ...task, states: [], before, limit: pageRows });
-      const runs: (InstanceRow & Partial<RunPeriod>)[] = (await this.#isByPeriod(task))
-        ? await withPeriods(this.#store, page.rows)
-        : page.rows;
+      const runs: (InstanceRow & Partial<RunPeriod>)[] =
+        isPlain || (await this.#isByPeriod(task)) ? await withPeriods(this.#store, page.rows) : page.rows;
       for (const { seq: each, scheduledAt, period } of runs) {
         const ofPeriod = period ? [`${period.from} ${period.until}`] : [];
         for (const key of ofPeriod) keys.set(each, key);

@@ -1,6 +1,7 @@
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import type { ObstacleStore } from '../queue/done-work.js';
 import { taskName } from '../schedule/guarded-runs.js';
-import { periodOfRow } from '../schedule/periods/run-periods.js';
+import { closesPeriod, periodOfRow } from '../schedule/periods/run-periods.js';
 import { slotOfKind } from '../schedule/periods/slots.js';
 import { parseLedger, withRepeated, withRun } from '../schedule/periods/stored-ledger.js';
 import type { QueueStore } from '../store/queue-store.js';
@@ -8,7 +9,7 @@ import { retryIdOf } from '../store/retry-id.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { TriggerTurns } from './trigger-turns.js';
 
-type Store = Pick<QueueStore, 'changePastPeriods'> & WithStatus<'findPastPeriods'>;
+type Store = Pick<QueueStore, 'changePastPeriods'> & ObstacleStore & WithStatus<'findPastPeriods'>;
 
 interface LedgerChange {
   from: string;
@@ -54,7 +55,10 @@ export class PastRetries {
       const from = (await this.#store.status.findPastPeriods(row.nodeGroup, row.taskId))?.periods;
       const slot = period && slotOfKind(parseLedger(from)?.kind ?? '', period);
       if (from === undefined || slot === undefined) return undefined;
-      const to = withRun(row.state === 'SUCCEEDED' ? withRepeated(from, slot) : from, [slot, retryIdOf(row)]);
+      const to = withRun((await closesPeriod(this.#store, row)) ? withRepeated(from, slot) : from, [
+        slot,
+        retryIdOf(row),
+      ]);
       if (await this.#write(row, { from, to })) return { from, to };
     }
   }

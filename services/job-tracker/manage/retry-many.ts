@@ -17,7 +17,7 @@ import { fixedPeriodOf } from '../../../shared/calendar/data-period.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { withLinkedTrace } from '../../../shared/trace/job-bytes.js';
 import type { Ownership } from '../lead/ownership.js';
-import { periodOfRow } from '../schedule/periods/run-periods.js';
+import { closesPeriod, periodOfRow } from '../schedule/periods/run-periods.js';
 import { isFinal, type FinalState } from '../store/instance-state.js';
 import { hasParts } from '../queue/part-pages.js';
 import type { Searches } from '../status/searches.js';
@@ -226,7 +226,7 @@ type InheritedFields = RetryPlan['again'];
 
 /** Retries a run of a live schedule as a manual run for the same scheduled time, under the rules of the schedule. */
 async function trigger(
-  { schedules, checkStart }: RetryDeps,
+  { store, schedules, checkStart }: RetryDeps,
   row: InstanceRow,
   job: Buffer,
   payload: Buffer | undefined,
@@ -245,7 +245,7 @@ async function trigger(
     extParams: {},
     checkStart,
     mayBeEarly: !row.manual,
-    isRepair: row.state !== 'SUCCEEDED',
+    isRepair: !(await closesPeriod(store, row)),
     // A scheduled time that never ran may have no stored job.
     nominal: job.length === 0 ? undefined : decodeJob(job).nominal_time || scheduledTime,
     given: job.length === 0 ? undefined : { ...givenIn(decodeJob(job), scheduledTime), ...again },

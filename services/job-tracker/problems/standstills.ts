@@ -13,6 +13,7 @@ import { explainKey } from '../status/explain/explain-key.js';
 import { newestRuns } from '../store/find-runs.js';
 import { keyTextOf, mainKeyOf, stepKeyOf } from '../store/key-store.js';
 import type { WithStatus } from '../store/status-store.js';
+import type { JoinStore } from '../complete/join.js';
 import { MissingFollowers } from './missing-followers.js';
 import { type Finding, keyOf, type Problem, type Subject, subjectOf } from './problem.js';
 import { type Check, Rechecks } from './rechecks.js';
@@ -20,7 +21,8 @@ import { attemptFailures, type RetriedRun, RetriedRuns, stepFailures } from './r
 import { type QuietAttempt, StalledRuns } from './stalled-runs.js';
 
 export interface StandstillDeps {
-  store: WithStatus<'findInstance' | 'findSchedule' | 'listInstances' | 'listAttempts' | 'findKeys' | 'listKeys'>;
+  store: JoinStore &
+    WithStatus<'findInstance' | 'findSchedule' | 'listInstances' | 'listAttempts' | 'findKeys' | 'listKeys'>;
   groups: OwnedGroups;
   guarded: Pick<GuardedRuns, 'all'>;
   stallMs: number;

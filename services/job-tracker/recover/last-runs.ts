@@ -9,6 +9,9 @@ import type { QueueStore } from '../store/queue-store.js';
 import type { PastPeriods, ScheduleRow } from '../store/schedule-store.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { closesPeriod, keptRuns, type LastRun, withPeriods } from '../schedule/periods/run-periods.js';
+import { SlotSet } from '../schedule/periods/slot-set.js';
+import { slotOfKind } from '../schedule/periods/slots.js';
+import { parseLedger, withRun } from '../schedule/periods/stored-ledger.js';
 
 export interface LastRunDeps {
   store: Pick<QueueStore, 'keepLastRuns' | 'changePastPeriods'> &
@@ -101,8 +104,9 @@ export class LastRuns {
     const isActive = stored.length > 0 || clock.now() - (runs[0]?.endedAt ?? 0) < followedMs;
     const mayHaveRuns = isActive && (await store.status.findSchedule(nodeGroup, taskId))?.periods === undefined;
     const lastRuns = JSON.stringify(runs);
+    const entered = runs.reduceRight(withPlainJob, periods);
     if (lastRuns !== kept || !mayHaveRuns)
-      await store.changePastPeriods({ nodeGroup, taskId, from: periods, lastRuns, mayHaveRuns });
+      await store.changePastPeriods({ nodeGroup, taskId, from: periods, periods: entered, lastRuns, mayHaveRuns });
   }
 
   async #endsToKeep(kept: string | undefined, stored: readonly InstanceRow[]): Promise<LastRun[]> {
@@ -138,6 +142,14 @@ export class LastRuns {
       return false;
     }
   }
+}
+
+/** Enters a plain job that has closed a period without a run, so that the period stays closed after its end is dropped. */
+function withPlainJob(periods: string, { id, scheduledAt, state, period, closesPeriod: closes }: LastRun): string {
+  if (scheduledAt > 0 || period === undefined || !(closes ?? state === 'SUCCEEDED')) return periods;
+  const { kind = '', ran } = parseLedger(periods) ?? {};
+  const slot = slotOfKind(kind, period);
+  return slot === undefined || new SlotSet(ran).has(slot) ? periods : withRun(periods, [slot, id]);
 }
 
 function endOf({ id, scheduledAt, state, endedAt, nominal, period }: LastRun): LastRun {

@@ -1,6 +1,6 @@
 /** Backfills, warnings and problems must agree on which periods are done, after deletes and the retention. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { type Fields, Office, timeOf } from './office.js';
+import { dayMs, type Fields, Office, timeOf } from './office.js';
 
 let office: Office;
 beforeEach(async () => void (office = await Office.open()));
@@ -26,7 +26,7 @@ async function failing(action: () => Promise<unknown>, tasks = office.failing): 
   tasks.clear();
 }
 
-const trigger = (time: string): Promise<unknown> =>
+const trigger = (time: string | number): Promise<unknown> =>
   office.call('ScheduleService/TriggerSchedule', { ...name, scheduled_time: timeOf(time) });
 
 /** Backfills the year or a range, and returns its warnings or its refusal. */
@@ -95,6 +95,16 @@ describe('a backfill after the retention', () => {
     expect([said, bills.length]).toEqual([expect.stringContaining('--again'), 1]);
   });
 
+  it('does not repeat a success whose period has got a recent time, for which a trigger has failed', async () => {
+    await office.submit(monthly(1));
+    await purgeOn('01-02');
+    await remove();
+    await office.submit(monthly(20));
+    await office.until('01-20T09:10');
+    await failing(() => trigger('01-20T09:00'));
+    expect([await backfill(), office.billed()]).toEqual([expect.stringContaining('--again'), months(1)]);
+  });
+
   it('does not repeat saved work whose retry has failed', async () => {
     await office.submit(monthly(1));
     await failing(() => office.until('01-01T09:00'), office.failingLate);
@@ -102,6 +112,39 @@ describe('a backfill after the retention', () => {
     await failing(() => office.call('JobService/RetryJobs', { ...name, states: ['INSTANCE_STATE_FAILED'] }));
     await purgeOn('01-01T12:30');
     expect([await backfill(), office.billed()]).toEqual([expect.stringContaining('--again'), months(1)]);
+  });
+
+  it('does not repeat saved work whose retry has failed, after many later runs', async () => {
+    const time = timeOf('01-01T01:00');
+    await office.submit({ cron_expression: '0 * * * *', data_period: { unit: 'HOUR' } });
+    await failing(() => office.until(time), office.failingLate);
+    await office.until('01-01T02:40');
+    await failing(() => office.call('JobService/RetryJobs', { ...name, states: ['INSTANCE_STATE_FAILED'] }));
+    await office.backfill(timeOf('01-01T00:00') - 6 * 3_600_000);
+    await purgeOn('01-01T04:20');
+    await backfill({ time_from: time, time_before: time + 1 });
+    expect(office.bills.filter(({ scheduledAt }) => scheduledAt === time)).toHaveLength(1);
+  });
+
+  it('does not advise to repeat a failure that has saved work', async () => {
+    await office.submit(monthly(1));
+    await failing(() => office.until('01-01T09:00'), office.failingLate);
+    await purgeOn('01-10');
+    expect(await backfill()).toMatch(/^skipped 1 time.*part of their work/);
+  });
+
+  it('does not repeat the periods of many plain jobs between two schedules', async () => {
+    await office.submit(daily);
+    await office.until('01-02');
+    await remove();
+    for (let day = 2; day <= 16; day++) {
+      await office.submit({ data_period: daily.data_period });
+      await office.until(office.now + dayMs);
+      await office.purge();
+    }
+    await office.submit(daily);
+    await backfill();
+    expect([office.billed().length, new Set(office.billed()).size]).toEqual([16, 16]);
   });
 
   it('retries a period whose first run has failed and is deleted', async () => {
@@ -146,12 +189,36 @@ describe('a schedule that is made again', () => {
   });
 });
 
+it('a retry by filter compares plain jobs of one task by their periods', async () => {
+  await office.until('01-02');
+  for (const offset of [-2, -1]) await failing(() => office.submit({ data_period: { unit: 'MONTH', offset } }));
+  for (let calls = 0; calls < 3; calls++) {
+    await office.call('JobService/RetryJobs', { ...name, states: ['INSTANCE_STATE_FAILED'] });
+    await office.until(office.now + 60_000);
+  }
+  expect(office.billed()).toEqual(['2090-11-01', '2090-12-01']);
+});
+
+describe('a schedule that becomes a follower', () => {
+  const lastMonth = { data_period: { unit: 'MONTH', offset: -1 } } as const;
+
+  it.each([
+    [{}, [expect.stringContaining('earlier runs had no data_period')]],
+    [lastMonth, []],
+  ])('after its run with %j warns only of a period that may run again', async (fields, warnings) => {
+    await office.submit({ cron_expression: '0 9 1 * *', ...fields });
+    await office.until('02-03');
+    expect((await office.update({ cron_expression: '@never', ...lastMonth })).warnings).toEqual(warnings);
+  });
+});
+
 describe('a follower that is made again', () => {
   const follower = { cron_expression: '@never', data_period: { unit: 'MONTH', offset: -1 } } as const;
+  const leader = { ...follower, task_id: 'load', cron_expression: '0 9 1 * *', followers: ['bill'] };
   const followAdvice = async (text: string): Promise<void> => {
-    const [, time = ''] = /trigger.* --at ([\dT:Z-]+)/.exec(text) ?? [];
-    expect(time, text).not.toBe('');
-    await office.call('ScheduleService/TriggerSchedule', { ...name, scheduled_time: Date.parse(time) });
+    const times = text.replace(/.*trigger.* --at /, '').match(/[\d-]+T[\d:]+Z/g) ?? [];
+    expect(times).not.toEqual([]);
+    for (const time of times) await trigger(Date.parse(time));
     await office.until(office.now + 60_000);
   };
   const missing = async (): Promise<string[]> => {
@@ -162,7 +229,7 @@ describe('a follower that is made again', () => {
   beforeEach(async () => {
     await office.until('02-01');
     await office.submit(follower);
-    await office.submit({ task_id: 'load', cron_expression: '0 9 1 * *', followers: ['bill'] });
+    await office.submit(leader);
   });
 
   it('says how to run a period that has failed', async () => {
@@ -180,6 +247,71 @@ describe('a follower that is made again', () => {
     await followAdvice(await office.submit(follower));
     await office.until('04-02');
     expect(office.billed()).toEqual(months(1, 2, 3));
+  });
+
+  it('names only the periods that are open', async () => {
+    await failing(() => office.until('02-01T09:00'));
+    await office.until('03-02');
+    await remove();
+    await office.until('05-01');
+    await followAdvice(await office.submit(follower));
+    await office.until('05-02');
+    expect(office.billed()).toEqual(months(2, 1, 3, 4));
+  });
+
+  it('stays a problem until all periods have run that it has missed', async () => {
+    await remove();
+    await office.until('03-01T09:10');
+    await missing();
+    await office.submit(follower);
+    for (let periods = 0; periods < 2; periods++) await followAdvice((await missing()).join());
+    expect([await missing(), office.billed()]).toEqual([[], months(1, 2)]);
+  });
+
+  it('is a problem if its leader has run without naming it', async () => {
+    await office.until('02-02');
+    await remove();
+    await office.update({ followers: [] }, 'load');
+    await office.until('03-01T09:10');
+    await office.submit(follower);
+    await office.update({ followers: ['bill'] }, 'load');
+    await followAdvice((await missing()).join());
+    expect([await missing(), office.billed()]).toEqual([[], months(1, 2)]);
+  });
+
+  it('is no problem for the runs of its leader from before its first period', async () => {
+    await office.update({ followers: [] }, 'load');
+    await office.until('02-02');
+    await office.update({ followers: ['bill'] }, 'load');
+    expect(await missing()).toEqual([]);
+    await office.until('03-02');
+    await office.update({ title: 'Load' }, 'load');
+    expect([await missing(), office.billed()]).toEqual([[], months(2)]);
+  });
+
+  it('is no problem while it waits for another leader', async () => {
+    await remove();
+    await office.submit({ ...leader, task_id: 'rates', cron_expression: '0 9 2 * *' });
+    await office.until('02-01T09:10');
+    await missing();
+    await office.submit({ ...follower, follows_all: ['load', 'rates'] });
+    expect(await missing()).toEqual([]);
+    await office.until('02-03');
+    expect(office.billed()).toEqual(months(1));
+  });
+
+  it('joins the success of a leader that was made again after the retention', async () => {
+    await office.update({ follows_all: ['load', 'rates'] });
+    await office.submit({ ...leader, task_id: 'rates', cron_expression: '0 9 10 * *' });
+    await purgeOn('02-09');
+    await office.call('ScheduleService/DeleteSchedule', { ...name, task_id: 'load' });
+    await office.submit(leader);
+    await office.until('02-11');
+    expect(office.billed()).toEqual(months(1));
+  });
+
+  it('says that a backfill cannot run its periods', async () => {
+    expect(await backfill()).toContain('no times of its own');
   });
 
   it('stays a problem until the period has run for which its leader has missed it', async () => {

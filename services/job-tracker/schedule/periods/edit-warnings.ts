@@ -1,10 +1,13 @@
-import { nameOfPeriod, type PeriodRule } from '../../../../shared/calendar/data-period.js';
+import { nameOfPeriod, type PeriodRule, startOfUnit } from '../../../../shared/calendar/data-period.js';
 import { formatInstant } from '../../../../shared/schedule/instant.js';
 import { neverAt } from '../../../../shared/schedule/never.js';
+import { zoneOf } from '../../../../shared/schedule/zone.js';
 import type { Ledger } from './ledger.js';
 import type { PeriodTimes } from './period-times.js';
+import { kindOf } from './slots.js';
 
 const maxNamedPeriods = 5;
+const maxAdvisedPeriods = 12;
 
 export const otherBounds = 'the new periods have other bounds, so the next one may overlap the last one or leave a gap';
 
@@ -15,15 +18,16 @@ export function editWarnings(
   ledger: Ledger | undefined,
   now: number,
 ): string[] {
-  if (before?.rule === undefined && after.isOncePerPeriod)
+  const isFollower = after.rule !== undefined && after.next(now)?.at === neverAt;
+  if (before?.rule === undefined && (after.isOncePerPeriod || isFollower))
     return ['earlier runs had no data_period, so the next run may repeat the period of the last one'];
   if (!before?.isOncePerPeriod || after.rule === undefined) return [];
   const rule: PeriodRule = after.rule;
-  const owed = after.next(now)?.at === neverAt ? before.next(now) : undefined;
-  if (owed && before.rule)
-    return [
-      `only leaders start it now; if they have run for the period of ${nameOfPeriod(before.rule, owed.nominal)} without it, trigger it`,
-    ];
+  if (isFollower) {
+    if (before.slots?.kind !== kindOf(rule)) return [otherBounds];
+    const owed = before.next(now)?.slots.filter((slot) => startOfSlot(rule, slot) <= now) ?? [];
+    return owed.length === 0 ? [] : [`only leaders start it now; ${triggerAdvice(rule, owed)}`];
+  }
   if (ledger === undefined || !after.isOncePerPeriod) return ['the new times can give a period several runs'];
   const warnings: string[] = [];
   const [old, next] = [before.next(now), after.next(now)];
@@ -49,7 +53,16 @@ export function leftOutWarning(ledger: Ledger, from: number): string | undefined
   return `${formatInstant(next.at)} is left out, because the period of ${nameOfPeriod(times.rule, next.nominal)} has had its run; if that did not succeed, retry it with --only-failed, or after the retention trigger the schedule`;
 }
 
-/** Says how to run the period of a follower without times. */
-export function triggerAdvice(rule: PeriodRule, nominal: number): string {
-  return `unless a leader starts it again for the period of ${nameOfPeriod(rule, nominal)}, run "lts schedule trigger" with --at ${formatInstant(nominal)}`;
+/** Says how to run these slots of a follower without times. A trigger repeats a period, so it names no other. */
+export function triggerAdvice(rule: PeriodRule, slots: readonly number[]): string {
+  const times = slots.slice(0, maxAdvisedPeriods).map((slot) => startOfSlot(rule, slot));
+  const names = times.map((time) => nameOfPeriod(rule, time)).join(', ');
+  const more =
+    slots.length > times.length ? `; at least ${slots.length - times.length} later periods are open too` : '';
+  return `unless a leader starts it again for the period of ${names}, run "lts schedule trigger" with --at ${times.map(formatInstant).join(', then ')}${more}`;
+}
+
+/** Returns the first time whose period is this slot. */
+function startOfSlot({ unit, zone, offset }: PeriodRule, slot: number): number {
+  return startOfUnit(unit, zoneOf(zone), slot - offset);
 }

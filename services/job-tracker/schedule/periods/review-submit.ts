@@ -1,6 +1,5 @@
-import { nameOfPeriod, type PeriodRule, startOfUnit, unitOfPeriod } from '../../../../shared/calendar/data-period.js';
+import { nameOfPeriod, type PeriodRule, unitOfPeriod } from '../../../../shared/calendar/data-period.js';
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { zoneOf } from '../../../../shared/schedule/zone.js';
 import { Semaphore } from '../../../../shared/semaphore.js';
 import type { Clock } from '../../../../shared/time/clock.js';
 import type { ScheduleRow } from '../../store/schedule-store.js';
@@ -12,6 +11,9 @@ import { runPeriodOf } from './run-periods.js';
 import { SlotSet } from './slot-set.js';
 import { kindOf } from './slots.js';
 import { type Inherited, inheritedFrom, parseLedger, untimedLedger } from './stored-ledger.js';
+
+/** Maximum open periods of a follower that a review counts. */
+const maxOpenSlots = 1_000;
 
 interface ReviewDeps {
   periods: Periods;
@@ -90,12 +92,14 @@ function followerWarnings(job: Buffer, rule: PeriodRule, earlier: Inherited, now
   const current = period && unitOfPeriod(rule, period);
   if (current === undefined) return [];
   const ran = new SlotSet(earlier.ran);
-  const pending = ran.firstOutside(earlier.pending ?? current);
-  // The leader of the current period may be still to come.
-  const open = Math.min(firstOpenSlot(earlier), pending < current ? pending : Infinity);
-  const advice = (): string => triggerAdvice(rule, startOfUnit(rule.unit, zoneOf(rule.zone), open - rule.offset));
+  const [reopened, { pending = current }] = [new SlotSet(earlier.reopened), earlier];
+  const open: number[] = [];
+  let slot = ran.firstOutside(Math.min(firstOpenSlot(earlier), pending));
+  // The leader of the current period may be still to come. If it is not, that is a problem (missing-followers.ts).
+  for (; slot <= current && open.length < maxOpenSlots; slot = ran.firstOutside(slot + 1))
+    if (reopened.has(slot) || (slot >= pending && slot < current)) open.push(slot);
   return [
-    ...(open <= current ? [`not all periods are recorded as done; ${advice()}, and likewise for later ones`] : []),
+    ...(open.length > 0 ? [`not all periods are recorded as done; ${triggerAdvice(rule, open)}`] : []),
     ...(ran.has(current) ? [`the period of ${nameOfPeriod(rule, now)} has had its run, so it is left out`] : []),
   ];
 }
