@@ -107,6 +107,11 @@ export function startOfUnit(unit: Unit, zone: Zone, number: number): number {
   return startOfDay(zone, unit === 'DAY' ? number : 7 * number - 3);
 }
 
+/** Returns the first time whose period starts with the unit of this number. */
+export function firstTimeFor({ unit, zone, offset }: PeriodRule, number: number): number {
+  return startOfUnit(unit, zoneOf(zone), number - offset);
+}
+
 /** Returns the number of the unit with which a period starts, in whatever zone, or undefined if it has another length. */
 export function unitOfPeriod(
   { unit, length }: Pick<PeriodRule, 'unit' | 'length'>,

@@ -1,6 +1,7 @@
 /** Runs with `on_worker_loss: FAIL` whose workers stop while they only wait for their parts, or call a hook. */
 import { Client } from '@grpc/grpc-js';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import type { JobRetry } from '../../services/job-client/index.js';
 import type { NewJob } from '../../shared/job/new-job.js';
 import { Outcome, type Runner, type RunnerWithOptions } from '../../services/task-tracker/index.js';
 import { OwnerCalls } from '../../services/task-tracker/parts/owner-calls.js';
@@ -314,12 +315,14 @@ describe.each(['abort', 'kill'] as const)('the %s of the worker that has cut a j
     expect([await outcome(), effects]).toEqual([expect.stringMatching(/^SUCCEEDED/), [...all, 'after']]);
   });
 
-  it('lets a retry of the failed work call only after', async () => {
+  it('lets only a forced retry of the failed work call after again', async () => {
     const { stage, effects, first, outcome } = await startSharded();
     await stage.advance(25 * minuteMs);
     await stage[how](first);
     await stage.advance(minuteMs);
-    await stage.during(stage.client.retry({ ...name, states: ['FAILED'], only_failed: true }));
+    const retry: JobRetry = { ...name, states: ['FAILED'], only_failed: true };
+    expect((await stage.during(stage.client.retry(retry))).jobs).toMatchObject([{ reason: 'NOT_CHANGEABLE' }]);
+    await stage.during(stage.client.retry({ ...retry, force: true }));
     await stage.advance(60 * minuteMs);
     expect([await outcome(), effects]).toEqual([expect.stringMatching(/^SUCCEEDED/), [...all, 'after']]);
   });

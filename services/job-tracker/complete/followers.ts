@@ -14,8 +14,10 @@ import { parseLedger } from '../schedule/periods/stored-ledger.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import {
   closesPeriod,
+  followedTime,
   isForPastPeriod,
   keptRuns,
+  periodOfRow,
   type RunPeriod,
   runPeriodOf,
 } from '../schedule/periods/run-periods.js';
@@ -60,12 +62,11 @@ export class Followers {
     const turn = (this.#last.get(nodeGroup) ?? Promise.resolve()).then(async () => {
       const at = Math.max(this.#ports.clock.now(), this.#madeAt + 1);
       const { id, scheduledAt } = run;
-      const {
-        taskId = '',
-        job = Buffer.alloc(0),
-        manual = false,
-      } = (await this.#ports.store.status.findInstance({ id })) ?? {};
-      const leader = { id, taskId, scheduledAt, isManual: manual, ...runPeriodOf(decodeJob(job), scheduledAt) };
+      const row = await this.#ports.store.status.findInstance({ id });
+      const { taskId = '', job = Buffer.alloc(0), manual: isManual = false } = row ?? {};
+      // A plain job has no scheduled time in its row.
+      const period = periodOfRow(decodeJob(job), { scheduledAt: row?.scheduledAt ?? 0, createdAt: scheduledAt });
+      const leader = { id, taskId, scheduledAt, isManual, ...period };
       for (const task of run.policy.followers ?? []) await this.#start(leader, nodeGroup, task);
       await end(at);
     });
@@ -75,19 +76,21 @@ export class Followers {
     return turn;
   }
 
-  async #start(run: Leader, nodeGroup: string, taskId: string): Promise<void> {
+  async #start(leader: Leader, nodeGroup: string, taskId: string): Promise<void> {
     const { store, schedules, clock, log } = this.#ports;
     const schedule = await store.status.findSchedule(nodeGroup, taskId);
     if (schedule === undefined) {
-      this.#ports.onMissing?.(nodeGroup, taskId, run.id);
-      return log.warn('follower.missing', { group: nodeGroup, task: taskId, instanceId: run.id });
+      this.#ports.onMissing?.(nodeGroup, taskId, leader.id);
+      return log.warn('follower.missing', { group: nodeGroup, task: taskId, instanceId: leader.id });
     }
     const job = decodeJob(schedule.job ?? Buffer.alloc(0));
     const withPeriod = await this.#firstWithPeriod(nodeGroup, job);
+    const rule = withPeriod && periodRuleOf(withPeriod);
+    const run = { ...leader, nominal: followedTime(rule, leader) };
     const joined: Joined | undefined =
       job.follows_all.length === 0
         ? { ids: [run.id], last: run, isByPeriod: false }
-        : await join(store, run, schedule, job.follows_all, withPeriod && periodRuleOf(withPeriod));
+        : await join(store, run, schedule, job.follows_all, rule);
     if (joined === undefined) return;
     const { ids, last, isByPeriod } = joined;
     const instanceId = derivedId(`follower ${taskId} of ${ids.join()}`, Math.max(...ids.map(timeOfId)));

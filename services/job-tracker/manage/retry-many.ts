@@ -285,8 +285,15 @@ function oneShotOf(
   if (payload === undefined && !isSchedule(job) && !job.data_period)
     return { bytes: withInstanceId(stored, id), dueAt };
   // The period gets fixed bounds, because the retry may lack the zone or the due time from which they follow.
-  const { period = null } = periodOfRow(job, { scheduledAt, createdAt });
-  const changed = { ...job, instance_id: id, data_period: period, ...(payload === undefined ? {} : { payload }) };
+  const { period = null, nominal, isGiven } = periodOfRow(job, { scheduledAt, createdAt });
+  const time = period && !isGiven && { nominal_time: nominal };
+  const changed = {
+    ...job,
+    instance_id: id,
+    data_period: period,
+    ...time,
+    ...(payload === undefined ? {} : { payload }),
+  };
   if (!isSchedule(job)) return { bytes: encodeJob(changed), dueAt };
   const oneShot = Object.entries(changed).filter(([field]) => jobFieldNamed(field)?.kind !== 'timetable');
   return { bytes: encodeJob({ ...Object.fromEntries(oneShot), trigger_time: dueAt }), dueAt };

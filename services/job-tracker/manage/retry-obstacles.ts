@@ -5,6 +5,7 @@ import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
+import { lostHookPrefix } from '../../../shared/shards/lost-hook.js';
 import { PartSurvey } from '../../../shared/workflow/part-survey.js';
 import { compensationIn, readJournal } from '../../../shared/workflow/journal.js';
 import { withFollowers } from '../../../shared/workflow/order-steps.js';
@@ -28,6 +29,11 @@ export async function handlerOf(store: ObstacleStore, row: InstanceRow): Promise
   const handler = await store.status.findInstance({ nodeGroup: row.nodeGroup, taskId: `failure:${row.id}` });
   if (!handler || !(row.runState?.checkpoint || (await hasParts(store, row, ['SUCCEEDED'])))) return undefined;
   return `its failure handler ${handler.id} may have undone work that the new run keeps`;
+}
+
+/** Returns a text if the retry would call a hook of an at-most-once run that may have done its work. */
+export function lostHook({ id, message }: InstanceRow): string | undefined {
+  return message.startsWith(lostHookPrefix) ? `run ${id} has failed at a hook that may have done its work` : undefined;
 }
 
 /** Whether a step can begin after the failure of one of the matching steps. */
@@ -102,7 +108,7 @@ export async function obstacleOf(store: ObstacleStore, id: string, isEdited = fa
   }
   if (isEdited && readJournal(row.runState?.checkpoint)?.entries.some(({ error }) => !error))
     return 'its durable steps have run with the data before an edit of the schedule';
-  if (!job.workflow) return compensationIn(row.runState?.checkpoint) ?? lostCheckpoint(store, row);
+  if (!job.workflow) return lostHook(row) ?? compensationIn(row.runState?.checkpoint) ?? lostCheckpoint(store, row);
   const { resumed, undoing } = await stepsOf(store, row, null);
   let obstacle = undoing;
   for (const inner of resumed.values()) obstacle ??= await obstacleOf(store, inner, isEdited);

@@ -13,6 +13,7 @@ import type { ObstacleStore } from '../queue/done-work.js';
 import {
   handlerOf,
   lostCheckpoint,
+  lostHook,
   obstacleOf,
   refuseUnforced,
   type RetriedSteps,
@@ -54,7 +55,9 @@ export async function planRetry(store: Store, row: InstanceRow, request: RetryJo
     undoing = await handlerOf(store, row),
     obstacle,
     redoesWork,
-  } = job.workflow ? await stepsObstacle(store, row, rerun, isChosen) : { obstacle: await lostCheckpoint(store, row) };
+  } = job.workflow
+    ? await stepsObstacle(store, row, rerun, isChosen)
+    : { obstacle: lostHook(row) ?? (await lostCheckpoint(store, row)) };
   if (undoing && !(isChosen && redoesWork) && !request.force)
     refuseUnforced(`${undoing}; ${job.workflow ? undoneAdvice : wholeAdvice}`);
   if (obstacle && !request.force) refuseUnforced(obstacle);

@@ -5,7 +5,7 @@ import type { Clock } from '../../../shared/time/clock.js';
 import { join, type JoinStore } from '../complete/join.js';
 import { triggerAdvice } from '../schedule/periods/edit-warnings.js';
 import { followsPastPeriods } from '../schedule/periods/periods.js';
-import { runPeriodOf, withPeriods } from '../schedule/periods/run-periods.js';
+import { followedTime, runPeriodOf, withPeriods } from '../schedule/periods/run-periods.js';
 import { SlotSet } from '../schedule/periods/slot-set.js';
 import { kindOf } from '../schedule/periods/slots.js';
 import { inheritedFrom, parseLedger } from '../schedule/periods/stored-ledger.js';
@@ -102,7 +102,7 @@ async function firstOwed(
   const firstSlot = fromSeq === undefined ? (ran.ranges[0]?.[0] ?? Infinity) : -Infinity;
   const successes = await newestRuns(store, { nodeGroup, taskId: leader, states: ['SUCCEEDED'] }, maxComparedRuns, 3);
   for (const run of await withPeriods(store, successes.filter(({ seq }) => seq >= (fromSeq ?? 0)).toReversed())) {
-    const { period } = runPeriodOf(job, run.nominal);
+    const { period } = runPeriodOf(job, followedTime(rule, run));
     const slot = period && unitOfPeriod(rule, period);
     if (slot === undefined || slot < firstSlot || ran.has(slot)) continue;
     const all = job.follows_all;

@@ -1,4 +1,5 @@
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import { lostHookPrefix } from '../../../shared/shards/lost-hook.js';
 import { proxiedStep, taskOfStep } from '../../../shared/workflow/step-elsewhere.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { hasParts, partPages } from './part-pages.js';
@@ -14,8 +15,7 @@ export async function mayHaveDoneWork(store: ObstacleStore, id: string): Promise
   if (!row?.attempts) return false;
   const job = decodeJob(row.job ?? Buffer.alloc(0));
   if (row.state === 'SUCCEEDED' || row.state === 'LOST') return !job.wait;
-  // Such a run fails where a lost attempt may have been in a hook.
-  if (job.sharding && job.on_worker_loss === 'ON_WORKER_LOSS_FAIL' && (await hasLostAttempt(store, id))) return true;
+  if (row.message.startsWith(lostHookPrefix)) return true;
   if (!job.workflow)
     return (
       Boolean(row.runState?.checkpoint) ||
@@ -27,10 +27,6 @@ export async function mayHaveDoneWork(store: ObstacleStore, id: string): Promise
   for await (const parts of partPages(store, row))
     for (const part of parts) if (await mayHaveDoneWork(store, part.id)) return true;
   return false;
-}
-
-async function hasLostAttempt(store: ObstacleStore, id: string): Promise<boolean> {
-  return (await store.status.listAttempts(id)).some(({ outcome }) => outcome === 'LOST' || outcome === 'INTERRUPTED');
 }
 
 /** Returns the run in another group for which a step stands. */

@@ -5,6 +5,7 @@
  */
 import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import { lostHookPrefix } from '../../../shared/shards/lost-hook.js';
 import { keptEndingPrefix } from '../../../shared/workflow/kept-ending.js';
 import { attemptsOf } from '../parts/find-instance.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
@@ -54,6 +55,6 @@ export async function refuseLostHook(
     for await (const part of parts.list([]))
       if (shards.has(part.job?.task_id ?? '') && part.ended_at > lost.ended_at) return;
   throw new DoNotRetry(
-    `attempt ${lost.attempt} was lost or interrupted, and may have called the hook ${hook}; with on_worker_loss FAIL it is not called again. If it has had no effect, call it with "lts job retry ${instanceId} --only-failed"`,
+    `${lostHookPrefix}${hook}, and on_worker_loss is FAIL; if attempt ${lost.attempt} has had no effect, call it with "lts job retry ${instanceId} --only-failed --force"`,
   );
 }

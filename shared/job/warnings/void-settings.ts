@@ -1,7 +1,7 @@
 /** Finds settings that are valid but do not do what their author expects. Former releases accept them, so they get a warning. */
 import { isEmptyValue } from '../../grpc/empty-value.js';
 import type { AnyJob, JobFieldName } from '../job-field.js';
-import { bothDayFields } from './cron-days.js';
+import { bothDayFields, shortMonths } from './cron-days.js';
 
 const maxWarnings = 5;
 const notForWaits = [
@@ -17,7 +17,7 @@ const notForWaits = [
 /** Returns the warnings about a job and its steps. This runs for every submit. */
 export function voidSettings(job: AnyJob): string[] {
   const found: string[] = [];
-  const ofDays = job.cron_expression ? bothDayFields(job) : undefined;
+  const ofDays = job.cron_expression ? (bothDayFields(job) ?? shortMonths(job)) : undefined;
   if (ofDays !== undefined) found.push(ofDays);
   collect(job, outermost, (text) => found.length < maxWarnings && found.push(text));
   return found;

@@ -199,6 +199,41 @@ it('a retry by filter compares plain jobs of one task by their periods', async (
   expect(office.billed()).toEqual(['2090-11-01', '2090-12-01']);
 });
 
+describe('the follower of a plain job', () => {
+  const lastMonth = { data_period: { unit: 'MONTH', offset: -1 } } as const;
+  const leader = { task_id: 'load', followers: ['bill'] };
+  beforeEach(async () => {
+    await office.until('03-31T23:00');
+    await office.submit({ cron_expression: '@never', ...lastMonth });
+  });
+
+  it('runs for the period that the job is given', async () => {
+    await office.submit({ ...leader, data_period: { from: timeOf('01-01'), until: timeOf('02-01') } });
+    await office.until('04-01');
+    expect([office.billed('load'), office.billed()]).toEqual([months(1), months(1)]);
+  });
+
+  it('runs for the period of its first run after a retry in the next month', async () => {
+    office.failing.add('load');
+    await office.submit({ ...leader, ...lastMonth });
+    await office.until('04-01T00:10');
+    office.failing.clear();
+    await office.call('JobService/RetryJobs', { node_group: 'g', states: ['INSTANCE_STATE_FAILED'] });
+    await office.until('04-02');
+    expect([office.billed('load'), office.billed()]).toEqual([months(2), months(2)]);
+  });
+});
+
+it.each([
+  ['0 9 30 * *', true],
+  ['0 0 9 31 * ?', true],
+  ['0 9 28 * *', false],
+  ['0 9 L * *', false],
+  ['0 9 31 12 *', false],
+])('the submit of a monthly period with %s warns of short months: %s', async (cron, warns) => {
+  expect((await office.submit({ cron_expression: cron, ...month })).includes('shorter months')).toBe(warns);
+});
+
 describe('a schedule that becomes a follower', () => {
   const lastMonth = { data_period: { unit: 'MONTH', offset: -1 } } as const;
 

@@ -1,7 +1,6 @@
-import { nameOfPeriod, type PeriodRule, startOfUnit } from '../../../../shared/calendar/data-period.js';
+import { firstTimeFor, nameOfPeriod, type PeriodRule } from '../../../../shared/calendar/data-period.js';
 import { formatInstant } from '../../../../shared/schedule/instant.js';
 import { neverAt } from '../../../../shared/schedule/never.js';
-import { zoneOf } from '../../../../shared/schedule/zone.js';
 import type { Ledger } from './ledger.js';
 import type { PeriodTimes } from './period-times.js';
 import { kindOf } from './slots.js';
@@ -25,7 +24,7 @@ export function editWarnings(
   const rule: PeriodRule = after.rule;
   if (isFollower) {
     if (before.slots?.kind !== kindOf(rule)) return [otherBounds];
-    const owed = before.next(now)?.slots.filter((slot) => startOfSlot(rule, slot) <= now) ?? [];
+    const owed = before.next(now)?.slots.filter((slot) => firstTimeFor(rule, slot) <= now) ?? [];
     return owed.length === 0 ? [] : [`only leaders start it now; ${triggerAdvice(rule, owed)}`];
   }
   if (ledger === undefined || !after.isOncePerPeriod) return ['the new times can give a period several runs'];
@@ -55,14 +54,9 @@ export function leftOutWarning(ledger: Ledger, from: number): string | undefined
 
 /** Says how to run these slots of a follower without times. A trigger repeats a period, so it names no other. */
 export function triggerAdvice(rule: PeriodRule, slots: readonly number[]): string {
-  const times = slots.slice(0, maxAdvisedPeriods).map((slot) => startOfSlot(rule, slot));
+  const times = slots.slice(0, maxAdvisedPeriods).map((slot) => firstTimeFor(rule, slot));
   const names = times.map((time) => nameOfPeriod(rule, time)).join(', ');
   const more =
     slots.length > times.length ? `; at least ${slots.length - times.length} later periods are open too` : '';
   return `unless a leader starts it again for the period of ${names}, run "lts schedule trigger" with --at ${times.map(formatInstant).join(', then ')}${more}`;
-}
-
-/** Returns the first time whose period is this slot. */
-function startOfSlot({ unit, zone, offset }: PeriodRule, slot: number): number {
-  return startOfUnit(unit, zoneOf(zone), slot - offset);
 }

@@ -1,4 +1,11 @@
-import { type FixedPeriod, fixedPeriodOf } from '../../../../shared/calendar/data-period.js';
+import {
+  firstTimeFor,
+  type FixedPeriod,
+  fixedPeriodOf,
+  type PeriodRule,
+  periodRuleOf,
+  unitOfPeriod,
+} from '../../../../shared/calendar/data-period.js';
 import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import { isNever } from '../../../../shared/schedule/never.js';
@@ -10,6 +17,8 @@ export interface RunPeriod {
   /** The time from which its period follows. */
   nominal: number;
   period?: FixedPeriod | undefined;
+  /** Whether a plain job was submitted with these bounds, which then do not follow from its time. */
+  isGiven?: boolean;
 }
 
 type RunTimes = Pick<InstanceRow, 'scheduledAt' | 'createdAt'>;
@@ -38,7 +47,15 @@ export function runPeriodOf(job: Job__Output, scheduledAt: number): RunPeriod {
 
 /** Returns the period of a stored run. That of a plain job follows from its first due time. */
 export function periodOfRow(job: Job__Output, { scheduledAt, createdAt }: RunTimes): RunPeriod {
-  return runPeriodOf(job, scheduledAt || Math.max(job.trigger_time, createdAt));
+  const own = runPeriodOf(job, scheduledAt || Math.max(job.trigger_time, createdAt));
+  const isGiven = own.period !== undefined && scheduledAt === 0 && !job.nominal_time && !periodRuleOf(job);
+  return isGiven ? { ...own, isGiven } : own;
+}
+
+/** Returns the time for which a run starts a follower with this rule. A given period stays the same, if the units fit. */
+export function followedTime(rule: PeriodRule | undefined, { nominal, period, isGiven }: RunPeriod): number {
+  const slot = rule && period && isGiven ? unitOfPeriod(rule, period) : undefined;
+  return rule && slot !== undefined ? firstTimeFor(rule, slot) : nominal;
 }
 
 /** Whether a schedule without times runs for a period that is over. One that is not over gets a run each time. */
