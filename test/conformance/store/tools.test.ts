@@ -253,7 +253,7 @@ describe('lts store on PostgreSQL', () => {
     const store = current.connect();
     const open = await OpenStore.of(store);
     const before = await store.owners();
-    expect(await lts('adopt', ...on(current.url))).toMatchObject({ code: 0 });
+    expect(await lts('adopt', ...on(current.url), '--data-dir', folder())).toMatchObject({ code: 0 });
     expect((await store.owners()).map(({ epoch }) => epoch)).toEqual(before.map(({ epoch }) => epoch + 10_000));
     await expect(open.one(admit({ taskId: 'late' }))).rejects.toMatchObject({ reason: 'STALE_EPOCH' });
   });
