@@ -180,8 +180,19 @@ class RecordedCalls extends OwnerCalls {
     const { value = '', jobs = [] } = request as { value?: string; jobs?: Buffer[] };
     if (name === 'JobService/RestKey' && !this.#run.job.limitKey) throw noKeyToRest(this.#run.facts.instanceId);
     if (name === 'JobService/SaveCheckpoint') this.checkpoint = value;
+    if (
+      name === 'AdminService/GetInstance' &&
+      (request as { instance_id?: string }).instance_id === this.#run.facts.instanceId
+    )
+      return { instance: this.#ownInstance() } as ResponseOf<Name>;
     const instances = name === 'AdminService/ListInstances' ? this.#list(request as ListInstancesRequest) : [];
     return { results: jobs.map((bytes) => this.#add(bytes)), instances, next_page_token: '' } as ResponseOf<Name>;
+  }
+
+  /** The attempt stays the current one. */
+  #ownInstance(): object {
+    const { facts, job } = this.#run;
+    return { job: { node_group: job.nodeGroup }, attempt: facts.attempt, state: 'INSTANCE_STATE_EXECUTING' };
   }
 
   #add(bytes: Buffer): object {
