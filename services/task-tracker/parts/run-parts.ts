@@ -13,7 +13,8 @@ import type { FixedPeriod } from '../../../shared/calendar/data-period.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
 import type { EndedParts, PartInput, PartResult } from '../run/runner.js';
 import type { ShardWorker } from '../../../shared/shards/balance-shards.js';
-import { findInstance, unlessNotFound } from './find-instance.js';
+import { requireCurrent, requireStored } from './confirm-wait.js';
+import { unlessNotFound } from './find-instance.js';
 import { NewsWatch } from './news-watch.js';
 import { oldestFirst, type ReadPage } from './oldest-first.js';
 import { TruncatedReads } from './truncated-reads.js';
@@ -42,7 +43,6 @@ export const liveStates: InstanceState[] = [
   'INSTANCE_STATE_EXECUTING',
   'INSTANCE_STATE_CANCELLING',
 ];
-const onWorker: InstanceState[] = ['INSTANCE_STATE_EXECUTING', 'INSTANCE_STATE_CANCELLING'];
 const failed: InstanceState[] = ['INSTANCE_STATE_FAILED', 'INSTANCE_STATE_LOST', 'INSTANCE_STATE_CANCELLED'];
 
 /** A step of a workflow, as a job with its name as task_id. */
@@ -261,27 +261,10 @@ export class RunParts {
     }
     let failures = 0;
     for await (const part of this.list(failed)) if (counts?.(part) ?? true) failures++;
-    await this.#requireStored();
-    await this.#requireCurrent();
+    await requireStored(this.#calls, this.#owner, this.#newestId);
+    await requireCurrent(this.#calls, this.#owner);
     this.#waited = { adds, failures };
     return { failed: failures, results: () => this.#results(counts) };
-  }
-
-  /** After a pause of the worker, another attempt may have gone on. The code after the wait must not begin here too. */
-  async #requireCurrent(): Promise<void> {
-    const { signal, nodeGroup, instanceId, attempt } = this.#owner;
-    if (attempt === undefined) return;
-    const run = await findInstance(this.#calls, signal, { instance_id: instanceId, node_group: nodeGroup });
-    if (run?.attempt === attempt && onWorker.includes(run.state)) return;
-    throw new LtsError('PARENT_OVER', `attempt ${attempt} of this run is over`);
-  }
-
-  /** Parts that a rewind of the store has lost would pass for ended ones. The newest is lost first. */
-  async #requireStored(): Promise<void> {
-    const { signal, nodeGroup } = this.#owner;
-    if (!this.#newestId) return;
-    if (await findInstance(this.#calls, signal, { instance_id: this.#newestId, node_group: nodeGroup })) return;
-    throw new LtsError('PARENT_OVER', 'the store has lost parts of this run; its next attempt adds them again');
   }
 
   /**
