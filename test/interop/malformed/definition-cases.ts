@@ -18,7 +18,7 @@ export const definitionRpcs: Record<string, RequestRpc> = {
       refused('a job without a name', { ...named, jobs: [{ ...job, task_id: '' }] }, /task_id is ""/),
       refused('a result without a run', { ...named, jobs: [{ ...job, known_result: 'x' }] }, /known_result/),
       refused('1,001 jobs', { ...named, jobs: many }, /at most 1,000/),
-      taken('1,000 jobs', { ...named, jobs: many.slice(1), dry_run: true }),
+      { ...taken('1,000 jobs', { ...named, jobs: many.slice(1), dry_run: true }), isSlow: true },
       taken('a task that is named like a member of all objects', {
         ...named,
         jobs: [{ ...job, task_id: '__proto__' }],

@@ -51,6 +51,8 @@ export interface Hostile {
 type Values = Record<string, unknown>;
 
 const longText = 'x'.repeat(100_000);
+const manyTexts = Array.from({ length: 50_000 }, () => Buffer.from('x'));
+const manyNumbers = manyTexts.map(() => 1);
 
 const texts: [string, Buffer][] = [
   ['empty', Buffer.alloc(0)],
@@ -96,7 +98,8 @@ export function encodeLoose(type: string, value: object): Buffer {
 }
 
 /**
- * Makes copies of a valid message, each with one extreme value in one field.
+ * Makes copies of a valid message, each with one extreme value in one field. Each is encoded when its bytes are read:
+ * all at once would block the process for so long that it misses the keepalive of its connections.
  *
  * @param within beginning of the names of the fields
  * @param nth 12 makes only each twelfth of the copies
@@ -105,7 +108,14 @@ export function hostileMessages(type: string, valid: object, within = '', nth = 
   const variants = variantsOf(strict.lookupType(`lts.v1.${type}`), valid as Values, '').filter(({ name }) =>
     name.startsWith(within),
   );
-  return variants.filter((_, i) => i % nth === 0).map(({ name, value }) => ({ name, bytes: encodeLoose(type, value) }));
+  return variants
+    .filter((_, i) => i % nth === 0)
+    .map(({ name, value }) => ({
+      name,
+      get bytes(): Buffer {
+        return encodeLoose(type, value);
+      },
+    }));
 }
 
 interface Variant {
@@ -143,16 +153,8 @@ function variantsOf(
     }
     const single = scalarsOf(field, resolvedType instanceof protobuf.Enum ? 'enum' : field.type);
     if (!field.repeated) return single.map(([what, value]) => put(what, value));
-    const many =
-      single[0] === undefined
-        ? []
-        : [
-            put(
-              '50,000 entries',
-              Array.from({ length: 50_000 }, () => (field.type === 'string' ? Buffer.from('x') : 1)),
-            ),
-          ];
-    return [...single.map(([what, value]) => put(what, [value])), ...many];
+    const many = put('50,000 entries', field.type === 'string' ? manyTexts : manyNumbers);
+    return [...single.map(([what, value]) => put(what, [value])), many];
   });
 }
 

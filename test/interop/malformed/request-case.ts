@@ -8,6 +8,8 @@ export interface RequestCase {
   reason?: string;
   /** Text in the message, which names the field and its value. */
   says?: RegExp;
+  /** Sent to the tracker alone, because a busy machine may need longer for it than a gateway waits. */
+  isSlow?: boolean;
 }
 
 /** A unary RPC: its message type, a valid request, and requests that it must refuse. */

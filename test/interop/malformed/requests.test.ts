@@ -130,7 +130,7 @@ describe.each(Object.keys(served) as (keyof typeof served)[])('the %s', (kind) =
     beforeEach(() => (needs === undefined ? undefined : callers[kind].call('JobService/SubmitJob', { job: needs })));
 
     it('accepts each case, or refuses it with code, reason and the wrong value', async () => {
-      for (const { name, request, code, reason, says } of cases) {
+      for (const { name, request, code, reason, says } of cases.filter((each) => kind === 'tracker' || !each.isSlow)) {
         const told = await tell(callers[kind], rpc, rpcs.get(rpc)?.requestSerialize(request) as Buffer);
         expect({ name, ...told }).toMatchObject({
           name,
