@@ -331,7 +331,8 @@ function wireFollowers(deps: TrackerDeps, { store, log }: TrackerPorts): Followe
     schedules: () => deps.schedules,
     clock: deps.clock,
     log,
-    onMissing: (node_group, subject, instance_id) => deps.problems.followerMissed({ node_group, subject, instance_id }),
+    onMissing: (node_group, subject, { id, taskId }) =>
+      deps.problems.followerMissed({ node_group, subject, instance_id: id, leader: taskId }),
   });
 }
 

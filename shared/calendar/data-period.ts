@@ -81,6 +81,13 @@ export function nameOfPeriod(rule: PeriodRule, time: number): string {
   return (rule.unit === 'HOUR' && formatInstant(startOf(rule, time, rule.offset))) || dateOfPeriod(rule, time);
 }
 
+/** Whether two rules differ only in their zones, and these give a time different days, weeks or months. */
+export function zonesDisagree(a: PeriodRule | undefined, b: PeriodRule | undefined, time: number): boolean {
+  if (!a || !b || a.unit === 'HOUR' || a.unit !== b.unit || a.offset !== b.offset || a.length !== b.length)
+    return false;
+  return unitOf(a.unit, zoneOf(a.zone), time) !== unitOf(b.unit, zoneOf(b.zone), time);
+}
+
 /** Returns the start of the unit that is `count` units after the one that contains `time`. */
 function startOf({ unit, zone: name }: PeriodRule, time: number, count: number): number {
   const zone = zoneOf(name);

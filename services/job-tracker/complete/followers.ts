@@ -7,7 +7,7 @@ import type { Clock } from '../../../shared/time/clock.js';
 import type { ObstacleStore } from '../queue/done-work.js';
 import type { ScheduleControl } from '../manage/schedule-control.js';
 import type { Execution } from '../queue/owned-groups.js';
-import { type PeriodRule, periodRuleOf, unitOfPeriod } from '../../../shared/calendar/data-period.js';
+import { type PeriodRule, periodRuleOf, unitOfPeriod, zonesDisagree } from '../../../shared/calendar/data-period.js';
 import { isOncePerPeriod } from '../schedule/periods/periods.js';
 import { mayBeOpen } from '../schedule/periods/open-slots.js';
 import { parseLedger } from '../schedule/periods/stored-ledger.js';
@@ -31,8 +31,8 @@ export interface FollowerDeps {
   schedules: () => Pick<ScheduleControl, 'trigger'>;
   clock: Pick<Clock, 'now'>;
   log: Logger;
-  /** Called when a run has succeeded, and a follower has no schedule. */
-  onMissing?(nodeGroup: string, taskId: string, runId: string): void;
+  /** Called when a run has succeeded, and a follower has no schedule, or its zone gives it another period. */
+  onMissing?(nodeGroup: string, taskId: string, leader: Pick<Leader, 'id' | 'taskId'>): void;
 }
 
 /**
@@ -59,16 +59,26 @@ export class Followers {
   /** Starts the followers of a run, then lets `end` store when it ended. Rejects if a follower cannot be started now. */
   async before(run: Execution, end: (at: number) => Promise<void>): Promise<void> {
     const { nodeGroup } = run;
+    const { store, log } = this.#ports;
     const turn = (this.#last.get(nodeGroup) ?? Promise.resolve()).then(async () => {
       const at = Math.max(this.#ports.clock.now(), this.#madeAt + 1);
       const { id, scheduledAt } = run;
-      const row = await this.#ports.store.status.findInstance({ id });
+      const row = await store.status.findInstance({ id });
       const { taskId = '', job = Buffer.alloc(0), manual: isManual = false } = row ?? {};
       // A plain job has no scheduled time in its row.
-      const period = periodOfRow(decodeJob(job), { scheduledAt: row?.scheduledAt ?? 0, createdAt: scheduledAt });
+      const fields = decodeJob(job);
+      const period = periodOfRow(fields, { scheduledAt: row?.scheduledAt ?? 0, createdAt: scheduledAt });
       const leader = { id, taskId, scheduledAt, isManual, ...period };
-      for (const task of run.policy.followers ?? []) await this.#start(leader, nodeGroup, task);
+      const missed: string[] = [];
+      for (const task of run.policy.followers ?? []) {
+        const schedule = await store.status.findSchedule(nodeGroup, task);
+        if (schedule === undefined) log.warn('follower.missing', { group: nodeGroup, task, instanceId: id });
+        else await this.#start(leader, schedule);
+        const rule = schedule?.job && periodRuleOf(decodeJob(schedule.job));
+        if (schedule === undefined || zonesDisagree(periodRuleOf(fields), rule, period.nominal)) missed.push(task);
+      }
       await end(at);
+      for (const task of missed) this.#ports.onMissing?.(nodeGroup, task, leader);
     });
     const over = turn.catch(() => undefined);
     this.#last.set(nodeGroup, over);
@@ -76,13 +86,9 @@ export class Followers {
     return turn;
   }
 
-  async #start(leader: Leader, nodeGroup: string, taskId: string): Promise<void> {
+  async #start(leader: Leader, schedule: ScheduleRow): Promise<void> {
     const { store, schedules, clock, log } = this.#ports;
-    const schedule = await store.status.findSchedule(nodeGroup, taskId);
-    if (schedule === undefined) {
-      this.#ports.onMissing?.(nodeGroup, taskId, leader.id);
-      return log.warn('follower.missing', { group: nodeGroup, task: taskId, instanceId: leader.id });
-    }
+    const { nodeGroup, taskId } = schedule;
     const job = decodeJob(schedule.job ?? Buffer.alloc(0));
     const withPeriod = await this.#firstWithPeriod(nodeGroup, job);
     const rule = withPeriod && periodRuleOf(withPeriod);

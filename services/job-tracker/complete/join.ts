@@ -126,7 +126,7 @@ async function hasRunSince(store: JoinStore, follower: ScheduleRow, since: numbe
 }
 
 /** Returns the runs that the schedule of a task keeps beyond the retention, then those of the one before it. */
-async function keptOf({ status }: JoinStore, { nodeGroup, taskId, sched }: Task): Promise<Found[]> {
+export async function keptOf({ status }: JoinStore, { nodeGroup, taskId, sched }: Task): Promise<Found[]> {
   const own = sched === undefined ? undefined : await status.findLastRuns(sched);
   const past = await status.findPastPeriods(nodeGroup, taskId);
   return [...keptRuns(own), ...keptRuns(past?.lastRuns)].map(withNominal);

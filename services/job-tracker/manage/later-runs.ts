@@ -3,6 +3,7 @@ import { isOncePerPeriod } from '../schedule/periods/periods.js';
 import { type RunPeriod, withPeriods } from '../schedule/periods/run-periods.js';
 import { isKindOfPeriods } from '../schedule/periods/slots.js';
 import { parseLedger } from '../schedule/periods/stored-ledger.js';
+import { runPages } from '../store/find-runs.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
 type Store = WithStatus<'findInstance' | 'listInstances' | 'findSchedule' | 'findJobs' | 'findPastPeriods'>;
@@ -44,6 +45,21 @@ export class LaterRuns {
     this.#schedules.set(name, runs);
     const { newest, keys } = await runs;
     return (newest.get(keys.get(seq) ?? `${scheduledAt}`) ?? 0) > seq;
+  }
+
+  /** Returns a later run that has succeeded or is live, for the period of a run whose task runs each period once. */
+  async inItsPlace(row: InstanceRow): Promise<InstanceRow | undefined> {
+    const { nodeGroup, taskId, seq } = row;
+    const [{ period } = {}] = await withPeriods(this.#store, [row]);
+    if (period === undefined || row.parent !== undefined || !(await this.#isByPeriod(row))) return undefined;
+    for await (const rows of runPages(this.#store, { nodeGroup, taskId, states: [] }, pageRows)) {
+      const later = rows.filter((each) => each.seq > seq && (each.state === 'SUCCEEDED' || each.endedAt === 0));
+      const found = (await withPeriods(this.#store, later)).find(
+        (each) => each.period?.from === period.from && each.period.until === period.until,
+      );
+      if (found !== undefined || rows.some((each) => each.seq <= seq)) return found;
+    }
+    return undefined;
   }
 
   async #isByPeriod({ nodeGroup, taskId }: Pick<InstanceRow, 'nodeGroup' | 'taskId'>): Promise<boolean> {

@@ -10,7 +10,7 @@ import { checkJob } from '../../../shared/job/check-job.js';
 import { jobFor } from '../schedule/periods/run-periods.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { ManualRun } from '../schedule/scheduler.js';
-import type { TriggerOrder } from './schedule-control.js';
+import type { TriggerOrder } from './trigger-order.js';
 
 type ManualJob = Pick<ManualRun, 'job' | 'policy'>;
 

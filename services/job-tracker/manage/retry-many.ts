@@ -22,10 +22,12 @@ import { isFinal, type FinalState } from '../store/instance-state.js';
 import { hasParts } from '../queue/part-pages.js';
 import type { Searches } from '../status/searches.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
-import type { ScheduleControl, TriggerOrder } from './schedule-control.js';
+import type { ScheduleControl } from './schedule-control.js';
+import type { TriggerOrder } from './trigger-order.js';
 import type { Admission } from '../admit/admission.js';
 import { causeOf } from '../status/failure-cause.js';
 import { endedFilter } from '../status/ended-filter.js';
+import { refuseUnforced } from './retry-obstacles.js';
 import { LaterRuns } from './later-runs.js';
 import type { PastRetries } from './past-retries.js';
 import { choosesSteps } from './rerun-of.js';
@@ -134,10 +136,15 @@ async function retryOne(deps: RetryDeps, request: RetryJobsRequest__Output): Pro
       `run ${id} succeeded, and no part of it failed; to run all of it again, leave only_failed out`,
     );
   const retryId = retryIdOf(row);
-  const [retried] =
-    (await deps.store.status.findInstance({ id: retryId })) !== undefined
-      ? [{ row, ...alreadyRetried(retryId) }]
-      : await retryAll(deps, [row], request);
+  const isRetried = (await deps.store.status.findInstance({ id: retryId })) !== undefined;
+  const other =
+    isRetried || request.force || row.state === 'SUCCEEDED'
+      ? undefined
+      : await new LaterRuns(deps.store).inItsPlace(row);
+  // A repeated call may have made the retry meanwhile.
+  if (other !== undefined && other.id !== retryId)
+    refuseUnforced(`run ${other.id} for the same period is ${other.state}, so a retry would repeat its work`);
+  const [retried] = isRetried ? [{ row, ...alreadyRetried(retryId) }] : await retryAll(deps, [row], request);
   if (retried?.outcome === 'RETRY_OUTCOME_REJECTED')
     throw new LtsError((retried.reason ?? 'INTERNAL') as Reason, retried.message ?? '');
   return { retried: retried === undefined ? [] : [retried], nextToken: '', skipped: 0 };

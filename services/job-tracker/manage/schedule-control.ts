@@ -1,7 +1,6 @@
 import type { StartCheck } from '../../../shared/access/job-rights.js';
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
-import type { Job, Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { isId } from '../../../shared/ids.js';
 import { groupForm, taskIdForm } from '../../../shared/job/job-names.js';
@@ -39,7 +38,9 @@ import { repeatedState } from '../admit/repeated-state.js';
 import { checkCalendar } from '../admit/check-calendar.js';
 import { editWarnings } from '../schedule/periods/edit-warnings.js';
 import { timingOf } from '../schedule/periods/ledger.js';
-import { ledgerOf, type ManualPeriod } from '../schedule/periods/periods.js';
+import { ledgerOf } from '../schedule/periods/periods.js';
+import type { Triggered, TriggerOrder } from './trigger-order.js';
+import { triggerPeriod, type TriggerStore } from './trigger-period.js';
 import { type TriggerTurn, TriggerTurns } from './trigger-turns.js';
 import { manualJob } from './manual-job.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
@@ -63,29 +64,6 @@ export interface ShownSchedule {
   nextTimes: number[];
 }
 
-/** A request for a manual run. */
-export interface TriggerOrder
-  extends StartedSchedule, Pick<ManualPeriod, 'nominal' | 'isOnlyFirst' | 'mayBeEarly' | 'isRepair'> {
-  /** UUIDv7 of the run. If empty, one is generated. */
-  instanceId: string;
-  /** Parameters that replace those of the job. Empty keeps them. */
-  extParams: Readonly<Record<string, string>>;
-  /** Payload that replaces that of the job. */
-  payload: Buffer | undefined;
-  /** Scheduled time of the run. 0 means now. */
-  scheduledTime: number;
-  /** Refuses the run if another one was created after this time. */
-  unlessRunAfter?: number;
-  /** Maximum number of such runs at the same time, of a schedule that lets its runs overlap. Default: any number. */
-  atOnce?: number;
-  /** The only worker that may run it. */
-  pin?: Job__Output['pin'];
-  /** Payload, content type, parameters and period of an earlier run, which replace those of the job. */
-  given?:
-    | (Pick<Job__Output, 'payload' | 'content_type' | 'ext_params' | 'repeats' | 'rerun'> & Pick<Job, 'data_period'>)
-    | undefined;
-}
-
 export interface ScheduleControlDeps {
   ownership: Ownership;
   pipeline: CommitPipeline;
@@ -97,6 +75,7 @@ export interface ScheduleControlDeps {
   groups: OwnedGroups;
   backlog: Backlog;
   store: Pick<QueueStore, 'readSchedule'> &
+    TriggerStore &
     WithStatus<'findSchedule' | 'findPastSchedule' | 'findInstance' | 'listByIds' | 'listInstances'>;
   searches: Searches;
   disk: DiskGuard;
@@ -204,7 +183,9 @@ export class ScheduleControl {
     // The stored ledger may have followed the change already, or not yet.
     const ledger = after && ledgerOf({ ...row, periods: old.periods }, after, clock.now());
     const isRetimed = after && (before ? timingOf(before.times) !== timingOf(after.times) : old.lastAt !== undefined);
-    const warnings = isRetimed ? editWarnings(before?.times, after.times, ledger, clock.now()) : [];
+    const rule = isRetimed && !before?.times.rule ? after.times.rule : undefined;
+    const assumed = rule && (await scheduler.periods.assumedWarning(row, rule, clock.now()));
+    const warnings = isRetimed ? editWarnings(before?.times, after.times, ledger, clock.now(), assumed) : [];
     const closed = await checkCalendar(calendars, decodeJob(row.job ?? Buffer.alloc(0)), clock.now()).catch(
       (error: unknown) => toLtsError(error).message,
     );
@@ -237,7 +218,7 @@ export class ScheduleControl {
    * Starts a run now. The id is empty if `isOnlyFirst` prevents it. Throws INSTANCE_ID_CONFLICT if the id belongs to
    * something else, BACKLOG_FULL or DISK_LOW.
    */
-  async trigger(order: TriggerOrder): Promise<{ instanceId: string; waits: boolean }> {
+  async trigger(order: TriggerOrder): Promise<Triggered> {
     const { instanceId } = order;
     // Concurrent repeats of a call take turns, so that the second finds the run of the first.
     for (let first = this.#triggering.get(instanceId); first !== undefined; first = this.#triggering.get(instanceId))
@@ -264,10 +245,10 @@ export class ScheduleControl {
     if (instanceId !== '') checkId(instanceId, now);
   }
 
-  async #trigger(order: TriggerOrder, turn: TriggerTurn): Promise<{ instanceId: string; waits: boolean }> {
-    const { nodeGroup, taskId, instanceId, scheduledTime, nominal, isOnlyFirst, mayBeEarly } = order;
+  async #trigger(order: TriggerOrder, turn: TriggerTurn): Promise<Triggered> {
+    const { nodeGroup, taskId, instanceId, scheduledTime, isOnlyFirst, mayBeEarly } = order;
     this.#require(order);
-    const { clock, newId, scheduler, guarded, groups, backlog } = this.#deps;
+    const { clock, newId, scheduler, guarded, groups, backlog, store } = this.#deps;
     const now = clock.now();
     this.#checkTrigger(order, now);
     const id = instanceId === '' ? newId(now) : instanceId;
@@ -279,8 +260,7 @@ export class ScheduleControl {
       if (row.periods !== periods) [periods, tries] = [row.periods, 0];
       const facts = await scheduler.periods.find(row);
       // The worker of a repeated call may have left since.
-      if (guarded.has(id) || (order.pin && (await this.#deps.store.status.findInstance({ id }))))
-        return this.#again(order, id);
+      if (guarded.has(id) || (order.pin && (await store.status.findInstance({ id })))) return this.#again(order, id);
       const runs = guarded.find(nodeGroup, taskId)?.runs.length ?? 0;
       if (runs >= maxRunsForTrigger)
         throw new LtsError(
@@ -288,19 +268,19 @@ export class ScheduleControl {
           `task ${taskId} of group ${nodeGroup} has ${runs} runs that have not ended, at most ${maxRunsForTrigger} are possible; wait, or cancel some`,
         );
       await this.#requireStart(order);
+      const period = facts && order.isByUser ? await triggerPeriod(store, row, facts, scheduledTime, now) : undefined;
+      const { nominal, isRepair } = period ?? order;
       // With facts, the scheduler writes the nominal time.
       const own = await manualJob(
         facts ? { ...order, nominal: undefined } : order,
         () => this.#find(order),
         this.#deps.directory,
       );
-      const runState =
-        order.given && (await repeatedState(this.#deps.store, { ...order.given, node_group: nodeGroup }));
+      const runState = order.given && (await repeatedState(store, { ...order.given, node_group: nodeGroup }));
       await turn.entered;
       const group = groups.group(nodeGroup, this.#require(order));
       if (backlog.room(group) <= 0) {
-        if (instanceId !== '' && (await this.#deps.store.status.findInstance({ id })) !== undefined)
-          return this.#again(order, id);
+        if (instanceId !== '' && (await store.status.findInstance({ id })) !== undefined) return this.#again(order, id);
         throw backlog.refusal(group);
       }
       turn.pass();
@@ -313,13 +293,13 @@ export class ScheduleControl {
         nominal,
         isOnlyFirst,
         mayBeEarly,
-        isRepair: order.isRepair,
+        isRepair,
         ...(order.atOnce === undefined ? {} : { atOnce: order.atOnce }),
       });
       if (made === undefined) return { instanceId: '', waits: false };
       if (made.again) return this.#again(order, id);
       if (made.forgotten) throw forgottenId(id);
-      if (made.applied) return { instanceId: id, waits: made.held };
+      if (made.applied) return { instanceId: id, waits: made.held, ...(period && { warnings: period.warnings }) };
       await turn.ended;
     }
     throw changedMeanwhile(order);
@@ -341,7 +321,7 @@ export class ScheduleControl {
   }
 
   /** Replies to a repeated call. */
-  async #again({ nodeGroup, taskId }: ScheduleName, id: string): Promise<{ instanceId: string; waits: boolean }> {
+  async #again({ nodeGroup, taskId }: ScheduleName, id: string): Promise<Triggered> {
     const known = await this.#deps.store.status.findInstance({ id });
     if (known !== undefined && known.nodeGroup === nodeGroup && known.taskId === taskId)
       return { instanceId: id, waits: known.dueAt === heldUntil };

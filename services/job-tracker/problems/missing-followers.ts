@@ -1,113 +1,164 @@
-import { periodRuleOf, unitOfPeriod } from '../../../shared/calendar/data-period.js';
+import {
+  nameOfPeriod,
+  type PeriodRule,
+  periodRuleOf,
+  unitOfPeriod,
+  zonesDisagree,
+} from '../../../shared/calendar/data-period.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import { timeOfId } from '../../../shared/ids.js';
 import { dayMs } from '../../../shared/schedule/civil-date.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import { join, type JoinStore } from '../complete/join.js';
+import { join, type JoinStore, keptOf } from '../complete/join.js';
 import { triggerAdvice } from '../schedule/periods/edit-warnings.js';
-import { followsPastPeriods } from '../schedule/periods/periods.js';
-import { followedTime, runPeriodOf, withPeriods } from '../schedule/periods/run-periods.js';
-import { SlotSet } from '../schedule/periods/slot-set.js';
-import { kindOf } from '../schedule/periods/slots.js';
-import { inheritedFrom, parseLedger } from '../schedule/periods/stored-ledger.js';
+import { type Periods, type RanSlots, ranSlotsOf } from '../schedule/periods/periods.js';
+import {
+  followedTime,
+  type LastRun,
+  type RunPeriod,
+  runPeriodOf,
+  withPeriods,
+} from '../schedule/periods/run-periods.js';
 import { newestRuns } from '../store/find-runs.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
-import type { InstanceRow, WithStatus } from '../store/status-store.js';
+import type { WithStatus } from '../store/status-store.js';
 import type { Finding, Problem } from './problem.js';
 import type { Check } from './rechecks.js';
 
-type Store = JoinStore & WithStatus<'findInstance'>;
+export interface FollowerCheckDeps {
+  store: JoinStore & WithStatus<'findInstance'>;
+  scheduler: { periods: Pick<Periods, 'find'> };
+  clock: Clock;
+}
 
-/** A follower as `subject`, and the run that should have started it. */
+/**
+ * A follower as `subject`, and the run that should have started it. Without a run, the leader has changed, and may
+ * have run while it did not name the follower.
+ */
 export interface Unstarted extends Pick<Problem, 'node_group' | 'subject' | 'instance_id'> {
-  /** Instead of a run: a changed schedule, which may have run while it did not name the follower. */
-  leader?: string;
+  leader: string;
 }
 
-/** A success of a leader, and what to do about the follower. */
+/** A success of a leader, and what is wrong. */
 interface Miss {
-  run: InstanceRow;
-  advice: string;
+  id: string;
+  cause: string;
 }
+
+type Success = LastRun & RunPeriod;
 
 const maxSuspects = 1_000;
 /** Maximum successes of a leader that are compared with the periods of its follower. */
 const maxComparedRuns = 200;
+/** Age up to which a success counts beyond the retention. An older period may have been done in another way. */
+const keptSuccessMs = 62 * dayMs;
 
 /**
  * Reports followers without a schedule until it exists or the leader is corrected; after a plain job, for a day. One
- * that only leaders start must also have run for the periods that it has missed.
+ * that runs each period once must also have run for the periods that it has missed.
  */
 export class MissingFollowers {
-  readonly #store: Store;
-  readonly #clock: Clock;
+  readonly #deps: FollowerCheckDeps;
   readonly #suspects = new Map<string, Unstarted>();
 
-  constructor(store: Store, clock: Clock) {
-    [this.#store, this.#clock] = [store, clock];
+  constructor(deps: FollowerCheckDeps) {
+    this.#deps = deps;
   }
 
   add({ node_group, subject, instance_id, leader }: Unstarted): void {
     const name = `follower ${node_group} ${subject}`;
     // Changed leaders leave room for known misses, and give way to them.
-    if (this.#suspects.size >= (leader ? maxSuspects / 2 : maxSuspects)) return;
-    if (!this.#suspects.get(name)?.instance_id)
-      this.#suspects.set(name, { node_group, subject, instance_id, ...(leader && { leader }) });
+    if (this.#suspects.size >= (instance_id ? maxSuspects : maxSuspects / 2)) return;
+    if (!this.#suspects.get(name)?.instance_id) this.#suspects.set(name, { node_group, subject, instance_id, leader });
   }
 
   checks(open: readonly Problem[]): [string, Check][] {
-    for (const problem of open) if (problem.kind === 'FOLLOWER_MISSING') this.add(problem);
+    for (const problem of open)
+      if (problem.kind === 'FOLLOWER_MISSING') this.add({ ...problem, leader: problem.values['leader'] ?? '' });
     return Array.from(this.#suspects, ([name, suspect]) => [name, () => this.#check(name, suspect)]);
   }
 
   async #check(name: string, suspect: Unstarted): Promise<Finding[]> {
+    const { node_group, subject, leader } = suspect;
     const miss = await this.#find(suspect);
     if (this.#suspects.get(name) === suspect) this.#suspects.delete(name);
     if (miss === undefined) return [];
-    const found = { node_group: suspect.node_group, subject: suspect.subject, instance_id: miss.run.id };
-    this.add(found);
-    const cause = `${miss.run.taskId} has succeeded, and could not start it; ${miss.advice}`;
-    return [{ kind: 'FOLLOWER_MISSING', ...found, cause }];
+    const found = { node_group, subject, instance_id: miss.id };
+    this.add({ ...found, leader });
+    return [{ kind: 'FOLLOWER_MISSING', ...found, values: { leader }, cause: `${leader} has succeeded${miss.cause}` }];
   }
 
-  async #find({ node_group: group, subject, instance_id: id, leader }: Unstarted): Promise<Miss | undefined> {
-    const { status } = this.#store;
-    const follower = await status.findSchedule(group, subject);
-    if (leader) return follower && firstOwed(this.#store, follower, leader);
-    const run = await status.findInstance({ id });
-    if (run === undefined) return undefined;
-    if (follower) return firstOwed(this.#store, follower, run.taskId, run.seq);
-    const job = (await status.findSchedule(group, run.taskId))?.job;
-    const now = this.#clock.now();
-    const isWanted = job ? decodeJob(job).followers.includes(subject) : now - (run.endedAt || now) < dayMs;
-    return isWanted ? { run, advice: 'create the schedule, or correct the followers' } : undefined;
+  async #find(suspect: Unstarted): Promise<Miss | undefined> {
+    const { node_group: group, subject, instance_id: id } = suspect;
+    const { store, clock } = this.#deps;
+    const follower = await store.status.findSchedule(group, subject);
+    if (follower === undefined && id === '') return undefined;
+    const leader = await store.status.findSchedule(group, suspect.leader);
+    const job = leader?.job && decodeJob(leader.job);
+    if (follower) return this.#missedPeriod(suspect, follower, leader?.sched, job);
+    const isWanted = job
+      ? job.followers.includes(subject)
+      : clock.now() - ((await store.status.findInstance({ id }))?.endedAt ?? -Infinity) < dayMs;
+    return isWanted ? unstarted(id, 'create the schedule, or correct the followers') : undefined;
+  }
+
+  /** Finds the oldest success of a leader for whose period the follower has had no run, and will have none. */
+  async #missedPeriod(
+    { node_group: nodeGroup, instance_id: id, leader: taskId }: Unstarted,
+    follower: ScheduleRow,
+    sched: number | undefined,
+    leaderJob: Job__Output | undefined,
+  ): Promise<Miss | undefined> {
+    const { store, scheduler, clock } = this.#deps;
+    const facts = await scheduler.periods.find(follower);
+    const record = facts && ranSlotsOf(follower, facts, clock.now());
+    if (facts === undefined || record === undefined) return undefined;
+    const [job, { rule, ran, ledger }] = [decodeJob(facts.job), record];
+    const successes = await this.#successes({ nodeGroup, taskId, sched });
+    const isFollowed = leaderJob?.followers.includes(follower.taskId);
+    const displaced = isFollowed && displacedRun(successes.at(-1), periodRuleOf(leaderJob ?? {}), rule);
+    if (displaced) return displaced;
+    // Without a known miss, only periods after its first one count. Own times may have skipped some on purpose.
+    const firstSlot = id ? -Infinity : ((ledger ? undefined : ran.ranges[0]?.[0]) ?? Infinity);
+    for (const run of successes.filter(({ endedAt }) => !id || endedAt >= timeOfId(id))) {
+      const { period } = runPeriodOf(job, followedTime(rule, run));
+      const slot = period && unitOfPeriod(rule, period);
+      if (slot === undefined || slot < firstSlot || !isOwed(record, slot, follower)) continue;
+      const all = job.follows_all;
+      if (all.length === 0 || (await join(store, { ...run, taskId, isManual: false }, follower, all, rule)))
+        return unstarted(run.id, triggerAdvice(rule, [slot]));
+    }
+    return undefined;
+  }
+
+  /** Reads the last successes of a leader, oldest first. */
+  async #successes(leader: Parameters<typeof keptOf>[1]): Promise<Success[]> {
+    const { store, clock } = this.#deps;
+    const { nodeGroup, taskId } = leader;
+    const rows = await newestRuns(store, { nodeGroup, taskId, states: ['SUCCEEDED'] }, maxComparedRuns, 3);
+    const kept = (await keptOf(store, leader)).filter(
+      ({ state, endedAt }) => state === 'SUCCEEDED' && clock.now() - endedAt < keptSuccessMs,
+    );
+    return [...kept, ...(await withPeriods(store, rows))].toSorted((a, b) => a.endedAt - b.endedAt);
   }
 }
 
-/**
- * Finds the oldest success of a leader for whose period a follower without times has had no run.
- *
- * @param fromSeq the first run that counts. Default: those after the follower's first period
- */
-async function firstOwed(
-  store: Store,
-  follower: ScheduleRow,
-  leader: string,
-  fromSeq?: number,
-): Promise<Miss | undefined> {
-  const { nodeGroup, job: bytes = Buffer.alloc(0) } = follower;
-  const job = decodeJob(bytes);
-  const rule = periodRuleOf(job);
-  if (rule === undefined || !followsPastPeriods(bytes, follower.createdAt)) return undefined;
-  const ran = new SlotSet(inheritedFrom(parseLedger(follower.periods), kindOf(rule)).ran);
-  const firstSlot = fromSeq === undefined ? (ran.ranges[0]?.[0] ?? Infinity) : -Infinity;
-  const successes = await newestRuns(store, { nodeGroup, taskId: leader, states: ['SUCCEEDED'] }, maxComparedRuns, 3);
-  for (const run of await withPeriods(store, successes.filter(({ seq }) => seq >= (fromSeq ?? 0)).toReversed())) {
-    const { period } = runPeriodOf(job, followedTime(rule, run));
-    const slot = period && unitOfPeriod(rule, period);
-    if (slot === undefined || slot < firstSlot || ran.has(slot)) continue;
-    const all = job.follows_all;
-    if (all.length === 0 || (await join(store, { ...run, isManual: false }, follower, all, rule)))
-      return { run, advice: triggerAdvice(rule, [slot]) };
-  }
-  return undefined;
+function unstarted(id: string, advice: string): Miss {
+  return { id, cause: `, and could not start it; ${advice}` };
+}
+
+function isOwed({ ran, ledger }: RanSlots, slot: number, { createdAt }: ScheduleRow): boolean {
+  const time = ledger?.times.firstFrom(slot);
+  return !ran.has(slot) && (ledger === undefined || (time?.slot === slot && time.at < createdAt));
+}
+
+/** Reports a follower that its zone puts a period behind its leader, or ahead. */
+function displacedRun(run: Success | undefined, leader: PeriodRule | undefined, own: PeriodRule): Miss | undefined {
+  if (run === undefined || leader === undefined || !zonesDisagree(leader, own, run.nominal)) return undefined;
+  const [done, started] = [leader, own].map((rule) => nameOfPeriod(rule, run.nominal));
+  return {
+    id: run.id,
+    cause: ` for the period of ${done}, but starts it for ${started}; give both the same time_zone`,
+  };
 }

@@ -14,13 +14,13 @@ import { newestRuns } from '../store/find-runs.js';
 import { keyTextOf, mainKeyOf, stepKeyOf } from '../store/key-store.js';
 import type { WithStatus } from '../store/status-store.js';
 import type { JoinStore } from '../complete/join.js';
-import { MissingFollowers } from './missing-followers.js';
+import { type FollowerCheckDeps, MissingFollowers } from './missing-followers.js';
 import { type Finding, keyOf, type Problem, type Subject, subjectOf } from './problem.js';
 import { type Check, Rechecks } from './rechecks.js';
 import { attemptFailures, type RetriedRun, RetriedRuns, stepFailures } from './retried-runs.js';
 import { type QuietAttempt, StalledRuns } from './stalled-runs.js';
 
-export interface StandstillDeps {
+export interface StandstillDeps extends FollowerCheckDeps {
   store: JoinStore &
     WithStatus<'findInstance' | 'findSchedule' | 'listInstances' | 'listAttempts' | 'findKeys' | 'listKeys'>;
   groups: OwnedGroups;
@@ -59,7 +59,7 @@ export class Standstills {
 
   constructor(deps: StandstillDeps) {
     this.#deps = deps;
-    this.followers = new MissingFollowers(deps.store, deps.clock);
+    this.followers = new MissingFollowers(deps);
     this.#stalled = new StalledRuns(deps.groups, deps.clock, deps.stallMs);
     this.#retried = new RetriedRuns(deps.groups);
     this.#recheckMs = Math.min(30_000, deps.stallMs / 4);

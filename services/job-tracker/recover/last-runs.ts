@@ -8,10 +8,11 @@ import { newestRuns } from '../store/find-runs.js';
 import type { QueueStore } from '../store/queue-store.js';
 import type { PastPeriods, ScheduleRow } from '../store/schedule-store.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
+import { assumedRuns } from '../schedule/periods/assumed-runs.js';
 import { closesPeriod, keptRuns, type LastRun, withPeriods } from '../schedule/periods/run-periods.js';
 import { SlotSet } from '../schedule/periods/slot-set.js';
 import { slotOfKind } from '../schedule/periods/slots.js';
-import { parseLedger, withRun } from '../schedule/periods/stored-ledger.js';
+import { type EnteredRun, parseLedger, withRun } from '../schedule/periods/stored-ledger.js';
 
 export interface LastRunDeps {
   store: Pick<QueueStore, 'keepLastRuns' | 'changePastPeriods'> &
@@ -104,8 +105,11 @@ export class LastRuns {
     const isActive = stored.length > 0 || clock.now() - (runs[0]?.endedAt ?? 0) < followedMs;
     const mayHaveRuns = isActive && (await store.status.findSchedule(nodeGroup, taskId))?.periods === undefined;
     const lastRuns = JSON.stringify(runs);
-    const entered = runs.reduceRight(withPlainJob, periods);
-    if (lastRuns !== kept || !mayHaveRuns)
+    const { rule } = parseLedger(periods) ?? {};
+    const ended = stored.filter(({ id }) => ends.some((end) => end.id === id && end.period === undefined));
+    const assumed = rule ? await assumedRuns(store, rule, ended) : [];
+    const entered = assumed.reduce(withFirstRun, runs.reduceRight(withPlainJob, periods));
+    if (lastRuns !== kept || entered !== periods || !mayHaveRuns)
       await store.changePastPeriods({ nodeGroup, taskId, from: periods, periods: entered, lastRuns, mayHaveRuns });
   }
 
@@ -147,9 +151,12 @@ export class LastRuns {
 /** Enters a plain job that has closed a period without a run, so that the period stays closed after its end is dropped. */
 function withPlainJob(periods: string, { id, scheduledAt, state, period, closesPeriod: closes }: LastRun): string {
   if (scheduledAt > 0 || period === undefined || !(closes ?? state === 'SUCCEEDED')) return periods;
-  const { kind = '', ran } = parseLedger(periods) ?? {};
-  const slot = slotOfKind(kind, period);
-  return slot === undefined || new SlotSet(ran).has(slot) ? periods : withRun(periods, [slot, id]);
+  const slot = slotOfKind(parseLedger(periods)?.kind ?? '', period);
+  return slot === undefined ? periods : withFirstRun(periods, [slot, id]);
+}
+
+function withFirstRun(periods: string, run: EnteredRun): string {
+  return new SlotSet(parseLedger(periods)?.ran).has(run[0]) ? periods : withRun(periods, run);
 }
 
 function endOf({ id, scheduledAt, state, endedAt, nominal, period }: LastRun): LastRun {

@@ -197,8 +197,9 @@ async function trigger(
     extParams,
     payload,
     scheduledTime,
+    isByUser: true,
     unlessRunAfter: request.unless_run_after,
     pin: node_id === undefined ? null : { node_id, process_id: '' },
   });
-  return { instance_id: run.instanceId, waits: run.waits };
+  return { instance_id: run.instanceId, waits: run.waits, warnings: run.warnings ?? [] };
 }

@@ -78,7 +78,7 @@ describe('a shift', () => {
     const [missed] = (await office.call('AdminService/ListInstances', name)).instances;
     await office.call('ScheduleService/TriggerSchedule', { ...name, scheduled_time: timeOf('03-30T09:00') });
     await office.setCalendar({ days: ['04-01'], open: true });
-    await office.call('JobService/RetryJobs', { node_group: 'g', instance_id: missed?.instance_id ?? '' });
+    await office.call('JobService/RetryJobs', { node_group: 'g', instance_id: missed?.instance_id ?? '', force: true });
     await office.until('04-04');
     expect(office.billed()).toEqual(months(4, 4));
   });

@@ -238,9 +238,9 @@ describe('a schedule that becomes a follower', () => {
   const lastMonth = { data_period: { unit: 'MONTH', offset: -1 } } as const;
 
   it.each([
-    [{}, [expect.stringContaining('earlier runs had no data_period')]],
+    [{}, [expect.stringContaining('the last run had no data_period')]],
     [lastMonth, []],
-  ])('after its run with %j warns only of a period that may run again', async (fields, warnings) => {
+  ])('after its run with %j warns only if the period of that run is assumed', async (fields, warnings) => {
     await office.submit({ cron_expression: '0 9 1 * *', ...fields });
     await office.until('02-03');
     expect((await office.update({ cron_expression: '@never', ...lastMonth })).warnings).toEqual(warnings);

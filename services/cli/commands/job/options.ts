@@ -78,7 +78,7 @@ export const retryOptions = {
     schema: bool(),
     default: false,
     description:
-      'With --only-failed or chosen steps: goes on although the kept work may have been undone, or some may be repeated.',
+      'Goes on although work may be repeated, or kept work may have been undone. Only needed after a refusal that names it.',
   },
   fromStep: {
     schema: list(text({ max: 128, word: 'step' })),

@@ -29,6 +29,7 @@ export const triggerSchedule: ClientHandler<ValuesOf<typeof triggerOptions>> = a
   const answer = await sent.catch((error: unknown) => {
     throw triggerFailure(error, id, `--instance-id ${id}`);
   });
+  for (const warning of answer.warnings) output.message(`warning: ${warning}`);
   if (options.wait) return waitForRuns([answer.instance_id], options.waitTimeout, target, output);
   output.data(answer, () => ({
     head: ['instance id', 'run'],

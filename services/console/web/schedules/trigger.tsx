@@ -53,7 +53,11 @@ export async function askTrigger(which: { node_group: string; task_id: string })
       const isChanged = !isSame(params, job.ext_params ?? {});
       const problem = isChanged && isSame(params, {}) ? changeTexts.keepParameter : pairsProblem(parameters.value);
       if (problem !== undefined) throw new Error(problem);
-      const { instance_id: run = '', waits } = await call(method, {
+      const {
+        instance_id: run = '',
+        waits,
+        warnings = [],
+      } = await call(method, {
         ...(nodeId && { node_id: nodeId }),
         ...which,
         instance_id: (id ??= newId()),
@@ -62,7 +66,8 @@ export async function askTrigger(which: { node_group: string; task_id: string })
         ...(payload.value !== (stored ?? '') && { payload: toBase64(withLineEndsOf(stored ?? '', payload.value)) }),
       }).catch(explain);
       startedRuns.value += 1;
-      return { text: waits === true ? t.startsAfter : t.started, link: { href: runAddress(run), text: t.openRun } };
+      const text = [waits === true ? t.startsAfter : t.started, ...warnings].join(' · ');
+      return { text, link: { href: runAddress(run), text: t.openRun } };
     },
   });
 }

@@ -36,8 +36,15 @@ interface EarlierRun extends LastRun {
 /**
  * Finds the periods of an ended schedule with this name, or of this one as a mere follower. A period stays open if
  * its last runs are known to have left it open, as those that a delete has cancelled.
+ *
+ * @param last the result of `lastStoredRuns`
  */
-export async function earlierSlots(store: EarlierStore, row: ScheduleRow, rule: PeriodRule): Promise<Inherited> {
+export async function earlierSlots(
+  store: EarlierStore,
+  row: ScheduleRow,
+  rule: PeriodRule,
+  last: readonly InstanceRow[],
+): Promise<Inherited> {
   const kind = kindOf(rule);
   const past = row.periods ? undefined : await store.status.findPastPeriods(row.nodeGroup, row.taskId);
   const [ledger, kept] = [parseLedger(past?.periods), keptRuns(past?.lastRuns)];
@@ -48,7 +55,7 @@ export async function earlierSlots(store: EarlierStore, row: ScheduleRow, rule: 
     if (await hasLeftOpen(store, kept, id)) open.push(slot);
     else closing.push([slot, id]);
   // A ledger lacks plain jobs, and the runs of earlier releases.
-  const runs: EarlierRun[] = [...(await storedRuns(store, row, rule)), ...kept];
+  const runs: EarlierRun[] = [...(await storedRuns(store, row, rule, last)), ...kept];
   const unentered: EnteredRun[] = [];
   for (const run of runs.toReversed()) {
     const slot = run.period && unitOfPeriod(rule, run.period);
@@ -73,17 +80,25 @@ export async function earlierSlots(store: EarlierStore, row: ScheduleRow, rule: 
   };
 }
 
+/** Reads the newest runs of a task, as many as a ledger keeps. */
+export function lastStoredRuns(
+  store: WithStatus<'listInstances'>,
+  { nodeGroup, taskId }: ScheduleRow,
+): Promise<InstanceRow[]> {
+  return newestRuns(store, { nodeGroup, taskId, states: [] }, maxEnteredRuns, 1);
+}
+
 async function storedRuns(
   store: EarlierStore,
   { nodeGroup, taskId }: ScheduleRow,
   rule: PeriodRule,
+  last: readonly InstanceRow[],
 ): Promise<EarlierRun[]> {
   const runs: EarlierRun[] = [];
-  const newest = (count: number): Promise<InstanceRow[]> =>
-    newestRuns(store, { nodeGroup, taskId, states: [] }, count, 1);
-  const last = await newest(maxEnteredRuns);
   const mayBeMore = last.length === maxEnteredRuns && last.at(-1)?.state !== 'SUCCEEDED';
-  for (const run of mayBeMore ? await newest(maxUnfinishedRuns) : last) {
+  for (const run of mayBeMore
+    ? await newestRuns(store, { nodeGroup, taskId, states: [] }, maxUnfinishedRuns, 1)
+    : last) {
     const { id, manual, scheduledAt } = run;
     const job = decodeJob((await store.status.findJobs([id]))[0] ?? Buffer.alloc(0));
     const plan = scheduledAt > 0 && !manual ? planOf(job, scheduledAt) : undefined;

@@ -10,16 +10,21 @@ const maxAdvisedPeriods = 12;
 
 export const otherBounds = 'the new periods have other bounds, so the next one may overlap the last one or leave a gap';
 
-/** Says which periods an edit leaves without a run, and which time it leaves out. */
+/**
+ * Says which periods an edit leaves without a run, and which time it leaves out.
+ *
+ * @param assumed the warning about the last run, if that had no period and counts for one
+ */
 export function editWarnings(
   before: PeriodTimes | undefined,
   after: PeriodTimes,
   ledger: Ledger | undefined,
   now: number,
+  assumed: string | undefined,
 ): string[] {
   const isFollower = after.rule !== undefined && after.next(now)?.at === neverAt;
   if (before?.rule === undefined && (after.isOncePerPeriod || isFollower))
-    return ['earlier runs had no data_period, so the next run may repeat the period of the last one'];
+    return [assumed ?? 'earlier runs had no data_period, so the next run may repeat the period of the last one'];
   if (!before?.isOncePerPeriod || after.rule === undefined) return [];
   const rule: PeriodRule = after.rule;
   if (isFollower) {

@@ -10,7 +10,8 @@ import type { Fire, ScheduleRow } from '../../store/schedule-store.js';
 import type { WithStatus } from '../../store/status-store.js';
 import { type Calendars, mayHavePeriods } from '../calendars.js';
 import type { PlanCache } from '../plan-cache.js';
-import { earlierSlots, type EarlierStore } from './earlier-slots.js';
+import { assumedSlots, type AssumedStore, assumedWarning } from './assumed-runs.js';
+import { earlierSlots, type EarlierStore, lastStoredRuns } from './earlier-slots.js';
 import { Ledger } from './ledger.js';
 import { PeriodTimes } from './period-times.js';
 import { isForPastPeriod, jobFor, runPeriodOf } from './run-periods.js';
@@ -21,6 +22,7 @@ import {
   hasUnknownRuns,
   type Inherited,
   parseLedger,
+  type StoredLedger,
   untimedLedger,
   withRepeated,
   withRun,
@@ -57,7 +59,7 @@ type Entered = Pick<ManualPeriod, 'job'> & Pick<Fire, 'periods'>;
 export interface PeriodDeps {
   plans: PlanCache;
   calendars: Calendars;
-  store: EarlierStore & WithStatus<'findSchedule' | 'listDefinitions'>;
+  store: EarlierStore & AssumedStore & WithStatus<'findSchedule'>;
 }
 
 /** Returns the ledger of a schedule, or undefined if it has no slots. */
@@ -65,6 +67,31 @@ export function ledgerOf(row: ScheduleRow, { times, former, earlier }: PeriodFac
   const ledger = times.slots && new Ledger(row, times, now, former);
   if (earlier) ledger?.inherit(earlier);
   return ledger;
+}
+
+/** The periods that have had a run, of a schedule that runs each once. */
+export interface RanSlots {
+  rule: PeriodRule;
+  ran: SlotSet;
+  entries: Pick<StoredLedger, 'runs' | 'repeated'>;
+  /** Undefined for a follower without times. */
+  ledger?: Ledger;
+}
+
+/** Returns undefined unless the schedule runs each period once, by its times or as a follower. */
+export function ranSlotsOf(row: ScheduleRow, facts: PeriodFacts, now: number): RanSlots | undefined {
+  const { job, times, earlier } = facts;
+  const { rule } = times;
+  const ledger = times.isOncePerPeriod ? ledgerOf(row, facts, now) : undefined;
+  if (rule && ledger) return { rule, ran: ledger.ran, entries: ledger.entries, ledger };
+  if (rule === undefined || !followsPastPeriods(job, now)) return undefined;
+  const entries = parseLedger(followedText(row.periods, kindOf(rule), earlier, now)) as StoredLedger;
+  return { rule, ran: new SlotSet(entries.ran), entries };
+}
+
+/** Returns the ledger of a follower without times, with the runs from before it. */
+function followedText(stored: string | undefined, kind: string, earlier: Inherited = { ran: [] }, now: number): string {
+  return stored ? followerLedger(stored, kind, now, earlier.ran) : untimedLedger(kind, earlier, now);
 }
 
 /**
@@ -124,9 +151,11 @@ export class Periods {
     const { nodeGroup, taskId, lastAt = 0 } = row;
     const job = row.job ?? (await store.status.findSchedule(nodeGroup, taskId))?.job ?? Buffer.alloc(0);
     const times = this.#timesOf(row, job);
-    const begins = beginsLedger(row, times) || (row.periods === undefined && followsPastPeriods(job, row.createdAt));
-    const rule = begins ? times.rule : undefined;
-    const facts = { job, times, earlier: rule && (await this.#reads.run(() => earlierSlots(store, row, rule))) };
+    const isFollower = followsPastPeriods(job, row.createdAt);
+    const begins = beginsLedger(row, times) || (row.periods === undefined && isFollower);
+    const isOnce = times.isOncePerPeriod || isFollower;
+    const rule = begins || (isOnce && hasRunByOtherDefinition(row)) ? times.rule : undefined;
+    const facts = { job, times, earlier: rule && (await this.#reads.run(() => this.#earlier(row, rule, begins))) };
     if (!needsFormer(row, times)) return facts;
     const last = (await store.status.listDefinitions(nodeGroup, taskId)).find(({ createdAt }) => createdAt <= lastAt);
     if (last === undefined) return facts;
@@ -134,6 +163,21 @@ export class Periods {
     const plan = planOf(fields, lastAt) ?? times.plan;
     const open = plan.calendar && calendars.orAlwaysOpen(plan.calendar.name, nodeGroup);
     return { ...facts, former: new PeriodTimes(plan, periodRuleOf(fields), spreadOf(nodeGroup, taskId), open) };
+  }
+
+  /** Warns if a run without a period keeps the period of the present time from running. */
+  async assumedWarning(row: ScheduleRow, rule: PeriodRule, now: number): Promise<string | undefined> {
+    const { store } = this.#deps;
+    return assumedWarning(rule, await assumedSlots(store, row, rule, await lastStoredRuns(store, row)), now);
+  }
+
+  async #earlier(row: ScheduleRow, rule: PeriodRule, begins: boolean): Promise<Inherited> {
+    const { store } = this.#deps;
+    const last = await lastStoredRuns(store, row);
+    const earlier = begins ? await earlierSlots(store, row, rule, last) : { ran: [] };
+    const ran = new SlotSet(earlier.ran);
+    for (const slot of await assumedSlots(store, row, rule, last)) ran.add(slot);
+    return { ...earlier, ran: ran.ranges };
   }
 
   /** Reads the facts for a request, which a missing calendar does not prevent. Undefined if there are none. */
@@ -168,8 +212,7 @@ export class Periods {
     if (times.rule && own.period && isForPastPeriod(fields, own)) {
       const followed = unitOfPeriod(times.rule, own.period);
       if (followed === undefined) return { job };
-      const kind = kindOf(times.rule);
-      const text = from ? followerLedger(from, kind, now) : untimedLedger(kind, facts.earlier ?? { ran: [] }, now);
+      const text = followedText(from, kindOf(times.rule), facts.earlier, now);
       const hasRun = new SlotSet(parseLedger(text)?.ran).has(followed);
       return hasRun ? again(text, followed) : entered(withRun(text, [followed, id]));
     }
@@ -209,5 +252,10 @@ export function followsPastPeriods(job: Buffer, at: number): boolean {
 }
 
 function needsFormer(row: ScheduleRow, { slots }: PeriodTimes): boolean {
-  return slots !== undefined && row.createdAt > (row.lastAt ?? Infinity) && hasUnknownRuns(row);
+  return slots !== undefined && hasRunByOtherDefinition(row);
+}
+
+/** Whether the ledger lacks the last run, and the definition has changed since. */
+function hasRunByOtherDefinition(row: ScheduleRow): boolean {
+  return row.createdAt > (row.lastAt ?? Infinity) && hasUnknownRuns(row);
 }

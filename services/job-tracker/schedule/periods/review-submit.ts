@@ -4,6 +4,7 @@ import { Semaphore } from '../../../../shared/semaphore.js';
 import type { Clock } from '../../../../shared/time/clock.js';
 import type { ScheduleRow } from '../../store/schedule-store.js';
 import type { WithStatus } from '../../store/status-store.js';
+import { lastStoredRuns } from './earlier-slots.js';
 import { leftOutWarning, otherBounds, triggerAdvice } from './edit-warnings.js';
 import type { Ledger } from './ledger.js';
 import { followsPastPeriods, ledgerOf, type Periods } from './periods.js';
@@ -17,7 +18,7 @@ const maxOpenSlots = 1_000;
 
 interface ReviewDeps {
   periods: Periods;
-  store: WithStatus<'findSchedule' | 'findPastPeriods'>;
+  store: WithStatus<'findSchedule' | 'findPastPeriods' | 'listInstances'>;
   clock: Pick<Clock, 'now'>;
 }
 
@@ -41,7 +42,7 @@ export class SubmitReviews {
     const { status } = this.#deps.store;
     const { nodeGroup, taskId } = submitted;
     return this.#reads.run(async () => {
-      if (isNew && (await status.findPastPeriods(nodeGroup, taskId)) === undefined) return {};
+      if (isNew && !(await this.#hasPast(submitted))) return {};
       const row = (await status.findSchedule(nodeGroup, taskId)) ?? submitted;
       if (row.id !== submitted.id) return {};
       // The warnings follow from what a new schedule inherits, which its own ledger does not show.
@@ -53,6 +54,12 @@ export class SubmitReviews {
   async ofDuplicate({ nodeGroup, taskId }: Pick<ScheduleRow, 'nodeGroup' | 'taskId'>): Promise<string | undefined> {
     if (await this.#reads.run(() => this.#deps.store.status.findSchedule(nodeGroup, taskId))) return undefined;
     return `no schedule was created, because a job of task ${taskId} has not ended; submit it again after that job`;
+  }
+
+  async #hasPast(row: ScheduleRow): Promise<boolean> {
+    const { store } = this.#deps;
+    if (await store.status.findPastPeriods(row.nodeGroup, row.taskId)) return true;
+    return (await lastStoredRuns(store, row)).some(({ createdAt }) => createdAt < row.createdAt);
   }
 
   async #review(row: ScheduleRow): Promise<Review> {
@@ -67,10 +74,11 @@ export class SubmitReviews {
     const first = isFirst ? { row, ledger: untimedLedger(kind, earlier, row.createdAt) } : undefined;
     const { ran, others } = row.periods === undefined ? earlier : inheritedFrom(parseLedger(row.periods), kind);
     if (others !== undefined && ran.length === 0) return { first, warning: otherBounds };
+    const assumed = await this.#deps.periods.assumedWarning(row, rule, now);
     const warnings = timed
       ? [gapWarning(timed, rule, earlier), leftOutWarning(timed, Math.max(now + 1, times.plan.startAt))]
       : followerWarnings(job, rule, earlier, now);
-    return { first, warning: warnings.filter(Boolean).join('; ') || undefined };
+    return { first, warning: [assumed, ...warnings].filter(Boolean).join('; ') || undefined };
   }
 }
 

@@ -80,10 +80,13 @@ export function hasUnknownRuns({ lastAt, periods }: ScheduleRow): boolean {
   return lastAt !== undefined && lastAt > (parseLedger(periods)?.lastAt ?? -1);
 }
 
-/** Returns the ledger of a schedule without times for periods of this kind. */
-export function followerLedger(text: string, kind: string, now: number): string {
+/** Returns the ledger of a schedule without times for periods of this kind, with further slots that have had a run. */
+export function followerLedger(text: string, kind: string, now: number, further: readonly SlotRange[]): string {
   const stored = parseLedger(text);
-  return untimedLedger(kind, inheritedFrom(stored, kind), now, stored?.kind === kind ? stored : undefined);
+  const inherited = inheritedFrom(stored, kind);
+  const ran = new SlotSet(inherited.ran);
+  for (const range of further) ran.add(...range);
+  return untimedLedger(kind, { ...inherited, ran: ran.ranges }, now, stored?.kind === kind ? stored : undefined);
 }
 
 export function withRun(text: string, [slot, id]: EnteredRun): string {

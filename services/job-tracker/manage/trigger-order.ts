@@ -1,0 +1,38 @@
+import type { StartCheck } from '../../../shared/access/job-rights.js';
+import type { Job, Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import type { ManualPeriod } from '../schedule/periods/periods.js';
+
+/** A request for a manual run. */
+export interface TriggerOrder extends Pick<ManualPeriod, 'nominal' | 'isOnlyFirst' | 'mayBeEarly' | 'isRepair'> {
+  nodeGroup: string;
+  taskId: string;
+  /** The check of the jobs that the caller may start. */
+  checkStart?: StartCheck | undefined;
+  /** UUIDv7 of the run. If empty, one is generated. */
+  instanceId: string;
+  /** Parameters that replace those of the job. Empty keeps them. */
+  extParams: Readonly<Record<string, string>>;
+  /** Payload that replaces that of the job. */
+  payload: Buffer | undefined;
+  /** Scheduled time of the run. 0 means now. */
+  scheduledTime: number;
+  /** Refuses the run if another one was created after this time. */
+  unlessRunAfter?: number;
+  /** Maximum number of such runs at the same time, of a schedule that lets its runs overlap. Default: any number. */
+  atOnce?: number;
+  /** Whether a user has asked for it. Its period then follows from the last runs too (trigger-period.ts). */
+  isByUser?: boolean;
+  /** The only worker that may run it. */
+  pin?: Job__Output['pin'];
+  /** Payload, content type, parameters and period of an earlier run, which replace those of the job. */
+  given?:
+    | (Pick<Job__Output, 'payload' | 'content_type' | 'ext_params' | 'repeats' | 'rerun'> & Pick<Job, 'data_period'>)
+    | undefined;
+}
+
+/** The run of a trigger. */
+export interface Triggered {
+  instanceId: string;
+  waits: boolean;
+  warnings?: string[];
+}

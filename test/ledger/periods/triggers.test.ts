@@ -1,0 +1,126 @@
+/** A trigger must run the period that the operator means, and say if it repeats one. */
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { type Fields, Office, timeOf } from './office.js';
+
+let office: Office;
+beforeEach(async () => void (office = await Office.open()));
+afterEach(() => office.stage.close());
+
+const month = { data_period: { unit: 'MONTH' } } as const;
+const day = { data_period: { unit: 'DAY' } } as const;
+
+/** Returns the warnings. */
+async function trigger(time?: string): Promise<string> {
+  const request = { task_id: 'bill', node_group: 'g', scheduled_time: time ? timeOf(time) : 0 };
+  const { warnings = [] } = await office.call('ScheduleService/TriggerSchedule', request);
+  await office.until(office.now + 60_000);
+  return warnings.join();
+}
+
+async function failUntil(time: string, tasks = office.failing): Promise<void> {
+  tasks.add('bill');
+  await office.until(time);
+  tasks.clear();
+}
+
+/** Submits a schedule with its own times, or a follower of one. */
+async function submit(isFollower: boolean, fields: Fields): Promise<void> {
+  if (isFollower) await office.submit({ cron_expression: '@never', data_period: fields.data_period ?? null });
+  await office.submit({ ...fields, ...(isFollower && { task_id: 'load', followers: ['bill'] }) });
+}
+
+describe.each([
+  ['a schedule with times', false],
+  ['a follower', true],
+])('a trigger of %s', (_name, isFollower) => {
+  const nightly = { cron_expression: '0 22 * * *', ...day };
+
+  it('repairs the failure of last night, before the time of the next period', async () => {
+    await office.until('01-02');
+    await submit(isFollower, nightly);
+    await failUntil('01-03T09:00');
+    expect(await trigger()).toContain('is for the period of 2091-01-01');
+    await office.until('01-04T23:00');
+    expect(office.billed()).toEqual(['2091-01-01', '2091-01-02', '2091-01-03']);
+  });
+
+  it('repairs a monthly failure that the retention has deleted', async () => {
+    await office.until('02-01');
+    await submit(isFollower, { cron_expression: '0 9 5 * *', ...month });
+    await failUntil('02-06');
+    await office.purge();
+    await office.until('03-02');
+    await trigger();
+    await office.until('03-06');
+    expect(office.billed()).toEqual(['2091-01-01', '2091-02-01']);
+  });
+
+  it('repairs a failure on a day to which the calendar has moved it ahead', async () => {
+    // 1 April is a Sunday.
+    await office.until('02-10');
+    await submit(isFollower, { cron_expression: '0 9 1 * *', calendar: { name: 'c', shift: 'PREVIOUS' }, ...month });
+    await office.until('03-29');
+    await failUntil('03-30T12:00');
+    await trigger();
+    await office.until('04-03');
+    expect(office.billed()).toEqual(['2091-02-01', '2091-03-01']);
+  });
+
+  it('does not start a failed period again that has done part of its work', async () => {
+    await office.until('01-02');
+    await submit(isFollower, nightly);
+    await failUntil('01-03T09:00', office.failingLate);
+    expect(await trigger()).toContain('period of 2091-01-02');
+    expect(office.billed()).toEqual(['2091-01-01', '2091-01-02']);
+  });
+
+  it('keeps the period of a given time, and warns only if it repeats one', async () => {
+    await office.until('01-02');
+    await submit(isFollower, nightly);
+    await failUntil('01-03T23:00');
+    expect(await trigger('01-02T22:00')).toBe('');
+    expect(await trigger()).toBe('');
+    expect(await trigger()).toContain('the period of 2091-01-02 has had a run');
+    expect(office.billed()).toEqual(['2091-01-01', '2091-01-02', '2091-01-02']);
+  });
+});
+
+it('a trigger ahead of the time of its period says that the period will run again', async () => {
+  await office.until('02-01');
+  await office.submit({ cron_expression: '0 9 5 * *', ...month });
+  expect(await trigger()).toContain('the period of 2091-01-01 runs again at 2091-02-05T09:00:00Z');
+});
+
+it('a trigger repairs a missed period', async () => {
+  await office.until('01-02');
+  await office.submit({ cron_expression: '0 22 * * *', misfire_policy: { action: 'SKIP' }, ...day });
+  await office.outage('01-03T09:00');
+  await trigger();
+  await office.until('01-03T23:00');
+  expect(office.billed()).toEqual(['2091-01-01', '2091-01-02']);
+});
+
+it('a trigger of a schedule that runs several times in a period is for the present one', async () => {
+  await office.until('01-02');
+  await office.submit({ cron_expression: '0 10,22 * * *', ...day });
+  await failUntil('01-03T09:00');
+  expect([await trigger(), office.billed()]).toEqual(['', ['2091-01-02']]);
+});
+
+it.each([
+  ['a trigger', trigger],
+  ['a backfill', (): Promise<unknown> => office.backfill('01-02')],
+])('the retry of a failure that %s has repaired needs force', async (_name, repair) => {
+  await office.until('01-02');
+  await office.submit({ cron_expression: '0 22 * * *', ...day });
+  await failUntil('01-02T22:10');
+  const [failed] = (await office.call('AdminService/ListInstances', { node_group: 'g' })).instances;
+  const retry = { node_group: 'g', instance_id: failed?.instance_id ?? '' };
+  await repair();
+  await office.until('01-02T22:30');
+  await expect(office.call('JobService/RetryJobs', retry)).rejects.toThrow(/same period is SUCCEEDED.*--force/);
+  expect(office.billed()).toEqual(['2091-01-01']);
+  await office.call('JobService/RetryJobs', { ...retry, force: true });
+  await office.until('01-02T22:40');
+  expect(office.billed()).toEqual(['2091-01-01', '2091-01-01']);
+});
