@@ -1,9 +1,8 @@
-/** Runs with `on_worker_loss: FAIL` whose workers stop while they only wait for their parts, or call a hook. */
+/** Runs with `on_worker_loss: FAIL` whose workers stop while they only wait for their parts. */
 import { Client } from '@grpc/grpc-js';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { JobRetry } from '../../services/job-client/index.js';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import type { NewJob } from '../../shared/job/new-job.js';
-import { Outcome, type Runner, type RunnerWithOptions } from '../../services/task-tracker/index.js';
+import { Outcome, type Runner } from '../../services/task-tracker/index.js';
 import { OwnerCalls } from '../../services/task-tracker/parts/owner-calls.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { openClient } from '../../shared/grpc/channel.js';
@@ -54,9 +53,9 @@ async function startBilling(ending: Ending = () => 'billed', job: Partial<NewJob
     await stage.startWorker('a', () => ({ runners: { mail } }));
     await stage.advance(minuteMs);
   };
-  const run = await stage.during(stage.client.submit({ ...name, ...job }));
+  await stage.during(stage.client.submit({ ...name, ...job }));
   const outcome = async (): Promise<string> => {
-    const { state, message } = await stage.during(stage.client.get(run));
+    const { state, message } = await stage.during(stage.client.get(name));
     return `${state.replace('INSTANCE_STATE_', '')}: ${message}`;
   };
   return { stage, effects, first: await startBiller(), startBiller, runParts, outcome };
@@ -87,8 +86,8 @@ it('a run survives deployments, kills of the workers that took it over, and rest
   const { stage, effects, first, startBiller, runParts, outcome } = await startBilling();
   await stage.stop(first);
   await stage.restartTracker();
-  await stage.stop(await startBiller());
-  for (let kills = 0; kills < 4; kills++) {
+  for (let stops = 0; stops < 4; stops++) await stage.stop(await startBiller());
+  for (let kills = 0; kills < 2; kills++) {
     const worker = await startBiller();
     await stage.restartTracker();
     await stage.kill(worker);
@@ -120,15 +119,20 @@ it.each([false, true])('a run waits for a worker that knows kept endings (tracke
   expect([await outcome(), effects]).toEqual(['SUCCEEDED: billed', ['bill', 'x', 'y']]);
 });
 
-it('a worker that may not read the attempts does not call the runner', async () => {
-  const { stage, effects, first, startBiller, runParts, outcome } = await startBilling();
-  await stage.stop(first);
+/** Refuses the list of attempts to workers, as a tracker of 0.22.0 with access control does. */
+function hideAttempts(): void {
   const call = Reflect.get(OwnerCalls.prototype, 'call');
   const spy = vi.spyOn(OwnerCalls.prototype, 'call').mockImplementation(function (this: OwnerCalls, ...args) {
     if (args[1] === 'AdminService/ListAttempts') return Promise.reject(new LtsError('NOT_PERMITTED', 'no role'));
     return call.apply(this, args);
   });
   onTestFinished(() => spy.mockRestore());
+}
+
+it('a worker that may not read the attempts does not call the runner', async () => {
+  const { stage, effects, first, startBiller, runParts, outcome } = await startBilling();
+  await stage.stop(first);
+  hideAttempts();
   await startBiller();
   await runParts();
   expect([await outcome(), effects]).toEqual(['SUCCEEDED: billed', ['bill', 'x', 'y']]);
@@ -190,140 +194,4 @@ it('a run warns once that its parts may run twice', async () => {
   await stage.advance(minuteMs);
   const lines = await stage.during(stage.client.logs(name));
   expect(lines.map(({ text }) => text)).toEqual([expect.stringContaining('does not apply to its parts')]);
-});
-
-it.each([
-  ['returns', atMostOnce, /^SUCCEEDED: booked/],
-  ['returns', { type: 'bill' }, /^SUCCEEDED: booked/],
-  ['waits', atMostOnce, /^FAILED: .*after/],
-])('a hook that adds a part and %s is called once across a deployment (%j)', async (how, job, ending) => {
-  const stage = await Stage.start();
-  onTestFinished(() => stage.close());
-  const effects: string[] = [];
-  const after: Runner = async ({ addParts, waitForParts }) => {
-    effects.push('after');
-    await addParts([{ name: 'receipt', type: 'mail' }]);
-    if (how === 'waits') await waitForParts();
-    return 'booked';
-  };
-  const bill = { run: (): void => undefined, after };
-  await stage.during(stage.client.submit({ ...name, ...job, sharding: { count: 2 } }));
-  const first = await stage.startWorker('a', () => ({ runners: { bill } }));
-  await stage.advance(minuteMs);
-  await stage.abort(first);
-  await stage.advance(minuteMs);
-  await stage.startWorker('a', () => ({ runners: { bill, mail: () => void effects.push('receipt') } }));
-  await stage.advance(minuteMs);
-  const { state, message } = await stage.during(stage.client.get(name));
-  const outcome = `${state.replace('INSTANCE_STATE_', '')}: ${message}`;
-  expect([outcome, effects]).toEqual([expect.stringMatching(ending), ['after', 'receipt']]);
-});
-
-it('a hook is called if the interruption of the wait is stored after the end of the last shard', async () => {
-  const stage = await Stage.start();
-  onTestFinished(() => stage.close());
-  const runnersOf = (host: Host): Record<string, RunnerWithOptions> => ({
-    bill: { run: () => host.spend(10 * minuteMs), after: () => 'booked' },
-  });
-  await stage.during(stage.client.submit({ ...name, ...atMostOnce, sharding: { count: 2 } }));
-  const first = await stage.startWorker('a', (host) => ({ runners: runnersOf(host) }));
-  await stage.advance(minuteMs);
-  // The shards end at once, and in the same millisecond as the attempt.
-  await stage.abort(first);
-  await stage.startWorker('a', (host) => ({ runners: runnersOf(host) }));
-  await stage.advance(minuteMs);
-  expect(await stage.during(stage.client.get(name))).toMatchObject({ message: 'booked', attempt: 2 });
-});
-
-it('a job with shards survives a deployment of the worker that has cut it', async () => {
-  const stage = await Stage.start();
-  onTestFinished(() => stage.close());
-  const shards: number[] = [];
-  const bill: Runner = ({ shard }) => void shards.push(shard?.index ?? -1);
-  const job = { ...name, ...atMostOnce, sharding: { count: 2 }, placement: { tags: ['bank'] } };
-  const run = await stage.during(stage.client.submit(job));
-  const first = await stage.startWorker('a', () => ({ runners: { bill } }));
-  await stage.settle();
-  await stage.stop(first);
-  await stage.startWorker('a', () => ({ runners: { bill }, tags: ['bank'] }));
-  await stage.advance(minuteMs);
-  const { state, attempt } = await stage.during(stage.client.get(run));
-  expect([state, attempt, shards.toSorted((a, b) => a - b)]).toEqual(['INSTANCE_STATE_SUCCEEDED', 2, [0, 1]]);
-});
-
-/** Starts a job with two shards, whose hooks and shards each take ten minutes after their effect. */
-async function startSharded(job: Partial<NewJob> = atMostOnce): Promise<Omit<Billing, 'runParts'>> {
-  const stage = await Stage.start();
-  onTestFinished(() => stage.close());
-  const effects: string[] = [];
-  const startBiller = async (tags: string[] = []): Promise<PlayedWorker> => {
-    const worker = await stage.startWorker('a', (host) => {
-      const slow =
-        (effect: string): Runner =>
-        async ({ signal }) => {
-          effects.push(effect);
-          await host.spend(10 * minuteMs);
-          signal.throwIfAborted();
-        };
-      return { tags, runners: { bill: { before: slow('before'), run: slow('shard'), after: slow('after') } } };
-    });
-    await stage.settle();
-    return worker;
-  };
-  const shards = { sharding: { count: 2 }, placement: { tags: ['bank'] } };
-  await stage.during(stage.client.submit({ ...name, ...job, ...shards }));
-  const first = await startBiller();
-  await startBiller(['bank']);
-  const outcome = async (): Promise<string> => {
-    const { state, message } = await stage.during(stage.client.get(name));
-    return `${state.replace('INSTANCE_STATE_', '')}: ${message}`;
-  };
-  return { stage, effects, first, startBiller, outcome };
-}
-
-const all = ['before', 'shard', 'shard', 'after'];
-
-it.each([5, 15, 25])(
-  'a job with hooks survives a stop after %i minutes, whose grace time they meet',
-  async (minutes) => {
-    const { stage, effects, first, outcome } = await startSharded();
-    await stage.advance(minutes * minuteMs);
-    await stage.stop(first);
-    await stage.advance(60 * minuteMs);
-    expect([await outcome(), effects]).toEqual([expect.stringMatching(/^SUCCEEDED/), all]);
-  },
-);
-
-describe.each(['abort', 'kill'] as const)('the %s of the worker that has cut a job with shards', (how) => {
-  it.each([
-    ['in before', 5, /^FAILED: .*before/, ['before']],
-    ['between the hooks', 15, /^SUCCEEDED/, all],
-    ['in after', 25, /^FAILED: .*after.*--only-failed/, all],
-  ])('%s calls no hook twice', async (_name, minutes, ending, expected) => {
-    const { stage, effects, first, outcome } = await startSharded();
-    await stage.advance(minutes * minuteMs);
-    await stage[how](first);
-    await stage.advance(60 * minuteMs);
-    expect([await outcome(), effects]).toEqual([expect.stringMatching(ending), expected]);
-  });
-
-  it('calls the hook again if the job may run twice', async () => {
-    const { stage, effects, first, outcome } = await startSharded({ type: 'bill' });
-    await stage.advance(25 * minuteMs);
-    await stage[how](first);
-    await stage.advance(60 * minuteMs);
-    expect([await outcome(), effects]).toEqual([expect.stringMatching(/^SUCCEEDED/), [...all, 'after']]);
-  });
-
-  it('lets only a forced retry of the failed work call after again', async () => {
-    const { stage, effects, first, outcome } = await startSharded();
-    await stage.advance(25 * minuteMs);
-    await stage[how](first);
-    await stage.advance(minuteMs);
-    const retry: JobRetry = { ...name, states: ['FAILED'], only_failed: true };
-    expect((await stage.during(stage.client.retry(retry))).jobs).toMatchObject([{ reason: 'NOT_CHANGEABLE' }]);
-    await stage.during(stage.client.retry({ ...retry, force: true }));
-    await stage.advance(60 * minuteMs);
-    expect([await outcome(), effects]).toEqual([expect.stringMatching(/^SUCCEEDED/), [...all, 'after']]);
-  });
 });

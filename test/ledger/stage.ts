@@ -98,12 +98,13 @@ export class Stage {
     await this.during(drained, () => spending.forEach((end) => end()));
   }
 
-  /** Kills a worker. A successor that has no results of it tells the tracker so. */
-  async kill(worker: PlayedWorker): Promise<void> {
+  /** Kills a worker. After `meanwhile`, a successor that has no results of it tells the tracker so. */
+  async kill(worker: PlayedWorker, meanwhile?: () => Promise<void>): Promise<void> {
     const { group, node } = worker;
     worker.isKilled = true;
     worker.stream?.cancelWithStatus(status.UNAVAILABLE, 'killed');
     await this.abort(worker);
+    await meanwhile?.();
     const stream = openClient(Client, this.#site.address).makeBidiStreamRequest(
       work.path,
       work.requestSerialize,

@@ -1,9 +1,10 @@
+import { withoutHookMark } from '../../../shared/shards/hook-mark.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import { riskOf, type RunAtRisk } from '../queue/loss-risk.js';
 import { busyOf, type Execution, type GroupQueue, type OwnedGroups } from '../queue/owned-groups.js';
-import { onlyWaits } from '../store/only-waits.js';
+import { keptEndingsTag, onlyWaits } from '../store/only-waits.js';
 import { type Demanding, readDemand } from '../store/placement-rule.js';
 import type { ReadyRow, RunPolicy } from '../store/queue-rows.js';
 import type { RunState } from '../store/run-state-store.js';
@@ -331,6 +332,8 @@ export class Dispatcher {
   /** A later attempt may not add its parts again, so its task must say whether there are any. */
   #send(worker: Worker, execution: Execution, job: Buffer, state: RunState | undefined): void {
     const session = worker.session as WorkerSession;
+    // Workers before 0.23.0 would take the mark for a part of the checkpoint.
+    if (state && !worker.tags.has(keptEndingsTag)) state = { ...state, checkpoint: withoutHookMark(state.checkpoint) };
     const found = execution.attempt > 1 ? this.#runParts.findParts(execution) : undefined;
     const read = this.#stateForTask(execution, job, state)?.then(
       (full) => ((state = full), true),

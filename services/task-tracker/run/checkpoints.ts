@@ -1,6 +1,6 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { SaveCheckpointRequest } from '../../../shared/grpc/generated/lts/v1/SaveCheckpointRequest.js';
-import { checkStateValue } from '../../../shared/job/run-state.js';
+import { checkStateValue, maxStateBytes } from '../../../shared/job/run-state.js';
 import { plainJson } from '../../../shared/text/plain-json.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 
@@ -13,6 +13,7 @@ export class Checkpoints {
   readonly #closed = new AbortController();
   #sequence = 0;
   #value: string | undefined;
+  #mark = '';
   /** The newest call, and whether it has not been sent yet. */
   #last: Promise<void> = Promise.resolve();
   #isQueued = false;
@@ -27,6 +28,21 @@ export class Checkpoints {
     const text = plainJson(value, 'the checkpoint');
     checkStateValue(text, 'the checkpoint');
     this.#value = text;
+    return this.#queue();
+  }
+
+  /**
+   * Saves a mark behind the value, and behind later ones. A value that leaves no room for it is stored without any.
+   *
+   * @param first the checkpoint with which the attempt has begun
+   */
+  mark(text: string, first: string): Promise<void> {
+    this.#value ??= first;
+    this.#mark = text;
+    return this.#queue();
+  }
+
+  #queue(): Promise<void> {
     if (this.#isQueued) return this.#last;
     this.#isQueued = true;
     const send = (): Promise<void> => this.#send();
@@ -53,7 +69,9 @@ export class Checkpoints {
 
   async #send(): Promise<void> {
     this.#isQueued = false;
-    const request = { ...this.#attempt, sequence: ++this.#sequence, value: this.#value ?? '' };
+    const own = this.#value ?? '';
+    const value = Buffer.byteLength(own) + this.#mark.length > maxStateBytes ? own : own + this.#mark;
+    const request = { ...this.#attempt, sequence: ++this.#sequence, value };
     await this.#calls.call(this.#closed.signal, 'JobService/SaveCheckpoint', request);
   }
 }

@@ -2,6 +2,7 @@ import type { RootRun__Output } from '../../../shared/grpc/generated/lts/v1/Root
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Mastership } from '../../../shared/master/master-lease.js';
 import { type FixedPeriod, fixedPeriodOf } from '../../../shared/calendar/data-period.js';
+import { type HookMark, hookMarkText } from '../../../shared/shards/hook-mark.js';
 import { capText } from '../../../shared/text/cap-text.js';
 import { isTruncated } from '../../../shared/text/truncated.js';
 import type { Clock } from '../../../shared/time/clock.js';
@@ -146,18 +147,34 @@ export class JobContext implements RunnerContext {
 
   get save(): RunnerContext['save'] {
     return (value) => {
-      const [run, { calls }] = [this.#run, this.#deps];
-      if (calls === undefined)
-        throw new LtsError('UNSUPPORTED', 'a runner with thread: true cannot save a checkpoint; leave thread out');
-      const attempt = { instance_id: this.instanceId, node_group: run.job.nodeGroup, fencing_token: this.fencingToken };
+      const checkpoints = this.#checkpoints();
       this.refuseTruncatedReads();
-      run.checkpoints ??= new Checkpoints(attempt, calls);
-      if (run.endedAt !== 0 || run.aborted === 'lost') run.checkpoints.close();
-      const saved = run.checkpoints.save(value);
+      const saved = checkpoints.save(value);
       // A runner that changes the checkpoint in place keeps its object.
       if (value !== this.#checkpoint?.value) this.#checkpoint = undefined;
       return saved;
     };
+  }
+
+  /** The mark that an earlier attempt of a run with shards has stored. */
+  get hookMark(): HookMark | undefined {
+    return this.#run.facts.hookMark;
+  }
+
+  /** Stores whether this attempt has begun the hook `after`. */
+  markHook(hasBegun: boolean): Promise<void> {
+    const { attempt, state } = this.#run.facts;
+    return this.#checkpoints().mark(hookMarkText({ attempt, hasBegun }), state?.checkpoint ?? '');
+  }
+
+  #checkpoints(): Checkpoints {
+    const [run, { calls }] = [this.#run, this.#deps];
+    if (calls === undefined)
+      throw new LtsError('UNSUPPORTED', 'a runner with thread: true cannot save a checkpoint; leave thread out');
+    const attempt = { instance_id: this.instanceId, node_group: run.job.nodeGroup, fencing_token: this.fencingToken };
+    run.checkpoints ??= new Checkpoints(attempt, calls);
+    if (run.endedAt !== 0 || run.aborted === 'lost') run.checkpoints.close();
+    return run.checkpoints;
   }
 
   /** Throws before work is recorded that may rest on the truncated result of a part. A later attempt would trust it. */

@@ -1,5 +1,6 @@
 import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
 import type { RunState__Output } from '../../../shared/grpc/generated/lts/v1/RunState.js';
+import type { HookMark } from '../../../shared/shards/hook-mark.js';
 import type { Checkpoints } from './checkpoints.js';
 import type { Span } from '../../../shared/trace/open-telemetry.js';
 import { linkState, type TraceContext, traceOfJob } from '../../../shared/trace/trace-context.js';
@@ -28,6 +29,8 @@ export interface TaskFacts {
   keptEnding?: string | undefined;
   /** Checkpoint and signals, if the run has any. */
   state?: RunState__Output | undefined;
+  /** The mark that was stored behind the checkpoint. */
+  hookMark?: HookMark | undefined;
   /** In a runner's own thread: the trace context that the attempt has on the main thread. */
   trace?: TraceContext | undefined;
 }

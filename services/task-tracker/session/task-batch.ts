@@ -1,4 +1,5 @@
 import type { RunState__Output } from '../../../shared/grpc/generated/lts/v1/RunState.js';
+import { hookMarkIn, withoutHookMark } from '../../../shared/shards/hook-mark.js';
 import type { RawTask } from './work-session.js';
 import type { TaskFacts } from '../run/run.js';
 
@@ -97,7 +98,11 @@ export function readTasks(batch: TaskBatch, take: (facts: TaskFacts, job: Buffer
       retryTimes: numbers[at++] as number,
       hasParts: numbers[at++] === 1,
     };
-    if (batch.states !== undefined) facts.state = batch.states.get(facts.handle);
+    const state = batch.states?.get(facts.handle);
+    if (state !== undefined) {
+      facts.state = { ...state, checkpoint: withoutHookMark(state.checkpoint) };
+      facts.hookMark = hookMarkIn(state.checkpoint);
+    }
     if (batch.keptEndings !== undefined) facts.keptEnding = batch.keptEndings.get(facts.handle);
     const to = numbers[at++] as number;
     take(facts, jobs.subarray(from, to));

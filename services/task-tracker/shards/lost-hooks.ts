@@ -1,60 +1,88 @@
 /*
  * The run of a job with shards survives the loss of its worker even with `on_worker_loss: FAIL`, since it mostly waits.
- * Its hooks must still run at most once, so a later attempt fails where an earlier one may have been in a hook. A worker
- * that stops says so if it was only waiting. For one that is lost, the ends of the shards decide.
+ * Its hooks must still run at most once, so a later attempt fails where an earlier one may have been in a hook. An attempt
+ * stores a mark before its wait, and another before `after` (`shared/shards/hook-mark.ts`). For one without a mark, such
+ * as that of an older worker, the ends of the shards decide.
  */
+import { toLtsError } from '../../../shared/errors/lts-error.js';
 import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { lostHookPrefix } from '../../../shared/shards/lost-hook.js';
 import { keptEndingPrefix } from '../../../shared/workflow/kept-ending.js';
 import { attemptsOf } from '../parts/find-instance.js';
-import type { OwnerCalls } from '../parts/owner-calls.js';
-import type { RunParts } from '../parts/run-parts.js';
+import type { JobContext } from '../run/job-context.js';
 import { DoNotRetry } from '../run/outcome.js';
-import { RunAborted, type RunnerContext } from '../run/runner.js';
 
-type Context = Pick<RunnerContext, 'attempt' | 'instanceId' | 'signal'> & { parts: RunParts; calls: OwnerCalls };
+type Context = Pick<JobContext, 'attempt' | 'instanceId' | 'signal' | 'parts' | 'calls' | 'hookMark' | 'markHook'>;
 
-type Hook = 'before' | 'after';
-
-const stoppedInWait = 'the worker stopped during the wait for the shards';
-
-/** Waits for shards. A shutdown leaves a message which shows that `after` has not begun. */
-export async function whileWaiting<T>({ signal }: Context, wait: () => Promise<T>): Promise<T> {
-  try {
-    return await wait();
-  } catch (error) {
-    if (!(signal.reason instanceof RunAborted) || signal.reason.why !== 'shutdown') throw error;
-  }
-  throw Object.assign(new Error(stoppedInWait), { stack: stoppedInWait });
-}
-
-function mayHaveBeenInHook({ outcome, started_at: startedAt, message }: Attempt__Output, hook: Hook): boolean {
-  if (outcome !== 'ATTEMPT_OUTCOME_INTERRUPTED') return outcome === 'ATTEMPT_OUTCOME_LOST';
-  if (startedAt === 0 || message.startsWith(keptEndingPrefix)) return false;
-  // `before` is due again only if the stop came before the first shard was stored.
-  return hook === 'before' || message !== stoppedInWait;
+/** Throws if `before`, which is due now, may have begun in an attempt that was lost or interrupted. */
+export async function refuseLostBefore(context: Context, job: Job__Output): Promise<void> {
+  if (job.on_worker_loss !== 'ON_WORKER_LOSS_FAIL') return;
+  const lost = (await cutAttempts(context)).findLast(mayHaveBegun);
+  if (lost !== undefined) throw lostHookError(context, 'before', lost);
 }
 
 /**
- * Throws if a hook that is due now may have begun in an attempt that was lost or interrupted.
+ * Runs the wait for the shards, and resolves when `after` may be called. Throws if it may have begun before.
  *
  * @param shards names of the shards after whose end the hook begins
  */
-export async function refuseLostHook(
+export async function waitForAfter<T>(
   context: Context,
   job: Job__Output,
-  hook: Hook,
-  shards?: ReadonlySet<string>,
-): Promise<void> {
-  const { attempt, instanceId, signal, parts, calls } = context;
-  if (attempt === 1 || job.on_worker_loss !== 'ON_WORKER_LOSS_FAIL') return;
-  const lost = (await attemptsOf(calls, signal, instanceId)).findLast((each) => mayHaveBeenInHook(each, hook));
-  if (lost === undefined) return;
-  if (shards)
-    for await (const part of parts.list([]))
-      if (shards.has(part.job?.task_id ?? '') && part.ended_at > lost.ended_at) return;
-  throw new DoNotRetry(
-    `${lostHookPrefix}${hook}, and on_worker_loss is FAIL; if attempt ${lost.attempt} has had no effect, call it with "lts job retry ${instanceId} --only-failed --force"`,
+  shards: ReadonlySet<string>,
+  wait: () => Promise<T>,
+): Promise<T> {
+  if (job.on_worker_loss !== 'ON_WORKER_LOSS_FAIL') return wait();
+  const lost = await lostInAfter(context, shards);
+  if (lost !== undefined) {
+    // A failure would cancel the parts that the hook has added.
+    await wait();
+    throw lostHookError(context, 'after', lost);
+  }
+  const isMarked = await context.markHook(false).then(() => true, unlessUnsupported);
+  const ended = await wait();
+  context.signal.throwIfAborted();
+  const begun = context.markHook(true);
+  await (isMarked ? begun : begun.catch(unlessUnsupported));
+  return ended;
+}
+
+/** Finds an attempt that may have been in `after` when it was lost or interrupted. */
+async function lostInAfter(context: Context, shards: ReadonlySet<string>): Promise<Attempt__Output | undefined> {
+  const { attempt: marked = 0, hasBegun = false } = context.hookMark ?? {};
+  const cut = await cutAttempts(context);
+  const inHook = cut.find(({ attempt }) => hasBegun && attempt === marked);
+  const unmarked = cut.findLast((each) => each.attempt > marked && mayHaveBegun(each));
+  if (inHook !== undefined || unmarked === undefined) return inHook;
+  let endedBefore = 0;
+  for await (const { job, ended_at: endedAt } of context.parts.list([]))
+    if (shards.has(job?.task_id ?? '') && endedAt > 0 && endedAt <= unmarked.ended_at) endedBefore++;
+  return endedBefore < shards.size ? undefined : unmarked;
+}
+
+/** Lists the earlier attempts that were lost or interrupted, without those that keep the outcome of a hook. */
+async function cutAttempts({ attempt, calls, signal, instanceId }: Context): Promise<Attempt__Output[]> {
+  const attempts = attempt === 1 ? [] : await attemptsOf(calls, signal, instanceId);
+  return attempts.filter(
+    ({ outcome, message }) =>
+      outcome === 'ATTEMPT_OUTCOME_LOST' ||
+      (outcome === 'ATTEMPT_OUTCOME_INTERRUPTED' && !message.startsWith(keptEndingPrefix)),
+  );
+}
+
+function mayHaveBegun({ outcome, started_at: startedAt }: Attempt__Output): boolean {
+  return outcome === 'ATTEMPT_OUTCOME_LOST' || startedAt !== 0;
+}
+
+/** No checkpoint is stored while a tracker before 0.20.0 is registered. */
+function unlessUnsupported(error: unknown): false {
+  if (toLtsError(error).reason !== 'UNSUPPORTED') throw error;
+  return false;
+}
+
+function lostHookError({ instanceId }: Context, hook: 'before' | 'after', { attempt }: Attempt__Output): DoNotRetry {
+  return new DoNotRetry(
+    `${lostHookPrefix}${hook}, and on_worker_loss is FAIL; if attempt ${attempt} has had no effect, call it with "lts job retry ${instanceId} --only-failed --force"`,
   );
 }

@@ -6,11 +6,11 @@ import type { Sharding__Output } from '../../../shared/grpc/generated/lts/v1/Sha
 import { shardCount } from '../../../shared/job/sharding.js';
 import { firstOf, maxErrorCharacters } from '../report/first-of.js';
 import { Outcome } from '../run/outcome.js';
-import type { NewPart, RunnerContext, Shard, ShardSteps } from '../run/runner.js';
+import type { EndedParts, NewPart, RunnerContext, Shard, ShardSteps } from '../run/runner.js';
 import { earlierRuns } from '../parts/find-instance.js';
-import type { OwnerCalls } from '../parts/owner-calls.js';
+import type { JobContext } from '../run/job-context.js';
 import { addInTurns } from './add-shards.js';
-import { refuseLostHook, whileWaiting } from './lost-hooks.js';
+import { refuseLostBefore, waitForAfter } from './lost-hooks.js';
 import { dependsOnNodes, namedNodes, planShards, type PlannedShard } from './plan-shards.js';
 import type { RunParts, WaitHooks } from '../parts/run-parts.js';
 import { completed } from '../run/lazy-result.js';
@@ -32,7 +32,7 @@ export async function runShards(context: ShardedContext, job: Job__Output, steps
   const takesOver = earlier.some(({ count }) => needsWorkers || count === shardCount(sharding));
   // Shards that have run do not run again, so a second `before` would undo their work.
   const prepares = steps.before !== undefined && stored.length === 0 && !takesOver;
-  if (prepares) await refuseLostHook(context, job, 'before');
+  if (prepares) await refuseLostBefore(context, job);
   const prepared = prepares ? await steps.before?.(context) : undefined;
   const ending = endingOf(await completed(prepared));
   if (ending !== undefined) return ending;
@@ -52,18 +52,19 @@ export async function runShards(context: ShardedContext, job: Job__Output, steps
   const newParts = added.map((shard) => partOf(job, shard));
   const { max_parallel: maxParallel } = sharding;
   const names = new Set(shards.map(({ index }) => String(index)));
-  const ended = await whileWaiting(context, async () => {
+  const wait = async (): Promise<EndedParts> => {
     if (maxParallel === 0) await parts.add(newParts);
     else await addInTurns(context, { added: newParts, names, maxParallel }, hooks.poll);
     return parts.wait(hooks);
-  });
-  if (steps.after === undefined || shards.length === 0) return resultOf(parts, shards, hooks);
-  await refuseLostHook(context, job, 'after', names);
-  return steps.after(context, ended);
+  };
+  if (steps.after !== undefined && shards.length > 0)
+    return steps.after(context, await waitForAfter(context, job, names, wait));
+  await wait();
+  return resultOf(parts, shards, hooks);
 }
 
 /** The context of a run with shards. */
-export type ShardedContext = RunnerContext & { readonly parts: RunParts; readonly calls: OwnerCalls };
+export type ShardedContext = RunnerContext & Pick<JobContext, 'parts' | 'calls' | 'hookMark' | 'markHook'>;
 
 interface ShardHooks extends WaitHooks {
   /** Whether a shard of a broadcast was cancelled because its worker is away. */

@@ -1,3 +1,4 @@
+import { withoutHookMark } from '../../../../shared/shards/hook-mark.js';
 import { dueOf } from '../key-store.js';
 import type { InstanceRow } from '../status-store.js';
 import { namesOf } from '../task-key.js';
@@ -61,6 +62,6 @@ export function toInstanceRow(
     row,
     namesOf(data.taskId, data.scheduledAt),
     dueOf(data.dueAt, data.scheduledAt),
-    runStateOf(data),
+    runStateOf(data.checkpoint ? { checkpoint: withoutHookMark(data.checkpoint), signals: data.signals } : data),
   );
 }
