@@ -4,6 +4,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import type { NewJob } from '../../shared/job/new-job.js';
 import { Outcome, type Runner } from '../../services/task-tracker/index.js';
 import { OwnerCalls } from '../../services/task-tracker/parts/owner-calls.js';
+import { WorkerNode } from '../../services/task-tracker/session/worker-node.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { openClient } from '../../shared/grpc/channel.js';
 import { methodNamed } from '../../shared/grpc/contract.js';
@@ -95,6 +96,17 @@ it('a run survives deployments, kills of the workers that took it over, and rest
   await startBiller();
   await runParts();
   expect([await outcome(), effects]).toEqual(['SUCCEEDED: billed', ['bill', 'x', 'y']]);
+});
+
+it.each([atMostOnce, { type: 'bill' }])('a run survives an outage beyond the grace time (%j)', async (job) => {
+  const welcomed = vi.spyOn(WorkerNode.prototype, 'onWelcome');
+  onTestFinished(() => welcomed.mockRestore());
+  const { stage, effects, runParts, outcome } = await startBilling(undefined, job);
+  // The played grace time never ends by itself.
+  await stage.restartTracker(() => (welcomed.mock.contexts[0] as WorkerNode).abortAll('lost'));
+  await runParts();
+  expect([await outcome(), effects]).toEqual(['SUCCEEDED: billed', ['bill', 'x', 'y']]);
+  expect(await stage.during(stage.client.get(name))).toMatchObject({ attempt: 2 });
 });
 
 it('a step of a workflow survives a deployment', async () => {

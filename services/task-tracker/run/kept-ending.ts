@@ -1,6 +1,7 @@
 /*
- * A runner may return before its parts end. If its worker stops meanwhile, the message of the interrupted attempt keeps
- * the returned outcome, and the next attempt only waits. A second call would repeat the runner's work, or skip its sleep.
+ * A runner may return before its parts end. If its worker stops or has no tracker for the grace time, the message of
+ * the interrupted attempt keeps the returned outcome, and the next attempt only waits. A second call would repeat the
+ * runner's work, or skip its sleep.
  * An at-most-once run gets that message with its task, so that no failed read can lead to a second call.
  */
 import { findKeptEnding, keptEndingPrefix } from '../../../shared/workflow/kept-ending.js';

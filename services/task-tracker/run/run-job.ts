@@ -165,8 +165,8 @@ async function endAfterParts(run: Run, value: unknown, rest: Promise<unknown>, d
   // The wait listens to the abort too, but it is not the runner's code.
   run.sawAbort = sawAbort;
   if (waited.status === 'fulfilled') return onReturned(run, waited.value, deps);
-  if (run.aborted !== 'shutdown' || !run.parts?.areStored || saved.status === 'rejected')
-    return onThrown(run, waited.reason, deps);
+  const isGivenUp = run.aborted === 'shutdown' || run.aborted === 'lost';
+  if (!isGivenUp || !run.parts?.areStored || saved.status === 'rejected') return onThrown(run, waited.reason, deps);
   settleReturned(run, value);
   keepEnding(run);
   report(run, deps);
