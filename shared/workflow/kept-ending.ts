@@ -4,6 +4,15 @@
  */
 export const keptEndingPrefix = 'the worker stopped during the wait for the parts; the runner had returned ';
 
+/** Returns the message with which a run ends. A kept outcome becomes plain text, since no attempt will read it. */
+export function finalMessage(message: string): string {
+  if (!message.startsWith(keptEndingPrefix)) return message;
+  const [line = '', ...result] = message.split('\n');
+  const outcome = /"ATTEMPT_OUTCOME_(\w+)"/.exec(line)?.[1] ?? '';
+  const text = result.join('\n');
+  return `the worker stopped during the wait for the parts, after the runner had returned ${outcome}${text && ': '}${text}`;
+}
+
 /** An attempt of the contract or of the store, whose outcomes differ by a prefix. */
 interface AnyAttempt {
   attempt: number;

@@ -98,6 +98,18 @@ it('a run survives deployments, kills of the workers that took it over, and rest
   expect([await outcome(), effects]).toEqual(['SUCCEEDED: billed', ['bill', 'x', 'y']]);
 });
 
+it('a wait that loses max_lost workers ends the run', async () => {
+  const billing = await startBilling(undefined, { ...atMostOnce, max_lost: 2 });
+  const { stage, effects, first, startBiller, runParts, outcome } = billing;
+  await stage.stop(first);
+  await stage.kill(await startBiller());
+  await stage.restartTracker();
+  await stage.kill(await startBiller());
+  await startBiller();
+  await runParts();
+  expect([await outcome(), effects]).toEqual([expect.stringMatching(/^LOST/), ['bill']]);
+});
+
 it.each([atMostOnce, { type: 'bill' }])('a run survives an outage beyond the grace time (%j)', async (job) => {
   const welcomed = vi.spyOn(WorkerNode.prototype, 'onWelcome');
   onTestFinished(() => welcomed.mockRestore());
@@ -107,6 +119,34 @@ it.each([atMostOnce, { type: 'bill' }])('a run survives an outage beyond the gra
   await runParts();
   expect([await outcome(), effects]).toEqual(['SUCCEEDED: billed', ['bill', 'x', 'y']]);
   expect(await stage.during(stage.client.get(name))).toMatchObject({ attempt: 2 });
+});
+
+const daily = { repeat_interval: 1_440 * minuteMs, repeat_count: -1, max_retry_times: 1 };
+
+it.each<[string, Ending]>([
+  ['SUCCEEDED: billed', () => 'billed'],
+  ['FAILED: busy', () => Outcome.later('1m', 'busy')],
+  ['CANCELLED: tired', () => Outcome.sleep('1m', 'tired')],
+])('a run of a deleted schedule survives deployments, and ends as it would have: %s', async (expected, ending) => {
+  const billing = await startBilling(ending, { ...atMostOnce, ...daily });
+  const { stage, effects, first, startBiller, runParts, outcome } = billing;
+  await stage.during(stage.client.schedules.delete(name));
+  await stage.stop(first);
+  await stage.restartTracker();
+  await stage.stop(await startBiller());
+  await startBiller();
+  await runParts();
+  await stage.advance(60 * minuteMs);
+  expect([await outcome(), effects]).toEqual([expected, ['bill', 'x', 'y']]);
+});
+
+it('a run that ends at a hand-over shows the outcome of its runner as text', async () => {
+  const { stage, first, outcome } = await startBilling(undefined, { type: 'bill', ...daily });
+  await stage.during(stage.client.schedules.delete(name));
+  await stage.stop(first);
+  expect(await outcome()).toBe(
+    'CANCELLED: the worker stopped during the wait for the parts, after the runner had returned SUCCESS: billed',
+  );
 });
 
 it('a step of a workflow survives a deployment', async () => {

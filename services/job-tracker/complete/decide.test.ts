@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type AttemptOutcome, mayFollow } from '../store/instance-state.js';
-import { withOnlyWaits } from '../store/only-waits.js';
+import { withLastWait, withOnlyWaits } from '../store/only-waits.js';
 import { ruleOf } from '../store/placement-rule.js';
 import type { RunPolicy } from '../store/queue-rows.js';
 import { decide, type EndHints, type FinishedRun } from './decide.js';
@@ -29,11 +29,18 @@ const cases: [string, FinishedRun, AttemptOutcome, EndHints, ReturnType<typeof d
     { ...handOver, policy: waiting },
   ],
   [
-    'the loss of an attempt that only waits is not counted',
+    'the loss of an attempt that only waits is counted',
     run({ policy: waiting }),
     'LOST',
     { isEndingKept: true },
-    handOver,
+    { ...handOver, lostTimes: 1 },
+  ],
+  [
+    'a wait ends at max_lost',
+    run({ policy: waiting, lostTimes: 2 }),
+    'LOST',
+    { isEndingKept: true },
+    { state: 'LOST' },
   ],
   [
     'a wait that has not begun keeps the mark',
@@ -43,19 +50,20 @@ const cases: [string, FinishedRun, AttemptOutcome, EndHints, ReturnType<typeof d
     handOver,
   ],
   [
-    'a sleep removes the mark',
-    run({ policy: waiting }),
+    'a sleep removes the mark, and the losses of the wait',
+    run({ policy: waiting, lostTimes: 1 }),
     'SLEEPS',
     { isEndingKept: true, retryAt: now },
     { dueAt: now, retryTimes: 0, lostTimes: 0, policy: once },
   ],
   [
-    'a kept ending does not outlive its schedule',
+    'a kept ending outlives its schedule',
     run({ policy: once }),
     'INTERRUPTED',
     { isEndingKept: true, scheduleStopped: true },
-    { state: 'LOST' },
+    { ...handOver, outlivesSchedule: true, policy: withLastWait(once) },
   ],
+  ['no retry follows such a wait', run({ policy: withLastWait(waiting) }), 'EXCEPTION', {}, { state: 'FAILED' }],
   ['success ends', run(), 'SUCCESS', {}, { state: 'SUCCEEDED' }],
   ['failed ends without a retry', run(), 'FAILED', {}, { state: 'FAILED' }],
   [

@@ -1,6 +1,6 @@
 import { maxSleepMs } from '../../../shared/job/run-state.js';
 import type { AttemptOutcome } from '../store/instance-state.js';
-import { onlyWaits, withOnlyWaits, withoutOnlyWaits } from '../store/only-waits.js';
+import { isLastWait, onlyWaits, withLastWait, withOnlyWaits, withoutOnlyWaits } from '../store/only-waits.js';
 import type { RunPolicy } from '../store/queue-rows.js';
 import type { Finish } from '../store/transitions.js';
 import { retryDelay } from './retry-delay.js';
@@ -41,9 +41,10 @@ const maxRetryDelayMs = 366 * 86_400_000;
  * - LATER and EXCEPTION use up a retry. A loss counts against max_lost. An interruption or a sleep uses up nothing.
  * - The last loss is not counted if the attempt was not kept apart (`dispatch/separation.ts`).
  * - A job that must not run twice ends LOST unless the attempt has certainly not begun, or the outcome of its runner is
- *   kept. Its next attempts then only wait for its parts (`store/only-waits.ts`), and their losses are not counted.
- * - An instance whose schedule has stopped gets no further attempt: LATER and EXCEPTION end it FAILED, a loss LOST, an
- *   interruption or a sleep CANCELLED. But the store lets a hand-over and a sleep pass a suspension.
+ *   kept. Its next attempts then only wait for its parts (`store/only-waits.ts`), even if its schedule is deleted, and
+ *   their losses count against max_lost.
+ * - Any other instance whose schedule has stopped gets no further attempt: LATER and EXCEPTION end it FAILED, a loss
+ *   LOST, an interruption or a sleep CANCELLED. But the store lets a hand-over and a sleep pass a suspension.
  */
 export function decide(run: FinishedRun, outcome: AttemptOutcome, hints: EndHints, now: number): Finish['next'] {
   const { policy, retryTimes, lostTimes } = run;
@@ -52,20 +53,20 @@ export function decide(run: FinishedRun, outcome: AttemptOutcome, hints: EndHint
   if (outcome === 'FAILED') return { state: 'FAILED' };
   if (run.cancelling) return { state: 'CANCELLED' };
   const goesOn = hints.neverBegan && run.attempt === 1 ? {} : ({ isHandOver: true } as const);
-  const isWaitCut = hints.isEndingKept && (outcome === 'INTERRUPTED' || outcome === 'LOST');
-  if (policy.failOnLoss && isWaitCut && !hints.scheduleStopped)
-    return {
-      dueAt: now,
-      retryTimes,
-      lostTimes,
-      ...goesOn,
-      ...(!onlyWaits(policy) && { policy: withOnlyWaits(policy) }),
-    };
-  const callsRunner = onlyWaits(policy) && { policy: withoutOnlyWaits(policy) };
+  const isStopped = hints.scheduleStopped || isLastWait(policy);
+  const losses = outcome === 'LOST' && !hints.wasJoined ? lostTimes + 1 : lostTimes;
+  if (policy.failOnLoss && hints.isEndingKept && (outcome === 'INTERRUPTED' || outcome === 'LOST')) {
+    if (outcome === 'LOST' && losses >= policy.maxLost) return { state: 'LOST' };
+    const waits = { dueAt: now, retryTimes, lostTimes: losses, isHandOver: true } as const;
+    if (hints.scheduleStopped) return { ...waits, outlivesSchedule: true, policy: withLastWait(policy) };
+    return onlyWaits(policy) ? waits : { ...waits, policy: withOnlyWaits(policy) };
+  }
+  // Without losses, the run is kept from workers that may crash, as before its wait (`queue/loss-risk.ts`).
+  const callsRunner = onlyWaits(policy) && { policy: withoutOnlyWaits(policy), lostTimes: 0 };
   switch (outcome) {
     case 'LATER':
     case 'EXCEPTION': {
-      if (retryTimes >= policy.maxRetryTimes || hints.scheduleStopped) return { state: 'FAILED' };
+      if (retryTimes >= policy.maxRetryTimes || isStopped) return { state: 'FAILED' };
       const wished =
         outcome === 'LATER' && retryAt > 0
           ? Math.min(retryAt, now + maxRetryDelayMs)
@@ -73,16 +74,14 @@ export function decide(run: FinishedRun, outcome: AttemptOutcome, hints: EndHint
       return { dueAt: Math.max(wished, now), retryTimes: retryTimes + 1, lostTimes, ...callsRunner };
     }
     case 'SLEEPS':
-      if (hints.scheduleStopped) return { state: 'CANCELLED' };
+      if (isStopped) return { state: 'CANCELLED' };
       return { dueAt: Math.max(retryAt || now + maxSleepMs, now), retryTimes, lostTimes, ...callsRunner };
-    case 'LOST': {
-      const losses = hints.wasJoined ? lostTimes : lostTimes + 1;
-      if (policy.failOnLoss || losses >= policy.maxLost || hints.scheduleStopped) return { state: 'LOST' };
+    case 'LOST':
+      if (policy.failOnLoss || losses >= policy.maxLost || isStopped) return { state: 'LOST' };
       return { dueAt: now, retryTimes, lostTimes: losses, ...goesOn };
-    }
     case 'CANCELLED':
     case 'INTERRUPTED':
       if (policy.failOnLoss && !hints.neverBegan) return { state: 'LOST' };
-      return hints.scheduleStopped ? { state: 'CANCELLED' } : { dueAt: now, retryTimes, lostTimes, ...goesOn };
+      return isStopped ? { state: 'CANCELLED' } : { dueAt: now, retryTimes, lostTimes, ...goesOn };
   }
 }

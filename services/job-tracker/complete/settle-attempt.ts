@@ -1,7 +1,7 @@
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import { isOlder } from '../../../shared/older-releases.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import { keptEndingPrefix } from '../../../shared/workflow/kept-ending.js';
+import { finalMessage, keptEndingPrefix } from '../../../shared/workflow/kept-ending.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
@@ -76,10 +76,7 @@ export class AttemptSettlement {
     if (cancelled !== undefined) return void cancelled.then(() => this.#afterParts(execution, end, hints, settled));
     if (execution.policy.followers !== undefined && end.outcome === 'SUCCESS' && hints.endedAt === undefined)
       return this.#afterFollowers(execution, end, hints, settled);
-    const stored =
-      'state' in next && next.state === 'CANCELLED' && execution.cancelReason !== ''
-        ? { ...end, message: joined(execution.cancelReason, end.message) }
-        : end;
+    const stored = 'state' in next ? lastEnd(end, next.state === 'CANCELLED' ? execution.cancelReason : '') : end;
     pipeline.add(
       { kind: 'finish', partition, seq, attempt, end: stored, next, at },
       (finished, error) => {
@@ -165,6 +162,9 @@ export class AttemptSettlement {
   }
 }
 
-function joined(reason: string, message: string): string {
-  return message === '' ? reason : `${reason}; ${message}`;
+/** Returns the record of the attempt with which a run ends. */
+function lastEnd(end: AttemptEnd, cancelReason: string): AttemptEnd {
+  const message = end.outcome === 'INTERRUPTED' ? finalMessage(end.message) : end.message;
+  if (cancelReason === '') return message === end.message ? end : { ...end, message };
+  return { ...end, message: message === '' ? cancelReason : `${cancelReason}; ${message}` };
 }

@@ -26,6 +26,17 @@ export function withOnlyWaits(policy: RunPolicy): RunPolicy {
   return { ...policy, placement: markedRule(policy.placement) };
 }
 
+/** Whether the schedule of a run with the mark is deleted, so that no retry or sleep follows its wait. */
+export function isLastWait({ placement }: RunPolicy): boolean {
+  return placement?.isLastWait === true;
+}
+
+/** Returns the policy with the mark, for a run whose schedule is deleted. The store notes that only for one attempt. */
+export function withLastWait(policy: RunPolicy): RunPolicy {
+  const { placement } = onlyWaits(policy) ? policy : withOnlyWaits(policy);
+  return { ...policy, placement: ruleOf(JSON.stringify({ ...storedRuleOf(placement), isLastWait: true })) };
+}
+
 /** Returns the policy that a run with the mark had before. */
 export function withoutOnlyWaits(policy: RunPolicy): RunPolicy {
   const { tags = [], onlyWaits: _onlyWaits, ...rule } = storedRuleOf(policy.placement);

@@ -42,6 +42,8 @@ export interface StoredRule {
   elsewhere?: true;
   /** Whether the attempts of the run only wait for its parts. See `only-waits.ts`. */
   onlyWaits?: true;
+  /** With `onlyWaits`: the schedule of the run is deleted. */
+  isLastWait?: true;
   maxPerNode?: number;
   /** Amounts that the job needs on its node. */
   resources?: Amounts;

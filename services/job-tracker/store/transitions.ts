@@ -109,6 +109,8 @@ export interface NextAttempt {
    * key, for duplicates and for a suspension. That start spends nothing of the key's rate.
    */
   isHandOver?: true | undefined;
+  /** With `isHandOver`: applies even if the schedule of the run is deleted. The store then forgets that it is. */
+  outlivesSchedule?: true | undefined;
   /** Replaces the policy of the run. It has the same key, and is not the default policy. */
   policy?: RunPolicy | undefined;
 }

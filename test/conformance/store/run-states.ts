@@ -214,6 +214,19 @@ export function runStates(fixture: () => StoreFixture): void {
     expect((await open.one(promote(later))).ready.map(({ policy }) => policy)).toEqual([own]);
   });
 
+  it('lets only a hand-over that says so outlive the deletion of its schedule', async () => {
+    const runs = [0, 1].map((i) => fireRun(t0 + i, { start: { worker, fence: 1 } }));
+    const [plain = -1, outliving = -1] = await open.made(await open.enrolled(), runs);
+    await open.one(alter('delete'));
+    const next = { dueAt: t0, retryTimes: 0, lostTimes: 0, isHandOver: true, outlivesSchedule: true } as const;
+    expect(await open.commit([handOver(plain), handOver(outliving, { next })])).toMatchObject([
+      { applied: false, scheduleStopped: true },
+      { applied: true, ready: { seq: outliving } },
+    ]);
+    const again = await open.commit([start(outliving, { attempt: 2 }), handOver(outliving, { attempt: 2 })]);
+    expect(again).toMatchObject([{ started: true }, { applied: true }]);
+  });
+
   it('lets a run between two workers outlive a suspension, and has sleepers wait for the resume', async () => {
     const runs = [0, 1, 2].map((i) => fireRun(t0 + i, { start: { worker, fence: 1 } }));
     const [moving = -1, early = -1, late = -1] = await open.made(await open.enrolled(), runs);

@@ -230,7 +230,10 @@ function finish(tables: Tables, t: Finish): FinishOutcome {
   // An instance that is being cancelled does not run again. Its owner decides again.
   if ('dueAt' in t.next && row.state === 'CANCELLING') return { kind: 'finish', applied: false };
   const suspended = isSuspended(tables, row);
-  if ('dueAt' in t.next && (suspended ? !t.next.isHandOver && t.end.outcome !== 'SLEEPS' : row.last))
+  if (
+    'dueAt' in t.next &&
+    (suspended ? !t.next.isHandOver && t.end.outcome !== 'SLEEPS' : row.last && !t.next.outlivesSchedule)
+  )
     return { kind: 'finish', applied: false, scheduleStopped: true };
   const { outcome, message, truncated, startedAt } = t.end;
   row.records.push({ ...attemptOf(row), startedAt, endedAt: t.at, outcome, message, truncated });

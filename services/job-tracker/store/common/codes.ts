@@ -1,6 +1,7 @@
 import type { AttemptOutcome, FinalState, InstanceState } from '../instance-state.js';
 import type { LogRow } from '../log-and-feedback-rows.js';
 import type { LeftRuns } from '../schedule-store.js';
+import type { NextAttempt } from '../transitions.js';
 
 /** Stored numbers of the states. They equal those of the contract's InstanceState. */
 export const stateCodes: Record<InstanceState, number> = {
@@ -77,4 +78,12 @@ export function leftBy(code: number): LeftRuns['by'] {
   const by = leftByCode.get(code);
   if (by === undefined) throw new Error(`the store has runs that remain after the unknown change ${code}`);
   return by;
+}
+
+export const outlivesScheduleCode = -2;
+
+/** Returns the number that an encoded end has in place of a final state. It is negative for a hand-over. */
+export function nextAttemptCode({ isHandOver, outlivesSchedule }: NextAttempt): number {
+  if (outlivesSchedule) return outlivesScheduleCode;
+  return isHandOver ? -1 : 0;
 }

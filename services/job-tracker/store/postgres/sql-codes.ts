@@ -1,4 +1,4 @@
-import { ignoredCode, leftCodes, outcomeCodes, stateCodes } from '../common/codes.js';
+import { ignoredCode, leftCodes, outcomeCodes, outlivesScheduleCode, stateCodes } from '../common/codes.js';
 import { parkedUntil, signalResults } from '../run-state-store.js';
 import { type Alter, type AlterOutcome, pastPeriodsMs } from '../schedule-store.js';
 import type { Placement } from '../transitions.js';
@@ -31,6 +31,7 @@ export const sqlCodes = {
   IGNORED: ignoredCode,
   /** In place of a final state: none is given, or the run has not ended. */
   NO_STATE: 0,
+  OUTLIVES_SCHEDULE: outlivesScheduleCode,
   HELD_BY_KEY: placements.indexOf('heldByKey'),
   PARKED_UNTIL: parkedUntil,
   PAST_PERIODS_MS: pastPeriodsMs,

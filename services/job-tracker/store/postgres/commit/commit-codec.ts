@@ -3,7 +3,7 @@ import type { CommitBatch } from '../../queue-store.js';
 import type { RunState, Save, See, Signal } from '../../run-state-store.js';
 import { type Alter, type EndRuns, type Enroll, type Fire, heldUntil, type Release } from '../../schedule-store.js';
 import type { Transition } from '../../transitions.js';
-import { leftCodes, outcomeCodes, stateCodes } from '../../common/codes.js';
+import { leftCodes, nextAttemptCode, outcomeCodes, stateCodes } from '../../common/codes.js';
 import { policyText } from '../../common/policy-text.js';
 import { changeCodes, sqlCodes } from '../sql-codes.js';
 import { numbersBytes } from './array-bytes.js';
@@ -292,7 +292,7 @@ export class BatchPacker {
     const { outcome, truncated, startedAt, message } = t.end;
     this.#ends.push(ord, t.partition, t.seq, t.attempt, outcomeCodes[outcome], truncated ? 1 : 0, startedAt, t.at);
     if ('state' in t.next) this.#ends.push(stateCodes[t.next.state], 0, 0, 0);
-    else this.#ends.push(t.next.isHandOver ? -1 : 0, t.next.dueAt, t.next.retryTimes, t.next.lostTimes);
+    else this.#ends.push(nextAttemptCode(t.next), t.next.dueAt, t.next.retryTimes, t.next.lostTimes);
     this.#messages.add(message);
     const policy = 'state' in t.next ? undefined : t.next.policy;
     if (policy !== undefined) this.#policies[this.#ends.length / numbersPerEnd - 1] = policyText(policy);

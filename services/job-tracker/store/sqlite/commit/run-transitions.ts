@@ -130,6 +130,7 @@ function runAgain(w: WriterState, t: Finish, facts: Facts, next: NextAttempt): F
   // The mark of a suspension is in the row of an attempt, so one that began despite it has none yet.
   const suspended = isSuspended(w, facts);
   if (suspended) w.schedules[next.isHandOver || t.end.outcome === 'SLEEPS' ? 'unmarkLast' : 'markLast'].run(t.seq);
+  else if (next.outlivesSchedule) w.schedules.unmarkLast.run(t.seq);
   const { outcome, message, startedAt, truncated } = t.end;
   const ended = w.sql.endAttempt.run(
     startedAt,

@@ -3,7 +3,14 @@ import type { WorkerIdentity } from '../../queue-rows.js';
 import type { CommitBatch, HeldEpoch } from '../../queue-store.js';
 import type { Bounded } from '../../schedule-store.js';
 import type { NextAttempt, Transition } from '../../transitions.js';
-import { finalStateOf, outcomeCodes, outcomeOf, stateCodes } from '../../common/codes.js';
+import {
+  finalStateOf,
+  nextAttemptCode,
+  outcomeCodes,
+  outcomeOf,
+  outlivesScheduleCode,
+  stateCodes,
+} from '../../common/codes.js';
 import { JobPacker } from './packed-jobs.js';
 import { policyOf, policyText } from '../../common/policy-text.js';
 import { packSchedule, unpackSchedule } from './schedule-codec.js';
@@ -104,7 +111,7 @@ export class BatchPacker {
         );
         if ('state' in t.next) this.numbers.push(stateCodes[t.next.state]);
         else {
-          this.numbers.push(t.next.isHandOver ? -1 : 0, t.next.dueAt, t.next.retryTimes, t.next.lostTimes);
+          this.numbers.push(nextAttemptCode(t.next), t.next.dueAt, t.next.retryTimes, t.next.lostTimes);
           this.#strings.push(t.next.policy === undefined ? '' : policyText(t.next.policy));
         }
         break;
@@ -376,6 +383,7 @@ export class BatchReader {
               retryTimes: this.number(),
               lostTimes: this.number(),
               ...(state < 0 && { isHandOver: true }),
+              ...(state === outlivesScheduleCode && { outlivesSchedule: true }),
               ...this.#nextPolicy(),
             }
           : { state: finalStateOf(state) },

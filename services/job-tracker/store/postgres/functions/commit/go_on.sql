@@ -1,5 +1,6 @@
 -- Ends attempts whose instance continues: it waits for its retry, sleeps, or is ready at once. An instance that is being
 -- cancelled does not continue, nor does a run whose schedule was deleted, or suspended unless it sleeps or is handed over.
+-- A hand-over with the code OUTLIVES_SCHEDULE also passes a deletion.
 -- p_messages has a message for each end of the batch. A new policy for each may follow; '' or none keeps the old one.
 CREATE OR REPLACE FUNCTION lts.go_on(p_rows int[], p_ends bigint[], p_messages text[]) RETURNS SETOF lts.outcome LANGUAGE plpgsql AS $$
 DECLARE
@@ -17,7 +18,8 @@ BEGIN
       -- Only lts.promote parks a sleeper, so it must wait.
       CASE WHEN e.outcome <> ${OUTCOME_SLEEPS} THEN e.due_at
         ELSE greatest(CASE WHEN l.has_unseen THEN e.ended_at ELSE e.due_at END, CASE WHEN l.is_suspended THEN e.ended_at + 1 END) END AS due_at,
-      CASE WHEN l.is_suspended THEN e.final_state = ${NO_STATE} AND e.outcome <> ${OUTCOME_SLEEPS} ELSE l.is_last IS TRUE END AS is_last
+      CASE WHEN l.is_suspended THEN e.final_state = ${NO_STATE} AND e.outcome <> ${OUTCOME_SLEEPS}
+        ELSE l.is_last IS TRUE AND e.final_state <> ${OUTLIVES_SCHEDULE} END AS is_last
     FROM unnest(p_rows) k, lts.end_row(p_ends, k) e,
       LATERAL (SELECT ctid, part, state, attempts, is_last, has_unseen, lts.is_suspended(group_id, task_id) FROM lts.live WHERE seq = e.seq OFFSET 0) l
     WHERE e.final_state <= ${NO_STATE} AND l.state = ${EXECUTING} AND l.attempts = e.attempt AND l.part = e.part
