@@ -1,3 +1,6 @@
+/** Maximum number of fences of one epoch. Epochs stay below 2^21, so that a fence is an exact number. */
+export const fencesPerEpoch: number = 2 ** 32;
+
 /** Cache of the last hash, since consecutive jobs mostly have the same group. */
 let lastHash = { nodeGroup: '', hash: hashOf('') };
 

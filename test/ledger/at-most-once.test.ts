@@ -1,6 +1,7 @@
 /** Runs with `on_worker_loss: FAIL` whose workers stop while they only wait for their parts. */
 import { Client } from '@grpc/grpc-js';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { WorkerSession } from '../../services/job-tracker/dispatch/worker-session.js';
 import type { NewJob } from '../../shared/job/new-job.js';
 import { Outcome, type Runner } from '../../services/task-tracker/index.js';
 import { OwnerCalls } from '../../services/task-tracker/parts/owner-calls.js';
@@ -188,6 +189,41 @@ it('a worker that may not read the attempts does not call the runner', async () 
   await startBiller();
   await runParts();
   expect([await outcome(), effects]).toEqual(['SUCCEEDED: billed', ['bill', 'x', 'y']]);
+});
+
+/** Loses the next task, and lets the next owner send it again as one of 0.22.0 does. */
+async function resendAsOlderOwner({ stage, startBiller }: Billing): Promise<void> {
+  hideAttempts();
+  const send = Reflect.get(WorkerSession.prototype, 'task');
+  const spy = vi
+    .spyOn(WorkerSession.prototype, 'task')
+    .mockImplementationOnce(() => undefined)
+    .mockImplementationOnce(function (this: WorkerSession, task) {
+      send.call(this, { ...task, kept_ending: '' });
+    });
+  onTestFinished(() => spy.mockRestore());
+  await startBiller();
+  await stage.restartTracker();
+  expect(spy.mock.calls.slice(0, 2).map(([task]) => task.attempt)).toEqual([2, 2]);
+}
+
+it('a task that an older owner sends again without its ending does not call the runner', async () => {
+  const billing = await startBilling();
+  const { stage, effects, first, runParts, outcome } = billing;
+  await stage.stop(first);
+  await resendAsOlderOwner(billing);
+  await runParts();
+  expect([await outcome(), effects]).toEqual(['SUCCEEDED: billed', ['bill', 'x', 'y']]);
+});
+
+it('a retry that an older owner sends again calls the runner once', async () => {
+  const ending: Ending = ({ retryTimes }) => (retryTimes === 0 ? Promise.reject(new Error('busy')) : 'billed');
+  const billing = await startBilling(ending, { ...atMostOnce, max_retry_times: 1 });
+  const { stage, effects, first, runParts, outcome } = billing;
+  await stage.stop(first);
+  await runParts();
+  await resendAsOlderOwner(billing);
+  expect([await outcome(), effects]).toEqual(['SUCCEEDED: billed', ['bill', 'x', 'y', 'bill']]);
 });
 
 it.each(['sleep', 'later'] as const)('after a kept %s, the loss of a worker ends the run again', async (pause) => {

@@ -1,4 +1,4 @@
-import { partitionOf } from '../../../shared/partition.js';
+import { fencesPerEpoch, partitionOf } from '../../../shared/partition.js';
 import type { FurtherSizes } from './further-rows.js';
 import type { GroupLimits } from '../store/group-limits.js';
 import type { KeyLimits } from '../store/key-store.js';
@@ -104,8 +104,6 @@ export interface Execution extends Omit<ExecutingRow, 'taskId'> {
 /** The owner of this partition runs the chores of the whole store. */
 const choresPartition = 0;
 
-/** Maximum number of fences of one epoch. Epochs stay below 2^21, so that a fence is an exact number. */
-const fencesPerEpoch = 2 ** 32;
 /** Maximum epochs by which a later owner is ahead, even after an adoption. A fence beyond that is bad input. */
 const maxEpochLead = 100_000;
 

@@ -8,7 +8,7 @@ import { resumeEarlier } from '../parts/resume-earlier.js';
 import { runShards } from '../shards/run-shards.js';
 import type { ReportBuffer } from '../report/report-buffer.js';
 import { JobContext } from './job-context.js';
-import { keepEnding, keptEnding, resumeEnding } from './kept-ending.js';
+import { keepEnding, keptEnding, mayLackEnding, resumeEnding } from './kept-ending.js';
 import { completed, isPromiseLike } from './lazy-result.js';
 import { ownRunners, type Perform, type RunnerTable } from './runner-table.js';
 import type { Run } from './run.js';
@@ -86,9 +86,10 @@ function callRunner(run: Run, context: JobContext, perform: Perform, { runners, 
   }
   const mayResume = repeats !== '' && !state?.checkpoint;
   const call = (): unknown => (noteRunnerCall(context.job), perform(context, run));
-  if (!(mayResume || hasParts) || !calls || isPart || Object.hasOwn(ownRunners, type)) return call();
+  const mustKnow = mayLackEnding(run);
+  if (!(mayResume || hasParts || mustKnow) || !calls || isPart || Object.hasOwn(ownRunners, type)) return call();
   return (async () => {
-    const ending = hasParts ? await keptEnding(context) : undefined;
+    const ending = hasParts || mustKnow ? await keptEnding(context, mustKnow) : undefined;
     if (ending === undefined && mayResume) await resumeEarlier(context, repeats);
     return ending ?? call();
   })();

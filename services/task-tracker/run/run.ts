@@ -27,6 +27,8 @@ export interface TaskFacts {
   hasParts?: boolean;
   /** Message that keeps the outcome of an at-most-once runner. If it is set, the runner must not be called. */
   keptEnding?: string | undefined;
+  /** Whether this is a later attempt that an earlier owner of the group has started. */
+  isAdopted?: true;
   /** Checkpoint and signals, if the run has any. */
   state?: RunState__Output | undefined;
   /** The mark that was stored behind the checkpoint. */

@@ -1,4 +1,5 @@
 import type { RunState__Output } from '../../../shared/grpc/generated/lts/v1/RunState.js';
+import { fencesPerEpoch } from '../../../shared/partition.js';
 import { hookMarkIn, withoutHookMark } from '../../../shared/shards/hook-mark.js';
 import type { RawTask } from './work-session.js';
 import type { TaskFacts } from '../run/run.js';
@@ -27,6 +28,8 @@ export interface TaskBatch {
   states?: Map<number, RunState__Output>;
   /** Kept endings by handle. Missing if no task has one. */
   keptEndings?: Map<number, string>;
+  /** Handles of the later attempts that an earlier owner has started. Missing if there is none. */
+  adopted?: Set<number>;
 }
 
 const numbersPerRow = 7;
@@ -38,6 +41,7 @@ export class TaskBatchWriter {
   #jobBytes = 0;
   #states: TaskBatch['states'];
   #keptEndings: TaskBatch['keptEndings'];
+  #adopted: TaskBatch['adopted'];
 
   get count(): number {
     return this.#tasks.length;
@@ -49,6 +53,7 @@ export class TaskBatchWriter {
     this.#jobBytes += task.job.length;
     if (task.run_state) (this.#states ??= new Map()).set(handle, task.run_state);
     if (task.kept_ending) (this.#keptEndings ??= new Map()).set(handle, task.kept_ending);
+    if (task.attempt > 1 && task.fencing_token < task.epoch * fencesPerEpoch) (this.#adopted ??= new Set()).add(handle);
   }
 
   /** Finishes the batch. Its two buffers belong to it alone and can be transferred. */
@@ -77,6 +82,7 @@ export class TaskBatchWriter {
       jobs,
       ...(this.#states && { states: this.#states }),
       ...(this.#keptEndings && { keptEndings: this.#keptEndings }),
+      ...(this.#adopted && { adopted: this.#adopted }),
     };
   }
 }
@@ -104,6 +110,7 @@ export function readTasks(batch: TaskBatch, take: (facts: TaskFacts, job: Buffer
       facts.hookMark = hookMarkIn(state.checkpoint);
     }
     if (batch.keptEndings !== undefined) facts.keptEnding = batch.keptEndings.get(facts.handle);
+    if (batch.adopted?.has(facts.handle)) facts.isAdopted = true;
     const to = numbers[at++] as number;
     take(facts, jobs.subarray(from, to));
     from = to;
