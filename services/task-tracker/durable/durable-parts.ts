@@ -39,7 +39,7 @@ export function durableParts(
     // The replay gets the failures of the parts, so they must not fail the sleep.
     if (attempt.sleepAt(openWaits, 'goes on after its parts')) partsOf().inherit(Number.MAX_SAFE_INTEGER);
   };
-  if ((context.job as DecodedJob).fields?.on_worker_loss === 'ON_WORKER_LOSS_FAIL')
+  if ((context.job as DecodedJob).fields.on_worker_loss === 'ON_WORKER_LOSS_FAIL')
     context.signal.addEventListener('abort', handOver);
   async function* firstResults(parts: number): AsyncIterable<PartResult> {
     const seen = partsOf().seenFailures;

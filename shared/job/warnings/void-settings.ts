@@ -37,7 +37,9 @@ function collect(job: AnyJob, { limitMs, key }: Around, warn: Warn): void {
   if (job.retry_policy) ofRetries(job, warn);
   if (job.wait) ofWait(job, limitMs, warn);
   if (job.max_lost && job.on_worker_loss === 'ON_WORKER_LOSS_FAIL')
-    warn('max_lost has no effect: with on_worker_loss FAIL the first loss ends the job');
+    warn(
+      'max_lost has no effect: with on_worker_loss FAIL the first loss ends the job, unless it only waits for its parts',
+    );
   if (job.sharding && Number(job.start_within))
     warn('start_within only limits when the job is cut into shards, which may start later');
   if (job.submit_node_group && !job.need_feedback) warn('submit_node_group has no effect without need_feedback');
