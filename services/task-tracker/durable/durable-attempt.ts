@@ -158,13 +158,6 @@ export class DurableAttempt {
     this.#schedule();
   }
 
-  /** Ends an aborted attempt with a short sleep, if the runner awaits only this many calls and has not seen the abort. */
-  sleepAt(calls: number, message: string): boolean {
-    if (this.#open.size !== calls || this.#holds > 0 || this.#end || this.#stop || this.abort.isSeen) return false;
-    this.#stop = { value: Outcome.sleep(1, message) };
-    return true;
-  }
-
   #checked(name: string, order: Order): Order {
     if (this.#finish === undefined)
       process.emitWarning(`step ${name} was called after its attempt had ended; await only steps, sleeps and waits`);
