@@ -5,6 +5,13 @@ import { formatInstant } from '../../../shared/schedule/instant.js';
 /** Maximum lead of a client's clock. */
 const maxClockLeadMs = 86_400_000;
 
+const unrecognised = 'so a repeat could not be recognised';
+
+/** Whether an error says that an id is older than what the store keeps. */
+export function isTooOld(error: unknown): boolean {
+  return error instanceof LtsError && error.reason === 'INVALID_ARGUMENT' && error.message.includes(unrecognised);
+}
+
 /** Makes the error for an id from before the oldest kept instance, because nobody knows whether that id ran. */
 export function forgottenId(id: string): LtsError {
   return tooOld(id, 'it is older than what the store had room to keep');
@@ -15,7 +22,7 @@ function tooOld(id: string, why: string, now?: number): LtsError {
   const store = now === undefined ? '' : `, and the clock of the store says ${formatInstant(now)}`;
   return new LtsError(
     'INVALID_ARGUMENT',
-    `instance_id is "${id}"; ${why}, so a repeat could not be recognised. It was made at ${formatInstant(timeOfId(id))}${store}. Make a new one, or set the clock of the client or gateway that made it`,
+    `instance_id is "${id}"; ${why}, ${unrecognised}. It was made at ${formatInstant(timeOfId(id))}${store}. Make a new one, or set the clock of the client or gateway that made it`,
   );
 }
 

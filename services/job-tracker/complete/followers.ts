@@ -1,7 +1,6 @@
 import { toLtsError } from '../../../shared/errors/lts-error.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { derivedId, timeOfId } from '../../../shared/ids.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { ObstacleStore } from '../queue/done-work.js';
@@ -21,6 +20,7 @@ import {
   type RunPeriod,
   runPeriodOf,
 } from '../schedule/periods/run-periods.js';
+import { withFollowerId } from './follower-id.js';
 import { join, type Joined, type JoinStore, type Leader, newest } from './join.js';
 
 /** Number of schedules behind a follower from which the search for a data period goes no deeper. */
@@ -73,7 +73,7 @@ export class Followers {
       for (const task of run.policy.followers ?? []) {
         const schedule = await store.status.findSchedule(nodeGroup, task);
         if (schedule === undefined) log.warn('follower.missing', { group: nodeGroup, task, instanceId: id });
-        else await this.#start(leader, schedule);
+        else await this.#start(leader, schedule, run.assignedAt);
         const rule = schedule?.job && periodRuleOf(decodeJob(schedule.job));
         if (schedule === undefined || zonesDisagree(periodRuleOf(fields), rule, period.nominal)) missed.push(task);
       }
@@ -86,7 +86,7 @@ export class Followers {
     return turn;
   }
 
-  async #start(leader: Leader, schedule: ScheduleRow): Promise<void> {
+  async #start(leader: Leader, schedule: ScheduleRow, assignedAt: number): Promise<void> {
     const { store, schedules, clock, log } = this.#ports;
     const { nodeGroup, taskId } = schedule;
     const job = decodeJob(schedule.job ?? Buffer.alloc(0));
@@ -99,7 +99,6 @@ export class Followers {
         : await join(store, run, schedule, job.follows_all, rule);
     if (joined === undefined) return;
     const { ids, last, isByPeriod } = joined;
-    const instanceId = derivedId(`follower ${taskId} of ${ids.join()}`, Math.max(...ids.map(timeOfId)));
     // After a shift, a backfill or a late retry, the follower must process the same period.
     const time =
       withPeriod || isByPeriod
@@ -117,8 +116,11 @@ export class Followers {
       isOnlyFirst: turn === 'closed' || turn === 'unknown',
     };
     try {
-      const order = { nodeGroup, taskId, instanceId, extParams: {}, payload: undefined, ...time, ...once };
-      if ((await schedules().trigger(order)).instanceId === '')
+      const order = { nodeGroup, taskId, extParams: {}, payload: undefined, ...time, ...once };
+      const trigger = async (instanceId: string): Promise<string> =>
+        (await schedules().trigger({ ...order, instanceId })).instanceId;
+      const start = { follower: schedule, leaders: ids, assignedAt, now: clock.now() };
+      if ((await withFollowerId(store, start, trigger)) === '')
         log.info('follower.skipped', { group: nodeGroup, task: taskId, instanceId: run.id });
       this.#madeAt = this.#ports.clock.now();
     } catch (error) {
