@@ -40,7 +40,7 @@ describe('toPart', () => {
       [7, { ...run, finishing: true }],
     ] as [number, ...object[]][])
       expect(() => add({}, fence, ...runs)).toThrow('is over, or is told to stop');
-    expect(() => add({ node_group: 'other' }, 7, run)).toThrow('parts run in the group of their run, g');
+    expect(() => add({ node_group: 'other' }, 7, run)).toThrow(/parts run in the group of their run$/);
   });
 
   it('stores the same part for the same name, whichever attempt adds it', () => {

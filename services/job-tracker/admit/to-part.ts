@@ -139,9 +139,6 @@ function adderOf(
     throw new LtsError('PARENT_OVER', `the attempt of run ${id} that adds the part is over, or is told to stop`);
   requireConfirmed(groups, adder);
   if (adder.nodeGroup !== group)
-    throw new LtsError(
-      'INVALID_ARGUMENT',
-      `node_group is ${group}; parts run in the group of their run, ${adder.nodeGroup}`,
-    );
+    throw new LtsError('INVALID_ARGUMENT', `node_group is ${group}; parts run in the group of their run`);
   return adder;
 }
