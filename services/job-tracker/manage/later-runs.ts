@@ -1,10 +1,7 @@
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { isOncePerPeriod } from '../schedule/periods/periods.js';
 import { type RunPeriod, withPeriods } from '../schedule/periods/run-periods.js';
-import { isKindOfPeriods } from '../schedule/periods/slots.js';
-import { parseLedger } from '../schedule/periods/stored-ledger.js';
-import { runPages } from '../store/find-runs.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
+import { runsEachPeriodOnce } from './rival-runs.js';
 
 type Store = WithStatus<'findInstance' | 'listInstances' | 'findSchedule' | 'findJobs' | 'findPastPeriods'>;
 
@@ -47,28 +44,6 @@ export class LaterRuns {
     return (newest.get(keys.get(seq) ?? `${scheduledAt}`) ?? 0) > seq;
   }
 
-  /** Returns a later run that has succeeded or is live, for the period of a run whose task runs each period once. */
-  async inItsPlace(row: InstanceRow): Promise<InstanceRow | undefined> {
-    const { nodeGroup, taskId, seq } = row;
-    const [{ period } = {}] = await withPeriods(this.#store, [row]);
-    if (period === undefined || row.parent !== undefined || !(await this.#isByPeriod(row))) return undefined;
-    for await (const rows of runPages(this.#store, { nodeGroup, taskId, states: [] }, pageRows)) {
-      const later = rows.filter((each) => each.seq > seq && (each.state === 'SUCCEEDED' || each.endedAt === 0));
-      const found = (await withPeriods(this.#store, later)).find(
-        (each) => each.period?.from === period.from && each.period.until === period.until,
-      );
-      if (found !== undefined || rows.some((each) => each.seq <= seq)) return found;
-    }
-    return undefined;
-  }
-
-  async #isByPeriod({ nodeGroup, taskId }: Pick<InstanceRow, 'nodeGroup' | 'taskId'>): Promise<boolean> {
-    const { status } = this.#store;
-    const schedule = await status.findSchedule(nodeGroup, taskId);
-    if (schedule !== undefined) return isOncePerPeriod(schedule);
-    return isKindOfPeriods(parseLedger((await status.findPastPeriods(nodeGroup, taskId))?.periods)?.kind ?? '');
-  }
-
   async #readTo(
     seq: number,
     { newest, keys, reached }: ScheduleRuns,
@@ -80,7 +55,9 @@ export class LaterRuns {
       const before = place === Infinity ? undefined : place;
       const page = await this.#store.status.listInstances({ ...task, states: [], before, limit: pageRows });
       const runs: (InstanceRow & Partial<RunPeriod>)[] =
-        isPlain || (await this.#isByPeriod(task)) ? await withPeriods(this.#store, page.rows) : page.rows;
+        isPlain || (await runsEachPeriodOnce(this.#store, task))
+          ? await withPeriods(this.#store, page.rows)
+          : page.rows;
       for (const { seq: each, scheduledAt, period } of runs) {
         const ofPeriod = period ? [`${period.from} ${period.until}`] : [];
         for (const key of ofPeriod) keys.set(each, key);

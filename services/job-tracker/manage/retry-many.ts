@@ -29,6 +29,7 @@ import { causeOf } from '../status/failure-cause.js';
 import { endedFilter } from '../status/ended-filter.js';
 import { refuseUnforced } from './retry-obstacles.js';
 import { LaterRuns } from './later-runs.js';
+import { rivalObstacle, RivalRuns } from './rival-runs.js';
 import type { PastRetries } from './past-retries.js';
 import { choosesSteps } from './rerun-of.js';
 import { retryIdOf } from '../store/retry-id.js';
@@ -83,7 +84,7 @@ export async function retryMany(deps: RetryDeps, request: RetryJobsRequest__Outp
   const filter = { ...endedFilter(request), nodeGroup: request.node_group, limit: maxRows };
   const max = request.page_size === 0 ? maxRows : request.page_size;
   const until = clock.monotonic() + stepMs;
-  const later = new LaterRuns(store);
+  const [later, rivals] = [new LaterRuns(store), new RivalRuns(store)];
   const done: RetriedPage = { retried: [], skipped: 0, nextToken: request.page_token };
   const order = new RetryOrder(
     (before) => searches.run(() => store.status.listInstances({ ...filter, before })),
@@ -94,7 +95,7 @@ export async function retryMany(deps: RetryDeps, request: RetryJobsRequest__Outp
     const matching = found.filter((row) => request.cause === '' || causeOf(row) === request.cause);
     // A step or part runs again with its run.
     const outermost = await where(matching, async (row) => (await enclosingRunOf(store, row)) === undefined);
-    const rows = await where(outermost, (row) => isStillOwed(deps, later, row));
+    const rows = await where(outermost, (row) => isStillOwed(deps, later, rivals, row));
     done.skipped += outermost.length - rows.length;
     done.retried.push(...(await retryAll(deps, rows, request)));
     done.nextToken = order.token;
@@ -137,13 +138,9 @@ async function retryOne(deps: RetryDeps, request: RetryJobsRequest__Output): Pro
     );
   const retryId = retryIdOf(row);
   const isRetried = (await deps.store.status.findInstance({ id: retryId })) !== undefined;
-  const other =
-    isRetried || request.force || row.state === 'SUCCEEDED'
-      ? undefined
-      : await new LaterRuns(deps.store).inItsPlace(row);
+  const rival = isRetried || request.force ? undefined : await new RivalRuns(deps.store).of(row);
   // A repeated call may have made the retry meanwhile.
-  if (other !== undefined && other.id !== retryId)
-    refuseUnforced(`run ${other.id} for the same period is ${other.state}, so a retry would repeat its work`);
+  if (rival !== undefined && rival.id !== retryId) refuseUnforced(rivalObstacle(rival));
   const [retried] = isRetried ? [{ row, ...alreadyRetried(retryId) }] : await retryAll(deps, [row], request);
   if (retried?.outcome === 'RETRY_OUTCOME_REJECTED')
     throw new LtsError((retried.reason ?? 'INTERNAL') as Reason, retried.message ?? '');
@@ -151,8 +148,14 @@ async function retryOne(deps: RetryDeps, request: RetryJobsRequest__Output): Pro
 }
 
 /** Whether no other run has taken the place of this one since. */
-async function isStillOwed({ store }: RetryDeps, later: LaterRuns, row: InstanceRow): Promise<boolean> {
-  return (await store.status.findInstance({ id: retryIdOf(row) })) === undefined && !(await later.has(row));
+async function isStillOwed(
+  { store }: RetryDeps,
+  later: LaterRuns,
+  rivals: RivalRuns,
+  row: InstanceRow,
+): Promise<boolean> {
+  if ((await store.status.findInstance({ id: retryIdOf(row) })) !== undefined) return false;
+  return (await rivals.isOwed(row)) ?? !(await later.has(row));
 }
 
 /** Plans all retries, then starts them in the order of the rows. */

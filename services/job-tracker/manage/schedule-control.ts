@@ -36,9 +36,7 @@ import type { Scheduler } from '../schedule/scheduler.js';
 import type { WithStatus } from '../store/status-store.js';
 import { repeatedState } from '../admit/repeated-state.js';
 import { checkCalendar } from '../admit/check-calendar.js';
-import { editWarnings } from '../schedule/periods/edit-warnings.js';
-import { timingOf } from '../schedule/periods/ledger.js';
-import { ledgerOf } from '../schedule/periods/periods.js';
+import { reviewEdit } from '../schedule/periods/review-edit.js';
 import type { Triggered, TriggerOrder } from './trigger-order.js';
 import { triggerPeriod, type TriggerStore } from './trigger-period.js';
 import { type TriggerTurn, TriggerTurns } from './trigger-turns.js';
@@ -179,13 +177,7 @@ export class ScheduleControl {
     const old = await this.#find(order);
     await this.#edits.change(partition, order);
     const row = await this.#find(order);
-    const [before, after] = [await scheduler.periods.find(old), await scheduler.periods.find(row)];
-    // The stored ledger may have followed the change already, or not yet.
-    const ledger = after && ledgerOf({ ...row, periods: old.periods }, after, clock.now());
-    const isRetimed = after && (before ? timingOf(before.times) !== timingOf(after.times) : old.lastAt !== undefined);
-    const rule = isRetimed && !before?.times.rule ? after.times.rule : undefined;
-    const assumed = rule && (await scheduler.periods.assumedWarning(row, rule, clock.now()));
-    const warnings = isRetimed ? editWarnings(before?.times, after.times, ledger, clock.now(), assumed) : [];
+    const { ledger, warnings } = await reviewEdit(scheduler.periods, this.#deps.store, old, row, clock.now());
     const closed = await checkCalendar(calendars, decodeJob(row.job ?? Buffer.alloc(0)), clock.now()).catch(
       (error: unknown) => toLtsError(error).message,
     );

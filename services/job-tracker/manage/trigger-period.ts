@@ -4,6 +4,7 @@
  *
  *   a calendar has moved later periods ahead            the first of them that is open, or else the last one
  *   its period is not due, and the one before is open   the one before
+ *   its period is not due, and the one before half done a refusal, because only a retry can finish that
  */
 import {
   firstTimeFor,
@@ -12,6 +13,7 @@ import {
   unitOf,
   unitOfPeriod,
 } from '../../../shared/calendar/data-period.js';
+import { LtsError } from '../../../shared/errors/lts-error.js';
 import { formatInstant } from '../../../shared/schedule/instant.js';
 import { zoneOf } from '../../../shared/schedule/zone.js';
 import { type JoinStore, keptOf } from '../complete/join.js';
@@ -33,13 +35,15 @@ interface Period {
   nominal: number;
   /** Whether its run stood for a later time than its own. */
   isAhead?: boolean;
+  /** Its last runs, newest first. */
+  runs?: LastRun[];
 }
 
 /** Number of the newest runs from which a trigger learns the outcomes of periods. */
 const maxComparedRuns = 100;
 
 /**
- * Chooses the period of a trigger, and says if it is repeated.
+ * Chooses the period of a trigger, and says if it is repeated. Throws NOT_CHANGEABLE.
  *
  * @param scheduledTime 0 means now
  */
@@ -57,6 +61,7 @@ export async function triggerPeriod(
   const own = { nominal, slot: unitOf(rule.unit, zoneOf(rule.zone), nominal) + rule.offset };
   const { periods, isOpen } = await recentPeriods(store, row, record);
   const others = scheduledTime === 0 ? alternatives(own, periods, record, now) : [];
+  for (const each of others) if (each.slot < own.slot) await refuseHalfDone(store, rule, each);
   let chosen = others.findLast(({ slot }) => slot > own.slot) ?? own;
   for (const each of [...others, own].toSorted((a, b) => b.slot - a.slot)) if (await isOpen(each.slot)) chosen = each;
   const isRepair = await isOpen(chosen.slot);
@@ -91,6 +96,16 @@ async function recentPeriods(
     return bySlot.has(slot) && mayBeOpen(store, entries, kept, slot);
   };
   return { periods: [...bySlot.values()].toSorted((a, b) => a.slot - b.slot), isOpen };
+}
+
+async function refuseHalfDone(store: ObstacleStore, rule: PeriodRule, { nominal, runs = [] }: Period): Promise<void> {
+  if (runs.some(({ state, endedAt }) => state === 'SUCCEEDED' || endedAt === 0)) return;
+  for (const run of runs)
+    if (await closesPeriod(store, run))
+      throw new LtsError(
+        'NOT_CHANGEABLE',
+        `the run for the period of ${nameOfPeriod(rule, nominal)} may have done part of its work, and the next period is not due; finish it with "lts job retry ${run.id} --only-failed", or choose a period with --at`,
+      );
 }
 
 /** Returns the time of a run, unless an edit of the offset or the zone has given that time another period. */

@@ -67,7 +67,7 @@ export class MissingFollowers {
   }
 
   add({ node_group, subject, instance_id, leader }: Unstarted): void {
-    const name = `follower ${node_group} ${subject}`;
+    const name = `follower ${node_group} ${subject} ${leader}`;
     // Changed leaders leave room for known misses, and give way to them.
     if (this.#suspects.size >= (instance_id ? maxSuspects : maxSuspects / 2)) return;
     if (!this.#suspects.get(name)?.instance_id) this.#suspects.set(name, { node_group, subject, instance_id, leader });
@@ -100,7 +100,10 @@ export class MissingFollowers {
     const isWanted = job
       ? job.followers.includes(subject)
       : clock.now() - ((await store.status.findInstance({ id }))?.endedAt ?? -Infinity) < dayMs;
-    return isWanted ? unstarted(id, 'create the schedule, or correct the followers') : undefined;
+    if (isWanted) return unstarted(id, 'create the schedule, or correct the followers');
+    // A corrected name may be among them.
+    for (const each of job?.followers ?? []) this.add({ ...suspect, subject: each });
+    return undefined;
   }
 
   /** Finds the oldest success of a leader for whose period the follower has had no run, and will have none. */

@@ -42,6 +42,7 @@ export function keyOf(problem: Partial<Problem>): string {
     subject,
     rule,
     ...(problemKind(kind).perRun ? [id] : []),
+    ...(values?.['leader'] ? [values['leader']] : []),
   ]);
 }
 

@@ -118,7 +118,7 @@ export class LastRuns {
     const runs = (await withPeriods(store, stored)).map(endOf);
     for (const run of runs) {
       const known = keptRuns(kept).find(({ id }) => id === run.id);
-      if (run.period && run.state !== 'SUCCEEDED') run.closesPeriod = await closesPeriod(store, known ?? run);
+      if (run.state !== 'SUCCEEDED') run.closesPeriod = await closesPeriod(store, known ?? run);
     }
     return runs;
   }

@@ -91,3 +91,26 @@ it('another zone is no problem while it gives the same month', async () => {
   await office.until('02-01T05:00');
   expect([await problem(), office.billed()]).toEqual(['', ['2091-01-01']]);
 });
+
+it('each leader that has missed a follower is a problem until its period has run', async () => {
+  await office.submit({ ...leader, cron_expression: '0 4 1 2 *' });
+  await office.submit({ ...leader, task_id: 'rates', cron_expression: '0 4 1 3 *' });
+  for (const date of ['02-02', '03-02']) await office.until(date).then(problem);
+  await office.submit(follower);
+  for (const time of ['2091-02-01T00:00:00Z', '2091-03-01T00:00:00Z']) {
+    expect(await problem()).toContain(time);
+    const request = { task_id: 'bill', node_group: 'g', scheduled_time: Date.parse(time) };
+    await office.call('ScheduleService/TriggerSchedule', request);
+  }
+  expect([await problem(), office.billed()]).toEqual(['', ['2091-01-01', '2091-02-01']]);
+});
+
+it('a follower whose name is corrected owes the period', async () => {
+  await office.submit(follower);
+  await office.submit({ ...leader, followers: ['bil'] });
+  await office.until('02-02');
+  expect(await problem()).toContain('correct the followers');
+  await office.update({ followers: ['bill'] }, 'load');
+  await followAdvice();
+  expect(office.billed()).toEqual(['2091-01-01']);
+});

@@ -66,11 +66,12 @@ describe.each([
     expect(office.billed()).toEqual(['2091-02-01', '2091-03-01']);
   });
 
-  it('does not start a failed period again that has done part of its work', async () => {
+  it('is refused while the last period is half done and the next is not due', async () => {
     await office.until('01-02');
     await submit(isFollower, nightly);
     await failUntil('01-03T09:00', office.failingLate);
-    expect(await trigger()).toContain('period of 2091-01-02');
+    await expect(trigger()).rejects.toThrow(/period of 2091-01-01 .* "lts job retry \S+ --only-failed"/);
+    await office.until('01-03T23:00');
     expect(office.billed()).toEqual(['2091-01-01', '2091-01-02']);
   });
 
@@ -123,4 +124,23 @@ it.each([
   await office.call('JobService/RetryJobs', { ...retry, force: true });
   await office.until('01-02T22:40');
   expect(office.billed()).toEqual(['2091-01-01', '2091-01-01']);
+});
+
+it.each([
+  ['before', false],
+  ['after', true],
+])('of two failures of a period, only the one that has saved work %s the other is retried', async (_name, isLater) => {
+  await office.until('01-02');
+  await office.submit({ cron_expression: '0 22 * * *', ...day });
+  await failUntil('01-02T22:10', isLater ? office.failing : office.failingLate);
+  const tasks = isLater ? office.failingLate : office.failing;
+  tasks.add('bill');
+  await trigger();
+  tasks.clear();
+  const { instances } = await office.call('AdminService/ListInstances', { node_group: 'g' });
+  const [saved, empty] = (isLater ? instances : instances.toReversed()).map((each) => each.instance_id);
+  const retry = { node_group: 'g', only_failed: true };
+  await expect(office.call('JobService/RetryJobs', { ...retry, instance_id: empty ?? '' })).rejects.toThrow(saved);
+  const { jobs } = await office.call('JobService/RetryJobs', { ...retry, states: ['INSTANCE_STATE_FAILED'] });
+  expect(jobs.map(({ instance }) => instance?.instance_id)).toEqual([saved]);
 });

@@ -2,17 +2,24 @@
  * Runs from before a task had a data period. If their schedule ran at most once in each unit, each counts for the past
  * period that its time now gives: a period that is left out can still be triggered, and a repeated one cannot be undone.
  */
-import { firstTimeFor, nameOfPeriod, type PeriodRule, unitOf } from '../../../../shared/calendar/data-period.js';
+import {
+  firstTimeFor,
+  nameOfPeriod,
+  type PeriodRule,
+  startOfUnit,
+  unitOf,
+} from '../../../../shared/calendar/data-period.js';
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import { formatInstant } from '../../../../shared/schedule/instant.js';
-import { planOf } from '../../../../shared/schedule/schedule-plan.js';
+import { isNever } from '../../../../shared/schedule/never.js';
+import { planOf, timesWithoutBounds } from '../../../../shared/schedule/schedule-plan.js';
 import { spreadOf } from '../../../../shared/schedule/spread.js';
 import { zoneOf } from '../../../../shared/schedule/zone.js';
 import type { ObstacleStore } from '../../queue/done-work.js';
 import type { ScheduleRow } from '../../store/schedule-store.js';
 import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { closesPeriod, keptRuns, type LastRun } from './run-periods.js';
+import { closesPeriod, keptRuns, type LastRun, periodOfRow } from './run-periods.js';
 import { kindOf, slotsOf } from './slots.js';
 import type { EnteredRun } from './stored-ledger.js';
 
@@ -42,6 +49,7 @@ export async function assumedSlots(
 ): Promise<number[]> {
   const { nodeGroup, taskId, sched, lastAt, createdAt } = row;
   const slots = (await assumedRuns(store, rule, stored)).map(([slot]) => slot);
+  if (isPast(rule)) slots.push(...(await followedSlots(store, row, rule, stored)));
   const isLast = ({ scheduledAt }: LastRun): boolean => scheduledAt === lastAt;
   if (lastAt === undefined || lastAt >= createdAt || stored.some(isLast)) return slots;
   const former = (await store.status.listDefinitions(nodeGroup, taskId)).find((each) => each.createdAt <= lastAt);
@@ -51,6 +59,38 @@ export async function assumedSlots(
   const ends = keptRuns(await store.status.findLastRuns(sched)).filter(({ scheduledAt }) => scheduledAt >= lastAt);
   const closing = await Promise.all(ends.map((end) => closesPeriod(store, end)));
   return ends.some(isLast) && !closing.includes(true) ? slots : [slot, ...slots];
+}
+
+/** Returns the slots of the last runs as a follower without times, if no two of them lie in one unit. */
+async function followedSlots(
+  store: AssumedStore,
+  { nodeGroup, taskId, sched, version }: ScheduleRow,
+  rule: PeriodRule,
+  stored: readonly InstanceRow[],
+): Promise<number[]> {
+  const { status } = store;
+  const isFollower = (job: Job__Output): boolean => !job.data_period && isNever(job.cron_expression);
+  const runs = new Map<string, LastRun>();
+  const kept = keptRuns(version > 1 ? await status.findLastRuns(sched) : undefined).filter(({ period }) => !period);
+  if (
+    kept.length > 0 &&
+    (await status.listDefinitions(nodeGroup, taskId)).some(({ job }) => isFollower(decodeJob(job)))
+  )
+    for (const run of kept) runs.set(run.id, run);
+  for (const run of stored) {
+    const job = decodeJob((await status.findJobs([run.id]))[0] ?? Buffer.alloc(0));
+    if (isFollower(job)) runs.set(run.id, { ...run, ...periodOfRow(job, run) });
+  }
+  const slots: number[] = [];
+  for (const run of runs.values())
+    if (await closesPeriod(store, run))
+      slots.push(unitOf(rule.unit, zoneOf(rule.zone), run.nominal ?? run.scheduledAt) + rule.offset);
+  return new Set(slots).size === slots.length ? slots : [];
+}
+
+/** Otherwise, a run at the start of a month may have been for that month or for the one before. */
+function isPast({ offset, length }: PeriodRule): boolean {
+  return offset + length <= 0;
 }
 
 /** Says that the period of the present time is left out because of a run without one. */
@@ -65,9 +105,12 @@ function assumedSlot(
   rule: PeriodRule,
   { nodeGroup, taskId, scheduledAt }: Pick<InstanceRow, 'nodeGroup' | 'taskId' | 'scheduledAt'>,
 ): number | undefined {
-  // A run at the start of a month may have been for that month or for the one before.
-  if (job.data_period || rule.offset + rule.length > 0) return undefined;
-  const plan = planOf(job, scheduledAt);
-  if (!plan || slotsOf(plan, rule, spreadOf(nodeGroup, taskId))?.kind !== kindOf(rule)) return undefined;
-  return unitOf(rule.unit, zoneOf(job.time_zone || rule.zone), job.nominal_time || scheduledAt) + rule.offset;
+  const plan = job.data_period || !isPast(rule) ? undefined : planOf(job, scheduledAt);
+  const spread = spreadOf(nodeGroup, taskId);
+  if (!plan || slotsOf(plan, rule, spread)?.kind !== kindOf(rule)) return undefined;
+  const [zone, nominal] = [zoneOf(job.time_zone), job.nominal_time || scheduledAt];
+  const unit = unitOf(rule.unit, zone, nominal);
+  // A trigger ahead of the unit's time may have been for the period before. A calendar can move that time.
+  const times = plan.times.kind === 'cron' && !plan.calendar ? timesWithoutBounds(plan.times, spread) : undefined;
+  return (times?.next(startOfUnit(rule.unit, zone, unit)) ?? 0) > nominal ? undefined : unit + rule.offset;
 }
