@@ -12,7 +12,7 @@ const day = { data_period: { unit: 'DAY' } } as const;
 /** Returns the warnings. */
 async function trigger(time?: string): Promise<string> {
   const request = { task_id: 'bill', node_group: 'g', scheduled_time: time ? timeOf(time) : 0 };
-  const { warnings = [] } = await office.call('ScheduleService/TriggerSchedule', request);
+  const { warnings } = await office.call('ScheduleService/TriggerSchedule', request);
   await office.until(office.now + 60_000);
   return warnings.join();
 }
