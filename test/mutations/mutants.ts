@@ -384,8 +384,8 @@ export const mutants: readonly Mutant[] = [
   },
   {
     guard: 'the run of a follower has an id that follows from the run before it',
-    file: `${tracker}/complete/followers.ts`,
-    from: 'derivedId(`follower ${taskId} of ${ids.join()}`',
+    file: `${tracker}/complete/follower-id.ts`,
+    from: 'derivedId(`follower ${taskId} of ${leaders.join()}`',
     to: 'derivedId(`follower ${taskId} of ${Math.random()}`',
     proof: unit('services/job-tracker/complete/followers.test.ts', 'also when its result comes again'),
   },

@@ -1,16 +1,10 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { timeOfId } from '../../../shared/ids.js';
 import { formatInstant } from '../../../shared/schedule/instant.js';
+import { unrecognised } from '../queue/old-id.js';
 
 /** Maximum lead of a client's clock. */
 const maxClockLeadMs = 86_400_000;
-
-const unrecognised = 'so a repeat could not be recognised';
-
-/** Whether an error says that an id is older than what the store keeps. */
-export function isTooOld(error: unknown): boolean {
-  return error instanceof LtsError && error.reason === 'INVALID_ARGUMENT' && error.message.includes(unrecognised);
-}
 
 /** Makes the error for an id from before the oldest kept instance, because nobody knows whether that id ran. */
 export function forgottenId(id: string): LtsError {

@@ -3,7 +3,7 @@
  * time of their ids. If that is older than the retention, it gets the present time, and a search finds the first run.
  */
 import { derivedId, timeOfId } from '../../../shared/ids.js';
-import { isTooOld } from '../admit/check-id.js';
+import { isTooOld } from '../queue/old-id.js';
 import { runPages } from '../store/find-runs.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import type { WithStatus } from '../store/status-store.js';
