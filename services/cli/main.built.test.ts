@@ -114,9 +114,23 @@ const adminService = {
       },
     };
   }),
-  ListAttempts: handlers.unary(() => ({
+  ListAttempts: handlers.unary(({ instance_id: id }: { instance_id: string }) => ({
     attempts: [
-      { attempt: 1, task_tracker: 'w1', ended_at: 1, outcome: 'ATTEMPT_OUTCOME_EXCEPTION' as const, message: 'boom' },
+      id === 'late'
+        ? {
+            attempt: 1,
+            ended_at: 1,
+            outcome: 'ATTEMPT_OUTCOME_LOST' as const,
+            late_outcome: 'ATTEMPT_OUTCOME_SUCCESS' as const,
+            late_message: 'paid',
+          }
+        : {
+            attempt: 1,
+            task_tracker: 'w1',
+            ended_at: 1,
+            outcome: 'ATTEMPT_OUTCOME_EXCEPTION' as const,
+            message: 'boom',
+          },
     ],
   })),
   ListInstances: handlers.unary((request: ListInstancesRequest__Output) => ({
@@ -305,6 +319,11 @@ describe('lts', () => {
     expect(JSON.parse((await run(['job', 'get', 'x', '-o', 'json'])).out)).toMatchObject({
       attempts: [{ outcome: 'ATTEMPT_OUTCOME_EXCEPTION' }],
     });
+  });
+
+  it('shows the result that came after the loss of an attempt', async () => {
+    expect((await run(['job', 'get', 'late'])).out).toMatch(/late result\n1 .*LOST +SUCCESS: paid/);
+    expect((await run(['job', 'get', 'x'])).out).not.toContain('late result');
   });
 
   it('lists jobs page by page up to the limit', async () => {

@@ -98,8 +98,9 @@ function describe(instance: Instance__Output): string {
 }
 
 function attemptRows(attempts: Attempt__Output[]): { head: string[]; rows: (string | number)[][] } {
+  const hasLate = attempts.some((attempt) => lateResultOf(attempt) !== '');
   return {
-    head: ['attempt', 'worker', 'assigned', 'ended', 'outcome', 'message'],
+    head: ['attempt', 'worker', 'assigned', 'ended', 'outcome', 'message', ...(hasLate ? ['late result'] : [])],
     rows: attempts.map((attempt) => [
       attempt.attempt,
       attempt.task_tracker,
@@ -107,6 +108,13 @@ function attemptRows(attempts: Attempt__Output[]): { head: string[]; rows: (stri
       formatTime(attempt.ended_at),
       attempt.ended_at === 0 ? 'running' : shortName(attempt.outcome, 'ATTEMPT_OUTCOME'),
       attempt.message,
+      ...(hasLate ? [lateResultOf(attempt)] : []),
     ]),
   };
+}
+
+/** Describes the result that came after the tracker had ended the attempt. Empty if there is none. */
+function lateResultOf({ late_outcome: outcome, late_message: message }: Attempt__Output): string {
+  if (outcome === 'ATTEMPT_OUTCOME_UNSPECIFIED') return '';
+  return `${shortName(outcome, 'ATTEMPT_OUTCOME')}${message && ': '}${message}`;
 }
