@@ -4,6 +4,7 @@ import { maxSignals, signalNameCheck } from '../../../shared/job/run-state.js';
 import { delayMsOf } from '../../../shared/job/library/shorthands.js';
 import { type Clock, systemClock } from '../../../shared/time/clock.js';
 import { durableNameCheck } from '../../../shared/workflow/workflow-fields.js';
+import type { DecodedJob } from '../run/decoded-job.js';
 import type { JobContext } from '../run/job-context.js';
 import { completed } from '../run/lazy-result.js';
 import { DoNotRetry, type Outcome } from '../run/outcome.js';
@@ -50,6 +51,12 @@ export function durable<Result, Leading extends unknown[] = []>(
   };
 }
 
+/** A job that runs at most once tries a step again only if the step says so. */
+function defaultRetries({ job }: RunnerContext): number {
+  const { on_worker_loss: onLoss, max_retry_times: retries } = (job as DecodedJob).fields;
+  return onLoss === 'ON_WORKER_LOSS_FAIL' && retries === 0 ? 0 : 3;
+}
+
 function contextOf(context: RunnerContext, attempt: DurableAttempt): DurableContext {
   const call = (name: string, orderOf: () => Order): Promise<unknown> =>
     attempt.call(name, () => (durableNameCheck(name, 'the name of a step'), orderOf()));
@@ -63,7 +70,8 @@ function contextOf(context: RunnerContext, attempt: DurableAttempt): DurableCont
       call(name, () => {
         if (typeof work !== 'function') refuse(`the work of step ${name}`, work, 'give a function');
         (context as Partial<JobContext>).refuseTruncatedReads?.();
-        const { retries = 3, delay = 30_000, signal } = optionsCheck(options, `the options of ${name}`) as StepOptions;
+        const given = optionsCheck(options, `the options of ${name}`) as StepOptions;
+        const { retries = defaultRetries(context), delay = 30_000, signal } = given;
         return { work, retries, delayMs: Number(delay), signal, scope: new AsyncResource('lts.step') };
       }),
     sleep: (name: string, until: unknown) =>

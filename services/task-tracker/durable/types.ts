@@ -22,7 +22,7 @@ export interface StepContext {
 
 /** Options of a step. */
 export interface StepOptions {
-  /** Number of further tries after an error. Default 3. */
+  /** Number of further tries after an error. Default 3, or 0 if the job has `on_worker_loss: FAIL` and no retries. */
   retries?: number | undefined;
   /** Pause before each further try. Default 30 s. */
   delay?: Duration | undefined;
