@@ -15,6 +15,8 @@ export interface JournalEntry {
   signals?: readonly string[];
   /** The first step that began after the runner had seen this failure or timeout. */
   followedBy?: string;
+  /** Whether the function of the step has waited for parts, of which some had failed. */
+  sawFailedParts?: true;
   /** Whether it came after a failure that a retry has reopened, so that the runner need not reach it again. */
   isOptional?: true;
 }
@@ -90,8 +92,17 @@ export function obstacleAt({ entries, unsaved }: Journal, name: string | undefin
   return followedBy && `step ${followedBy} has run after the failure of step ${name}, and may have undone earlier work`;
 }
 
+/** Returns a text if the runner has gone on from failed parts. Unlike a failed step, those run again in every retry. */
+export function partsObstacle({ entries }: Journal): string | undefined {
+  for (const entry of entries.filter((each) => hasFailedParts(each) || each.sawFailedParts)) {
+    const step = entry.followedBy ?? (stateOfEntry(entry) === 'SUCCEEDED' ? entry.name : undefined);
+    if (step !== undefined) return `its failed parts would run again, although step ${step} may have made up for them`;
+  }
+  return undefined;
+}
+
 /** Returns why a retry cannot go on at the failed step. Undefined if it can. */
 export function compensationIn(checkpoint: string | undefined): string | undefined {
   const journal = readJournal(checkpoint);
-  return journal && obstacleAt(journal, blockedStepOf(journal));
+  return journal && (obstacleAt(journal, blockedStepOf(journal)) ?? partsObstacle(journal));
 }

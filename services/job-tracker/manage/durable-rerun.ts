@@ -2,9 +2,18 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Rerun__Output } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import type { RetryJobsRequest__Output } from '../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
 import { refuse } from '../../../shared/job/field-checks.js';
-import { blockedStepOf, isFailure, type Journal, obstacleAt } from '../../../shared/workflow/journal.js';
+import {
+  blockedStepOf,
+  hasFailedParts,
+  isFailure,
+  type Journal,
+  obstacleAt,
+  partsObstacle,
+} from '../../../shared/workflow/journal.js';
 import type { InstanceRow } from '../store/status-store.js';
 import { refuseUnforced } from './retry-obstacles.js';
+
+const succeededText = 'the run has succeeded, so its durable steps would all run again';
 
 /** Returns the failed steps that the retry of a durable run tries again, besides those on which no step has built. */
 export function durableRerunOf(
@@ -25,5 +34,10 @@ export function durableRerunOf(
     const obstacle = obstacleAt(journal, name);
     if (obstacle && !force) refuseUnforced(obstacle);
   }
-  return steps.length === 0 ? null : { from_steps: steps, succeeded_steps, skipped_steps };
+  const obstacle = state === 'SUCCEEDED' && journal.entries.length > 0 ? succeededText : partsObstacle(journal);
+  if (obstacle && !force) refuseUnforced(obstacle);
+  // Failed parts run again, so the waits that have counted them must too.
+  const waits = journal.entries.filter((each) => hasFailedParts(each) && each.followedBy !== undefined);
+  const reopened = [...new Set([...steps, ...waits.map(({ name }) => name)])];
+  return reopened.length === 0 ? null : { from_steps: reopened, succeeded_steps, skipped_steps };
 }

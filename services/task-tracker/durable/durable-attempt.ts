@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events';
 import { messageOf } from '../../../shared/errors/lts-error.js';
 import { maxSleepMs } from '../../../shared/job/run-state.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
-import type { JournalEntry } from '../../../shared/workflow/journal.js';
+import { hasFailedParts, type JournalEntry } from '../../../shared/workflow/journal.js';
 import type { JobContext } from '../run/job-context.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
@@ -33,6 +33,7 @@ interface Call {
   /** Number of the entries that the runner had seen when it called. */
   seen: number;
   isBusy: boolean;
+  sawFailedParts?: boolean;
   use: PromiseUse;
   settle: (entry: JournalEntry) => void;
 }
@@ -109,6 +110,20 @@ export class DurableAttempt {
 
   get isInStep(): boolean {
     return this.#stepAround() !== undefined;
+  }
+
+  /** Adds parts outside of steps. Like a step, they may make up for the failed parts that the runner has seen. */
+  addParts<T>(add: () => Promise<T>): Promise<T> {
+    const failures = this.#seen.filter(hasFailedParts);
+    return this.hold(failures.length === 0 ? add() : this.#journal.beforeStep('addParts', failures).then(add));
+  }
+
+  /** Notes in the entry of the running step if its wait for parts finds failed ones. */
+  async waitInStep<T extends { failed: number }>(wait: Promise<T>): Promise<T> {
+    const call = this.#stepAround();
+    const ended = await wait;
+    if (call !== undefined) call.sawFailedParts = ended.failed > 0;
+    return ended;
   }
 
   /** Stops the turns during work that each attempt repeats, so that its duration decides no race. */
@@ -338,7 +353,8 @@ export class DurableAttempt {
     const work = (signal: AbortSignal): unknown =>
       order.scope.runInAsyncScope(() => runningStep.run(call, order.work, { key, signal }));
     const tries = this.#journal.find(name)?.tries ?? 0;
-    await this.#journal.record(await tryStep(this.#context, this.abort, { ...order, name, work, tries }));
+    const entry = await tryStep(this.#context, this.abort, { ...order, name, work, tries });
+    await this.#journal.record(call.sawFailedParts ? { ...entry, sawFailedParts: true } : entry);
   }
 
   /** Asks the tracker for the signals of open waits. Steps that begin together share one call. */

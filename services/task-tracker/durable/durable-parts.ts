@@ -30,10 +30,11 @@ export function durableParts(
     }
   }
   return {
-    addParts: (parts) => (attempt.isInStep ? partsOf().add(parts) : attempt.hold(partsOf().add(parts))),
+    addParts: (parts) => (attempt.isInStep ? partsOf().add(parts) : attempt.addParts(() => partsOf().add(parts))),
     waitForParts: async () => {
-      if (attempt.isInStep) return partsOf().wait();
-      const { parts, failed } = await step(`${partsWaitPrefix}${++waits}`, count);
+      if (attempt.isInStep) return attempt.waitInStep(partsOf().wait());
+      // It only reads, so it is tried again even in a run that works at most once.
+      const { parts, failed } = await step(`${partsWaitPrefix}${++waits}`, count, { retries: 3 });
       partsOf().inherit(failed);
       return { failed, results: () => firstResults(parts) };
     },
