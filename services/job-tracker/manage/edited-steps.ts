@@ -6,6 +6,7 @@ import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import { withFollowers } from '../../../shared/workflow/order-steps.js';
 import { storedSteps } from '../status/stored-steps.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
+import { shardedWorkOf } from './edited-shards.js';
 import { jobOf } from './run-state.js';
 
 /** The steps of a schedule, compared with those of one of its runs. */
@@ -14,10 +15,19 @@ export interface EditedSteps {
   added: string[];
   /** Names of the steps with another payload, parameter or question, at any depth. */
   changed: string[];
+  /** Names of the steps that had shards, at any depth, and now have other ones. */
+  resharded: string[];
 }
 
 function dataOf({ job }: Step): unknown {
   return [job?.payload, job?.ext_params, job?.wait?.text, job?.workflow?.steps?.map(dataOf)];
+}
+
+function isResharded({ name, job: old }: Step, steps: readonly Step[] = []): boolean {
+  const job = steps.find((step) => step.name === name)?.job;
+  if (!old || !job) return false;
+  if (old.sharding) return !isDeepStrictEqual(shardedWorkOf(old), shardedWorkOf(job));
+  return old.workflow?.steps?.some((inner) => isResharded(inner, job.workflow?.steps)) ?? false;
 }
 
 function hasApproval({ job }: Step): boolean {
@@ -27,8 +37,10 @@ function hasApproval({ job }: Step): boolean {
 export async function editedSteps(store: WithStatus<'findSchedule'>, row: InstanceRow): Promise<EditedSteps> {
   const current = row.scheduledAt > 0 ? (await store.status.findSchedule(row.nodeGroup, row.taskId))?.job : undefined;
   const steps = (current && decodeJob(current).workflow?.steps) ?? [];
-  const known = new Map(jobOf(row).workflow?.steps.map((step) => [step.name, dataOf(step)]));
-  const edits: EditedSteps = { steps, added: [], changed: [] };
+  const oldSteps = jobOf(row).workflow?.steps ?? [];
+  const known = new Map(oldSteps.map((step) => [step.name, dataOf(step)]));
+  const resharded = oldSteps.filter((step) => isResharded(step, steps)).map(({ name }) => name);
+  const edits: EditedSteps = { steps, added: [], changed: [], resharded };
   for (const step of steps)
     if (!known.has(step.name)) edits.added.push(step.name);
     else if (!isDeepStrictEqual(known.get(step.name), dataOf(step))) edits.changed.push(step.name);

@@ -28,6 +28,7 @@ import type { Admission } from '../admit/admission.js';
 import { causeOf } from '../status/failure-cause.js';
 import { endedFilter } from '../status/ended-filter.js';
 import { refuseUnforced } from './retry-obstacles.js';
+import { mayHaveLateSuccess } from './late-success.js';
 import { LaterRuns } from './later-runs.js';
 import { rivalObstacle, RivalRuns } from './rival-runs.js';
 import type { PastRetries } from './past-retries.js';
@@ -164,7 +165,8 @@ async function retryAll(
   rows: readonly InstanceRow[],
   request: RetryJobsRequest__Output,
 ): Promise<Retried[]> {
-  if (request.dry_run && !request.only_failed && request.instance_id === '') return rows.map((row) => ({ row }));
+  const isOnlyList = request.dry_run && !request.only_failed && request.instance_id === '';
+  if (isOnlyList && !rows.some(mayHaveLateSuccess)) return rows.map((row) => ({ row }));
   const planned = await Promise.all(
     rows.map(async (row) => {
       const stored = (await deps.store.status.findInstance({ id: row.id })) ?? row;

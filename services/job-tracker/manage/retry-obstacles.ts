@@ -5,7 +5,6 @@ import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
-import { lostHookPrefix } from '../../../shared/shards/lost-hook.js';
 import { PartSurvey } from '../../../shared/workflow/part-survey.js';
 import { compensationIn, readJournal } from '../../../shared/workflow/journal.js';
 import { withFollowers } from '../../../shared/workflow/order-steps.js';
@@ -13,11 +12,13 @@ import { planAgain } from '../../../shared/workflow/plan-again.js';
 import { proxiedStep, unknownEnd } from '../../../shared/workflow/step-elsewhere.js';
 import { withItemSteps } from '../../../shared/workflow/step-items.js';
 import { leaseMsOf } from '../dispatch/poll-incarnation.js';
+import { mayHaveCutHook } from '../queue/cut-hooks.js';
 import { hasFailedCheckpoint, type ObstacleStore, runElsewhere } from '../queue/done-work.js';
 import { hasParts, partsWithJobs } from '../queue/part-pages.js';
 import { storedSteps } from '../status/stored-steps.js';
 import { retryIdOf } from '../store/retry-id.js';
 import type { InstanceRow } from '../store/status-store.js';
+import { lateSuccess, lateSuccessOfParts } from './late-success.js';
 import { jobOf } from './run-state.js';
 
 export function refuseUnforced(obstacle: string): never {
@@ -31,9 +32,11 @@ export async function handlerOf(store: ObstacleStore, row: InstanceRow): Promise
   return `its failure handler ${handler.id} may have undone work that the new run keeps`;
 }
 
-/** Returns a text if the retry would call a hook of an at-most-once run that may have done its work. */
-export function lostHook({ id, message }: InstanceRow): string | undefined {
-  return message.startsWith(lostHookPrefix) ? `run ${id} has failed at a hook that may have done its work` : undefined;
+/** Returns why a run that is no workflow cannot go on where it was, apart from its durable steps. */
+export async function runnerObstacle(store: ObstacleStore, row: InstanceRow): Promise<string | undefined> {
+  if (await mayHaveCutHook(store, row, jobOf(row)))
+    return `run ${row.id} may have been cut off in a hook that has done its work`;
+  return (await lateSuccessOfParts(store, row)) ?? lostCheckpoint(store, row);
 }
 
 /** Whether a step can begin after the failure of one of the matching steps. */
@@ -99,6 +102,8 @@ export async function obstacleOf(store: ObstacleStore, id: string, isEdited = fa
   for (let last: InstanceRow | undefined = row; last !== undefined;) {
     if (last.endedAt === 0 || last.state === 'SUCCEEDED')
       return `its work runs or has succeeded by itself, as ${last.id}`;
+    const late = await lateSuccess(store, last);
+    if (late !== undefined) return late;
     last = await store.status.findInstance({ id: retryIdOf(last) });
   }
   const job = jobOf(row);
@@ -108,7 +113,7 @@ export async function obstacleOf(store: ObstacleStore, id: string, isEdited = fa
   }
   if (isEdited && readJournal(row.runState?.checkpoint)?.entries.some(({ error }) => !error))
     return 'its durable steps have run with the data before an edit of the schedule';
-  if (!job.workflow) return lostHook(row) ?? compensationIn(row.runState?.checkpoint) ?? lostCheckpoint(store, row);
+  if (!job.workflow) return compensationIn(row.runState?.checkpoint) ?? runnerObstacle(store, row);
   const { resumed, undoing } = await stepsOf(store, row, null);
   let obstacle = undoing;
   for (const inner of resumed.values()) obstacle ??= await obstacleOf(store, inner, isEdited);
@@ -116,7 +121,7 @@ export async function obstacleOf(store: ObstacleStore, id: string, isEdited = fa
 }
 
 /** Returns a text if a run that is no workflow, or one of its parts, would begin without its checkpoint. */
-export async function lostCheckpoint(store: ObstacleStore, row: InstanceRow): Promise<string | undefined> {
+async function lostCheckpoint(store: ObstacleStore, row: InstanceRow): Promise<string | undefined> {
   const checkpoint = row.state === 'SUCCEEDED' ? '' : row.runState?.checkpoint;
   const [survey, adders] = [new PartSurvey(), new Set<string>()];
   if (!checkpoint && !(await hasFailedCheckpoint(store, row))) return undefined;

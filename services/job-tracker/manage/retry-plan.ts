@@ -7,16 +7,19 @@ import { enclosingRunOf } from '../status/enclosing-run.js';
 import { storedSteps } from '../status/stored-steps.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { durableRerunOf } from './durable-rerun.js';
+import { type EditedShards, editedShards } from './edited-shards.js';
 import { editedSteps, refuseNewSteps, staleApproval } from './edited-steps.js';
+import { lateSuccess } from './late-success.js';
+import { supersededPart } from './later-parts.js';
+import { repeatedCode } from './repeated-code.js';
 import { choosesSteps, rerunOf } from './rerun-of.js';
-import type { ObstacleStore } from '../queue/done-work.js';
+import { mayHaveDoneWork, type ObstacleStore } from '../queue/done-work.js';
 import {
   handlerOf,
-  lostCheckpoint,
-  lostHook,
   obstacleOf,
   refuseUnforced,
   type RetriedSteps,
+  runnerObstacle,
   stepsOf,
 } from './retry-obstacles.js';
 import { jobOf } from './run-state.js';
@@ -29,7 +32,7 @@ const undoneAdvice = `name the first succeeded step to run again with --from-ste
 
 /** The fields that tie a new run to the ended one, and a warning for the caller, which may be empty. */
 export interface RetryPlan {
-  again: Pick<Job__Output, 'repeats' | 'rerun'>;
+  again: Pick<Job__Output, 'repeats' | 'rerun'> & Pick<EditedShards, 'sharding'>;
   warning: string;
 }
 
@@ -40,6 +43,10 @@ export interface RetryPlan {
 export async function planRetry(store: Store, row: InstanceRow, request: RetryJobsRequest__Output): Promise<RetryPlan> {
   const job = jobOf(row);
   const around = await enclosingRunOf(store, row);
+  if (!request.force) {
+    const done = (await lateSuccess(store, row)) ?? (around && (await supersededPart(store, row)));
+    if (done) refuseUnforced(done);
+  }
   const warnings = around === undefined ? [] : [aloneWarning(around)];
   const journal = readJournal(row.runState?.checkpoint);
   const hasSteps = journal !== undefined;
@@ -55,13 +62,18 @@ export async function planRetry(store: Store, row: InstanceRow, request: RetryJo
     undoing = await handlerOf(store, row),
     obstacle,
     redoesWork,
-  } = job.workflow
-    ? await stepsObstacle(store, row, rerun, isChosen)
-    : { obstacle: lostHook(row) ?? (await lostCheckpoint(store, row)) };
+  } = job.workflow ? await stepsObstacle(store, row, rerun, isChosen) : { obstacle: await runnerObstacle(store, row) };
   if (undoing && !(isChosen && redoesWork) && !request.force)
     refuseUnforced(`${undoing}; ${job.workflow ? undoneAdvice : wholeAdvice}`);
   if (obstacle && !request.force) refuseUnforced(obstacle);
-  return { again: { repeats: row.id, rerun }, warning: warnings.concat(undoing ?? []).join('; ') };
+  const { sharding, obstacle: edit } = await editedShards(store, row, job);
+  if (edit && !request.force) refuseUnforced(edit);
+  if (sharding) warnings.push('it keeps the shards of the ended run, which the schedule has no longer');
+  const repeated = await repeatedCode(store, row, job, hasSteps);
+  return {
+    again: { repeats: row.id, rerun, ...(sharding && { sharding }) },
+    warning: warnings.concat(undoing ?? [], repeated ?? []).join('; '),
+  };
 }
 
 function aloneWarning(runId: string): string {
@@ -84,7 +96,10 @@ async function stepsObstacle(
   const stale = staleApproval(edits, steps.kept);
   if (stale !== undefined) return { ...steps, obstacle: stale };
   for (const [name, id] of resumed) {
-    const found = await obstacleOf(store, id, edits.changed.includes(name));
+    const found =
+      edits.resharded.includes(name) && (await mayHaveDoneWork(store, id))
+        ? 'its succeeded shards may run again after an edit of the schedule'
+        : await obstacleOf(store, id, edits.changed.includes(name));
     if (found === undefined) continue;
     const advice = `run all of that step again with --from-step ${name}, or use --succeeded-step ${name}`;
     return { ...steps, obstacle: `step ${name} cannot go on: ${found}; ${advice}` };

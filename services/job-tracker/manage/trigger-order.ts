@@ -24,9 +24,10 @@ export interface TriggerOrder extends Pick<ManualPeriod, 'nominal' | 'isOnlyFirs
   isByUser?: boolean;
   /** The only worker that may run it. */
   pin?: Job__Output['pin'];
-  /** Payload, content type, parameters and period of an earlier run, which replace those of the job. */
+  /** Payload, content type, parameters, period and shards of an earlier run, which replace those of the job. */
   given?:
-    | (Pick<Job__Output, 'payload' | 'content_type' | 'ext_params' | 'repeats' | 'rerun'> & Pick<Job, 'data_period'>)
+    | (Pick<Job__Output, 'payload' | 'content_type' | 'ext_params' | 'repeats' | 'rerun'> &
+        Pick<Job, 'data_period' | 'sharding'>)
     | undefined;
 }
 

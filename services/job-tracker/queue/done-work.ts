@@ -1,7 +1,7 @@
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { lostHookPrefix } from '../../../shared/shards/lost-hook.js';
 import { proxiedStep, taskOfStep } from '../../../shared/workflow/step-elsewhere.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
+import { mayHaveCutHook } from './cut-hooks.js';
 import { hasParts, partPages } from './part-pages.js';
 
 export type ObstacleStore = WithStatus<'findInstance' | 'listByIds' | 'findJobs' | 'listAttempts'>;
@@ -15,7 +15,7 @@ export async function mayHaveDoneWork(store: ObstacleStore, id: string): Promise
   if (!row?.attempts) return false;
   const job = decodeJob(row.job ?? Buffer.alloc(0));
   if (row.state === 'SUCCEEDED' || row.state === 'LOST') return !job.wait;
-  if (row.message.startsWith(lostHookPrefix)) return true;
+  if (await mayHaveCutHook(store, row, job)) return true;
   if (!job.workflow)
     return (
       Boolean(row.runState?.checkpoint) ||

@@ -1,3 +1,4 @@
+import type { HookMark } from '../../../shared/shards/hook-mark.js';
 import type { GroupChoice } from './group-choice.js';
 import type { AttemptOutcome, InstanceState } from './instance-state.js';
 import type { KeyQueries } from './key-store.js';
@@ -151,6 +152,8 @@ export interface InstanceRow {
   job: Buffer | undefined;
   /** Checkpoint and signals. Only `findInstance` returns them. */
   runState?: RunState | undefined;
+  /** The mark that follows its checkpoint. Only `findInstance` returns it. */
+  hookMark?: HookMark | undefined;
   /** Names of the signals that no runner and no wait has got. Only `findInstance` returns them. */
   unseenSignals?: string[] | undefined;
   /** Arrival times of the signals that were sent to this live run. Only `findInstance` returns them. */

@@ -1,4 +1,4 @@
-import { withoutHookMark } from '../../../../shared/shards/hook-mark.js';
+import { hookMarkIn, withoutHookMark } from '../../../../shared/shards/hook-mark.js';
 import { dueOf } from '../key-store.js';
 import type { InstanceRow } from '../status-store.js';
 import { namesOf } from '../task-key.js';
@@ -58,6 +58,8 @@ export function toInstanceRow(
   if (data.job !== null) row.limitKey = policy.limitKey;
   if (onlyWaits(policy)) row.onlyWaits = true;
   if (data.isAsleep) row.isAsleep = true;
+  const hookMark = data.checkpoint && hookMarkIn(data.checkpoint);
+  if (hookMark) row.hookMark = hookMark;
   return Object.assign(
     row,
     namesOf(data.taskId, data.scheduledAt),
