@@ -1,7 +1,10 @@
+import assert from 'node:assert/strict';
 import { Client } from '@grpc/grpc-js';
-import { expect, onTestFinished } from 'vitest';
+import { onTestFinished } from 'vitest';
 import type { JobInput, JobRetry } from '../../services/job-client/index.js';
 import { DoNotRetry, type Runner, type RunnerWithOptions } from '../../services/task-tracker/index.js';
+import { forceAdvice } from '../../shared/errors/force-advice.js';
+import type { LtsError } from '../../shared/errors/lts-error.js';
 import { openClient } from '../../shared/grpc/channel.js';
 import { methodNamed } from '../../shared/grpc/contract.js';
 import { newId } from '../../shared/ids.js';
@@ -70,13 +73,16 @@ export class Payouts {
     return { id: jobs[0]?.new_instance_id ?? '', warning: jobs[0]?.message ?? '', paid: this.paid.slice(before) };
   }
 
-  /** Requires that a retry is refused for a reason, and pays nothing. */
-  async refused(id: string, how: Partial<JobRetry>, reason: string): Promise<void> {
+  /** Returns the message with which a retry is refused unless forced. Throws if it pays, or gets another answer. */
+  async refusalOf(id: string, how: Partial<JobRetry> = {}): Promise<string> {
     const before = this.paid.length;
     const answer = await this.retry(id, how).catch((error: unknown) => error);
     await this.stage.advance(minuteMs);
-    expect(this.paid.slice(before)).toEqual([]);
-    expect(answer).toMatchObject({ reason: 'NOT_CHANGEABLE', message: expect.stringMatching(`${reason}.*--force`) });
+    assert.deepEqual(this.paid.slice(before), []);
+    const { reason, message } = answer as LtsError;
+    assert.equal(reason, 'NOT_CHANGEABLE');
+    assert.ok(message.endsWith(forceAdvice), message);
+    return message;
   }
 
   repair(): void {
@@ -98,6 +104,6 @@ export class Payouts {
     stream.end({ goodbye: {} });
     await this.stage.settle();
     const attempts = await this.stage.during(this.stage.client.attempts({ instance_id: id, node_group: group }));
-    expect(attempts[0]?.late_outcome).toBe('ATTEMPT_OUTCOME_SUCCESS');
+    assert.equal(attempts[0]?.late_outcome, 'ATTEMPT_OUTCOME_SUCCESS');
   }
 }

@@ -74,7 +74,7 @@ describe('a part whose failure a durable run has gone on from', () => {
     async (job) => {
       const [bank, id] = await failed(job, 'b', 'notify');
       expect(bank.paid).toEqual(['a', 'cheque b']);
-      await bank.refused(id, onlyFailed, 'failed parts');
+      expect(await bank.refusalOf(id, onlyFailed)).toContain('failed parts');
     },
   );
 
@@ -86,7 +86,7 @@ describe('a part whose failure a durable run has gone on from', () => {
 
   it('does not repeat the steps of a run that has succeeded', async () => {
     const [bank, id] = await failed({ type: 'tolerant' }, 'b');
-    await bank.refused(id, onlyFailed, 'steps would all run again');
+    expect(await bank.refusalOf(id, onlyFailed)).toContain('steps would all run again');
   });
 
   it('runs again if the step that has seen the failure has failed', async () => {
@@ -128,7 +128,7 @@ describe('after an edit of its schedule, the retry of failed shards', () => {
   ])('is refused if it cannot keep the others: %j to %j', async (job, edited) => {
     const [bank, id] = await failed({ ...yearly, ...job }, '1/2');
     await bank.stage.during(bank.stage.client.submit({ ...task, ...yearly, ...edited, replace_on_exist: true }));
-    await bank.refused(id, onlyFailed, 'edit');
+    expect(await bank.refusalOf(id, onlyFailed)).toContain('edit');
   });
 });
 
@@ -144,7 +144,7 @@ describe('a failed part that its run has repeated', () => {
     const [bank, id] = await failed(job, broken);
     const again = await bank.retry(id, onlyFailed);
     const old = await bank.part(id, ...path);
-    await bank.refused(old, {}, await bank.part(again.id, ...path));
+    expect(await bank.refusalOf(old)).toContain(await bank.part(again.id, ...path));
     expect((await bank.retry(old, { force: true })).paid).toEqual([broken]);
   });
 
@@ -154,7 +154,7 @@ describe('a failed part that its run has repeated', () => {
     const second = await bank.retry(id, onlyFailed);
     bank.repair();
     const newest = await bank.part(second.id, 'b');
-    await bank.refused(await bank.part(id, 'b'), {}, newest);
+    expect(await bank.refusalOf(await bank.part(id, 'b'))).toContain(newest);
     expect((await bank.retry(newest)).paid).toEqual(['b']);
     expect((await bank.retry(second.id, onlyFailed)).paid).toEqual(['fund']);
   });
@@ -163,7 +163,7 @@ describe('a failed part that its run has repeated', () => {
     const [bank, id] = await failed({ type: 'batch' }, 'b');
     bank.slow.add('fund');
     const again = await bank.retry(id, onlyFailed);
-    await bank.refused(await bank.part(id, 'b'), {}, again.id);
+    expect(await bank.refusalOf(await bank.part(id, 'b'))).toContain(again.id);
   });
 
   it('does not run alone after a retry of the step in its workflow', async () => {
@@ -171,7 +171,7 @@ describe('a failed part that its run has repeated', () => {
     const [bank, id] = await failed({ workflow: { steps, on_failure: 'HOLD' } }, 'b');
     await bank.stage.during(bank.stage.client.workflows.retryStep({ instance_id: id, node_group: 'a' }, 's'));
     await bank.stage.advance(minuteMs);
-    await bank.refused(await bank.part(id, 's'), {}, await bank.part(id, 's@2'));
+    expect(await bank.refusalOf(await bank.part(id, 's'))).toContain(await bank.part(id, 's@2'));
   });
 
   it('does not run alone in another group', async () => {
@@ -184,7 +184,7 @@ describe('a failed part that its run has repeated', () => {
     bank.repair();
     const again = await bank.retry(id, onlyFailed);
     expect(again.paid).toEqual(['b']);
-    await bank.refused(old.instance_id, { node_group: 'far' }, await bank.part(again.id, 's'));
+    expect(await bank.refusalOf(old.instance_id, { node_group: 'far' })).toContain(await bank.part(again.id, 's'));
   });
 });
 
@@ -215,8 +215,8 @@ describe('work whose success is reported after its loss', () => {
     ['a shard of a step', flow(shards), '1/2', ['s', '1']],
   ])('runs again only by force: %s', async (_, job, slow, path) => {
     const [bank, id] = await lost(job, slow, path);
-    await bank.refused(await bank.part(id, ...path), {}, 'reported success');
-    await bank.refused(id, onlyFailed, 'reported success');
+    expect(await bank.refusalOf(await bank.part(id, ...path))).toContain('reported success');
+    expect(await bank.refusalOf(id, onlyFailed)).toContain('reported success');
     expect((await bank.retry(id, forced)).paid).toEqual([slow]);
   });
 
@@ -257,7 +257,7 @@ describe('an at-most-once run with shards that gets no attempt after the stop of
       ['abort', 'after'],
     ] as const)('calls the hook again only by force: %s in %s', async (how, hook) => {
       const [bank, id] = await stopped(how, end, hook, 'sharded');
-      await bank.refused(id, onlyFailed, 'hook');
+      expect(await bank.refusalOf(id, onlyFailed)).toContain('hook');
       expect((await bank.retry(id, forced)).paid[0]).toBe(hook);
     });
 
