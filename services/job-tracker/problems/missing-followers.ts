@@ -96,7 +96,7 @@ export class MissingFollowers {
     if (follower === undefined && id === '') return undefined;
     const leader = await store.status.findSchedule(group, suspect.leader);
     const job = leader?.job && decodeJob(leader.job);
-    if (follower) return this.#missedPeriod(suspect, follower, leader?.sched, job);
+    if (follower) return this.#missedPeriod(suspect, follower, leader, job);
     const isWanted = job
       ? job.followers.includes(subject)
       : clock.now() - ((await store.status.findInstance({ id }))?.endedAt ?? -Infinity) < dayMs;
@@ -110,7 +110,7 @@ export class MissingFollowers {
   async #missedPeriod(
     { node_group: nodeGroup, instance_id: id, leader: taskId }: Unstarted,
     follower: ScheduleRow,
-    sched: number | undefined,
+    leader: ScheduleRow | undefined,
     leaderJob: Job__Output | undefined,
   ): Promise<Miss | undefined> {
     const { store, scheduler, clock } = this.#deps;
@@ -118,13 +118,15 @@ export class MissingFollowers {
     const record = facts && ranSlotsOf(follower, facts, clock.now());
     if (facts === undefined || record === undefined) return undefined;
     const [job, { rule, ran, ledger }] = [decodeJob(facts.job), record];
-    const successes = await this.#successes({ nodeGroup, taskId, sched });
+    const successes = await this.#successes({ nodeGroup, taskId, sched: leader?.sched });
     const isFollowed = leaderJob?.followers.includes(follower.taskId);
     const displaced = isFollowed && displacedRun(successes.at(-1), periodRuleOf(leaderJob ?? {}), rule);
     if (displaced) return displaced;
     // Without a known miss, only periods after its first one count. Own times may have skipped some on purpose.
     const firstSlot = id ? -Infinity : ((ledger ? undefined : ran.ranges[0]?.[0]) ?? Infinity);
-    for (const run of successes.filter(({ endedAt }) => !id || endedAt >= timeOfId(id))) {
+    // A tracker may have died before it has reported an earlier miss.
+    const since = id ? Math.min(timeOfId(id), leader && isFollowed ? leader.createdAt : Infinity) : 0;
+    for (const run of successes.filter(({ endedAt }) => endedAt >= since)) {
       const { period } = runPeriodOf(job, followedTime(rule, run));
       const slot = period && unitOfPeriod(rule, period);
       if (slot === undefined || slot < firstSlot || !isOwed(record, slot, follower)) continue;

@@ -1,5 +1,6 @@
 /** A period that a leader has done and its follower has not must stay a problem, whose advice runs it. */
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { MissingFollowers } from '../../../services/job-tracker/problems/missing-followers.js';
 import { Office } from './office.js';
 
 let office: Office;
@@ -113,4 +114,14 @@ it('a follower whose name is corrected owes the period', async () => {
   await office.update({ followers: ['bill'] }, 'load');
   await followAdvice();
   expect(office.billed()).toEqual(['2091-01-01']);
+});
+
+it('a miss that a killed tracker has not reported is found with the next one', async () => {
+  await office.submit(leader);
+  const unreported = vi.spyOn(MissingFollowers.prototype, 'add').mockReturnValue();
+  await office.until('02-02').finally(() => unreported.mockRestore());
+  await office.until('03-02');
+  await problem();
+  await office.submit(follower);
+  expect(await problem()).toContain('period of 2091-01-01');
 });
