@@ -114,6 +114,11 @@ export function startOfUnit(unit: Unit, zone: Zone, number: number): number {
   return startOfDay(zone, unit === 'DAY' ? number : 7 * number - 3);
 }
 
+/** Returns the number of the unit with which the period for a time starts. */
+export function unitFor({ unit, zone, offset }: PeriodRule, time: number): number {
+  return unitOf(unit, zoneOf(zone), time) + offset;
+}
+
 /** Returns the first time whose period starts with the unit of this number. */
 export function firstTimeFor({ unit, zone, offset }: PeriodRule, number: number): number {
   return startOfUnit(unit, zoneOf(zone), number - offset);

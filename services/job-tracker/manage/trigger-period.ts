@@ -10,12 +10,11 @@ import {
   firstTimeFor,
   nameOfPeriod,
   type PeriodRule,
-  unitOf,
+  unitFor,
   unitOfPeriod,
 } from '../../../shared/calendar/data-period.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { formatInstant } from '../../../shared/schedule/instant.js';
-import { zoneOf } from '../../../shared/schedule/zone.js';
 import { type JoinStore, keptOf } from '../complete/join.js';
 import type { ObstacleStore } from '../queue/done-work.js';
 import { mayBeOpen } from '../schedule/periods/open-slots.js';
@@ -58,7 +57,7 @@ export async function triggerPeriod(
   if (record === undefined) return { warnings: [] };
   const { rule } = record;
   const { nominal } = facts.times.at(scheduledTime || now);
-  const own = { nominal, slot: unitOf(rule.unit, zoneOf(rule.zone), nominal) + rule.offset };
+  const own = { nominal, slot: unitFor(rule, nominal) };
   const { periods, isOpen } = await recentPeriods(store, row, record);
   const others = scheduledTime === 0 ? alternatives(own, periods, record, now) : [];
   for (const each of others) if (each.slot < own.slot) await refuseHalfDone(store, rule, each);
@@ -110,7 +109,7 @@ async function refuseHalfDone(store: ObstacleStore, rule: PeriodRule, { nominal,
 
 /** Returns the time of a run, unless an edit of the offset or the zone has given that time another period. */
 function nominalFor(rule: PeriodRule, slot: number, time: number): number {
-  return unitOf(rule.unit, zoneOf(rule.zone), time) + rule.offset === slot ? time : firstTimeFor(rule, slot);
+  return unitFor(rule, time) === slot ? time : firstTimeFor(rule, slot);
 }
 
 /** Returns the periods that a trigger without a time may mean, other than that of the present time. */

@@ -7,6 +7,7 @@ import {
   nameOfPeriod,
   type PeriodRule,
   startOfUnit,
+  unitFor,
   unitOf,
 } from '../../../../shared/calendar/data-period.js';
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
@@ -83,8 +84,7 @@ async function followedSlots(
   }
   const slots: number[] = [];
   for (const run of runs.values())
-    if (await closesPeriod(store, run))
-      slots.push(unitOf(rule.unit, zoneOf(rule.zone), run.nominal ?? run.scheduledAt) + rule.offset);
+    if (await closesPeriod(store, run)) slots.push(unitFor(rule, run.nominal ?? run.scheduledAt));
   return new Set(slots).size === slots.length ? slots : [];
 }
 
@@ -95,7 +95,7 @@ function isPast({ offset, length }: PeriodRule): boolean {
 
 /** Says that the period of the present time is left out because of a run without one. */
 export function assumedWarning(rule: PeriodRule, slots: readonly number[], now: number): string | undefined {
-  const slot = unitOf(rule.unit, zoneOf(rule.zone), now) + rule.offset;
+  const slot = unitFor(rule, now);
   if (!slots.includes(slot)) return undefined;
   return `the last run had no data_period, so it counts for the period of ${nameOfPeriod(rule, now)}; if it was for another, run "lts schedule trigger" with --at ${formatInstant(firstTimeFor(rule, slot))}`;
 }
