@@ -189,6 +189,20 @@ describe('ClusterWatcher', () => {
     await eventually(() => watcher.ownerOf('g') === 'b:2');
   });
 
+  it('connects to a tracker whose first map always takes longer than the first timeout', async () => {
+    const [slow, clock] = [await tracker(), new VirtualClock()];
+    const watcher = watch({ trackers: [slow.address], clock, mapTimeoutMs: 2_000 });
+    for (const tries of [1, 2, 3]) {
+      await eventually(() => slow.opened === tries);
+      await clock.advance(2_200);
+    }
+    await eventually(() => slow.opened === 4);
+    await clock.advance(3_000);
+    slow.send(mapOf(1, 'a:1'));
+    await eventually(() => watcher.connected);
+    expect(slow.opened).toBe(4);
+  });
+
   it('leaves a tracker that does not answer calls for another one, although its stream is open', async () => {
     const [first, second] = [await tracker(), await tracker()];
     first.map = mapOf(1, first.address, second.address);

@@ -7,6 +7,7 @@ import { contract } from '../grpc/contract.js';
 import type { ClusterMap__Output } from '../grpc/generated/lts/v1/ClusterMap.js';
 import type { WatchClusterResponse__Output } from '../grpc/generated/lts/v1/WatchClusterResponse.js';
 import { openStreamClient } from '../grpc/channel.js';
+import { firstResponseTimeoutMs } from '../grpc/options.js';
 import type { Logger } from '../log/logger.js';
 import type { Registry, Subscription } from '../registry/registry.js';
 import { backoffMs } from '../time/backoff.js';
@@ -44,7 +45,7 @@ export interface ClusterWatcherOptions {
   clock?: Clock;
   /** Whether the addresses may be those of gateways. Default false. */
   acceptsRelay?: boolean;
-  /** Timeout for the first map of a stream. Default 2,000 ms. */
+  /** Usual timeout for the first map of a stream. Default 2,000 ms. */
   mapTimeoutMs?: number;
   /** Time for which a lower map version must persist to be accepted. Default 10,000 ms. */
   settleMs?: number;
@@ -76,6 +77,8 @@ export class ClusterWatcher {
   #watching = false;
   #retry: Timer | undefined;
   #tries = 0;
+  /** Timeouts since the last map, by address. */
+  readonly #timeouts = new Map<string, number>();
   #next = 0;
   /** The tracker to skip at the next connection. */
   #skippedAddress: string | undefined;
@@ -214,11 +217,15 @@ export class ClusterWatcher {
   #open(address: string): Watch {
     const client = openStreamClient(contract.ClusterService, address, this.#options.access);
     const call = client.watchCluster({ accepts_relay: this.#options.acceptsRelay ?? false });
-    const { mapTimeoutMs = 2_000 } = this.#options;
+    const timeouts = this.#timeouts.get(address) ?? 0;
+    const timeoutMs = firstResponseTimeoutMs(this.#options.mapTimeoutMs ?? 2_000, timeouts);
     const watch: Watch = {
       address,
       call,
-      timer: this.#clock.after(mapTimeoutMs, () => this.#onStreamLost(watch, `no answer within ${mapTimeoutMs} ms`)),
+      timer: this.#clock.after(timeoutMs, () => {
+        this.#timeouts.set(address, timeouts + 1);
+        this.#onStreamLost(watch, `no answer within ${timeoutMs} ms`);
+      }),
       close: () => {
         watch.timer.cancel();
         call.cancel();
@@ -250,6 +257,7 @@ export class ClusterWatcher {
     this.#search.end();
     this.#watching = true;
     this.#tries = 0;
+    this.#timeouts.clear();
     this.#emit();
   }
 

@@ -48,6 +48,14 @@ export const ownConnectionOptions: ChannelOptions = { ...clientOptions, 'grpc.us
 /** Timeout for the first frame of a stream, in milliseconds. Then the stream is closed. */
 export const helloTimeoutMs = 10_000;
 
+/**
+ * Timeout for the first response on a new connection, after so many timeouts in a row. A short one passes over a frozen
+ * server quickly. Every fourth is long, or a slow link or a busy process would never get through its handshake.
+ */
+export function firstResponseTimeoutMs(shortMs: number, timeouts: number): number {
+  return timeouts % 4 === 3 ? 5 * shortMs : shortMs;
+}
+
 /** Response header with which a gateway answers a Work call at once, to show that it is alive. */
 export const relayKey = 'lts-relay';
 

@@ -6,6 +6,7 @@ import type { GroupMaster__Output } from '../../../shared/grpc/generated/lts/v1/
 import type { JobResult__Output } from '../../../shared/grpc/generated/lts/v1/JobResult.js';
 import type { WatchFeedbackRequest } from '../../../shared/grpc/generated/lts/v1/WatchFeedbackRequest.js';
 import type { WatchFeedbackResponse__Output } from '../../../shared/grpc/generated/lts/v1/WatchFeedbackResponse.js';
+import { firstResponseTimeoutMs } from '../../../shared/grpc/options.js';
 import { StreamWriter } from '../../../shared/grpc/stream-writer.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import { backoffMs } from '../../../shared/time/backoff.js';
@@ -19,7 +20,7 @@ const batchWindowMs = 1;
 const maxAcksPerFrame = 500;
 /** Interval between frames of acks under load, as long as the tracker may send many more results meanwhile. */
 const gatherMs = 20;
-/** Timeout for the first frame of a tracker. */
+/** Usual timeout for the first frame of a tracker. */
 const helloTimeoutMs = 3_000;
 /** Maximum time for a tracker to store the last acks when the receiver leaves. */
 const leaveTimeoutMs = 3_000;
@@ -63,6 +64,8 @@ export class FeedbackStream {
   #isRegistered = false;
   #retry: Timer | undefined;
   #tries = 0;
+  /** Timeouts since the tracker last answered. */
+  #timeouts = 0;
   #openedAt = 0;
   #closed = false;
   #acked: string[] = [];
@@ -132,9 +135,11 @@ export class FeedbackStream {
       clock: this.#clock,
       onStall: (error) => this.#lost(open, error),
     });
-    const timer = this.#clock.after(helloTimeoutMs, () =>
-      this.#lost(open, new Error(`no answer within ${helloTimeoutMs} ms`)),
-    );
+    const timeoutMs = firstResponseTimeoutMs(helloTimeoutMs, this.#timeouts);
+    const timer = this.#clock.after(timeoutMs, () => {
+      this.#timeouts++;
+      this.#lost(open, new Error(`no answer within ${timeoutMs} ms`));
+    });
     const open: OpenStream = { call, writer, timer };
     this.#open = open;
     writer.onDrain(() => this.#write());
@@ -161,6 +166,7 @@ export class FeedbackStream {
   #established(open: OpenStream): void {
     open.timer.cancel();
     this.#isRegistered = true;
+    this.#timeouts = 0;
     this.#openedAt = this.#clock.monotonic();
     this.#deps.log.info('stream.connected', { stream: 'WatchFeedback', address: this.address });
     this.#deps.onOpen?.();

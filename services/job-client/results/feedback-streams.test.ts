@@ -67,6 +67,12 @@ describe('FeedbackStreams', () => {
     await streams.close();
   });
 
+  it('stays connected to a tracker whose first response always takes 5 s', async () => {
+    const slow = createFixture((call) => void slow.clock.after(5_000, () => call.emit('data', { results: [] })));
+    await slow.clock.advance(60_000);
+    expect(slow.opened()).toBe(4);
+  });
+
   it('waits 3 s for a tracker to end a stream that is closed, and not at all for one that never answered', async () => {
     const left: string[] = [];
     const silent = createFixture((call) => {
