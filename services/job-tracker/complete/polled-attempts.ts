@@ -39,6 +39,8 @@ export async function extendTask(deps: PolledDeps, request: ExtendTaskRequest__O
   if (held === undefined) {
     // A later owner may have started the attempt.
     await ownership.checkEpochs();
+    // That query may have begun before this call.
+    if (owned.confirmedAt < askedAt) await ownership.checkEpochs();
     if (partitionOf(deps, request) !== owned || owned.confirmedAt < askedAt) throw unconfirmed(request);
     await storeLogs(deps, request);
     return 'STOP_REASON_OVER';

@@ -3,6 +3,7 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import { type Logger, silentLogger } from '../../../shared/log/logger.js';
 import { partitionOf } from '../../../shared/partition.js';
 import { VirtualClock } from '../../../test/kit/virtual-clock.js';
+import { extendTask, type PolledDeps } from '../complete/polled-attempts.js';
 import { OwnedGroups } from '../queue/owned-groups.js';
 import type { HeldEpoch, LoadedPartition, OwnerIdentity, QueueStore, StoredOwner } from '../store/queue-store.js';
 import { Ownership } from './ownership.js';
@@ -406,6 +407,19 @@ describe('Ownership', () => {
     expect(epochs.checks).toBe(1);
     await a.ownership.checkEpochs();
     expect(epochs.checks).toBe(2);
+  });
+
+  it('lets a poller learn that its attempt is over while an earlier check is in flight', async () => {
+    const group = ['a', 'b', 'c', 'd'].find((name) => a.groups.partitions.has(a.groups.partitionOf(name)));
+    const request = { node_group: group, attempt: 1, logs: [] } as unknown as Parameters<typeof extendTask>[1];
+    epochs.loading = clock.sleep(400);
+    void a.ownership.checkEpochs();
+    await clock.advance(100);
+    const [reply] = await Promise.all([
+      extendTask({ groups: a.groups, ownership: a.ownership, clock } as unknown as PolledDeps, request),
+      clock.advance(300),
+    ]);
+    expect(reply).toBe('STOP_REASON_OVER');
   });
 
   it('takes the other partitions when the row of one is missing, and reports that until the row is back', async () => {
