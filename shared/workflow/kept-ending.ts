@@ -4,7 +4,7 @@
  */
 export const keptEndingPrefix = 'the worker stopped during the wait for the parts; the runner had returned ';
 
-/** Returns the message with which a run ends. A kept outcome becomes plain text, since no attempt will read it. */
+/** Returns the message that a run shows or ends with. A kept outcome becomes plain text; attempts keep its JSON. */
 export function finalMessage(message: string): string {
   if (!message.startsWith(keptEndingPrefix)) return message;
   const [line = '', ...result] = message.split('\n');

@@ -84,6 +84,12 @@ async function startPlainWorker({ stage, effects }: Billing): Promise<void> {
   await stage.settle();
 }
 
+it('a run between two workers shows its kept outcome as plain text', async () => {
+  const { stage, first, outcome } = await startBilling();
+  await stage.stop(first);
+  expect(await outcome()).toMatch(/^READY: .* had returned SUCCESS: billed$/);
+});
+
 it('a run survives deployments, kills of the workers that took it over, and restarts of the tracker', async () => {
   const { stage, effects, first, startBiller, runParts, outcome } = await startBilling();
   await stage.stop(first);

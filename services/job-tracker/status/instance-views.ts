@@ -10,6 +10,7 @@ import { freeSlotsOf } from '../dispatch/worker.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { AttemptOutcome } from '../store/instance-state.js';
 import { oldestReadyAt } from '../queue/oldest-ready.js';
+import { finalMessage } from '../../../shared/workflow/kept-ending.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import type { FeedbackRow, LogRow } from '../store/log-and-feedback-rows.js';
 import { heldUntil } from '../store/schedule-store.js';
@@ -39,7 +40,7 @@ export function toInstance(row: InstanceRow, groups: OwnedGroups): Instance {
     task_tracker: row.worker,
     last_task_tracker: row.lastAttempt?.worker ?? '',
     last_assigned_at: row.lastAttempt?.assignedAt ?? 0,
-    message: row.message === '' ? (execution?.cancelReason ?? '') : row.message,
+    message: row.message === '' ? (execution?.cancelReason ?? '') : finalMessage(row.message),
     progress: execution?.progress ?? 0,
     progress_text: execution?.progressText ?? '',
     scheduled_time: row.scheduledAt,
