@@ -24,7 +24,7 @@ describe.each([
 ])('a monthly schedule that gets a period and %s', (_name, fields) => {
   beforeEach(async () => {
     await office.until('01-10');
-    await office.submit({ cron_expression: '0 9 1 * *' });
+    await office.submit({ cron_expression: '0 9 1 * *', replace_on_exist: true });
     await office.until('02-03');
   });
   const leadUntil = async (time: string): Promise<void> => {
@@ -35,6 +35,14 @@ describe.each([
   it.each(changes)('by %s counts its last run for its period, and says so', async (_how, change) => {
     expect(await change(fields)).toContain('had no data_period, so it counts for the period of 2091-01-01');
     await office.purge();
+    await leadUntil('03-25');
+    expect(billed()).toEqual(['2091-02-01']);
+  });
+
+  it('after the retention and a deployment that has submitted it unchanged does so too', async () => {
+    await office.submit({ cron_expression: '0 9 1 * *', replace_on_exist: true });
+    await office.purge();
+    await office.update(fields);
     await leadUntil('03-25');
     expect(billed()).toEqual(['2091-02-01']);
   });
@@ -98,6 +106,16 @@ describe('a follower without times that gets a period', () => {
     await lead('0 9 1,4 * *');
     await office.until('03-05');
     expect(billed()).toEqual(['2091-02-01']);
+  });
+
+  it.each(['0 9 * * *', '0 9 4 * *'])('runs the month after one run behind a daily leader, now %s', async (cron) => {
+    await office.until('02-02');
+    await lead('0 9 * * *');
+    await office.until('02-03');
+    expect((await office.update(month)).warnings.join()).toContain('earlier runs had no data_period');
+    await lead(cron);
+    await office.until('02-05');
+    expect(billed()).toEqual(['2091-01-01']);
   });
 
   it('runs the month if it has run each day, and warns', async () => {

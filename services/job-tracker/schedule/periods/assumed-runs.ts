@@ -13,18 +13,21 @@ import {
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import { formatInstant } from '../../../../shared/schedule/instant.js';
-import { isNever } from '../../../../shared/schedule/never.js';
-import { planOf, timesWithoutBounds } from '../../../../shared/schedule/schedule-plan.js';
+import { isNever, neverAt } from '../../../../shared/schedule/never.js';
+import { planFromText, planOf, timesWithoutBounds } from '../../../../shared/schedule/schedule-plan.js';
 import { spreadOf } from '../../../../shared/schedule/spread.js';
 import { zoneOf } from '../../../../shared/schedule/zone.js';
 import type { ObstacleStore } from '../../queue/done-work.js';
 import type { ScheduleRow } from '../../store/schedule-store.js';
 import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import { RanTimes } from '../ran-times.js';
+import { findLeaders } from './find-leaders.js';
+import { formerJob } from './former-job.js';
 import { closesPeriod, keptRuns, type LastRun, periodOfRow } from './run-periods.js';
 import { kindOf, slotsOf } from './slots.js';
 import type { EnteredRun } from './stored-ledger.js';
 
-export type AssumedStore = ObstacleStore & WithStatus<'listDefinitions' | 'findLastRuns'>;
+export type AssumedStore = ObstacleStore & WithStatus<'listDefinitions' | 'findLastRuns' | 'listSchedules'>;
 
 /** Returns the runs without a period that count for one, oldest first, among stored runs with the newest first. */
 export async function assumedRuns(
@@ -53,23 +56,23 @@ export async function assumedSlots(
   if (isPast(rule)) slots.push(...(await followedSlots(store, row, rule, stored)));
   const isLast = ({ scheduledAt }: LastRun): boolean => scheduledAt === lastAt;
   if (lastAt === undefined || lastAt >= createdAt || stored.some(isLast)) return slots;
-  const former = (await store.status.listDefinitions(nodeGroup, taskId)).find((each) => each.createdAt <= lastAt);
-  const job = decodeJob(former?.job ?? Buffer.alloc(0));
-  const slot = assumedSlot(job, rule, { nodeGroup, taskId, scheduledAt: lastAt });
+  const job = await formerJob(store, row, lastAt);
+  const slot = job && assumedSlot(job, rule, { nodeGroup, taskId, scheduledAt: lastAt });
   if (slot === undefined) return slots;
   const ends = keptRuns(await store.status.findLastRuns(sched)).filter(({ scheduledAt }) => scheduledAt >= lastAt);
   const closing = await Promise.all(ends.map((end) => closesPeriod(store, end)));
   return ends.some(isLast) && !closing.includes(true) ? slots : [slot, ...slots];
 }
 
-/** Returns the slots of the last runs as a follower without times, if no two of them lie in one unit. */
+/** Returns the slots of the last runs as a follower without times, if it ran at most once in each unit. */
 async function followedSlots(
   store: AssumedStore,
-  { nodeGroup, taskId, sched, version }: ScheduleRow,
+  row: ScheduleRow,
   rule: PeriodRule,
   stored: readonly InstanceRow[],
 ): Promise<number[]> {
   const { status } = store;
+  const { nodeGroup, taskId, sched, version } = row;
   const isFollower = (job: Job__Output): boolean => !job.data_period && isNever(job.cron_expression);
   const runs = new Map<string, LastRun>();
   const kept = keptRuns(version > 1 ? await status.findLastRuns(sched) : undefined).filter(({ period }) => !period);
@@ -85,7 +88,29 @@ async function followedSlots(
   const slots: number[] = [];
   for (const run of runs.values())
     if (await closesPeriod(store, run)) slots.push(unitFor(rule, run.nominal ?? run.scheduledAt));
-  return new Set(slots).size === slots.length ? slots : [];
+  if (slots.length === 0 || new Set(slots).size < slots.length) return [];
+  // Two runs in different units may be those of two nights in a row.
+  const lastAt = Math.max(...Array.from(runs.values(), ({ scheduledAt }) => scheduledAt));
+  return slots.length <= 2 && (await hadFrequentLeaders(store, row, rule, lastAt)) ? [] : slots;
+}
+
+/** Whether a follower has leaders, all of which had several times in a unit by their definition at that time. */
+async function hadFrequentLeaders(
+  store: AssumedStore,
+  row: ScheduleRow,
+  rule: PeriodRule,
+  at: number,
+): Promise<boolean> {
+  const leaders = await findLeaders(store, row);
+  for (const leader of leaders) {
+    if (new RanTimes(leader).since > at) return false;
+    const former = await formerJob(store, leader, at);
+    const plan = former ? planOf(former, at) : planFromText(leader.plan);
+    const spread = spreadOf(leader.nodeGroup, leader.taskId);
+    if (!plan || timesWithoutBounds(plan.times, spread).next(at) === neverAt) return false;
+    if (slotsOf(plan, rule, spread)?.kind === kindOf(rule)) return false;
+  }
+  return leaders.length > 0;
 }
 
 /** Otherwise, a run at the start of a month may have been for that month or for the one before. */
