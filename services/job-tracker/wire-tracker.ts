@@ -59,6 +59,7 @@ import { RunCounter } from './statistics/run-counter.js';
 import { Releases } from './statistics/releases.js';
 import { DueTimer } from './queue/due-timer.js';
 import { GuardedRuns } from './schedule/guarded-runs.js';
+import { RepairLocks } from './queue/repair-locks.js';
 import { PastRetries } from './manage/past-retries.js';
 import { ScheduleControl } from './manage/schedule-control.js';
 import { Calendars } from './schedule/calendars.js';
@@ -134,6 +135,7 @@ export interface TrackerDeps {
   cancellation: Cancellation;
   schedules: ScheduleControl;
   pastRetries: PastRetries;
+  repairLocks: RepairLocks;
   workerStarts: WorkerStarts;
   shardLoads: ShardLoads;
   limits: LimitSetting;
@@ -271,6 +273,7 @@ function wireRuns(deps: TrackerDeps, ports: TrackerPorts, life: TrackerLife): vo
     roomForKey(group, deps.directory.ofGroup(group.name).all),
   );
   deps.oldestReady = new OldestReady(groups, store);
+  deps.repairLocks = new RepairLocks();
   const settlement = new AttemptSettlement({ ...deps, followers: wireFollowers(deps, ports) });
   deps.lost = new LostAttempts(groups, settlement, deps.directory, deps.leases, clock, log);
   deps.results = new ResultIntake(groups, pipeline, settlement, deps.directory, deps.lost, log);
@@ -329,6 +332,7 @@ function wireFollowers(deps: TrackerDeps, { store, log }: TrackerPorts): Followe
   return new Followers({
     store,
     schedules: () => deps.schedules,
+    repairLocks: deps.repairLocks,
     clock: deps.clock,
     log,
     onMissing: (node_group, subject, { id, taskId }) =>

@@ -12,8 +12,8 @@ export interface FollowerStart {
   follower: Pick<ScheduleRow, 'nodeGroup' | 'taskId'>;
   /** Ids of the leaders' runs. */
   leaders: readonly string[];
-  /** Start of the attempt whose result starts the follower. */
-  assignedAt: number;
+  /** Id of the run whose result starts the follower. */
+  endingId: string;
   now: number;
 }
 
@@ -21,8 +21,8 @@ const pageRows = 100;
 
 /** Calls `start` with the id of the follower's run. Returns the id of that run, which `start` returns too. */
 export async function withFollowerId(
-  store: WithStatus<'listInstances'>,
-  { follower: { nodeGroup, taskId }, leaders, assignedAt, now }: FollowerStart,
+  store: WithStatus<'listInstances' | 'listAttempts'>,
+  { follower: { nodeGroup, taskId }, leaders, endingId, now }: FollowerStart,
   start: (id: string) => Promise<string>,
 ): Promise<string> {
   const idAt = (time: number): string => derivedId(`follower ${taskId} of ${leaders.join()}`, time);
@@ -31,6 +31,9 @@ export async function withFollowerId(
   } catch (error) {
     if (!isTooOld(error)) throw error;
   }
+  // A lost attempt may have reported a success too, whose end was not stored.
+  const attempts = await store.status.listAttempts(endingId);
+  const { assignedAt = 0 } = attempts.find(({ outcome }) => outcome === 'LOST') ?? attempts.at(-1) ?? {};
   for await (const rows of runPages(store, { nodeGroup, taskId, states: [] }, pageRows)) {
     const first = rows.find(({ id }) => id === idAt(timeOfId(id)));
     if (first !== undefined) return first.id;

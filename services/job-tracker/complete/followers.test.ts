@@ -4,6 +4,7 @@ import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
 import { silentLogger } from '../../../shared/log/logger.js';
 import type { Execution } from '../queue/owned-groups.js';
+import { RepairLocks } from '../queue/repair-locks.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import type { InstanceFilter, InstanceRow } from '../store/status-store.js';
 import { Followers } from './followers.js';
@@ -51,6 +52,7 @@ function open(schedules: Record<string, Job>): {
         return { instanceId, waits: false };
       },
     }),
+    repairLocks: new RepairLocks(),
     clock: { now: () => now },
     log: silentLogger,
   });

@@ -6,6 +6,7 @@ import type { Clock } from '../../../shared/time/clock.js';
 import type { ObstacleStore } from '../queue/done-work.js';
 import type { ScheduleControl } from '../manage/schedule-control.js';
 import type { Execution } from '../queue/owned-groups.js';
+import type { RepairLocks } from '../queue/repair-locks.js';
 import { type PeriodRule, periodRuleOf, unitOfPeriod, zonesDisagree } from '../../../shared/calendar/data-period.js';
 import { isOncePerPeriod } from '../schedule/periods/periods.js';
 import { mayBeOpen } from '../schedule/periods/open-slots.js';
@@ -29,6 +30,7 @@ const maxSearchedFollowers = 100;
 export interface FollowerDeps {
   store: JoinStore & ObstacleStore;
   schedules: () => Pick<ScheduleControl, 'trigger'>;
+  repairLocks: RepairLocks;
   clock: Pick<Clock, 'now'>;
   log: Logger;
   /** Called when a run has succeeded, and a follower has no schedule, or its zone gives it another period. */
@@ -59,7 +61,7 @@ export class Followers {
   /** Starts the followers of a run, then lets `end` store when it ended. Rejects if a follower cannot be started now. */
   async before(run: Execution, end: (at: number) => Promise<void>): Promise<void> {
     const { nodeGroup } = run;
-    const { store, log } = this.#ports;
+    const { store, repairLocks, log } = this.#ports;
     const turn = (this.#last.get(nodeGroup) ?? Promise.resolve()).then(async () => {
       const at = Math.max(this.#ports.clock.now(), this.#madeAt + 1);
       const { id, scheduledAt } = run;
@@ -72,9 +74,10 @@ export class Followers {
       const missed: string[] = [];
       for (const task of run.policy.followers ?? []) {
         const schedule = await store.status.findSchedule(nodeGroup, task);
-        if (schedule === undefined) log.warn('follower.missing', { group: nodeGroup, task, instanceId: id });
-        else await this.#start(leader, schedule, run.assignedAt);
         const rule = schedule?.job && periodRuleOf(decodeJob(schedule.job));
+        if (schedule === undefined) log.warn('follower.missing', { group: nodeGroup, task, instanceId: id });
+        else if (rule === undefined) await this.#start(leader, schedule);
+        else await repairLocks.run(schedule, () => this.#start(leader, schedule));
         if (schedule === undefined || zonesDisagree(periodRuleOf(fields), rule, period.nominal)) missed.push(task);
       }
       await end(at);
@@ -86,7 +89,7 @@ export class Followers {
     return turn;
   }
 
-  async #start(leader: Leader, schedule: ScheduleRow, assignedAt: number): Promise<void> {
+  async #start(leader: Leader, schedule: ScheduleRow): Promise<void> {
     const { store, schedules, clock, log } = this.#ports;
     const { nodeGroup, taskId } = schedule;
     const job = decodeJob(schedule.job ?? Buffer.alloc(0));
@@ -119,7 +122,7 @@ export class Followers {
       const order = { nodeGroup, taskId, extParams: {}, payload: undefined, ...time, ...once };
       const trigger = async (instanceId: string): Promise<string> =>
         (await schedules().trigger({ ...order, instanceId })).instanceId;
-      const start = { follower: schedule, leaders: ids, assignedAt, now: clock.now() };
+      const start = { follower: schedule, leaders: ids, endingId: leader.id, now: clock.now() };
       if ((await withFollowerId(store, start, trigger)) === '')
         log.info('follower.skipped', { group: nodeGroup, task: taskId, instanceId: run.id });
       this.#madeAt = this.#ports.clock.now();

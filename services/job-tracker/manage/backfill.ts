@@ -10,7 +10,7 @@ import type { Clock } from '../../../shared/time/clock.js';
 import { timeSlices } from '../../../shared/time/time-slices.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import type { Calendars } from '../schedule/calendars.js';
-import { taskName } from '../schedule/guarded-runs.js';
+import type { RepairLocks } from '../queue/repair-locks.js';
 import type { Occurrence, PeriodTimes } from '../schedule/periods/period-times.js';
 import { ledgerOf } from '../schedule/periods/periods.js';
 import type { Scheduler } from '../schedule/scheduler.js';
@@ -22,6 +22,7 @@ export interface BackfillDeps extends OwedDeps {
   schedules: Pick<ScheduleControl, 'trigger'>;
   scheduler: Pick<Scheduler, 'plans' | 'periods'>;
   calendars: Calendars;
+  repairLocks: RepairLocks;
   store: OwedDeps['store'] & WithStatus<'findSchedule'>;
   clock: Clock;
   /** The check of the jobs that the caller may start. */
@@ -34,8 +35,6 @@ const maxRuns = 1_000;
 const runsPerChunk = 50;
 /** Part of the period that is searched without a pause: 30 days. */
 const searchStepMs = 30 * 86_400_000;
-/** Promise of the last backfill of each task, by tracker. */
-const lastCalls = new WeakMap<object, Map<string, Promise<unknown>>>();
 
 /**
  * Creates runs for the scheduled times of a period. Their ids are derived from the call's id and their time, so a
@@ -45,11 +44,7 @@ export async function backfill(
   deps: BackfillDeps,
   request: BackfillScheduleRequest__Output,
 ): Promise<BackfillScheduleResponse> {
-  const calls = lastCalls.get(deps.scheduler) ?? new Map<string, Promise<unknown>>();
-  const name = taskName(request.node_group, request.task_id);
-  const turn = Promise.allSettled([calls.get(name)]).then(() => fill(deps, request));
-  lastCalls.set(deps.scheduler, calls.set(name, turn));
-  return turn.finally(() => calls.get(name) === turn && calls.delete(name));
+  return deps.repairLocks.run({ nodeGroup: request.node_group, taskId: request.task_id }, () => fill(deps, request));
 }
 
 async function fill(deps: BackfillDeps, request: BackfillScheduleRequest__Output): Promise<BackfillScheduleResponse> {

@@ -29,6 +29,8 @@ import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { Ownership } from '../lead/ownership.js';
 import { isFinal } from '../store/instance-state.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
+import type { RepairLocks } from '../queue/repair-locks.js';
+import { outermostRunOf } from '../status/enclosing-run.js';
 import { decideApproval } from './decide-approval.js';
 import { requireStartAround } from './require-start-around.js';
 import { jobOf, type RunStateDeps } from './run-state.js';
@@ -42,6 +44,7 @@ export interface ChangeDeps {
   ownership: Pick<Ownership, 'require'>;
   groups: Pick<OwnedGroups, 'executions'>;
   store: ObstacleStore;
+  repairLocks: RepairLocks;
   admission: Pick<Admission, 'submit' | 'addPartTo'>;
   cancellation: Pick<Cancellation, 'cancel'>;
   directory: Pick<WorkerDirectory, 'find' | 'touched' | 'flush'>;
@@ -64,6 +67,13 @@ export async function changeWorkflow(
   const { instance_id: id, node_group: group } = request;
   const row = await requireRun(deps, group, id);
   if (isDecision(request.change)) return decideApproval(deps, row, request, caller);
+  if (request.change !== 'WORKFLOW_CHANGE_RUN_STEP') return changeSteps(deps, row, request);
+  const outermost = await outermostRunOf(deps.store, row);
+  return deps.repairLocks.run(outermost, async () => changeSteps(deps, await requireRun(deps, group, id), request));
+}
+
+async function changeSteps(deps: ChangeDeps, row: InstanceRow, request: ChangeWorkflowRequest__Output): Promise<void> {
+  const { id, nodeGroup: group } = row;
   const job = jobOf(row);
   if (!job.workflow) throw new LtsError('INVALID_ARGUMENT', `run ${id} is no workflow; it has no steps`);
   // A hold starts nothing.

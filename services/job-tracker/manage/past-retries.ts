@@ -1,13 +1,11 @@
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { ObstacleStore } from '../queue/done-work.js';
-import { taskName } from '../schedule/guarded-runs.js';
 import { closesPeriod, periodOfRow } from '../schedule/periods/run-periods.js';
 import { slotOfKind } from '../schedule/periods/slots.js';
 import { parseLedger, withRepeated, withRun } from '../schedule/periods/stored-ledger.js';
 import type { QueueStore } from '../store/queue-store.js';
 import { retryIdOf } from '../store/retry-id.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
-import { TriggerTurns } from './trigger-turns.js';
 
 type Store = Pick<QueueStore, 'changePastPeriods'> & ObstacleStore & WithStatus<'findPastPeriods'>;
 
@@ -22,7 +20,6 @@ interface LedgerChange {
  */
 export class PastRetries {
   readonly #store: Store;
-  readonly #turns = new TriggerTurns();
 
   constructor(store: Store) {
     this.#store = store;
@@ -35,18 +32,16 @@ export class PastRetries {
   }
 
   /**
-   * Enters the retry of a run, then starts it. The entry stays if `start` rejects, since the run may be stored.
+   * Enters the retry of a run, then starts it. The entry stays if `start` rejects, since the run may be stored. The
+   * caller holds the task's repair lock.
    *
    * @param job the job of the retry
    */
-  run<T>(row: InstanceRow, job: Buffer, start: () => Promise<T>, isRefused: (result: T) => boolean): Promise<T> {
-    return this.#turns.run(taskName(row.nodeGroup, row.taskId), async ({ ended }) => {
-      await ended;
-      const change = await this.#enter(row, job);
-      const result = await start();
-      if (change && isRefused(result)) await this.#write(row, { from: change.to, to: change.from });
-      return result;
-    });
+  async run<T>(row: InstanceRow, job: Buffer, start: () => Promise<T>, isRefused: (result: T) => boolean): Promise<T> {
+    const change = await this.#enter(row, job);
+    const result = await start();
+    if (change && isRefused(result)) await this.#write(row, { from: change.to, to: change.from });
+    return result;
   }
 
   async #enter(row: InstanceRow, job: Buffer): Promise<LedgerChange | undefined> {

@@ -20,6 +20,7 @@ import type { Ownership } from '../lead/ownership.js';
 import { closesPeriod, periodOfRow } from '../schedule/periods/run-periods.js';
 import { isFinal, type FinalState } from '../store/instance-state.js';
 import { hasParts } from '../queue/part-pages.js';
+import type { RepairLocks } from '../queue/repair-locks.js';
 import type { Searches } from '../status/searches.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { ScheduleControl } from './schedule-control.js';
@@ -35,7 +36,7 @@ import type { PastRetries } from './past-retries.js';
 import { choosesSteps } from './rerun-of.js';
 import { retryIdOf } from '../store/retry-id.js';
 import { taskOfStep } from '../../../shared/workflow/step-elsewhere.js';
-import { enclosingRunOf } from '../status/enclosing-run.js';
+import { enclosingRunOf, outermostRunOf } from '../status/enclosing-run.js';
 import { RetryOrder, tokenForm } from './retry-order.js';
 import { planRetry, type RetryPlan } from './retry-plan.js';
 
@@ -49,6 +50,7 @@ export interface RetryDeps {
   admission: Pick<Admission, 'retry'>;
   schedules: Pick<ScheduleControl, 'trigger'>;
   pastRetries: PastRetries;
+  repairLocks: RepairLocks;
   searches: Searches;
   clock: Clock;
   /** The check of the jobs that the caller may start. */
@@ -81,10 +83,18 @@ export async function retryMany(deps: RetryDeps, request: RetryJobsRequest__Outp
   check(request);
   deps.ownership.require(request.node_group);
   if (request.instance_id !== '') return retryOne(deps, request);
+  // The wait for the lock counts, so that concurrent steps still answer in time.
+  const until = deps.clock.monotonic() + stepMs;
+  const step = (): Promise<RetriedPage> => retryByFilter(deps, request, until);
+  return request.dry_run
+    ? step()
+    : deps.repairLocks.run({ nodeGroup: request.node_group, taskId: request.task_id }, step);
+}
+
+async function retryByFilter(deps: RetryDeps, request: RetryJobsRequest__Output, until: number): Promise<RetriedPage> {
   const { store, clock, searches } = deps;
   const filter = { ...endedFilter(request), nodeGroup: request.node_group, limit: maxRows };
   const max = request.page_size === 0 ? maxRows : request.page_size;
-  const until = clock.monotonic() + stepMs;
   const [later, rivals] = [new LaterRuns(store), new RivalRuns(store)];
   const done: RetriedPage = { retried: [], skipped: 0, nextToken: request.page_token };
   const order = new RetryOrder(
@@ -137,10 +147,14 @@ async function retryOne(deps: RetryDeps, request: RetryJobsRequest__Output): Pro
       'INVALID_ARGUMENT',
       `run ${id} succeeded, and no part of it failed; to run all of it again, leave only_failed out`,
     );
+  return deps.repairLocks.run(await outermostRunOf(deps.store, row), () => retryEnded(deps, row, request));
+}
+
+async function retryEnded(deps: RetryDeps, row: InstanceRow, request: RetryJobsRequest__Output): Promise<RetriedPage> {
   const retryId = retryIdOf(row);
   const isRetried = (await deps.store.status.findInstance({ id: retryId })) !== undefined;
   const rival = isRetried || request.force ? undefined : await new RivalRuns(deps.store).of(row);
-  // A repeated call may have made the retry meanwhile.
+  // The commit of an earlier call that timed out may have made the retry meanwhile.
   if (rival !== undefined && rival.id !== retryId) refuseUnforced(rivalObstacle(rival));
   const [retried] = isRetried ? [{ row, ...alreadyRetried(retryId) }] : await retryAll(deps, [row], request);
   if (retried?.outcome === 'RETRY_OUTCOME_REJECTED')

@@ -16,6 +16,7 @@ import type { Ownership } from '../lead/ownership.js';
 import type { Backlog } from '../queue/backlog.js';
 import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
+import type { RepairLocks } from '../queue/repair-locks.js';
 import type { QueueStore } from '../store/queue-store.js';
 import {
   type Alter,
@@ -27,7 +28,7 @@ import {
 import { newestRuns } from '../store/find-runs.js';
 import { newSeries } from '../store/ran-record.js';
 import type { Searches } from '../status/searches.js';
-import type { Calendars } from '../schedule/calendars.js';
+import { type Calendars, mayHavePeriods } from '../schedule/calendars.js';
 import { type GuardedRuns, taskName } from '../schedule/guarded-runs.js';
 import { RanTimes } from '../schedule/ran-times.js';
 import { resumedTime } from '../schedule/resumed-time.js';
@@ -72,6 +73,7 @@ export interface ScheduleControlDeps {
   guarded: GuardedRuns;
   groups: OwnedGroups;
   backlog: Backlog;
+  repairLocks: RepairLocks;
   store: Pick<QueueStore, 'readSchedule'> &
     TriggerStore &
     WithStatus<'findSchedule' | 'findPastSchedule' | 'findInstance' | 'listByIds' | 'listInstances'>;
@@ -211,6 +213,14 @@ export class ScheduleControl {
    * something else, BACKLOG_FULL or DISK_LOW.
    */
   async trigger(order: TriggerOrder): Promise<Triggered> {
+    if (!order.isByUser) return this.#triggerOnce(order);
+    this.#require(order);
+    const { store, repairLocks } = this.#deps;
+    const row = await store.readSchedule(order.nodeGroup, order.taskId);
+    return row && mayHavePeriods(row) ? repairLocks.run(row, () => this.#triggerOnce(order)) : this.#triggerOnce(order);
+  }
+
+  async #triggerOnce(order: TriggerOrder): Promise<Triggered> {
     const { instanceId } = order;
     // Concurrent repeats of a call take turns, so that the second finds the run of the first.
     for (let first = this.#triggering.get(instanceId); first !== undefined; first = this.#triggering.get(instanceId))
@@ -251,8 +261,9 @@ export class ScheduleControl {
       // A try that has lost against another run of the schedule does not count.
       if (row.periods !== periods) [periods, tries] = [row.periods, 0];
       const facts = await scheduler.periods.find(row);
-      // The worker of a repeated call may have left since.
-      if (guarded.has(id) || (order.pin && (await store.status.findInstance({ id })))) return this.#again(order, id);
+      // Since the first call with this id, its worker may have left, or its run may have closed the period.
+      const mayBeRefused = order.pin || (facts && order.isByUser);
+      if (guarded.has(id) || (mayBeRefused && (await store.status.findInstance({ id })))) return this.#again(order, id);
       const runs = guarded.find(nodeGroup, taskId)?.runs.length ?? 0;
       if (runs >= maxRunsForTrigger)
         throw new LtsError(

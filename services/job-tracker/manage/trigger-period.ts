@@ -5,6 +5,10 @@
  *   a calendar has moved later periods ahead            the first of them that is open, or else the last one
  *   its period is not due, and the one before is open   the one before
  *   its period is not due, and the one before half done a refusal, because only a retry can finish that
+ *   its period is not due, and the one before repaired  a refusal, because the caller may not know of that repair
+ *
+ * The one before counts only if the schedule or a leader has started it. Where triggers start all runs, nothing else
+ * would run the period of the present time.
  */
 import {
   firstTimeFor,
@@ -17,13 +21,15 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import { formatInstant } from '../../../shared/schedule/instant.js';
 import { type JoinStore, keptOf } from '../complete/join.js';
 import type { ObstacleStore } from '../queue/done-work.js';
+import { findLeaders } from '../schedule/periods/find-leaders.js';
 import { mayBeOpen } from '../schedule/periods/open-slots.js';
 import { type ManualPeriod, type PeriodFacts, type RanSlots, ranSlotsOf } from '../schedule/periods/periods.js';
 import { closesPeriod, type LastRun, withPeriods } from '../schedule/periods/run-periods.js';
 import { newestRuns } from '../store/find-runs.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
+import type { WithStatus } from '../store/status-store.js';
 
-export type TriggerStore = JoinStore & ObstacleStore;
+export type TriggerStore = JoinStore & ObstacleStore & WithStatus<'listSchedules'>;
 
 export interface TriggerPeriod extends Pick<ManualPeriod, 'nominal' | 'isRepair'> {
   warnings: string[];
@@ -59,8 +65,13 @@ export async function triggerPeriod(
   const { nominal } = facts.times.at(scheduledTime || now);
   const own = { nominal, slot: unitFor(rule, nominal) };
   const { periods, isOpen } = await recentPeriods(store, row, record);
-  const others = scheduledTime === 0 ? alternatives(own, periods, record, now) : [];
-  for (const each of others) if (each.slot < own.slot) await refuseHalfDone(store, rule, each);
+  const others = scheduledTime === 0 ? periodsAhead(own, periods, record, now) : [];
+  const last = scheduledTime === 0 && others.length === 0 ? troubledPeriod(own, periods, record, now) : undefined;
+  if (last !== undefined && (record.ledger || (await findLeaders(store, row)).length > 0)) {
+    refuseRepaired(rule, last, own);
+    await refuseHalfDone(store, rule, last);
+    others.push(last);
+  }
   let chosen = others.findLast(({ slot }) => slot > own.slot) ?? own;
   for (const each of [...others, own].toSorted((a, b) => b.slot - a.slot)) if (await isOpen(each.slot)) chosen = each;
   const isRepair = await isOpen(chosen.slot);
@@ -97,8 +108,22 @@ async function recentPeriods(
   return { periods: [...bySlot.values()].toSorted((a, b) => a.slot - b.slot), isOpen };
 }
 
+/** Refuses if the repair of a period is live, or has succeeded since the present period became that of a trigger. */
+function refuseRepaired(rule: PeriodRule, { nominal, runs = [] }: Period, own: Period): void {
+  const repair = runs.find((run) => !hasFailed(run));
+  if (repair !== undefined && (repair.endedAt === 0 || unitFor(rule, repair.endedAt) >= own.slot))
+    throw new LtsError(
+      'NOT_CHANGEABLE',
+      `the period of ${nameOfPeriod(rule, nominal)} has been run again as ${repair.id}, which is ${repair.state}, and the next period is not due; for a further run, choose a period with --at`,
+    );
+}
+
+function hasFailed({ state, endedAt }: LastRun): boolean {
+  return endedAt > 0 && state !== 'SUCCEEDED';
+}
+
 async function refuseHalfDone(store: ObstacleStore, rule: PeriodRule, { nominal, runs = [] }: Period): Promise<void> {
-  if (runs.some(({ state, endedAt }) => state === 'SUCCEEDED' || endedAt === 0)) return;
+  if (!runs.every(hasFailed)) return;
   for (const run of runs)
     if (await closesPeriod(store, run))
       throw new LtsError(
@@ -112,14 +137,24 @@ function nominalFor(rule: PeriodRule, slot: number, time: number): number {
   return unitFor(rule, time) === slot ? time : firstTimeFor(rule, slot);
 }
 
-/** Returns the periods that a trigger without a time may mean, other than that of the present time. */
-function alternatives(own: Period, periods: readonly Period[], record: RanSlots, now: number): Period[] {
+function isDue({ ledger }: RanSlots, slot: number, now: number): boolean {
+  return (ledger?.times.firstFrom(slot)?.at ?? Infinity) <= now;
+}
+
+/** Returns the later periods whose runs a calendar has moved ahead. */
+function periodsAhead(own: Period, periods: readonly Period[], record: RanSlots, now: number): Period[] {
+  return periods.filter(({ slot, isAhead }) => slot > own.slot && (record.ledger ? isDue(record, slot, now) : isAhead));
+}
+
+/** Returns the last period, if it has had a failure and not only extra runs, and the next one is not due. */
+function troubledPeriod(own: Period, periods: readonly Period[], record: RanSlots, now: number): Period | undefined {
   const { rule, ledger, ran } = record;
-  const isDue = (slot: number): boolean => (ledger?.times.firstFrom(slot)?.at ?? Infinity) <= now;
-  const ahead = periods.filter(({ slot, isAhead }) => slot > own.slot && (ledger ? isDue(slot) : isAhead));
   const last = periods.findLast(({ slot }) => slot < own.slot);
-  if (ahead.length > 0 || last === undefined || ran.has(own.slot)) return ahead;
-  return (ledger ? !isDue(last.slot + 1) : own.slot - last.slot <= rule.length) ? [last] : [];
+  if (!last?.runs?.some(hasFailed) || ran.has(own.slot)) return undefined;
+  if (ledger === undefined) return own.slot - last.slot <= rule.length ? last : undefined;
+  const isPassed = last.runs.some(({ state }) => state === 'MISSED' || state === 'DISCARDED');
+  const isOwed = isPassed || ran.has(last.slot) || ledger.isReopened(last.slot);
+  return isOwed && !isDue(record, last.slot + 1, now) ? last : undefined;
 }
 
 function otherPeriod(rule: PeriodRule, { nominal }: Period, isRepair: boolean): string {

@@ -13,3 +13,14 @@ export async function enclosingRunOf(
   const [job] = await store.status.findJobs([id]);
   return job && readGivenFields(job).root_run ? named : undefined;
 }
+
+/** Returns the outermost stored run around a step, shard or part, or else the run itself. */
+export async function outermostRunOf(
+  store: WithStatus<'findJobs' | 'findInstance'>,
+  row: InstanceRow,
+): Promise<InstanceRow> {
+  const id = await enclosingRunOf(store, row);
+  const run = id === undefined ? undefined : await store.status.findInstance({ id });
+  // A run is stored before its steps. Ids that a caller has made up could form a cycle.
+  return run !== undefined && run.seq < row.seq ? outermostRunOf(store, run) : row;
+}

@@ -2,6 +2,8 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { ScheduleControl } from '../../../services/job-tracker/manage/schedule-control.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
+import { Payouts } from '../payouts.js';
+import { minuteMs } from '../stage.js';
 import { Office, timeOf } from './office.js';
 
 let office: Office;
@@ -42,4 +44,34 @@ it('a result that comes again finds the follower that it has started', async () 
   await leadLate(['mail', 'report']);
   expect(refusals).toBeGreaterThan(1);
   expect(effects().toSorted()).toEqual(['load', 'mail', 'report']);
+});
+
+it('a leader that runs again after a loss finds its follower behind many later runs', async () => {
+  const bank = await Payouts.start();
+  const { stage } = bank;
+  const mail = { task_id: 'mail', node_group: 'a' };
+  const worker = await bank.startWorker(['loads']);
+  await stage.during(stage.client.submit({ ...mail, type: 'pay', payload: 'mail', cron_expression: '@never' }));
+  await stage.during(stage.client.submit({ ...mail, task_id: 'report', type: 'report', cron_expression: '@never' }));
+  await bank.startWorker();
+  const { trigger } = Object.getOwnPropertyDescriptors(ScheduleControl.prototype);
+  let refuse!: (error: Error) => void;
+  const away = vi.spyOn(ScheduleControl.prototype, 'trigger').mockImplementation(function (
+    this: ScheduleControl,
+    order,
+  ) {
+    if (order.taskId === 'report') return new Promise((_, reject) => (refuse = reject));
+    return (trigger.value as ScheduleControl['trigger']).call(this, order);
+  });
+  const leader = { type: 'pay', payload: 'load', placement: { tags: ['loads'] }, followers: ['mail', 'report'] };
+  await bank.run({ ...leader, delay: '3h' });
+  await stage.advance(180 * minuteMs);
+  await stage.kill(worker, async () => refuse(new LtsError('STORE_FAILED', 'the store is away')));
+  away.mockRestore();
+  const others = Array.from({ length: 101 }, () => stage.client.schedules.trigger({ ...mail, payload: 'other' }));
+  await stage.during(Promise.all(others));
+  await stage.advance(minuteMs);
+  await bank.startWorker(['loads']);
+  await stage.advance(minuteMs);
+  expect(bank.paid.filter((name) => name !== 'other')).toEqual(['load', 'mail', 'load']);
 });

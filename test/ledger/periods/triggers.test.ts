@@ -1,5 +1,6 @@
 /** A trigger must run the period that the operator means, and say if it repeats one. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { derivedId } from '../../../shared/ids.js';
 import { type Fields, Office, timeOf } from './office.js';
 
 let office: Office;
@@ -42,6 +43,29 @@ describe.each([
     expect(await trigger()).toContain('is for the period of 2091-01-01');
     await office.until('01-04T23:00');
     expect(office.billed()).toEqual(['2091-01-01', '2091-01-02', '2091-01-03']);
+  });
+
+  it('is refused after that repair, until the next period is due', async () => {
+    await office.until('01-02');
+    await submit(isFollower, nightly);
+    await failUntil('01-03T09:00');
+    await trigger();
+    await expect(trigger()).rejects.toThrow(/period of 2091-01-01 has been run again as .* --at/);
+    await office.until('01-03T23:00');
+    expect(office.billed()).toEqual(['2091-01-01', '2091-01-02']);
+  });
+
+  it.each([false, true])('returns its run if it is repeated with its id (half done: %s)', async (isHalfDone) => {
+    await office.until('01-02');
+    await submit(isFollower, nightly);
+    await failUntil('01-03T09:00');
+    if (isHalfDone) office.failingLate.add('bill');
+    const request = { task_id: 'bill', node_group: 'g', instance_id: derivedId('repair', office.now) };
+    for (const time of ['01-03T09:01', '01-03T09:02']) {
+      expect((await office.call('ScheduleService/TriggerSchedule', request)).instance_id).toBe(request.instance_id);
+      await office.until(time);
+    }
+    expect(office.billed()).toEqual(['2091-01-01']);
   });
 
   it('repairs a monthly failure that the retention has deleted', async () => {
@@ -91,6 +115,22 @@ it('a trigger ahead of the time of its period says that the period will run agai
   await office.submit({ cron_expression: '0 9 5 * *', ...month });
   expect(await trigger()).toContain('the period of 2091-01-01 runs again at 2091-02-05T09:00:00Z');
 });
+
+it.each(['@never', '0 22 * * *'])(
+  'daily triggers of the suspended schedule %s lose no day to a failure',
+  async (cron) => {
+    await office.until('01-02T09:00');
+    await office.submit({ cron_expression: cron, ...day });
+    await office.call('ScheduleService/SuspendSchedule', { task_id: 'bill', node_group: 'g' });
+    office.failing.add('bill');
+    for (const date of ['01-03', '01-04', '01-05']) {
+      await trigger();
+      office.failing.clear();
+      await office.until(`${date}T09:00`);
+    }
+    expect(office.billed()).toEqual(['2091-01-02', '2091-01-03']);
+  },
+);
 
 it('a trigger repairs a missed period', async () => {
   await office.until('01-02');
