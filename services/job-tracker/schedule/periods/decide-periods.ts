@@ -73,6 +73,7 @@ function withPeriodTimes(due: Due, times: PeriodTimes, ledger: Ledger | undefine
     plan,
     timetable: firingTimes(open, plan, due.timetable, now),
     hasLedger: ledger !== undefined,
+    isOncePerPeriod: times.isOncePerPeriod,
     isQueued: (time) => (isShifted && time % 1_000 > 0) || time <= (ledger?.caughtUpAt ?? -1),
   };
 }
