@@ -108,7 +108,12 @@ const rows: RpcRows = {
   },
   'ScheduleService/TriggerSchedule': { ...changeScheduleRow, idField: 'instance_id' },
   'ScheduleService/TriggerOnNode': { ...changeScheduleRow, idField: 'instance_id' },
-  'ScheduleService/BackfillSchedule': { ...changeScheduleRow, idField: 'instance_id', dryRun: 'dry_run' },
+  'ScheduleService/BackfillSchedule': {
+    ...changeScheduleRow,
+    idField: 'instance_id',
+    dryRun: 'dry_run',
+    timeoutMs: stepTimeoutMs,
+  },
   'ScheduleService/SuspendSchedule': changeScheduleRow,
   'ScheduleService/ResumeSchedule': changeScheduleRow,
   'ScheduleService/DeleteSchedule': changeScheduleRow,

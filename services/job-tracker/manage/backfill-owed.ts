@@ -36,7 +36,7 @@ export async function owedAmong(
   row: ScheduleRow,
   times: readonly Occurrence[],
   ledger: Ledger | undefined,
-): Promise<{ owed: Occurrence[]; warnings: string[] }> {
+): Promise<{ owed: Occurrence[]; warnings: string[]; storedIds: string[] }> {
   const { store, lastRuns, clock } = deps;
   const stored = await storedRuns(deps, row, ledger ? 0 : (times[0]?.at ?? Infinity), ledger);
   // A kept failure proves nothing, because the success of its retry may not have been kept.
@@ -73,23 +73,28 @@ export async function owedAmong(
       'INVALID_ARGUMENT',
       `the outcome of ${named(unknown)} is not known, because the retention has passed; choose a period without them, or run all its times with again (--again)`,
     );
-  const isHalfDone = matcher(await halfDoneRuns(store, stored, owed, ledger), ledger);
+  const isHalfDone = matcher(await halfDoneRuns(store, stored, [...owed, ...deleted], ledger), ledger);
   const wasHalfDone = matcher(
     kept.filter((run) => run.closesPeriod),
     ledger,
   );
-  const halfDone = [...deleted.filter(wasHalfDone), ...owed.filter(isHalfDone)];
-  const unseen = deleted.filter((time) => !wasHalfDone(time));
+  const halfDone = [...deleted, ...owed].filter(isHalfDone).toSorted((a, b) => a.at - b.at);
+  const gone = deleted.filter((time) => !isHalfDone(time));
+  const [unseen, unfinished] = [gone.filter((time) => !wasHalfDone(time)), gone.filter(wasHalfDone)];
   const warnings: string[] = [];
   if (unseen.length > 0)
     warnings.push(
       `the runs for ${named(unseen)} are not kept any more; if one has failed, repeat its time with --again`,
     );
+  if (unfinished.length > 0)
+    warnings.push(
+      `skipped ${named(unfinished)} whose runs may have done part of their work, and are past the retention; do the rest by hand, or repeat all of it with --again`,
+    );
   if (halfDone.length > 0)
     warnings.push(
-      `skipped ${named(halfDone)} whose runs were lost or have done part of their work; finish them with lts job retry --only-failed, or repeat all of it with --again`,
+      `skipped ${named(halfDone)} whose runs were cut off or have done part of their work; check what they have done, then finish them with lts job retry --only-failed, or repeat all of it with --again`,
     );
-  return { owed: owed.filter((time) => !isHalfDone(time)), warnings };
+  return { owed: owed.filter((time) => !isHalfDone(time)), warnings, storedIds: stored.map(({ id }) => id) };
 }
 
 /** Returns the unsuccessful runs that were lost or have saved work, and may be for one of these times. */

@@ -59,9 +59,11 @@ async function fill(deps: BackfillDeps, request: BackfillScheduleRequest__Output
   const facts = await deps.scheduler.periods.read(row);
   const ledger = ledgerOf(row, facts, now);
   const times = await timesOf(deps, row, facts.times, from, until);
-  const { owed: open, warnings } = again
-    ? { owed: times, warnings: [] as string[] }
-    : await owedAmong(deps, row, times, ledger);
+  const {
+    owed: open,
+    warnings,
+    storedIds,
+  } = again ? { owed: times, warnings: [] as string[], storedIds: [] } : await owedAmong(deps, row, times, ledger);
   if (facts.times.next(now)?.at === neverAt)
     warnings.push(`schedule ${taskId} has no times of its own; run a past period with "lts schedule trigger --at"`);
   if (open.length > maxRuns)
@@ -77,6 +79,7 @@ async function fill(deps: BackfillDeps, request: BackfillScheduleRequest__Output
       warnings,
     };
   const callId = request.instance_id || newId(now);
+  const idOf = ({ nominal }: Occurrence): string => derivedId(`backfill ${callId} ${nominal}`, timeOfId(callId));
   const ids: string[] = [];
   for (let at = 0; at < open.length; at += runsPerChunk) {
     const made = open.slice(at, at + runsPerChunk).map((time) =>
@@ -92,17 +95,20 @@ async function fill(deps: BackfillDeps, request: BackfillScheduleRequest__Output
         payload: undefined,
         atOnce: atOnce || 1,
         checkStart,
-        instanceId: derivedId(`backfill ${callId} ${time.nominal}`, timeOfId(callId)),
+        instanceId: idOf(time),
       }),
     );
     const results = await Promise.allSettled(made);
     for (const each of results) if (each.status === 'fulfilled') ids.push(each.value.instanceId);
     for (const each of results) if (each.status === 'rejected') throw withProgress(each.reason, ids, open.length);
   }
-  const started = open.filter((_, i) => ids[i] !== '').map(({ at }) => at);
+  // A call that was sent again has skipped the runs of its first try.
+  const earlier = storedIds.filter((id) => timeOfId(id) === timeOfId(callId));
+  const own = new Set([...earlier, ...ids]);
+  const started = (earlier.length > 0 ? times : open).filter((time) => own.has(idOf(time)));
   return {
-    scheduled_times: started,
-    instance_ids: ids.filter(Boolean),
+    scheduled_times: started.map(({ at }) => at),
+    instance_ids: started.map(idOf),
     skipped: times.length - started.length,
     warnings,
   };

@@ -1,4 +1,5 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
+import { backfillFailure } from '../../../../shared/errors/trigger-failure.js';
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import { changedFields } from '../../../../shared/job/changed-fields.js';
 import { systemClock } from '../../../../shared/time/clock.js';
@@ -38,7 +39,9 @@ export const backfillSchedule: ClientHandler<ValuesOf<typeof backfillOptions>> =
     instance_ids: ids,
     skipped,
     warnings,
-  } = await target.call('ScheduleService/BackfillSchedule', request);
+  } = await target.call('ScheduleService/BackfillSchedule', request).catch((error: unknown) => {
+    throw dryRun ? error : backfillFailure(error);
+  });
   output.data(
     times.map((time, i) => ({ scheduled_time: time, instance_id: ids[i] ?? '' })),
     () => ({ head: ['scheduled', 'instance id'], rows: times.map((time, i) => [formatTime(time), ids[i] ?? '']) }),
