@@ -271,7 +271,7 @@ export class ScheduleControl {
           `task ${taskId} of group ${nodeGroup} has ${runs} runs that have not ended, at most ${maxRunsForTrigger} are possible; wait, or cancel some`,
         );
       await this.#requireStart(order);
-      const period = facts && order.isByUser ? await triggerPeriod(store, row, facts, scheduledTime, now) : undefined;
+      const period = facts && order.isByUser ? await triggerPeriod(store, row, facts, order, now) : undefined;
       const { nominal, isRepair } = period ?? order;
       // With facts, the scheduler writes the nominal time.
       const own = await manualJob(

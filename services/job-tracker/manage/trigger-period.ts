@@ -4,11 +4,12 @@
  *
  *   a calendar has moved later periods ahead            the first of them that is open, or else the last one
  *   its period is not due, and the one before is open   the one before
- *   its period is not due, and the one before half done a refusal, because only a retry can finish that
- *   its period is not due, and the one before repaired  a refusal, because the caller may not know of that repair
  *
  * The one before counts only if the schedule or a leader has started it. Where triggers start all runs, nothing else
  * would run the period of the present time.
+ *
+ * A trigger that is probably meant as a repair is refused if it would repeat work: the period is half done, or another
+ * request has just repaired it.
  */
 import {
   firstTimeFor,
@@ -28,6 +29,7 @@ import { closesPeriod, type LastRun, withPeriods } from '../schedule/periods/run
 import { newestRuns } from '../store/find-runs.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import type { WithStatus } from '../store/status-store.js';
+import type { TriggerOrder } from './trigger-order.js';
 
 export type TriggerStore = JoinStore & ObstacleStore & WithStatus<'listSchedules'>;
 
@@ -46,17 +48,15 @@ interface Period {
 
 /** Number of the newest runs from which a trigger learns the outcomes of periods. */
 const maxComparedRuns = 100;
+/** Time after the success of a repair in which a caller may not know of it. */
+const recentRepairMs = 3_600_000;
 
-/**
- * Chooses the period of a trigger, and says if it is repeated. Throws NOT_CHANGEABLE.
- *
- * @param scheduledTime 0 means now
- */
+/** Chooses the period of a trigger, and says if it is repeated. Throws NOT_CHANGEABLE. */
 export async function triggerPeriod(
   store: TriggerStore,
   row: ScheduleRow,
   facts: PeriodFacts,
-  scheduledTime: number,
+  { scheduledTime, payload, extParams }: TriggerOrder,
   now: number,
 ): Promise<TriggerPeriod> {
   const record = ranSlotsOf(row, facts, now);
@@ -68,13 +68,19 @@ export async function triggerPeriod(
   const others = scheduledTime === 0 ? periodsAhead(own, periods, record, now) : [];
   const last = scheduledTime === 0 && others.length === 0 ? troubledPeriod(own, periods, record, now) : undefined;
   if (last !== undefined && (record.ledger || (await findLeaders(store, row)).length > 0)) {
-    refuseRepaired(rule, last, own);
+    refuseRepaired(rule, last, now);
     await refuseHalfDone(store, rule, last);
     others.push(last);
   }
   let chosen = others.findLast(({ slot }) => slot > own.slot) ?? own;
   for (const each of [...others, own].toSorted((a, b) => b.slot - a.slot)) if (await isOpen(each.slot)) chosen = each;
   const isRepair = await isOpen(chosen.slot);
+  const known = periods.find(({ slot }) => slot === chosen.slot && record.ran.has(slot));
+  // Other data make it other work.
+  if (known && payload === undefined && Object.keys(extParams).length === 0) {
+    refuseRepaired(rule, known, now);
+    if (scheduledTime === 0) await refuseHalfDone(store, rule, known);
+  }
   const warning =
     isRepair && record.ran.has(chosen.slot) ? undefined : repeatWarning(chosen, record, !scheduledTime, now);
   return {
@@ -108,13 +114,13 @@ async function recentPeriods(
   return { periods: [...bySlot.values()].toSorted((a, b) => a.slot - b.slot), isOpen };
 }
 
-/** Refuses if the repair of a period is live, or has succeeded since the present period became that of a trigger. */
-function refuseRepaired(rule: PeriodRule, { nominal, runs = [] }: Period, own: Period): void {
-  const repair = runs.find((run) => !hasFailed(run));
-  if (repair !== undefined && (repair.endedAt === 0 || unitFor(rule, repair.endedAt) >= own.slot))
+/** Refuses if the first run of a period has failed, and its repair is live or recent. */
+function refuseRepaired(rule: PeriodRule, { nominal, runs = [] }: Period, now: number): void {
+  const repair = runs.findLast((run) => !hasFailed(run));
+  if (repair !== undefined && repair !== runs.at(-1) && now - (repair.endedAt || now) < recentRepairMs)
     throw new LtsError(
       'NOT_CHANGEABLE',
-      `the period of ${nameOfPeriod(rule, nominal)} has been run again as ${repair.id}, which is ${repair.state}, and the next period is not due; for a further run, choose a period with --at`,
+      `the period of ${nameOfPeriod(rule, nominal)} has been run again as ${repair.id}, which is ${repair.state}; to repeat its work all the same, use "lts job retry" on that run, or choose another period with --at`,
     );
 }
 
@@ -124,12 +130,15 @@ function hasFailed({ state, endedAt }: LastRun): boolean {
 
 async function refuseHalfDone(store: ObstacleStore, rule: PeriodRule, { nominal, runs = [] }: Period): Promise<void> {
   if (!runs.every(hasFailed)) return;
-  for (const run of runs)
-    if (await closesPeriod(store, run))
-      throw new LtsError(
-        'NOT_CHANGEABLE',
-        `the run for the period of ${nameOfPeriod(rule, nominal)} may have done part of its work, and the next period is not due; finish it with "lts job retry ${run.id} --only-failed", or choose a period with --at`,
-      );
+  for (const run of runs) {
+    if (!(await closesPeriod(store, run))) continue;
+    const isStored = (await store.status.findInstance({ id: run.id })) !== undefined;
+    const how = isStored ? `with "lts job retry ${run.id} --only-failed"` : 'by hand, since it is past the retention';
+    throw new LtsError(
+      'NOT_CHANGEABLE',
+      `the run for the period of ${nameOfPeriod(rule, nominal)} may have done part of its work; finish it ${how}, or run all of a period with --at`,
+    );
+  }
 }
 
 /** Returns the time of a run, unless an edit of the offset or the zone has given that time another period. */

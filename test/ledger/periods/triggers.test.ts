@@ -45,12 +45,12 @@ describe.each([
     expect(office.billed()).toEqual(['2091-01-01', '2091-01-02', '2091-01-03']);
   });
 
-  it('is refused after that repair, until the next period is due', async () => {
+  it('is refused right after that repair', async () => {
     await office.until('01-02');
     await submit(isFollower, nightly);
     await failUntil('01-03T09:00');
     await trigger();
-    await expect(trigger()).rejects.toThrow(/period of 2091-01-01 has been run again as .* --at/);
+    await expect(trigger()).rejects.toThrow(/period of 2091-01-01 has been run again as/);
     await office.until('01-03T23:00');
     expect(office.billed()).toEqual(['2091-01-01', '2091-01-02']);
   });
@@ -102,9 +102,10 @@ describe.each([
   it('keeps the period of a given time, and warns only if it repeats one', async () => {
     await office.until('01-02');
     await submit(isFollower, nightly);
-    await failUntil('01-03T23:00');
+    await failUntil('01-03T22:10');
     expect(await trigger('01-02T22:00')).toBe('');
     expect(await trigger()).toBe('');
+    await office.until('01-03T23:30');
     expect(await trigger()).toContain('the period of 2091-01-02 has had a run');
     expect(office.billed()).toEqual(['2091-01-01', '2091-01-02', '2091-01-02']);
   });
@@ -175,7 +176,7 @@ it.each([
   await failUntil('01-02T22:10', isLater ? office.failing : office.failingLate);
   const tasks = isLater ? office.failingLate : office.failing;
   tasks.add('bill');
-  await trigger();
+  await trigger('01-02T22:00');
   tasks.clear();
   const { instances } = await office.call('AdminService/ListInstances', { node_group: 'g' });
   const [saved, empty] = (isLater ? instances : instances.toReversed()).map((each) => each.instance_id);
