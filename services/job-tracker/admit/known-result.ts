@@ -6,9 +6,9 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { decodeJob, encodeJob, readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 import { fieldsWhere } from '../../../shared/job/job-fields.js';
 import { maxRepeats } from '../../../shared/job/repeats.js';
-import { retryIdOf } from '../store/retry-id.js';
+import { withRetries } from '../store/find-runs.js';
 import { numberForm, partIdOf } from '../store/part-id.js';
-import { partsWithJobs } from '../queue/part-pages.js';
+import { addersOf, hasParts, partsWithJobs } from '../queue/part-pages.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { RunState } from '../store/run-state-store.js';
 import { repeatedState, stateLeftBy } from './repeated-state.js';
@@ -92,28 +92,24 @@ export class KnownResults {
     if (isStep) return earlier.state === 'SUCCEEDED' && isSameStep(stored, job) ? earlier.message : undefined;
     if (!isSame) return undefined;
     const hasAddedParts = async (): Promise<boolean> =>
-      (await (run.adders ??= this.#addersOf({ id: runId, nodeGroup: earlier.nodeGroup }))).has(earlier.id);
+      (await (run.adders ??= addersOf(this.#store, { id: runId, nodeGroup: earlier.nodeGroup }))).has(earlier.id);
     if (!hasSucceeded) return stateLeftBy(earlier, hasAddedParts);
     return (await hasAddedParts()) ? undefined : earlier.message;
   }
 
-  /** Returns the result of a failed part that was retried by its own id. Refuses it while that retry is live. */
-  async #retriedAlone(part: InstanceRow): Promise<string | undefined> {
-    const retry = part.endedAt === 0 ? undefined : await this.#store.status.findInstance({ id: retryIdOf(part) });
-    if (retry?.endedAt === 0)
-      throw new LtsError('INVALID_ARGUMENT', `its work runs by itself, as ${retry.id}; retry when that has ended`);
-    return retry && (retry.state === 'SUCCEEDED' ? retry.message : this.#retriedAlone(retry));
+  /** Returns the result or state of a failed part that was retried by its own id. Refuses it while that retry is live. */
+  async #retriedAlone(part: InstanceRow): Promise<Known> {
+    const retries = (await withRetries(this.#store, [part])).slice(1);
+    const done = retries.find(({ state, endedAt }) => state === 'SUCCEEDED' || endedAt === 0);
+    if (done?.endedAt === 0)
+      throw new LtsError('INVALID_ARGUMENT', `its work runs by itself, as ${done.id}; retry when that has ended`);
+    if (done) return done.message;
+    const saved = retries.findLast(({ runState }) => runState?.checkpoint);
+    return saved && stateLeftBy(saved, () => hasParts(this.#store, saved));
   }
 
   async #repeatedBy(id: string): Promise<string> {
     return readGivenFields((await this.#store.status.findInstance({ id }))?.job ?? Buffer.alloc(0)).repeats;
-  }
-
-  async #addersOf(run: Pick<InstanceRow, 'id' | 'nodeGroup'>): Promise<ReadonlySet<string>> {
-    const adders = new Set<string>();
-    for await (const { job } of partsWithJobs(this.#store, run))
-      adders.add(readGivenFields(job).parent?.added_by ?? '');
-    return adders;
   }
 
   /** Refuses a numbered part whose work has succeeded under another number: the list of the runner has changed. */

@@ -1,6 +1,7 @@
 import { toLtsError } from '../../../shared/errors/lts-error.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import { maxRepeats } from '../../../shared/job/repeats.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { ObstacleStore } from '../queue/done-work.js';
@@ -158,7 +159,7 @@ export class Followers {
   async #repeatsSuccess(run: Leader, nodeGroup: string, rule: PeriodRule | undefined): Promise<boolean> {
     const { store } = this.#ports;
     const leader = run.isManual ? await store.status.findSchedule(nodeGroup, run.taskId) : undefined;
-    if (leader === undefined || !isOncePerPeriod(leader, rule)) return false;
+    if (leader === undefined || !isOncePerPeriod(leader, rule) || (await this.#keepsSuccess(run.id))) return false;
     const isByPeriod = isOncePerPeriod(leader);
     const keyOf = ({ period, nominal }: RunPeriod): unknown => (isByPeriod ? period?.from : nominal);
     // If its scheduled run has failed since the success, it only makes up for that.
@@ -168,6 +169,19 @@ export class Followers {
       (each) => keyOf(each) === keyOf(run) && (each.state === 'SUCCEEDED' || !each.manual),
     );
     return last?.state === 'SUCCEEDED';
+  }
+
+  /** Whether a run only makes up for the failed work of one that has succeeded, or is not stored any more. */
+  async #keepsSuccess(id: string): Promise<boolean> {
+    const { status } = this.#ports.store;
+    let run = await status.findInstance({ id });
+    for (let depth = 0; run !== undefined && depth < maxRepeats; depth++) {
+      const { repeats, rerun } = decodeJob(run.job ?? Buffer.alloc(0));
+      if (repeats === '' || rerun?.from_steps.length) return false;
+      run = await status.findInstance({ id: repeats });
+      if (run?.state === 'SUCCEEDED') break;
+    }
+    return true;
   }
 
   /** Returns the first job with a data period, among a schedule and those that start after it. */

@@ -3,7 +3,7 @@ import { repeatPart, stepOfPart } from '../../../shared/workflow/changed-steps.j
 import { taskOfStep } from '../../../shared/workflow/step-elsewhere.js';
 import { enclosingRunOf } from '../status/enclosing-run.js';
 import { partIdOf } from '../store/part-id.js';
-import { retryIdOf } from '../store/retry-id.js';
+import { withRetries } from '../store/find-runs.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { jobOf } from './run-state.js';
 
@@ -22,7 +22,10 @@ export async function supersededPart(store: Store, row: InstanceRow): Promise<st
   return newest && `the later run ${newest.id} has taken its place, and is ${newest.state}; retry that one`;
 }
 
-/** Lists the later parts of the same name. A live run that may still add one stands for it. */
+/**
+ * Lists the later parts of the same name. A run stands for the part if it may still add it, as a failed workflow may by
+ * its retry, or if it is the proxy of the run that has it.
+ */
 async function counterpartsOf(store: Store, row: InstanceRow): Promise<InstanceRow[]> {
   const runId = await enclosingRunOf(store, row);
   const run = runId === undefined ? undefined : await store.status.findInstance({ id: runId });
@@ -31,11 +34,14 @@ async function counterpartsOf(store: Store, row: InstanceRow): Promise<InstanceR
   const isStep = Boolean(jobOf(run).workflow);
   const name = isStep ? stepOfPart(ownName) : ownName;
   const siblings = isStep ? await partsNamed(store, run, name, true) : [];
-  const found = siblings.filter(({ seq }) => seq > row.seq);
+  // For a job in another group, these include the retries of its proxy.
+  const found = (await withRetries(store, siblings)).filter(({ seq }) => seq > row.seq);
   const laterRuns = await withRetries(store, [run, ...(await counterpartsOf(store, run))]);
   for (const later of laterRuns.slice(1)) {
     const parts = await partsNamed(store, later, name, isStep);
-    found.push(...(parts.length === 0 && later.endedAt === 0 ? [later] : parts));
+    const mayAdd = isStep ? later.state !== 'SUCCEEDED' : later.endedAt === 0;
+    const isProxy = later.nodeGroup !== run.nodeGroup;
+    found.push(...(isProxy || (parts.length === 0 && mayAdd) ? [later] : parts));
   }
   return found;
 }
@@ -50,15 +56,4 @@ async function partsNamed(store: Store, run: InstanceRow, name: string, isStep: 
     parts.push(part);
   } while (isStep);
   return parts;
-}
-
-/** Lists runs, each followed by the chain of its retries. */
-async function withRetries(store: Store, rows: readonly InstanceRow[]): Promise<InstanceRow[]> {
-  const all: InstanceRow[] = [];
-  for (const row of rows)
-    for (let each: InstanceRow | undefined = row; each !== undefined;) {
-      all.push(each);
-      each = each.endedAt === 0 ? undefined : await store.status.findInstance({ id: retryIdOf(each) });
-    }
-  return all;
 }

@@ -1,5 +1,6 @@
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { isCut } from '../queue/cut-hooks.js';
+import { wasCutInWork } from '../queue/done-work.js';
 import { hasParts, partPages } from '../queue/part-pages.js';
 import { numberForm } from '../store/part-id.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
@@ -16,6 +17,7 @@ export async function repeatedCode(
     const last = (await store.status.listAttempts(row.id)).at(-1);
     return last && isCut(last) ? 'a durable step that was cut off runs again, with the same key' : undefined;
   }
+  if (await wasCutInWork(store, row)) return 'its runner was cut off and may have done its work, but is called again';
   if (!job.sharding)
     return (await hasParts(store, row))
       ? 'its runner is called again, and repeats its work outside of parts'

@@ -20,7 +20,8 @@ import type { Ownership } from '../lead/ownership.js';
 import { closesPeriod, periodOfRow } from '../schedule/periods/run-periods.js';
 import { isFinal, type FinalState } from '../store/instance-state.js';
 import { hasParts } from '../queue/part-pages.js';
-import type { RepairLocks } from '../queue/repair-locks.js';
+import type { ObstacleStore } from '../queue/done-work.js';
+import type { LockTask, RepairLocks } from '../queue/repair-locks.js';
 import type { Searches } from '../status/searches.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { ScheduleControl } from './schedule-control.js';
@@ -39,14 +40,13 @@ import { taskOfStep } from '../../../shared/workflow/step-elsewhere.js';
 import { enclosingRunOf, outermostRunOf } from '../status/enclosing-run.js';
 import { RetryOrder, tokenForm } from './retry-order.js';
 import { planRetry, type RetryPlan } from './retry-plan.js';
+import { hasDroppedWork } from './withdrawn-retry.js';
 
 const failedStates: readonly FinalState[] = ['FAILED', 'LOST', 'CANCELLED'];
 
 export interface RetryDeps {
   ownership: Pick<Ownership, 'require'>;
-  store: WithStatus<
-    'findInstance' | 'findJobs' | 'listInstances' | 'listByIds' | 'findSchedule' | 'listAttempts' | 'findPastPeriods'
-  >;
+  store: ObstacleStore & WithStatus<'listInstances' | 'findSchedule' | 'findPastPeriods'>;
   admission: Pick<Admission, 'retry'>;
   schedules: Pick<ScheduleControl, 'trigger'>;
   pastRetries: PastRetries;
@@ -85,17 +85,25 @@ export async function retryMany(deps: RetryDeps, request: RetryJobsRequest__Outp
   if (request.instance_id !== '') return retryOne(deps, request);
   // The wait for the lock counts, so that concurrent steps still answer in time.
   const until = deps.clock.monotonic() + stepMs;
-  const step = (): Promise<RetriedPage> => retryByFilter(deps, request, until);
-  return request.dry_run
-    ? step()
-    : deps.repairLocks.run({ nodeGroup: request.node_group, taskId: request.task_id }, step);
+  const step = (lock: LockTask): Promise<RetriedPage> => retryByFilter(deps, request, until, lock);
+  if (request.dry_run) return step(() => Promise.resolve());
+  return deps.repairLocks.runForFilter({ nodeGroup: request.node_group, taskId: request.task_id }, step);
 }
 
-async function retryByFilter(deps: RetryDeps, request: RetryJobsRequest__Output, until: number): Promise<RetriedPage> {
+async function retryByFilter(
+  deps: RetryDeps,
+  request: RetryJobsRequest__Output,
+  until: number,
+  lock: LockTask,
+): Promise<RetriedPage> {
   const { store, clock, searches } = deps;
   const filter = { ...endedFilter(request), nodeGroup: request.node_group, limit: maxRows };
   const max = request.page_size === 0 ? maxRows : request.page_size;
   const [later, rivals] = [new LaterRuns(store), new RivalRuns(store)];
+  const isStillOwed = async (row: InstanceRow): Promise<boolean> => {
+    if ((await store.status.findInstance({ id: retryIdOf(row) })) !== undefined) return false;
+    return (await rivals.isOwed(row, filter.states)) ?? !(await later.has(row));
+  };
   const done: RetriedPage = { retried: [], skipped: 0, nextToken: request.page_token };
   const order = new RetryOrder(
     (before) => searches.run(() => store.status.listInstances({ ...filter, before })),
@@ -106,7 +114,8 @@ async function retryByFilter(deps: RetryDeps, request: RetryJobsRequest__Output,
     const matching = found.filter((row) => request.cause === '' || causeOf(row) === request.cause);
     // A step or part runs again with its run.
     const outermost = await where(matching, async (row) => (await enclosingRunOf(store, row)) === undefined);
-    const rows = await where(outermost, (row) => isStillOwed(deps, later, rivals, row));
+    await Promise.all(outermost.map(({ taskId }) => lock(taskId)));
+    const rows = await where(outermost, isStillOwed);
     done.skipped += outermost.length - rows.length;
     done.retried.push(...(await retryAll(deps, rows, request)));
     done.nextToken = order.token;
@@ -147,44 +156,47 @@ async function retryOne(deps: RetryDeps, request: RetryJobsRequest__Output): Pro
       'INVALID_ARGUMENT',
       `run ${id} succeeded, and no part of it failed; to run all of it again, leave only_failed out`,
     );
-  return deps.repairLocks.run(await outermostRunOf(deps.store, row), () => retryEnded(deps, row, request));
-}
-
-async function retryEnded(deps: RetryDeps, row: InstanceRow, request: RetryJobsRequest__Output): Promise<RetriedPage> {
-  const retryId = retryIdOf(row);
-  const isRetried = (await deps.store.status.findInstance({ id: retryId })) !== undefined;
-  const rival = isRetried || request.force ? undefined : await new RivalRuns(deps.store).of(row);
-  // The commit of an earlier call that timed out may have made the retry meanwhile.
-  if (rival !== undefined && rival.id !== retryId) refuseUnforced(rivalObstacle(rival));
-  const [retried] = isRetried ? [{ row, ...alreadyRetried(retryId) }] : await retryAll(deps, [row], request);
+  const outermost = await outermostRunOf(deps.store, row);
+  const retried = await deps.repairLocks.run(outermost, () => retryEnded(deps, row, outermost, request));
   if (retried?.outcome === 'RETRY_OUTCOME_REJECTED')
     throw new LtsError((retried.reason ?? 'INTERNAL') as Reason, retried.message ?? '');
   return { retried: retried === undefined ? [] : [retried], nextToken: '', skipped: 0 };
 }
 
-/** Whether no other run has taken the place of this one since. */
-async function isStillOwed(
-  { store }: RetryDeps,
-  later: LaterRuns,
-  rivals: RivalRuns,
+async function retryEnded(
+  deps: RetryDeps,
   row: InstanceRow,
-): Promise<boolean> {
-  if ((await store.status.findInstance({ id: retryIdOf(row) })) !== undefined) return false;
-  return (await rivals.isOwed(row)) ?? !(await later.has(row));
+  outermost: InstanceRow,
+  request: RetryJobsRequest__Output,
+): Promise<Retried | undefined> {
+  const { store } = deps;
+  const retry = await store.status.findInstance({ id: retryIdOf(row) });
+  const isDropped = retry !== undefined && request.only_failed && (await hasDroppedWork(store, row, retry));
+  const known = isDropped ? await store.status.findInstance({ id: retryIdOf(retry) }) : retry;
+  if (known !== undefined) return { row, ...alreadyRetried(known.id) };
+  const rival = request.force || row.state === 'SUCCEEDED' ? undefined : await new RivalRuns(store).of(outermost);
+  if (rival !== undefined) refuseUnforced(rivalObstacle(rival));
+  const [retried] = await retryAll(deps, [retry ?? row], request, row);
+  return retried && { ...retried, row };
 }
 
-/** Plans all retries, then starts them in the order of the rows. */
+/**
+ * Plans all retries, then starts them in the order of the rows.
+ *
+ * @param base the run whose work a single retry keeps
+ */
 async function retryAll(
   deps: RetryDeps,
   rows: readonly InstanceRow[],
   request: RetryJobsRequest__Output,
+  base?: InstanceRow,
 ): Promise<Retried[]> {
   const isOnlyList = request.dry_run && !request.only_failed && request.instance_id === '';
   if (isOnlyList && !rows.some(mayHaveLateSuccess)) return rows.map((row) => ({ row }));
   const planned = await Promise.all(
     rows.map(async (row) => {
       const stored = (await deps.store.status.findInstance({ id: row.id })) ?? row;
-      const plan = await planRetry(deps.store, stored, request).catch((error: unknown) => toLtsError(error));
+      const plan = await planRetry(deps.store, base ?? stored, request).catch((error: unknown) => toLtsError(error));
       const job = stored.job ?? Buffer.alloc(0);
       return { row, job, plan, hasLedger: await deps.pastRetries.concerns(row, job) };
     }),

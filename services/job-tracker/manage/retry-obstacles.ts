@@ -13,10 +13,16 @@ import { proxiedStep, unknownEnd } from '../../../shared/workflow/step-elsewhere
 import { withItemSteps } from '../../../shared/workflow/step-items.js';
 import { leaseMsOf } from '../dispatch/poll-incarnation.js';
 import { mayHaveCutHook } from '../queue/cut-hooks.js';
-import { hasFailedCheckpoint, type ObstacleStore, runElsewhere } from '../queue/done-work.js';
+import {
+  areRetriedAlone,
+  hasFailedCheckpoint,
+  mayHaveDoneWork,
+  type ObstacleStore,
+  runElsewhere,
+} from '../queue/done-work.js';
 import { hasParts, partsWithJobs } from '../queue/part-pages.js';
 import { storedSteps } from '../status/stored-steps.js';
-import { retryIdOf } from '../store/retry-id.js';
+import { withRetries } from '../store/find-runs.js';
 import type { InstanceRow } from '../store/status-store.js';
 import { lateSuccess, lateSuccessOfParts } from './late-success.js';
 import { jobOf } from './run-state.js';
@@ -37,6 +43,22 @@ export async function runnerObstacle(store: ObstacleStore, row: InstanceRow): Pr
   if (await mayHaveCutHook(store, row, jobOf(row)))
     return `run ${row.id} may have been cut off in a hook that has done its work`;
   return (await lateSuccessOfParts(store, row)) ?? lostCheckpoint(store, row);
+}
+
+/** Returns why the proxy of a failed step cannot be retried alone. Its retry begins anew, unlike that of its job. */
+export async function proxyObstacle(
+  store: ObstacleStore,
+  row: InstanceRow,
+  keepsWork: boolean,
+): Promise<string | undefined> {
+  const job = jobOf(row);
+  if (!proxiedStep(job) || row.state === 'SUCCEEDED') return undefined;
+  const there = await runElsewhere(store, row);
+  const repeats = keepsWork
+    ? job.repeats !== '' || (await mayHaveDoneWork(store, row.id))
+    : there && (await areRetriedAlone(store, [there]));
+  if (!repeats) return undefined;
+  return `the step may repeat work that it has done in another group; retry its workflow${there ? `, or its job there, ${there.id}` : ''}`;
 }
 
 /** Whether a step can begin after the failure of one of the matching steps. */
@@ -99,13 +121,8 @@ export async function obstacleOf(store: ObstacleStore, id: string, isEdited = fa
   const row = await store.status.findInstance({ id });
   if (row === undefined) return undefined;
   if (row.message.startsWith(unknownEnd)) return row.message;
-  for (let last: InstanceRow | undefined = row; last !== undefined;) {
-    if (last.endedAt === 0 || last.state === 'SUCCEEDED')
-      return `its work runs or has succeeded by itself, as ${last.id}`;
-    const late = await lateSuccess(store, last);
-    if (late !== undefined) return late;
-    last = await store.status.findInstance({ id: retryIdOf(last) });
-  }
+  const alone = await workAlone(store, row);
+  if (alone !== undefined) return alone;
   const job = jobOf(row);
   if (proxiedStep(job)) {
     const there = await runElsewhere(store, row);
@@ -118,6 +135,20 @@ export async function obstacleOf(store: ObstacleStore, id: string, isEdited = fa
   let obstacle = undoing;
   for (const inner of resumed.values()) obstacle ??= await obstacleOf(store, inner, isEdited);
   return obstacle;
+}
+
+/** Returns a text if a step has done work of which its workflow does not know: too late, or in retries by its own id. */
+async function workAlone(store: ObstacleStore, step: InstanceRow): Promise<string | undefined> {
+  const runs = await withRetries(store, [step]);
+  for (const run of runs) {
+    if (run.endedAt === 0 || run.state === 'SUCCEEDED') return `its work runs or has succeeded by itself, as ${run.id}`;
+    const late = await lateSuccess(store, run);
+    if (late !== undefined) return late;
+  }
+  for (const { id } of runs.slice(1))
+    if (await mayHaveDoneWork(store, id))
+      return `it has done part of its work by itself, which "lts job retry ${runs.at(-1)?.id} --only-failed" finishes`;
+  return undefined;
 }
 
 /** Returns a text if a run that is no workflow, or one of its parts, would begin without its checkpoint. */

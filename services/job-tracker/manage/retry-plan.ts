@@ -14,17 +14,20 @@ import { supersededPart } from './later-parts.js';
 import { repeatedCode } from './repeated-code.js';
 import { choosesSteps, rerunOf } from './rerun-of.js';
 import { mayHaveDoneWork, type ObstacleStore } from '../queue/done-work.js';
+import { addersOf } from '../queue/part-pages.js';
 import {
   handlerOf,
   obstacleOf,
+  proxyObstacle,
   refuseUnforced,
   type RetriedSteps,
   runnerObstacle,
   stepsOf,
 } from './retry-obstacles.js';
 import { jobOf } from './run-state.js';
+import { withdrawnRetry } from './withdrawn-retry.js';
 
-type Store = ObstacleStore & WithStatus<'findSchedule'>;
+type Store = ObstacleStore & WithStatus<'findSchedule' | 'listInstances'>;
 
 const wholeAdvice = 'run all of it again';
 const stepAdvice = `name the first step to run again with --from-step, or ${wholeAdvice}`;
@@ -44,17 +47,20 @@ export async function planRetry(store: Store, row: InstanceRow, request: RetryJo
   const job = jobOf(row);
   const around = await enclosingRunOf(store, row);
   if (!request.force) {
-    const done = (await lateSuccess(store, row)) ?? (around && (await supersededPart(store, row)));
+    const done =
+      (await lateSuccess(store, row)) ??
+      (around && ((await supersededPart(store, row)) ?? (await proxyObstacle(store, row, request.only_failed)))) ??
+      (request.only_failed && (await withdrawnRetry(store, row)));
     if (done) refuseUnforced(done);
   }
   const warnings = around === undefined ? [] : [aloneWarning(around)];
   const journal = readJournal(row.runState?.checkpoint);
   const hasSteps = journal !== undefined;
-  // The parts that a shard or part has added belong to its run, so alone it has nothing to go on from. A durable one has none.
-  const keeps =
-    (request.only_failed || choosesSteps(request)) && (row.parent === undefined || job.parent?.step || hasSteps);
+  const keeps = (request.only_failed || choosesSteps(request)) && (hasSteps || (await canGoOn(store, row, job)));
   if (!keeps && hasSteps) warnings.push('its durable steps all run again, with new keys; --only-failed keeps them');
   if (!keeps) return { again: { repeats: '', rerun: null }, warning: warnings.join('; ') };
+  if (row.state === 'SUCCEEDED' && job.followers.length > 0 && request.from_steps.length === 0)
+    warnings.push('its followers start again, except those that run once for each data period');
   const isChosen = choosesSteps(request);
   const decided = job.workflow ? (await storedSteps(store, row, job.rerun)).rerun : {};
   const rerun = journal ? durableRerunOf(row, journal, request) : rerunOf(job, decided, request);
@@ -74,6 +80,16 @@ export async function planRetry(store: Store, row: InstanceRow, request: RetryJo
     again: { repeats: row.id, rerun, ...(sharding && { sharding }) },
     warning: warnings.concat(undoing ?? [], repeated ?? []).join('; '),
   };
+}
+
+/** A shard or part can go on alone only from a checkpoint, and not if it has added parts, since they belong to its run. */
+async function canGoOn(
+  store: Store,
+  { id, parent, nodeGroup, runState }: InstanceRow,
+  job: Job__Output,
+): Promise<boolean> {
+  if (parent === undefined || job.parent?.step) return true;
+  return Boolean(runState?.checkpoint) && !(await addersOf(store, { id: parent, nodeGroup })).has(id);
 }
 
 function aloneWarning(runId: string): string {

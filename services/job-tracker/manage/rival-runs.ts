@@ -35,23 +35,28 @@ export class RivalRuns {
     this.#store = store;
   }
 
-  /** Returns a run whose work a retry would repeat: a later one that closes the period, or an earlier half-done one. */
+  /**
+   * Returns a run whose work a retry would repeat: a later one that closes the period, or an earlier half-done one. The
+   * runs in its own chain of retries are no rivals.
+   */
   async of(row: InstanceRow): Promise<InstanceRow | undefined> {
     const runs = (await this.#ofPeriod(row)) ?? [];
     const earlier = runs.filter(
       (each) => each.seq < row.seq && each.endedAt > 0 && each.state !== 'SUCCEEDED' && !isRetriedAs(each, row, runs),
     );
-    const others = runs.filter(({ seq }) => seq > row.seq);
+    const others = runs.filter((each) => each.seq > row.seq && !isRetriedAs(row, each, runs));
     if (earlier.length > 0 && !(await closesPeriod(this.#store, row))) others.push(...earlier);
     for (const each of others) if (await closesPeriod(this.#store, each)) return each;
     return undefined;
   }
 
-  /** Whether this is the run of its period that a retry by filter takes. Undefined if periods do not decide that. */
-  async isOwed(row: InstanceRow): Promise<boolean | undefined> {
+  /** Whether this is the run of its period that a retry of these states takes. Undefined if periods do not decide that. */
+  async isOwed(row: InstanceRow, states: readonly InstanceRow['state'][]): Promise<boolean | undefined> {
     const runs = await this.#ofPeriod(row);
     if (runs === undefined) return undefined;
-    return (await this.of(row)) === undefined && (runs[0]?.id === row.id || closesPeriod(this.#store, row));
+    // A later run in another state, such as a cancelled repair, would not be retried in its place.
+    const newest = runs.find(({ state }) => states.includes(state));
+    return (await this.of(row)) === undefined && (newest?.id === row.id || closesPeriod(this.#store, row));
   }
 
   async #ofPeriod(row: InstanceRow): Promise<InstanceRow[] | undefined> {

@@ -1,13 +1,18 @@
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import { timedOutPrefix } from '../../../shared/job/failure-output.js';
+import { elsewhereId } from '../../../shared/workflow/elsewhere-id.js';
 import { proxiedStep, taskOfStep } from '../../../shared/workflow/step-elsewhere.js';
+import { isFinal } from '../store/instance-state.js';
+import { retryIdOf } from '../store/retry-id.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
-import { mayHaveCutHook } from './cut-hooks.js';
+import { isCut, mayHaveCutHook } from './cut-hooks.js';
 import { hasParts, partPages } from './part-pages.js';
 
-export type ObstacleStore = WithStatus<'findInstance' | 'listByIds' | 'findJobs' | 'listAttempts'>;
+export type ObstacleStore = WithStatus<'findInstance' | 'listByIds' | 'findJobs' | 'listAttempts' | 'findStates'>;
 
 /** Number of parts from which reading them all in pages is cheaper. */
 const maxSingleReads = 200;
+const failedStates = ['FAILED', 'LOST', 'CANCELLED'] as const;
 
 /** Whether a run without success has lost work of unknown outcome, or work that `only_failed` would keep, at any depth. */
 export async function mayHaveDoneWork(store: ObstacleStore, id: string): Promise<boolean> {
@@ -16,31 +21,70 @@ export async function mayHaveDoneWork(store: ObstacleStore, id: string): Promise
   const job = decodeJob(row.job ?? Buffer.alloc(0));
   if (row.state === 'SUCCEEDED' || row.state === 'LOST') return !job.wait;
   if (await mayHaveCutHook(store, row, job)) return true;
+  for await (const parts of partPages(store, row, failedStates)) if (await areRetriedAlone(store, parts)) return true;
+  const hasOwnWork = async (run: InstanceRow): Promise<boolean> => hasCheckpoint(run) || wasCutInWork(store, run);
   if (!job.workflow)
     return (
-      Boolean(row.runState?.checkpoint) ||
+      (await hasOwnWork(row)) ||
       (await hasParts(store, row, ['SUCCEEDED', 'LOST'])) ||
-      hasFailedCheckpoint(store, row)
+      someFailedPart(store, row, hasOwnWork)
     );
   const there = await runElsewhere(store, row);
-  if (there) return mayHaveDoneWork(store, there.id);
+  if (there) return (await mayHaveDoneWork(store, there.id)) || areRetriedAlone(store, [there]);
   for await (const parts of partPages(store, row))
     for (const part of parts) if (await mayHaveDoneWork(store, part.id)) return true;
   return false;
+}
+
+/** Whether a retry of one of these steps, shards or parts is live, or may have done work. */
+export async function areRetriedAlone(store: ObstacleStore, parts: readonly InstanceRow[]): Promise<boolean> {
+  for (const { id, state } of parts.length > 0 ? await store.status.findStates(parts.map(retryIdOf)) : []) {
+    if (!isFinal(state) || (await mayHaveDoneWork(store, id))) return true;
+    const retry = await store.status.findInstance({ id });
+    if (retry && (await areRetriedAlone(store, [retry]))) return true;
+  }
+  return false;
+}
+
+/** Whether the runner of an at-most-once run, read with its job, was stopped by a cancel, a timeout or a loss. */
+export async function wasCutInWork(store: WithStatus<'listAttempts'>, row: InstanceRow): Promise<boolean> {
+  const job = decodeJob(row.job ?? Buffer.alloc(0));
+  if (job.on_worker_loss !== 'ON_WORKER_LOSS_FAIL' || job.sharding || job.wait) return false;
+  const last = (await store.status.listAttempts(row.id)).at(-1);
+  return last !== undefined && (isCut(last) || last.message.startsWith(timedOutPrefix));
 }
 
 /** Returns the run in another group for which a step stands. */
 export async function runElsewhere(store: ObstacleStore, proxy: InstanceRow): Promise<InstanceRow | undefined> {
   const { name = '', job } = proxiedStep(decodeJob(proxy.job ?? Buffer.alloc(0))) ?? {};
   if (!job) return undefined;
-  return store.status.findInstance({ nodeGroup: job.node_group ?? '', taskId: taskOfStep(proxy.parent ?? '', name) });
+  // The newest run of the task may be a retry by its own id, so it counts only if the proxy has no job of its own.
+  return (
+    (await store.status.findInstance({ id: elsewhereId(name, proxy.id, proxy.createdAt) })) ??
+    store.status.findInstance({ nodeGroup: job.node_group ?? '', taskId: taskOfStep(proxy.parent ?? '', name) })
+  );
 }
 
 /** Whether a failed part may have a checkpoint. This spares most runs the reading of all their parts. */
-export async function hasFailedCheckpoint(store: ObstacleStore, run: InstanceRow): Promise<boolean> {
+export function hasFailedCheckpoint(store: ObstacleStore, run: InstanceRow): Promise<boolean> {
+  return someFailedPart(store, run, hasCheckpoint);
+}
+
+function hasCheckpoint({ runState }: InstanceRow): boolean {
+  return Boolean(runState?.checkpoint);
+}
+
+/** Whether a failed part that has begun passes a test. True if there are too many to read. */
+async function someFailedPart(
+  store: ObstacleStore,
+  run: InstanceRow,
+  test: (part: InstanceRow) => boolean | Promise<boolean>,
+): Promise<boolean> {
   let reads = 0;
-  for await (const rows of partPages(store, run, ['FAILED', 'LOST', 'CANCELLED']))
-    for (const { id } of rows.filter(({ attempts }) => attempts > 0))
-      if (++reads > maxSingleReads || (await store.status.findInstance({ id }))?.runState?.checkpoint) return true;
+  for await (const rows of partPages(store, run, failedStates))
+    for (const { id } of rows.filter(({ attempts }) => attempts > 0)) {
+      const part = await store.status.findInstance({ id });
+      if (++reads > maxSingleReads || (part && (await test(part)))) return true;
+    }
   return false;
 }

@@ -1,3 +1,4 @@
+import { retryIdOf } from './retry-id.js';
 import type { InstanceFilter, InstanceRow, WithStatus } from './status-store.js';
 
 export type RunFilter = Pick<InstanceFilter, 'nodeGroup' | 'states'> & Partial<InstanceFilter>;
@@ -32,4 +33,18 @@ export async function newestRuns(
     if (runs.length >= count || ++pages >= maxPages) break;
   }
   return runs.slice(0, count);
+}
+
+/** Lists runs, each followed by the chain of its retries. */
+export async function withRetries(
+  store: WithStatus<'findInstance'>,
+  rows: readonly InstanceRow[],
+): Promise<InstanceRow[]> {
+  const all: InstanceRow[] = [];
+  for (const row of rows)
+    for (let each: InstanceRow | undefined = row; each !== undefined;) {
+      all.push(each);
+      each = each.endedAt === 0 ? undefined : await store.status.findInstance({ id: retryIdOf(each) });
+    }
+  return all;
 }

@@ -37,7 +37,8 @@ export function keptRuns(text: string | undefined): LastRun[] {
 /** Whether another run for its period would repeat work: it is live, has succeeded, may have, or has saved work. */
 export async function closesPeriod(store: ObstacleStore, run: LastRun): Promise<boolean> {
   if (run.endedAt === 0 || run.state === 'SUCCEEDED' || run.state === 'LOST') return true;
-  return run.closesPeriod ?? mayHaveDoneWork(store, run.id);
+  // A part of a stored run may have been retried since its end was kept.
+  return run.closesPeriod === true || mayHaveDoneWork(store, run.id);
 }
 
 export function runPeriodOf(job: Job__Output, scheduledAt: number): RunPeriod {

@@ -1,0 +1,167 @@
+/** Different repairs of one failed night, one after the other, must pay each amount once. */
+import { describe, expect, it } from 'vitest';
+import { derivedId } from '../../../shared/ids.js';
+import { type Payouts, task } from '../payouts.js';
+import { minuteMs } from '../stage.js';
+import {
+  backfill,
+  flow,
+  type Job,
+  night,
+  onlyFailed,
+  open,
+  plain,
+  shards,
+  trigger,
+  withdrawn,
+} from './nightly-payouts.js';
+import { timeOf } from './office.js';
+
+describe('on the day of the failure', () => {
+  it.each([{}, { scheduled_time: timeOf('01-01T00:01') }])('a second trigger %j is refused for an hour', async (at) => {
+    const [bank] = await night(plain, ['0']);
+    const repair = await trigger(bank, at);
+    expect([await trigger(bank, at), bank.paid]).toEqual([expect.stringContaining(`again as ${repair}`), ['0']]);
+    await trigger(bank, { ...at, payload: 'other' });
+    await bank.stage.advance(60 * minuteMs);
+    await trigger(bank, at);
+    expect(bank.paid).toEqual(['0', 'other', '0']);
+  });
+
+  it('a trigger of a half-done period is refused, and advises a retry only while the run is stored', async () => {
+    const [bank, id] = await night(shards, ['1']);
+    await bank.stage.during(bank.stage.client.schedules.suspend(task));
+    expect([await trigger(bank), bank.paid]).toEqual([expect.stringContaining(`retry ${id} --only-failed`), ['0']]);
+    await bank.stage.advance(240 * minuteMs);
+    await bank.stage.purge();
+    for (const said of [await trigger(bank), (await backfill(bank)).warnings.join()])
+      expect(said).toMatch(/^(?!.*only-failed).*part of/);
+    expect(bank.paid).toEqual(['0']);
+  });
+});
+
+it.each([
+  [onlyFailed, ['1']],
+  [{ from_steps: ['s0'] }, ['0', '1', 'mail']],
+])('the retry %j of a leader that has succeeded with a failed step pays %j', async (how, paid) => {
+  const [bank, id] = await night({ ...flow(true), followers: ['mail'] }, ['1']);
+  expect([[...bank.paid], (await bank.retry(id, how)).paid]).toEqual([['0', 'mail'], paid]);
+});
+
+describe.each([
+  ['shard', shards, '0'],
+  ['step', flow(), 's0'],
+])('a %s that is retried alone', (_, job, name) => {
+  it.each(Object.entries({ backfill, trigger }))('is not repeated by a %s', async (_name, repair) => {
+    const [bank, id] = await night(job, ['0', '1']);
+    // The schedule now keeps the end of the run, as one without work.
+    await bank.stage.purge();
+    await bank.retry(await bank.part(id, name));
+    await repair(bank);
+    expect(bank.paid).toEqual(['0']);
+  });
+
+  it.each(Object.entries({ backfill, trigger }))('needs force after a %s', async (_name, repair) => {
+    const [bank, id] = await night(job, ['0', '1']);
+    await repair(bank);
+    expect(await bank.refusalOf(await bank.part(id, name))).toContain('same period is SUCCEEDED');
+  });
+});
+
+it('a step needs force alone once a retry of its run was cancelled, whose retry would not see it', async () => {
+  const [bank, id] = await night(flow(), ['0']);
+  const later = await withdrawn(bank, async () => (await bank.retry(id, onlyFailed)).id);
+  expect(await bank.refusalOf(await bank.part(id, 's0'))).toContain(later);
+});
+
+it('a workflow does not repeat the work that a step has done alone before it failed again', async () => {
+  const [bank, id] = await night({ workflow: { steps: [{ name: 's', job: shards }] } }, ['0', '1']);
+  bank.broken.add('1');
+  const alone = await bank.retry(await bank.part(id, 's'));
+  expect(await bank.refusalOf(id, onlyFailed)).toContain(`lts job retry ${alone.id} --only-failed`);
+});
+
+it.each(['0', '1'])('a shard that failed at %s keeps its checkpoint through a retry alone', async (broken) => {
+  const [bank, id] = await night({ type: 'saving', sharding: { count: 1 } }, [broken]);
+  bank.broken.add('1');
+  await bank.retry(await bank.part(id, '0'), onlyFailed);
+  bank.repair();
+  await bank.retry(id, onlyFailed);
+  expect(bank.paid).toEqual(['0', '1']);
+});
+
+describe('a half-done step in another group', () => {
+  async function failedFar(): Promise<[Payouts, string, string]> {
+    const [bank, id] = await night({ workflow: { steps: [{ name: 's', job: { ...shards, node_group: 'far' } }] } }, [
+      '1',
+    ]);
+    const job = await bank.stage.during(bank.stage.client.get({ node_group: 'far', task_id: `${id}/s` }));
+    return [bank, id, job.instance_id];
+  }
+
+  it('goes on alone only by the id that it has there', async () => {
+    const [bank, id, there] = await failedFar();
+    expect(await bank.refusalOf(await bank.part(id, 's'), onlyFailed)).toContain(there);
+    expect((await bank.retry(there, { ...onlyFailed, node_group: 'far' })).paid).toEqual(['1']);
+  });
+
+  it('does not repeat a shard alone that a retry of its workflow has done', async () => {
+    const [bank, id, parent] = await failedFar();
+    const failed = await bank.stage.during(bank.stage.client.list({ node_group: 'far', parent, states: ['FAILED'] }));
+    await bank.retry(id, onlyFailed);
+    expect(await bank.refusalOf(failed.instances[0]?.instance_id ?? '', { node_group: 'far' })).toContain('SUCCEEDED');
+  });
+});
+
+it.each(['DISCARD_LATER', 'SERIAL'] as const)('the run of tonight waits for a backfill with %s', async (strategy) => {
+  const bank = await open({ type: 'day', blocking_policy: { strategy } });
+  bank.slow.add('2090-12-28');
+  await backfill(bank, 3);
+  await bank.stage.advance(15 * minuteMs);
+  expect(bank.paid).toEqual([28, 29, 30, 31].map((day) => `2090-12-${day}`));
+});
+
+it.each([shards, flow(), { type: 'saving' }])(
+  'a full retry that is cancelled at once loses no work: %j',
+  async (job) => {
+    const [bank, id] = await night(job, ['1']);
+    const mistake = await withdrawn(bank, async () => (await bank.retry(id)).id);
+    expect(await bank.refusalOf(mistake, onlyFailed)).toContain(`lts job retry ${id} --only-failed`);
+    const [first, second] = [await bank.retry(id, onlyFailed), await bank.retry(id, onlyFailed)];
+    expect([bank.paid, second.id, await bank.stateOf(first.id)]).toEqual([['0', '1'], first.id, 'SUCCEEDED']);
+  },
+);
+
+it.each<Job>([{}, { execution_timeout: 10_000 }, { sharding: { count: 1 } }])(
+  'a backfill skips an at-most-once run that was stopped in its work: %j',
+  async (job) => {
+    const [bank, id] = await night({ type: 'shard', on_worker_loss: 'FAIL', ...job }, ['0'], 'slow');
+    const { stage } = bank;
+    if (!job.execution_timeout) await stage.during(stage.client.cancel({ node_group: 'a', instance_id: id }));
+    await stage.advance(15 * minuteMs);
+    expect([(await backfill(bank)).warnings.join(), bank.paid]).toEqual([expect.stringContaining('skipped'), ['0']]);
+    if (!job.sharding) expect((await bank.retry(id, onlyFailed)).warning).toContain('may have done its work');
+  },
+);
+
+it('a backfill advises to finish a half-done run of an earlier backfill', async () => {
+  const bank = await open(shards);
+  bank.broken.add('1');
+  await backfill(bank, 1);
+  expect((await backfill(bank, 1)).warnings).toEqual([expect.stringContaining('--only-failed')]);
+});
+
+it('a retry by filter takes a failure whose repair was cancelled', async () => {
+  const [bank] = await night(plain, ['0']);
+  await withdrawn(bank, () => trigger(bank));
+  await bank.stage.during(bank.stage.client.retry(task));
+  await bank.stage.advance(minuteMs);
+  expect(bank.paid).toEqual(['0']);
+});
+
+it('a backfill that is sent again with its id gets the same reply', async () => {
+  const bank = await open({ type: 'day' });
+  const id = derivedId('backfill', bank.stage.clock.now());
+  const first = await backfill(bank, 2, id);
+  expect([await backfill(bank, 2, id), bank.paid.length]).toEqual([first, 2]);
+});
