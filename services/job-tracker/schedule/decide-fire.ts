@@ -2,7 +2,7 @@ import type { SchedulePlan } from '../../../shared/schedule/schedule-plan.js';
 import type { Timetable } from '../../../shared/schedule/timetable.js';
 import type { Fire, FireRun, PassedTime, ScheduleRow } from '../store/schedule-store.js';
 import { oneTime } from '../store/ran-record.js';
-import { isManual, runKey } from '../store/task-key.js';
+import { runKey } from '../store/task-key.js';
 import { coveredBy, type GivesWay, type LiveRun, applyBlockingPolicy, type NamedRun } from './blocking.js';
 import { maxCountedTimes, owedTimes } from './owed-times.js';
 import { type AnsweredTime, postponeSearch, RanTimes } from './ran-times.js';
@@ -38,10 +38,8 @@ export interface DueSchedule {
   backlog: { room: number; full: string };
   /** Whether the timetable leaves out periods that have run. Then the stored time is only a candidate. */
   hasLedger?: boolean;
-  /** Whether a time waits for the live runs whatever the blocking policy, because a calendar has made them meet. */
+  /** Whether a time waits for the live runs whatever the blocking policy, so that its period is not lost. */
   isQueued?: (time: number) => boolean;
-  /** Whether each time is the only one of its period. Then it waits for manual runs instead of being discarded. */
-  isOncePerPeriod?: boolean;
 }
 
 /** Whether the plan limits the simultaneous runs. */
@@ -213,12 +211,10 @@ class Decision {
   #missed: FireDecision['missed'];
   readonly #newId: () => string;
   readonly #isQueued: DueSchedule['isQueued'];
-  readonly #waitsForManual: boolean;
 
-  constructor({ row, plan, live, backlog, isQueued, isOncePerPeriod = false }: DueSchedule, newId: () => string) {
+  constructor({ row, plan, live, backlog, isQueued }: DueSchedule, newId: () => string) {
     this.#taskId = row.taskId;
     this.#isQueued = isQueued;
-    this.#waitsForManual = isOncePerPeriod && live.some(({ taskKey }) => isManual(taskKey));
     this.#plan = plan;
     this.#guarded = isGuardedPlan(plan);
     this.#live = live;
@@ -305,7 +301,6 @@ class Decision {
       this.#live,
       { id, scheduledAt: time },
     );
-    if (decision.does === 'discard' && this.#waitsForManual) return this.#applyBlockingPolicy(time, true);
     if (decision.does === 'discard') return this.#pass('DISCARDED', time, decision.message, id);
     if (decision.does === 'hold') for (const each of decision.giveWay) this.#giveWayTo(each, { id, scheduledAt: time });
     // There is nothing to wait for if this fire has covered all live runs.

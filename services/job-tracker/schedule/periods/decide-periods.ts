@@ -1,6 +1,7 @@
 import { dateOfPeriod } from '../../../../shared/calendar/data-period.js';
 import { maxShiftDays } from '../../../../shared/schedule/next-local.js';
 import type { PassedTime, ScheduleRow } from '../../store/schedule-store.js';
+import { isManual } from '../../store/task-key.js';
 import { firingTimes } from '../calendars.js';
 import { decideFire, decideOverdue, type DueSchedule, type FireDecision, lastAtAfter } from '../decide-fire.js';
 import type { Ledger } from './ledger.js';
@@ -73,7 +74,15 @@ function withPeriodTimes(due: Due, times: PeriodTimes, ledger: Ledger | undefine
     plan,
     timetable: firingTimes(open, plan, due.timetable, now),
     hasLedger: ledger !== undefined,
-    isOncePerPeriod: times.isOncePerPeriod,
-    isQueued: (time) => (isShifted && time % 1_000 > 0) || time <= (ledger?.caughtUpAt ?? -1),
+    isQueued: (time) =>
+      (isShifted && time % 1_000 > 0) || time <= (ledger?.caughtUpAt ?? -1) || waitsForManual(due, ledger, time),
   };
+}
+
+/** Whether the only time of a period meets manual runs, none of which does its work. COVER_EARLY asks to end them. */
+function waitsForManual({ plan, live }: Due, ledger: Ledger | undefined, time: number): boolean {
+  if (!ledger?.times.isOncePerPeriod || plan.blocking.strategy === 'COVER_EARLY') return false;
+  if (!live.some(({ taskKey }) => isManual(taskKey))) return false;
+  const [slot, extraId] = ledger.entries.extra ?? [];
+  return slot !== ledger.times.at(time).slots[0] || !live.some(({ id }) => id === extraId);
 }

@@ -84,7 +84,7 @@ export class Ledger {
   }
 
   /** The runs and repeats that it has entered. */
-  get entries(): Pick<StoredLedger, 'runs' | 'repeated'> {
+  get entries(): Pick<StoredLedger, 'runs' | 'repeated' | 'extra'> {
     return this.#state;
   }
 
@@ -163,7 +163,7 @@ export class Ledger {
   }
 
   /** Returns the text to store, with the times that the row has after a fire. */
-  text(after: Partial<Pick<StoredLedger, 'nextAt' | 'lastAt' | 'caughtUpAt'>> = {}): string {
+  text(after: Partial<Pick<StoredLedger, 'nextAt' | 'lastAt' | 'caughtUpAt' | 'extra'>> = {}): string {
     const state = Object.assign(this.#state, after);
     for (const each of this.#unpassed()) {
       state.cursor = each.slot;

@@ -6,6 +6,7 @@ import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import { planFromText, planOf } from '../../../../shared/schedule/schedule-plan.js';
 import { spreadOf } from '../../../../shared/schedule/spread.js';
 import { Semaphore } from '../../../../shared/semaphore.js';
+import { haveSameData } from '../../queue/same-data.js';
 import type { Fire, ScheduleRow } from '../../store/schedule-store.js';
 import type { WithStatus } from '../../store/status-store.js';
 import { type Calendars, mayHavePeriods } from '../calendars.js';
@@ -192,7 +193,7 @@ export class Periods {
 
   /**
    * Returns the job of a manual run and the change of the ledger, or undefined if it must not run. The fire must go to
-   * the pipeline at once, and `settled` must follow. A run ahead of its slot's time is extra, and is not entered.
+   * the pipeline at once, and `settled` must follow. A run ahead of its slot's time is extra, and is only noted.
    */
   enter(row: ScheduleRow, facts: PeriodFacts, run: ManualPeriod, now: number): Entered | undefined {
     const { times } = facts;
@@ -221,7 +222,8 @@ export class Periods {
     if (time === undefined || time.slot !== slot) return { job };
     const ledger = ledgerOf({ ...row, periods: from }, facts, now) as Ledger;
     if (ledger.hasRun(time)) return again(ledger.text(), time.slot);
-    if (time.at > now && !run.mayBeEarly && !ledger.isReopened(time.slot)) return { job };
+    if (time.at > now && !run.mayBeEarly && !ledger.isReopened(time.slot))
+      return haveSameData(job ?? facts.job, facts.job) ? entered(ledger.text({ extra: [time.slot, id] })) : { job };
     ledger.enter(time.slots, id);
     return entered(ledger.text());
   }

@@ -21,6 +21,8 @@ export interface StoredLedger {
   ran: SlotRange[];
   /** The last runs, oldest first. One whose outcome is unknown keeps its slot closed, whatever the others show. */
   runs?: EnteredRun[] | undefined;
+  /** The last run with the schedule's data that was ahead of its slot's time. It does not answer the slot. */
+  extra?: EnteredRun | undefined;
   /** Slots whose run of an earlier schedule has left them open. Any run for one answers it. */
   reopened?: SlotRange[] | undefined;
   /** Slots that were run again on request. A failure among their runs does not show that all have failed. */
