@@ -45,7 +45,7 @@ describe('a backfill', () => {
     expect(await fixture.runs()).toEqual([]);
     const call = { instance_id: fixture.newId(), time_from: fixture.now - 5 * hourMs, time_before: fixture.now };
     const made = await fill(5, call);
-    expect(await fill(5, call)).toMatchObject({ scheduled_times: [], skipped: 5 });
+    expect(await fill(5, call)).toEqual(made);
     await fixture.got(1);
     await fixture.takeOver();
     expect(await work()).toBe(1);

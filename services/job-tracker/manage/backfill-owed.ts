@@ -81,6 +81,15 @@ export async function owedAmong(
   const halfDone = [...deleted, ...owed].filter(isHalfDone).toSorted((a, b) => a.at - b.at);
   const gone = deleted.filter((time) => !isHalfDone(time));
   const [unseen, unfinished] = [gone.filter((time) => !wasHalfDone(time)), gone.filter(wasHalfDone)];
+  const warnings = skipWarnings({ unseen, unfinished, halfDone });
+  return { owed: owed.filter((time) => !isHalfDone(time)), warnings, storedIds: stored.map(({ id }) => id) };
+}
+
+function skipWarnings({
+  unseen,
+  unfinished,
+  halfDone,
+}: Record<'unseen' | 'unfinished' | 'halfDone', Occurrence[]>): string[] {
   const warnings: string[] = [];
   if (unseen.length > 0)
     warnings.push(
@@ -94,7 +103,7 @@ export async function owedAmong(
     warnings.push(
       `skipped ${named(halfDone)} whose runs were cut off or have done part of their work; check what they have done, then finish them with lts job retry --only-failed, or repeat all of it with --again`,
     );
-  return { owed: owed.filter((time) => !isHalfDone(time)), warnings, storedIds: stored.map(({ id }) => id) };
+  return warnings;
 }
 
 /** Returns the unsuccessful runs that were lost or have saved work, and may be for one of these times. */

@@ -17,6 +17,7 @@ import type { Scheduler } from '../schedule/scheduler.js';
 import { type OwedDeps, owedAmong } from './backfill-owed.js';
 import type { WithStatus } from '../store/status-store.js';
 import type { ScheduleControl } from './schedule-control.js';
+import type { TriggerOrder } from './trigger-order.js';
 
 export interface BackfillDeps extends OwedDeps {
   schedules: Pick<ScheduleControl, 'trigger'>;
@@ -48,7 +49,7 @@ export async function backfill(
 }
 
 async function fill(deps: BackfillDeps, request: BackfillScheduleRequest__Output): Promise<BackfillScheduleResponse> {
-  const { clock, store, schedules, checkStart } = deps;
+  const { clock, store, checkStart } = deps;
   const { node_group: nodeGroup, task_id: taskId, at_once: atOnce, again } = request;
   const now = clock.now();
   const { from, until } = periodOf(request, now);
@@ -59,11 +60,8 @@ async function fill(deps: BackfillDeps, request: BackfillScheduleRequest__Output
   const facts = await deps.scheduler.periods.read(row);
   const ledger = ledgerOf(row, facts, now);
   const times = await timesOf(deps, row, facts.times, from, until);
-  const {
-    owed: open,
-    warnings,
-    storedIds,
-  } = again ? { owed: times, warnings: [] as string[], storedIds: [] } : await owedAmong(deps, row, times, ledger);
+  const all = { owed: times, warnings: [] as string[], storedIds: [] };
+  const { owed: open, warnings, storedIds } = again ? all : await owedAmong(deps, row, times, ledger);
   if (facts.times.next(now)?.at === neverAt)
     warnings.push(`schedule ${taskId} has no times of its own; run a past period with "lts schedule trigger --at"`);
   if (open.length > maxRuns)
@@ -80,28 +78,23 @@ async function fill(deps: BackfillDeps, request: BackfillScheduleRequest__Output
     };
   const callId = request.instance_id || newId(now);
   const idOf = ({ nominal }: Occurrence): string => derivedId(`backfill ${callId} ${nominal}`, timeOfId(callId));
-  const ids: string[] = [];
-  for (let at = 0; at < open.length; at += runsPerChunk) {
-    const made = open.slice(at, at + runsPerChunk).map((time) =>
-      schedules.trigger({
-        nodeGroup,
-        taskId,
-        scheduledTime: time.at,
-        nominal: time.nominal,
-        // The schedule itself, or a retry, may run the period meanwhile.
-        isOnlyFirst: !again && ledger?.hasRun(time) === false,
-        isRepair: !again,
-        extParams: {},
-        payload: undefined,
-        atOnce: atOnce || 1,
-        checkStart,
-        instanceId: idOf(time),
-      }),
-    );
-    const results = await Promise.allSettled(made);
-    for (const each of results) if (each.status === 'fulfilled') ids.push(each.value.instanceId);
-    for (const each of results) if (each.status === 'rejected') throw withProgress(each.reason, ids, open.length);
-  }
+  const ids = await triggerAll(
+    deps,
+    open.map((time) => ({
+      nodeGroup,
+      taskId,
+      scheduledTime: time.at,
+      nominal: time.nominal,
+      // The schedule itself, or a retry, may run the period meanwhile.
+      isOnlyFirst: !again && ledger?.hasRun(time) === false,
+      isRepair: !again,
+      extParams: {},
+      payload: undefined,
+      atOnce: atOnce || 1,
+      checkStart,
+      instanceId: idOf(time),
+    })),
+  );
   // A call that was sent again has skipped the runs of its first try.
   const earlier = storedIds.filter((id) => timeOfId(id) === timeOfId(callId));
   const own = new Set([...earlier, ...ids]);
@@ -112,6 +105,18 @@ async function fill(deps: BackfillDeps, request: BackfillScheduleRequest__Output
     skipped: times.length - started.length,
     warnings,
   };
+}
+
+async function triggerAll({ schedules }: BackfillDeps, orders: readonly TriggerOrder[]): Promise<string[]> {
+  const ids: string[] = [];
+  for (let at = 0; at < orders.length; at += runsPerChunk) {
+    const results = await Promise.allSettled(
+      orders.slice(at, at + runsPerChunk).map((order) => schedules.trigger(order)),
+    );
+    for (const each of results) if (each.status === 'fulfilled') ids.push(each.value.instanceId);
+    for (const each of results) if (each.status === 'rejected') throw withProgress(each.reason, ids, orders.length);
+  }
+  return ids;
 }
 
 /** Adds to the error of a backfill how many runs it has created, since these run all the same. */
