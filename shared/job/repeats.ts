@@ -3,3 +3,7 @@
  * has taken over all of that work, so the next one searches further back.
  */
 export const maxRepeats = 100;
+
+/** Error of a retry that finds no earlier run when it begins. Going on would repeat the work that it should keep. */
+export const earlierRunGone =
+  'the retention has deleted the run whose succeeded work it should keep; finish that work by hand, or run all of it again';

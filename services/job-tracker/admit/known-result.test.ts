@@ -33,6 +33,8 @@ function resultsOf(parts: readonly Job[], state: InstanceRow['state'] = 'SUCCEED
         for (let turn = (turns -= 20); turn > 0; turn--) await Promise.resolve();
         return rowOf(target);
       },
+      findStates: () => Promise.resolve([]),
+      listAttempts: () => Promise.resolve([]),
       listByIds: () => Promise.resolve({ rows, nextBefore: undefined }),
       findJobs: ([id = '']) => Promise.resolve([rowOf({ id })?.job ?? Buffer.alloc(0)]),
     },

@@ -5,26 +5,28 @@ import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { decodeJob, encodeJob, readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 import { fieldsWhere } from '../../../shared/job/job-fields.js';
-import { maxRepeats } from '../../../shared/job/repeats.js';
+import { earlierRunGone, maxRepeats } from '../../../shared/job/repeats.js';
+import type { ObstacleStore } from '../queue/done-work.js';
+import { refuseRacingStep } from './racing-step.js';
 import { withRetries } from '../store/find-runs.js';
 import { numberForm, partIdOf } from '../store/part-id.js';
 import { addersOf, hasParts, partsWithJobs } from '../queue/part-pages.js';
-import type { InstanceRow, WithStatus } from '../store/status-store.js';
+import type { InstanceRow } from '../store/status-store.js';
 import type { RunState } from '../store/run-state-store.js';
 import { repeatedState, stateLeftBy } from './repeated-state.js';
 import { onlyStepElsewhere } from '../../../shared/workflow/step-elsewhere.js';
 
 const contentFields = fieldsWhere(({ kind }) => kind === 'content');
 
-export type KnownResultStore = WithStatus<'findInstance' | 'listByIds' | 'findJobs'>;
+export type KnownResultStore = ObstacleStore;
 
 /** The result of a job that need not run again, or the state with which it begins. */
 export type Known = string | RunState | undefined;
 
 /** A run that others repeat. Its members are undefined until they are needed. */
 interface EarlierRun {
-  /** Id of the run that it repeats in turn, or empty. */
-  repeats?: Promise<string>;
+  /** Id of the run that it repeats in turn, or empty. Resolves with undefined if it is deleted. */
+  repeats?: Promise<string | undefined>;
   /** Ids of its parts that have added parts. */
   adders?: Promise<ReadonlySet<string>>;
   /** Names of its succeeded parts that have numbers, by the hash of their content. */
@@ -49,7 +51,7 @@ export class KnownResults {
   of(job: Job__Output): Promise<Known> {
     const runId = job.parent?.repeats ?? '';
     const run = this.#run(runId);
-    const found = runId === '' ? repeatedState(this.#store, job) : this.#find(job, runId, 1);
+    const found = runId === '' ? this.#stateOf(job) : this.#find(job, runId, 1);
     const answer = Promise.allSettled([run.answered, found]).then(() => found);
     // A failed read is not cached.
     run.answered = answer.catch(
@@ -87,7 +89,8 @@ export class KnownResults {
       const hasRun = earlier !== undefined && earlier.attempts > 0 && stored.known_result === undefined;
       if (hasRun || isStep || depth === maxRepeats) return undefined;
       const before = await (run.repeats ??= this.#repeatedBy(runId));
-      return before === '' ? undefined : this.#find(job, before, depth + 1);
+      if (before === undefined && depth === 1) await this.#refuseFirstPart(job);
+      return before ? this.#find(job, before, depth + 1) : undefined;
     }
     if (isStep) return earlier.state === 'SUCCEEDED' && isSameStep(stored, job) ? earlier.message : undefined;
     if (!isSame) return undefined;
@@ -108,8 +111,23 @@ export class KnownResults {
     return saved && stateLeftBy(saved, () => hasParts(this.#store, saved));
   }
 
-  async #repeatedBy(id: string): Promise<string> {
-    return readGivenFields((await this.#store.status.findInstance({ id }))?.job ?? Buffer.alloc(0)).repeats;
+  async #repeatedBy(id: string): Promise<string | undefined> {
+    const run = await this.#store.status.findInstance({ id });
+    return run && readGivenFields(run.job ?? Buffer.alloc(0)).repeats;
+  }
+
+  /** Refuses a part whose earlier run is deleted, unless its own run may have got beyond that one by a sleep or by parts. */
+  async #refuseFirstPart({ parent }: Job__Output): Promise<void> {
+    const run = await this.#store.status.findInstance({ id: parent?.instance_id ?? '' });
+    const isAddedByPart = run?.parent !== undefined && !readGivenFields(run.job ?? Buffer.alloc(0)).parent?.step;
+    if (run === undefined || isAddedByPart || (await hasParts(this.#store, run))) return;
+    if ((await this.#store.status.listAttempts(run.id)).some(({ outcome }) => outcome === 'SLEEPS')) return;
+    throw new LtsError('INVALID_ARGUMENT', earlierRunGone);
+  }
+
+  async #stateOf(job: Job__Output): Promise<Known> {
+    await refuseRacingStep(this.#store, job);
+    return repeatedState(this.#store, job);
   }
 
   /** Refuses a numbered part whose work has succeeded under another number: the list of the runner has changed. */

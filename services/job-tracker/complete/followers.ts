@@ -8,6 +8,8 @@ import type { ObstacleStore } from '../queue/done-work.js';
 import type { ScheduleControl } from '../manage/schedule-control.js';
 import type { Execution } from '../queue/owned-groups.js';
 import type { RepairLocks } from '../queue/repair-locks.js';
+import { haveSameData } from '../queue/same-data.js';
+import { partIdOf } from '../store/part-id.js';
 import { type PeriodRule, periodRuleOf, unitOfPeriod, zonesDisagree } from '../../../shared/calendar/data-period.js';
 import { isOncePerPeriod } from '../schedule/periods/periods.js';
 import { mayBeOpen } from '../schedule/periods/open-slots.js';
@@ -155,7 +157,7 @@ export class Followers {
     return slot === undefined || mayBeOpen(store, parseLedger(follower.periods) ?? {}, kept, slot);
   }
 
-  /** Whether a leader's run repeats its success for a whole period of this rule. */
+  /** Whether a leader's run repeats its success for a whole period of this rule, and without data of its own. */
   async #repeatsSuccess(run: Leader, nodeGroup: string, rule: PeriodRule | undefined): Promise<boolean> {
     const { store } = this.#ports;
     const leader = run.isManual ? await store.status.findSchedule(nodeGroup, run.taskId) : undefined;
@@ -168,7 +170,11 @@ export class Followers {
       leader,
       (each) => keyOf(each) === keyOf(run) && (each.state === 'SUCCEEDED' || !each.manual),
     );
-    return last?.state === 'SUCCEEDED';
+    if (last?.state !== 'SUCCEEDED') return false;
+    const [own, earlier] = await Promise.all(
+      [run, last].map(async ({ id }) => (await store.status.findInstance({ id }))?.job),
+    );
+    return haveSameData(own, leader.job) || (last.manual !== true && haveSameData(own, earlier));
   }
 
   /** Whether a run only makes up for the failed work of one that has succeeded, or is not stored any more. */
@@ -176,8 +182,11 @@ export class Followers {
     const { status } = this.#ports.store;
     let run = await status.findInstance({ id });
     for (let depth = 0; run !== undefined && depth < maxRepeats; depth++) {
-      const { repeats, rerun } = decodeJob(run.job ?? Buffer.alloc(0));
-      if (repeats === '' || rerun?.from_steps.length) return false;
+      const { repeats, rerun, workflow } = decodeJob(run.job ?? Buffer.alloc(0));
+      if (repeats === '') return false;
+      for (const step of rerun?.from_steps ?? [])
+        if (!workflow || (await status.findInstance({ id: partIdOf(repeats, step) }))?.state === 'SUCCEEDED')
+          return false;
       run = await status.findInstance({ id: repeats });
       if (run?.state === 'SUCCEEDED') break;
     }

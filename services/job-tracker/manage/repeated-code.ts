@@ -1,9 +1,11 @@
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { isCut } from '../queue/cut-hooks.js';
-import { wasCutInWork } from '../queue/done-work.js';
+import { type ObstacleStore, runElsewhere, wasCutInWork } from '../queue/done-work.js';
 import { hasParts, partPages } from '../queue/part-pages.js';
 import { numberForm } from '../store/part-id.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
+
+const maxReadParts = 50;
 
 /** Returns a warning if the retry of the failed work of an at-most-once run calls code again that has not failed itself. */
 export async function repeatedCode(
@@ -26,5 +28,21 @@ export async function repeatedCode(
   for await (const parts of partPages(store, row))
     if (parts.some(({ taskId }) => !numberForm.test(taskId)))
       return 'its hook after is called again, and repeats its work outside of parts';
+  return undefined;
+}
+
+/** Returns a warning if a step, shard or part at any depth is at-most-once, and was cut off. */
+export async function cutPart(store: ObstacleStore, run: InstanceRow): Promise<string | undefined> {
+  let reads = 0;
+  for await (const rows of partPages(store, run, ['FAILED', 'LOST', 'CANCELLED']))
+    for (const { id } of rows.filter(({ attempts }) => attempts > 0)) {
+      if (++reads > maxReadParts) return undefined;
+      const row = await store.status.findInstance({ id });
+      const part = row && ((await runElsewhere(store, row)) ?? row);
+      if (part && (await wasCutInWork(store, part)))
+        return `${row.taskId} (${id}) is at-most-once and may have done its work before it was cut off, but runs again`;
+      const inner = part && (await cutPart(store, part));
+      if (inner) return inner;
+    }
   return undefined;
 }

@@ -40,7 +40,7 @@ import { taskOfStep } from '../../../shared/workflow/step-elsewhere.js';
 import { enclosingRunOf, outermostRunOf } from '../status/enclosing-run.js';
 import { RetryOrder, tokenForm } from './retry-order.js';
 import { planRetry, type RetryPlan } from './retry-plan.js';
-import { hasDroppedWork } from './withdrawn-retry.js';
+import { hasDroppedWork } from '../queue/withdrawn-retry.js';
 
 const failedStates: readonly FinalState[] = ['FAILED', 'LOST', 'CANCELLED'];
 
@@ -174,7 +174,8 @@ async function retryEnded(
   const isDropped = retry !== undefined && request.only_failed && (await hasDroppedWork(store, row, retry));
   const known = isDropped ? await store.status.findInstance({ id: retryIdOf(retry) }) : retry;
   if (known !== undefined) return { row, ...alreadyRetried(known.id) };
-  const rival = request.force || row.state === 'SUCCEEDED' ? undefined : await new RivalRuns(store).of(outermost);
+  const isRepeat = row.state === 'SUCCEEDED' && (!request.only_failed || choosesSteps(request));
+  const rival = request.force || isRepeat ? undefined : await new RivalRuns(store).of(outermost);
   if (rival !== undefined) refuseUnforced(rivalObstacle(rival));
   const [retried] = await retryAll(deps, [retry ?? row], request, row);
   return retried && { ...retried, row };

@@ -5,6 +5,7 @@ import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
+import { earlierRunGone } from '../../../shared/job/repeats.js';
 import { PartSurvey } from '../../../shared/workflow/part-survey.js';
 import { compensationIn, readJournal } from '../../../shared/workflow/journal.js';
 import { withFollowers } from '../../../shared/workflow/order-steps.js';
@@ -43,6 +44,14 @@ export async function runnerObstacle(store: ObstacleStore, row: InstanceRow): Pr
   if (await mayHaveCutHook(store, row, jobOf(row)))
     return `run ${row.id} may have been cut off in a hook that has done its work`;
   return (await lateSuccessOfParts(store, row)) ?? lostCheckpoint(store, row);
+}
+
+/** Returns a text if a retry has ended before it took over the work of its earlier run, which is deleted by now. */
+export async function forgottenWork(store: ObstacleStore, row: InstanceRow): Promise<string | undefined> {
+  const { repeats, workflow, sharding } = jobOf(row);
+  if (row.message.includes(earlierRunGone)) return earlierRunGone;
+  if (repeats === '' || row.attempts > 0 || !(workflow || sharding)) return undefined;
+  return (await store.status.findInstance({ id: repeats })) ? undefined : earlierRunGone;
 }
 
 /** Returns why the proxy of a failed step cannot be retried alone. Its retry begins anew, unlike that of its job. */

@@ -11,11 +11,12 @@ import { type EditedShards, editedShards } from './edited-shards.js';
 import { editedSteps, refuseNewSteps, staleApproval } from './edited-steps.js';
 import { lateSuccess } from './late-success.js';
 import { supersededPart } from './later-parts.js';
-import { repeatedCode } from './repeated-code.js';
+import { cutPart, repeatedCode } from './repeated-code.js';
 import { choosesSteps, rerunOf } from './rerun-of.js';
 import { mayHaveDoneWork, type ObstacleStore } from '../queue/done-work.js';
 import { addersOf } from '../queue/part-pages.js';
 import {
+  forgottenWork,
   handlerOf,
   obstacleOf,
   proxyObstacle,
@@ -25,7 +26,7 @@ import {
   stepsOf,
 } from './retry-obstacles.js';
 import { jobOf } from './run-state.js';
-import { withdrawnRetry } from './withdrawn-retry.js';
+import { withdrawnRetry } from '../queue/withdrawn-retry.js';
 
 type Store = ObstacleStore & WithStatus<'findSchedule' | 'listInstances'>;
 
@@ -46,13 +47,8 @@ export interface RetryPlan {
 export async function planRetry(store: Store, row: InstanceRow, request: RetryJobsRequest__Output): Promise<RetryPlan> {
   const job = jobOf(row);
   const around = await enclosingRunOf(store, row);
-  if (!request.force) {
-    const done =
-      (await lateSuccess(store, row)) ??
-      (around && ((await supersededPart(store, row)) ?? (await proxyObstacle(store, row, request.only_failed)))) ??
-      (request.only_failed && (await withdrawnRetry(store, row)));
-    if (done) refuseUnforced(done);
-  }
+  const done = request.force ? undefined : await repeatedWork(store, row, request.only_failed);
+  if (done) refuseUnforced(done);
   const warnings = around === undefined ? [] : [aloneWarning(around)];
   const journal = readJournal(row.runState?.checkpoint);
   const hasSteps = journal !== undefined;
@@ -75,11 +71,22 @@ export async function planRetry(store: Store, row: InstanceRow, request: RetryJo
   const { sharding, obstacle: edit } = await editedShards(store, row, job);
   if (edit && !request.force) refuseUnforced(edit);
   if (sharding) warnings.push('it keeps the shards of the ended run, which the schedule has no longer');
+  const cut = isChosen || row.state === 'SUCCEEDED' ? undefined : await cutPart(store, row);
   const repeated = await repeatedCode(store, row, job, hasSteps);
   return {
     again: { repeats: row.id, rerun, ...(sharding && { sharding }) },
-    warning: warnings.concat(undoing ?? [], repeated ?? []).join('; '),
+    warning: warnings.concat(undoing ?? [], repeated ?? [], cut ?? []).join('; '),
   };
+}
+
+/** Returns a text if the retry would repeat work of which the run itself shows nothing. */
+async function repeatedWork(store: Store, row: InstanceRow, keepsWork: boolean): Promise<string | undefined> {
+  const done =
+    (await lateSuccess(store, row)) ??
+    (await supersededPart(store, row)) ??
+    (await proxyObstacle(store, row, keepsWork));
+  if (done !== undefined || !keepsWork) return done;
+  return (await withdrawnRetry(store, row)) ?? forgottenWork(store, row);
 }
 
 /** A shard or part can go on alone only from a checkpoint, and not if it has added parts, since they belong to its run. */

@@ -1,6 +1,7 @@
 import { fixedPeriodOf } from '../../../shared/calendar/data-period.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { ObstacleStore } from '../queue/done-work.js';
+import { haveSameData } from '../queue/same-data.js';
 import { isOncePerPeriod } from '../schedule/periods/periods.js';
 import { closesPeriod, withPeriods } from '../schedule/periods/run-periods.js';
 import { isKindOfPeriods } from '../schedule/periods/slots.js';
@@ -52,15 +53,27 @@ export class RivalRuns {
 
   /** Whether this is the run of its period that a retry of these states takes. Undefined if periods do not decide that. */
   async isOwed(row: InstanceRow, states: readonly InstanceRow['state'][]): Promise<boolean | undefined> {
-    const runs = await this.#ofPeriod(row);
+    const runs = row.state === 'SUCCEEDED' ? undefined : await this.#ofPeriod(row);
     if (runs === undefined) return undefined;
     // A later run in another state, such as a cancelled repair, would not be retried in its place.
-    const newest = runs.find(({ state }) => states.includes(state));
-    return (await this.of(row)) === undefined && (newest?.id === row.id || closesPeriod(this.#store, row));
+    const selected = runs.filter(({ state }) => states.includes(state));
+    if ((await this.of(row)) !== undefined) return false;
+    return (await this.#wholeRun(row, selected))?.id === row.id || closesPeriod(this.#store, row);
+  }
+
+  /** Returns the newest run with the data of the schedule, or else the newest one. A trigger may have tried a sample. */
+  async #wholeRun({ nodeGroup, taskId }: Task, runs: readonly InstanceRow[]): Promise<InstanceRow | undefined> {
+    const { status } = this.#store;
+    const schedule = runs.length > 1 ? await status.findSchedule(nodeGroup, taskId) : undefined;
+    for (const run of schedule ? runs : []) {
+      const isRetried = runs.some(({ id }) => id === retryIdOf(run));
+      if (!isRetried && haveSameData(schedule?.job, (await status.findJobs([run.id]))[0])) return run;
+    }
+    return runs[0];
   }
 
   async #ofPeriod(row: InstanceRow): Promise<InstanceRow[] | undefined> {
-    if (row.state === 'SUCCEEDED' || row.parent !== undefined) return undefined;
+    if (row.parent !== undefined) return undefined;
     const [job = Buffer.alloc(0)] = row.scheduledAt > 0 ? [] : await this.#store.status.findJobs([row.id]);
     if (row.scheduledAt === 0 && !decodeJob(job).data_period) return undefined;
     const read = this.#tasks.get(row.taskId) ?? this.#read(row);

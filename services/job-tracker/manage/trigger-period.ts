@@ -22,11 +22,13 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import { formatInstant } from '../../../shared/schedule/instant.js';
 import { type JoinStore, keptOf } from '../complete/join.js';
 import type { ObstacleStore } from '../queue/done-work.js';
+import { haveSameData } from '../queue/same-data.js';
 import { findLeaders } from '../schedule/periods/find-leaders.js';
 import { mayBeOpen } from '../schedule/periods/open-slots.js';
 import { type ManualPeriod, type PeriodFacts, type RanSlots, ranSlotsOf } from '../schedule/periods/periods.js';
 import { closesPeriod, type LastRun, withPeriods } from '../schedule/periods/run-periods.js';
 import { newestRuns } from '../store/find-runs.js';
+import { retryIdOf } from '../store/retry-id.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import type { WithStatus } from '../store/status-store.js';
 import type { TriggerOrder } from './trigger-order.js';
@@ -66,9 +68,11 @@ export async function triggerPeriod(
   const own = { nominal, slot: unitFor(rule, nominal) };
   const { periods, isOpen } = await recentPeriods(store, row, record);
   const others = scheduledTime === 0 ? periodsAhead(own, periods, record, now) : [];
-  const last = scheduledTime === 0 && others.length === 0 ? troubledPeriod(own, periods, record, now) : undefined;
+  const hasOwnData = payload !== undefined || Object.keys(extParams).length > 0;
+  const last =
+    scheduledTime === 0 && !hasOwnData && others.length === 0 ? troubledPeriod(own, periods, record, now) : undefined;
   if (last !== undefined && (record.ledger || (await findLeaders(store, row)).length > 0)) {
-    refuseRepaired(rule, last, now);
+    await refuseRepaired(store, rule, last, facts.job, now);
     await refuseHalfDone(store, rule, last);
     others.push(last);
   }
@@ -76,17 +80,21 @@ export async function triggerPeriod(
   for (const each of [...others, own].toSorted((a, b) => b.slot - a.slot)) if (await isOpen(each.slot)) chosen = each;
   const isRepair = await isOpen(chosen.slot);
   const known = periods.find(({ slot }) => slot === chosen.slot && record.ran.has(slot));
-  // Other data make it other work.
-  if (known && payload === undefined && Object.keys(extParams).length === 0) {
-    refuseRepaired(rule, known, now);
+  if (known && !hasOwnData) {
+    await refuseRepaired(store, rule, known, facts.job, now);
     if (scheduledTime === 0) await refuseHalfDone(store, rule, known);
   }
-  const warning =
-    isRepair && record.ran.has(chosen.slot) ? undefined : repeatWarning(chosen, record, !scheduledTime, now);
+  const isOfFailure = isRepair && record.ran.has(chosen.slot);
+  const warning = isOfFailure ? undefined : repeatWarning(chosen, record, !scheduledTime, now);
+  const counts = hasOwnData && (isOfFailure || (warning === undefined && isDue(record, chosen.slot, now)));
   return {
     ...(chosen !== own && { nominal: chosen.nominal }),
     isRepair,
-    warnings: [chosen === own ? [] : otherPeriod(rule, chosen, isRepair), warning ?? []].flat(),
+    warnings: [
+      chosen === own ? [] : otherPeriod(rule, chosen, isRepair),
+      warning ?? [],
+      counts ? ownDataWarning(rule, chosen) : [],
+    ].flat(),
   };
 }
 
@@ -114,10 +122,19 @@ async function recentPeriods(
   return { periods: [...bySlot.values()].toSorted((a, b) => a.slot - b.slot), isOpen };
 }
 
-/** Refuses if the first run of a period has failed, and its repair is live or recent. */
-function refuseRepaired(rule: PeriodRule, { nominal, runs = [] }: Period, now: number): void {
+/** Refuses if the first run of a period has failed, and its repair is live or recent. A sample is no repair. */
+async function refuseRepaired(
+  store: ObstacleStore,
+  rule: PeriodRule,
+  { nominal, runs = [] }: Period,
+  job: Buffer,
+  now: number,
+): Promise<void> {
   const repair = runs.findLast((run) => !hasFailed(run));
-  if (repair !== undefined && repair !== runs.at(-1) && now - (repair.endedAt || now) < recentRepairMs)
+  if (repair === undefined || repair === runs.at(-1) || now - (repair.endedAt || now) >= recentRepairMs) return;
+  const stored = await store.status.findInstance({ id: repair.id });
+  const isRetry = runs.some((run) => retryIdOf(run) === repair.id);
+  if (stored && (isRetry || haveSameData(stored.job, job)))
     throw new LtsError(
       'NOT_CHANGEABLE',
       `the period of ${nameOfPeriod(rule, nominal)} has been run again as ${repair.id}, which is ${repair.state}; to repeat its work all the same, use "lts job retry" on that run, or choose another period with --at`,
@@ -136,7 +153,7 @@ async function refuseHalfDone(store: ObstacleStore, rule: PeriodRule, { nominal,
     const how = isStored ? `with "lts job retry ${run.id} --only-failed"` : 'by hand, since it is past the retention';
     throw new LtsError(
       'NOT_CHANGEABLE',
-      `the run for the period of ${nameOfPeriod(rule, nominal)} may have done part of its work; finish it ${how}, or run all of a period with --at`,
+      `the run for the period of ${nameOfPeriod(rule, nominal)} may have done part of its work; check what it has done and finish it ${how}, or run all of a period with --at`,
     );
   }
 }
@@ -171,6 +188,10 @@ function otherPeriod(rule: PeriodRule, { nominal }: Period, isRepair: boolean): 
   return `the run is for the period of ${nameOfPeriod(rule, nominal)}, ${reason}; give --at to choose the period`;
 }
 
+function ownDataWarning(rule: PeriodRule, { nominal }: Period): string {
+  return `this counts as the run for the period of ${nameOfPeriod(rule, nominal)}; if its payload or parameters cover only part of that, trigger it again without them`;
+}
+
 function repeatWarning(
   { slot, nominal }: Period,
   { rule, ledger, ran }: RanSlots,
@@ -178,7 +199,7 @@ function repeatWarning(
   now: number,
 ): string | undefined {
   const period = `the period of ${nameOfPeriod(rule, nominal)}`;
-  if (ran.has(slot)) return `${period} has had a run, so this one may repeat its work`;
+  if (ran.has(slot)) return `${period} has had a run, so this one may repeat its work, and that of any followers`;
   if (ledger === undefined) return isImplied ? `this is the run for ${period}, so no leader starts another` : undefined;
   const time = ledger.times.firstFrom(slot);
   const isEarly = time?.slot === slot && time.at > now && !time.isClosed && !ledger.isReopened(slot);

@@ -1,5 +1,6 @@
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { timedOutPrefix } from '../../../shared/job/failure-output.js';
+import { earlierRunGone } from '../../../shared/job/repeats.js';
 import { elsewhereId } from '../../../shared/workflow/elsewhere-id.js';
 import { proxiedStep, taskOfStep } from '../../../shared/workflow/step-elsewhere.js';
 import { isFinal } from '../store/instance-state.js';
@@ -20,7 +21,7 @@ export async function mayHaveDoneWork(store: ObstacleStore, id: string): Promise
   if (!row?.attempts) return false;
   const job = decodeJob(row.job ?? Buffer.alloc(0));
   if (row.state === 'SUCCEEDED' || row.state === 'LOST') return !job.wait;
-  if (await mayHaveCutHook(store, row, job)) return true;
+  if (row.message.includes(earlierRunGone) || (await mayHaveCutHook(store, row, job))) return true;
   for await (const parts of partPages(store, row, failedStates)) if (await areRetriedAlone(store, parts)) return true;
   const hasOwnWork = async (run: InstanceRow): Promise<boolean> => hasCheckpoint(run) || wasCutInWork(store, run);
   if (!job.workflow)
@@ -49,20 +50,23 @@ export async function areRetriedAlone(store: ObstacleStore, parts: readonly Inst
 /** Whether the runner of an at-most-once run, read with its job, was stopped by a cancel, a timeout or a loss. */
 export async function wasCutInWork(store: WithStatus<'listAttempts'>, row: InstanceRow): Promise<boolean> {
   const job = decodeJob(row.job ?? Buffer.alloc(0));
-  if (job.on_worker_loss !== 'ON_WORKER_LOSS_FAIL' || job.sharding || job.wait) return false;
+  if (job.on_worker_loss !== 'ON_WORKER_LOSS_FAIL' || job.sharding || job.workflow || job.wait) return false;
   const last = (await store.status.listAttempts(row.id)).at(-1);
   return last !== undefined && (isCut(last) || last.message.startsWith(timedOutPrefix));
 }
 
-/** Returns the run in another group for which a step stands. */
+/** Returns the run in another group for which a step stands. If it has submitted none, that of the step it repeats. */
 export async function runElsewhere(store: ObstacleStore, proxy: InstanceRow): Promise<InstanceRow | undefined> {
-  const { name = '', job } = proxiedStep(decodeJob(proxy.job ?? Buffer.alloc(0))) ?? {};
+  const own = decodeJob(proxy.job ?? Buffer.alloc(0));
+  const { name = '', job } = proxiedStep(own) ?? {};
   if (!job) return undefined;
-  // The newest run of the task may be a retry by its own id, so it counts only if the proxy has no job of its own.
-  return (
-    (await store.status.findInstance({ id: elsewhereId(name, proxy.id, proxy.createdAt) })) ??
-    store.status.findInstance({ nodeGroup: job.node_group ?? '', taskId: taskOfStep(proxy.parent ?? '', name) })
-  );
+  const { status } = store;
+  // The newest run of the task may be a retry by its own id, so the id comes first.
+  const found =
+    (await status.findInstance({ id: elsewhereId(name, proxy.id, proxy.createdAt) })) ??
+    (await status.findInstance({ nodeGroup: job.node_group ?? '', taskId: taskOfStep(proxy.parent ?? '', name) }));
+  const earlier = found || own.repeats === '' ? undefined : await status.findInstance({ id: own.repeats });
+  return earlier && earlier.seq < proxy.seq ? runElsewhere(store, earlier) : found;
 }
 
 /** Whether a failed part may have a checkpoint. This spares most runs the reading of all their parts. */

@@ -40,11 +40,11 @@ export async function withRetries(
   store: WithStatus<'findInstance'>,
   rows: readonly InstanceRow[],
 ): Promise<InstanceRow[]> {
-  const all: InstanceRow[] = [];
+  const all = new Map<string, InstanceRow>();
   for (const row of rows)
-    for (let each: InstanceRow | undefined = row; each !== undefined;) {
-      all.push(each);
+    for (let each: InstanceRow | undefined = row; each !== undefined && !all.has(each.id);) {
+      all.set(each.id, each);
       each = each.endedAt === 0 ? undefined : await store.status.findInstance({ id: retryIdOf(each) });
     }
-  return all;
+  return [...all.values()];
 }

@@ -6,6 +6,7 @@ import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Ins
 import type { RootRun } from '../../../shared/grpc/generated/lts/v1/RootRun.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import { namedBy } from '../../../shared/job/job-tree.js';
+import { earlierRunGone } from '../../../shared/job/repeats.js';
 import {
   begunStep,
   failurePart,
@@ -23,7 +24,7 @@ import { earlierRuns } from '../parts/find-instance.js';
 import { NewsWatch } from '../parts/news-watch.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 import type { NewStep, RunParts } from '../parts/run-parts.js';
-import { Outcome } from '../run/outcome.js';
+import { DoNotRetry, Outcome } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
 import { type Item, jobOfStep, keysOfSteps } from './step-job.js';
 import { runElsewhere, stepToPassOn } from './run-elsewhere.js';
@@ -276,6 +277,8 @@ class WorkflowSteps {
     const runs: { id: string; rerun: Rerun | null | undefined }[] = [];
     for await (const { instance_id: id, job } of earlierRuns(this.#context, this.#job))
       runs.unshift({ id, rerun: job?.rerun });
+    if (this.#job.repeats !== '' && runs.length === 0 && (await this.#partsOf(undefined)).length === 0)
+      throw new DoNotRetry(earlierRunGone);
     let earlier: EarlierSteps = new Map();
     for (const { id, rerun } of runs)
       earlier = withSteps(this.#job.workflow?.steps ?? [], earlier, { parts: await this.#partsOf(id), rerun });

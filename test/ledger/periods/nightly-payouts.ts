@@ -27,6 +27,7 @@ const runners: RunnersOf = (pay) => ({
   shard: ({ shard, signal }) => pay(`${shard?.index ?? 0}`).then(() => signal.throwIfAborted()),
   batch: async ({ addParts }) =>
     void (await addParts(['0', '1'].map((payload) => ({ name: `p${payload}`, type: 'pay', payload })))),
+  flaky: ({ period, attempt }) => (attempt === 1 ? Promise.reject(new Error('busy')) : pay(period?.date ?? '')),
   day: ({ period }) => pay(period?.date ?? ''),
   saving: async ({ checkpoint, save }) => {
     if (!checkpoint) await pay('0').then(() => save('paid'));

@@ -1,5 +1,6 @@
 /** Different repairs of one failed night, one after the other, must pay each amount once. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { RepairLocks } from '../../../services/job-tracker/queue/repair-locks.js';
 import { derivedId } from '../../../shared/ids.js';
 import { type Payouts, task } from '../payouts.js';
 import { minuteMs } from '../stage.js';
@@ -42,6 +43,7 @@ describe('on the day of the failure', () => {
 
 it.each([
   [onlyFailed, ['1']],
+  [{ from_steps: ['s1'] }, ['1']],
   [{ from_steps: ['s0'] }, ['0', '1', 'mail']],
 ])('the retry %j of a leader that has succeeded with a failed step pays %j', async (how, paid) => {
   const [bank, id] = await night({ ...flow(true), followers: ['mail'] }, ['1']);
@@ -105,6 +107,23 @@ describe('a half-done step in another group', () => {
     expect((await bank.retry(there, { ...onlyFailed, node_group: 'far' })).paid).toEqual(['1']);
   });
 
+  it('runs once if the owners of the two groups accept retries at the same moment', async () => {
+    const [bank, id, there] = await failedFar();
+    const { stage } = bank;
+    // Two trackers share no locks.
+    const unlocked = vi.spyOn(RepairLocks.prototype, 'run').mockImplementation((_task, work) => work());
+    onTestFinished(() => unlocked.mockRestore());
+    const runs = [
+      { node_group: 'a', instance_id: id },
+      { node_group: 'far', instance_id: there },
+    ];
+    await stage.during(Promise.all(runs.map((run) => stage.client.retry({ ...run, ...onlyFailed }))));
+    await stage.advance(minuteMs);
+    expect(bank.paid).toEqual(['0', '1']);
+    const again = await stage.during(stage.client.get(task));
+    expect(await bank.refusalOf(again.instance_id, onlyFailed)).toContain('--succeeded-step s');
+  });
+
   it('does not repeat a shard alone that a retry of its workflow has done', async () => {
     const [bank, id, parent] = await failedFar();
     const failed = await bank.stage.during(bank.stage.client.list({ node_group: 'far', parent, states: ['FAILED'] }));
@@ -140,7 +159,7 @@ it.each<Job>([{}, { execution_timeout: 10_000 }, { sharding: { count: 1 } }])(
     if (!job.execution_timeout) await stage.during(stage.client.cancel({ node_group: 'a', instance_id: id }));
     await stage.advance(15 * minuteMs);
     expect([(await backfill(bank)).warnings.join(), bank.paid]).toEqual([expect.stringContaining('skipped'), ['0']]);
-    if (!job.sharding) expect((await bank.retry(id, onlyFailed)).warning).toContain('may have done its work');
+    expect((await bank.retry(id, onlyFailed)).warning).toContain('may have done its work');
   },
 );
 
@@ -165,3 +184,68 @@ it('a backfill that is sent again with its id gets the same reply', async () => 
   const first = await backfill(bank, 2, id);
   expect([await backfill(bank, 2, id), bank.paid.length]).toEqual([first, 2]);
 });
+
+it('a trigger that is still live at the time of its own period is the only run of that period', async () => {
+  const bank = await open(plain);
+  await bank.stage.advance(2_000);
+  bank.slow.add('0');
+  await trigger(bank);
+  await bank.stage.advance(15 * minuteMs);
+  expect(bank.paid).toEqual(['0']);
+});
+
+it('the run of tonight does not end a backfill that waits for its retry', async () => {
+  const bank = await open({ type: 'flaky', max_retry_times: 1, retry_policy: { delay: 5 * minuteMs } });
+  await backfill(bank, 1);
+  await bank.stage.advance(20 * minuteMs);
+  expect(bank.paid).toEqual(['2090-12-30', '2090-12-31']);
+});
+
+describe('a trigger with its own payload', () => {
+  it('says that it counts for a failed period, and does not prevent the whole run', async () => {
+    const [bank] = await night(plain, ['0']);
+    const { warnings } = await bank.stage.during(bank.stage.client.schedules.trigger({ ...task, payload: 'sample' }));
+    await trigger(bank);
+    expect([warnings, bank.paid]).toEqual([[expect.stringContaining('counts as the run')], ['sample', '0']]);
+  });
+
+  it('is not retried by a filter in place of the whole run', async () => {
+    const [bank] = await night(plain, ['0']);
+    bank.broken.add('sample');
+    await trigger(bank, { payload: 'sample' });
+    bank.repair();
+    await bank.stage.during(bank.stage.client.retry(task));
+    await bank.stage.advance(minuteMs);
+    expect(bank.paid).toEqual(['0']);
+  });
+
+  it('does not repeat the period of a follower', async () => {
+    const [bank] = await night({ ...plain, followers: ['mail'] }, []);
+    await trigger(bank, { payload: 'late' });
+    expect(bank.paid).toEqual(['0', 'mail', 'late']);
+  });
+});
+
+it('an optional step needs force once a later run has done it', async () => {
+  const [bank, id] = await night(flow(true), ['1']);
+  await trigger(bank);
+  expect(await bank.refusalOf(id, onlyFailed)).toContain('same period is SUCCEEDED');
+});
+
+it.each([shards, flow(), { type: 'batch' }])(
+  'a retry fails if the retention deletes the work that it should keep: %j',
+  async (job) => {
+    const [bank, id] = await night(job, ['1']);
+    const { stage } = bank;
+    await stage.during(stage.client.limits.setGroup({ node_group: 'a', paused: true }));
+    const late = await bank.retry(id, onlyFailed);
+    await stage.advance(240 * minuteMs);
+    await stage.purge();
+    await stage.during(stage.client.limits.setGroup({ node_group: 'a', paused: false }));
+    await stage.advance(minuteMs);
+    await backfill(bank);
+    expect([bank.paid, await bank.stateOf(late.id)]).toEqual([['0'], 'FAILED']);
+    expect(await bank.refusalOf(late.id, onlyFailed)).toContain('retention');
+    expect((await bank.retry(late.id)).paid.toSorted()).toEqual(['0', '1']);
+  },
+);

@@ -2,18 +2,18 @@
  * A retry of a whole run starts without the saved work of that run. If it was a mistake, and has ended before it did any
  * work, the first run can still be finished: `only_failed` of the first run then makes the retry of the second.
  */
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { timeOfId } from '../../../shared/ids.js';
-import { mayHaveDoneWork, type ObstacleStore } from '../queue/done-work.js';
+import { mayHaveDoneWork, type ObstacleStore } from './done-work.js';
+import { haveSameData } from './same-data.js';
 import { runPages } from '../store/find-runs.js';
 import { retryIdOf } from '../store/retry-id.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
-import { jobOf } from './run-state.js';
 
 /** Whether a retry has dropped the saved work of a run, and has ended without any of its own. Both have their jobs. */
 export async function hasDroppedWork(store: ObstacleStore, run: InstanceRow, retry: InstanceRow): Promise<boolean> {
   if (retry.endedAt === 0 || run.state === 'SUCCEEDED' || run.parent !== undefined) return false;
-  const { repeats, payload } = jobOf(retry);
-  if (repeats !== '' || !payload.equals(jobOf(run).payload)) return false;
+  if (decodeJob(retry.job ?? Buffer.alloc(0)).repeats !== '' || !haveSameData(run.job, retry.job)) return false;
   return !(await mayHaveDoneWork(store, retry.id)) && mayHaveDoneWork(store, run.id);
 }
 
