@@ -16,3 +16,6 @@ export function withoutOutput(message: string): string {
 export const timedOutPrefix = 'timed out after';
 
 export const timedOut = (limitMs: number | undefined): string => `${timedOutPrefix} ${limitMs} ms`;
+
+/** Part of the message of a cancelled run whose data period is done. Trackers know that only by it. */
+export const completedDespiteCancel = 'the runner has completed without seeing the cancel';

@@ -1,4 +1,5 @@
 /* Finds work that a worker has reported as done after the tracker had given up its attempt. */
+import { completedDespiteCancel } from '../../../shared/job/failure-output.js';
 import { partPages } from '../queue/part-pages.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
@@ -10,6 +11,8 @@ export function mayHaveLateSuccess({ state, attempts, lostTimes }: InstanceRow):
 /** Returns a text if a run counts as failed although its work is done. */
 export async function lateSuccess(store: WithStatus<'listAttempts'>, row: InstanceRow): Promise<string | undefined> {
   if (!mayHaveLateSuccess(row)) return undefined;
+  if (row.message.includes(completedDespiteCancel))
+    return `in run ${row.id}, ${completedDespiteCancel}, so its work is done`;
   const late = (await store.status.listAttempts(row.id)).find(({ lateOutcome }) => lateOutcome === 'SUCCESS');
   return (
     late && `attempt ${late.attempt} of run ${row.id} has reported success after it was given up, so its work is done`

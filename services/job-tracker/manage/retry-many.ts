@@ -175,10 +175,19 @@ async function retryEnded(
   const known = isDropped ? await store.status.findInstance({ id: retryIdOf(retry) }) : retry;
   if (known !== undefined) return { row, ...alreadyRetried(known.id) };
   const isRepeat = row.state === 'SUCCEEDED' && (!request.only_failed || choosesSteps(request));
-  const rival = request.force || isRepeat ? undefined : await new RivalRuns(store).of(outermost);
-  if (rival !== undefined) refuseUnforced(rivalObstacle(rival));
+  if (!request.force && !isRepeat) await refuseRivals(new RivalRuns(store), row, outermost);
   const [retried] = await retryAll(deps, [retry ?? row], request, row);
   return retried && { ...retried, row };
+}
+
+async function refuseRivals(rivals: RivalRuns, row: InstanceRow, outermost: InstanceRow): Promise<void> {
+  const rival = await rivals.of(outermost);
+  if (rival !== undefined) refuseUnforced(rivalObstacle(rival));
+  // The other group may have another owner, which the lock does not hold up.
+  if (row.nodeGroup !== outermost.nodeGroup && (await rivals.isOpen(outermost)))
+    refuseUnforced(
+      `a backfill or trigger could run its period at the same time; retry its workflow ${outermost.id}, which has done no work yet`,
+    );
 }
 
 /**

@@ -12,6 +12,7 @@ import { withFollowers } from '../../../shared/workflow/order-steps.js';
 import { planAgain } from '../../../shared/workflow/plan-again.js';
 import { proxiedStep, unknownEnd } from '../../../shared/workflow/step-elsewhere.js';
 import { withItemSteps } from '../../../shared/workflow/step-items.js';
+import { racingStep } from '../admit/racing-step.js';
 import { leaseMsOf } from '../dispatch/poll-incarnation.js';
 import { mayHaveCutHook } from '../queue/cut-hooks.js';
 import {
@@ -129,7 +130,8 @@ export async function stepsOf(store: ObstacleStore, row: InstanceRow, rerun: Rer
 export async function obstacleOf(store: ObstacleStore, id: string, isEdited = false): Promise<string | undefined> {
   const row = await store.status.findInstance({ id });
   if (row === undefined) return undefined;
-  if (row.message.startsWith(unknownEnd)) return row.message;
+  if (row.message.startsWith(unknownEnd) || (row.message.includes(racingStep) && !proxiedStep(jobOf(row))))
+    return row.message;
   const alone = await workAlone(store, row);
   if (alone !== undefined) return alone;
   const job = jobOf(row);

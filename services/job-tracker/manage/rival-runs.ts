@@ -51,6 +51,13 @@ export class RivalRuns {
     return undefined;
   }
 
+  /** Whether a run has left its period open, so that a backfill, trigger or leader may start it at any moment. */
+  async isOpen(row: InstanceRow): Promise<boolean> {
+    const runs = await this.#ofPeriod(row);
+    for (const each of runs ?? []) if (await closesPeriod(this.#store, each)) return false;
+    return runs !== undefined;
+  }
+
   /** Whether this is the run of its period that a retry of these states takes. Undefined if periods do not decide that. */
   async isOwed(row: InstanceRow, states: readonly InstanceRow['state'][]): Promise<boolean | undefined> {
     const runs = row.state === 'SUCCEEDED' ? undefined : await this.#ofPeriod(row);

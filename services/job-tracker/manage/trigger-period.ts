@@ -189,7 +189,7 @@ function otherPeriod(rule: PeriodRule, { nominal }: Period, isRepair: boolean): 
 }
 
 function ownDataWarning(rule: PeriodRule, { nominal }: Period): string {
-  return `this counts as the run for the period of ${nameOfPeriod(rule, nominal)}; if its payload or parameters cover only part of that, trigger it again without them`;
+  return `this counts as the run for the period of ${nameOfPeriod(rule, nominal)}, and starts any followers; if its payload or parameters cover only part of that, trigger it again without them`;
 }
 
 function repeatWarning(

@@ -1,5 +1,5 @@
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { timedOutPrefix } from '../../../shared/job/failure-output.js';
+import { completedDespiteCancel, timedOutPrefix } from '../../../shared/job/failure-output.js';
 import { earlierRunGone } from '../../../shared/job/repeats.js';
 import { elsewhereId } from '../../../shared/workflow/elsewhere-id.js';
 import { proxiedStep, taskOfStep } from '../../../shared/workflow/step-elsewhere.js';
@@ -21,7 +21,8 @@ export async function mayHaveDoneWork(store: ObstacleStore, id: string): Promise
   if (!row?.attempts) return false;
   const job = decodeJob(row.job ?? Buffer.alloc(0));
   if (row.state === 'SUCCEEDED' || row.state === 'LOST') return !job.wait;
-  if (row.message.includes(earlierRunGone) || (await mayHaveCutHook(store, row, job))) return true;
+  if ([earlierRunGone, completedDespiteCancel].some((text) => row.message.includes(text))) return true;
+  if (await mayHaveCutHook(store, row, job)) return true;
   for await (const parts of partPages(store, row, failedStates)) if (await areRetriedAlone(store, parts)) return true;
   const hasOwnWork = async (run: InstanceRow): Promise<boolean> => hasCheckpoint(run) || wasCutInWork(store, run);
   if (!job.workflow)

@@ -12,12 +12,16 @@ import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
 /** Whether a retry has dropped the saved work of a run, and has ended without any of its own. Both have their jobs. */
 export async function hasDroppedWork(store: ObstacleStore, run: InstanceRow, retry: InstanceRow): Promise<boolean> {
-  if (retry.endedAt === 0 || run.state === 'SUCCEEDED' || run.parent !== undefined) return false;
-  if (decodeJob(retry.job ?? Buffer.alloc(0)).repeats !== '' || !haveSameData(run.job, retry.job)) return false;
-  return !(await mayHaveDoneWork(store, retry.id)) && mayHaveDoneWork(store, run.id);
+  return (await hasStartedOver(store, run, retry)) && !(await mayHaveDoneWork(store, retry.id));
 }
 
-/** Returns a text if a run is such a retry, and was cancelled. One that has failed was meant to repeat all. */
+async function hasStartedOver(store: ObstacleStore, run: InstanceRow, retry: InstanceRow): Promise<boolean> {
+  if (retry.endedAt === 0 || run.state === 'SUCCEEDED' || run.parent !== undefined) return false;
+  if (decodeJob(retry.job ?? Buffer.alloc(0)).repeats !== '' || !haveSameData(run.job, retry.job)) return false;
+  return mayHaveDoneWork(store, run.id);
+}
+
+/** Returns a text if a run has started a half-done one over, and was cancelled. One that has failed was meant to repeat all. */
 export async function withdrawnRetry(
   store: ObstacleStore & WithStatus<'listInstances'>,
   row: InstanceRow,
@@ -35,8 +39,11 @@ export async function withdrawnRetry(
   })) {
     const found = rows.find((each) => retryIdOf(each) === id);
     const run = found && (await store.status.findInstance({ id: found.id }));
-    if (run && (await hasDroppedWork(store, run, row)))
-      return `run ${id} would repeat all of run ${run.id}, which has done part of its work; finish that one with "lts job retry ${run.id} --only-failed"`;
+    if (!run || !(await hasStartedOver(store, run, row))) continue;
+    const advice = (await mayHaveDoneWork(store, id))
+      ? ''
+      : `; finish that one with "lts job retry ${run.id} --only-failed"`;
+    return `run ${id} has started over, so it would repeat work that run ${run.id} has done${advice}`;
   }
   return undefined;
 }

@@ -1,4 +1,5 @@
 import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
+import { completedDespiteCancel } from '../../../shared/job/failure-output.js';
 import { capResult } from '../../../shared/text/cap-text.js';
 import { delayOf } from '../../../shared/time/relative-time.js';
 import { DoNotRetry, NotStarted, Outcome, Postpone, RetryLater } from './outcome.js';
@@ -13,8 +14,16 @@ export function settleReturned(run: Run, value: unknown): void {
   // The runner's own thread has already set the outcome.
   if (run.outcome !== 'ATTEMPT_OUTCOME_UNSPECIFIED') return;
   settleValue(run, value);
-  if (run.aborted === 'cancelled' && !isCompletedPart(run))
-    settle(run, 'ATTEMPT_OUTCOME_CANCELLED', messageOfValue(value));
+  if (run.aborted !== 'cancelled' || isCompletedPart(run)) return;
+  const message = [isCompletedPeriod(run) ? completedDespiteCancel : '', messageOfValue(value)]
+    .filter(Boolean)
+    .join(': ');
+  settle(run, 'ATTEMPT_OUTCOME_CANCELLED', message);
+}
+
+/** Whether a run has done its data period in spite of a cancel. A backfill must not repeat that. */
+function isCompletedPeriod({ outcome, sawAbort, job }: Run): boolean {
+  return outcome === 'ATTEMPT_OUTCOME_SUCCESS' && !sawAbort && Boolean(job.fields.data_period);
 }
 
 /** Whether a step, shard or part has done its work in spite of a cancel. A retry of its run must not repeat that. */

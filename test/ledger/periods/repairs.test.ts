@@ -107,23 +107,6 @@ describe('a half-done step in another group', () => {
     expect((await bank.retry(there, { ...onlyFailed, node_group: 'far' })).paid).toEqual(['1']);
   });
 
-  it('runs once if the owners of the two groups accept retries at the same moment', async () => {
-    const [bank, id, there] = await failedFar();
-    const { stage } = bank;
-    // Two trackers share no locks.
-    const unlocked = vi.spyOn(RepairLocks.prototype, 'run').mockImplementation((_task, work) => work());
-    onTestFinished(() => unlocked.mockRestore());
-    const runs = [
-      { node_group: 'a', instance_id: id },
-      { node_group: 'far', instance_id: there },
-    ];
-    await stage.during(Promise.all(runs.map((run) => stage.client.retry({ ...run, ...onlyFailed }))));
-    await stage.advance(minuteMs);
-    expect(bank.paid).toEqual(['0', '1']);
-    const again = await stage.during(stage.client.get(task));
-    expect(await bank.refusalOf(again.instance_id, onlyFailed)).toContain('--succeeded-step s');
-  });
-
   it('does not repeat a shard alone that a retry of its workflow has done', async () => {
     const [bank, id, parent] = await failedFar();
     const failed = await bank.stage.during(bank.stage.client.list({ node_group: 'far', parent, states: ['FAILED'] }));
@@ -249,3 +232,54 @@ it.each([shards, flow(), { type: 'batch' }])(
     expect((await bank.retry(late.id)).paid.toSorted()).toEqual(['0', '1']);
   },
 );
+
+it('a runner that has completed without seeing its cancel is repeated only by force', async () => {
+  const [bank, id] = await night(plain, ['0'], 'slow');
+  await bank.stage.advance(8.5 * minuteMs);
+  await bank.stage.during(bank.stage.client.cancel({ node_group: 'a', instance_id: id }));
+  await bank.stage.advance(minuteMs);
+  await backfill(bank);
+  expect([await bank.stateOf(id), bank.paid]).toEqual(['CANCELLED', ['0']]);
+  expect(await bank.refusalOf(id)).toContain('its work is done');
+});
+
+it('a full retry that is cancelled halfway goes on only by force', async () => {
+  const [bank, id] = await night(shards, ['0']);
+  bank.slow.add('1');
+  const mistake = await bank.retry(id);
+  await bank.stage.during(bank.stage.client.cancel({ node_group: 'a', instance_id: mistake.id }));
+  await bank.stage.advance(15 * minuteMs);
+  expect(await bank.refusalOf(mistake.id, onlyFailed)).toContain(id);
+});
+
+describe('the owners of two groups, which share no locks, repair a step at the same moment', () => {
+  async function failedFar(job: Job, broken: string): Promise<[Payouts, string, string]> {
+    const unlocked = vi.spyOn(RepairLocks.prototype, 'run').mockImplementation((_task, work) => work());
+    onTestFinished(() => unlocked.mockRestore());
+    const [bank, id] = await night({ workflow: { steps: [{ name: 's', job: { ...job, node_group: 'far' } }] } }, [
+      broken,
+    ]);
+    const listed = bank.stage.client.list({ node_group: 'far', with_parts: true, states: ['FAILED'] });
+    return [bank, id, (await bank.stage.during(listed)).instances[0]?.instance_id ?? ''];
+  }
+
+  it.each([{ type: 'saving' }, flow()])('by two retries: %j', async (job) => {
+    const [bank, id, innermost] = await failedFar(job, '1');
+    const { stage } = bank;
+    const runs = [
+      { node_group: 'a', instance_id: id },
+      { node_group: 'far', instance_id: innermost },
+    ];
+    await stage.during(Promise.all(runs.map((run) => stage.client.retry({ ...run, ...onlyFailed }))));
+    await stage.advance(minuteMs);
+    expect(bank.paid).toEqual(['0', '1']);
+    const again = await stage.during(stage.client.get(task));
+    expect(await bank.refusalOf(again.instance_id, onlyFailed)).toContain('by itself');
+  });
+
+  it('by a retry and a backfill', async () => {
+    const [bank, , there] = await failedFar(plain, '0');
+    await Promise.allSettled([backfill(bank), bank.retry(there, { node_group: 'far' })]);
+    expect(bank.paid).toEqual(['0']);
+  });
+});
