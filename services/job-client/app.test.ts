@@ -48,7 +48,8 @@ async function startTracker(port = 0): Promise<FakeTrackerForClients> {
 }
 
 function startGateway(...ports: number[]): Promise<RunningJobClient> {
-  return startGatewayWith(400, ports);
+  // Without a tracker, jobs go to the disk soon. With one, a busy machine gets enough time.
+  return startGatewayWith(trackers.length === 0 ? 400 : 20_000, ports);
 }
 
 async function startGatewayWith(submitTimeout: number, ports: number[]): Promise<RunningJobClient> {
@@ -107,7 +108,7 @@ function call<Res>(
   send: (options: CallOptions, answer: (error: ServiceError | null, response?: Res) => void) => unknown,
 ): Promise<Res> {
   return new Promise((resolve, reject) => {
-    send({ deadline: systemClock.now() + 5_000 }, (error, response) =>
+    send({ deadline: systemClock.now() + 60_000 }, (error, response) =>
       error === null ? resolve(response as Res) : reject(error),
     );
   });

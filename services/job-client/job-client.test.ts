@@ -423,8 +423,10 @@ describe('the FailStore', () => {
     await tracker.start(port);
     tracker.showOwner(1, tracker.address);
     await eventually(() => tracker.cancels.length > 0);
-    await eventually(async () => (await client.submit(job('a'))).outcome === 'SUBMIT_OUTCOME_ACCEPTED');
-    expect(tracker.cancels.map((request) => request.instance_id)).toEqual([stored.instance_id]);
+    // This job is sent after the whole cancel, which is repeated if a reply is late.
+    const next = await client.submit(job('a'));
+    await eventually(() => tracker.jobs.some(({ instance_id: id }) => id === next.instance_id));
+    expect(new Set(tracker.cancels.map((request) => request.instance_id))).toEqual(new Set([stored.instance_id]));
   });
 
   it('sends other entries although a group is full or an entry is refused', async () => {
