@@ -13,8 +13,8 @@ const concurrentMs = 10_000;
 export const racingStep = 'its work runs or has run by itself, as';
 
 /**
- * Refuses a step from another group, or one inside it, if it was retried here by its own id at the same moment as its workflow. The owners
- * of two groups share no repair locks, so both retries may have been accepted.
+ * Refuses a step from another group, or one inside it, if it was retried here by its own id at the same moment as its
+ * workflow. The owners of two groups share no repair locks, so both retries may have been accepted.
  */
 export async function refuseRacingStep(store: ObstacleStore, job: Job__Output): Promise<void> {
   const workflowId = job.parent?.instance_id ?? ((job.root_run && runNamedIn(job.task_id)) || '');

@@ -49,9 +49,9 @@ export async function runnerObstacle(store: ObstacleStore, row: InstanceRow): Pr
 
 /** Returns a text if a retry has ended before it took over the work of its earlier run, which is deleted by now. */
 export async function forgottenWork(store: ObstacleStore, row: InstanceRow): Promise<string | undefined> {
-  const { repeats, workflow, sharding } = jobOf(row);
+  const { repeats } = jobOf(row);
   if (row.message.includes(earlierRunGone)) return earlierRunGone;
-  if (repeats === '' || row.attempts > 0 || !(workflow || sharding)) return undefined;
+  if (repeats === '' || row.attempts > 0 || row.runState?.checkpoint) return undefined;
   return (await store.status.findInstance({ id: repeats })) ? undefined : earlierRunGone;
 }
 

@@ -25,11 +25,11 @@ export async function mayHaveDoneWork(store: ObstacleStore, id: string): Promise
   if (await mayHaveCutHook(store, row, job)) return true;
   for await (const parts of partPages(store, row, failedStates)) if (await areRetriedAlone(store, parts)) return true;
   const hasOwnWork = async (run: InstanceRow): Promise<boolean> => hasCheckpoint(run) || wasCutInWork(store, run);
+  // Any part shows that the code which adds it has run, such as the hook `before`.
+  const doneStates = job.on_worker_loss === 'ON_WORKER_LOSS_FAIL' ? [] : (['SUCCEEDED', 'LOST'] as const);
   if (!job.workflow)
     return (
-      (await hasOwnWork(row)) ||
-      (await hasParts(store, row, ['SUCCEEDED', 'LOST'])) ||
-      someFailedPart(store, row, hasOwnWork)
+      (await hasOwnWork(row)) || (await hasParts(store, row, doneStates)) || someFailedPart(store, row, hasOwnWork)
     );
   const there = await runElsewhere(store, row);
   if (there) return (await mayHaveDoneWork(store, there.id)) || areRetriedAlone(store, [there]);

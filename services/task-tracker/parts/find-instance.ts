@@ -2,7 +2,8 @@ import { toLtsError } from '../../../shared/errors/lts-error.js';
 import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.js';
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { maxRepeats } from '../../../shared/job/repeats.js';
+import { earlierRunGone, maxRepeats } from '../../../shared/job/repeats.js';
+import { DoNotRetry } from '../run/outcome.js';
 import type { OwnerCalls } from './owner-calls.js';
 
 /** Id and group of a job. */
@@ -52,4 +53,12 @@ export async function* earlierRuns(
     yield run;
     id = run.job?.repeats ?? '';
   }
+}
+
+/** Fails a retry that has taken over no work yet, if the retention has deleted the run that it repeats. */
+export async function requireEarlierRun(
+  { calls, signal }: { calls: OwnerCalls; signal: AbortSignal },
+  { repeats, node_group }: Pick<Job__Output, 'repeats' | 'node_group'>,
+): Promise<void> {
+  if (!(await findInstance(calls, signal, { instance_id: repeats, node_group }))) throw new DoNotRetry(earlierRunGone);
 }

@@ -6,7 +6,6 @@ import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Ins
 import type { RootRun } from '../../../shared/grpc/generated/lts/v1/RootRun.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import { namedBy } from '../../../shared/job/job-tree.js';
-import { earlierRunGone } from '../../../shared/job/repeats.js';
 import {
   begunStep,
   failurePart,
@@ -20,11 +19,11 @@ import {
 import { type BegunStep, nextSteps, planSteps, type StepPlan } from '../../../shared/workflow/plan-steps.js';
 import { forEachOfRun, listAt, withItemSteps } from '../../../shared/workflow/step-items.js';
 import type { FixedPeriod } from '../../../shared/calendar/data-period.js';
-import { earlierRuns } from '../parts/find-instance.js';
+import { earlierRuns, requireEarlierRun } from '../parts/find-instance.js';
 import { NewsWatch } from '../parts/news-watch.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 import type { NewStep, RunParts } from '../parts/run-parts.js';
-import { DoNotRetry, Outcome } from '../run/outcome.js';
+import { Outcome } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
 import { type Item, jobOfStep, keysOfSteps } from './step-job.js';
 import { runElsewhere, stepToPassOn } from './run-elsewhere.js';
@@ -278,7 +277,7 @@ class WorkflowSteps {
     for await (const { instance_id: id, job } of earlierRuns(this.#context, this.#job))
       runs.unshift({ id, rerun: job?.rerun });
     if (this.#job.repeats !== '' && runs.length === 0 && (await this.#partsOf(undefined)).length === 0)
-      throw new DoNotRetry(earlierRunGone);
+      await requireEarlierRun(this.#context, this.#job);
     let earlier: EarlierSteps = new Map();
     for (const { id, rerun } of runs)
       earlier = withSteps(this.#job.workflow?.steps ?? [], earlier, { parts: await this.#partsOf(id), rerun });

@@ -1,6 +1,7 @@
 /** A nightly schedule that pays 0 and 1, its follower `mail`, and the repairs of an operator. */
 import { Client } from '@grpc/grpc-js';
 import type { JobInput } from '../../../services/job-client/index.js';
+import { durable } from '../../../services/task-tracker/index.js';
 import { openClient } from '../../../shared/grpc/channel.js';
 import type { ResponseOf } from '../../../shared/grpc/methods.js';
 import { answerOf, startCall } from '../../../shared/grpc/unary-call.js';
@@ -28,6 +29,11 @@ const runners: RunnersOf = (pay) => ({
   batch: async ({ addParts }) =>
     void (await addParts(['0', '1'].map((payload) => ({ name: `p${payload}`, type: 'pay', payload })))),
   flaky: ({ period, attempt }) => (attempt === 1 ? Promise.reject(new Error('busy')) : pay(period?.date ?? '')),
+  hooked: { before: () => pay('0'), run: () => pay('1') },
+  durable: durable(async ({ step, addParts }) => {
+    await step('first', () => pay('0'));
+    await addParts([{ name: 'second', type: 'pay', payload: '1' }]);
+  }),
   day: ({ period }) => pay(period?.date ?? ''),
   saving: async ({ checkpoint, save }) => {
     if (!checkpoint) await pay('0').then(() => save('paid'));

@@ -15,6 +15,9 @@ const jobs: Job[] = [
   flow(),
   { type: 'saving' },
   { type: 'batch' },
+  { type: 'durable' },
+  // A new run of an open period calls `before` again, unless the job is at-most-once.
+  { type: 'hooked', sharding: { count: 1 }, on_worker_loss: 'FAIL' },
   { type: 'saving', sharding: { count: 1 } },
   inStep({ ...shards, node_group: 'far' }),
   inStep(shards),

@@ -215,7 +215,7 @@ it('an optional step needs force once a later run has done it', async () => {
   expect(await bank.refusalOf(id, onlyFailed)).toContain('same period is SUCCEEDED');
 });
 
-it.each([shards, flow(), { type: 'batch' }])(
+it.each([shards, flow(), { type: 'batch' }, { type: 'durable' }, { type: 'hooked', sharding: { count: 1 } }])(
   'a retry fails if the retention deletes the work that it should keep: %j',
   async (job) => {
     const [bank, id] = await night(job, ['1']);
@@ -282,4 +282,10 @@ describe('the owners of two groups, which share no locks, repair a step at the s
     await Promise.allSettled([backfill(bank), bank.retry(there, { node_group: 'far' })]);
     expect(bank.paid).toEqual(['0']);
   });
+});
+
+it('a durable run with parts keeps its steps through a retry that is cancelled before it begins', async () => {
+  const [bank, id] = await night({ type: 'durable' }, ['1']);
+  await bank.retry(await withdrawn(bank, async () => (await bank.retry(id, onlyFailed)).id), onlyFailed);
+  expect(bank.paid).toEqual(['0', '1']);
 });
