@@ -1,0 +1,16 @@
+import { expect, it } from 'vitest';
+import { LtsError } from '../../../../shared/errors/lts-error.js';
+import { backfillSchedule } from './schedule-periods.js';
+
+it.each([
+  ['DEADLINE_PASSED', false, /^failed; .*safe only without --again$/],
+  ['DEADLINE_PASSED', true, /^failed$/],
+  ['NOT_FOUND', false, /^failed$/],
+] as const)('a backfill warns only if its runs may exist: %s, dry run %s', async (reason, dryRun, message) => {
+  const call = (): Promise<never> => Promise.reject(new LtsError(reason, 'failed'));
+  const options = { taskId: 'bill', group: 'g', from: '-7d', dryRun };
+  await expect(backfillSchedule({ options, target: { call } } as never)).rejects.toMatchObject({
+    reason,
+    message: expect.stringMatching(message),
+  });
+});
