@@ -106,3 +106,8 @@ export function compensationIn(checkpoint: string | undefined): string | undefin
   const journal = readJournal(checkpoint);
   return journal && (obstacleAt(journal, blockedStepOf(journal)) ?? partsObstacle(journal));
 }
+
+/** Whether a checkpoint shows work that is done. A journal does only if one of its entries has no error. */
+export function hasSavedSteps(checkpoint: string | undefined): boolean {
+  return readJournal(checkpoint)?.entries.some(({ error }) => !error) ?? Boolean(checkpoint);
+}

@@ -96,8 +96,8 @@ describe('a step in another group', () => {
     const { instances } = await made.lts.client.list({ node_group: 'bank' });
     const { jobs } = await made.lts.client.retry({ node_group: 'bank', instance_id: instances[0]?.instance_id ?? '' });
     expect(jobs[0]?.message).toContain(made.run.instance_id);
-    await expect(again(made, made.run)).rejects.toThrow('--succeeded-step pay');
-    const last = await again(made, made.run, { succeeded_steps: ['pay'] });
+    await made.lts.advance('1m');
+    const last = await again(made, made.run);
     expect([await made.stateOf(last), made.effects]).toEqual(['SUCCEEDED', ['pay']]);
   });
 });

@@ -23,6 +23,7 @@ export class Payouts {
   readonly slow = new Set<string>();
   readonly stage: Stage;
   readonly #runnersOf: RunnersOf;
+  readonly #workers: PlayedWorker[] = [];
 
   private constructor(stage: Stage, runnersOf: RunnersOf) {
     [this.stage, this.#runnersOf] = [stage, runnersOf];
@@ -34,8 +35,8 @@ export class Payouts {
     return new Payouts(stage, runnersOf);
   }
 
-  startWorker(tags: string[] = [], group = 'a'): Promise<PlayedWorker> {
-    return this.stage.startWorker(group, (host) => {
+  async startWorker(tags: string[] = [], group = 'a'): Promise<PlayedWorker> {
+    const worker = await this.stage.startWorker(group, (host) => {
       const pay: Pay = async (name) => {
         if (this.broken.has(name)) throw new DoNotRetry(`the bank refuses ${name}`);
         this.paid.push(name);
@@ -43,6 +44,17 @@ export class Payouts {
       };
       return { tags, runners: { pay: ({ job }) => pay(job.text()), ...this.#runnersOf(pay) } };
     });
+    this.#workers.push(worker);
+    return worker;
+  }
+
+  /** Replaces all workers by new ones without tags. */
+  async deploy(): Promise<void> {
+    for (const old of this.#workers.splice(0)) {
+      await this.startWorker([], old.group);
+      await this.stage.stop(old);
+    }
+    await this.stage.advance(minuteMs);
   }
 
   /** Submits a job, or triggers it if it is a schedule. Returns the id of its run a minute later. */

@@ -6,9 +6,10 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { decodeJob, encodeJob, readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 import { fieldsWhere } from '../../../shared/job/job-fields.js';
 import { earlierRunGone, maxRepeats } from '../../../shared/job/repeats.js';
-import type { ObstacleStore } from '../queue/done-work.js';
+import { journalPrefix } from '../../../shared/workflow/journal.js';
+import { type ObstacleStore, succeededAlone } from '../queue/done-work.js';
 import { refuseRacingStep } from './racing-step.js';
-import { withRetries } from '../store/find-runs.js';
+import { withRepeated, withRetries } from '../store/find-runs.js';
 import { numberForm, partIdOf } from '../store/part-id.js';
 import { addersOf, hasParts, partsWithJobs } from '../queue/part-pages.js';
 import type { InstanceRow } from '../store/status-store.js';
@@ -70,7 +71,8 @@ export class KnownResults {
     return run;
   }
 
-  async #find(job: Job__Output, runId: string, depth: number): Promise<Known> {
+  /** @param wasDue whether a later run has had the part without a result, so that a deleted run had none either */
+  async #find(job: Job__Output, runId: string, depth: number, wasDue = false): Promise<Known> {
     const run = this.#run(runId);
     // The worker of a workflow names the run that has the result, and the parts that a step adds are its own.
     const isStep = job.parent?.step === true;
@@ -85,12 +87,15 @@ export class KnownResults {
     if (!isSame && !isStep) await this.#refuseShifted(job, runId);
     const alone = isSame && !isStep && !hasSucceeded ? await this.#retriedAlone(earlier) : undefined;
     if (alone !== undefined) return alone;
+    if (isSame && !isStep && !hasSucceeded && stored.known_result !== undefined) return stored.known_result;
+    if (isStep && earlier === undefined) await this.#refuseNew(job, job.parent?.instance_id ?? '');
     if (earlier === undefined || (!hasSucceeded && earlier.runState === undefined)) {
       const hasRun = earlier !== undefined && earlier.attempts > 0 && stored.known_result === undefined;
       if (hasRun || isStep || depth === maxRepeats) return undefined;
       const before = await (run.repeats ??= this.#repeatedBy(runId));
-      if (before === undefined && depth === 1) await this.#refuseFirstPart(job);
-      return before ? this.#find(job, before, depth + 1) : undefined;
+      const isDue = wasDue || earlier !== undefined;
+      if (before === undefined && !isDue) await this.#refuseUnknownPart(job);
+      return before ? this.#find(job, before, depth + 1, isDue) : undefined;
     }
     if (isStep) return earlier.state === 'SUCCEEDED' && isSameStep(stored, job) ? earlier.message : undefined;
     if (!isSame) return undefined;
@@ -116,18 +121,43 @@ export class KnownResults {
     return run && readGivenFields(run.job ?? Buffer.alloc(0)).repeats;
   }
 
-  /** Refuses a part whose earlier run is deleted, unless its own run may have got beyond that one by a sleep or by parts. */
-  async #refuseFirstPart({ parent }: Job__Output): Promise<void> {
-    const run = await this.#store.status.findInstance({ id: parent?.instance_id ?? '' });
-    const isAddedByPart = run?.parent !== undefined && !readGivenFields(run.job ?? Buffer.alloc(0)).parent?.step;
-    if (run === undefined || isAddedByPart || (await hasParts(this.#store, run))) return;
-    if ((await this.#store.status.listAttempts(run.id)).some(({ outcome }) => outcome === 'SLEEPS')) return;
-    throw new LtsError('INVALID_ARGUMENT', earlierRunGone);
+  /** Refuses a part that may have run in a deleted run, unless one of the later runs has got beyond that one. */
+  async #refuseUnknownPart(job: Job__Output): Promise<void> {
+    const { status } = this.#store;
+    const adder = await status.findInstance({ id: job.parent?.instance_id ?? '' });
+    const isStep = readGivenFields(adder?.job ?? Buffer.alloc(0)).parent?.step;
+    const own = adder?.parent !== undefined && !isStep ? await status.findInstance({ id: adder.parent }) : adder;
+    if (own === undefined) return;
+    for (const run of await withRepeated(this.#store, own)) {
+      const checkpoint = run.runState?.checkpoint;
+      if (run !== own && run.message.includes(earlierRunGone)) return;
+      // A run gets the checkpoint of an earlier one only together with its parts.
+      if (checkpoint && (checkpoint.startsWith(journalPrefix) || (await hasParts(this.#store, run)))) return;
+      if ((await status.listAttempts(run.id)).some(({ outcome }) => outcome === 'SLEEPS')) return;
+    }
+    await this.#refuseNew(job, own.id);
+  }
+
+  /** Refuses a part for its deleted earlier run, unless it is only added again. */
+  async #refuseNew(job: Job__Output, runId: string): Promise<void> {
+    if (!(await this.#store.status.findInstance({ id: partIdOf(runId, job.task_id) })))
+      throw new LtsError('INVALID_ARGUMENT', earlierRunGone);
   }
 
   async #stateOf(job: Job__Output): Promise<Known> {
+    const result = job.parent?.step ? await this.#resultOfFailedStep(job) : undefined;
+    if (result !== undefined) return result;
     await refuseRacingStep(this.#store, job);
     return repeatedState(this.#store, job);
+  }
+
+  /** Returns the result of a step that has succeeded by its own id, or was cancelled before it had reported a known one. */
+  async #resultOfFailedStep(job: Job__Output): Promise<string | undefined> {
+    const earlier = await this.#store.status.findInstance({ id: job.repeats });
+    if (earlier?.nodeGroup !== job.node_group) return undefined;
+    const stored = decodeJob(earlier.job ?? Buffer.alloc(0));
+    if (!isSameStep(stored, job)) return undefined;
+    return stored.known_result ?? (await succeededAlone(this.#store, earlier))?.message;
   }
 
   /** Refuses a numbered part whose work has succeeded under another number: the list of the runner has changed. */

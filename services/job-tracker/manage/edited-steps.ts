@@ -1,75 +1,198 @@
-/* A retry has the current steps of its schedule. These checks find the edits that do not fit the work which it keeps. */
+/*
+ * A retry has the current job of its schedule. These checks plan it with the old and with the current steps, and find the
+ * work that only the old ones would keep.
+ */
 import { isDeepStrictEqual } from 'node:util';
-import { LtsError } from '../../../shared/errors/lts-error.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
+import type { Job__Output as Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
+import type { Step__Output as Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
+import { readJournal } from '../../../shared/workflow/journal.js';
 import { withFollowers } from '../../../shared/workflow/order-steps.js';
-import { storedSteps } from '../status/stored-steps.js';
+import { type Again, planAgain } from '../../../shared/workflow/plan-again.js';
+import { planSteps } from '../../../shared/workflow/plan-steps.js';
+import { withItemSteps } from '../../../shared/workflow/step-items.js';
+import type { EarlierSteps } from '../../../shared/workflow/steps-again.js';
+import { hasSavedWork, type ObstacleStore, runElsewhere } from '../queue/done-work.js';
+import { hasParts } from '../queue/part-pages.js';
+import { type StepPart, stepsOfChain } from '../status/stored-steps.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { shardedWorkOf } from './edited-shards.js';
 import { jobOf } from './run-state.js';
 
-/** The steps of a schedule, compared with those of one of its runs. */
+/** The effect of an edit on a retry that keeps work. */
 export interface EditedSteps {
-  steps: readonly Step[];
-  added: string[];
-  /** Names of the steps with another payload, parameter or question, at any depth. */
-  changed: string[];
-  /** Names of the steps that had shards, at any depth, and now have other ones. */
-  resharded: string[];
+  obstacle?: string | undefined;
+  warnings: string[];
 }
 
+/** One workflow, which may be nested, before and after the edit. */
+interface Level {
+  old: readonly Step[];
+  steps: readonly Step[];
+  rerun?: Rerun | null;
+  /** Names of the steps around it, outermost first. */
+  path: string[];
+}
+
+type Earlier = EarlierSteps<StepPart>;
+
+const undoAdvice = 'undo that edit first';
+
+export async function editedSteps(
+  store: ObstacleStore & WithStatus<'findSchedule'>,
+  row: InstanceRow,
+  rerun: Rerun | null,
+): Promise<EditedSteps> {
+  const bytes = row.scheduledAt > 0 ? (await store.status.findSchedule(row.nodeGroup, row.taskId))?.job : undefined;
+  if (!bytes) return { warnings: [] };
+  const [job, current] = [jobOf(row), decodeJob(bytes)];
+  if (kindOf(job) !== kindOf(current) && (await hasSavedWork(store, row.id)))
+    return { obstacle: `its saved work would run again after an edit of the schedule; ${undoAdvice}`, warnings: [] };
+  const review = new EditReview(store, hasOtherSteps(current, job));
+  const obstacle = await review.obstacle(row, { old: stepsIn(job), steps: stepsIn(current), rerun, path: [] });
+  return { obstacle, warnings: [...review.warnings] };
+}
+
+class EditReview {
+  readonly warnings = new Set<string>();
+  readonly #store: ObstacleStore;
+  /** Whether the edit has added a step at any depth, which may be a removed one under another name. */
+  readonly #hasNewSteps: boolean;
+
+  constructor(store: ObstacleStore, hasNewSteps: boolean) {
+    [this.#store, this.#hasNewSteps] = [store, hasNewSteps];
+  }
+
+  async obstacle(run: InstanceRow, level: Level): Promise<string | undefined> {
+    const { old, steps, rerun, path } = level;
+    if (isDeepStrictEqual(old, steps)) return undefined;
+    const earlier = await stepsOfChain(this.#store, run, old);
+    const [before, after] = [planOf(old, earlier, rerun), planOf(steps, earlier, rerun)];
+    const decided = new Set([...(rerun?.succeeded_steps ?? []), ...(rerun?.skipped_steps ?? [])]);
+    const current = new Map(steps.map((step) => [step.name, step]));
+    const kept = old.filter(({ name }) => (before.get(name) ?? 'WHOLE') !== 'WHOLE' && !decided.has(name));
+    const repeated = kept
+      .filter(({ name }) => earlier.get(name)?.end === 'SUCCEEDED' && !current.get(name)?.disabled)
+      .filter((step) => differ(inputOf, step, current.get(step.name) ?? step))
+      .map(({ name }) => name);
+    const following = steps.filter((step) => step.after.some((edge) => repeated.includes(edge.step)));
+    const outdated = withFollowers(
+      steps,
+      following.map(({ name }) => name),
+    );
+    for (const step of kept) {
+      const { name } = step;
+      const [now, { part, end } = {}] = [current.get(name), earlier.get(name)];
+      if (part === undefined || now?.disabled) continue;
+      const isDone = end === 'SUCCEEDED';
+      const said = `step ${[...path, name].join('/')} has ${isDone ? 'succeeded' : 'saved work'}`;
+      const advice = (from = name): string => `${undoAdvice}, or confirm with --from-step ${path[0] ?? from}`;
+      const hasWork = await hasSavedWork(this.#store, part.id);
+      const cause = outdated.has(name) && repeated.find((each) => withFollowers(steps, [each]).has(name));
+      if (cause && (hasWork || isDone)) return `${said} before an edit of step ${cause}; ${advice(cause)}`;
+      if (hasWork && this.#hasNewSteps && (!now || (isDone && hasOtherSteps(step.job, now.job))))
+        return `${said}, and may run again under another name after an edit of the schedule; ${undoAdvice}`;
+      if (now === undefined) continue;
+      if (hasWork && after.get(name) === 'WHOLE')
+        return `${said}, and would start over after an edit of the steps before it; ${advice()}`;
+      const startsOver = hasWork && differ(inputOf, step, now) && (isDone || (await this.#hasOnlyCheckpoint(part.id)));
+      if (startsOver) this.warnings.add(`step ${name} has another payload, so all of it runs again`);
+      if (startsOver || after.get(name) !== 'RESUME') continue;
+      if (hasWork && differ((each) => basisOf(each, run.nodeGroup), step, now))
+        return `${said}, such as shards or durable steps, that does not fit an edit of it; ${advice()}`;
+      const inner = await this.#obstacleIn(part.id, step, now, [...path, name]);
+      if (inner !== undefined) return inner;
+    }
+    return this.#staleApproval(level, earlier, after);
+  }
+
+  /** Whether the saved work of a step is just a position in its payload, which means nothing in another one. */
+  async #hasOnlyCheckpoint(id: string): Promise<boolean> {
+    const part = await this.#store.status.findInstance({ id });
+    const run = part && ((await runElsewhere(this.#store, part)) ?? part);
+    const checkpoint = run?.runState?.checkpoint;
+    if (!checkpoint || readJournal(checkpoint) || kindOf(jobOf(run)) !== 'runner') return false;
+    return !(await hasParts(this.#store, run, ['SUCCEEDED']));
+  }
+
+  /** Reviews the nested workflow or the items of a step that goes on. */
+  async #obstacleIn(id: string, step: Step, now: Step, path: string[]): Promise<string | undefined> {
+    const part = step.for_each || step.job?.workflow ? await this.#store.status.findInstance({ id }) : undefined;
+    if (part === undefined) return undefined;
+    const run = (await runElsewhere(this.#store, part)) ?? part;
+    if (!step.for_each) return this.obstacle(run, { old: stepsIn(step.job), steps: stepsIn(now.job), path });
+    const itemsOf = ({ job }: Step): Step[] =>
+      stepsIn(jobOf(run)).map((item) => ({ ...item, job: job && { ...job, payload: Buffer.alloc(0) } }));
+    return this.obstacle(run, { old: itemsOf(step), steps: itemsOf(now), path });
+  }
+
+  /** Returns a text if a kept approval would cover work that its approver has not seen. */
+  async #staleApproval(
+    { old, steps, path }: Level,
+    earlier: Earlier,
+    plan: ReadonlyMap<string, Again>,
+  ): Promise<string | undefined> {
+    const known = new Map(old.map((step) => [step.name, dataOf(step)]));
+    const changed = steps.filter((step) => !isDeepStrictEqual(known.get(step.name), dataOf(step)));
+    const isKept = ({ name, job }: Step): boolean =>
+      plan.get(name) === 'KEEP' || (Boolean(job?.workflow) && plan.get(name) === 'RESUME');
+    for (const { name } of steps.filter((step) => isKept(step) && hasApproval(step))) {
+      const covered = withFollowers(steps, [name]);
+      const edited = changed.find((step) => covered.has(step.name));
+      if (edited === undefined) continue;
+      let cost = path[0];
+      for (const [each, { part }] of earlier)
+        if (!cost && part && covered.has(each) && (await hasSavedWork(this.#store, part.id))) cost = each;
+      const again = `--from-step ${path[0] ?? name}${cost ? `, which repeats the work of step ${cost}` : ''}`;
+      return `step ${edited.name} of the schedule was edited after the approval ${name}; ask again with ${again}`;
+    }
+    return undefined;
+  }
+}
+
+/** Plans as the worker will, once the steps have begun that had no run before. */
+function planOf(steps: readonly Step[], earlier: Earlier, rerun: Level['rerun']): ReadonlyMap<string, Again> {
+  const { states } = planSteps({ steps: [...steps] }, earlier, rerun);
+  const ready = [...states].flatMap(([name, state]) => (state === 'READY' ? name : []));
+  return planAgain(steps, earlier, rerun, ready);
+}
+
+function differ(valueOf: (step: Step) => unknown, first: Step, second: Step): boolean {
+  return !isDeepStrictEqual(valueOf(first), valueOf(second));
+}
+
+function stepsIn(job: Job | null | undefined): Step[] {
+  return job?.workflow ? withItemSteps(job.workflow).steps : [];
+}
+
+/** Whether a job has a step, at any depth, that the other one lacks. */
+function hasOtherSteps(job: Step['job'], other: Step['job'] | undefined): boolean {
+  const known = new Map(stepsIn(other).map((step) => [step.name, step.job]));
+  return stepsIn(job).some((step) => !known.has(step.name) || hasOtherSteps(step.job, known.get(step.name)));
+}
+
+function kindOf({ workflow, sharding }: Job): string {
+  return workflow ? 'workflow' : sharding ? 'shards' : 'runner';
+}
+
+/** The source of a step's payload. With another one, a succeeded step runs again. */
+function inputOf({ job, input, for_each: each }: Step): unknown {
+  return each ? [each.step, each.path] : input || job?.payload;
+}
+
+/** The fields on which the saved work of a failed step depends. Those of items are compared for each item. */
+function basisOf(step: Step, group: string): unknown {
+  const { job } = step;
+  if (!job || step.for_each) return inputOf(step);
+  return [inputOf(step), job.ext_params, job.node_group || group, kindOf(job), shardedWorkOf(job)];
+}
+
+/** The fields that an approver may have judged. */
 function dataOf({ job }: Step): unknown {
   return [job?.payload, job?.ext_params, job?.wait?.text, job?.workflow?.steps?.map(dataOf)];
 }
 
-function isResharded({ name, job: old }: Step, steps: readonly Step[] = []): boolean {
-  const job = steps.find((step) => step.name === name)?.job;
-  if (!old || !job) return false;
-  if (old.sharding) return !isDeepStrictEqual(shardedWorkOf(old), shardedWorkOf(job));
-  return old.workflow?.steps?.some((inner) => isResharded(inner, job.workflow?.steps)) ?? false;
-}
-
 function hasApproval({ job }: Step): boolean {
   return Boolean(job?.wait?.approval || job?.workflow?.steps?.some(hasApproval));
-}
-
-export async function editedSteps(store: WithStatus<'findSchedule'>, row: InstanceRow): Promise<EditedSteps> {
-  const current = row.scheduledAt > 0 ? (await store.status.findSchedule(row.nodeGroup, row.taskId))?.job : undefined;
-  const steps = (current && decodeJob(current).workflow?.steps) ?? [];
-  const oldSteps = jobOf(row).workflow?.steps ?? [];
-  const known = new Map(oldSteps.map((step) => [step.name, dataOf(step)]));
-  const resharded = oldSteps.filter((step) => isResharded(step, steps)).map(({ name }) => name);
-  const edits: EditedSteps = { steps, added: [], changed: [], resharded };
-  for (const step of steps)
-    if (!known.has(step.name)) edits.added.push(step.name);
-    else if (!isDeepStrictEqual(known.get(step.name), dataOf(step))) edits.changed.push(step.name);
-  return edits;
-}
-
-/** Throws NOT_CHANGEABLE if a new step comes before one that has succeeded. */
-export async function refuseNewSteps(
-  store: WithStatus<'listByIds'>,
-  row: InstanceRow,
-  { steps, added }: EditedSteps,
-): Promise<void> {
-  if (added.length === 0) return;
-  const { begun } = await storedSteps(store, row, jobOf(row).rerun);
-  const name = [...withFollowers(steps, added)].find((each) => begun.get(each)?.end === 'SUCCEEDED');
-  if (name !== undefined)
-    throw new LtsError(
-      'NOT_CHANGEABLE',
-      `step ${name} has succeeded, and would run again after a new step of the schedule; undo that edit first, or confirm with --from-step ${name}`,
-    );
-}
-
-/** Returns a text if a kept approval would cover work that its approver has not seen. */
-export function staleApproval({ steps, added, changed }: EditedSteps, kept: ReadonlySet<string>): string | undefined {
-  for (const { name = '' } of steps.filter((step) => kept.has(step.name ?? '') && hasApproval(step))) {
-    const covered = withFollowers(steps, [name]);
-    const edited = [...changed, ...added].find((each) => covered.has(each));
-    if (edited !== undefined)
-      return `step ${edited} of the schedule was edited after the approval ${name}; ask again with --from-step ${name}`;
-  }
-  return undefined;
 }

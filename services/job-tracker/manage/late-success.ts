@@ -12,7 +12,7 @@ export function mayHaveLateSuccess({ state, attempts, lostTimes }: InstanceRow):
 export async function lateSuccess(store: WithStatus<'listAttempts'>, row: InstanceRow): Promise<string | undefined> {
   if (!mayHaveLateSuccess(row)) return undefined;
   if (row.message.includes(completedDespiteCancel))
-    return `in run ${row.id}, ${completedDespiteCancel}, so its work is done`;
+    return `in run ${row.id}, ${completedDespiteCancel}, so its work is done; start any followers with "lts schedule trigger --at"`;
   const late = (await store.status.listAttempts(row.id)).find(({ lateOutcome }) => lateOutcome === 'SUCCESS');
   return (
     late && `attempt ${late.attempt} of run ${row.id} has reported success after it was given up, so its work is done`

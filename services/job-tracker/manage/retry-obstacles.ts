@@ -7,7 +7,7 @@ import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
 import { earlierRunGone } from '../../../shared/job/repeats.js';
 import { PartSurvey } from '../../../shared/workflow/part-survey.js';
-import { compensationIn, readJournal } from '../../../shared/workflow/journal.js';
+import { compensationIn } from '../../../shared/workflow/journal.js';
 import { withFollowers } from '../../../shared/workflow/order-steps.js';
 import { planAgain } from '../../../shared/workflow/plan-again.js';
 import { proxiedStep, unknownEnd } from '../../../shared/workflow/step-elsewhere.js';
@@ -21,10 +21,11 @@ import {
   mayHaveDoneWork,
   type ObstacleStore,
   runElsewhere,
+  succeededAlone,
 } from '../queue/done-work.js';
 import { hasParts, partsWithJobs } from '../queue/part-pages.js';
 import { storedSteps } from '../status/stored-steps.js';
-import { withRetries } from '../store/find-runs.js';
+import { withRepeated, withRetries } from '../store/find-runs.js';
 import type { InstanceRow } from '../store/status-store.js';
 import { lateSuccess, lateSuccessOfParts } from './late-success.js';
 import { jobOf } from './run-state.js';
@@ -47,12 +48,16 @@ export async function runnerObstacle(store: ObstacleStore, row: InstanceRow): Pr
   return (await lateSuccessOfParts(store, row)) ?? lostCheckpoint(store, row);
 }
 
-/** Returns a text if a retry has ended before it took over the work of its earlier run, which is deleted by now. */
-export async function forgottenWork(store: ObstacleStore, row: InstanceRow): Promise<string | undefined> {
-  const { repeats } = jobOf(row);
-  if (row.message.includes(earlierRunGone)) return earlierRunGone;
-  if (repeats === '' || row.attempts > 0 || row.runState?.checkpoint) return undefined;
-  return (await store.status.findInstance({ id: repeats })) ? undefined : earlierRunGone;
+/** Whether a retry has failed for a deleted run. In a workflow with steps, `stepsOf` finds the steps that have. */
+export async function hasFailedForGap(store: ObstacleStore, row: InstanceRow): Promise<boolean> {
+  return row.message.includes(earlierRunGone) && !(jobOf(row).workflow && (await hasParts(store, row)));
+}
+
+/** Whether all that is left of a chain of runs are retries that never began. */
+export async function isWorkDeleted(store: ObstacleStore, row: InstanceRow): Promise<boolean> {
+  const isEmpty = (run: InstanceRow): boolean =>
+    run.attempts === 0 && !run.runState?.checkpoint && jobOf(run).repeats !== '';
+  return isEmpty(row) && (await withRepeated(store, row)).every(isEmpty);
 }
 
 /** Returns why the proxy of a failed step cannot be retried alone. Its retry begins anew, unlike that of its job. */
@@ -88,8 +93,8 @@ export function undoingText({ name }: Step, runId: string): string {
 export interface RetriedSteps {
   /** The runs of the steps that would go on, by name. */
   resumed: Map<string, string>;
-  /** Names of the steps whose success stays, or that of their inner steps. */
-  kept: Set<string>;
+  /** A step that would run, although only a deleted run knew its outcome. */
+  unknown: string | undefined;
   /** A text if a step may have undone earlier work. */
   undoing: string | undefined;
   /** Whether the caller has said which work no longer counts: a step before the handlers is named, or nothing is kept. */
@@ -114,11 +119,10 @@ export async function stepsOf(store: ObstacleStore, row: InstanceRow, rerun: Rer
   );
   return {
     resumed: new Map(resumed.map(([name, { id }]) => [name, id])),
-    kept: new Set(
-      steps.flatMap(({ name = '', job: own }) =>
-        plan.get(name) === 'KEEP' || (own?.workflow && plan.get(name) === 'RESUME') ? name : [],
-      ),
-    ),
+    unknown: [...begun].find(
+      ([name, { result }]) =>
+        plan.get(name) === 'RESUME' && !decided.has(name) && !parts.has(name) && result.includes(earlierRunGone),
+    )?.[0],
     undoing: undoing && undoingText(undoing, row.id),
     redoesWork:
       (rerun?.from_steps ?? []).some((name) => begun.get(name)?.end === 'SUCCEEDED' && !aftermath.has(name)) ||
@@ -127,9 +131,10 @@ export async function stepsOf(store: ObstacleStore, row: InstanceRow, rerun: Rer
 }
 
 /** Returns why the failed run of a step cannot go on where it was, at any depth. Undefined if it can. */
-export async function obstacleOf(store: ObstacleStore, id: string, isEdited = false): Promise<string | undefined> {
+export async function obstacleOf(store: ObstacleStore, id: string): Promise<string | undefined> {
   const row = await store.status.findInstance({ id });
-  if (row === undefined) return undefined;
+  if (row === undefined || (await succeededAlone(store, row))) return undefined;
+  if (await hasFailedForGap(store, row)) return earlierRunGone;
   if (row.message.startsWith(unknownEnd) || (row.message.includes(racingStep) && !proxiedStep(jobOf(row))))
     return row.message;
   const alone = await workAlone(store, row);
@@ -137,14 +142,12 @@ export async function obstacleOf(store: ObstacleStore, id: string, isEdited = fa
   const job = jobOf(row);
   if (proxiedStep(job)) {
     const there = await runElsewhere(store, row);
-    return there && obstacleOf(store, there.id, isEdited);
+    return there && obstacleOf(store, there.id);
   }
-  if (isEdited && readJournal(row.runState?.checkpoint)?.entries.some(({ error }) => !error))
-    return 'its durable steps have run with the data before an edit of the schedule';
   if (!job.workflow) return compensationIn(row.runState?.checkpoint) ?? runnerObstacle(store, row);
-  const { resumed, undoing } = await stepsOf(store, row, null);
-  let obstacle = undoing;
-  for (const inner of resumed.values()) obstacle ??= await obstacleOf(store, inner, isEdited);
+  const { resumed, undoing, unknown } = await stepsOf(store, row, null);
+  let obstacle = undoing ?? (unknown && earlierRunGone);
+  for (const inner of resumed.values()) obstacle ??= await obstacleOf(store, inner);
   return obstacle;
 }
 

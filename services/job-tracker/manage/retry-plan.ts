@@ -2,22 +2,24 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import type { RetryJobsRequest__Output } from '../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
+import { earlierRunGone } from '../../../shared/job/repeats.js';
 import { readJournal } from '../../../shared/workflow/journal.js';
 import { enclosingRunOf } from '../status/enclosing-run.js';
 import { storedSteps } from '../status/stored-steps.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { durableRerunOf } from './durable-rerun.js';
 import { type EditedShards, editedShards } from './edited-shards.js';
-import { editedSteps, refuseNewSteps, staleApproval } from './edited-steps.js';
+import { editedSteps } from './edited-steps.js';
 import { lateSuccess } from './late-success.js';
 import { supersededPart } from './later-parts.js';
 import { cutPart, repeatedCode } from './repeated-code.js';
 import { choosesSteps, rerunOf } from './rerun-of.js';
-import { mayHaveDoneWork, type ObstacleStore } from '../queue/done-work.js';
+import { hasSavedWork, type ObstacleStore } from '../queue/done-work.js';
 import { addersOf } from '../queue/part-pages.js';
 import {
-  forgottenWork,
   handlerOf,
+  hasFailedForGap,
+  isWorkDeleted,
   obstacleOf,
   proxyObstacle,
   refuseUnforced,
@@ -54,7 +56,11 @@ export async function planRetry(store: Store, row: InstanceRow, request: RetryJo
   const hasSteps = journal !== undefined;
   const keeps = (request.only_failed || choosesSteps(request)) && (hasSteps || (await canGoOn(store, row, job)));
   if (!keeps && hasSteps) warnings.push('its durable steps all run again, with new keys; --only-failed keeps them');
+  else if (!keeps && (await dropsWork(store, row, request)))
+    warnings.push('the work that it has saved runs again too; --only-failed keeps that');
   if (!keeps) return { again: { repeats: '', rerun: null }, warning: warnings.join('; ') };
+  const isDeleted = await isWorkDeleted(store, row);
+  if (!request.force && (isDeleted || (await hasFailedForGap(store, row)))) refuseUnforced(earlierRunGone);
   if (row.state === 'SUCCEEDED' && job.followers.length > 0 && request.from_steps.length === 0)
     warnings.push('its followers start again, except those that run once for each data period');
   const isChosen = choosesSteps(request);
@@ -70,13 +76,22 @@ export async function planRetry(store: Store, row: InstanceRow, request: RetryJo
   if (obstacle && !request.force) refuseUnforced(obstacle);
   const { sharding, obstacle: edit } = await editedShards(store, row, job);
   if (edit && !request.force) refuseUnforced(edit);
+  const edits = await editedSteps(store, row, rerun);
+  if (edits.obstacle && !request.force) refuseUnforced(edits.obstacle);
   if (sharding) warnings.push('it keeps the shards of the ended run, which the schedule has no longer');
   const cut = isChosen || row.state === 'SUCCEEDED' ? undefined : await cutPart(store, row);
   const repeated = await repeatedCode(store, row, job, hasSteps);
   return {
-    again: { repeats: row.id, rerun, ...(sharding && { sharding }) },
-    warning: warnings.concat(undoing ?? [], repeated ?? [], cut ?? []).join('; '),
+    again: { repeats: isDeleted ? '' : row.id, rerun, ...(sharding && { sharding }) },
+    warning: warnings.concat(edits.warnings, undoing ?? [], repeated ?? [], cut ?? []).join('; '),
   };
+}
+
+/** Whether a full retry repeats work that has not failed. A filter spares plain jobs the reads, since it may have very many. */
+async function dropsWork(store: Store, row: InstanceRow, request: RetryJobsRequest__Output): Promise<boolean> {
+  const { workflow, sharding } = jobOf(row);
+  const isChecked = request.instance_id !== '' || row.scheduledAt > 0 || Boolean(workflow ?? sharding);
+  return isChecked && !request.only_failed && row.state !== 'SUCCEEDED' && hasSavedWork(store, row.id);
 }
 
 /** Returns a text if the retry would repeat work of which the run itself shows nothing. */
@@ -86,7 +101,7 @@ async function repeatedWork(store: Store, row: InstanceRow, keepsWork: boolean):
     (await supersededPart(store, row)) ??
     (await proxyObstacle(store, row, keepsWork));
   if (done !== undefined || !keepsWork) return done;
-  return (await withdrawnRetry(store, row)) ?? forgottenWork(store, row);
+  return withdrawnRetry(store, row);
 }
 
 /** A shard or part can go on alone only from a checkpoint, and not if it has added parts, since they belong to its run. */
@@ -110,22 +125,18 @@ async function stepsObstacle(
   rerun: Rerun | null,
   isChosen: boolean,
 ): Promise<RetriedSteps & { obstacle?: string }> {
-  const edits = await editedSteps(store, row);
-  if (!isChosen) await refuseNewSteps(store, row, edits);
   const steps = await stepsOf(store, row, rerun);
-  const { resumed } = steps;
+  const { resumed, unknown } = steps;
   if (!isChosen && row.state === 'SUCCEEDED' && resumed.size === 0)
     throw new LtsError('NOT_CHANGEABLE', `run ${row.id} succeeded, and has gone on from its failures; ${stepAdvice}`);
-  const stale = staleApproval(edits, steps.kept);
-  if (stale !== undefined) return { ...steps, obstacle: stale };
+  if (unknown !== undefined) return { ...steps, obstacle: stepObstacle(unknown, earlierRunGone) };
   for (const [name, id] of resumed) {
-    const found =
-      edits.resharded.includes(name) && (await mayHaveDoneWork(store, id))
-        ? 'its succeeded shards may run again after an edit of the schedule'
-        : await obstacleOf(store, id, edits.changed.includes(name));
-    if (found === undefined) continue;
-    const advice = `run all of that step again with --from-step ${name}, or use --succeeded-step ${name}`;
-    return { ...steps, obstacle: `step ${name} cannot go on: ${found}; ${advice}` };
+    const found = await obstacleOf(store, id);
+    if (found !== undefined) return { ...steps, obstacle: stepObstacle(name, found) };
   }
   return steps;
+}
+
+function stepObstacle(name: string, reason: string): string {
+  return `step ${name} cannot go on: ${reason}; run all of that step again with --from-step ${name}, or, if all of its work is done, use --succeeded-step ${name}`;
 }

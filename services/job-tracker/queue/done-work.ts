@@ -2,7 +2,9 @@ import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { completedDespiteCancel, timedOutPrefix } from '../../../shared/job/failure-output.js';
 import { earlierRunGone } from '../../../shared/job/repeats.js';
 import { elsewhereId } from '../../../shared/workflow/elsewhere-id.js';
+import { hasSavedSteps } from '../../../shared/workflow/journal.js';
 import { proxiedStep, taskOfStep } from '../../../shared/workflow/step-elsewhere.js';
+import { withRepeated, withRetries } from '../store/find-runs.js';
 import { isFinal } from '../store/instance-state.js';
 import { retryIdOf } from '../store/retry-id.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
@@ -24,7 +26,9 @@ export async function mayHaveDoneWork(store: ObstacleStore, id: string): Promise
   if ([earlierRunGone, completedDespiteCancel].some((text) => row.message.includes(text))) return true;
   if (await mayHaveCutHook(store, row, job)) return true;
   for await (const parts of partPages(store, row, failedStates)) if (await areRetriedAlone(store, parts)) return true;
-  const hasOwnWork = async (run: InstanceRow): Promise<boolean> => hasCheckpoint(run) || wasCutInWork(store, run);
+  // A runner may go on after its timeout.
+  const hasOwnWork = async (run: InstanceRow): Promise<boolean> =>
+    hasCheckpoint(run) || (run.message.startsWith(timedOutPrefix) && !job.wait) || wasCutInWork(store, run);
   // Any part shows that the code which adds it has run, such as the hook `before`.
   const doneStates = job.on_worker_loss === 'ON_WORKER_LOSS_FAIL' ? [] : (['SUCCEEDED', 'LOST'] as const);
   if (!job.workflow)
@@ -36,6 +40,25 @@ export async function mayHaveDoneWork(store: ObstacleStore, id: string): Promise
   for await (const parts of partPages(store, row))
     for (const part of parts) if (await mayHaveDoneWork(store, part.id)) return true;
   return false;
+}
+
+/** Whether `only_failed` would keep work of a run, or of the runs that it repeats. */
+export async function hasSavedWork(store: ObstacleStore, id: string): Promise<boolean> {
+  const row = await store.status.findInstance({ id });
+  if (row === undefined || decodeJob(row.job ?? Buffer.alloc(0)).wait) return false;
+  if (row.state === 'SUCCEEDED' || (await succeededAlone(store, row))) return true;
+  for (const run of await withRepeated(store, (await runElsewhere(store, row)) ?? row)) {
+    if (hasSavedSteps(run.runState?.checkpoint)) return true;
+    if ((await hasParts(store, run)) && (await mayHaveDoneWork(store, run.id))) return true;
+  }
+  return false;
+}
+
+/** Returns the retry by which a failed step, or its job in another group, has succeeded outside of its workflow. */
+export async function succeededAlone(store: ObstacleStore, step: InstanceRow): Promise<InstanceRow | undefined> {
+  const there = await runElsewhere(store, step);
+  const runs = await withRetries(store, there ? [step, there] : [step]);
+  return runs.find((run) => run !== step && run !== there && run.state === 'SUCCEEDED');
 }
 
 /** Whether a retry of one of these steps, shards or parts is live, or may have done work. */

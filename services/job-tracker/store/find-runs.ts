@@ -1,3 +1,5 @@
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import { maxRepeats } from '../../../shared/job/repeats.js';
 import { retryIdOf } from './retry-id.js';
 import type { InstanceFilter, InstanceRow, WithStatus } from './status-store.js';
 
@@ -47,4 +49,15 @@ export async function withRetries(
       each = each.endedAt === 0 ? undefined : await store.status.findInstance({ id: retryIdOf(each) });
     }
   return [...all.values()];
+}
+
+/** Lists a run that was read with its job, and the chain of runs that it repeats as far as they are kept, newest first. */
+export async function withRepeated(store: WithStatus<'findInstance'>, row: InstanceRow): Promise<InstanceRow[]> {
+  const runs: InstanceRow[] = [];
+  for (let run: InstanceRow | undefined = row; run?.nodeGroup === row.nodeGroup && runs.length < maxRepeats;) {
+    runs.push(run);
+    const id: string = decodeJob(run.job ?? Buffer.alloc(0)).repeats;
+    run = id === '' ? undefined : await store.status.findInstance({ id });
+  }
+  return runs;
 }

@@ -4,7 +4,7 @@ import { maxSignals, signalNameCheck } from '../../../shared/job/run-state.js';
 import { delayMsOf } from '../../../shared/job/library/shorthands.js';
 import { type Clock, systemClock } from '../../../shared/time/clock.js';
 import { durableNameCheck } from '../../../shared/workflow/workflow-fields.js';
-import { requireEarlierRun } from '../parts/find-instance.js';
+import { requireEarlierRuns } from '../parts/find-instance.js';
 import type { DecodedJob } from '../run/decoded-job.js';
 import type { JobContext } from '../run/job-context.js';
 import { completed } from '../run/lazy-result.js';
@@ -50,7 +50,7 @@ export function durable<Result, Leading extends unknown[] = []>(
     const { fields } = context.job as Partial<DecodedJob>;
     // The steps of a run with parts are copied only when its retry begins.
     if (fields?.repeats && context.checkpoint === undefined && (context as JobContext).hasCalls)
-      await requireEarlierRun(context as JobContext, fields);
+      await requireEarlierRuns(context as JobContext, fields);
     const given = args.with(at, contextOf(context, attempt)) as [...Leading, DurableContext];
     return (await attempt.run(async () => completed(body(...given)))) as Awaited<Result>;
   };

@@ -55,10 +55,13 @@ export async function* earlierRuns(
   }
 }
 
-/** Fails a retry that has taken over no work yet, if the retention has deleted the run that it repeats. */
-export async function requireEarlierRun(
-  { calls, signal }: { calls: OwnerCalls; signal: AbortSignal },
-  { repeats, node_group }: Pick<Job__Output, 'repeats' | 'node_group'>,
+/** Fails a retry that has found no work to take over, if the retention has deleted a run of its chain. */
+export async function requireEarlierRuns(
+  context: { calls: OwnerCalls; signal: AbortSignal },
+  job: Pick<Job__Output, 'repeats' | 'node_group'>,
 ): Promise<void> {
-  if (!(await findInstance(calls, signal, { instance_id: repeats, node_group }))) throw new DoNotRetry(earlierRunGone);
+  if (job.repeats === '') return;
+  for await (const run of earlierRuns(context, job))
+    if (!run.job?.repeats || run.state === 'INSTANCE_STATE_SUCCEEDED' || run.message.includes(earlierRunGone)) return;
+  throw new DoNotRetry(earlierRunGone);
 }

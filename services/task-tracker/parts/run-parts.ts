@@ -43,7 +43,7 @@ export const liveStates: InstanceState[] = [
   'INSTANCE_STATE_EXECUTING',
   'INSTANCE_STATE_CANCELLING',
 ];
-const failed: InstanceState[] = ['INSTANCE_STATE_FAILED', 'INSTANCE_STATE_LOST', 'INSTANCE_STATE_CANCELLED'];
+export const failed: InstanceState[] = ['INSTANCE_STATE_FAILED', 'INSTANCE_STATE_LOST', 'INSTANCE_STATE_CANCELLED'];
 
 /** A step of a workflow, as a job with its name as task_id. */
 export interface NewStep {
@@ -85,6 +85,7 @@ export interface PartsOwner {
   onWaited?(): void;
   /** Called before the first parts are added. Steps do not count, since a workflow adds again those that it misses. */
   onFirstAdd?(): void;
+  onPart?(name: string | undefined): void;
   /** Writes a line to the log of the run. */
   warn(text: string): void;
 }
@@ -326,6 +327,7 @@ export class RunParts {
     const { instanceId, fencingToken, nodeGroup, taskId, isPart, repeats, root, period, trace } = this.#owner;
     const unique = name ?? (isPart ? `${taskId}.${this.#added}` : String(this.#added));
     if (name === undefined) this.#firstNumbered ??= unique;
+    this.#owner.onPart?.(name);
     const job = checkJob({ ...part, task_id: unique, node_group: nodeGroup });
     const parent = { instance_id: instanceId, fencing_token: fencingToken };
     this.#parent ??= Buffer.concat([

@@ -261,6 +261,8 @@ export class JobContext implements RunnerContext {
         onWaiting,
         onWaited: () => reportBuffer.hasWaited(handle),
         onFirstAdd: () => reportBuffer.addsParts(handle),
+        // A part without a name may be any earlier one.
+        onPart: (name) => (name === undefined ? run.owedParts?.clear() : run.owedParts?.delete(name)),
         warn: (text) => log.warn(text),
       },
       calls,

@@ -3,6 +3,7 @@ import { isTruncated, truncationOf } from '../../../shared/text/truncated.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { Tracer } from '../../../shared/trace/open-telemetry.js';
 import { noteRunnerCall } from '../durable/wrapper-check.js';
+import { describeOwed, readOwedParts } from '../parts/owed-parts.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 import { resumeEarlier } from '../parts/resume-earlier.js';
 import { runShards } from '../shards/run-shards.js';
@@ -90,6 +91,7 @@ function callRunner(run: Run, context: JobContext, perform: Perform, { runners, 
   if (!(mayResume || hasParts || mustKnow) || !calls || isPart || Object.hasOwn(ownRunners, type)) return call();
   return (async () => {
     const ending = hasParts || mustKnow ? await keptEnding(context, mustKnow) : undefined;
+    if (repeats !== '') run.owedParts = await readOwedParts(context, repeats, hasParts === true);
     if (ending === undefined && mayResume) await resumeEarlier(context, repeats);
     return ending ?? call();
   })();
@@ -149,6 +151,11 @@ function onReturned(run: Run, value: unknown, deps: RunJobDeps): void {
   const rest = run.parts?.finish(value);
   if (rest !== undefined) return void endAfterParts(run, value, rest, deps);
   settleReturned(run, value);
+  if (run.owedParts && run.outcome === 'ATTEMPT_OUTCOME_SUCCESS') {
+    const [failure, warning] = [describeOwed(run.owedParts, true), describeOwed(run.owedParts, false)];
+    if (warning) new JobContext(run, deps).log.warn(warning);
+    if (failure) run.settle({ outcome: 'ATTEMPT_OUTCOME_FAILED', message: failure, truncated: false, retryAt: 0 });
+  }
   if (run.sawAbort && run.outcome === 'ATTEMPT_OUTCOME_INTERRUPTED' && !(value instanceof Error))
     new JobContext(run, deps).log.warn(
       'the runner returned after an abort that it may have seen; if its work is complete, return Outcome.success()',

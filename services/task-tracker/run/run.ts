@@ -5,6 +5,7 @@ import type { Checkpoints } from './checkpoints.js';
 import type { Span } from '../../../shared/trace/open-telemetry.js';
 import { linkState, type TraceContext, traceOfJob } from '../../../shared/trace/trace-context.js';
 import type { EndDetails } from '../report/ended-batch.js';
+import type { OwedParts } from '../parts/owed-parts.js';
 import type { RunParts } from '../parts/run-parts.js';
 import type { AbortReason } from '../session/messages.js';
 import { DecodedJob } from './decoded-job.js';
@@ -65,6 +66,8 @@ export class Run {
   isIdle: (() => boolean) | undefined;
   /** The parts that the run has added or waits for. */
   parts: RunParts | undefined;
+  /** In a retry, the failed parts that it has not added again. */
+  owedParts: OwedParts | undefined;
   /** The saves of the attempt, created lazily. */
   checkpoints: Checkpoints | undefined;
   /** The span of the attempt, if the worker makes spans. */

@@ -7,7 +7,7 @@ import { shardCount } from '../../../shared/job/sharding.js';
 import { firstOf, maxErrorCharacters } from '../report/first-of.js';
 import { Outcome } from '../run/outcome.js';
 import type { EndedParts, NewPart, RunnerContext, Shard, ShardSteps } from '../run/runner.js';
-import { earlierRuns, requireEarlierRun } from '../parts/find-instance.js';
+import { earlierRuns, requireEarlierRuns } from '../parts/find-instance.js';
 import type { JobContext } from '../run/job-context.js';
 import { addInTurns } from './add-shards.js';
 import { refuseLostBefore, waitForAfter } from './lost-hooks.js';
@@ -29,7 +29,7 @@ export async function runShards(context: ShardedContext, job: Job__Output, steps
   const limit = needsWorkers ? Number.POSITIVE_INFINITY : 1;
   const stored = attempt > 1 ? await addedShards(parts, limit) : [];
   const { runId, shards: earlier } = await earlierShards(context, job, limit);
-  if (job.repeats && runId === undefined && stored.length === 0) await requireEarlierRun(context, job);
+  if (runId === undefined && stored.length === 0) await requireEarlierRuns(context, job);
   const takesOver = earlier.some(({ count }) => needsWorkers || count === shardCount(sharding));
   // Shards that have run do not run again, so a second `before` would undo their work.
   const prepares = steps.before !== undefined && stored.length === 0 && !takesOver;

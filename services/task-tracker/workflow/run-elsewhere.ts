@@ -6,7 +6,7 @@ import { checkJob } from '../../../shared/job/check-job.js';
 import { elsewhereId } from '../../../shared/workflow/elsewhere-id.js';
 import { onlyStepElsewhere, proxiedStep, taskOfStep, unknownEnd } from '../../../shared/workflow/step-elsewhere.js';
 import { traceFields } from '../../../shared/trace/trace-context.js';
-import { earlierRuns, findInstance, type JobRef, unlessNotFound } from '../parts/find-instance.js';
+import { earlierRuns, findInstance, type JobRef, requireEarlierRuns, unlessNotFound } from '../parts/find-instance.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 import { sendParts } from '../parts/send-parts.js';
 import { Outcome } from '../run/outcome.js';
@@ -95,6 +95,7 @@ async function earlierJobOf(
     const earlier = await findInstance(calls, context.signal, jobRefOf({ instanceId, dueAt }, step));
     if (earlier !== undefined) return earlier.instance_id;
   }
+  await requireEarlierRuns(context, run);
   return '';
 }
 

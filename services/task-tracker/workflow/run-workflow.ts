@@ -2,7 +2,6 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Job, Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
-import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { RootRun } from '../../../shared/grpc/generated/lts/v1/RootRun.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import { namedBy } from '../../../shared/job/job-tree.js';
@@ -19,7 +18,9 @@ import {
 import { type BegunStep, nextSteps, planSteps, type StepPlan } from '../../../shared/workflow/plan-steps.js';
 import { forEachOfRun, listAt, withItemSteps } from '../../../shared/workflow/step-items.js';
 import type { FixedPeriod } from '../../../shared/calendar/data-period.js';
-import { earlierRuns, requireEarlierRun } from '../parts/find-instance.js';
+import { earlierRunGone } from '../../../shared/job/repeats.js';
+import { unknownEnd } from '../../../shared/workflow/step-elsewhere.js';
+import { findInstance } from '../parts/find-instance.js';
 import { NewsWatch } from '../parts/news-watch.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 import type { NewStep, RunParts } from '../parts/run-parts.js';
@@ -27,7 +28,7 @@ import { Outcome } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
 import { type Item, jobOfStep, keysOfSteps } from './step-job.js';
 import { runElsewhere, stepToPassOn } from './run-elsewhere.js';
-import { type EarlierSteps, withSteps } from './steps-again.js';
+import { type EarlierWork, partsOf, readEarlierWork } from './earlier-work.js';
 import { resultOf, resultOfItems } from './workflow-result.js';
 import type { Timer } from '../../../shared/time/clock.js';
 import { suffixesOf } from '../../../shared/workflow/item-signals.js';
@@ -165,17 +166,18 @@ class WorkflowSteps {
    */
   async run(): Promise<StepPlan> {
     const workflow: Workflow = this.#job.workflow ?? {};
-    const earlier = await this.#earlierSteps();
+    const earlier = await readEarlierWork(this.#context, this.#job);
     for (;;) {
       if (this.#mustPoll) await this.#poll();
       this.#takeEnds();
       const plan = planSteps(workflow, this.#begun, this.#decided);
-      const { next } = nextSteps(workflow, plan);
+      const { next, queued } = nextSteps(workflow, plan);
       const isTimedOut = this.#begun.has(timeoutPart);
       const waitsForUser = workflow.on_failure === 'FAILURE_ACTION_HOLD' && plan.failures.length > 0 && !isTimedOut;
       if (!isTimedOut && (!plan.over || waitsForUser) && this.#isLate()) await this.#record(timeoutPart);
       else if (plan.needless.length > 0 && (await this.#cancel(plan.needless, isTimedOut))) this.#mustPoll = true;
-      else if (next.length > 0 && (!this.#isHeld || isTimedOut)) await this.#begin(next, plan, earlier);
+      else if (next.length > 0 && (!this.#isHeld || isTimedOut))
+        await this.#begin([...next, ...queued], next.length, plan, earlier);
       else if (plan.over && !waitsForUser) return plan;
       else if (!(await this.#watch.next(undefined, this.#context.calls.news.size * pollPausePerRunMs)))
         this.#mustPoll = true;
@@ -212,16 +214,26 @@ class WorkflowSteps {
     return open.length > 0;
   }
 
-  async #begin(next: readonly Step[], plan: StepPlan, earlier: EarlierSteps): Promise<void> {
+  /** Begins `count` of the ready steps. Kept ones come first, so that the retention cannot delete their results. */
+  async #begin(ready: readonly Step[], count: number, plan: StepPlan, work: EarlierWork): Promise<void> {
+    const { steps: earlier, unknown } = work;
     const { workflow, rerun } = this.#job;
     const again = planAgain(workflow?.steps ?? [], earlier, rerun, this.#begun.keys());
     const added: NewStep[] = [];
-    for (const step of next) {
+    const rank = ({ name = '' }: Step): number => (again.get(name) === 'KEEP' ? 0 : 1);
+    const stored = new Map<string, boolean>([['', true]]);
+    for (const step of ready.toSorted((a, b) => rank(a) - rank(b)).slice(0, count)) {
       const { name = '' } = step;
       const before = again.get(name) === 'WHOLE' ? undefined : earlier.get(name);
       const isKept = again.get(name) === 'KEEP';
       if (isKept && before?.end === 'FAILED') {
         await this.#record(failurePart(name), before.result);
+        continue;
+      }
+      const { parent = '', instance_id: id = '' } = before?.part ?? {};
+      if (!stored.has(parent)) stored.set(parent, await this.#isStored(parent));
+      if (unknown.has(name) || !stored.get(parent)) {
+        await this.#record(failurePart(name), `${unknownEnd}: ${earlierRunGone}`);
         continue;
       }
       const job = jobOfStep(this.#job, step, plan, this.#items?.[Number(name)]);
@@ -232,13 +244,17 @@ class WorkflowSteps {
         );
       const starts = this.#starts.get(name);
       if (starts !== undefined) job.task_id = repeatPart(name, starts);
-      const { parent = '', instance_id: id = '' } = before?.part ?? {};
       added.push({ job, repeats: isKept ? parent : '', repeatsParts: id });
     }
     for (const [part, id] of await this.#context.parts.addSteps(added)) {
       this.#names.set(id, stepOfPart(part));
       this.#begun.set(stepOfPart(part), { end: undefined, result: '' });
     }
+  }
+
+  async #isStored(runId: string): Promise<boolean> {
+    const { calls, signal } = this.#context;
+    return (await findInstance(calls, signal, { instance_id: runId, node_group: this.#job.node_group })) !== undefined;
   }
 
   #takeEnds(): void {
@@ -257,7 +273,7 @@ class WorkflowSteps {
   /** Reads all steps that have begun, and the decisions of users. */
   async #poll(): Promise<void> {
     this.#mustPoll = false;
-    const all = await this.#partsOf(undefined);
+    const all = await partsOf(this.#context, this.#context.instanceId);
     const { parts, newest, begun, rerun, isHeld } = readSteps(all, this.#job.rerun);
     this.#beganAt = all.reduce((first, part) => Math.min(first, part.created_at), this.#beganAt);
     // Any other step keeps its name, so that it cannot be added twice.
@@ -269,26 +285,5 @@ class WorkflowSteps {
     this.#names.clear();
     for (const [name, step] of begun) this.#begun.set(name, step);
     for (const [name, part] of parts) this.#names.set(part.instance_id, name);
-  }
-
-  /** The steps of the runs that this one repeats. */
-  async #earlierSteps(): Promise<EarlierSteps> {
-    const runs: { id: string; rerun: Rerun | null | undefined }[] = [];
-    for await (const { instance_id: id, job } of earlierRuns(this.#context, this.#job))
-      runs.unshift({ id, rerun: job?.rerun });
-    if (this.#job.repeats !== '' && runs.length === 0 && (await this.#partsOf(undefined)).length === 0)
-      await requireEarlierRun(this.#context, this.#job);
-    let earlier: EarlierSteps = new Map();
-    for (const { id, rerun } of runs)
-      earlier = withSteps(this.#job.workflow?.steps ?? [], earlier, { parts: await this.#partsOf(id), rerun });
-    return earlier;
-  }
-
-  /** Lists all parts of a run. Undefined means this run. */
-  async #partsOf(instanceId: string | undefined): Promise<Instance__Output[]> {
-    const parts: Instance__Output[] = [];
-    for await (const part of this.#context.parts.list([], instanceId === undefined ? {} : { instanceId }))
-      parts.push(part);
-    return parts;
   }
 }

@@ -63,12 +63,10 @@ class Operators {
   }
 
   async #finishRun(run: Instance): Promise<void> {
-    let said = await this.#retry(run);
+    const said = await this.#retry(run);
     const aloneId = /by itself.*lts job retry ([\w-]+)/.exec(said)?.[1];
     const alone = (await this.#runs()).find(({ instance_id: id }) => id === aloneId);
-    if (alone) said = await this.#finishRun(alone).then(() => this.#retry(run));
-    const step = /succeeded by itself.*--succeeded-step (\w+)/.exec(said)?.[1];
-    if (step) await this.#retry(run, { succeeded_steps: [step] });
+    if (alone) await this.#finishRun(alone).then(() => this.#retry(run));
     await this.#bank.stage.advance(1_000);
   }
 
@@ -98,14 +96,13 @@ class Operators {
     );
   }
 
-  #retry({ instance_id, job }: Instance, how: object = {}): Promise<string> {
+  #retry({ instance_id, job }: Instance): Promise<string> {
     const call = this.#bank.stage.client.retry({
       node_group: job?.node_group ?? '',
       instance_id,
       ...onlyFailed,
-      ...how,
     });
-    return this.#note(`retry ${job?.task_id} ${instance_id} ${JSON.stringify(how)}`, call.then(newIds));
+    return this.#note(`retry ${job?.task_id} ${instance_id}`, call.then(newIds));
   }
 
   async #note(action: string, call: Promise<string>): Promise<string> {

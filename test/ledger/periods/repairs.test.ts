@@ -274,7 +274,9 @@ describe('the owners of two groups, which share no locks, repair a step at the s
     await stage.advance(minuteMs);
     expect(bank.paid).toEqual(['0', '1']);
     const again = await stage.during(stage.client.get(task));
-    expect(await bank.refusalOf(again.instance_id, onlyFailed)).toContain('by itself');
+    const hasFailed = again.state === 'INSTANCE_STATE_FAILED';
+    const last = hasFailed ? (await bank.retry(again.instance_id, onlyFailed)).id : again.instance_id;
+    expect([await bank.stateOf(last), bank.paid]).toEqual(['SUCCEEDED', ['0', '1']]);
   });
 
   it('by a retry and a backfill', async () => {
@@ -288,4 +290,10 @@ it('a durable run with parts keeps its steps through a retry that is cancelled b
   const [bank, id] = await night({ type: 'durable' }, ['1']);
   await bank.retry(await withdrawn(bank, async () => (await bank.retry(id, onlyFailed)).id), onlyFailed);
   expect(bank.paid).toEqual(['0', '1']);
+});
+
+it('a backfill skips a run whose runner has outlasted its timeout', async () => {
+  const [bank] = await night({ ...plain, execution_timeout: 10_000 }, ['0'], 'slow');
+  await bank.stage.advance(15 * minuteMs);
+  expect([(await backfill(bank)).warnings.join(), bank.paid]).toEqual([expect.stringContaining('skipped'), ['0']]);
 });

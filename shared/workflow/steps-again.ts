@@ -1,25 +1,26 @@
-import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
-import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
-import { readSteps } from '../../../shared/workflow/changed-steps.js';
-import { planAgain } from '../../../shared/workflow/plan-again.js';
-import type { BegunStep } from '../../../shared/workflow/plan-steps.js';
+import type { Rerun } from '../grpc/generated/lts/v1/Rerun.js';
+import type { Step } from '../grpc/generated/lts/v1/Step.js';
+import { type PartState, readSteps } from './changed-steps.js';
+import { planAgain } from './plan-again.js';
+import type { BegunStep } from './plan-steps.js';
 
 /** The ends of steps in earlier runs with their parts, by step name. */
-export type EarlierSteps = ReadonlyMap<string, BegunStep & { part: Instance__Output | undefined }>;
+export type EarlierSteps<Part> = ReadonlyMap<string, BegunStep & { part: Part | undefined }>;
 
 /**
  * Adds the steps of an ended run. It may have ended before it took over all due steps from earlier runs; these count as
  * its own.
  */
-export function withSteps(
+export function withSteps<Part extends PartState>(
   steps: readonly Step[],
-  before: EarlierSteps,
-  { parts, rerun }: { parts: Instance__Output[]; rerun: Rerun | null | undefined },
-): EarlierSteps {
+  before: EarlierSteps<Part>,
+  { parts, rerun }: { parts: Part[]; rerun: Rerun | null | undefined },
+): EarlierSteps<Part> {
   const { parts: own, begun, rerun: decided } = readSteps(parts, rerun);
   const plan = planAgain(steps, before, rerun, own.keys());
   const isDecided = new Set(Object.values(decided).flat());
+  // The run has gone on from the failure of a disabled step, as after a decision.
+  for (const { name = '', disabled } of steps) if (disabled && before.get(name)?.end === 'FAILED') isDecided.add(name);
   const left = [...before].filter(([name]) => {
     const state = own.get(name)?.state;
     return state === undefined

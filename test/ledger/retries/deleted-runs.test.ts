@@ -1,0 +1,103 @@
+/** The retention deletes the first run of a chain of retries. Work that only that run knew must not be repeated. */
+import { describe, expect, it, vi } from 'vitest';
+import { systemClock } from '../../../shared/time/clock.js';
+import type { Payouts } from '../payouts.js';
+import { withdrawn } from '../periods/nightly-payouts.js';
+import { minuteMs } from '../stage.js';
+import { approval, decide, failedRun, flow, type Job, onlyFailed, shards, step } from './billing.js';
+
+/** Repeats the newest run every half hour, until the first one is deleted. */
+async function outlive(bank: Payouts, first: string, repeat = async (id: string) => id): Promise<string> {
+  let newest = first;
+  while (await bank.stateOf(first).then(Boolean, () => false)) {
+    newest = await repeat(newest);
+    await bank.stage.advance(30 * minuteMs);
+    // By the real clock, the store would take all played times for those of a wrong clock, and delete too much.
+    const now = vi.spyOn(systemClock, 'now').mockReturnValue(bank.stage.clock.now());
+    await bank.stage.purge().finally(() => now.mockRestore());
+  }
+  return newest;
+}
+
+function failAgain(bank: Payouts, first: string, broken: string): Promise<string> {
+  bank.broken.add(broken);
+  return outlive(bank, first, async (id) => (await bank.retry(id, onlyFailed)).id).finally(() => bank.repair());
+}
+
+/** Returns the payments of a retry that needs force because of the retention. */
+async function forcedPayments(bank: Payouts, id: string): Promise<string[]> {
+  expect(await bank.refusalOf(id, onlyFailed)).toContain('retention');
+  return (await bank.retry(id, { ...onlyFailed, force: true })).paid.toSorted();
+}
+
+const inStep = (job: Job): Job => flow(step('s', [], job));
+const batch: Job = { type: 'batch' };
+const batches = [batch, { type: 'batches' }, inStep(batch), inStep({ ...batch, node_group: 'far' })];
+const hooked: Job = { type: 'hooked', sharding: { count: 1 } };
+const others = [shards, hooked, { type: 'durable' }, flow(step('a'), step('z', ['a'])), inStep({ type: 'saving' })];
+
+it.each(batches)('a retry fails if those before it never got to their parts: %j', async (job) => {
+  const [bank, id] = await failedRun(job);
+  const last = await bank.retry(await failAgain(bank, id, 'database'), onlyFailed);
+  expect([last.paid, await bank.stateOf(last.id)]).toEqual([[], 'FAILED']);
+  expect(await forcedPayments(bank, last.id)).toEqual(['a', 'z']);
+});
+
+describe.each([batch, ...others])('after retries of %j that never began, the next one', (job) => {
+  const cancel = (bank: Payouts, id: string): Promise<string> =>
+    withdrawn(bank, async () => (await bank.retry(id, onlyFailed)).id);
+
+  it('is refused', async () => {
+    const [bank, id] = await failedRun(job);
+    const last = await outlive(bank, id, (each) => cancel(bank, each));
+    expect(await forcedPayments(bank, last)).toEqual(['a', 'z']);
+  });
+
+  it('fails if the first run is deleted while it waits', async () => {
+    const [bank, id] = await failedRun(job);
+    const { stage } = bank;
+    await stage.advance(100 * minuteMs);
+    const second = await cancel(bank, id);
+    await stage.during(stage.client.limits.setGroup({ node_group: 'a', paused: true }));
+    const third = await bank.retry(second, onlyFailed);
+    await outlive(bank, id);
+    await stage.during(stage.client.limits.setGroup({ node_group: 'a', paused: false }));
+    await stage.advance(minuteMs);
+    expect([await bank.stateOf(second), await bank.stateOf(third.id), bank.paid]).toEqual([
+      'CANCELLED',
+      'FAILED',
+      ['a'],
+    ]);
+    expect(await forcedPayments(bank, third.id)).toEqual(['a', 'z']);
+  });
+});
+
+it.each([...batches, ...others])('a retry succeeds if those before it have taken over the work: %j', async (job) => {
+  const [bank, id] = await failedRun(job);
+  const last = await bank.retry(await failAgain(bank, id, 'z'), onlyFailed);
+  expect([last.paid, await bank.stateOf(last.id)]).toEqual([['z'], 'SUCCEEDED']);
+});
+
+it('a durable retry adds new parts after a long sleep', async () => {
+  const [bank, id] = await failedRun({ type: 'dunning' });
+  await bank.retry(id, onlyFailed);
+  await outlive(bank, id);
+  await bank.stage.advance(300 * minuteMs);
+  expect(bank.paid).toEqual(['z', 'reminder']);
+});
+
+describe.each([false, true])('a retry that waits for an approval, with a deployment: %s', (deploys) => {
+  it.each([
+    ['keeps a queued success', step('a'), 'SUCCEEDED', ['a']],
+    ['runs the steps after it', step('a', ['ok']), 'SUCCEEDED', ['a']],
+    ['does not start a half-done step anew', step('s', [], { type: 'saving' }), 'FAILED', ['a']],
+  ])('%s', async (_name, other, state, paid) => {
+    const workflow = { max_parallel: 1, steps: [step('ok', [], approval), other] };
+    const [bank, id] = await failedRun({ workflow }, ['ok', 'z']);
+    const second = await bank.retry(id, onlyFailed);
+    await outlive(bank, id);
+    if (deploys) await bank.deploy();
+    await decide(bank);
+    expect([await bank.stateOf(second.id), bank.paid]).toEqual([state, paid]);
+  });
+});
