@@ -82,8 +82,7 @@ export class KnownResults {
     if (earlier !== undefined && earlier.nodeGroup !== job.node_group) return undefined;
     const stored = decodeJob(earlier?.job ?? Buffer.alloc(0));
     const hasSucceeded = earlier?.state === 'SUCCEEDED';
-    const isSame =
-      earlier !== undefined && contentFields.every((field) => isDeepStrictEqual(stored[field], job[field]));
+    const isSame = earlier !== undefined && isSamePart(stored, job);
     if (!isSame && !isStep) await this.#refuseShifted(job, runId);
     const alone = isSame && !isStep && !hasSucceeded ? await this.#retriedAlone(earlier) : undefined;
     if (alone !== undefined) return alone;
@@ -197,7 +196,16 @@ function contentHashOf(job: Job__Output): string {
 function isSameStep(stored: Job__Output, job: Job__Output): boolean {
   const payloadOf = (each: Job__Output): unknown =>
     (each.payload.length === 0 && onlyStepElsewhere(each)?.job?.payload) || each.payload;
-  // A step with `any` gets the results that happen to be there.
-  const hasSameInputs = Object.entries(job.inputs).every(([name, text]) => (stored.inputs[name] ?? text) === text);
-  return hasSameInputs && isDeepStrictEqual(payloadOf(stored), payloadOf(job));
+  return haveSameInputs(stored, job) && isDeepStrictEqual(payloadOf(stored), payloadOf(job));
+}
+
+function isSamePart(stored: Job__Output, job: Job__Output): boolean {
+  return contentFields.every((field) =>
+    field === 'inputs' && job.shard ? haveSameInputs(stored, job) : isDeepStrictEqual(stored[field], job[field]),
+  );
+}
+
+/** Compares the inputs that both have. An edit can change the edges, and `any` gets the results that happen to be there. */
+function haveSameInputs(stored: Job__Output, job: Job__Output): boolean {
+  return Object.entries(job.inputs).every(([name, text]) => (stored.inputs[name] ?? text) === text);
 }

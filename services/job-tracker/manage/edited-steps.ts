@@ -7,15 +7,17 @@ import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Job__Output as Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import type { Step__Output as Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
+import { stepOfPart } from '../../../shared/workflow/changed-steps.js';
 import { readJournal } from '../../../shared/workflow/journal.js';
 import { withFollowers } from '../../../shared/workflow/order-steps.js';
 import { type Again, planAgain } from '../../../shared/workflow/plan-again.js';
 import { planSteps } from '../../../shared/workflow/plan-steps.js';
 import { withItemSteps } from '../../../shared/workflow/step-items.js';
-import type { EarlierSteps } from '../../../shared/workflow/steps-again.js';
+import { type EarlierSteps, withSteps } from '../../../shared/workflow/steps-again.js';
 import { hasSavedWork, type ObstacleStore, runElsewhere } from '../queue/done-work.js';
 import { hasParts } from '../queue/part-pages.js';
-import { type StepPart, stepsOfChain } from '../status/stored-steps.js';
+import { type StepPart, stepParts } from '../status/stored-steps.js';
+import { withRepeated } from '../store/find-runs.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { shardedWorkOf } from './edited-shards.js';
 import { jobOf } from './run-state.js';
@@ -26,16 +28,23 @@ export interface EditedSteps {
   warnings: string[];
 }
 
-/** One workflow, which may be nested, before and after the edit. */
+/** One workflow, which may be nested, with its current steps. */
 interface Level {
-  old: readonly Step[];
+  run: InstanceRow;
   steps: readonly Step[];
   rerun?: Rerun | null;
   /** Names of the steps around it, outermost first. */
   path: string[];
 }
 
-type Earlier = EarlierSteps<StepPart>;
+/** A step whose work a retry should keep, as it was defined when it ran. */
+interface RanStep {
+  step: Step;
+  id: string;
+  isDone: boolean;
+}
+
+type Earlier = EarlierSteps<StepPart & { step: Step | undefined }>;
 
 const undoAdvice = 'undo that edit first';
 
@@ -50,7 +59,7 @@ export async function editedSteps(
   if (kindOf(job) !== kindOf(current) && (await hasSavedWork(store, row.id)))
     return { obstacle: `its saved work would run again after an edit of the schedule; ${undoAdvice}`, warnings: [] };
   const review = new EditReview(store, hasOtherSteps(current, job));
-  const obstacle = await review.obstacle(row, { old: stepsIn(job), steps: stepsIn(current), rerun, path: [] });
+  const obstacle = await review.obstacle({ run: row, steps: stepsIn(current), rerun, path: [] });
   return { obstacle, warnings: [...review.warnings] };
 }
 
@@ -64,47 +73,41 @@ class EditReview {
     [this.#store, this.#hasNewSteps] = [store, hasNewSteps];
   }
 
-  async obstacle(run: InstanceRow, level: Level): Promise<string | undefined> {
-    const { old, steps, rerun, path } = level;
-    if (isDeepStrictEqual(old, steps)) return undefined;
-    const earlier = await stepsOfChain(this.#store, run, old);
-    const [before, after] = [planOf(old, earlier, rerun), planOf(steps, earlier, rerun)];
-    const decided = new Set([...(rerun?.succeeded_steps ?? []), ...(rerun?.skipped_steps ?? [])]);
-    const current = new Map(steps.map((step) => [step.name, step]));
-    const kept = old.filter(({ name }) => (before.get(name) ?? 'WHOLE') !== 'WHOLE' && !decided.has(name));
-    const repeated = kept
-      .filter(({ name }) => earlier.get(name)?.end === 'SUCCEEDED' && !current.get(name)?.disabled)
-      .filter((step) => differ(inputOf, step, current.get(step.name) ?? step))
-      .map(({ name }) => name);
-    const following = steps.filter((step) => step.after.some((edge) => repeated.includes(edge.step)));
-    const outdated = withFollowers(
-      steps,
-      following.map(({ name }) => name),
+  async obstacle(level: Level): Promise<string | undefined> {
+    const { run, steps, rerun, path } = level;
+    if (isDeepStrictEqual(stepsIn(jobOf(run)), steps)) return undefined;
+    const { ran, earlier } = await readChain(this.#store, level);
+    const plan = planOf(steps, earlier, rerun);
+    const current = enabledSteps(steps);
+    const repeated = ran
+      .filter(({ step, isDone }) => isDone && differ(inputOf, step, current.get(step.name) ?? step))
+      .map(({ step }) => step.name);
+    const following = steps.flatMap(({ name, after }) =>
+      after.some(({ step }) => repeated.includes(step)) ? name : [],
     );
-    for (const step of kept) {
+    const outdated = withFollowers(steps, following);
+    for (const { step, id, isDone } of ran) {
       const { name } = step;
-      const [now, { part, end } = {}] = [current.get(name), earlier.get(name)];
-      if (part === undefined || now?.disabled) continue;
-      const isDone = end === 'SUCCEEDED';
+      const now = current.get(name);
       const said = `step ${[...path, name].join('/')} has ${isDone ? 'succeeded' : 'saved work'}`;
       const advice = (from = name): string => `${undoAdvice}, or confirm with --from-step ${path[0] ?? from}`;
-      const hasWork = await hasSavedWork(this.#store, part.id);
-      const cause = outdated.has(name) && repeated.find((each) => withFollowers(steps, [each]).has(name));
+      const hasWork = await hasSavedWork(this.#store, id);
+      const cause = now && outdated.has(name) && repeated.find((each) => withFollowers(steps, [each]).has(name));
       if (cause && (hasWork || isDone)) return `${said} before an edit of step ${cause}; ${advice(cause)}`;
       if (hasWork && this.#hasNewSteps && (!now || (isDone && hasOtherSteps(step.job, now.job))))
         return `${said}, and may run again under another name after an edit of the schedule; ${undoAdvice}`;
       if (now === undefined) continue;
-      if (hasWork && after.get(name) === 'WHOLE')
+      if (hasWork && (plan.get(name) ?? 'WHOLE') === 'WHOLE')
         return `${said}, and would start over after an edit of the steps before it; ${advice()}`;
-      const startsOver = hasWork && differ(inputOf, step, now) && (isDone || (await this.#hasOnlyCheckpoint(part.id)));
+      const startsOver = hasWork && differ(inputOf, step, now) && (isDone || (await this.#hasOnlyCheckpoint(id)));
       if (startsOver) this.warnings.add(`step ${name} has another payload, so all of it runs again`);
-      if (startsOver || after.get(name) !== 'RESUME') continue;
+      if (startsOver || plan.get(name) !== 'RESUME') continue;
       if (hasWork && differ((each) => basisOf(each, run.nodeGroup), step, now))
         return `${said}, such as shards or durable steps, that does not fit an edit of it; ${advice()}`;
-      const inner = await this.#obstacleIn(part.id, step, now, [...path, name]);
+      const inner = await this.#obstacleIn(id, step, now, [...path, name]);
       if (inner !== undefined) return inner;
     }
-    return this.#staleApproval(level, earlier, after);
+    return this.#staleApproval(level, earlier, plan);
   }
 
   /** Whether the saved work of a step is just a position in its payload, which means nothing in another one. */
@@ -118,22 +121,23 @@ class EditReview {
 
   /** Reviews the nested workflow or the items of a step that goes on. */
   async #obstacleIn(id: string, step: Step, now: Step, path: string[]): Promise<string | undefined> {
-    const part = step.for_each || step.job?.workflow ? await this.#store.status.findInstance({ id }) : undefined;
+    const isEdited = Boolean(step.for_each ?? step.job?.workflow) && !isDeepStrictEqual(step.job, now.job);
+    const part = isEdited ? await this.#store.status.findInstance({ id }) : undefined;
     if (part === undefined) return undefined;
     const run = (await runElsewhere(this.#store, part)) ?? part;
-    if (!step.for_each) return this.obstacle(run, { old: stepsIn(step.job), steps: stepsIn(now.job), path });
-    const itemsOf = ({ job }: Step): Step[] =>
-      stepsIn(jobOf(run)).map((item) => ({ ...item, job: job && { ...job, payload: Buffer.alloc(0) } }));
-    return this.obstacle(run, { old: itemsOf(step), steps: itemsOf(now), path });
+    if (!step.for_each) return this.obstacle({ run, steps: stepsIn(now.job), path });
+    // An item takes the place of the payload. A job inherits its empty fields, so a copy would lack them.
+    const job = Object.assign(Object.create(now.job) as Job, { payload: step.job?.payload });
+    return this.obstacle({ run, steps: stepsIn(jobOf(run)).map((item) => ({ ...item, job })), path });
   }
 
   /** Returns a text if a kept approval would cover work that its approver has not seen. */
   async #staleApproval(
-    { old, steps, path }: Level,
+    { run, steps, path }: Level,
     earlier: Earlier,
     plan: ReadonlyMap<string, Again>,
   ): Promise<string | undefined> {
-    const known = new Map(old.map((step) => [step.name, dataOf(step)]));
+    const known = new Map(stepsIn(jobOf(run)).map((step) => [step.name, dataOf(step)]));
     const changed = steps.filter((step) => !isDeepStrictEqual(known.get(step.name), dataOf(step)));
     const isKept = ({ name, job }: Step): boolean =>
       plan.get(name) === 'KEEP' || (Boolean(job?.workflow) && plan.get(name) === 'RESUME');
@@ -151,6 +155,36 @@ class EditReview {
   }
 }
 
+/**
+ * Reads a run and those that it repeats. `earlier` is what the worker will find with the current steps. `ran` is what a
+ * retry would keep without the edit, and the work of steps that are removed or disabled, since they may come back.
+ */
+async function readChain(store: ObstacleStore, level: Level): Promise<{ ran: RanStep[]; earlier: Earlier }> {
+  const { run, steps, rerun } = level;
+  let [known, earlier]: [Earlier, Earlier] = [new Map(), new Map()];
+  for (const each of (await withRepeated(store, run)).toReversed()) {
+    const job = jobOf(each);
+    const own = enabledSteps(stepsIn(job));
+    const stored = await stepParts(store, each);
+    const parts = stored.map((part) => ({ ...part, step: own.get(stepOfPart(part.job?.task_id ?? '')) }));
+    known = withSteps([...own.values()], known, { parts, rerun: job.rerun });
+    earlier = withSteps(steps, earlier, { parts, rerun: job.rerun });
+  }
+  const old = stepsIn(jobOf(run));
+  const enabled = enabledSteps(old);
+  const plan = planOf(old, new Map([...known].filter(([name]) => enabled.has(name))), rerun);
+  const named = new Set([rerun?.from_steps, rerun?.succeeded_steps, rerun?.skipped_steps].flat());
+  const ran = [...known].flatMap(([name, { part, end }]) => {
+    const isDropped = named.has(name) || (enabled.has(name) && plan.get(name) === 'WHOLE');
+    return part?.step && !isDropped ? { step: part.step, id: part.id, isDone: end === 'SUCCEEDED' } : [];
+  });
+  return { ran, earlier };
+}
+
+function enabledSteps(steps: readonly Step[]): ReadonlyMap<string, Step> {
+  return new Map(steps.filter(({ disabled }) => !disabled).map((step) => [step.name, step]));
+}
+
 /** Plans as the worker will, once the steps have begun that had no run before. */
 function planOf(steps: readonly Step[], earlier: Earlier, rerun: Level['rerun']): ReadonlyMap<string, Again> {
   const { states } = planSteps({ steps: [...steps] }, earlier, rerun);
@@ -166,10 +200,12 @@ function stepsIn(job: Job | null | undefined): Step[] {
   return job?.workflow ? withItemSteps(job.workflow).steps : [];
 }
 
-/** Whether a job has a step, at any depth, that the other one lacks. */
+/** Whether a job has an enabled step, at any depth, that the other one lacks. */
 function hasOtherSteps(job: Step['job'], other: Step['job'] | undefined): boolean {
-  const known = new Map(stepsIn(other).map((step) => [step.name, step.job]));
-  return stepsIn(job).some((step) => !known.has(step.name) || hasOtherSteps(step.job, known.get(step.name)));
+  const known = enabledSteps(stepsIn(other));
+  return [...enabledSteps(stepsIn(job))].some(
+    ([name, step]) => !known.has(name) || hasOtherSteps(step.job, known.get(name)?.job),
+  );
 }
 
 function kindOf({ workflow, sharding }: Job): string {

@@ -1,10 +1,6 @@
-import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import { type PartState, readSteps, type StoredSteps } from '../../../shared/workflow/changed-steps.js';
-import { type EarlierSteps, withSteps } from '../../../shared/workflow/steps-again.js';
 import { partPages } from '../queue/part-pages.js';
-import { withRepeated } from '../store/find-runs.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
 /** A part of a workflow. */
@@ -16,24 +12,10 @@ export async function storedSteps(
   run: Pick<InstanceRow, 'id' | 'nodeGroup'>,
   rerun: Rerun | null,
 ): Promise<StoredSteps<StepPart>> {
-  return readSteps(await partsOf(store, run), rerun);
+  return readSteps(await stepParts(store, run), rerun);
 }
 
-/** Reads the steps that the retry of a run finds: its own, and those that it has not taken over from earlier runs. */
-export async function stepsOfChain(
-  store: WithStatus<'listByIds' | 'findInstance'>,
-  row: InstanceRow,
-  steps: readonly Step[],
-): Promise<EarlierSteps<StepPart>> {
-  let earlier: EarlierSteps<StepPart> = new Map();
-  for (const run of (await withRepeated(store, row)).toReversed()) {
-    const { rerun } = decodeJob(run.job ?? Buffer.alloc(0));
-    earlier = withSteps(steps, earlier, { parts: await partsOf(store, run), rerun });
-  }
-  return earlier;
-}
-
-async function partsOf(
+export async function stepParts(
   store: WithStatus<'listByIds'>,
   run: Pick<InstanceRow, 'id' | 'nodeGroup'>,
 ): Promise<StepPart[]> {
