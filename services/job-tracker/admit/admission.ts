@@ -295,7 +295,8 @@ export class Admission {
   ): Promise<void> {
     try {
       const group = this.#groups.groups.get(job.node_group);
-      const earlier = job.parent?.repeats || job.repeats ? await this.knownResults.of(job) : undefined;
+      const warnings: string[] = [];
+      const earlier = job.parent?.repeats || job.repeats ? await this.knownResults.of(job, warnings) : undefined;
       const result = typeof earlier === 'string' ? earlier : await earlySignal(this.#instances, job);
       if (group !== undefined && !this.#isOpen(group)) throw this.#ownership.notOwner(group.name);
       // The group may have moved meanwhile, and the attempt may be over.
@@ -305,7 +306,7 @@ export class Admission {
         ? toPartOf(adder, job, bytes, partition, now, result)
         : toPart(job, bytes, partition, now, this.#groups, result);
       if (typeof earlier === 'object') part.runState = earlier;
-      this.#admitPart(part, now, settle);
+      this.#admitPart(part, now, withWarnings(warnings, settle));
     } catch (error) {
       settle(refusal('', toLtsError(error)));
     }

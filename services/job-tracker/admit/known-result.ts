@@ -8,6 +8,7 @@ import { fieldsWhere } from '../../../shared/job/job-fields.js';
 import { earlierRunGone, maxRepeats } from '../../../shared/job/repeats.js';
 import { journalPrefix } from '../../../shared/workflow/journal.js';
 import { type ObstacleStore, succeededAlone } from '../queue/done-work.js';
+import { checkChangedPart } from './changed-part.js';
 import { refuseRacingStep } from './racing-step.js';
 import { withRepeated, withRetries } from '../store/find-runs.js';
 import { numberForm, partIdOf } from '../store/part-id.js';
@@ -24,14 +25,25 @@ export type KnownResultStore = ObstacleStore;
 /** The result of a job that need not run again, or the state with which it begins. */
 export type Known = string | RunState | undefined;
 
+type NumberedPart = Pick<InstanceRow, 'taskId' | 'state'>;
+
+/** The position of a search in the chain of earlier runs. */
+interface Search {
+  runId: string;
+  depth: number;
+  /** Whether a later run has had the part without a result, so that a deleted run had none either. */
+  wasDue: boolean;
+  warnings: string[];
+}
+
 /** A run that others repeat. Its members are undefined until they are needed. */
 interface EarlierRun {
   /** Id of the run that it repeats in turn, or empty. Resolves with undefined if it is deleted. */
   repeats?: Promise<string | undefined>;
   /** Ids of its parts that have added parts. */
   adders?: Promise<ReadonlySet<string>>;
-  /** Names of its succeeded parts that have numbers, by the hash of their content. */
-  numbered?: Promise<ReadonlyMap<string, string>>;
+  /** Its parts that are named by their positions, by the hash of their content. */
+  numbered?: Promise<ReadonlyMap<string, NumberedPart>>;
   /** Promise of the newest answer. */
   answered?: Promise<unknown>;
 }
@@ -48,11 +60,13 @@ export class KnownResults {
   /**
    * Returns no result if the part must run: it did not succeed there, had other content, or added parts, which only it
    * can add again. The answers for one run come in the order of the calls, so that its parts are stored in that order.
+   *
+   * @param warnings gets the warnings for the reply
    */
-  of(job: Job__Output): Promise<Known> {
+  of(job: Job__Output, warnings: string[] = []): Promise<Known> {
     const runId = job.parent?.repeats ?? '';
     const run = this.#run(runId);
-    const found = runId === '' ? this.#stateOf(job) : this.#find(job, runId, 1);
+    const found = runId === '' ? this.#stateOf(job) : this.#find(job, { runId, depth: 1, wasDue: false, warnings });
     const answer = Promise.allSettled([run.answered, found]).then(() => found);
     // A failed read is not cached.
     run.answered = answer.catch(
@@ -71,8 +85,8 @@ export class KnownResults {
     return run;
   }
 
-  /** @param wasDue whether a later run has had the part without a result, so that a deleted run had none either */
-  async #find(job: Job__Output, runId: string, depth: number, wasDue = false): Promise<Known> {
+  async #find(job: Job__Output, search: Search): Promise<Known> {
+    const { runId, depth, wasDue } = search;
     const run = this.#run(runId);
     // The worker of a workflow names the run that has the result, and the parts that a step adds are its own.
     const isStep = job.parent?.step === true;
@@ -83,18 +97,23 @@ export class KnownResults {
     const stored = decodeJob(earlier?.job ?? Buffer.alloc(0));
     const hasSucceeded = earlier?.state === 'SUCCEEDED';
     const isSame = earlier !== undefined && isSamePart(stored, job);
-    if (!isSame && !isStep) await this.#refuseShifted(job, runId);
-    const alone = isSame && !isStep && !hasSucceeded ? await this.#retriedAlone(earlier) : undefined;
+    const shifted = isSame || isStep ? undefined : await this.#earlierNumber(job, runId);
+    if (shifted !== undefined)
+      return this.#find(Object.assign(Object.create(job) as Job__Output, { task_id: shifted }), search);
+    const alone = earlier && !isStep && !hasSucceeded ? await this.#retriedAlone(earlier, job, isSame) : undefined;
     if (alone !== undefined) return alone;
+    if (earlier && !isSame && !isStep && !job.shard)
+      search.warnings.push(...(await checkChangedPart(this.#store, earlier)));
     if (isSame && !isStep && !hasSucceeded && stored.known_result !== undefined) return stored.known_result;
     if (isStep && earlier === undefined) await this.#refuseNew(job, job.parent?.instance_id ?? '');
-    if (earlier === undefined || (!hasSucceeded && earlier.runState === undefined)) {
-      const hasRun = earlier !== undefined && earlier.attempts > 0 && stored.known_result === undefined;
+    const isAbsent = earlier === undefined || (!isSame && !isStep && isNumbered(job));
+    if (isAbsent || (!hasSucceeded && earlier.runState === undefined)) {
+      const hasRun = !isAbsent && earlier.attempts > 0 && stored.known_result === undefined;
       if (hasRun || isStep || depth === maxRepeats) return undefined;
       const before = await (run.repeats ??= this.#repeatedBy(runId));
       const isDue = wasDue || earlier !== undefined;
       if (before === undefined && !isDue) await this.#refuseUnknownPart(job);
-      return before ? this.#find(job, before, depth + 1, isDue) : undefined;
+      return before ? this.#find(job, { ...search, runId: before, depth: depth + 1, wasDue: isDue }) : undefined;
     }
     if (isStep) return earlier.state === 'SUCCEEDED' && isSameStep(stored, job) ? earlier.message : undefined;
     if (!isSame) return undefined;
@@ -105,8 +124,9 @@ export class KnownResults {
   }
 
   /** Returns the result or state of a failed part that was retried by its own id. Refuses it while that retry is live. */
-  async #retriedAlone(part: InstanceRow): Promise<Known> {
+  async #retriedAlone(part: InstanceRow, job: Job__Output, isSame: boolean): Promise<Known> {
     const retries = (await withRetries(this.#store, [part])).slice(1);
+    if (!isSame && !retries.some((each) => isSamePart(decodeJob(each.job ?? Buffer.alloc(0)), job))) return undefined;
     const done = retries.find(({ state, endedAt }) => state === 'SUCCEEDED' || endedAt === 0);
     if (done?.endedAt === 0)
       throw new LtsError('INVALID_ARGUMENT', `its work runs by itself, as ${done.id}; retry when that has ended`);
@@ -159,32 +179,35 @@ export class KnownResults {
     return stored.known_result ?? (await succeededAlone(this.#store, earlier))?.message;
   }
 
-  /** Refuses a numbered part whose work has succeeded under another number: the list of the runner has changed. */
-  async #refuseShifted(job: Job__Output, id: string): Promise<void> {
-    if (!numberForm.test(job.task_id) || job.shard) return;
+  /** Returns the other number under which a part has failed, if the list of the runner has changed. Refuses a success. */
+  async #earlierNumber(job: Job__Output, id: string): Promise<string | undefined> {
+    if (!isNumbered(job)) return undefined;
     const numbered = await (this.#run(id).numbered ??= this.#numberedOf({ id, nodeGroup: job.node_group }));
-    const name = numbered.get(contentHashOf(job));
-    if (name)
+    const { taskId: name, state } = numbered.get(contentHashOf(job)) ?? {};
+    if (state === 'SUCCEEDED')
       throw new LtsError(
         'INVALID_ARGUMENT',
         `its content has succeeded as part ${name} of run ${id}; add the parts in the same order, or leave out those that are done`,
       );
+    return name === job.task_id ? undefined : name;
   }
 
   /** Returns no part unless their names are positions and their contents differ. Otherwise the name tells their work. */
-  async #numberedOf(run: Pick<InstanceRow, 'id' | 'nodeGroup'>): Promise<ReadonlyMap<string, string>> {
-    const names = new Map<string, string>();
-    const contents = new Set<string>();
+  async #numberedOf(run: Pick<InstanceRow, 'id' | 'nodeGroup'>): Promise<ReadonlyMap<string, NumberedPart>> {
+    const parts = new Map<string, NumberedPart>();
     let highest = 0;
     for await (const { row, job } of partsWithJobs(this.#store, run)) {
       if (!numberForm.test(row.taskId)) continue;
-      const hash = contentHashOf(decodeJob(job));
-      if (row.state === 'SUCCEEDED') names.set(hash, row.taskId);
-      contents.add(hash);
+      parts.set(contentHashOf(decodeJob(job)), { taskId: row.taskId, state: row.state });
       highest = Math.max(highest, Number(row.taskId));
     }
-    return highest > 1 && contents.size === highest ? names : new Map();
+    return highest > 1 && parts.size === highest ? parts : new Map();
   }
+}
+
+/** Whether the name of a part may be its position, which stands for other work in another run. */
+function isNumbered({ task_id: name, shard }: Job__Output): boolean {
+  return numberForm.test(name) && !shard;
 }
 
 function contentHashOf(job: Job__Output): string {

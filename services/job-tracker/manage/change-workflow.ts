@@ -38,7 +38,7 @@ import type { Cancellation } from './cancellation.js';
 import { type StepPart, storedSteps } from '../status/stored-steps.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { ObstacleStore } from '../queue/done-work.js';
-import { followsFailure, obstacleOf, refuseUnforced, undoingText } from './retry-obstacles.js';
+import { followsFailure, listObstacles, obstaclesOf, refuseUnforced, undoingText } from './retry-obstacles.js';
 
 export interface ChangeDeps {
   ownership: Pick<Ownership, 'require'>;
@@ -156,8 +156,10 @@ async function partsToRun(
   const undone = isDecided ? [waitingPart(decisionPart(step, 'undecided', decisions))] : [];
   if (part !== undefined && hasFailed(part)) {
     const undoing = undoingStep(workflow, step, newest);
-    const obstacle = undoing ? undoingText(undoing, runId) : await obstacleOf(store, part.id);
-    if (obstacle !== undefined && !force)
+    const obstacle = listObstacles(
+      (await obstaclesOf(store, part.id)).concat(undoing ? undoingText(undoing, runId) : []),
+    );
+    if (obstacle !== '' && !force)
       refuseUnforced(
         `step ${step} cannot go on: ${obstacle}; ${undoing ? endAdvice : `use lts step succeed, or ${endAdvice} ${step}`}`,
       );

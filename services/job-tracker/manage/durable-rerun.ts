@@ -11,17 +11,19 @@ import {
   partsObstacle,
 } from '../../../shared/workflow/journal.js';
 import type { InstanceRow } from '../store/status-store.js';
-import { refuseUnforced } from './retry-obstacles.js';
 
 const succeededText = 'the run has succeeded, so its durable steps would all run again';
 
-/** Returns the failed steps that the retry of a durable run tries again, besides those on which no step has built. */
+/**
+ * Returns the failed steps that the retry of a durable run tries again, besides those on which no step has built, and the
+ * reasons against that.
+ */
 export function durableRerunOf(
   { state }: InstanceRow,
   journal: Journal,
   request: RetryJobsRequest__Output,
-): Rerun__Output | null {
-  const { from_steps: named, succeeded_steps, skipped_steps, force } = request;
+): { rerun: Rerun__Output | null; obstacles: string[] } {
+  const { from_steps: named, succeeded_steps, skipped_steps } = request;
   if (succeeded_steps.length + skipped_steps.length > 0)
     throw new LtsError('INVALID_ARGUMENT', 'only the steps of a workflow can be skipped or marked as succeeded');
   // A success leaves no state to its retry.
@@ -29,15 +31,12 @@ export function durableRerunOf(
     throw new LtsError('NOT_CHANGEABLE', 'a durable run that has succeeded cannot go on');
   const failed = new Set([journal.unsaved, ...journal.entries.filter(isFailure).map(({ name }) => name)]);
   const steps = named.length > 0 ? named : [blockedStepOf(journal) ?? []].flat();
-  for (const name of steps) {
-    if (!failed.has(name)) refuse('from_steps', name, 'the run has no such failed step');
-    const obstacle = obstacleAt(journal, name);
-    if (obstacle && !force) refuseUnforced(obstacle);
-  }
-  const obstacle = state === 'SUCCEEDED' && journal.entries.length > 0 ? succeededText : partsObstacle(journal);
-  if (obstacle && !force) refuseUnforced(obstacle);
+  for (const name of steps) if (!failed.has(name)) refuse('from_steps', name, 'the run has no such failed step');
+  const obstacles = steps
+    .flatMap((name) => obstacleAt(journal, name) ?? [])
+    .concat(state === 'SUCCEEDED' && journal.entries.length > 0 ? succeededText : (partsObstacle(journal) ?? []));
   // Failed parts run again, so the waits that have counted them must too.
   const waits = journal.entries.filter((each) => hasFailedParts(each) && each.followedBy !== undefined);
   const reopened = [...new Set([...steps, ...waits.map(({ name }) => name)])];
-  return reopened.length === 0 ? null : { from_steps: reopened, succeeded_steps, skipped_steps };
+  return { rerun: reopened.length === 0 ? null : { from_steps: reopened, succeeded_steps, skipped_steps }, obstacles };
 }

@@ -20,13 +20,8 @@ import { type StepPart, stepParts } from '../status/stored-steps.js';
 import { withRepeated } from '../store/find-runs.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { shardedWorkOf } from './edited-shards.js';
+import type { Review } from './retry-obstacles.js';
 import { jobOf } from './run-state.js';
-
-/** The effect of an edit on a retry that keeps work. */
-export interface EditedSteps {
-  obstacle?: string | undefined;
-  warnings: string[];
-}
 
 /** One workflow, which may be nested, with its current steps. */
 interface Level {
@@ -44,6 +39,15 @@ interface RanStep {
   isDone: boolean;
 }
 
+/** The same step after the edit. */
+interface EditedStep {
+  /** Undefined if it is removed or disabled. */
+  now: Step | undefined;
+  again: Again | undefined;
+  /** An earlier step that runs again with another payload. */
+  cause: string | undefined;
+}
+
 type Earlier = EarlierSteps<StepPart & { step: Step | undefined }>;
 
 const undoAdvice = 'undo that edit first';
@@ -52,18 +56,19 @@ export async function editedSteps(
   store: ObstacleStore & WithStatus<'findSchedule'>,
   row: InstanceRow,
   rerun: Rerun | null,
-): Promise<EditedSteps> {
+): Promise<Review> {
   const bytes = row.scheduledAt > 0 ? (await store.status.findSchedule(row.nodeGroup, row.taskId))?.job : undefined;
-  if (!bytes) return { warnings: [] };
+  if (!bytes) return { obstacles: [], warnings: [] };
   const [job, current] = [jobOf(row), decodeJob(bytes)];
   if (kindOf(job) !== kindOf(current) && (await hasSavedWork(store, row.id)))
-    return { obstacle: `its saved work would run again after an edit of the schedule; ${undoAdvice}`, warnings: [] };
+    return { obstacles: [`its saved work would run again after an edit of the schedule; ${undoAdvice}`], warnings: [] };
   const review = new EditReview(store, hasOtherSteps(current, job));
-  const obstacle = await review.obstacle({ run: row, steps: stepsIn(current), rerun, path: [] });
-  return { obstacle, warnings: [...review.warnings] };
+  await review.add({ run: row, steps: stepsIn(current), rerun, path: [] });
+  return { obstacles: review.obstacles, warnings: [...review.warnings] };
 }
 
 class EditReview {
+  readonly obstacles: string[] = [];
   readonly warnings = new Set<string>();
   readonly #store: ObstacleStore;
   /** Whether the edit has added a step at any depth, which may be a removed one under another name. */
@@ -73,9 +78,9 @@ class EditReview {
     [this.#store, this.#hasNewSteps] = [store, hasNewSteps];
   }
 
-  async obstacle(level: Level): Promise<string | undefined> {
-    const { run, steps, rerun, path } = level;
-    if (isDeepStrictEqual(stepsIn(jobOf(run)), steps)) return undefined;
+  async add(level: Level): Promise<void> {
+    const { run, steps, rerun } = level;
+    if (isDeepStrictEqual(stepsIn(jobOf(run)), steps)) return;
     const { ran, earlier } = await readChain(this.#store, level);
     const plan = planOf(steps, earlier, rerun);
     const current = enabledSteps(steps);
@@ -86,28 +91,37 @@ class EditReview {
       after.some(({ step }) => repeated.includes(step)) ? name : [],
     );
     const outdated = withFollowers(steps, following);
-    for (const { step, id, isDone } of ran) {
-      const { name } = step;
-      const now = current.get(name);
-      const said = `step ${[...path, name].join('/')} has ${isDone ? 'succeeded' : 'saved work'}`;
-      const advice = (from = name): string => `${undoAdvice}, or confirm with --from-step ${path[0] ?? from}`;
-      const hasWork = await hasSavedWork(this.#store, id);
-      const cause = now && outdated.has(name) && repeated.find((each) => withFollowers(steps, [each]).has(name));
-      if (cause && (hasWork || isDone)) return `${said} before an edit of step ${cause}; ${advice(cause)}`;
-      if (hasWork && this.#hasNewSteps && (!now || (isDone && hasOtherSteps(step.job, now.job))))
-        return `${said}, and may run again under another name after an edit of the schedule; ${undoAdvice}`;
-      if (now === undefined) continue;
-      if (hasWork && (plan.get(name) ?? 'WHOLE') === 'WHOLE')
-        return `${said}, and would start over after an edit of the steps before it; ${advice()}`;
-      const startsOver = hasWork && differ(inputOf, step, now) && (isDone || (await this.#hasOnlyCheckpoint(id)));
-      if (startsOver) this.warnings.add(`step ${name} has another payload, so all of it runs again`);
-      if (startsOver || plan.get(name) !== 'RESUME') continue;
-      if (hasWork && differ((each) => basisOf(each, run.nodeGroup), step, now))
-        return `${said}, such as shards or durable steps, that does not fit an edit of it; ${advice()}`;
-      const inner = await this.#obstacleIn(id, step, now, [...path, name]);
-      if (inner !== undefined) return inner;
+    await this.#addApprovals(level, earlier, plan);
+    for (const each of ran) {
+      const { name } = each.step;
+      const cause = outdated.has(name) ? repeated.find((one) => withFollowers(steps, [one]).has(name)) : undefined;
+      const obstacle = await this.#obstacleAt(level, each, { now: current.get(name), again: plan.get(name), cause });
+      if (obstacle !== undefined) this.obstacles.push(obstacle);
     }
-    return this.#staleApproval(level, earlier, plan);
+  }
+
+  async #obstacleAt(
+    { run, path }: Level,
+    { step, id, isDone }: RanStep,
+    edited: EditedStep,
+  ): Promise<string | undefined> {
+    const [{ name }, { now, again = 'WHOLE', cause }] = [step, edited];
+    const said = `step ${[...path, name].join('/')} has ${isDone ? 'succeeded' : 'saved work'}`;
+    const advice = (from = name): string => `${undoAdvice}, or confirm the repeat with --from-step ${path[0] ?? from}`;
+    const hasWork = await hasSavedWork(this.#store, id);
+    if (hasWork && this.#hasNewSteps && (!now || (isDone && hasOtherSteps(step.job, now.job))))
+      return `${said}, and may run again under another name after an edit of the schedule; ${undoAdvice}`;
+    if (now === undefined) return undefined;
+    if (cause && (hasWork || isDone)) return `${said} before an edit of step ${cause}; ${advice(cause)}`;
+    if (hasWork && again === 'WHOLE')
+      return `${said}, and would start over after an edit of the steps before it; ${advice()}`;
+    const startsOver = hasWork && differ(inputOf, step, now) && (isDone || (await this.#hasOnlyCheckpoint(id)));
+    if (startsOver) this.warnings.add(`step ${name} has another payload, so all of it runs again`);
+    if (startsOver || again !== 'RESUME') return undefined;
+    if (hasWork && differ((each) => basisOf(each, run.nodeGroup), step, now))
+      return `${said}, such as shards or durable steps, that does not fit an edit of it; ${advice()}`;
+    await this.#addInner(id, step, now, [...path, name]);
+    return undefined;
   }
 
   /** Whether the saved work of a step is just a position in its payload, which means nothing in another one. */
@@ -120,25 +134,24 @@ class EditReview {
   }
 
   /** Reviews the nested workflow or the items of a step that goes on. */
-  async #obstacleIn(id: string, step: Step, now: Step, path: string[]): Promise<string | undefined> {
+  async #addInner(id: string, step: Step, now: Step, path: string[]): Promise<void> {
     const isEdited = Boolean(step.for_each ?? step.job?.workflow) && !isDeepStrictEqual(step.job, now.job);
     const part = isEdited ? await this.#store.status.findInstance({ id }) : undefined;
-    if (part === undefined) return undefined;
+    if (part === undefined) return;
     const run = (await runElsewhere(this.#store, part)) ?? part;
-    if (!step.for_each) return this.obstacle({ run, steps: stepsIn(now.job), path });
+    if (!step.for_each) return this.add({ run, steps: stepsIn(now.job), path });
     // An item takes the place of the payload. A job inherits its empty fields, so a copy would lack them.
     const job = Object.assign(Object.create(now.job) as Job, { payload: step.job?.payload });
-    return this.obstacle({ run, steps: stepsIn(jobOf(run)).map((item) => ({ ...item, job })), path });
+    return this.add({ run, steps: stepsIn(jobOf(run)).map((item) => ({ ...item, job })), path });
   }
 
-  /** Returns a text if a kept approval would cover work that its approver has not seen. */
-  async #staleApproval(
-    { run, steps, path }: Level,
-    earlier: Earlier,
-    plan: ReadonlyMap<string, Again>,
-  ): Promise<string | undefined> {
-    const known = new Map(stepsIn(jobOf(run)).map((step) => [step.name, dataOf(step)]));
-    const changed = steps.filter((step) => !isDeepStrictEqual(known.get(step.name), dataOf(step)));
+  /** Finds the kept approvals that would cover work which their approvers have not seen. */
+  async #addApprovals({ run, steps, path }: Level, earlier: Earlier, plan: ReadonlyMap<string, Again>): Promise<void> {
+    const known = enabledSteps(stepsIn(jobOf(run)));
+    const changed = [...enabledSteps(steps).values()].filter((step) => {
+      const old = known.get(step.name);
+      return old === undefined || differ(dataOf, old, step);
+    });
     const isKept = ({ name, job }: Step): boolean =>
       plan.get(name) === 'KEEP' || (Boolean(job?.workflow) && plan.get(name) === 'RESUME');
     for (const { name } of steps.filter((step) => isKept(step) && hasApproval(step))) {
@@ -149,9 +162,10 @@ class EditReview {
       for (const [each, { part }] of earlier)
         if (!cost && part && covered.has(each) && (await hasSavedWork(this.#store, part.id))) cost = each;
       const again = `--from-step ${path[0] ?? name}${cost ? `, which repeats the work of step ${cost}` : ''}`;
-      return `step ${edited.name} of the schedule was edited after the approval ${name}; ask again with ${again}`;
+      this.obstacles.push(
+        `step ${edited.name} of the schedule was edited after the approval ${name}; ask again with ${again}`,
+      );
     }
-    return undefined;
   }
 }
 
@@ -225,8 +239,9 @@ function basisOf(step: Step, group: string): unknown {
 }
 
 /** The fields that an approver may have judged. */
-function dataOf({ job }: Step): unknown {
-  return [job?.payload, job?.ext_params, job?.wait?.text, job?.workflow?.steps?.map(dataOf)];
+function dataOf(step: Step): unknown {
+  const { job, disabled } = step;
+  return [inputOf(step), disabled, job?.ext_params, job?.wait?.text, job?.workflow?.steps?.map(dataOf)];
 }
 
 function hasApproval({ job }: Step): boolean {

@@ -38,7 +38,9 @@ async function counterpartsOf(store: Store, row: InstanceRow): Promise<InstanceR
   const found = (await withRetries(store, siblings)).filter(({ seq }) => seq > row.seq);
   const laterRuns = await withRetries(store, [run, ...(await counterpartsOf(store, run))]);
   for (const later of laterRuns.slice(1)) {
-    const parts = await partsNamed(store, later, name, isStep);
+    // A run names the half-done parts that it has left out. Their numbers may stand for other work there.
+    const isOwed = !isStep && later.message.includes(row.id);
+    const parts = isOwed ? [] : await partsNamed(store, later, name, isStep);
     const mayAdd = isStep ? later.state !== 'SUCCEEDED' : later.endedAt === 0;
     const isProxy = later.nodeGroup !== run.nodeGroup;
     found.push(...(isProxy || (parts.length === 0 && mayAdd) ? [later] : parts));

@@ -154,7 +154,7 @@ async function retryOne(deps: RetryDeps, request: RetryJobsRequest__Output): Pro
   )
     throw new LtsError(
       'INVALID_ARGUMENT',
-      `run ${id} succeeded, and no part of it failed; to run all of it again, leave only_failed out`,
+      `run ${id} succeeded, and no part of it failed; retry a failure inside a succeeded step by its own id; to run all of it again, leave only_failed out`,
     );
   const outermost = await outermostRunOf(deps.store, row);
   const retried = await deps.repairLocks.run(outermost, () => retryEnded(deps, row, outermost, request));

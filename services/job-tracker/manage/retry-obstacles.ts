@@ -30,8 +30,25 @@ import type { InstanceRow } from '../store/status-store.js';
 import { lateSuccess, lateSuccessOfParts } from './late-success.js';
 import { jobOf } from './run-state.js';
 
+const maxShownObstacles = 6;
+export const gapObstacle = `${earlierRunGone} (a forced retry keeps the work that the remaining runs know, and does the rest)`;
+
+/** The reasons for which a retry needs force, and the warnings of its reply. */
+export interface Review {
+  obstacles: string[];
+  warnings: string[];
+}
+
 export function refuseUnforced(obstacle: string): never {
   throw new LtsError('NOT_CHANGEABLE', obstacle + forceAdvice);
+}
+
+/** Joins the reasons against a retry. Since `force` overrides all at once, a harmless one must not hide another. */
+export function listObstacles(obstacles: readonly string[]): string {
+  const all = [...new Set(obstacles)];
+  if (all.length <= 1) return all.join();
+  const shown = all.slice(0, maxShownObstacles).map((text, at) => `(${at + 1}) ${text}`);
+  return `${all.length} reasons${all.length > shown.length ? ', among them' : ''}: ${shown.join('; ')}`;
 }
 
 /** Returns a text if a failure handler may have undone work that a retry would keep. */
@@ -95,8 +112,10 @@ export interface RetriedSteps {
   resumed: Map<string, string>;
   /** A step that would run, although only a deleted run knew its outcome. */
   unknown: string | undefined;
-  /** A text if a step may have undone earlier work. */
-  undoing: string | undefined;
+  /** A text for each step that may have undone earlier work. */
+  undoing: string[];
+  /** The runs of the failed steps that do not go on, by name. They stay failed, or start over. */
+  unfinished: Map<string, string>;
   /** Whether the caller has said which work no longer counts: a step before the handlers is named, or nothing is kept. */
   redoesWork: boolean;
 }
@@ -112,7 +131,7 @@ export async function stepsOf(store: ObstacleStore, row: InstanceRow, rerun: Rer
   const handlers = steps
     .filter(({ name = '' }) => parts.has(name) && plan.get(name) === 'WHOLE')
     .filter((step) => followsFailure(step, (name) => begun.get(name)?.end !== 'SUCCEEDED'));
-  const [undoing] = handlers;
+  const unfinished = [...parts].filter(([name]) => begun.get(name)?.end === 'FAILED' && plan.get(name) !== 'RESUME');
   const aftermath = withFollowers(
     steps,
     handlers.map(({ name = '' }) => name),
@@ -123,32 +142,34 @@ export async function stepsOf(store: ObstacleStore, row: InstanceRow, rerun: Rer
       ([name, { result }]) =>
         plan.get(name) === 'RESUME' && !decided.has(name) && !parts.has(name) && result.includes(earlierRunGone),
     )?.[0],
-    undoing: undoing && undoingText(undoing, row.id),
+    undoing: handlers.map((step) => undoingText(step, row.id)),
+    unfinished: new Map(unfinished.map(([name, { id }]) => [name, id])),
     redoesWork:
       (rerun?.from_steps ?? []).some((name) => begun.get(name)?.end === 'SUCCEEDED' && !aftermath.has(name)) ||
       [...plan].every(([name, again]) => again === 'WHOLE' || decided.has(name)),
   };
 }
 
-/** Returns why the failed run of a step cannot go on where it was, at any depth. Undefined if it can. */
-export async function obstacleOf(store: ObstacleStore, id: string): Promise<string | undefined> {
+/** Returns the reasons why the failed run of a step cannot go on where it was, at any depth. */
+export async function obstaclesOf(store: ObstacleStore, id: string): Promise<string[]> {
   const row = await store.status.findInstance({ id });
-  if (row === undefined || (await succeededAlone(store, row))) return undefined;
-  if (await hasFailedForGap(store, row)) return earlierRunGone;
+  if (row === undefined || (await succeededAlone(store, row))) return [];
+  if (await hasFailedForGap(store, row)) return [gapObstacle];
   if (row.message.startsWith(unknownEnd) || (row.message.includes(racingStep) && !proxiedStep(jobOf(row))))
-    return row.message;
+    return [row.message];
   const alone = await workAlone(store, row);
-  if (alone !== undefined) return alone;
+  if (alone !== undefined) return [alone];
   const job = jobOf(row);
   if (proxiedStep(job)) {
     const there = await runElsewhere(store, row);
-    return there && obstacleOf(store, there.id);
+    return there ? obstaclesOf(store, there.id) : [];
   }
-  if (!job.workflow) return compensationIn(row.runState?.checkpoint) ?? runnerObstacle(store, row);
+  if (!job.workflow)
+    return [compensationIn(row.runState?.checkpoint) ?? [], (await runnerObstacle(store, row)) ?? []].flat();
   const { resumed, undoing, unknown } = await stepsOf(store, row, null);
-  let obstacle = undoing ?? (unknown && earlierRunGone);
-  for (const inner of resumed.values()) obstacle ??= await obstacleOf(store, inner);
-  return obstacle;
+  const obstacles = unknown ? [gapObstacle] : [];
+  for (const inner of resumed.values()) obstacles.push(...(await obstaclesOf(store, inner)));
+  return obstacles.concat(undoing);
 }
 
 /** Returns a text if a step has done work of which its workflow does not know: too late, or in retries by its own id. */

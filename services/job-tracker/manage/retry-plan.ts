@@ -2,7 +2,6 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import type { RetryJobsRequest__Output } from '../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
-import { earlierRunGone } from '../../../shared/job/repeats.js';
 import { readJournal } from '../../../shared/workflow/journal.js';
 import { enclosingRunOf } from '../status/enclosing-run.js';
 import { storedSteps } from '../status/stored-steps.js';
@@ -17,13 +16,15 @@ import { choosesSteps, rerunOf } from './rerun-of.js';
 import { hasSavedWork, type ObstacleStore } from '../queue/done-work.js';
 import { addersOf } from '../queue/part-pages.js';
 import {
+  gapObstacle,
   handlerOf,
   hasFailedForGap,
   isWorkDeleted,
-  obstacleOf,
+  listObstacles,
+  obstaclesOf,
   proxyObstacle,
   refuseUnforced,
-  type RetriedSteps,
+  type Review,
   runnerObstacle,
   stepsOf,
 } from './retry-obstacles.js';
@@ -33,7 +34,7 @@ import { withdrawnRetry } from '../queue/withdrawn-retry.js';
 type Store = ObstacleStore & WithStatus<'findSchedule' | 'listInstances'>;
 
 const wholeAdvice = 'run all of it again';
-const stepAdvice = `name the first step to run again with --from-step, or ${wholeAdvice}`;
+const stepAdvice = `name the first step to run again in full with --from-step, or ${wholeAdvice}`;
 const undoneAdvice = `name the first succeeded step to run again with --from-step, or ${wholeAdvice}`;
 
 /** The fields that tie a new run to the ended one, and a warning for the caller, which may be empty. */
@@ -60,30 +61,25 @@ export async function planRetry(store: Store, row: InstanceRow, request: RetryJo
     warnings.push('the work that it has saved runs again too; --only-failed keeps that');
   if (!keeps) return { again: { repeats: '', rerun: null }, warning: warnings.join('; ') };
   const isDeleted = await isWorkDeleted(store, row);
-  if (!request.force && (isDeleted || (await hasFailedForGap(store, row)))) refuseUnforced(earlierRunGone);
   if (row.state === 'SUCCEEDED' && job.followers.length > 0 && request.from_steps.length === 0)
     warnings.push('its followers start again, except those that run once for each data period');
   const isChosen = choosesSteps(request);
   const decided = job.workflow ? (await storedSteps(store, row, job.rerun)).rerun : {};
-  const rerun = journal ? durableRerunOf(row, journal, request) : rerunOf(job, decided, request);
-  const {
-    undoing = await handlerOf(store, row),
-    obstacle,
-    redoesWork,
-  } = job.workflow ? await stepsObstacle(store, row, rerun, isChosen) : { obstacle: await runnerObstacle(store, row) };
-  if (undoing && !(isChosen && redoesWork) && !request.force)
-    refuseUnforced(`${undoing}; ${job.workflow ? undoneAdvice : wholeAdvice}`);
-  if (obstacle && !request.force) refuseUnforced(obstacle);
-  const { sharding, obstacle: edit } = await editedShards(store, row, job);
-  if (edit && !request.force) refuseUnforced(edit);
+  const durable = journal && durableRerunOf(row, journal, request);
+  const rerun = durable ? durable.rerun : rerunOf(job, decided, request);
+  const { sharding, obstacle: ofShards } = await editedShards(store, row, job);
   const edits = await editedSteps(store, row, rerun);
-  if (edits.obstacle && !request.force) refuseUnforced(edits.obstacle);
+  const own = job.workflow ? await reviewSteps(store, row, rerun, isChosen) : await reviewRunner(store, row);
+  const gap = isDeleted || (await hasFailedForGap(store, row)) ? [gapObstacle] : [];
+  const obstacles = listObstacles(gap.concat(ofShards ?? [], edits.obstacles, durable?.obstacles ?? [], own.obstacles));
+  if (obstacles && !request.force) refuseUnforced(obstacles);
+  if (obstacles) warnings.push(`forced in spite of: ${obstacles}`);
   if (sharding) warnings.push('it keeps the shards of the ended run, which the schedule has no longer');
   const cut = isChosen || row.state === 'SUCCEEDED' ? undefined : await cutPart(store, row);
   const repeated = await repeatedCode(store, row, job, hasSteps);
   return {
     again: { repeats: isDeleted ? '' : row.id, rerun, ...(sharding && { sharding }) },
-    warning: warnings.concat(edits.warnings, undoing ?? [], repeated ?? [], cut ?? []).join('; '),
+    warning: warnings.concat(edits.warnings, own.warnings, repeated ?? [], cut ?? []).join('; '),
   };
 }
 
@@ -118,23 +114,36 @@ function aloneWarning(runId: string): string {
   return `it belongs to run ${runId}, which does not get the new result; to go on with that: lts job retry ${runId} --only-failed`;
 }
 
-/** Returns why a workflow cannot go on from its failed steps. Throws NOT_CHANGEABLE if it has none. */
-async function stepsObstacle(
-  store: Store,
-  row: InstanceRow,
-  rerun: Rerun | null,
-  isChosen: boolean,
-): Promise<RetriedSteps & { obstacle?: string }> {
-  const steps = await stepsOf(store, row, rerun);
-  const { resumed, unknown } = steps;
-  if (!isChosen && row.state === 'SUCCEEDED' && resumed.size === 0)
-    throw new LtsError('NOT_CHANGEABLE', `run ${row.id} succeeded, and has gone on from its failures; ${stepAdvice}`);
-  if (unknown !== undefined) return { ...steps, obstacle: stepObstacle(unknown, earlierRunGone) };
-  for (const [name, id] of resumed) {
-    const found = await obstacleOf(store, id);
-    if (found !== undefined) return { ...steps, obstacle: stepObstacle(name, found) };
+async function reviewRunner(store: Store, row: InstanceRow): Promise<Review> {
+  const handler = await handlerOf(store, row);
+  const obstacles = [(await runnerObstacle(store, row)) ?? [], handler ? `${handler}; ${wholeAdvice}` : []].flat();
+  return { obstacles, warnings: [] };
+}
+
+/** Finds why a workflow cannot go on from its failed steps. Throws NOT_CHANGEABLE if it has none. */
+async function reviewSteps(store: Store, row: InstanceRow, rerun: Rerun | null, isChosen: boolean): Promise<Review> {
+  const { resumed, unknown, unfinished, undoing, redoesWork } = await stepsOf(store, row, rerun);
+  if (!isChosen && row.state === 'SUCCEEDED' && resumed.size === 0) {
+    const [name, id] = [...unfinished][0] ?? [];
+    const alone = id ? `finish step ${name} alone with "lts job retry ${id} --only-failed", or ` : '';
+    throw new LtsError(
+      'NOT_CHANGEABLE',
+      `run ${row.id} succeeded, and has gone on from its failures; ${alone}${stepAdvice}`,
+    );
   }
-  return steps;
+  const { obstacles, warnings }: Review = {
+    obstacles: unknown ? [stepObstacle(unknown, gapObstacle)] : [],
+    warnings: [],
+  };
+  for (const [name, id] of resumed)
+    for (const reason of await obstaclesOf(store, id)) obstacles.push(stepObstacle(name, reason));
+  for (const text of undoing.concat((await handlerOf(store, row)) ?? []))
+    if (isChosen && redoesWork) warnings.push(text);
+    else obstacles.push(`${text}; ${undoneAdvice}`);
+  for (const [name, id] of unfinished)
+    if (rerun?.from_steps?.includes(name) && (await hasSavedWork(store, id)))
+      warnings.push(`step ${name} starts over, and repeats the work that it has saved`);
+  return { obstacles, warnings };
 }
 
 function stepObstacle(name: string, reason: string): string {

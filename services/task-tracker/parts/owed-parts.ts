@@ -2,6 +2,8 @@
  * In a retry, a runner may leave out a part that has failed, for example because its query for open work no longer finds it.
  * That may be meant, so it is only logged. But if the part has saved work, the run must not succeed until it is finished.
  */
+import { createHash } from 'node:crypto';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import { hasSavedSteps } from '../../../shared/workflow/journal.js';
 import { firstOf } from '../report/first-of.js';
@@ -11,45 +13,103 @@ import { failed as failedStates } from './run-parts.js';
 
 /** Number of failed parts that are followed. Each costs a read before the runner begins. */
 const maxOwedParts = 1_000;
+/** Names that may be positions, which stand for other work in another run. */
+const position = /(^|\.)\d+$/;
 
-/** The failed parts that the runner has not added again, by name. */
-export type OwedParts = Map<string, { id: string; isHalfDone: boolean }>;
+interface OwedPart {
+  /** Id of its last run, which may be a retry by its own id. */
+  id: string;
+  content: string;
+  isHalfDone: boolean;
+  /** Whether another part has added it. */
+  isNested: boolean;
+}
+
+/** The failed parts of earlier runs that a retry has not added again. */
+export class OwedParts {
+  readonly #byName: Map<string, OwedPart>;
+  readonly #namesByContent = new Map<string, string[]>();
+
+  constructor(byName: Map<string, OwedPart>) {
+    this.#byName = byName;
+    for (const [name, { content }] of byName)
+      this.#namesByContent.set(content, [...(this.#namesByContent.get(content) ?? []), name]);
+  }
+
+  noteAdded(job: Job, isNamed: boolean): void {
+    const { task_id: name = '' } = job;
+    if (this.#byName.size === 0) return;
+    const same = isNamed ? name : this.#namesByContent.get(contentOf(job))?.pop();
+    // Without saved work, other content at its position counts as a correction.
+    if (same !== undefined || !this.#byName.get(name)?.isHalfDone) this.#byName.delete(same ?? name);
+  }
+
+  /** Takes note of the parts that other parts have added. */
+  async noteNested(list: () => AsyncIterable<Instance__Output>): Promise<void> {
+    if (![...this.#byName.values()].some(({ isNested }) => isNested)) return;
+    for await (const { job } of list())
+      if (job && this.#byName.get(job.task_id)?.isNested) this.#byName.delete(job.task_id);
+  }
+
+  /** Returns a text that names the half-done parts, or the other ones. Undefined if there are none. */
+  describe(isHalfDone: boolean): string | undefined {
+    const names = [...this.#byName].flatMap(([name, part]) =>
+      part.isHalfDone === isHalfDone ? `${name} (${part.id})` : [],
+    );
+    if (names.length === 0) return undefined;
+    if (!isHalfDone) return `the runner has not added these failed parts again: ${firstOf(names).join(', ')}`;
+    // Later retries and the tracker find the parts in this text, so it names all.
+    return `the runner has left out half-done parts; finish each with "lts job retry ID --only-failed", then retry this run: ${names.join(', ')}`;
+  }
+}
 
 /** @param hasParts whether an earlier attempt of this run has added parts */
 export async function readOwedParts(context: JobContext, repeats: string, hasParts: boolean): Promise<OwedParts> {
+  const owed = new Map<string, OwedPart>();
+  for (const [name, id] of await failedParts(context, repeats, hasParts)) {
+    let part = await read(context, id);
+    const [content, isNested] = [contentOf(part?.job ?? {}), Boolean(part?.job?.parent?.added_by)];
+    if (isNested && name.includes('.') && position.test(name)) continue;
+    while (part?.retried_as) part = await read(context, part.retried_as);
+    if (part && part.state !== 'INSTANCE_STATE_SUCCEEDED')
+      owed.set(name, {
+        id: part.instance_id,
+        content,
+        isNested,
+        isHalfDone: hasSavedSteps(part.run_state?.checkpoint),
+      });
+  }
+  return new OwedParts(owed);
+}
+
+/** Returns the ids of the failed parts whose place no later one has taken, by name. */
+async function failedParts(context: JobContext, repeats: string, hasParts: boolean): Promise<Map<string, string>> {
   const { parts, job, instanceId: own } = context;
-  const runs = hasParts ? [own] : [];
-  for await (const run of earlierRuns(context, { repeats, node_group: job.nodeGroup })) runs.unshift(run.instance_id);
+  const runs = hasParts ? [{ instance_id: own, message: '' }] : [];
+  for await (const run of earlierRuns(context, { repeats, node_group: job.nodeGroup })) runs.unshift(run);
   const failed = new Map<string, string>();
-  for (const instanceId of runs)
+  for (const { instance_id: instanceId, message } of runs) {
+    const leftOut = new Set([...failed].flatMap(([name, id]) => (message.includes(id) ? name : [])));
+    const earlier = [...failed];
     for await (const part of parts.list(failed.size === 0 ? failedStates : [], { instanceId })) {
       const name = part.job?.task_id ?? '';
+      // This run has numbered its parts, so it may have the earlier ones under any number.
+      if (name === '1')
+        for (const [each, id] of earlier)
+          if (position.test(each) && !leftOut.has(each) && failed.get(each) === id) failed.delete(each);
+      if (leftOut.has(name)) continue;
       if (instanceId === own || !failedStates.includes(part.state)) failed.delete(name);
       else if (failed.size < maxOwedParts || failed.has(name)) failed.set(name, part.instance_id);
     }
-  const owed: OwedParts = new Map();
-  for (const [name, id] of failed) {
-    let part = await read(context, id);
-    // Another part adds this one again.
-    if (part?.job?.parent?.added_by) continue;
-    while (part?.retried_as) part = await read(context, part.retried_as);
-    if (part && part.state !== 'INSTANCE_STATE_SUCCEEDED')
-      owed.set(name, { id: part.instance_id, isHalfDone: hasSavedSteps(part.run_state?.checkpoint) });
   }
-  return owed;
+  return failed;
+}
+
+function contentOf({ type = '', payload = '' }: Job): string {
+  return createHash('sha1').update(`${type} `).update(payload).digest('base64');
 }
 
 async function read({ calls, signal, job }: JobContext, id: string): Promise<Instance__Output | null | undefined> {
   const request = { instance_id: id, node_group: job.nodeGroup };
   return (await calls.call(signal, 'AdminService/GetInstance', request).catch(unlessNotFound))?.instance;
-}
-
-/** Returns a text that names the half-done parts, or the other ones. Undefined if there are none. */
-export function describeOwed(owed: OwedParts, isHalfDone: boolean): string | undefined {
-  const names = [...owed]
-    .filter(([, part]) => part.isHalfDone === isHalfDone)
-    .map(([name, { id }]) => `${name} (${id})`);
-  if (names.length === 0) return undefined;
-  const text = `the runner has not added these ${isHalfDone ? 'half-done' : 'failed'} parts again: ${firstOf(names).join(', ')}`;
-  return isHalfDone ? `${text}; finish each with "lts job retry ID --only-failed", then retry this run` : text;
 }

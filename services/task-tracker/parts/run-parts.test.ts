@@ -5,7 +5,8 @@ import { newId } from '../../../shared/ids.js';
 import { settle, VirtualClock } from '../../../test/kit/virtual-clock.js';
 import { Outcome } from '../run/outcome.js';
 import type { OwnerCalls } from './owner-calls.js';
-import { type PartsOwner, RunParts } from './run-parts.js';
+import type { PartsOwner } from './parts-owner.js';
+import { RunParts } from './run-parts.js';
 import { StepNews } from './step-news.js';
 
 const accepted: SubmitResult = { outcome: 'SUBMIT_OUTCOME_ACCEPTED' };

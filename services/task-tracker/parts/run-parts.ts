@@ -4,12 +4,10 @@ import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Ins
 import type { InstanceState } from '../../../shared/grpc/generated/lts/v1/InstanceState.js';
 import type { ListInstancesRequest } from '../../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
 import type { ListInstancesResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
-import type { RootRun } from '../../../shared/grpc/generated/lts/v1/RootRun.js';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { checkJob } from '../../../shared/job/check-job.js';
 import { isTruncated, truncationOf } from '../../../shared/text/truncated.js';
-import { type TraceContext, traceFields } from '../../../shared/trace/trace-context.js';
-import type { FixedPeriod } from '../../../shared/calendar/data-period.js';
+import { traceFields } from '../../../shared/trace/trace-context.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
 import type { EndedParts, PartInput, PartResult } from '../run/runner.js';
 import type { ShardWorker } from '../../../shared/shards/balance-shards.js';
@@ -19,6 +17,7 @@ import { NewsWatch } from './news-watch.js';
 import { oldestFirst, type ReadPage } from './oldest-first.js';
 import { TruncatedReads } from './truncated-reads.js';
 import type { OwnerCalls } from './owner-calls.js';
+import type { PartsOwner } from './parts-owner.js';
 import { type Part, sendParts } from './send-parts.js';
 import { refuseFromBeforeSleep } from './before-sleep.js';
 
@@ -52,42 +51,6 @@ export interface NewStep {
   repeats: string;
   /** An earlier run of the step whose succeeded parts do not run again. Empty if there is none. */
   repeatsParts: string;
-}
-
-/** The run that has the parts. */
-export interface PartsOwner {
-  instanceId: string;
-  fencingToken: number;
-  /** If it is given, a wait ends only while the tracker has this attempt as the current one. */
-  attempt?: number;
-  nodeGroup: string;
-  taskId: string;
-  /** Whether the run is itself a part. The parts that it adds then belong to its parent. */
-  isPart: boolean;
-  /** Whether the attempt goes on from a checkpoint, and earlier ones may have added parts. */
-  isResumed?: boolean;
-  /** Whether an earlier attempt may have added parts and then slept. */
-  mayHaveSlept?: boolean;
-  /** An earlier run whose succeeded parts do not run again. Empty if there is none. */
-  repeats: string;
-  /** The outermost run, which may be this one. */
-  root: RootRun;
-  /** The data period, which the parts inherit. */
-  period?: FixedPeriod | undefined;
-  /** The trace that the parts continue. */
-  trace?: TraceContext | undefined;
-  signal: AbortSignal;
-  /** Whether the run has `on_worker_loss: FAIL`. */
-  isAtMostOnce?: boolean;
-  /** Called when the run no longer needs its slot, with whether another worker could go on with it. */
-  onWaiting(canHandOver: boolean): void;
-  /** Called when its last open wait is over, so that its own code goes on. */
-  onWaited?(): void;
-  /** Called before the first parts are added. Steps do not count, since a workflow adds again those that it misses. */
-  onFirstAdd?(): void;
-  onPart?(name: string | undefined): void;
-  /** Writes a line to the log of the run. */
-  warn(text: string): void;
 }
 
 /** Hooks that the worker's own runners add to a wait for parts. */
@@ -220,7 +183,7 @@ export class RunParts {
       if (sending.length === maxCallsInFlight) await sending.shift();
       const sent = batch;
       [batch, bytes, sentAt] = [[], 0, clock.monotonic()];
-      const call = sendParts(this.#calls, signal, sent).then((stored) =>
+      const call = sendParts(this.#calls, signal, sent, (text) => this.#owner.warn(text)).then((stored) =>
         stored.forEach((id, i) => onStored(sent[i]?.name ?? '', id)),
       );
       // The call may reject before it is awaited.
@@ -262,6 +225,7 @@ export class RunParts {
     }
     let failures = 0;
     for await (const part of this.list(failed)) if (counts?.(part) ?? true) failures++;
+    await this.#owner.owed?.()?.noteNested(() => this.list([]));
     await requireStored(this.#calls, this.#owner, this.#newestId);
     await requireCurrent(this.#calls, this.#owner);
     this.#waited = { adds, failures };
@@ -327,8 +291,8 @@ export class RunParts {
     const { instanceId, fencingToken, nodeGroup, taskId, isPart, repeats, root, period, trace } = this.#owner;
     const unique = name ?? (isPart ? `${taskId}.${this.#added}` : String(this.#added));
     if (name === undefined) this.#firstNumbered ??= unique;
-    this.#owner.onPart?.(name);
     const job = checkJob({ ...part, task_id: unique, node_group: nodeGroup });
+    this.#owner.owed?.()?.noteAdded(job, name !== undefined);
     const parent = { instance_id: instanceId, fencing_token: fencingToken };
     this.#parent ??= Buffer.concat([
       encodeJob({ root_run: root, ...(period && { data_period: period }), ...traceFields(trace) }),

@@ -14,7 +14,12 @@ export interface Part {
  * Sends parts until all are stored. Returns their ids, in the order of the parts. Rejects with a permanent error, or
  * with the reason of the signal.
  */
-export async function sendParts(calls: OwnerCalls, signal: AbortSignal, parts: readonly Part[]): Promise<string[]> {
+export async function sendParts(
+  calls: OwnerCalls,
+  signal: AbortSignal,
+  parts: readonly Part[],
+  warn?: (text: string) => void,
+): Promise<string[]> {
   const ids = new Map<string, string>();
   let open = parts;
   for (let waitMs = 50; open.length > 0; waitMs = Math.min(waitMs * 2, 2_000)) {
@@ -24,6 +29,7 @@ export async function sendParts(calls: OwnerCalls, signal: AbortSignal, parts: r
     open = open.filter(({ name }, i) => {
       const result = results[i];
       if (!isTaken(name, result)) return true;
+      if (result?.outcome === 'SUBMIT_OUTCOME_ACCEPTED' && result.message) warn?.(result.message);
       ids.set(name, result?.instance_id ?? '');
       return false;
     });
@@ -47,6 +53,9 @@ function isTaken(name: string, result: SubmitResult__Output | undefined): boolea
   if (outcome === 'SUBMIT_OUTCOME_ACCEPTED' || outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED') return true;
   if (outcome !== 'SUBMIT_OUTCOME_REJECTED' || isTransient(reason)) return false;
   if (reason === 'INSTANCE_ID_CONFLICT')
-    throw new LtsError(reason, `part ${name} was added before with other content; give each part a name of its own`);
+    throw new LtsError(
+      reason,
+      `part ${name} was added before with other content; give each part a name of its own, and the same content in each attempt or retry, since a new name would repeat its work`,
+    );
   throw new LtsError(reason as Reason, `part ${name} was refused: ${message}`);
 }

@@ -261,8 +261,7 @@ export class JobContext implements RunnerContext {
         onWaiting,
         onWaited: () => reportBuffer.hasWaited(handle),
         onFirstAdd: () => reportBuffer.addsParts(handle),
-        // A part without a name may be any earlier one.
-        onPart: (name) => (name === undefined ? run.owedParts?.clear() : run.owedParts?.delete(name)),
+        owed: () => run.owedParts,
         warn: (text) => log.warn(text),
       },
       calls,

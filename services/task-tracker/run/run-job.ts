@@ -3,7 +3,7 @@ import { isTruncated, truncationOf } from '../../../shared/text/truncated.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { Tracer } from '../../../shared/trace/open-telemetry.js';
 import { noteRunnerCall } from '../durable/wrapper-check.js';
-import { describeOwed, readOwedParts } from '../parts/owed-parts.js';
+import { readOwedParts } from '../parts/owed-parts.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 import { resumeEarlier } from '../parts/resume-earlier.js';
 import { runShards } from '../shards/run-shards.js';
@@ -152,7 +152,7 @@ function onReturned(run: Run, value: unknown, deps: RunJobDeps): void {
   if (rest !== undefined) return void endAfterParts(run, value, rest, deps);
   settleReturned(run, value);
   if (run.owedParts && run.outcome === 'ATTEMPT_OUTCOME_SUCCESS') {
-    const [failure, warning] = [describeOwed(run.owedParts, true), describeOwed(run.owedParts, false)];
+    const [failure, warning] = [run.owedParts.describe(true), run.owedParts.describe(false)];
     if (warning) new JobContext(run, deps).log.warn(warning);
     if (failure) run.settle({ outcome: 'ATTEMPT_OUTCOME_FAILED', message: failure, truncated: false, retryAt: 0 });
   }

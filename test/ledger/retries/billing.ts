@@ -65,8 +65,12 @@ function runnersOf(bank: () => Payouts): RunnersOf {
 }
 
 /** Runs a schedule once while some payments are broken, and repairs them. Returns the id of the run. */
-export async function failedRun(job: Job, broken = ['z']): Promise<[Payouts, string]> {
-  const bank: Payouts = await Payouts.start(runnersOf(() => bank));
+export async function failedRun(
+  job: Job,
+  broken = ['z'],
+  more: ReturnType<RunnersOf> = {},
+): Promise<[Payouts, string]> {
+  const bank: Payouts = await Payouts.start((pay) => ({ ...runnersOf(() => bank)(pay), ...more }));
   await bank.startWorker();
   await bank.startWorker([], 'far');
   for (const name of broken) bank.broken.add(name);

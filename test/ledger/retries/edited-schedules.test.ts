@@ -124,3 +124,39 @@ describe('an approval', () => {
     expect((await bank.retry(id, { ...onlyFailed, force: true })).paid).toEqual(['y']);
   });
 });
+
+it.each<[string, object, object]>([
+  ['is enabled', { disabled: true }, {}],
+  ['gets another input', { job: { type: 'pay' } }, { job: { type: 'pay' }, input: 'z' }],
+])('an approval does not cover a step that %s', async (_name, before, after) => {
+  const billing = (fields: object): Job =>
+    flow(step('ok', [], approval), step('z', ['ok']), { ...step('fee', ['z']), ...fields });
+  const [bank, id] = await failedRun(billing(before));
+  await edit(bank, billing(after));
+  expect(await bank.refusalOf(id, onlyFailed)).toContain('after the approval ok');
+});
+
+describe.each([(job: Job): Job => job, only])(
+  'a step that notifies hides no other reason against force, case %#',
+  (placed) => {
+    const notify = { ...step('notify'), on_any_failure: true };
+
+    it('such as each edit', async () => {
+      const [bank, id] = await failedRun(placed(flow(a, step('b'), z, notify)));
+      await edit(bank, placed(flow(step('tax'), step('a', ['tax']), step('b', ['tax']), z, notify)));
+      const said = [
+        await bank.refusalOf(id, onlyFailed),
+        (await bank.retry(id, { ...onlyFailed, force: true })).warning,
+      ];
+      for (const text of said)
+        for (const reason of ['step notify', 'a has succeeded', 'b has succeeded']) expect(text).toContain(reason);
+    });
+
+    it('such as work that a step has done alone', async () => {
+      const [bank, id] = await failedRun(placed(flow(step('cut', [], shards), notify)), ['a', 'z']);
+      bank.broken.add('z');
+      const alone = await bank.retry(await bank.part(id, ...(placed === only ? ['s'] : []), 'cut'));
+      expect(await bank.refusalOf(id, onlyFailed)).toContain(alone.id);
+    });
+  },
+);

@@ -74,6 +74,7 @@ it.each(Array.from({ length: sized(10, 200) }, (_, seed) => seed))(
     const owed = drafts.flatMap(({ work, isRemoved, isDisabled }) => (isRemoved || isDisabled ? [] : paymentsOf(work)));
     const missing = owed.filter((name) => !bank.paid.includes(name));
     const repeated = bank.paid.filter((name, at) => bank.paid.indexOf(name) < at);
-    expect({ state, missing, repeated }, history.join('\n')).toEqual({ state: 'SUCCEEDED', missing: [], repeated: [] });
+    const isRight = state === 'SUCCEEDED' && missing.length + repeated.length === 0;
+    expect(isRight ? {} : { state, missing, repeated, history }).toEqual({});
   },
 );

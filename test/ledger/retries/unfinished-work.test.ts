@@ -73,3 +73,19 @@ it.each([shards, { type: 'batch' }, flow(step('a'), step('z'))])(
     expect((await bank.retry(id)).warning).toContain('--only-failed');
   },
 );
+
+describe('a half-done step from which its workflow has gone on', () => {
+  const job = flow({ ...step('s', [], shards), optional: true }, step('mail', ['s']));
+
+  it('is finished by the advice of the refusal', async () => {
+    const [bank, id] = await failedRun(job);
+    const refusal = await bank.retry(id, onlyFailed).then(() => '', String);
+    const [, advised = ''] = /lts job retry (\S+) --only-failed/.exec(refusal) ?? [];
+    expect((await bank.retry(advised, onlyFailed)).paid).toEqual(['z']);
+  });
+
+  it('starts over by its name, with a warning', async () => {
+    const [bank, id] = await failedRun(job);
+    expect((await bank.retry(id, { from_steps: ['s'] })).warning).toContain('step s starts over');
+  });
+});

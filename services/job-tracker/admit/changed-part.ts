@@ -1,0 +1,39 @@
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import { hasSavedSteps, readJournal } from '../../../shared/workflow/journal.js';
+import { withRepeated, withRetries } from '../store/find-runs.js';
+import { partIdOf } from '../store/part-id.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
+
+const position = /(?<=^|\.)\d+$/;
+
+/**
+ * Checks a part that a retry adds under the same name with other content, so that it starts over. Returns a warning if it
+ * has done work. Throws INVALID_ARGUMENT if that work is in durable steps, which would get new idempotency keys.
+ */
+export async function checkChangedPart(store: WithStatus<'findInstance'>, part: InstanceRow): Promise<string[]> {
+  const { parent = '', taskId: name } = part;
+  const find = (id: string): Promise<InstanceRow | undefined> => store.status.findInstance({ id });
+  // A position says nothing about the work.
+  if (position.test(name) && (await find(partIdOf(parent, name.replace(position, '1'))))) return [];
+  const versions = [part];
+  // A part that has only taken over a result has no journal.
+  const run = part.state === 'SUCCEEDED' && !part.runState ? await find(parent) : undefined;
+  for (const { id } of run ? (await withRepeated(store, run)).slice(1) : [])
+    versions.push((await find(partIdOf(id, name))) ?? part);
+  const runs = await withRetries(store, versions);
+  const saved = runs.filter(({ runState }) => hasSavedSteps(runState?.checkpoint));
+  if (saved.some(({ runState }) => readJournal(runState?.checkpoint))) {
+    const alone = `, or confirm the repeat with "lts job retry ${part.id} --payload NEW"`;
+    throw new LtsError(
+      'INVALID_ARGUMENT',
+      `with other content, its durable steps would run again; add it with its earlier content${runs.some(hasSucceeded) ? ', or leave it out' : alone}`,
+    );
+  }
+  return saved.length > 0 || runs.some(hasSucceeded)
+    ? [`part ${name} has other content than in run ${parent}, so its work runs again`]
+    : [];
+}
+
+function hasSucceeded({ state }: InstanceRow): boolean {
+  return state === 'SUCCEEDED';
+}

@@ -1,0 +1,41 @@
+import type { RootRun } from '../../../shared/grpc/generated/lts/v1/RootRun.js';
+import type { FixedPeriod } from '../../../shared/calendar/data-period.js';
+import type { TraceContext } from '../../../shared/trace/trace-context.js';
+import type { OwedParts } from './owed-parts.js';
+
+/** The run that has the parts. */
+export interface PartsOwner {
+  instanceId: string;
+  fencingToken: number;
+  /** If it is given, a wait ends only while the tracker has this attempt as the current one. */
+  attempt?: number;
+  nodeGroup: string;
+  taskId: string;
+  /** Whether the run is itself a part. The parts that it adds then belong to its parent. */
+  isPart: boolean;
+  /** Whether the attempt goes on from a checkpoint, and earlier ones may have added parts. */
+  isResumed?: boolean;
+  /** Whether an earlier attempt may have added parts and then slept. */
+  mayHaveSlept?: boolean;
+  /** An earlier run whose succeeded parts do not run again. Empty if there is none. */
+  repeats: string;
+  /** The outermost run, which may be this one. */
+  root: RootRun;
+  /** The data period, which the parts inherit. */
+  period?: FixedPeriod | undefined;
+  /** The trace that the parts continue. */
+  trace?: TraceContext | undefined;
+  signal: AbortSignal;
+  /** Whether the run has `on_worker_loss: FAIL`. */
+  isAtMostOnce?: boolean;
+  /** Called when the run no longer needs its slot, with whether another worker could go on with it. */
+  onWaiting(canHandOver: boolean): void;
+  /** Called when its last open wait is over, so that its own code goes on. */
+  onWaited?(): void;
+  /** Called before the first parts are added. Steps do not count, since a workflow adds again those that it misses. */
+  onFirstAdd?(): void;
+  /** In a retry, the failed parts that it has not added again. */
+  owed?(): OwedParts | undefined;
+  /** Writes a line to the log of the run. */
+  warn(text: string): void;
+}

@@ -1,0 +1,100 @@
+/** After a fix of its code or its data, a runner adds other parts in its retry than in the failed run. */
+import { describe, expect, it } from 'vitest';
+import type { NewPart } from '../../../services/task-tracker/index.js';
+import { type Payouts, task } from '../payouts.js';
+import { failedRun, onlyFailed } from './billing.js';
+
+const unnamed = (payload: string): NewPart => ({ type: 'customer', payload });
+const named = (name: string, payload = name, type = 'customer'): NewPart => ({ name, type, payload });
+
+interface Month {
+  bank: Payouts;
+  id: string;
+  /** Retries the newest run, whose runner now adds these parts. */
+  again: (...parts: NewPart[]) => Promise<{ paid: string[]; end: string }>;
+}
+
+async function failedMonth(first: NewPart[], broken = ['book z'], type = 'listed'): Promise<Month> {
+  let list = first;
+  const [bank, id] = await failedRun({ type }, broken, {
+    listed: ({ addParts }) => addParts(list),
+    regions: ({ addParts }) => addParts([{ name: 'north', type: 'listed' }]),
+  });
+  let newest = id;
+  const again: Month['again'] = async (...parts) => {
+    list = parts;
+    const retry = await bank.retry(newest, onlyFailed);
+    newest = retry.id;
+    const { message } = await bank.stage.during(bank.stage.client.get(task));
+    return { paid: retry.paid, end: `${await bank.stateOf(newest)} ${message}` };
+  };
+  return { bank, id, again };
+}
+
+const succeeded = (...paid: string[]): object => ({ paid, end: expect.stringMatching(/^SUCCEEDED/) });
+const failed = (text: string, ...paid: string[]): object => ({ paid, end: expect.stringMatching(`^FAILED .*${text}`) });
+
+describe('a durable part with other content', () => {
+  it.each([
+    ['a', 0],
+    ['z', 0],
+    ['a', 1],
+  ])('is refused: %s, after %i retries', async (name, retries) => {
+    const parts = [named('a'), named('z')];
+    const { bank, again } = await failedMonth(parts);
+    bank.broken.add('book z');
+    if (retries > 0) await again(...parts);
+    bank.repair();
+    expect(await again(named(name, 'other'))).toEqual(failed('earlier content'));
+    expect(await again(...parts)).toEqual(succeeded('book z'));
+  });
+
+  it('runs if none of its steps had succeeded', async () => {
+    const { again } = await failedMonth([named('z')], ['charge z']);
+    expect(await again(named('z', 'y'))).toEqual(succeeded('charge y', 'book y'));
+  });
+
+  it('takes the result of its own retry with that content', async () => {
+    const { bank, id, again } = await failedMonth([named('z')], ['charge z']);
+    expect((await bank.retry(await bank.part(id, 'z'), { payload: 'y' })).paid).toEqual(['charge y', 'book y']);
+    expect(await again(named('z', 'y'))).toEqual(succeeded());
+  });
+});
+
+it('a plain part with other content runs again, with a warning', async () => {
+  const { bank, again } = await failedMonth([named('a', 'a', 'pay'), named('z', 'z', 'pay')], ['z']);
+  expect(await again(named('a', 'b', 'pay'), named('z', 'z', 'pay'))).toEqual(succeeded('b', 'z'));
+  const lines = await bank.stage.during(bank.stage.client.logs(task));
+  expect(lines.map(({ text }) => text)).toEqual([expect.stringContaining('part a')]);
+});
+
+describe('a half-done part without a name', () => {
+  it('goes on under another number, through several retries', async () => {
+    const { bank, again } = await failedMonth(['a', 'z'].map(unnamed));
+    bank.broken.add('book z');
+    expect(await again(unnamed('z'))).toEqual(failed('1 part'));
+    bank.repair();
+    expect(await again(unnamed('z'))).toEqual(succeeded('book z'));
+  });
+
+  it('goes on after a retry that has given its number to another', async () => {
+    const { again } = await failedMonth(['z', 'y'].map(unnamed), ['book z', 'charge y']);
+    await again(unnamed('y'));
+    expect(await again(unnamed('z'))).toEqual(succeeded('book z'));
+  });
+
+  it('fails the retries that leave it out', async () => {
+    const { bank, id, again } = await failedMonth(['z', 'y'].map(unnamed), ['book z', 'charge y']);
+    const part = await bank.part(id, '1');
+    expect(await again(unnamed('y'))).toEqual(failed(part, 'charge y', 'book y'));
+    expect(await again()).toEqual(failed(part));
+    expect((await bank.retry(part, onlyFailed)).paid).toEqual(['book z']);
+    expect(await again()).toEqual(succeeded());
+  });
+});
+
+it('a half-done part of a part fails the retry that leaves it out', async () => {
+  const { bank, id, again } = await failedMonth([named('a'), named('z')], ['book z'], 'regions');
+  expect(await again(named('a'))).toEqual(failed(await bank.part(id, 'z')));
+  expect(await again(named('a'), named('z'))).toEqual(succeeded('book z'));
+});
