@@ -6,7 +6,7 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { decodeJob, encodeJob, readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 import { fieldsWhere } from '../../../shared/job/job-fields.js';
 import { earlierRunGone, maxRepeats } from '../../../shared/job/repeats.js';
-import { journalPrefix } from '../../../shared/workflow/journal.js';
+import { hasSavedSteps, journalPrefix } from '../../../shared/workflow/journal.js';
 import { type ObstacleStore, succeededAlone } from '../queue/done-work.js';
 import { checkChangedPart } from './changed-part.js';
 import { refuseRacingStep } from './racing-step.js';
@@ -97,7 +97,8 @@ export class KnownResults {
     const stored = decodeJob(earlier?.job ?? Buffer.alloc(0));
     const hasSucceeded = earlier?.state === 'SUCCEEDED';
     const isSame = earlier !== undefined && isSamePart(stored, job);
-    const shifted = isSame || isStep ? undefined : await this.#earlierNumber(job, runId);
+    const mayHaveMoved = !isSame && !isStep && !job.shard && (earlier === undefined || isNumbered(job));
+    const shifted = mayHaveMoved ? await this.#earlierNumber(job, runId) : undefined;
     if (shifted !== undefined)
       return this.#find(Object.assign(Object.create(job) as Job__Output, { task_id: shifted }), search);
     const alone = earlier && !isStep && !hasSucceeded ? await this.#retriedAlone(earlier, job, isSame) : undefined;
@@ -106,7 +107,7 @@ export class KnownResults {
       search.warnings.push(...(await checkChangedPart(this.#store, earlier)));
     if (isSame && !isStep && !hasSucceeded && stored.known_result !== undefined) return stored.known_result;
     if (isStep && earlier === undefined) await this.#refuseNew(job, job.parent?.instance_id ?? '');
-    const isAbsent = earlier === undefined || (!isSame && !isStep && isNumbered(job));
+    const isAbsent = earlier === undefined || mayHaveMoved;
     if (isAbsent || (!hasSucceeded && earlier.runState === undefined)) {
       const hasRun = !isAbsent && earlier.attempts > 0 && stored.known_result === undefined;
       if (hasRun || isStep || depth === maxRepeats) return undefined;
@@ -181,15 +182,25 @@ export class KnownResults {
 
   /** Returns the other number under which a part has failed, if the list of the runner has changed. Refuses a success. */
   async #earlierNumber(job: Job__Output, id: string): Promise<string | undefined> {
-    if (!isNumbered(job)) return undefined;
+    // Parts of parts have positions of their own.
+    if (/\.\d+$/.test(job.task_id)) return undefined;
     const numbered = await (this.#run(id).numbered ??= this.#numberedOf({ id, nodeGroup: job.node_group }));
+    if (numbered.size === 0) return undefined;
     const { taskId: name, state } = numbered.get(contentHashOf(job)) ?? {};
     if (state === 'SUCCEEDED')
       throw new LtsError(
         'INVALID_ARGUMENT',
-        `its content has succeeded as part ${name} of run ${id}; add the parts in the same order, or leave out those that are done`,
+        `its content has succeeded as part ${name} of run ${id}; add the parts as before, or leave out those that are done`,
       );
-    return name === job.task_id ? undefined : name;
+    if (name === undefined || name === job.task_id) return undefined;
+    if (isNumbered(job)) return name;
+    const part = await this.#store.status.findInstance({ id: partIdOf(id, name) });
+    if (hasSavedSteps(part?.runState?.checkpoint))
+      throw new LtsError(
+        'INVALID_ARGUMENT',
+        `its content is half done as part ${name} of run ${id}; add it without a name`,
+      );
+    return undefined;
   }
 
   /** Returns no part unless their names are positions and their contents differ. Otherwise the name tells their work. */
@@ -206,8 +217,8 @@ export class KnownResults {
 }
 
 /** Whether the name of a part may be its position, which stands for other work in another run. */
-function isNumbered({ task_id: name, shard }: Job__Output): boolean {
-  return numberForm.test(name) && !shard;
+function isNumbered({ task_id: name }: Job__Output): boolean {
+  return numberForm.test(name);
 }
 
 function contentHashOf(job: Job__Output): string {

@@ -30,7 +30,8 @@ import type { InstanceRow } from '../store/status-store.js';
 import { lateSuccess, lateSuccessOfParts } from './late-success.js';
 import { jobOf } from './run-state.js';
 
-const maxShownObstacles = 6;
+/** Room for a list of reasons. A gRPC status keeps 1,024 characters, and must end with the advice. */
+const maxListLength = 750;
 export const gapObstacle = `${earlierRunGone} (a forced retry keeps the work that the remaining runs know, and does the rest)`;
 
 /** The reasons for which a retry needs force, and the warnings of its reply. */
@@ -47,7 +48,12 @@ export function refuseUnforced(obstacle: string): never {
 export function listObstacles(obstacles: readonly string[]): string {
   const all = [...new Set(obstacles)];
   if (all.length <= 1) return all.join();
-  const shown = all.slice(0, maxShownObstacles).map((text, at) => `(${at + 1}) ${text}`);
+  const numbered = all.map((text, at) => `(${at + 1}) ${text}`);
+  // The advice of a reason follows its first semicolon.
+  const texts =
+    numbered.join('; ').length > maxListLength ? numbered.map((text) => text.split('; ')[0] ?? '') : numbered;
+  let length = 0;
+  const shown = texts.filter((text, at) => (length += text.length + 2) <= maxListLength + 2 || at === 0);
   return `${all.length} reasons${all.length > shown.length ? ', among them' : ''}: ${shown.join('; ')}`;
 }
 

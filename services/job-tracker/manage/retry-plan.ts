@@ -125,7 +125,9 @@ async function reviewSteps(store: Store, row: InstanceRow, rerun: Rerun | null, 
   const { resumed, unknown, unfinished, undoing, redoesWork } = await stepsOf(store, row, rerun);
   if (!isChosen && row.state === 'SUCCEEDED' && resumed.size === 0) {
     const [name, id] = [...unfinished][0] ?? [];
-    const alone = id ? `finish step ${name} alone with "lts job retry ${id} --only-failed", or ` : '';
+    const alone = id
+      ? `if nothing has made up for step ${name}, finish it with "lts job retry ${id} --only-failed"; otherwise `
+      : '';
     throw new LtsError(
       'NOT_CHANGEABLE',
       `run ${row.id} succeeded, and has gone on from its failures; ${alone}${stepAdvice}`,

@@ -98,3 +98,10 @@ it('a half-done part of a part fails the retry that leaves it out', async () => 
   expect(await again(named('a'))).toEqual(failed(await bank.part(id, 'z')));
   expect(await again(named('a'), named('z'))).toEqual(succeeded('book z'));
 });
+
+it.each(['a', 'z'])('the work of the unnamed part for %s is not repeated under a name', async (name) => {
+  const parts = ['a', 'z'].map(unnamed);
+  const { again } = await failedMonth(parts);
+  expect(await again(named(name))).toEqual(failed('as part'));
+  expect(await again(...parts)).toEqual(succeeded('book z'));
+});

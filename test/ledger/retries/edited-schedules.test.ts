@@ -160,3 +160,10 @@ describe.each([(job: Job): Job => job, only])(
     });
   },
 );
+
+it('a refusal with very many reasons fits into its status', async () => {
+  const names = Array.from({ length: 30 }, (_, at) => `charge-the-customers-of-region-${at}`);
+  const [bank, id] = await failedRun(flow(...names.map((name) => step(name)), step('z')));
+  await edit(bank, flow(...names.map((name) => step(name, ['z'])), step('z')));
+  expect(await bank.refusalOf(id, onlyFailed)).toContain('30 reasons');
+});
