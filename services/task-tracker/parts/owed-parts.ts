@@ -51,15 +51,18 @@ export class OwedParts {
       if (job && this.#byName.get(job.task_id)?.isNested) this.#byName.delete(job.task_id);
   }
 
-  /** Returns a text that names the half-done parts, or the other ones. Undefined if there are none. */
-  describe(isHalfDone: boolean): string | undefined {
-    const names = [...this.#byName].flatMap(([name, part]) =>
-      part.isHalfDone === isHalfDone ? `${name} (${part.id})` : [],
-    );
-    if (names.length === 0) return undefined;
-    if (!isHalfDone) return `the runner has not added these failed parts again: ${firstOf(names).join(', ')}`;
-    // Later retries and the tracker find the parts in this text, so it names all.
-    return `the runner has left out half-done parts; finish each with "lts job retry ID --only-failed", then retry this run: ${names.join(', ')}`;
+  /** Returns the texts that name the half-done parts and the other ones. They are empty if there are none. */
+  describe(withNested: boolean): { failure: string; warning: string } {
+    const parts = [...this.#byName].filter(([, { isNested }]) => withNested || !isNested);
+    const names = (isHalfDone: boolean): string[] =>
+      parts.flatMap(([name, part]) => (part.isHalfDone === isHalfDone ? `${name} (${part.id})` : []));
+    // Later retries and the tracker find the half-done parts in the failure, so it names all.
+    const [halfDone, others] = [names(true).join(', '), firstOf(names(false)).join(', ')];
+    const advice = 'finish each with "lts job retry ID --only-failed", then retry this run';
+    return {
+      failure: halfDone && `the runner has left out half-done parts; ${advice}: ${halfDone}`,
+      warning: others && `the runner has not added these failed parts again: ${others}`,
+    };
   }
 }
 

@@ -151,11 +151,7 @@ function onReturned(run: Run, value: unknown, deps: RunJobDeps): void {
   const rest = run.parts?.finish(value);
   if (rest !== undefined) return void endAfterParts(run, value, rest, deps);
   settleReturned(run, value);
-  if (run.owedParts && run.outcome === 'ATTEMPT_OUTCOME_SUCCESS') {
-    const [failure, warning] = [run.owedParts.describe(true), run.owedParts.describe(false)];
-    if (warning) new JobContext(run, deps).log.warn(warning);
-    if (failure) run.settle({ outcome: 'ATTEMPT_OUTCOME_FAILED', message: failure, truncated: false, retryAt: 0 });
-  }
+  checkOwedParts(run, deps);
   if (run.sawAbort && run.outcome === 'ATTEMPT_OUTCOME_INTERRUPTED' && !(value instanceof Error))
     new JobContext(run, deps).log.warn(
       'the runner returned after an abort that it may have seen; if its work is complete, return Outcome.success()',
@@ -176,8 +172,18 @@ async function endAfterParts(run: Run, value: unknown, rest: Promise<unknown>, d
   const isGivenUp = run.aborted === 'shutdown' || run.aborted === 'lost';
   if (!isGivenUp || !run.parts?.areStored || saved.status === 'rejected') return onThrown(run, waited.reason, deps);
   settleReturned(run, value);
+  // Only this attempt knows which parts the runner has added.
+  checkOwedParts(run, deps, false);
   keepEnding(run);
   report(run, deps);
+}
+
+/** Fails a retry that would succeed without a half-done part. */
+function checkOwedParts(run: Run, deps: RunJobDeps, withNested = true): void {
+  if (run.owedParts === undefined || run.outcome !== 'ATTEMPT_OUTCOME_SUCCESS') return;
+  const { failure, warning } = run.owedParts.describe(withNested);
+  if (warning) new JobContext(run, deps).log.warn(warning);
+  if (failure) run.settle({ outcome: 'ATTEMPT_OUTCOME_FAILED', message: failure, truncated: false, retryAt: 0 });
 }
 
 function onThrown(run: Run, error: unknown, deps: RunJobDeps): void {

@@ -2,7 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import type { NewPart } from '../../../services/task-tracker/index.js';
 import { type Payouts, task } from '../payouts.js';
-import { failedRun, onlyFailed } from './billing.js';
+import { minuteMs } from '../stage.js';
+import { failedRun, type Job, onlyFailed } from './billing.js';
 
 const unnamed = (payload: string): NewPart => ({ type: 'customer', payload });
 const named = (name: string, payload = name, type = 'customer'): NewPart => ({ name, type, payload });
@@ -14,9 +15,9 @@ interface Month {
   again: (...parts: NewPart[]) => Promise<{ paid: string[]; end: string }>;
 }
 
-async function failedMonth(first: NewPart[], broken = ['book z'], type = 'listed'): Promise<Month> {
+async function failedMonth(first: NewPart[], broken = ['book z'], job: Job = {}): Promise<Month> {
   let list = first;
-  const [bank, id] = await failedRun({ type }, broken, {
+  const [bank, id] = await failedRun({ type: 'listed', ...job }, broken, {
     listed: ({ addParts }) => addParts(list),
     regions: ({ addParts }) => addParts([{ name: 'north', type: 'listed' }]),
   });
@@ -94,7 +95,7 @@ describe('a half-done part without a name', () => {
 });
 
 it('a half-done part of a part fails the retry that leaves it out', async () => {
-  const { bank, id, again } = await failedMonth([named('a'), named('z')], ['book z'], 'regions');
+  const { bank, id, again } = await failedMonth([named('a'), named('z')], ['book z'], { type: 'regions' });
   expect(await again(named('a'))).toEqual(failed(await bank.part(id, 'z')));
   expect(await again(named('a'), named('z'))).toEqual(succeeded('book z'));
 });
@@ -104,4 +105,18 @@ it.each(['a', 'z'])('the work of the unnamed part for %s is not repeated under a
   const { again } = await failedMonth(parts);
   expect(await again(named(name))).toEqual(failed('as part'));
   expect(await again(...parts)).toEqual(succeeded('book z'));
+});
+
+it.each<[Job, (name: string) => NewPart]>([
+  [{}, unnamed],
+  [{ on_worker_loss: 'FAIL' }, named],
+  [{ type: 'regions' }, named],
+])('a deployment during the retry of %j does not hide a half-done part', async (job, partOf) => {
+  const { bank, again } = await failedMonth([partOf('z'), partOf('y')], ['book z', 'charge y'], job);
+  bank.slow.add('book y');
+  await again(partOf('y'));
+  await bank.deploy();
+  await bank.stage.advance(30 * minuteMs);
+  const { state, message } = await bank.stage.during(bank.stage.client.get(task));
+  expect([state, message]).toEqual(['INSTANCE_STATE_FAILED', expect.stringContaining('half-done')]);
 });
