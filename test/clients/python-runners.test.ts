@@ -235,6 +235,28 @@ describe('parts', () => {
     await expect(suite.startRetry(ended)).rejects.toThrow(/without its checkpoint.*--force/);
   });
 
+  it('a retry fails until a half-done part that it leaves out is finished, and warns of other content', async () => {
+    const code = `
+def bill(task):
+    is_first = not task.job.get('repeats')
+    task.add_parts([dict(name='a', payload=str(is_first))] + is_first * [dict(name='b', payload='pay(task)')])
+def pay(task):
+    return task.checkpoint or (task.save('charged'), 1 / 0)`;
+    start('owes', 'threads=2', code);
+    const again = async (instance_id: string): ReturnType<Suite['ended']> => {
+      const { jobs } = await suite.client.retry({ instance_id, node_group: 'owes', only_failed: true });
+      return suite.ended(jobs[0]?.new_instance_id ?? '');
+    };
+    const { instance_id: parent } = await suite.run('owes', { node_group: 'owes', payload: 'bill(task)' });
+    const part = (await suite.client.list({ parent, states: ['FAILED'] })).instances[0]?.instance_id ?? 'none';
+    const second = await again(parent);
+    expect([stateOf(second), second.message]).toEqual(['FAILED', expect.stringContaining(part)]);
+    expect(JSON.stringify(await suite.client.logs({ instance_id: second.instance_id }))).toContain('other content');
+    const third = await again(second.instance_id);
+    expect([stateOf(third), (await again(part)).message]).toEqual(['FAILED', 'charged']);
+    expect(stateOf(await again(third.instance_id))).toBe('SUCCEEDED');
+  });
+
   it('a backlog needs a bounded number of threads also if parts have the type of their run', async () => {
     const payload = `task.add_parts([dict(name='a', payload='1')]) and threading.active_count()`;
     const ids = await Promise.all(

@@ -29,6 +29,7 @@ interface OwedPart {
 export class OwedParts {
   readonly #byName: Map<string, OwedPart>;
   readonly #namesByContent = new Map<string, string[]>();
+  #hasPositions = false;
 
   constructor(byName: Map<string, OwedPart>) {
     this.#byName = byName;
@@ -39,7 +40,11 @@ export class OwedParts {
   noteAdded(job: Job, isNamed: boolean): void {
     const { task_id: name = '' } = job;
     if (this.#byName.size === 0) return;
-    const same = isNamed ? name : this.#namesByContent.get(contentOf(job))?.pop();
+    this.#hasPositions ||= name === '1';
+    const isPosition = !isNamed || (this.#hasPositions && position.test(name));
+    const content = isPosition ? contentOf(job) : undefined;
+    const isInPlace = content === undefined || this.#byName.get(name)?.content === content;
+    const same = isInPlace ? name : this.#namesByContent.get(content)?.pop();
     // Without saved work, other content at its position counts as a correction.
     if (same !== undefined || !this.#byName.get(name)?.isHalfDone) this.#byName.delete(same ?? name);
   }

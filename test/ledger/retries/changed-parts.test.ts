@@ -120,3 +120,8 @@ it.each<[Job, (name: string) => NewPart]>([
   const { state, message } = await bank.stage.during(bank.stage.client.get(task));
   expect([state, message]).toEqual(['INSTANCE_STATE_FAILED', expect.stringContaining('half-done')]);
 });
+
+it('a half-done part that is named by its position goes on under another one', async () => {
+  const { again } = await failedMonth([named('1', 'a'), named('2', 'z')]);
+  expect(await again(named('1', 'z'))).toEqual(succeeded('book z'));
+});
