@@ -97,8 +97,7 @@ function install(missing) {
 
 const wanted = process.argv[2] ?? 'tests';
 const ofTests = partNames.filter(
-  (name) =>
-    name !== 'redis' && !systemParts[name].deployOnly && (wanted === 'long tests' || !systemParts[name].longOnly),
+  (name) => !systemParts[name].deployOnly && (wanted === 'long tests' || !systemParts[name].longOnly),
 );
 const needed = wanted === 'peers' ? ['postgres', 'redis'] : ofTests;
 const isMissing = (name) => findPart(name) === undefined;

@@ -150,6 +150,7 @@ export const systemParts = {
     findIn: file('redis-server'),
     packages: { ...everywhere('redis'), 'apt-get': 'redis-server' },
     service: 'redis-server',
+    longOnly: true,
   },
   prometheus: {
     title: 'Prometheus and promtool',
