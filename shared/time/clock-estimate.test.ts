@@ -22,6 +22,16 @@ describe('ClockEstimate', () => {
     expect(estimate.offsetFrom(host(0))).toBe(90_800);
   });
 
+  it('does not replace an old answer by a slow one, but follows a drift', () => {
+    const estimate = new ClockEstimate();
+    estimate.addSample(50_005, 0, 10);
+    // This request has waited 880 ms for a connection.
+    estimate.addSample(111_880, 61_000, 61_880);
+    expect(estimate.offsetFrom(host(0))).toBe(50_000);
+    estimate.addSample(112_030, 62_000, 62_020);
+    expect(estimate.offsetFrom(host(0))).toBe(50_020);
+  });
+
   it('is right at once when this host sets its own clock', () => {
     const estimate = new ClockEstimate();
     estimate.addSample(50_005, 0, 10);

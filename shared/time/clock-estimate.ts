@@ -2,6 +2,8 @@ import type { Clock } from './clock.js';
 
 /** Lifetime of the best measurement in milliseconds. It is limited because clocks drift. */
 const sampleTtlMs = 60_000;
+/** Highest assumed drift between two clocks, as a share of the elapsed time. */
+const maxDrift = 0.000_5;
 
 /**
  * Estimates the clock offset of a peer from requests that return its time. The error is at most half the round trip, so
@@ -17,9 +19,11 @@ export class ClockEstimate {
     const tripMs = heardAt - askedAt;
     const ms = time - (askedAt + tripMs / 2);
     const best = this.#best;
-    const outdated =
-      best === undefined || heardAt - best.at > sampleTtlMs || Math.abs(best.ms - ms) > best.tripMs + tripMs + 1;
-    if (outdated || tripMs <= best.tripMs) this.#best = { ms, tripMs, at: heardAt };
+    const isSet = best === undefined || Math.abs(best.ms - ms) > best.tripMs + tripMs + 1;
+    const ageMs = heardAt - (best?.at ?? heardAt);
+    // Even an old sample is better than one whose error may exceed the drift since then.
+    const driftMs = ageMs > sampleTtlMs ? ageMs * maxDrift : 0;
+    if (isSet || tripMs / 2 <= best.tripMs / 2 + driftMs) this.#best = { ms, tripMs, at: heardAt };
   }
 
   /** The peer's clock minus this one, in whole milliseconds. Undefined if unknown. */
