@@ -298,8 +298,8 @@ it('only_failed pays nobody twice if the numbers of the parts have shifted', asy
   made.broken.clear();
   customers.unshift('new');
   const second = await again(made, run);
-  expect((await made.lts.client.get(second)).message).toContain('has succeeded as part 1');
-  expect(made.effects.filter((name) => ['ann', 'eve'].includes(name))).toEqual(['ann', 'eve']);
+  expect((await made.lts.client.get(second)).state).toBe('INSTANCE_STATE_SUCCEEDED');
+  expect(made.effects).toEqual(['ann', 'eve', 'new', 'bob']);
 });
 
 it('only_failed with another payload begins without the checkpoint', async () => {

@@ -13,11 +13,11 @@ from ._errors import DoNotRetry, LtsError, Stopped
 from ._http import CALL_TIMEOUT, retry_pause
 from ._jobs import batches, written_job
 from ._link import Link, interruption
-from ._owed_parts import FAILED_STATES, check_owed_parts, not_among, read_owed_parts
 from ._values import Json, encode
 
 _LOSS_WARNING = "on_worker_loss FAIL of a run does not apply to its parts; give each part FAIL or REQUEUE"
 _LIVE_STATES = ["WAITING", "READY", "EXECUTING", "CANCELLING"]
+_FAILED_STATES = ["FAILED", "LOST", "CANCELLED"]
 # Other jobs of the group wait for the commit of a batch.
 _MAX_BATCH_PARTS = 125
 # Start of the message in which an interrupted attempt keeps its result. The Node.js library writes the same.
@@ -53,14 +53,6 @@ class Parts:
         self._warns_of_loss = self._job.get("on_worker_loss") == "ON_WORKER_LOSS_FAIL"
         self._seen_failures = 0
         self._newest_id = ""
-        self._had_parts = self._must_wait
-        self._owed: dict[str, Json] | None = None
-
-    def owed(self) -> dict[str, Json]:
-        """Returns the failed parts of the runs that this one repeats. They are read once."""
-        if self._owed is None:
-            self._owed = read_owed_parts(self._job.get("repeats", ""), self._find, self._list)
-        return self._owed
 
     def add(self, parts: Iterable[Mapping[str, Any]]) -> int:
         count = 0
@@ -77,7 +69,7 @@ class Parts:
         while live := next(self._list(states=_LIVE_STATES, page_size=1), None):
             self._link.send("waiting", live["job"].get("type") or "default")
             self._link.sleep(min(max(0.1, (time.monotonic() - began_at) / 10), 2.0))
-        failures = sum(1 for _ in self._list(states=FAILED_STATES, page_size=1_000))
+        failures = sum(1 for _ in self._list(states=_FAILED_STATES, page_size=1_000))
         # Parts that a restored store has lost would pass for ended ones. The newest is lost first.
         if self._newest_id:
             self._read(self._newest_id)
@@ -93,9 +85,6 @@ class Parts:
         seen = self._seen_failures
         try:
             unseen = self.wait().failed - seen if self._must_wait and not self._is_part else 0
-            if unseen <= 0 and ending["outcome"] == "SUCCESS":
-                added = self._list(page_size=1_000) if self._had_parts or self._newest_id else ()
-                check_owed_parts(not_among(self.owed(), added), self._link.log)
         except Stopped:
             end = interruption(self._link.stop_reason)
             if end["outcome"] == "INTERRUPTED":
@@ -190,18 +179,8 @@ class Parts:
         instance: Json = self._call("AdminService/GetInstance", request)["instance"]
         return instance
 
-    def _find(self, instance_id: str) -> Json:
-        request = {"instance_id": instance_id, "node_group": self._job["node_group"]}
-        try:
-            instance: Json = self._call("AdminService/GetInstance", request)["instance"]
-        except LtsError as error:
-            if error.reason != "INSTANCE_NOT_FOUND":
-                raise
-            return {}
-        return instance
-
-    def _list(self, parent: str = "", **request: object) -> Iterator[Json]:
-        request.update(node_group=self._job["node_group"], parent=parent or self._task["instance_id"])
+    def _list(self, **request: object) -> Iterator[Json]:
+        request.update(node_group=self._job["node_group"], parent=self._task["instance_id"])
         while True:
             page = self._call("AdminService/ListInstances", request)
             yield from page.get("instances", [])

@@ -66,8 +66,6 @@ class Runners:
             return {"outcome": "EXCEPTION", "message": f"{type(error).__name__}: {error}\n{traceback.format_exc()}"}
 
     def _success_or_sleep(self, task: Task) -> Json:
-        # If this were read after the runner, a stop in between would repeat a run without parts.
-        task._parts.owed()
         try:
             return {"outcome": "SUCCESS", "message": self._call(task)}
         except BaseException as raised:

@@ -30,7 +30,7 @@ import { earlySignal } from './early-signals.js';
 import type { Enrollment } from './enrollment.js';
 import { refuseCircle } from './follower-circle.js';
 import { HeldAdmits } from './held-admits.js';
-import { KnownResults, type KnownResultStore } from './known-result.js';
+import { type Findings, type Known, KnownResults, type KnownResultStore } from './known-result.js';
 import { keepsPartsSince, requireUpdated } from '../lead/require-updated.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { PolledParts } from './polled-parts.js';
@@ -295,8 +295,8 @@ export class Admission {
   ): Promise<void> {
     try {
       const group = this.#groups.groups.get(job.node_group);
-      const warnings: string[] = [];
-      const earlier = job.parent?.repeats || job.repeats ? await this.knownResults.of(job, warnings) : undefined;
+      const findings: Findings = { warnings: [] };
+      const earlier = job.parent?.repeats || job.repeats ? await this.knownResults.of(job, findings) : undefined;
       const result = typeof earlier === 'string' ? earlier : await earlySignal(this.#instances, job);
       if (group !== undefined && !this.#isOpen(group)) throw this.#ownership.notOwner(group.name);
       // The group may have moved meanwhile, and the attempt may be over.
@@ -305,8 +305,8 @@ export class Admission {
       const part = adder
         ? toPartOf(adder, job, bytes, partition, now, result)
         : toPart(job, bytes, partition, now, this.#groups, result);
-      if (typeof earlier === 'object') part.runState = earlier;
-      this.#admitPart(part, now, withWarnings(warnings, settle));
+      takeOver(part, earlier, findings);
+      this.#admitPart(part, now, withWarnings(findings.warnings, settle));
     } catch (error) {
       settle(refusal('', toLtsError(error)));
     }
@@ -345,12 +345,13 @@ export class Admission {
   #storeJob(group: GroupQueue, job: Job__Output, admit: Admit, settle: (result: SubmitResult) => void): void {
     if (job.repeats === '') return this.#store(group, admit, settle);
     group.admitting++;
+    const findings: Findings = { warnings: [] };
     this.knownResults
-      .of(job)
+      .of(job, findings)
       .finally(() => group.admitting--)
       .then((earlier) => {
         if (!this.#isOpen(group)) throw this.#ownership.notOwner(group.name);
-        if (typeof earlier === 'object') admit.runState = earlier;
+        takeOver(admit, earlier, findings);
         this.#store(group, admit, settle);
       })
       .catch((error: unknown) => settle(refusal(admit.id, toLtsError(error))));
@@ -408,4 +409,10 @@ function groupOf(bytes: Buffer | undefined): string {
     // An unreadable job is refused later, with its own reason.
     return '';
   }
+}
+
+/** Gives a job what it takes over from the runs that it repeats. */
+function takeOver(admit: Admit, known: Known, { inherited }: Findings): void {
+  if (typeof known === 'object') admit.runState = known;
+  if (inherited !== undefined) admit.policy = { ...admit.policy, inherited };
 }

@@ -4,8 +4,6 @@ import { withRepeated, withRetries } from '../store/find-runs.js';
 import { partIdOf } from '../store/part-id.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
-const position = /(?<=^|\.)\d+$/;
-
 /**
  * Checks a part that a retry adds under the same name with other content, so that it starts over. Returns a warning if it
  * has done work. Throws INVALID_ARGUMENT if that work is in durable steps, which would get new idempotency keys.
@@ -13,8 +11,6 @@ const position = /(?<=^|\.)\d+$/;
 export async function checkChangedPart(store: WithStatus<'findInstance'>, part: InstanceRow): Promise<string[]> {
   const { parent = '', taskId: name } = part;
   const find = (id: string): Promise<InstanceRow | undefined> => store.status.findInstance({ id });
-  // A position says nothing about the work.
-  if (position.test(name) && (await find(partIdOf(parent, name.replace(position, '1'))))) return [];
   const versions = [part];
   // A part that has only taken over a result has no journal.
   const run = part.state === 'SUCCEEDED' && !part.runState ? await find(parent) : undefined;

@@ -22,7 +22,15 @@ function resultsOf(parts: readonly Job[], state: InstanceRow['state'] = 'SUCCEED
     const addedBy = earlier.parent?.added_by && partIdOf(run, earlier.parent.added_by);
     const job = asPartOf(encodeJob(earlier), { runId: run, repeats: '', addedBy });
     const id = partIdOf(run, earlier.task_id ?? '');
-    return { id, nodeGroup: earlier.node_group, state, attempts: 1, message: 'done', job } as InstanceRow;
+    return {
+      id,
+      taskId: earlier.task_id,
+      nodeGroup: earlier.node_group,
+      state,
+      attempts: 1,
+      message: 'done',
+      job,
+    } as InstanceRow;
   });
   const rowOf = (target: InstanceTarget): InstanceRow | undefined =>
     rows.find(({ id }) => 'id' in target && id === target.id);

@@ -1,31 +1,36 @@
-import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { LRUCache } from 'lru-cache';
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { decodeJob, encodeJob, readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
-import { fieldsWhere } from '../../../shared/job/job-fields.js';
+import { decodeJob, readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 import { earlierRunGone, maxRepeats } from '../../../shared/job/repeats.js';
-import { hasSavedSteps, journalPrefix } from '../../../shared/workflow/journal.js';
+import { journalPrefix } from '../../../shared/workflow/journal.js';
+import { contentFields } from '../../../shared/workflow/part-content.js';
 import { type ObstacleStore, succeededAlone } from '../queue/done-work.js';
 import { checkChangedPart } from './changed-part.js';
+import { inheritedBy } from './inherited.js';
+import { earlierNameOf, refuseRenamed } from './moved-parts.js';
 import { refuseRacingStep } from './racing-step.js';
 import { withRepeated, withRetries } from '../store/find-runs.js';
-import { numberForm, partIdOf } from '../store/part-id.js';
-import { addersOf, hasParts, partsWithJobs } from '../queue/part-pages.js';
+import { partIdOf } from '../store/part-id.js';
+import { addersOf, hasParts } from '../queue/part-pages.js';
+import { PartPositions } from '../queue/part-positions.js';
+import type { Inherited } from '../store/queue-rows.js';
 import type { InstanceRow } from '../store/status-store.js';
 import type { RunState } from '../store/run-state-store.js';
 import { repeatedState, stateLeftBy } from './repeated-state.js';
 import { onlyStepElsewhere } from '../../../shared/workflow/step-elsewhere.js';
-
-const contentFields = fieldsWhere(({ kind }) => kind === 'content');
 
 export type KnownResultStore = ObstacleStore;
 
 /** The result of a job that need not run again, or the state with which it begins. */
 export type Known = string | RunState | undefined;
 
-type NumberedPart = Pick<InstanceRow, 'taskId' | 'state'>;
+/** Further findings of a search: the warnings for the reply, and what the policy of the job must keep. */
+export interface Findings {
+  warnings: string[];
+  inherited?: Inherited | undefined;
+}
 
 /** The position of a search in the chain of earlier runs. */
 interface Search {
@@ -42,8 +47,7 @@ interface EarlierRun {
   repeats?: Promise<string | undefined>;
   /** Ids of its parts that have added parts. */
   adders?: Promise<ReadonlySet<string>>;
-  /** Its parts that are named by their positions, by the hash of their content. */
-  numbered?: Promise<ReadonlyMap<string, NumberedPart>>;
+  positions?: PartPositions;
   /** Promise of the newest answer. */
   answered?: Promise<unknown>;
 }
@@ -61,12 +65,12 @@ export class KnownResults {
    * Returns no result if the part must run: it did not succeed there, had other content, or added parts, which only it
    * can add again. The answers for one run come in the order of the calls, so that its parts are stored in that order.
    *
-   * @param warnings gets the warnings for the reply
+   * @param findings gets filled in
    */
-  of(job: Job__Output, warnings: string[] = []): Promise<Known> {
+  of(job: Job__Output, findings: Findings = { warnings: [] }): Promise<Known> {
     const runId = job.parent?.repeats ?? '';
     const run = this.#run(runId);
-    const found = runId === '' ? this.#stateOf(job) : this.#find(job, { runId, depth: 1, wasDue: false, warnings });
+    const found = this.#search(job, runId, findings);
     const answer = Promise.allSettled([run.answered, found]).then(() => found);
     // A failed read is not cached.
     run.answered = answer.catch(
@@ -85,38 +89,50 @@ export class KnownResults {
     return run;
   }
 
+  async #search(job: Job__Output, runId: string, findings: Findings): Promise<Known> {
+    const search: Search = { runId, depth: 1, wasDue: false, warnings: findings.warnings };
+    let known: Known;
+    if (runId === '') known = await this.#stateOf(job);
+    else known = await (job.parent?.step ? this.#resultOfStep(job, runId) : this.#find(job, search));
+    if (typeof known !== 'string' && (!job.parent || job.parent.step))
+      findings.inherited = await inheritedBy(this.#store, job, known);
+    return known;
+  }
+
+  /** The worker of a workflow names the run that has the result, and the parts that a step adds are its own. */
+  async #resultOfStep(job: Job__Output, runId: string): Promise<string | undefined> {
+    const step = await this.#store.status.findInstance({ id: job.repeats || partIdOf(runId, job.task_id) });
+    if (step === undefined) await this.#refuseNew(job, job.parent?.instance_id ?? '');
+    if (step?.nodeGroup !== job.node_group || step.state !== 'SUCCEEDED') return undefined;
+    return isSameStep(decodeJob(step.job ?? Buffer.alloc(0)), job) ? step.message : undefined;
+  }
+
   async #find(job: Job__Output, search: Search): Promise<Known> {
     const { runId, depth, wasDue } = search;
     const run = this.#run(runId);
-    // The worker of a workflow names the run that has the result, and the parts that a step adds are its own.
-    const isStep = job.parent?.step === true;
-    const earlier = await this.#store.status.findInstance({
-      id: (isStep && job.repeats) || partIdOf(runId, job.task_id),
-    });
+    const positions = (run.positions ??= new PartPositions(this.#store, { id: runId, nodeGroup: job.node_group }));
+    const name = await earlierNameOf(this.#store, job, positions);
+    const earlier = name ? await this.#store.status.findInstance({ id: partIdOf(runId, name) }) : undefined;
     if (earlier !== undefined && earlier.nodeGroup !== job.node_group) return undefined;
     const stored = decodeJob(earlier?.job ?? Buffer.alloc(0));
     const hasSucceeded = earlier?.state === 'SUCCEEDED';
     const isSame = earlier !== undefined && isSamePart(stored, job);
-    const mayHaveMoved = !isSame && !isStep && !job.shard && (earlier === undefined || isNumbered(job));
-    const shifted = mayHaveMoved ? await this.#earlierNumber(job, runId) : undefined;
-    if (shifted !== undefined)
-      return this.#find(Object.assign(Object.create(job) as Job__Output, { task_id: shifted }), search);
-    const alone = earlier && !isStep && !hasSucceeded ? await this.#retriedAlone(earlier, job, isSame) : undefined;
+    const [isChanged, isNamed] = [!isSame && !job.shard, !job.parent?.occurrence];
+    // A position says nothing about the work.
+    const isAbsent = earlier === undefined || (isChanged && (await positions.keyOf(earlier.taskId)) !== name);
+    if (isAbsent && isChanged && isNamed) await refuseRenamed(this.#store, job, positions);
+    const alone = earlier && !hasSucceeded ? await this.#retriedAlone(earlier, job, isSame) : undefined;
     if (alone !== undefined) return alone;
-    if (earlier && !isSame && !isStep && !job.shard)
-      search.warnings.push(...(await checkChangedPart(this.#store, earlier)));
-    if (isSame && !isStep && !hasSucceeded && stored.known_result !== undefined) return stored.known_result;
-    if (isStep && earlier === undefined) await this.#refuseNew(job, job.parent?.instance_id ?? '');
-    const isAbsent = earlier === undefined || mayHaveMoved;
+    if (earlier && isChanged && isNamed) search.warnings.push(...(await checkChangedPart(this.#store, earlier)));
+    if (isSame && !hasSucceeded && stored.known_result !== undefined) return stored.known_result;
     if (isAbsent || (!hasSucceeded && earlier.runState === undefined)) {
       const hasRun = !isAbsent && earlier.attempts > 0 && stored.known_result === undefined;
-      if (hasRun || isStep || depth === maxRepeats) return undefined;
+      if (hasRun || depth === maxRepeats) return undefined;
       const before = await (run.repeats ??= this.#repeatedBy(runId));
-      const isDue = wasDue || earlier !== undefined;
+      const isDue = wasDue || !isAbsent;
       if (before === undefined && !isDue) await this.#refuseUnknownPart(job);
       return before ? this.#find(job, { ...search, runId: before, depth: depth + 1, wasDue: isDue }) : undefined;
     }
-    if (isStep) return earlier.state === 'SUCCEEDED' && isSameStep(stored, job) ? earlier.message : undefined;
     if (!isSame) return undefined;
     const hasAddedParts = async (): Promise<boolean> =>
       (await (run.adders ??= addersOf(this.#store, { id: runId, nodeGroup: earlier.nodeGroup }))).has(earlier.id);
@@ -179,51 +195,6 @@ export class KnownResults {
     if (!isSameStep(stored, job)) return undefined;
     return stored.known_result ?? (await succeededAlone(this.#store, earlier))?.message;
   }
-
-  /** Returns the other number under which a part has failed, if the list of the runner has changed. Refuses a success. */
-  async #earlierNumber(job: Job__Output, id: string): Promise<string | undefined> {
-    // Parts of parts have positions of their own.
-    if (/\.\d+$/.test(job.task_id)) return undefined;
-    const numbered = await (this.#run(id).numbered ??= this.#numberedOf({ id, nodeGroup: job.node_group }));
-    if (numbered.size === 0) return undefined;
-    const { taskId: name, state } = numbered.get(contentHashOf(job)) ?? {};
-    if (state === 'SUCCEEDED')
-      throw new LtsError(
-        'INVALID_ARGUMENT',
-        `its content has succeeded as part ${name} of run ${id}; add the parts as before, or leave out those that are done`,
-      );
-    if (name === undefined || name === job.task_id) return undefined;
-    if (isNumbered(job)) return name;
-    const part = await this.#store.status.findInstance({ id: partIdOf(id, name) });
-    if (hasSavedSteps(part?.runState?.checkpoint))
-      throw new LtsError(
-        'INVALID_ARGUMENT',
-        `its content is half done as part ${name} of run ${id}; add it without a name`,
-      );
-    return undefined;
-  }
-
-  /** Returns no part unless their names are positions and their contents differ. Otherwise the name tells their work. */
-  async #numberedOf(run: Pick<InstanceRow, 'id' | 'nodeGroup'>): Promise<ReadonlyMap<string, NumberedPart>> {
-    const parts = new Map<string, NumberedPart>();
-    let highest = 0;
-    for await (const { row, job } of partsWithJobs(this.#store, run)) {
-      if (!numberForm.test(row.taskId)) continue;
-      parts.set(contentHashOf(decodeJob(job)), { taskId: row.taskId, state: row.state });
-      highest = Math.max(highest, Number(row.taskId));
-    }
-    return highest > 1 && parts.size === highest ? parts : new Map();
-  }
-}
-
-/** Whether the name of a part may be its position, which stands for other work in another run. */
-function isNumbered({ task_id: name }: Job__Output): boolean {
-  return numberForm.test(name);
-}
-
-function contentHashOf(job: Job__Output): string {
-  const content = encodeJob(Object.fromEntries(contentFields.map((field) => [field, job[field]])));
-  return createHash('sha1').update(content).digest('base64');
 }
 
 /** Whether a step works on the data that it had in an earlier run. Other edits of its schedule do not undo its work. */

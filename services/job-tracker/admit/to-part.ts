@@ -68,6 +68,7 @@ export function toPartOf(
   // Workers in other languages name no root run.
   if (!job.workflow) admit.policy.rootTime ??= adder.policy.rootTime ?? adder.scheduledAt;
   admit.policy.limitKey = isStep && knownResult === undefined ? keyOfStep(adder, job, admit.policy) : undefined;
+  if (job.parent?.occurrence) admit.policy.occurrence = job.parent.occurrence;
   if (isStep && job.workflow) {
     admit.policy.basePriority = job.priority ?? adder.policy.basePriority ?? adder.priority;
     if (forEachOfRun(job.workflow)) admit.policy.hasItems = true;
@@ -116,6 +117,8 @@ const ownFields = Object.keys({
   basePriority: true,
   hasItems: true,
   maxDebounceMs: true,
+  occurrence: true,
+  inherited: true,
 } satisfies Record<Exclude<keyof RunPolicy, 'parent' | 'step'>, true>) as Exclude<keyof RunPolicy, 'parent' | 'step'>[];
 
 let lastPolicy: RunPolicy | undefined;

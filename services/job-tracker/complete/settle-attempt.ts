@@ -9,19 +9,22 @@ import { onlyWaits } from '../store/only-waits.js';
 import type { AttemptEnd } from '../store/transitions.js';
 import { decide, type EndHints } from './decide.js';
 import type { Followers } from './followers.js';
+import { type LeftOutDeps, leftOutParts } from './left-out-parts.js';
 import { refuseSleep } from './refuse-sleep.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import type { RunParts } from './run-parts.js';
 
 /** First release whose trackers send `kept_ending`. */
 const keptEndingsSince = '0.23.0';
+/** Time after which a check of parts counts as a delay. */
+const slowCheckMs = 1_000;
 
 /** Called once the end is stored (applied), was not the current attempt's (not applied), or could not be stored. */
 export type Settled = (applied: boolean, error?: LtsError) => void;
 
 /** Hints of an end, with those that only its settlement needs. */
 export interface SettleHints extends EndHints {
-  /** Called if the end has to wait for parts that are on workers, which may take as long as their stop wait. */
+  /** Called if the end has to wait for parts that are on workers, or for a slow check of its parts. */
   onDelayed?: () => void;
   /** Whether the parts of a run that reports a success have been read. */
   partsChecked?: boolean;
@@ -29,13 +32,13 @@ export interface SettleHints extends EndHints {
   partsStopped?: true;
 }
 
-interface SettlementDeps {
+interface SettlementDeps extends LeftOutDeps {
   pipeline: CommitPipeline;
   follow: FollowCommits;
   followers: Pick<Followers, 'before'>;
   runParts: Pick<RunParts, 'hasUnfinished' | 'cancelBeforeEnd'>;
   groups: Pick<OwnedGroups, 'executions' | 'runningParts' | 'isInDoubt'>;
-  clock: Pick<Clock, 'now'>;
+  clock: Pick<Clock, 'now' | 'after'>;
   view: Pick<ClusterView, 'older'>;
 }
 
@@ -69,8 +72,8 @@ export class AttemptSettlement {
     execution.finishing = true;
     const isUnchecked =
       end.outcome === 'SUCCESS' && !hints.partsChecked && !hints.partsStopped && hints.endedAt === undefined;
-    const unfinished = isUnchecked ? runParts.hasUnfinished(execution, this.#barrier) : undefined;
-    if (unfinished !== undefined) return this.#afterCheck(unfinished, execution, end, hints, settled);
+    const check = isUnchecked ? this.#checkParts(execution, hints) : undefined;
+    if (check !== undefined) return this.#afterCheck(check, execution, end, hints, settled);
     const cancelled =
       'state' in next && !hints.partsStopped ? runParts.cancelBeforeEnd(execution, isOwnEnd) : undefined;
     if (cancelled !== undefined) return void cancelled.then(() => this.#afterParts(execution, end, hints, settled));
@@ -111,25 +114,38 @@ export class AttemptSettlement {
     return isEndingKept ? { ...hints, isEndingKept } : hints;
   }
 
+  /** Resolves with the reason why the parts of a run contradict its success, if any. Undefined if they cannot. */
+  #checkParts(execution: Execution, { onDelayed }: SettleHints): Promise<string | undefined> | undefined {
+    const { runParts, clock } = this.#deps;
+    const unfinished = runParts.hasUnfinished(execution, this.#barrier);
+    const { inherited } = execution.policy;
+    if (unfinished === undefined && inherited === undefined) return undefined;
+    return Promise.resolve(unfinished).then((isUnfinished) => {
+      if (isUnfinished) return 'the runner reported a success before its parts had ended; wait for them, or sleep';
+      if (inherited === undefined) return undefined;
+      const timer = clock.after(slowCheckMs, () => onDelayed?.());
+      return leftOutParts(this.#deps, execution).finally(() => timer.cancel());
+    });
+  }
+
   /**
    * Turns a success over unfinished parts into a failure. That is stored before the parts are cancelled: a new owner that
    * got the result again would find no live part.
    */
   #afterCheck(
-    unfinished: Promise<boolean>,
+    check: Promise<string | undefined>,
     execution: Execution,
     end: AttemptEnd,
     hints: SettleHints,
     settled: Settled,
   ): void {
-    const onRead = (isUnfinished: boolean): void => {
-      if (!isUnfinished) return this.finish(execution, end, { ...hints, partsChecked: true }, settled);
-      const message = 'the runner reported a success before its parts had ended; wait for them, or sleep';
+    const onRead = (message: string | undefined): void => {
+      if (message === undefined) return this.finish(execution, end, { ...hints, partsChecked: true }, settled);
       const refused = { ...end, message, truncated: false };
       if (execution.cancelling) this.finish(execution, { ...refused, outcome: 'CANCELLED' }, hints, settled);
       else this.finish(execution, { ...refused, outcome: 'FAILED' }, { ...hints, partsStopped: true }, settled);
     };
-    unfinished.then(onRead, (error: unknown) => {
+    check.then(onRead, (error: unknown) => {
       execution.finishing = false;
       settled(false, toLtsError(error));
     });

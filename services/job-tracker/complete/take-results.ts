@@ -113,8 +113,8 @@ export class ResultIntake {
     let isAnswered = false;
     // The ack of the whole frame must not wait for the parts of one run.
     const onDelayed = (): void => {
+      if (!isAnswered) settle('REFUSAL_REASON_LOADING');
       isAnswered = true;
-      settle('REFUSAL_REASON_LOADING');
     };
     this.#settlement.finish(
       execution,

@@ -380,6 +380,7 @@ export class Dispatcher {
       retry_times: execution.retryTimes,
       ...(execution.attempt > 1 && this.#runParts.hasParts(execution.id) && { has_parts: true }),
       ...(state && { run_state: state }),
+      ...(execution.policy.inherited?.withheldCheckpoint && !state?.checkpoint && { withheld_checkpoint: true }),
       ...(keptEnding !== undefined && { kept_ending: keptEnding }),
     });
     this.#workers.touched(session);

@@ -1,13 +1,16 @@
 /* Finds the runs that have taken the place of a step, shard or part: by a retry of it, or of any run around it. */
 import { repeatPart, stepOfPart } from '../../../shared/workflow/changed-steps.js';
+import { hasSavedSteps } from '../../../shared/workflow/journal.js';
+import { contentHashOf } from '../../../shared/workflow/part-content.js';
 import { taskOfStep } from '../../../shared/workflow/step-elsewhere.js';
+import { PartPositions, placeOf } from '../queue/part-positions.js';
 import { enclosingRunOf } from '../status/enclosing-run.js';
 import { partIdOf } from '../store/part-id.js';
 import { withRetries } from '../store/find-runs.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { jobOf } from './run-state.js';
 
-type Store = WithStatus<'findInstance' | 'findJobs'>;
+type Store = WithStatus<'findInstance' | 'findJobs' | 'listByIds' | 'findStates'>;
 
 /**
  * Returns a text if the work of a failed step, shard or part has passed to a later run. That holds even if the later one
@@ -37,15 +40,30 @@ async function counterpartsOf(store: Store, row: InstanceRow): Promise<InstanceR
   // For a job in another group, these include the retries of its proxy.
   const found = (await withRetries(store, siblings)).filter(({ seq }) => seq > row.seq);
   const laterRuns = await withRetries(store, [run, ...(await counterpartsOf(store, run))]);
+  const positions = new PartPositions(store, run);
   for (const later of laterRuns.slice(1)) {
-    // A run names the half-done parts that it has left out. Their numbers may stand for other work there.
-    const isOwed = !isStep && later.message.includes(row.id);
-    const parts = isOwed ? [] : await partsNamed(store, later, name, isStep);
+    const parts = isStep ? await partsNamed(store, later, name, true) : await sameWork(store, row, positions, later);
     const mayAdd = isStep ? later.state !== 'SUCCEEDED' : later.endedAt === 0;
     const isProxy = later.nodeGroup !== run.nodeGroup;
     found.push(...(isProxy || (parts.length === 0 && mayAdd) ? [later] : parts));
   }
   return found;
+}
+
+/** Lists the part that does the work of another in a later run, at whatever position. */
+async function sameWork(
+  store: Store,
+  part: InstanceRow,
+  positions: PartPositions,
+  later: InstanceRow,
+): Promise<InstanceRow[]> {
+  const namesakes = await partsNamed(store, later, part.taskId, false);
+  if (!placeOf(part.taskId) || namesakes.some((each) => contentHashOf(jobOf(each)) === contentHashOf(jobOf(part))))
+    return namesakes;
+  const name = await new PartPositions(store, later).nameOf(await positions.keyOf(part.taskId));
+  if (name !== undefined) return partsNamed(store, later, name, false);
+  // Without saved work, other content at its position counts as a correction.
+  return hasSavedSteps(part.runState?.checkpoint) ? [] : namesakes;
 }
 
 /** Lists the part of a run with this name and, for a step, its repetitions within the run. */

@@ -1,7 +1,11 @@
 import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { WorkerPin__Output } from '../../../shared/grpc/generated/lts/v1/WorkerPin.js';
 import { refuse } from '../../../shared/job/field-checks.js';
+import { inheritedBy } from '../admit/inherited.js';
 import { placementOf } from '../admit/placement-of.js';
+import { repeatedState } from '../admit/repeated-state.js';
+import type { OwedStore } from '../queue/owed-parts.js';
+import type { RunPolicy } from '../store/queue-rows.js';
 import { mayRun } from '../dispatch/choose-worker.js';
 import type { Worker } from '../dispatch/worker.js';
 import { shardRuleOf } from '../status/fitting-workers.js';
@@ -38,6 +42,19 @@ export async function manualJob(
   });
   const job = nominal === scheduledTime ? bytes : jobFor(bytes, nominal);
   return pin ? pinnedJob(row, job, pin, directory.ofGroup(nodeGroup).all) : { job };
+}
+
+/** Returns what the retry of a scheduled run takes over from the runs that it repeats. */
+export async function takenOver(
+  store: OwedStore,
+  { given, nodeGroup }: TriggerOrder,
+  policy: RunPolicy,
+): Promise<Pick<ManualRun, 'runState' | 'policy'>> {
+  if (given === undefined) return {};
+  const job = { ...given, node_group: nodeGroup };
+  const runState = await repeatedState(store, job);
+  const inherited = await inheritedBy(store, job, runState);
+  return { runState, ...(inherited && { policy: { ...policy, inherited } }) };
 }
 
 /**

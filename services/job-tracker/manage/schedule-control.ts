@@ -35,13 +35,12 @@ import { resumedTime } from '../schedule/resumed-time.js';
 import { ScheduleEdits, type UpdateOrder } from './schedule-edits.js';
 import type { Scheduler } from '../schedule/scheduler.js';
 import type { WithStatus } from '../store/status-store.js';
-import { repeatedState } from '../admit/repeated-state.js';
 import { checkCalendar } from '../admit/check-calendar.js';
 import { reviewEdit } from '../schedule/periods/review-edit.js';
 import type { Triggered, TriggerOrder } from './trigger-order.js';
 import { triggerPeriod, type TriggerStore } from './trigger-period.js';
 import { type TriggerTurn, TriggerTurns } from './trigger-turns.js';
-import { manualJob } from './manual-job.js';
+import { manualJob, takenOver } from './manual-job.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 
 /** The name of a schedule: its group and task. */
@@ -279,7 +278,7 @@ export class ScheduleControl {
         () => this.#find(order),
         this.#deps.directory,
       );
-      const runState = order.given && (await repeatedState(store, { ...order.given, node_group: nodeGroup }));
+      const kept = await takenOver(store, order, own.policy ?? row.policy);
       await turn.entered;
       const group = groups.group(nodeGroup, this.#require(order));
       if (backlog.room(group) <= 0) {
@@ -290,8 +289,8 @@ export class ScheduleControl {
       const made = await scheduler.runManually(this.#require(order), row, {
         id,
         scheduledAt: scheduledTime === 0 ? now : scheduledTime,
-        runState,
         ...own,
+        ...kept,
         facts,
         nominal,
         isOnlyFirst,

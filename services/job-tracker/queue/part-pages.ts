@@ -35,10 +35,17 @@ export async function* partsWithJobs(
   store: WithStatus<'listByIds' | 'findJobs'>,
   run: Pick<InstanceRow, 'id' | 'nodeGroup'>,
 ): AsyncIterable<{ row: InstanceRow; job: Buffer }> {
-  for await (const rows of partPages(store, run))
-    for (let at = 0; at < rows.length;)
-      for (const job of await store.status.findJobs(rows.slice(at).map(({ id }) => id)))
-        yield { row: rows[at++] as InstanceRow, job };
+  for await (const rows of partPages(store, run)) yield* withJobs(store, rows);
+}
+
+/** Reads the jobs of rows. That of a run which does not exist is empty. */
+export async function* withJobs<Row extends { id: string }>(
+  store: WithStatus<'findJobs'>,
+  rows: readonly Row[],
+): AsyncIterable<{ row: Row; job: Buffer }> {
+  for (let at = 0; at < rows.length;)
+    for (const job of await store.status.findJobs(rows.slice(at).map(({ id }) => id)))
+      yield { row: rows[at++] as Row, job };
 }
 
 /** Returns the ids of the parts of a run that have added parts. */

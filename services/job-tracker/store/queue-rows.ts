@@ -44,6 +44,8 @@ export interface RunPolicy {
   parent?: string | undefined;
   /** Whether the part is a step of a workflow. Parts that it adds are then its own. */
   step?: true | undefined;
+  /** For a part without a name in a retry: its number among the parts of its adder that have its content. */
+  occurrence?: number | undefined;
   /** For a step with steps of its own: the priority of the workflow around it that is no step, or has a priority. */
   basePriority?: number | undefined;
   /** Whether its steps are the items of a `for_each`. */
@@ -60,7 +62,22 @@ export interface RunPolicy {
   startWithinMs?: number | undefined;
   /** If it replaces runs that have not begun: the maximum time from the arrival of the first one to its due time. */
   maxDebounceMs?: number | undefined;
+  /** Set if the run is a retry whose earlier runs have failed parts or a withheld checkpoint. */
+  inherited?: Inherited | undefined;
 }
+
+/** What a retry remembers of the runs that it repeats, which the retention may delete before it ends. */
+export interface Inherited {
+  /** Their failed parts that have saved work. */
+  halfDone: readonly PartKey[];
+  /** Whether there may be more of those. */
+  isPartial?: true;
+  /** Whether they have a checkpoint that only a worker can take over, together with their parts. */
+  withheldCheckpoint?: true;
+}
+
+/** Identifies the work of a part in all runs of a chain: its name, if that is no position. The run's own key is empty. */
+export type PartKey = string | readonly [adder: PartKey, position: number, content: string, canMove: boolean];
 
 /** Delays of retries, in milliseconds. `jitter` is the share by which each may be shortened. */
 export type RetryLaw = { jitter?: number } & (

@@ -4,6 +4,7 @@ import type { AttemptOutcome, InstanceState } from './instance-state.js';
 import type { KeyQueries } from './key-store.js';
 import type { FeedbackRow, LogRow } from './log-and-feedback-rows.js';
 import type { ReadyKey } from './queue-rows.js';
+import type { Inherited } from './queue-rows.js';
 import type { RunState } from './run-state-store.js';
 import type { ScheduleQueries } from './schedule-store.js';
 
@@ -136,6 +137,9 @@ export interface InstanceRow {
   manual?: true | undefined;
   /** Whether its job has a title or a description. */
   titled?: true | undefined;
+  /** These two are those of its policy. */
+  occurrence?: number | undefined;
+  inherited?: Inherited | undefined;
   createdAt: number;
   dueAt: number;
   /** Scheduled time of a run. 0 if it belongs to no schedule. */

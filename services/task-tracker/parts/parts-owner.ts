@@ -1,7 +1,6 @@
 import type { RootRun } from '../../../shared/grpc/generated/lts/v1/RootRun.js';
 import type { FixedPeriod } from '../../../shared/calendar/data-period.js';
 import type { TraceContext } from '../../../shared/trace/trace-context.js';
-import type { OwedParts } from './owed-parts.js';
 
 /** The run that has the parts. */
 export interface PartsOwner {
@@ -34,8 +33,6 @@ export interface PartsOwner {
   onWaited?(): void;
   /** Called before the first parts are added. Steps do not count, since a workflow adds again those that it misses. */
   onFirstAdd?(): void;
-  /** In a retry, the failed parts that it has not added again. */
-  owed?(): OwedParts | undefined;
   /** Writes a line to the log of the run. */
   warn(text: string): void;
 }

@@ -1,6 +1,6 @@
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import { givenFields, submissionFields } from '../../../shared/job/given-fields.js';
-import { maxRepeats } from '../../../shared/job/repeats.js';
+import { earlierRunGone, maxRepeats } from '../../../shared/job/repeats.js';
 import { PartSurvey } from '../../../shared/workflow/part-survey.js';
 import { journalPrefix } from '../../../shared/workflow/journal.js';
 import { DoNotRetry } from '../run/outcome.js';
@@ -25,19 +25,28 @@ const addedFields = new Set([
 /**
  * Lets a retry go on from the checkpoint of a run that has added parts. The tracker withholds such a checkpoint, because
  * the runner would not add the parts again. So they are copied first, and the checkpoint is saved when all are stored.
+ *
+ * @param isWithheld whether the tracker has seen such a checkpoint, so that the runner must not begin without its run
  */
-export async function resumeEarlier(context: Context, earlierId: string, depth = 1): Promise<void> {
+export async function resumeEarlier(
+  context: Context,
+  earlierId: string,
+  isWithheld: boolean,
+  depth = 1,
+): Promise<void> {
   const read = async (id: string): Promise<Instance__Output | null | undefined> => {
     const request = { instance_id: id, node_group: context.job.nodeGroup };
     return (await context.calls.call(context.signal, 'AdminService/GetInstance', request).catch(unlessNotFound))
       ?.instance;
   };
   const earlier = await read(earlierId);
+  if (!earlier && isWithheld) throw new DoNotRetry(earlierRunGone);
   const checkpoint = earlier?.run_state?.checkpoint;
   if (earlier?.job?.node_group !== context.job.nodeGroup || earlier.state === 'INSTANCE_STATE_SUCCEEDED') return;
   // That run may be a retry too, which has ended before it had the checkpoint.
   const { repeats } = earlier.job;
-  if (!checkpoint) return repeats && depth < maxRepeats ? resumeEarlier(context, repeats, depth + 1) : undefined;
+  if (!checkpoint)
+    return repeats && depth < maxRepeats ? resumeEarlier(context, repeats, isWithheld, depth + 1) : undefined;
   // A durable run names its parts, and must never begin without its steps.
   const isDurable = checkpoint.startsWith(journalPrefix);
   // Another payload may need other parts.

@@ -4,10 +4,11 @@ import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Ins
 import type { InstanceState } from '../../../shared/grpc/generated/lts/v1/InstanceState.js';
 import type { ListInstancesRequest } from '../../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
 import type { ListInstancesResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
-import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { checkJob } from '../../../shared/job/check-job.js';
 import { isTruncated, truncationOf } from '../../../shared/text/truncated.js';
 import { traceFields } from '../../../shared/trace/trace-context.js';
+import { contentHashOf } from '../../../shared/workflow/part-content.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
 import type { EndedParts, PartInput, PartResult } from '../run/runner.js';
 import type { ShardWorker } from '../../../shared/shards/balance-shards.js';
@@ -42,7 +43,7 @@ export const liveStates: InstanceState[] = [
   'INSTANCE_STATE_EXECUTING',
   'INSTANCE_STATE_CANCELLING',
 ];
-export const failed: InstanceState[] = ['INSTANCE_STATE_FAILED', 'INSTANCE_STATE_LOST', 'INSTANCE_STATE_CANCELLED'];
+const failed: InstanceState[] = ['INSTANCE_STATE_FAILED', 'INSTANCE_STATE_LOST', 'INSTANCE_STATE_CANCELLED'];
 
 /** A step of a workflow, as a job with its name as task_id. */
 export interface NewStep {
@@ -87,8 +88,10 @@ export class RunParts {
   #hasWarnedOfLoss = false;
   /** Ids of the parts 100, 200 and so on, from which results are listed. */
   readonly #cursors: string[] = [];
-  /** Encoded fields that make a job a part. Appending them is the fastest way to set them. */
-  #parent: Buffer | undefined;
+  /** Encoded fields that make a job a part, if it has this occurrence. Appending them is the fastest way to set them. */
+  #parent: { occurrence: number; bytes: Buffer } | undefined;
+  /** In a retry, the number of unnamed parts with each content. */
+  readonly #occurrences = new Map<string, number>();
   /** Id of the part whose storing was confirmed last. */
   #newestId: string | undefined;
   /** Name of the first part that got a number for lack of a name. */
@@ -225,7 +228,6 @@ export class RunParts {
     }
     let failures = 0;
     for await (const part of this.list(failed)) if (counts?.(part) ?? true) failures++;
-    await this.#owner.owed?.()?.noteNested(() => this.list([]));
     await requireStored(this.#calls, this.#owner, this.#newestId);
     await requireCurrent(this.#calls, this.#owner);
     this.#waited = { adds, failures };
@@ -288,17 +290,31 @@ export class RunParts {
       throw new DoNotRetry('a durable run must name its parts, and cannot add any if it is a shard or part itself');
     this.#added++;
     this.#hasNames ||= name !== undefined && !('shard' in part);
-    const { instanceId, fencingToken, nodeGroup, taskId, isPart, repeats, root, period, trace } = this.#owner;
+    const { nodeGroup, taskId, isPart, repeats } = this.#owner;
     const unique = name ?? (isPart ? `${taskId}.${this.#added}` : String(this.#added));
     if (name === undefined) this.#firstNumbered ??= unique;
-    const job = checkJob({ ...part, task_id: unique, node_group: nodeGroup });
-    this.#owner.owed?.()?.noteAdded(job, name !== undefined);
-    const parent = { instance_id: instanceId, fencing_token: fencingToken };
-    this.#parent ??= Buffer.concat([
+    const bytes = encodeJob(checkJob({ ...part, task_id: unique, node_group: nodeGroup }));
+    const occurrence = name === undefined && repeats !== '' ? this.#countContent(bytes) : 0;
+    return { name: unique, bytes: Buffer.concat([bytes, this.#parentFields(occurrence)]) };
+  }
+
+  #countContent(job: Buffer): number {
+    const content = contentHashOf(decodeJob(job));
+    const count = (this.#occurrences.get(content) ?? 0) + 1;
+    this.#occurrences.set(content, count);
+    return count;
+  }
+
+  #parentFields(occurrence: number): Buffer {
+    if (this.#parent?.occurrence === occurrence) return this.#parent.bytes;
+    const { instanceId, fencingToken, repeats, root, period, trace } = this.#owner;
+    const parent = { instance_id: instanceId, fencing_token: fencingToken, ...(occurrence > 0 && { occurrence }) };
+    const bytes = Buffer.concat([
       encodeJob({ root_run: root, ...(period && { data_period: period }), ...traceFields(trace) }),
       encodeJob({ parent: repeats === '' ? parent : { ...parent, repeats } }),
     ]);
-    return { name: unique, bytes: Buffer.concat([encodeJob(job), this.#parent]) };
+    this.#parent = { occurrence, bytes };
+    return bytes;
   }
 
   #page(request: ListInstancesRequest): Promise<ListInstancesResponse__Output> {

@@ -261,7 +261,6 @@ export class JobContext implements RunnerContext {
         onWaiting,
         onWaited: () => reportBuffer.hasWaited(handle),
         onFirstAdd: () => reportBuffer.addsParts(handle),
-        owed: () => run.owedParts,
         warn: (text) => log.warn(text),
       },
       calls,

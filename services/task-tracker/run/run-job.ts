@@ -3,7 +3,6 @@ import { isTruncated, truncationOf } from '../../../shared/text/truncated.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { Tracer } from '../../../shared/trace/open-telemetry.js';
 import { noteRunnerCall } from '../durable/wrapper-check.js';
-import { readOwedParts } from '../parts/owed-parts.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 import { resumeEarlier } from '../parts/resume-earlier.js';
 import { runShards } from '../shards/run-shards.js';
@@ -91,8 +90,8 @@ function callRunner(run: Run, context: JobContext, perform: Perform, { runners, 
   if (!(mayResume || hasParts || mustKnow) || !calls || isPart || Object.hasOwn(ownRunners, type)) return call();
   return (async () => {
     const ending = hasParts || mustKnow ? await keptEnding(context, mustKnow) : undefined;
-    if (repeats !== '') run.owedParts = await readOwedParts(context, repeats, hasParts === true);
-    if (ending === undefined && mayResume) await resumeEarlier(context, repeats);
+    if (ending === undefined && mayResume)
+      await resumeEarlier(context, repeats, run.facts.hasWithheldCheckpoint === true);
     return ending ?? call();
   })();
 }
@@ -151,7 +150,6 @@ function onReturned(run: Run, value: unknown, deps: RunJobDeps): void {
   const rest = run.parts?.finish(value);
   if (rest !== undefined) return void endAfterParts(run, value, rest, deps);
   settleReturned(run, value);
-  checkOwedParts(run, deps);
   if (run.sawAbort && run.outcome === 'ATTEMPT_OUTCOME_INTERRUPTED' && !(value instanceof Error))
     new JobContext(run, deps).log.warn(
       'the runner returned after an abort that it may have seen; if its work is complete, return Outcome.success()',
@@ -172,18 +170,8 @@ async function endAfterParts(run: Run, value: unknown, rest: Promise<unknown>, d
   const isGivenUp = run.aborted === 'shutdown' || run.aborted === 'lost';
   if (!isGivenUp || !run.parts?.areStored || saved.status === 'rejected') return onThrown(run, waited.reason, deps);
   settleReturned(run, value);
-  // Only this attempt knows which parts the runner has added.
-  checkOwedParts(run, deps, false);
   keepEnding(run);
   report(run, deps);
-}
-
-/** Fails a retry that would succeed without a half-done part. */
-function checkOwedParts(run: Run, deps: RunJobDeps, withNested = true): void {
-  if (run.owedParts === undefined || run.outcome !== 'ATTEMPT_OUTCOME_SUCCESS') return;
-  const { failure, warning } = run.owedParts.describe(withNested);
-  if (warning) new JobContext(run, deps).log.warn(warning);
-  if (failure) run.settle({ outcome: 'ATTEMPT_OUTCOME_FAILED', message: failure, truncated: false, retryAt: 0 });
 }
 
 function onThrown(run: Run, error: unknown, deps: RunJobDeps): void {
@@ -197,7 +185,8 @@ function onThrown(run: Run, error: unknown, deps: RunJobDeps): void {
 function report(run: Run, deps: RunJobDeps): void {
   const { checkpoints } = run;
   if (checkpoints === undefined) return reportNow(run, deps);
-  const goesOn = run.outcome !== 'ATTEMPT_OUTCOME_SUCCESS';
+  // The tracker fails a retry that has left out half-done parts.
+  const goesOn = run.outcome !== 'ATTEMPT_OUTCOME_SUCCESS' || run.job.repeats !== '';
   const onFailed = (error: unknown): void => {
     if (run.outcome === 'ATTEMPT_OUTCOME_SLEEPS') settleThrown(run, error);
   };

@@ -5,7 +5,6 @@ import type { Checkpoints } from './checkpoints.js';
 import type { Span } from '../../../shared/trace/open-telemetry.js';
 import { linkState, type TraceContext, traceOfJob } from '../../../shared/trace/trace-context.js';
 import type { EndDetails } from '../report/ended-batch.js';
-import type { OwedParts } from '../parts/owed-parts.js';
 import type { RunParts } from '../parts/run-parts.js';
 import type { AbortReason } from '../session/messages.js';
 import { DecodedJob } from './decoded-job.js';
@@ -28,6 +27,8 @@ export interface TaskFacts {
   hasParts?: boolean;
   /** Message that keeps the outcome of an at-most-once runner. If it is set, the runner must not be called. */
   keptEnding?: string | undefined;
+  /** Whether the run needs the checkpoint of a run that it repeats. */
+  hasWithheldCheckpoint?: true;
   /** Whether this is a later attempt that an earlier owner of the group has started. */
   isAdopted?: true;
   /** Checkpoint and signals, if the run has any. */
@@ -66,8 +67,6 @@ export class Run {
   isIdle: (() => boolean) | undefined;
   /** The parts that the run has added or waits for. */
   parts: RunParts | undefined;
-  /** In a retry, the failed parts that it has not added again. */
-  owedParts: OwedParts | undefined;
   /** The saves of the attempt, created lazily. */
   checkpoints: Checkpoints | undefined;
   /** The span of the attempt, if the worker makes spans. */

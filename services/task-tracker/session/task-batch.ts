@@ -30,6 +30,8 @@ export interface TaskBatch {
   keptEndings?: Map<number, string>;
   /** Handles of the later attempts that an earlier owner has started. Missing if there is none. */
   adopted?: Set<number>;
+  /** Handles of the tasks with a withheld checkpoint. Missing if there is none. */
+  withheld?: Set<number>;
 }
 
 const numbersPerRow = 7;
@@ -42,6 +44,7 @@ export class TaskBatchWriter {
   #states: TaskBatch['states'];
   #keptEndings: TaskBatch['keptEndings'];
   #adopted: TaskBatch['adopted'];
+  #withheld: TaskBatch['withheld'];
 
   get count(): number {
     return this.#tasks.length;
@@ -53,6 +56,7 @@ export class TaskBatchWriter {
     this.#jobBytes += task.job.length;
     if (task.run_state) (this.#states ??= new Map()).set(handle, task.run_state);
     if (task.kept_ending) (this.#keptEndings ??= new Map()).set(handle, task.kept_ending);
+    if (task.withheld_checkpoint) (this.#withheld ??= new Set()).add(handle);
     if (task.attempt > 1 && task.fencing_token < task.epoch * fencesPerEpoch) (this.#adopted ??= new Set()).add(handle);
   }
 
@@ -82,6 +86,7 @@ export class TaskBatchWriter {
       jobs,
       ...(this.#states && { states: this.#states }),
       ...(this.#keptEndings && { keptEndings: this.#keptEndings }),
+      ...(this.#withheld && { withheld: this.#withheld }),
       ...(this.#adopted && { adopted: this.#adopted }),
     };
   }
@@ -111,6 +116,7 @@ export function readTasks(batch: TaskBatch, take: (facts: TaskFacts, job: Buffer
     }
     if (batch.keptEndings !== undefined) facts.keptEnding = batch.keptEndings.get(facts.handle);
     if (batch.adopted?.has(facts.handle)) facts.isAdopted = true;
+    if (batch.withheld?.has(facts.handle)) facts.hasWithheldCheckpoint = true;
     const to = numbers[at++] as number;
     take(facts, jobs.subarray(from, to));
     from = to;

@@ -94,6 +94,7 @@ const tasks = fc.record({
           retry_times: int32,
           has_parts: fc.boolean(),
           kept_ending: word,
+          withheld_checkpoint: fc.boolean(),
         },
         { requiredKeys: [] },
       ),

@@ -93,6 +93,7 @@ function readParent(r: WireReader): NonNullable<Job__Output['parent']> {
     repeats: r.name(3),
     step: r.bool(4),
     added_by: r.name(5),
+    occurrence: r.int32(1000),
   };
 }
 
@@ -148,6 +149,7 @@ function writeTask(w: WireWriter, task: Task): void {
   w.int32(8, task.retry_times);
   w.bool(9, task.has_parts);
   w.text(11, task.kept_ending);
+  w.bool(12, task.withheld_checkpoint);
 }
 
 function readTask(r: WireReader): Record<keyof Task, unknown> {
@@ -163,6 +165,7 @@ function readTask(r: WireReader): Record<keyof Task, unknown> {
     has_parts: r.bool(9),
     run_state: null,
     kept_ending: r.text(11),
+    withheld_checkpoint: r.bool(12),
   };
 }
 

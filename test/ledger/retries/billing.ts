@@ -44,6 +44,10 @@ function runnersOf(bank: () => Payouts): RunnersOf {
       if (!checkpoint) await pay('a').then(() => save('paid'));
       await pay('z');
     },
+    savingBatch: async ({ checkpoint, save, addParts }) => {
+      if (!checkpoint) await pay('a').then(() => save('paid'));
+      await addParts(partsFor(['z']));
+    },
     durable: durable(async (context) => {
       await context.step('a', () => pay('a'));
       await context.addParts(partsFor(['z']));

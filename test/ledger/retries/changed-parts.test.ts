@@ -19,6 +19,9 @@ async function failedMonth(first: NewPart[], broken = ['book z'], job: Job = {})
   let list = first;
   const [bank, id] = await failedRun({ type: 'listed', ...job }, broken, {
     listed: ({ addParts }) => addParts(list),
+    headed: ({ addParts }) => addParts([{ name: 'head', type: 'list' }, ...list]),
+    unnamed: ({ addParts }) => addParts([{ type: 'listed' }]),
+    region: ({ addParts, job }) => addParts(job.text().split(' ').map(unnamed)),
     regions: ({ addParts }) => addParts([{ name: 'north', type: 'listed' }]),
   });
   let newest = id;
@@ -69,9 +72,17 @@ it('a plain part with other content runs again, with a warning', async () => {
   expect(lines.map(({ text }) => text)).toEqual([expect.stringContaining('part a')]);
 });
 
-describe('a half-done part without a name', () => {
+describe.each([
+  ['listed', '1'],
+  ['headed', '2'],
+  ['regions', 'north.1'],
+  ['unnamed', '1.1'],
+])('a half-done part without a name, in a run of type %s', (type, firstName) => {
+  const month = (customers: string[], broken = ['book z']): Promise<Month> =>
+    failedMonth(customers.map(unnamed), broken, { type });
+
   it('goes on under another number, through several retries', async () => {
-    const { bank, again } = await failedMonth(['a', 'z'].map(unnamed));
+    const { bank, again } = await month(['a', 'z']);
     bank.broken.add('book z');
     expect(await again(unnamed('z'))).toEqual(failed('1 part'));
     bank.repair();
@@ -79,19 +90,48 @@ describe('a half-done part without a name', () => {
   });
 
   it('goes on after a retry that has given its number to another', async () => {
-    const { again } = await failedMonth(['z', 'y'].map(unnamed), ['book z', 'charge y']);
+    const { again } = await month(['z', 'y'], ['book z', 'charge y']);
     await again(unnamed('y'));
     expect(await again(unnamed('z'))).toEqual(succeeded('book z'));
   });
 
+  it('goes on behind a new part, and cannot be retried by its old id afterwards', async () => {
+    const { bank, id, again } = await month(['z']);
+    const { paid, end } = await again({ type: 'pay', payload: 'y' }, unnamed('z'));
+    expect({ paid: paid.toSorted(), end }).toEqual(succeeded('book z', 'y'));
+    expect(await bank.refusalOf(await bank.part(id, firstName), onlyFailed)).toContain('SUCCEEDED');
+  });
+
+  it('cannot be retried by its id after it has succeeded under a lower number', async () => {
+    const { bank, id, again } = await month(['a', 'z']);
+    await again(unnamed('z'));
+    const { instances } = await bank.stage.during(bank.stage.client.list({ parent: id, states: ['FAILED'] }));
+    expect(await bank.refusalOf(instances[0]?.instance_id ?? '', onlyFailed)).toContain('SUCCEEDED');
+  });
+
   it('fails the retries that leave it out', async () => {
-    const { bank, id, again } = await failedMonth(['z', 'y'].map(unnamed), ['book z', 'charge y']);
-    const part = await bank.part(id, '1');
+    const { bank, id, again } = await month(['z', 'y'], ['book z', 'charge y']);
+    const part = await bank.part(id, firstName);
     expect(await again(unnamed('y'))).toEqual(failed(part, 'charge y', 'book y'));
     expect(await again()).toEqual(failed(part));
     expect((await bank.retry(part, onlyFailed)).paid).toEqual(['book z']);
     expect(await again()).toEqual(succeeded());
   });
+});
+
+it.each([[['1']], [['1', '2']]])(
+  'parts with equal content and the ids %j as names do not stand for others',
+  async (ids) => {
+    const { again } = await failedMonth(ids.map((name) => named(name, 'z')));
+    expect(await again(named('3', 'z'))).toEqual(failed('half-done', 'charge z', 'book z'));
+  },
+);
+
+it('a half-done part among more than 1,000 failed ones fails the retry that leaves it out', async () => {
+  const others = Array.from({ length: 1_100 }, (_each, at) => named(String(5_001 + at), 'y', 'pay'));
+  const { bank, again } = await failedMonth([named('5000', 'z'), ...others], ['book z', 'y']);
+  expect(await again()).toEqual(failed('half-done.* 5000 '));
+  expect(bank.paid).toEqual(['charge z']);
 });
 
 it('a half-done part of a part fails the retry that leaves it out', async () => {
@@ -111,6 +151,7 @@ it.each<[Job, (name: string) => NewPart]>([
   [{}, unnamed],
   [{ on_worker_loss: 'FAIL' }, named],
   [{ type: 'regions' }, named],
+  [{ type: 'regions', on_worker_loss: 'FAIL' }, named],
 ])('a deployment during the retry of %j does not hide a half-done part', async (job, partOf) => {
   const { bank, again } = await failedMonth([partOf('z'), partOf('y')], ['book z', 'charge y'], job);
   bank.slow.add('book y');
@@ -121,7 +162,30 @@ it.each<[Job, (name: string) => NewPart]>([
   expect([state, message]).toEqual(['INSTANCE_STATE_FAILED', expect.stringContaining('half-done')]);
 });
 
-it('a half-done part that is named by its position goes on under another one', async () => {
+it.each(['1', '3'])('the part named %s does not get the checkpoint of another number', async (name) => {
   const { again } = await failedMonth([named('1', 'a'), named('2', 'z')]);
-  expect(await again(named('1', 'z'))).toEqual(succeeded('book z'));
+  expect(await again(named(name, 'z'))).toEqual(failed('half done as part 2'));
+  expect(await again(named('2', 'z'))).toEqual(succeeded('book z'));
+});
+
+it.each([
+  ['a z', 'z a', 'z'],
+  ['z a', 'a a z', 'a z'],
+  ['x x a z', 'x x z a', 'z'],
+  ['a z', 'y a z', 'y z'],
+])('unnamed parts %s that come back as %s pay %s', async (first, second, paid) => {
+  const parts = (names: string): NewPart[] => names.split(' ').map((payload) => ({ type: 'pay', payload }));
+  const { again } = await failedMonth(parts(first), ['z']);
+  expect(await again(...parts(second))).toEqual(succeeded(...paid.split(' ')));
+});
+
+it('unnamed parts move with the unnamed part that adds them', async () => {
+  const region = (payload: string): NewPart => ({ type: 'region', payload });
+  const { again } = await failedMonth([region('a b'), region('y z')]);
+  expect(await again(region('y z'), region('a b'))).toEqual(succeeded('book z'));
+});
+
+it('a durable part with other content is also refused if the ids in the names count from 1', async () => {
+  const { again } = await failedMonth([named('1', 'a'), named('2', 'z')]);
+  expect(await again(named('2', 'other'))).toEqual(failed('earlier content'));
 });

@@ -1,7 +1,8 @@
 /** The retention deletes the first run of a chain of retries. Work that only that run knew must not be repeated. */
 import { describe, expect, it, vi } from 'vitest';
+import { durable } from '../../../services/task-tracker/index.js';
 import { systemClock } from '../../../shared/time/clock.js';
-import type { Payouts } from '../payouts.js';
+import { type Payouts, task } from '../payouts.js';
 import { withdrawn } from '../periods/nightly-payouts.js';
 import { minuteMs } from '../stage.js';
 import { approval, decide, failedRun, flow, type Job, onlyFailed, shards, step } from './billing.js';
@@ -34,7 +35,15 @@ const inStep = (job: Job): Job => flow(step('s', [], job));
 const batch: Job = { type: 'batch' };
 const batches = [batch, { type: 'batches' }, inStep(batch), inStep({ ...batch, node_group: 'far' })];
 const hooked: Job = { type: 'hooked', sharding: { count: 1 } };
-const others = [shards, hooked, { type: 'durable' }, flow(step('a'), step('z', ['a'])), inStep({ type: 'saving' })];
+const savingBatch: Job = { type: 'savingBatch' };
+const others = [
+  shards,
+  hooked,
+  savingBatch,
+  { type: 'durable' },
+  flow(step('a'), step('z', ['a'])),
+  inStep({ type: 'saving' }),
+];
 
 it.each(batches)('a retry fails if those before it never got to their parts: %j', async (job) => {
   const [bank, id] = await failedRun(job);
@@ -77,6 +86,59 @@ it.each([...batches, ...others])('a retry succeeds if those before it have taken
   const last = await bank.retry(await failAgain(bank, id, 'z'), onlyFailed);
   expect([last.paid, await bank.stateOf(last.id)]).toEqual([['z'], 'SUCCEEDED']);
 });
+
+it.each<[Job, string, string, string[]]>([
+  [{ type: 'pay', payload: 'z' }, 'z', 'SUCCEEDED', ['z']],
+  [{ type: 'saving' }, 'z', 'SUCCEEDED', ['a', 'z']],
+  [{ ...savingBatch, cron_expression: '' }, 'z', 'FAILED', ['a']],
+  [{ type: 'uncharged' }, 'book z', 'FAILED', ['book a', 'charge a', 'charge z']],
+])('a waiting retry fails only if it needs the deleted run: %j', async (job, broken, state, paid) => {
+  const [bank, id] = await failedRun(job, [broken]);
+  const { stage } = bank;
+  await stage.during(stage.client.limits.setGroup({ node_group: 'a', paused: true }));
+  const second = await bank.retry(id, onlyFailed);
+  await outlive(bank, id);
+  await stage.during(stage.client.limits.setGroup({ node_group: 'a', paused: false }));
+  await stage.advance(minuteMs);
+  expect([await bank.stateOf(second.id), bank.paid.toSorted()]).toEqual([state, paid]);
+});
+
+describe.each([{ type: 'listed' }, inStep({ type: 'listed' })])(
+  'the parts of a retry outlive the first run: %j',
+  (job) => {
+    /** Fails with half-done parts for x and z, then retries with these. Returns the retry after its end. */
+    async function retriedWith(customers: string[], isNamed: boolean): Promise<[Payouts, string]> {
+      let [list, isBroken] = [['x', 'z'], true];
+      const [bank, id] = await failedRun(job, [], {
+        listed: ({ addParts }) =>
+          addParts(list.map((name) => ({ type: 'slow', payload: name, ...(isNamed && { name }) }))),
+        slow: durable(async (context) => {
+          await context.step('charge', () => 'charged');
+          if (isBroken) throw new Error('the database is down');
+          await context.sleep('grace', '5h');
+        }),
+      });
+      [list, isBroken] = [customers, false];
+      const second = await bank.retry(id, onlyFailed);
+      await outlive(bank, id);
+      expect(await bank.stateOf(second.id)).toBe('EXECUTING');
+      await bank.stage.advance(200 * minuteMs);
+      return [bank, second.id];
+    }
+
+    it.each([true, false])('the retry succeeds with all half-done parts, named: %s', async (isNamed) => {
+      const [bank, id] = await retriedWith(['z', 'x'], isNamed);
+      expect(await bank.stateOf(id)).toBe('SUCCEEDED');
+    });
+
+    it.each([true, false])('the retry fails without one, until it is forced, named: %s', async (isNamed) => {
+      const [bank, id] = await retriedWith(['z'], isNamed);
+      await forcedPayments(bank, id);
+      const { state } = await bank.stage.during(bank.stage.client.get(task));
+      expect([await bank.stateOf(id), state]).toEqual(['FAILED', 'INSTANCE_STATE_SUCCEEDED']);
+    });
+  },
+);
 
 it('a durable retry adds new parts after a long sleep', async () => {
   const [bank, id] = await failedRun({ type: 'dunning' });

@@ -52,6 +52,8 @@ export function toInstanceRow(
     message: data.message ?? '',
     job: data.job ?? undefined,
   };
+  if (policy.occurrence !== undefined) row.occurrence = policy.occurrence;
+  if (policy.inherited !== undefined) row.inherited = policy.inherited;
   if (data.lastWorker !== null) row.lastAttempt = { worker: data.lastWorker, assignedAt: data.assignedAt ?? 0 };
   if (data.unseen && data.unseen !== '[]') row.unseenSignals = JSON.parse(data.unseen) as string[];
   if (data.signalTimes) row.signalTimes = JSON.parse(data.signalTimes) as Record<string, number>;

@@ -29,6 +29,7 @@ function textOf(policy: RunPolicy): string {
     limitKey === undefined &&
     startWithinMs === undefined &&
     policy.maxDebounceMs === undefined &&
+    policy.inherited === undefined &&
     retry === undefined &&
     policy.maxRetryTimes === 0 &&
     policy.timeoutMs === 0 &&
@@ -39,10 +40,15 @@ function textOf(policy: RunPolicy): string {
   const head = [policy.maxRetryTimes, policy.timeoutMs, policy.maxLost, policy.failOnLoss ? 1 : 0];
   const more: Further[] = [];
   if (parent !== undefined)
-    more.push(step ? { parent, step, basePriority: policy.basePriority, hasItems: policy.hasItems } : { parent });
+    more.push(
+      step
+        ? { parent, step, basePriority: policy.basePriority, hasItems: policy.hasItems }
+        : { parent, occurrence: policy.occurrence },
+    );
   if (rootTime !== undefined) more.push({ rootTime });
   if (followers !== undefined) more.push({ followers });
   if (titled) more.push({ titled });
+  if (policy.inherited !== undefined) more.push({ inherited: policy.inherited });
   // postgres/functions/keys/key_of.sql finds the key in this text.
   if (limitKey !== undefined) more.push({ limitKey });
   // postgres/functions/commit/admit_beside.sql finds these two in this text.
@@ -55,7 +61,7 @@ function textOf(policy: RunPolicy): string {
 
 /** Rare fields of a policy. A placement is its text, in a list if it does not bind. */
 type Further =
-  | Pick<RunPolicy, 'parent' | 'step' | 'basePriority' | 'hasItems'>
+  | Pick<RunPolicy, 'parent' | 'step' | 'basePriority' | 'hasItems' | 'occurrence' | 'inherited'>
   | { rootTime: number }
   | { followers: readonly string[] }
   | { titled: true }

@@ -1,0 +1,56 @@
+/* Relates a part of a retry to the positions of an earlier run, whose runner may have had another list. */
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import { hasSavedSteps } from '../../../shared/workflow/journal.js';
+import { contentHashOf } from '../../../shared/workflow/part-content.js';
+import { nameAt, type PartPositions, placeOf } from '../queue/part-positions.js';
+import { withRetries } from '../store/find-runs.js';
+import { partIdOf } from '../store/part-id.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
+
+type Store = WithStatus<'findInstance'>;
+
+/** Returns the name under which the earlier run may have a part. Undefined if it is a further copy of one that it had once. */
+export async function earlierNameOf(
+  store: Store,
+  job: Job__Output,
+  earlier: PartPositions,
+  occurrence = job.parent?.occurrence ?? 0,
+): Promise<string | undefined> {
+  const place = occurrence > 0 ? placeOf(job.task_id) : undefined;
+  if (place === undefined) return job.task_id;
+  const row = placeOf(place.adder) && (await adderOf(store, job));
+  const adder = row?.job ? await earlierNameOf(store, decodeJob(row.job), earlier, row.occurrence) : place.adder;
+  if (adder === undefined) return undefined;
+  const [siblings, content] = [(await earlier.byAdder()).get(adder), contentHashOf(job)];
+  const position = siblings?.positions.get(content);
+  if (position === undefined || siblings?.shared.has(content)) return nameAt(adder, place.position);
+  return occurrence === 1 ? nameAt(adder, position) : undefined;
+}
+
+/** Throws INVALID_ARGUMENT if a named part would repeat work that the earlier run has done at a position. */
+export async function refuseRenamed(store: Store, job: Job__Output, earlier: PartPositions): Promise<void> {
+  const byAdder = await earlier.byAdder();
+  if (byAdder.size === 0) return;
+  const row = await adderOf(store, job);
+  const adder = row?.parent !== undefined && byAdder.has(row.taskId) ? row.taskId : '';
+  const siblings = byAdder.get(adder);
+  const position = siblings?.positions.get(contentHashOf(job));
+  // Unless the contents are known to differ, the names tell the work.
+  if (!siblings || !position || siblings.shared.size > 0 || siblings.contents.size === 1) return;
+  const name = nameAt(adder, position);
+  const part = await store.status.findInstance({ id: partIdOf(earlier.runId, name) });
+  const versions = await withRetries(store, part ? [part] : []);
+  const isDone = versions.some(({ state }) => state === 'SUCCEEDED');
+  if (isDone || versions.some(({ runState }) => hasSavedSteps(runState?.checkpoint)))
+    throw new LtsError(
+      'INVALID_ARGUMENT',
+      `its content ${isDone ? 'has succeeded' : 'is half done'} as part ${name} of run ${earlier.runId}; add the parts as before, or leave out those that are done without renumbering the others`,
+    );
+}
+
+/** A stored part names its run as its parent, and one that is being added names its adder. */
+function adderOf(store: Store, { parent }: Job__Output): Promise<InstanceRow | undefined> {
+  return store.status.findInstance({ id: parent?.added_by || (parent?.instance_id ?? '') });
+}

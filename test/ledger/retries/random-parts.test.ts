@@ -1,0 +1,59 @@
+/**
+ * A runner adds other customers in each retry, in another order, and old parts are retried by their ids in between. Nobody
+ * may be charged twice, and a run may only succeed if everybody who was charged is booked.
+ */
+import { expect, it } from 'vitest';
+import type { NewPart } from '../../../services/task-tracker/index.js';
+import { forceAdvice } from '../../../shared/errors/force-advice.js';
+import { sized } from '../../kit/sized.js';
+import { Random } from '../../simulation/random.js';
+import type { Payouts } from '../payouts.js';
+import { withdrawn } from '../periods/nightly-payouts.js';
+import { failedRun, onlyFailed } from './billing.js';
+
+const customers = ['a', 'b', 'c', 'd', 'e'];
+const payments = customers.flatMap((name) => [`charge ${name}`, `book ${name}`]);
+const rounds = 5;
+
+async function failedParts({ stage }: Payouts, parent: string): Promise<string[]> {
+  const { instances } = await stage.during(stage.client.list({ parent, states: ['FAILED'] }));
+  return instances.flatMap(({ instance_id: id, job }) => (job?.type === 'customer' ? id : []));
+}
+
+function unlessRefused(error: unknown): void {
+  if (!String(error).endsWith(forceAdvice)) throw error;
+}
+
+it.each(Array.from({ length: sized(12, 240) }, (_, seed) => seed))('the parts of seed %i pay once', async (seed) => {
+  const random = new Random(seed);
+  const some = <T>(list: readonly T[], share: number): T[] => list.filter(() => random.next() < share);
+  const [isNamed, type] = [seed % 4 === 0, ['listed', 'headed', 'regions'][seed % 3] ?? ''];
+  let list = ['a', ...some(customers.slice(1), 0.5)];
+  const parts = (): NewPart[] => list.map((name) => ({ type: 'customer', payload: name, ...(isNamed && { name }) }));
+  const [bank, first] = await failedRun({ type }, ['book a', ...some(payments, 0.4)], {
+    listed: ({ addParts }) => addParts(parts()),
+    headed: ({ addParts }) => addParts([{ name: 'head', type: 'list' }, ...parts()]),
+    regions: ({ addParts }) => addParts([{ name: 'north', type: 'headed' }]),
+  });
+  const open = (): string[] => customers.filter((name) => !bank.paid.includes(`book ${name}`));
+  const [history, failed] = [[`${list.join()}: ${bank.paid.join()}`], [] as string[]];
+  let id = first;
+  const retry = async (): Promise<string> => (await bank.retry(id, onlyFailed)).id;
+  for (let round = 1; round <= rounds && (await bank.stateOf(id)) !== 'SUCCEEDED'; round++) {
+    failed.push(...(await failedParts(bank, id)));
+    for (const name of round < rounds ? some(payments, 0.5) : []) bank.broken.add(name);
+    for (const part of some(failed, 0.2)) await bank.retry(part, onlyFailed).catch(unlessRefused);
+    history.push(`by id: ${bank.paid.join()}`);
+    if (random.next() < 0.2) id = await withdrawn(bank, retry);
+    list = round < rounds ? some(random.next() < 0.3 ? customers : open(), 0.6) : open();
+    if (random.next() < 0.5) list.reverse();
+    id = await retry();
+    history.push(`${list.join()}: ${bank.paid.join()}`);
+    bank.repair();
+  }
+  const state = await bank.stateOf(id);
+  const unbooked = open().filter((name) => bank.paid.includes(`charge ${name}`));
+  const repeated = bank.paid.filter((name, at) => bank.paid.indexOf(name) < at);
+  const isRight = state === 'SUCCEEDED' && unbooked.length + repeated.length === 0;
+  expect(isRight ? {} : { state, unbooked, repeated, history }).toEqual({});
+});
