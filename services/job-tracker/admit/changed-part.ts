@@ -6,7 +6,7 @@ import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
 /**
  * Checks a part that a retry adds under the same name with other content, so that it starts over. Returns a warning if it
- * has done work. Throws INVALID_ARGUMENT if that work is in durable steps, which would get new idempotency keys.
+ * has done work. Throws INVALID_ARGUMENT if it is half done, or has durable steps, which would get new idempotency keys.
  */
 export async function checkChangedPart(store: WithStatus<'findInstance'>, part: InstanceRow): Promise<string[]> {
   const { parent = '', taskId: name } = part;
@@ -18,18 +18,13 @@ export async function checkChangedPart(store: WithStatus<'findInstance'>, part: 
     versions.push((await find(partIdOf(id, name))) ?? part);
   const runs = await withRetries(store, versions);
   const saved = runs.filter(({ runState }) => hasSavedSteps(runState?.checkpoint));
-  if (saved.some(({ runState }) => readJournal(runState?.checkpoint))) {
+  const isDone = runs.some(({ state }) => state === 'SUCCEEDED');
+  if (saved.some(({ runState }) => !isDone || readJournal(runState?.checkpoint))) {
     const alone = `, or confirm the repeat with "lts job retry ${part.id} --payload NEW"`;
     throw new LtsError(
       'INVALID_ARGUMENT',
-      `with other content, its durable steps would run again; add it with its earlier content${runs.some(hasSucceeded) ? ', or leave it out' : alone}`,
+      `with other content, the work that it has saved would run again; add it with its earlier content${isDone ? ', or leave it out' : alone}`,
     );
   }
-  return saved.length > 0 || runs.some(hasSucceeded)
-    ? [`part ${name} has other content than in run ${parent}, so its work runs again`]
-    : [];
-}
-
-function hasSucceeded({ state }: InstanceRow): boolean {
-  return state === 'SUCCEEDED';
+  return isDone ? [`part ${name} has other content than in run ${parent}, so its work runs again`] : [];
 }

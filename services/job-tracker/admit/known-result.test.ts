@@ -41,6 +41,7 @@ function resultsOf(parts: readonly Job[], state: InstanceRow['state'] = 'SUCCEED
         for (let turn = (turns -= 20); turn > 0; turn--) await Promise.resolve();
         return rowOf(target);
       },
+      findInstances: () => Promise.resolve([]),
       findStates: () => Promise.resolve([]),
       listAttempts: () => Promise.resolve([]),
       listByIds: () => Promise.resolve({ rows, nextBefore: undefined }),

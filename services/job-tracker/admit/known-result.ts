@@ -9,11 +9,11 @@ import { contentFields } from '../../../shared/workflow/part-content.js';
 import { type ObstacleStore, succeededAlone } from '../queue/done-work.js';
 import { checkChangedPart } from './changed-part.js';
 import { inheritedBy } from './inherited.js';
-import { earlierNameOf, refuseRenamed } from './moved-parts.js';
+import { checkRenamed, earlierNameOf } from './moved-parts.js';
 import { refuseRacingStep } from './racing-step.js';
 import { withRepeated, withRetries } from '../store/find-runs.js';
 import { partIdOf } from '../store/part-id.js';
-import { addersOf, hasParts } from '../queue/part-pages.js';
+import { addersOf, hasParts, someHasParts } from '../queue/part-pages.js';
 import { PartPositions } from '../queue/part-positions.js';
 import type { Inherited } from '../store/queue-rows.js';
 import type { InstanceRow } from '../store/status-store.js';
@@ -120,10 +120,11 @@ export class KnownResults {
     const [isChanged, isNamed] = [!isSame && !job.shard, !job.parent?.occurrence];
     // A position says nothing about the work.
     const isAbsent = earlier === undefined || (isChanged && (await positions.keyOf(earlier.taskId)) !== name);
-    if (isAbsent && isChanged && isNamed) await refuseRenamed(this.#store, job, positions);
+    const isRenamed = isAbsent && isChanged && isNamed && (await checkRenamed(this.#store, job, positions));
     const alone = earlier && !hasSucceeded ? await this.#retriedAlone(earlier, job, isSame) : undefined;
     if (alone !== undefined) return alone;
-    if (earlier && isChanged && isNamed) search.warnings.push(...(await checkChangedPart(this.#store, earlier)));
+    if (earlier && isChanged && isNamed && !isRenamed)
+      search.warnings.push(...(await checkChangedPart(this.#store, earlier)));
     if (isSame && !hasSucceeded && stored.known_result !== undefined) return stored.known_result;
     if (isAbsent || (!hasSucceeded && earlier.runState === undefined)) {
       const hasRun = !isAbsent && earlier.attempts > 0 && stored.known_result === undefined;
@@ -140,7 +141,7 @@ export class KnownResults {
     return (await hasAddedParts()) ? undefined : earlier.message;
   }
 
-  /** Returns the result or state of a failed part that was retried by its own id. Refuses it while that retry is live. */
+  /** Returns the result or state of a failed part that was retried by its own id. Refuses it if only that retry can go on. */
   async #retriedAlone(part: InstanceRow, job: Job__Output, isSame: boolean): Promise<Known> {
     const retries = (await withRetries(this.#store, [part])).slice(1);
     if (!isSame && !retries.some((each) => isSamePart(decodeJob(each.job ?? Buffer.alloc(0)), job))) return undefined;
@@ -148,8 +149,13 @@ export class KnownResults {
     if (done?.endedAt === 0)
       throw new LtsError('INVALID_ARGUMENT', `its work runs by itself, as ${done.id}; retry when that has ended`);
     if (done) return done.message;
+    if (await someHasParts(this.#store, retries))
+      throw new LtsError(
+        'INVALID_ARGUMENT',
+        `it has added parts by itself; finish it first with "lts job retry ${retries.at(-1)?.id} --only-failed"`,
+      );
     const saved = retries.findLast(({ runState }) => runState?.checkpoint);
-    return saved && stateLeftBy(saved, () => hasParts(this.#store, saved));
+    return saved && stateLeftBy(saved, () => Promise.resolve(false));
   }
 
   async #repeatedBy(id: string): Promise<string | undefined> {

@@ -29,16 +29,17 @@ export async function earlierNameOf(
   return occurrence === 1 ? nameAt(adder, position) : undefined;
 }
 
-/** Throws INVALID_ARGUMENT if a named part would repeat work that the earlier run has done at a position. */
-export async function refuseRenamed(store: Store, job: Job__Output, earlier: PartPositions): Promise<void> {
+/** Whether the earlier run had a named part at a position. Throws INVALID_ARGUMENT if it has done work there. */
+export async function checkRenamed(store: Store, job: Job__Output, earlier: PartPositions): Promise<boolean> {
   const byAdder = await earlier.byAdder();
-  if (byAdder.size === 0) return;
+  if (byAdder.size === 0) return false;
   const row = await adderOf(store, job);
   const adder = row?.parent !== undefined && byAdder.has(row.taskId) ? row.taskId : '';
   const siblings = byAdder.get(adder);
   const position = siblings?.positions.get(contentHashOf(job));
-  // Unless the contents are known to differ, the names tell the work.
-  if (!siblings || !position || siblings.shared.size > 0 || siblings.contents.size === 1) return;
+  if (!siblings || position === undefined) return false;
+  // Unless the contents are known to differ, numbers may be ids that tell the work.
+  if (siblings.shared.size > 0 || (siblings.contents.size === 1 && placeOf(job.task_id))) return false;
   const name = nameAt(adder, position);
   const part = await store.status.findInstance({ id: partIdOf(earlier.runId, name) });
   const versions = await withRetries(store, part ? [part] : []);
@@ -48,6 +49,7 @@ export async function refuseRenamed(store: Store, job: Job__Output, earlier: Par
       'INVALID_ARGUMENT',
       `its content ${isDone ? 'has succeeded' : 'is half done'} as part ${name} of run ${earlier.runId}; add the parts as before, or leave out those that are done without renumbering the others`,
     );
+  return true;
 }
 
 /** A stored part names its run as its parent, and one that is being added names its adder. */

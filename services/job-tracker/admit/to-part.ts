@@ -47,7 +47,9 @@ function sharesPolls(adder: Execution, job: Job__Output): boolean {
 }
 
 /** The run that adds a part. */
-export type Adder = Pick<Execution, 'id' | 'priority' | 'scheduledAt'> & { policy: Partial<RunPolicy> };
+export type Adder = Pick<Execution, 'id' | 'priority' | 'scheduledAt' | 'hasCheckpoint'> & {
+  policy: Partial<RunPolicy>;
+};
 
 /** Like `toPart`, without the check of the attempt. */
 export function toPartOf(
@@ -69,6 +71,7 @@ export function toPartOf(
   if (!job.workflow) admit.policy.rootTime ??= adder.policy.rootTime ?? adder.scheduledAt;
   admit.policy.limitKey = isStep && knownResult === undefined ? keyOfStep(adder, job, admit.policy) : undefined;
   if (job.parent?.occurrence) admit.policy.occurrence = job.parent.occurrence;
+  if (addedBy && (adder.hasCheckpoint || adder.policy.failOnLoss)) admit.policy.followsWork = true;
   if (isStep && job.workflow) {
     admit.policy.basePriority = job.priority ?? adder.policy.basePriority ?? adder.priority;
     if (forEachOfRun(job.workflow)) admit.policy.hasItems = true;
@@ -118,6 +121,7 @@ const ownFields = Object.keys({
   hasItems: true,
   maxDebounceMs: true,
   occurrence: true,
+  followsWork: true,
   inherited: true,
 } satisfies Record<Exclude<keyof RunPolicy, 'parent' | 'step'>, true>) as Exclude<keyof RunPolicy, 'parent' | 'step'>[];
 

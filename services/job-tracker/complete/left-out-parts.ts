@@ -1,9 +1,10 @@
-import { earlierRunGone } from '../../../shared/job/repeats.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import { findOwedParts, type OwedPart, type OwedStore } from '../queue/owed-parts.js';
+import { deletedPartsError, findOwedParts, type OwedPart, type OwedStore } from '../queue/owed-parts.js';
 import type { Execution } from '../queue/owned-groups.js';
 import { withRepeated } from '../store/find-runs.js';
 import type { LogIntake } from './take-logs.js';
+
+const maxNames = 100;
 
 export interface LeftOutDeps {
   store: OwedStore;
@@ -21,7 +22,7 @@ export async function leftOutParts(
   const earlier = (await withRepeated(store, own)).slice(1);
   const { halfDone, others, deleted, isPartial } = await findOwedParts(store, earlier, own);
   if (others.length > 0) {
-    const text = `the runner has left out failed parts, such as: ${listOf(others)}`;
+    const text = `the runner has left out failed parts: ${listOf(others.map(labelOf))}`;
     const line = {
       instance_id: id,
       attempt,
@@ -33,15 +34,20 @@ export async function leftOutParts(
     // Like the runner's own lines, it must not delay the end of the run.
     logs.store(nodeGroup, [line]).catch(() => undefined);
   }
-  const more = isPartial ? ', and perhaps more' : '';
+  const more = isPartial ? ', and perhaps others' : '';
+  const advice =
+    'let it add them again, or finish each with "lts job retry ID --only-failed" unless another part has done its work; then retry this run';
   if (halfDone.length > 0)
-    return `the runner has left out half-done parts; finish each with "lts job retry ID --only-failed", then retry this run: ${listOf(halfDone)}${more}`;
-  const names = new Set(deleted.map((key) => (typeof key === 'string' ? key : '(unnamed)')));
-  if (names.size > 0)
-    return `${earlierRunGone}; the runner has left out half-done parts: ${[...names].join(', ')}${more}`;
-  return isPartial ? `${earlierRunGone}; it is unknown whether the runner has added all half-done parts` : undefined;
+    return `the runner has left out half-done parts; ${advice}: ${listOf(halfDone.map(labelOf))}${more}`;
+  const names = deleted.map((key) => (typeof key === 'string' ? key : `number ${key[1]}`));
+  if (names.length > 0) return deletedPartsError + listOf(names) + more;
+  return isPartial ? `${deletedPartsError}unknown, because too many had failed` : undefined;
 }
 
-function listOf(parts: readonly OwedPart[]): string {
-  return parts.map(({ name, id }) => `${name} (${id})`).join(', ');
+function labelOf({ name, id }: OwedPart): string {
+  return `${name} (${id})`;
+}
+
+function listOf(names: readonly string[]): string {
+  return names.slice(0, maxNames).join(', ') + (names.length > maxNames ? ` and ${names.length - maxNames} more` : '');
 }

@@ -14,6 +14,7 @@ import { proxiedStep, unknownEnd } from '../../../shared/workflow/step-elsewhere
 import { withItemSteps } from '../../../shared/workflow/step-items.js';
 import { racingStep } from '../admit/racing-step.js';
 import { leaseMsOf } from '../dispatch/poll-incarnation.js';
+import { repeatedAdder } from '../queue/adding-parts.js';
 import { mayHaveCutHook } from '../queue/cut-hooks.js';
 import {
   areRetriedAlone,
@@ -171,7 +172,11 @@ export async function obstaclesOf(store: ObstacleStore, id: string): Promise<str
     return there ? obstaclesOf(store, there.id) : [];
   }
   if (!job.workflow)
-    return [compensationIn(row.runState?.checkpoint) ?? [], (await runnerObstacle(store, row)) ?? []].flat();
+    return [
+      compensationIn(row.runState?.checkpoint) ?? [],
+      (await runnerObstacle(store, row)) ?? [],
+      (await repeatedAdder(store, row)).obstacle ?? [],
+    ].flat();
   const { resumed, undoing, unknown } = await stepsOf(store, row, null);
   const obstacles = unknown ? [gapObstacle] : [];
   for (const inner of resumed.values()) obstacles.push(...(await obstaclesOf(store, inner)));

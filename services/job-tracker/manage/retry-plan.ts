@@ -13,6 +13,7 @@ import { lateSuccess } from './late-success.js';
 import { supersededPart } from './later-parts.js';
 import { cutPart, repeatedCode } from './repeated-code.js';
 import { choosesSteps, rerunOf } from './rerun-of.js';
+import { addedPartsObstacle, repeatedAdder } from '../queue/adding-parts.js';
 import { hasSavedWork, type ObstacleStore } from '../queue/done-work.js';
 import { addersOf } from '../queue/part-pages.js';
 import {
@@ -95,6 +96,7 @@ async function repeatedWork(store: Store, row: InstanceRow, keepsWork: boolean):
   const done =
     (await lateSuccess(store, row)) ??
     (await supersededPart(store, row)) ??
+    (await addedPartsObstacle(store, row)) ??
     (await proxyObstacle(store, row, keepsWork));
   if (done !== undefined || !keepsWork) return done;
   return withdrawnRetry(store, row);
@@ -117,7 +119,8 @@ function aloneWarning(runId: string): string {
 async function reviewRunner(store: Store, row: InstanceRow): Promise<Review> {
   const handler = await handlerOf(store, row);
   const obstacles = [(await runnerObstacle(store, row)) ?? [], handler ? `${handler}; ${wholeAdvice}` : []].flat();
-  return { obstacles, warnings: [] };
+  const { obstacle = [], warning } = await repeatedAdder(store, row);
+  return { obstacles: obstacles.concat(obstacle), warnings: warning ? [warning] : [] };
 }
 
 /** Finds why a workflow cannot go on from its failed steps. Throws NOT_CHANGEABLE if it has none. */

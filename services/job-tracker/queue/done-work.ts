@@ -11,7 +11,9 @@ import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { isCut, mayHaveCutHook } from './cut-hooks.js';
 import { hasParts, partPages } from './part-pages.js';
 
-export type ObstacleStore = WithStatus<'findInstance' | 'listByIds' | 'findJobs' | 'listAttempts' | 'findStates'>;
+export type ObstacleStore = WithStatus<
+  'findInstance' | 'listByIds' | 'findJobs' | 'listAttempts' | 'findStates' | 'findInstances'
+>;
 
 /** Number of parts from which reading them all in pages is cheaper. */
 const maxSingleReads = 200;

@@ -14,13 +14,16 @@ import { withRetries } from '../store/find-runs.js';
 import { partIdOf } from '../store/part-id.js';
 import type { PartKey } from '../store/queue-rows.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
-import { partPages, withJobs } from './part-pages.js';
+import { partPages, someHasParts, withJobs } from './part-pages.js';
 import { PartPositions, placeOf } from './part-positions.js';
 
 export type OwedStore = WithStatus<'findInstance' | 'listByIds' | 'findJobs' | 'findStates'>;
 
+/** Start of the error that names the half-done parts of deleted runs. Its run is only retried by force, which drops them. */
+export const deletedPartsError: string = `${earlierRunGone}; half-done parts: `;
+
 /** Maximum number of parts of each kind that a search returns. */
-const maxFound = 100;
+const maxFound = 1_000;
 /** Limits of a search for which a caller waits: rows in lists, and parts that are read one by one. */
 const [maxListed, maxRead] = [20_000, 1_000];
 const unfinishedStates = runStates.filter((state) => state !== 'SUCCEEDED');
@@ -80,17 +83,15 @@ export async function findOwedParts(
   return isKept ? owed : findOwedParts(store, earlier.slice(0, -1), own);
 }
 
-/** Returns what all runs have inherited and none has added. A failure for a deleted run is only retried by force. */
+/** Returns what all runs have inherited and none has added. */
 async function ofDeletedRuns(runs: readonly Run[]): Promise<Pick<OwedParts, 'deleted' | 'isPartial'>> {
   const deleted: PartKey[] = [];
   const [newest] = runs;
-  if (!newest || (newest.endedAt > 0 && newest.message.includes(earlierRunGone))) return { deleted, isPartial: false };
-  for (const key of runs.at(-1)?.inherited?.halfDone ?? []) {
-    const isInherited = runs.every(
-      ({ inherited }) => inherited?.isPartial ?? inherited?.halfDone.some((each) => String(each) === String(key)),
-    );
-    if (isInherited && !(await hasKey(runs, key))) deleted.push(key);
-  }
+  if (!newest || (newest.endedAt > 0 && newest.message.startsWith(deletedPartsError)))
+    return { deleted, isPartial: false };
+  const lists = runs.flatMap(({ inherited }) => (inherited?.isPartial ? [] : new Set(inherited?.halfDone.map(String))));
+  for (const key of runs.at(-1)?.inherited?.halfDone ?? [])
+    if (lists.every((keys) => keys.has(String(key))) && !(await hasKey(runs, key))) deleted.push(key);
   return { deleted, isPartial: runs.every(({ inherited }) => inherited?.isPartial) };
 }
 
@@ -124,7 +125,9 @@ async function addIfOwed(
   const versions = await withRetries(store, part ? [part] : []);
   const last = versions.at(-1);
   if (!last || versions.some(({ state }) => state === 'SUCCEEDED')) return;
-  const isHalfDone = versions.some(({ runState }) => hasSavedSteps(runState?.checkpoint));
+  const isHalfDone =
+    versions.some(({ runState }) => hasSavedSteps(runState?.checkpoint)) ||
+    (await someHasParts(store, versions.slice(1)));
   // Without saved work, other content at its position counts as a correction.
   if (!isHalfDone && (isDisplaced || others.length >= maxFound)) return;
   const key = isHalfDone || later.length > 0 ? await run.positions.keyOf(name) : name;

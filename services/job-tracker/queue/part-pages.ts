@@ -30,6 +30,11 @@ export async function hasParts(
   return false;
 }
 
+export async function someHasParts(store: WithStatus<'listByIds'>, runs: readonly InstanceRow[]): Promise<boolean> {
+  for (const run of runs) if (await hasParts(store, run)) return true;
+  return false;
+}
+
 /** Reads all parts of a run with the bytes of their jobs. */
 export async function* partsWithJobs(
   store: WithStatus<'listByIds' | 'findJobs'>,

@@ -60,7 +60,7 @@ export class PartPositions {
     const adder = await this.#adderOf(adderKey);
     const siblings = (await this.byAdder()).get(adder);
     const position = canMove ? siblings?.positions.get(content) : earlier;
-    return position && siblings?.contents.get(position) === content ? nameAt(adder, position) : undefined;
+    return position !== undefined && siblings?.contents.get(position) === content ? nameAt(adder, position) : undefined;
   }
 
   /** An adder whose content has changed is expected at its position. */
@@ -100,7 +100,7 @@ export class PartPositions {
 
 /** Splits a name that may be a position. The adder is empty for the run itself. */
 export function placeOf(name: string): { adder: string; position: number } | undefined {
-  const [, adder = '', position] = /^(?:(.+)\.)?([1-9]\d{0,8})$/.exec(name) ?? [];
+  const [, adder = '', position] = /^(?:(.+)\.)?(0|[1-9]\d{0,8})$/.exec(name) ?? [];
   return position === undefined ? undefined : { adder, position: Number(position) };
 }
 

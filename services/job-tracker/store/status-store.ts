@@ -137,7 +137,8 @@ export interface InstanceRow {
   manual?: true | undefined;
   /** Whether its job has a title or a description. */
   titled?: true | undefined;
-  /** These two are those of its policy. */
+  /** These three are those of its policy. */
+  followsWork?: true | undefined;
   occurrence?: number | undefined;
   inherited?: Inherited | undefined;
   createdAt: number;

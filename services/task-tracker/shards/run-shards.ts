@@ -4,6 +4,7 @@ import { fieldsWhere } from '../../../shared/job/job-fields.js';
 import type { NewPlacement } from '../../../shared/job/new-fields.js';
 import type { Sharding__Output } from '../../../shared/grpc/generated/lts/v1/Sharding.js';
 import { shardCount } from '../../../shared/job/sharding.js';
+import { counted } from '../../../shared/text/counted.js';
 import { firstOf, maxErrorCharacters } from '../report/first-of.js';
 import { Outcome } from '../run/outcome.js';
 import type { EndedParts, NewPart, RunnerContext, Shard, ShardSteps } from '../run/runner.js';
@@ -186,13 +187,13 @@ async function resultOf(
 ): Promise<Outcome> {
   const failed: string[] = [];
   const absent: string[] = [];
+  let failedParts = 0;
   for await (const part of parts.list([])) {
     if (part.state === 'INSTANCE_STATE_SUCCEEDED') continue;
     const name = part.job?.task_id ?? '';
-    const parameter = (shards.find(({ index }) => String(index) === name)?.parameter ?? '').slice(
-      0,
-      maxErrorCharacters,
-    );
+    const shard = shards.find(({ index }) => String(index) === name);
+    if (shard === undefined) failedParts++;
+    const parameter = (shard?.parameter ?? '').slice(0, maxErrorCharacters);
     const [line = ''] = isSkipped?.(part) ? [awayText] : part.message.split('\n');
     if (!counts(part)) absent.unshift(parameter);
     else failed.unshift(`${name}${parameter === '' ? '' : ` (${parameter})`}: ${line.slice(0, maxErrorCharacters)}`);
@@ -204,5 +205,8 @@ async function resultOf(
   const left = gone === 0 ? '' : `; ${gone} ${gone === 1 ? 'worker' : 'workers'} had left${names}`;
   if (count === 0) return Outcome.failed(`no connected worker may run the job${left}`);
   if (failed.length === 0) return Outcome.success(`${count} of ${count} shards succeeded${left}`);
-  return Outcome.failed([`${failed.length} of ${count} shards failed${left}`, ...firstOf(failed)].join('\n'));
+  const further = failedParts === 0 ? '' : `, and ${counted(failedParts, 'part')}`;
+  return Outcome.failed(
+    [`${failed.length - failedParts} of ${count} shards failed${further}${left}`, ...firstOf(failed)].join('\n'),
+  );
 }

@@ -189,3 +189,30 @@ it('a durable part with other content is also refused if the ids in the names co
   const { again } = await failedMonth([named('1', 'a'), named('2', 'z')]);
   expect(await again(named('2', 'other'))).toEqual(failed('earlier content'));
 });
+
+it.each(['0', '1', 'ann'])(
+  'the half-done part %s with a plain checkpoint is refused with other content',
+  async (name) => {
+    const { again } = await failedMonth([named(name, '10', 'saving')], ['z']);
+    expect(await again(named(name, '11', 'saving'))).toEqual(failed('earlier content'));
+    expect(await again(named(name, '10', 'saving'))).toEqual(succeeded('z'));
+  },
+);
+
+it('a renumbered part is refused if it had done work, also in a list that counts from 0', async () => {
+  const { again } = await failedMonth([named('0', 'a', 'pay'), named('1', 'z')]);
+  expect(await again(named('0', 'z'))).toEqual(failed('half done as part 1'));
+});
+
+it('a renumbered part runs if it had done no work', async () => {
+  const { again } = await failedMonth([named('1', 'a'), named('2', 'z')], ['charge z']);
+  expect(await again(named('1', 'z'))).toEqual(succeeded('charge z', 'book z'));
+});
+
+it.each(['listed', 'regions'])(
+  'the only unnamed part of a run of type %s is not repeated under a name',
+  async (type) => {
+    const { again } = await failedMonth([unnamed('z')], ['book z'], { type });
+    expect(await again(named('z'))).toEqual(failed(''));
+  },
+);

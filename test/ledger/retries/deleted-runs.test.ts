@@ -140,6 +140,18 @@ describe.each([{ type: 'listed' }, inStep({ type: 'listed' })])(
   },
 );
 
+it('force for a new part does not hide a half-done one of the deleted run', async () => {
+  const [bank, id] = await failedRun({ type: 'uncharged' }, ['charge a', 'book z']);
+  const { stage } = bank;
+  await stage.during(stage.client.limits.setGroup({ node_group: 'a', paused: true }));
+  const second = await bank.retry(id, onlyFailed);
+  await outlive(bank, id);
+  await stage.during(stage.client.limits.setGroup({ node_group: 'a', paused: false }));
+  await stage.advance(minuteMs);
+  expect(await forcedPayments(bank, second.id)).toEqual(['book a', 'charge a']);
+  expect((await stage.during(stage.client.get(task))).message).toContain('half-done parts: z');
+});
+
 it('a durable retry adds new parts after a long sleep', async () => {
   const [bank, id] = await failedRun({ type: 'dunning' });
   await bank.retry(id, onlyFailed);
