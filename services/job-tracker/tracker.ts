@@ -247,6 +247,7 @@ export class Tracker {
     this.deps.coordinators.sweep();
     this.deps.workerStarts.tick();
     this.deps.logs.sweep();
+    this.deps.admission.knownResults.sweep();
     this.deps.runEnds.sweep();
     delivery.sweep();
     repair.tick();

@@ -13,13 +13,16 @@ import { checkRenamed, earlierNameOf } from './moved-parts.js';
 import { refuseRacingStep } from './racing-step.js';
 import { withRepeated, withRetries } from '../store/find-runs.js';
 import { partIdOf } from '../store/part-id.js';
-import { addersOf, hasParts, someHasParts } from '../queue/part-pages.js';
+import { hasParts, someHasParts } from '../queue/part-pages.js';
 import { PartPositions } from '../queue/part-positions.js';
 import type { Inherited } from '../store/queue-rows.js';
 import type { InstanceRow } from '../store/status-store.js';
 import type { RunState } from '../store/run-state-store.js';
 import { repeatedState, stateLeftBy } from './repeated-state.js';
 import { onlyStepElsewhere } from '../../../shared/workflow/step-elsewhere.js';
+
+/** Time after which an earlier run that no retry has asked for is forgotten. It holds an entry for each numbered part. */
+const idleRunMs = 10 * 60_000;
 
 export type KnownResultStore = ObstacleStore;
 
@@ -45,8 +48,6 @@ interface Search {
 interface EarlierRun {
   /** Id of the run that it repeats in turn, or empty. Resolves with undefined if it is deleted. */
   repeats?: Promise<string | undefined>;
-  /** Ids of its parts that have added parts. */
-  adders?: Promise<ReadonlySet<string>>;
   positions?: PartPositions;
   /** Promise of the newest answer. */
   answered?: Promise<unknown>;
@@ -55,7 +56,7 @@ interface EarlierRun {
 /** Finds the result or state that a job or part takes over from an earlier run. */
 export class KnownResults {
   readonly #store: KnownResultStore;
-  readonly #runs = new LRUCache<string, EarlierRun>({ max: 10 * maxRepeats });
+  readonly #runs = new LRUCache<string, EarlierRun>({ max: 10 * maxRepeats, ttl: idleRunMs });
 
   constructor(store: KnownResultStore) {
     this.#store = store;
@@ -69,7 +70,7 @@ export class KnownResults {
    */
   of(job: Job__Output, findings: Findings = { warnings: [] }): Promise<Known> {
     const runId = job.parent?.repeats ?? '';
-    const run = this.#run(runId);
+    const run = this.#run(job, runId);
     const found = this.#search(job, runId, findings);
     const answer = Promise.allSettled([run.answered, found]).then(() => found);
     // A failed read is not cached.
@@ -79,13 +80,18 @@ export class KnownResults {
     return answer;
   }
 
+  sweep(): void {
+    this.#runs.purgeStale();
+  }
+
   invalidate(): void {
     this.#runs.clear();
   }
 
-  #run(runId: string): EarlierRun {
-    const run = this.#runs.get(runId) ?? {};
-    this.#runs.set(runId, run);
+  /** A job of another group finds no parts of a run, and must not share that finding. */
+  #run({ node_group: group }: Job__Output, runId: string): EarlierRun {
+    const run = this.#runs.get(`${group} ${runId}`) ?? {};
+    this.#runs.set(`${group} ${runId}`, run);
     return run;
   }
 
@@ -109,7 +115,7 @@ export class KnownResults {
 
   async #find(job: Job__Output, search: Search): Promise<Known> {
     const { runId, depth, wasDue } = search;
-    const run = this.#run(runId);
+    const run = this.#run(job, runId);
     const positions = (run.positions ??= new PartPositions(this.#store, { id: runId, nodeGroup: job.node_group }));
     const name = await earlierNameOf(this.#store, job, positions);
     const earlier = name ? await this.#store.status.findInstance({ id: partIdOf(runId, name) }) : undefined;
@@ -135,8 +141,7 @@ export class KnownResults {
       return before ? this.#find(job, { ...search, runId: before, depth: depth + 1, wasDue: isDue }) : undefined;
     }
     if (!isSame) return undefined;
-    const hasAddedParts = async (): Promise<boolean> =>
-      (await (run.adders ??= addersOf(this.#store, { id: runId, nodeGroup: earlier.nodeGroup }))).has(earlier.id);
+    const hasAddedParts = (): Promise<boolean> => positions.hasAdded(earlier.id);
     if (!hasSucceeded) return stateLeftBy(earlier, hasAddedParts);
     return (await hasAddedParts()) ? undefined : earlier.message;
   }

@@ -41,7 +41,7 @@ export async function leftOutParts(
     return `the runner has left out half-done parts; ${advice}: ${listOf(halfDone.map(labelOf))}${more}`;
   const names = deleted.map((key) => (typeof key === 'string' ? key : `number ${key[1]}`));
   if (names.length > 0) return deletedPartsError + listOf(names) + more;
-  return isPartial ? `${deletedPartsError}unknown, because too many had failed` : undefined;
+  return isPartial ? `${deletedPartsError}unknown, because that run had too many parts` : undefined;
 }
 
 function labelOf({ name, id }: OwedPart): string {

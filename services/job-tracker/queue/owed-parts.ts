@@ -15,17 +15,18 @@ import { partIdOf } from '../store/part-id.js';
 import type { PartKey } from '../store/queue-rows.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { partPages, someHasParts, withJobs } from './part-pages.js';
-import { PartPositions, placeOf } from './part-positions.js';
+import { PartPositions, placeOf, TooManyParts } from './part-positions.js';
 
 export type OwedStore = WithStatus<'findInstance' | 'listByIds' | 'findJobs' | 'findStates'>;
 
 /** Start of the error that names the half-done parts of deleted runs. Its run is only retried by force, which drops them. */
 export const deletedPartsError: string = `${earlierRunGone}; half-done parts: `;
 
-/** Maximum number of parts of each kind that a search returns. */
+/** Number of parts of one kind at which a search stops. */
 const maxFound = 1_000;
-/** Limits of a search for which a caller waits: rows in lists, and parts that are read one by one. */
-const [maxListed, maxRead] = [20_000, 1_000];
+/** Limits of a search for which a caller waits: rows in lists, pages of one run, and parts that are read one by one. */
+const [maxListed, maxPages, maxRead] = [10_000, 11, 1_000];
+const readsAtOnce = 20;
 const unfinishedStates = runStates.filter((state) => state !== 'SUCCEEDED');
 
 export interface OwedPart {
@@ -61,26 +62,45 @@ export async function findOwedParts(
   earlier: readonly InstanceRow[],
   own?: InstanceRow,
 ): Promise<OwedParts> {
-  const runs = (own ? [own, ...earlier] : earlier).map((row) => ({ ...row, positions: new PartPositions(store, row) }));
-  const owed: OwedParts = { halfDone: [], others: [], ...(await ofDeletedRuns(runs)) };
-  let [listed, read] = [0, 0];
-  for (const [at, run] of runs.entries()) {
-    if (run.id === own?.id || run.attempts === 0) continue;
-    const later = runs.slice(0, at);
-    for await (const rows of partPages(store, run, unfinishedStates)) {
-      const parts = await notInPlace(store, rows, later);
-      [listed, read] = [listed + rows.length, read + parts.length];
-      if (!own && (listed > maxListed || read > maxRead)) return { ...owed, isPartial: true };
-      for (const part of parts) {
-        if (owed.halfDone.length + owed.deleted.length >= maxFound) return { ...owed, isPartial: true };
-        await addIfOwed(store, owed, part, run, later);
-      }
-    }
+  const runs = (own ? [own, ...earlier] : earlier).map((row) => ({
+    ...row,
+    positions: new PartPositions(store, row, own ? Infinity : maxListed),
+  }));
+  const owed: OwedParts = { halfDone: [], others: [], deleted: [], isPartial: false };
+  try {
+    Object.assign(owed, await ofDeletedRuns(runs));
+    await addOfKeptRuns(store, owed, runs, own);
+  } catch (error) {
+    if (!(error instanceof TooManyParts)) throw error;
+    owed.isPartial = true;
   }
   // The retention deletes parts only after their run, so the lists of a run that is still kept were complete.
   const oldest = earlier.at(-1);
   const isKept = !oldest || (await store.status.findStates([oldest.id])).length > 0;
   return isKept ? owed : findOwedParts(store, earlier.slice(0, -1), own);
+}
+
+async function addOfKeptRuns(
+  store: OwedStore,
+  owed: OwedParts,
+  runs: readonly Run[],
+  own?: InstanceRow,
+): Promise<void> {
+  let [listed, read] = [0, 0];
+  for (const [at, run] of runs.entries()) {
+    if (run.id === own?.id || run.attempts === 0) continue;
+    const later = runs.slice(0, at);
+    let pages = 0;
+    for await (const rows of partPages(store, run, unfinishedStates)) {
+      const parts = await notInPlace(store, rows, later);
+      [listed, read] = [listed + rows.length, read + parts.length];
+      if (!own && (listed > maxListed || ++pages > maxPages || read > maxRead)) throw new TooManyParts();
+      while (parts.length > 0) {
+        if (owed.halfDone.length + owed.deleted.length >= maxFound) throw new TooManyParts();
+        await Promise.all(parts.splice(0, readsAtOnce).map((part) => addIfOwed(store, owed, part, run, later)));
+      }
+    }
+  }
 }
 
 /** Returns what all runs have inherited and none has added. */

@@ -26,14 +26,22 @@ export interface Siblings {
 
 type Store = WithStatus<'listByIds' | 'findJobs' | 'findStates'>;
 
+/** A search of parts has reached its limit. */
+export class TooManyParts extends Error {}
+
 /** The positions of the parts of one run. They are read once, when they are first needed. */
 export class PartPositions {
   readonly runId: string;
   readonly #store: Store;
   readonly #nodeGroup: string;
+  readonly #maxParts: number;
+  /** Number of parts by the id of their adder, which is empty for the run itself. */
+  readonly #counts = new Map<string, number>();
   #read: Promise<ReadonlyMap<string, Siblings>> | undefined;
 
-  constructor(store: Store, { id, nodeGroup }: Pick<InstanceRow, 'id' | 'nodeGroup'>) {
+  /** @param maxParts beyond this, methods that need the positions throw `TooManyParts` */
+  constructor(store: Store, { id, nodeGroup }: Pick<InstanceRow, 'id' | 'nodeGroup'>, maxParts = Infinity) {
+    this.#maxParts = maxParts;
     this.runId = id;
     this.#store = store;
     this.#nodeGroup = nodeGroup;
@@ -42,6 +50,12 @@ export class PartPositions {
   /** Returns them by the name of their adder, which is empty for the run itself. */
   byAdder(): Promise<ReadonlyMap<string, Siblings>> {
     return (this.#read ??= this.#readAll());
+  }
+
+  /** Whether a part has added parts. */
+  async hasAdded(id: string): Promise<boolean> {
+    await this.byAdder();
+    return this.#counts.has(id);
   }
 
   async keyOf(name: string): Promise<PartKey> {
@@ -69,12 +83,12 @@ export class PartPositions {
   }
 
   async #readAll(): Promise<ReadonlyMap<string, Siblings>> {
-    const [byAdder, counts] = [new Map<string, Siblings>(), new Map<string, number>()];
+    const [byAdder, counts] = [new Map<string, Siblings>(), this.#counts];
     const idOf = (adder: string): string => adder && partIdOf(this.runId, adder);
-    for await (const { row, job: bytes } of partsWithJobs(this.#store, {
-      id: this.runId,
-      nodeGroup: this.#nodeGroup,
-    })) {
+    const run = { id: this.runId, nodeGroup: this.#nodeGroup };
+    let listed = 0;
+    for await (const { row, job: bytes } of partsWithJobs(this.#store, run)) {
+      if (++listed > this.#maxParts) throw new TooManyParts();
       const [job, place] = [decodeJob(bytes), placeOf(row.taskId)];
       const adderId = job.parent?.added_by ?? '';
       counts.set(adderId, (counts.get(adderId) ?? 0) + 1);

@@ -31,6 +31,17 @@ async function forcedPayments(bank: Payouts, id: string): Promise<string[]> {
   return (await bank.retry(id, { ...onlyFailed, force: true })).paid.toSorted();
 }
 
+/** Retries a run, and lets the retry begin when that run is deleted. Returns its id. */
+async function retryAfterDeletion(bank: Payouts, id: string): Promise<string> {
+  const { stage } = bank;
+  await stage.during(stage.client.limits.setGroup({ node_group: 'a', paused: true }));
+  const second = await bank.retry(id, onlyFailed);
+  await outlive(bank, id);
+  await stage.during(stage.client.limits.setGroup({ node_group: 'a', paused: false }));
+  await stage.advance(minuteMs);
+  return second.id;
+}
+
 const inStep = (job: Job): Job => flow(step('s', [], job));
 const batch: Job = { type: 'batch' };
 const batches = [batch, { type: 'batches' }, inStep(batch), inStep({ ...batch, node_group: 'far' })];
@@ -94,13 +105,8 @@ it.each<[Job, string, string, string[]]>([
   [{ type: 'uncharged' }, 'book z', 'FAILED', ['book a', 'charge a', 'charge z']],
 ])('a waiting retry fails only if it needs the deleted run: %j', async (job, broken, state, paid) => {
   const [bank, id] = await failedRun(job, [broken]);
-  const { stage } = bank;
-  await stage.during(stage.client.limits.setGroup({ node_group: 'a', paused: true }));
-  const second = await bank.retry(id, onlyFailed);
-  await outlive(bank, id);
-  await stage.during(stage.client.limits.setGroup({ node_group: 'a', paused: false }));
-  await stage.advance(minuteMs);
-  expect([await bank.stateOf(second.id), bank.paid.toSorted()]).toEqual([state, paid]);
+  const second = await retryAfterDeletion(bank, id);
+  expect([await bank.stateOf(second), bank.paid.toSorted()]).toEqual([state, paid]);
 });
 
 describe.each([{ type: 'listed' }, inStep({ type: 'listed' })])(
@@ -142,14 +148,20 @@ describe.each([{ type: 'listed' }, inStep({ type: 'listed' })])(
 
 it('force for a new part does not hide a half-done one of the deleted run', async () => {
   const [bank, id] = await failedRun({ type: 'uncharged' }, ['charge a', 'book z']);
-  const { stage } = bank;
-  await stage.during(stage.client.limits.setGroup({ node_group: 'a', paused: true }));
-  const second = await bank.retry(id, onlyFailed);
-  await outlive(bank, id);
-  await stage.during(stage.client.limits.setGroup({ node_group: 'a', paused: false }));
-  await stage.advance(minuteMs);
-  expect(await forcedPayments(bank, second.id)).toEqual(['book a', 'charge a']);
-  expect((await stage.during(stage.client.get(task))).message).toContain('half-done parts: z');
+  const second = await retryAfterDeletion(bank, id);
+  expect(await forcedPayments(bank, second)).toEqual(['book a', 'charge a']);
+  expect((await bank.stage.during(bank.stage.client.get(task))).message).toContain('half-done parts: z');
+});
+
+it('a retry that could not remember all failed parts of a deleted run fails until it is forced', async () => {
+  let count = 1_001;
+  const [bank, id] = await failedRun({ type: 'many' }, ['z'], {
+    many: ({ addParts }) => addParts(Array.from({ length: count }, () => ({ type: 'pay', payload: 'z' }))),
+  });
+  count = 0;
+  const second = await retryAfterDeletion(bank, id);
+  expect(await bank.refusalOf(second, onlyFailed)).toContain('retention');
+  expect(await bank.stateOf((await bank.retry(second, { ...onlyFailed, force: true })).id)).toBe('SUCCEEDED');
 });
 
 it('a durable retry adds new parts after a long sleep', async () => {
