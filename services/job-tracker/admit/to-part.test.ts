@@ -49,6 +49,7 @@ describe('toPart', () => {
     expect(decodeJob(first.job).parent).toEqual({
       instance_id: runId,
       added_by: '',
+      occurrence: 0,
       fencing_token: 0,
       repeats: '',
       step: false,
@@ -63,6 +64,7 @@ describe('toPart', () => {
     expect(decodeJob(step.job).parent).toEqual({
       instance_id: runId,
       added_by: '',
+      occurrence: 0,
       fencing_token: 0,
       repeats,
       step: true,
