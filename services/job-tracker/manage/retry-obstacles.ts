@@ -7,14 +7,14 @@ import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
 import { earlierRunGone } from '../../../shared/job/repeats.js';
 import { PartSurvey } from '../../../shared/workflow/part-survey.js';
-import { compensationIn, journalPrefix } from '../../../shared/workflow/journal.js';
+import { compensationIn } from '../../../shared/workflow/journal.js';
 import { withFollowers } from '../../../shared/workflow/order-steps.js';
 import { planAgain } from '../../../shared/workflow/plan-again.js';
 import { proxiedStep, unknownEnd } from '../../../shared/workflow/step-elsewhere.js';
 import { withItemSteps } from '../../../shared/workflow/step-items.js';
 import { racingStep } from '../admit/racing-step.js';
 import { leaseMsOf } from '../dispatch/poll-incarnation.js';
-import { maxListedParts, repeatedAdder } from '../queue/adding-parts.js';
+import { repeatedAdder } from '../queue/adding-parts.js';
 import { mayHaveCutHook } from '../queue/cut-hooks.js';
 import {
   areRetriedAlone,
@@ -202,10 +202,7 @@ async function lostCheckpoint(store: ObstacleStore, row: InstanceRow): Promise<s
   const checkpoint = row.state === 'SUCCEEDED' ? '' : row.runState?.checkpoint;
   const [survey, adders] = [new PartSurvey(), new Set<string>()];
   if (!checkpoint && !(await hasFailedCheckpoint(store, row))) return undefined;
-  // The survey must be complete only for a plain checkpoint. The worker of a durable run fails without its steps.
-  let left = checkpoint && !checkpoint.startsWith(journalPrefix) ? Infinity : maxListedParts;
   for await (const { job: bytes } of partsWithJobs(store, row)) {
-    if (left-- === 0) break;
     const job = decodeJob(bytes);
     if (job.parent?.added_by) adders.add(job.parent.added_by);
     else survey.add(job);

@@ -15,7 +15,7 @@ import { cutPart, repeatedCode } from './repeated-code.js';
 import { choosesSteps, rerunOf } from './rerun-of.js';
 import { addedPartsObstacle, repeatedAdder } from '../queue/adding-parts.js';
 import { hasSavedWork, type ObstacleStore } from '../queue/done-work.js';
-import { addersOf } from '../queue/part-pages.js';
+import { PartPositions } from '../queue/part-positions.js';
 import {
   gapObstacle,
   handlerOf,
@@ -109,7 +109,7 @@ async function canGoOn(
   job: Job__Output,
 ): Promise<boolean> {
   if (parent === undefined || job.parent?.step) return true;
-  return Boolean(runState?.checkpoint) && !(await addersOf(store, { id: parent, nodeGroup })).has(id);
+  return Boolean(runState?.checkpoint) && !(await new PartPositions(store, { id: parent, nodeGroup }).hasAdded(id));
 }
 
 function aloneWarning(runId: string): string {

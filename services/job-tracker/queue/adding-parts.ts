@@ -8,7 +8,7 @@ import { contentHashOf } from '../../../shared/workflow/part-content.js';
 type Store = WithStatus<'findInstance' | 'listByIds' | 'findJobs' | 'findInstances'>;
 
 /** A caller waits for these reads. Parts of parts are listed by a hash, so the first ones are a random sample. */
-export const maxListedParts = 10_000;
+const maxListedParts = 10_000;
 
 interface Adder {
   row: InstanceRow;

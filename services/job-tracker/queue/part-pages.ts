@@ -1,4 +1,3 @@
-import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 import type { InstanceState } from '../store/instance-state.js';
 import { partIds } from '../store/part-id.js';
 import type { IdPage, InstanceRow, WithStatus } from '../store/status-store.js';
@@ -51,14 +50,4 @@ export async function* withJobs<Row extends { id: string }>(
   for (let at = 0; at < rows.length;)
     for (const job of await store.status.findJobs(rows.slice(at).map(({ id }) => id)))
       yield { row: rows[at++] as Row, job };
-}
-
-/** Returns the ids of the parts of a run that have added parts. */
-export async function addersOf(
-  store: WithStatus<'listByIds' | 'findJobs'>,
-  run: Pick<InstanceRow, 'id' | 'nodeGroup'>,
-): Promise<ReadonlySet<string>> {
-  const adders = new Set<string>();
-  for await (const { job } of partsWithJobs(store, run)) adders.add(readGivenFields(job).parent?.added_by ?? '');
-  return adders;
 }

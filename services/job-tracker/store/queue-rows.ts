@@ -68,7 +68,7 @@ export interface RunPolicy {
   inherited?: Inherited | undefined;
 }
 
-/** What a retry remembers of the runs that it repeats, which the retention may delete before it ends. */
+/** Summary of the runs that a retry repeats, which the retention may delete before it ends. */
 export interface Inherited {
   /** Their failed parts that have saved work. */
   halfDone: readonly PartKey[];
