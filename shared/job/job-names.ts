@@ -32,6 +32,7 @@ export const parentCheck = message({
   step: flag,
   added_by: instanceIdCheck,
   occurrence: whole(0, 2 ** 31 - 1, ''),
+  wait_number: whole(0, 2 ** 31 - 1, ''),
 });
 
 export const rootRunCheck = message({ task_id: taskIdCheck, scheduled_time: time, scheduled: flag });

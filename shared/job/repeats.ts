@@ -10,3 +10,6 @@ export const maxRepeats = 100;
  */
 export const earlierRunGone =
   'the retention has deleted the run whose succeeded work it should keep; finish that work by hand, or run all of it again';
+
+/** The number of a wait that covers all parts of a run, also those without a `wait_number`. */
+export const lastWaitNumber = 2 ** 31 - 1;

@@ -1,4 +1,4 @@
-import type { Job__Output } from '../grpc/generated/lts/v1/Job.js';
+import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.js';
 import { journalPrefix } from './journal.js';
 import { secretsOf } from '../job/built-in-jobs.js';
 
@@ -8,7 +8,7 @@ export class PartSurvey {
   #leastNumber = Infinity;
   #hasHidden = false;
 
-  add(job: Job__Output): void {
+  add(job: (Job | Job__Output) & { task_id: string }): void {
     this.count++;
     if (/^[1-9]\d*$/.test(job.task_id)) this.#leastNumber = Math.min(this.#leastNumber, Number(job.task_id));
     this.#hasHidden ||= secretsOf(job).size > 0;

@@ -257,6 +257,25 @@ def pay(task):
     expect(stateOf(await again(third.instance_id))).toBe('SUCCEEDED');
   });
 
+  it('the code after a wait does not run in a retry that has left out a half-done part of that wait', async () => {
+    const code = `
+closes = []
+def bill(task):
+    task.add_parts([dict(name='a', payload='1')])
+    task.wait_for_parts()
+    task.add_parts([] if task.job.get('repeats') else [dict(name='b', payload='pay(task)')])
+    closes.append('prepared')
+    assert task.wait_for_parts().failed == 0
+    closes.append('closed')
+def pay(task):
+    return task.checkpoint or (task.save('charged'), 1 / 0)`;
+    start('closes', 'threads=2', code);
+    const { instance_id } = await suite.run('closes', { node_group: 'closes', payload: 'bill(task)' });
+    const { jobs } = await suite.client.retry({ instance_id, node_group: 'closes', only_failed: true });
+    expect((await suite.ended(jobs[0]?.new_instance_id ?? '')).message).toContain('half-done');
+    expect(await run('closes', `' '.join(closes)`)).toBe('SUCCEEDED: prepared prepared');
+  });
+
   it('a backlog needs a bounded number of threads also if parts have the type of their run', async () => {
     const payload = `task.add_parts([dict(name='a', payload='1')]) and threading.active_count()`;
     const ids = await Promise.all(

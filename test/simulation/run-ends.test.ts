@@ -11,6 +11,7 @@ const request = {
   without_payload: true,
   with_steps: false,
   prefer_begun: false,
+  ended_wait: 0,
 };
 
 it.each(['SUCCEEDED', 'CANCELLED', 'REPLACED'])('the commit of a run that is %s wakes its caller', async (state) => {

@@ -51,6 +51,9 @@ class Parts:
         self._signals = len(task.get("run_state", {}).get("signals", {}))
         self._must_wait = bool(task.get("has_parts") or task.get("kept_ending"))
         self._warns_of_loss = self._job.get("on_worker_loss") == "ON_WORKER_LOSS_FAIL"
+        # The runner may have skipped the waits of earlier attempts.
+        self._knows_waits = not (task.get("has_parts") and task.get("run_state", {}).get("checkpoint"))
+        self._wait_number = 1
         self._seen_failures = 0
         self._newest_id = ""
 
@@ -63,6 +66,15 @@ class Parts:
         return count
 
     def wait(self) -> EndedParts:
+        """Waits for the runner, whose next code must not run in a retry that has left out a half-done part."""
+        number, self._wait_number = self._wait_number, self._wait_number + 1
+        ended = self._wait()
+        if self._job.get("repeats"):
+            if error := self._get(self._task["instance_id"], ended_wait=number).get("left_out_parts"):
+                raise DoNotRetry(error)
+        return ended
+
+    def _wait(self) -> EndedParts:
         if self._is_part:
             raise DoNotRetry("a part cannot wait for parts; the run that it belongs to waits for all")
         self._must_wait, began_at = True, time.monotonic()
@@ -72,9 +84,9 @@ class Parts:
         failures = sum(1 for _ in self._list(states=_FAILED_STATES, page_size=1_000))
         # Parts that a restored store has lost would pass for ended ones. The newest is lost first.
         if self._newest_id:
-            self._read(self._newest_id)
+            self._get(self._newest_id)
         # A cancel ends the parts before the worker learns of it.
-        if failures and self._read(self._task["instance_id"])["state"] == "INSTANCE_STATE_CANCELLING":
+        if failures and self._get(self._task["instance_id"])["instance"]["state"] == "INSTANCE_STATE_CANCELLING":
             self._link.ask_to_stop("CANCELLED")
             self._link.sleep(0)
         self._must_wait, self._seen_failures = False, failures
@@ -84,7 +96,7 @@ class Parts:
         """Returns the end of a runner that has returned or sleeps, after the parts that it has not waited for."""
         seen = self._seen_failures
         try:
-            unseen = self.wait().failed - seen if self._must_wait and not self._is_part else 0
+            unseen = self._wait().failed - seen if self._must_wait and not self._is_part else 0
         except Stopped:
             end = interruption(self._link.stop_reason)
             if end["outcome"] == "INTERRUPTED":
@@ -144,6 +156,7 @@ class Parts:
             self._link.log(_LOSS_WARNING, "WARN")
         job.update({key: self._job[key] for key in ("node_group", "trace_parent", "trace_state") if key in self._job})
         job["parent"] = {key: self._task[key] for key in ("instance_id", "fencing_token")}
+        job["parent"]["wait_number"] = self._wait_number if self._knows_waits else 0
         job["task_id"] = str(job.pop("name"))
         return job
 
@@ -174,10 +187,9 @@ class Parts:
             results.append(PartResult(name, part["instance_id"], succeeded, part.get("message", ""), is_cut))
         return results[::-1]
 
-    def _read(self, instance_id: str) -> Json:
-        request = {"instance_id": instance_id, "node_group": self._job["node_group"], "without_payload": True}
-        instance: Json = self._call("AdminService/GetInstance", request)["instance"]
-        return instance
+    def _get(self, instance_id: str, **request: object) -> Json:
+        request.update(instance_id=instance_id, node_group=self._job["node_group"], without_payload=True)
+        return self._call("AdminService/GetInstance", request)
 
     def _list(self, **request: object) -> Iterator[Json]:
         request.update(node_group=self._job["node_group"], parent=self._task["instance_id"])

@@ -41,8 +41,8 @@ function resultsOf(parts: readonly Job[], state: InstanceRow['state'] = 'SUCCEED
         for (let turn = (turns -= 20); turn > 0; turn--) await Promise.resolve();
         return rowOf(target);
       },
-      findInstances: () => Promise.resolve([]),
       findStates: () => Promise.resolve([]),
+      listPartOutlines: () => Promise.resolve([]),
       listAttempts: () => Promise.resolve([]),
       listByIds: () => Promise.resolve({ rows, nextBefore: undefined }),
       findJobs: ([id = '']) => Promise.resolve([rowOf({ id })?.job ?? Buffer.alloc(0)]),

@@ -47,7 +47,7 @@ function sharesPolls(adder: Execution, job: Job__Output): boolean {
 }
 
 /** The run that adds a part. */
-export type Adder = Pick<Execution, 'id' | 'priority' | 'scheduledAt' | 'hasCheckpoint'> & {
+export type Adder = Pick<Execution, 'id' | 'priority' | 'scheduledAt'> & {
   policy: Partial<RunPolicy>;
 };
 
@@ -71,7 +71,7 @@ export function toPartOf(
   if (!job.workflow) admit.policy.rootTime ??= adder.policy.rootTime ?? adder.scheduledAt;
   admit.policy.limitKey = isStep && knownResult === undefined ? keyOfStep(adder, job, admit.policy) : undefined;
   if (job.parent?.occurrence) admit.policy.occurrence = job.parent.occurrence;
-  if (addedBy && (adder.hasCheckpoint || adder.policy.failOnLoss)) admit.policy.followsWork = true;
+  admit.policy.waitNumber = addedBy ? adder.policy.waitNumber : job.shard ? 1 : job.parent?.wait_number || undefined;
   if (isStep && job.workflow) {
     admit.policy.basePriority = job.priority ?? adder.policy.basePriority ?? adder.priority;
     if (forEachOfRun(job.workflow)) admit.policy.hasItems = true;
@@ -121,7 +121,7 @@ const ownFields = Object.keys({
   hasItems: true,
   maxDebounceMs: true,
   occurrence: true,
-  followsWork: true,
+  waitNumber: true,
   inherited: true,
 } satisfies Record<Exclude<keyof RunPolicy, 'parent' | 'step'>, true>) as Exclude<keyof RunPolicy, 'parent' | 'step'>[];
 

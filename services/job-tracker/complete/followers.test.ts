@@ -32,7 +32,7 @@ function open(schedules: Record<string, Job>): {
         }),
         findJobs: async (wanted) => wanted.map(() => Buffer.alloc(0)),
         listByIds: async () => ({ rows: [], nextBefore: undefined }),
-        findInstances: () => Promise.resolve([]),
+        listPartOutlines: () => Promise.resolve([]),
         findStates: async () => [],
         listAttempts: async () => [],
         findLastRuns: async () => undefined,

@@ -1,5 +1,11 @@
 import type { Clock } from '../../../shared/time/clock.js';
-import { deletedPartsError, findOwedParts, type OwedPart, type OwedStore } from '../queue/owed-parts.js';
+import {
+  deletedPartsError,
+  findOwedParts,
+  type OwedPart,
+  type OwedParts,
+  type OwedStore,
+} from '../queue/owed-parts.js';
 import type { Execution } from '../queue/owned-groups.js';
 import { withRepeated } from '../store/find-runs.js';
 import type { LogIntake } from './take-logs.js';
@@ -12,17 +18,18 @@ export interface LeftOutDeps {
   clock: Pick<Clock, 'now'>;
 }
 
+/** The newest check of each attempt after a wait. A worker asks again if its call times out. */
+const waitChecks = new WeakMap<Execution, { endedWait: number; error: Promise<string | undefined> }>();
+
 /** Returns the error of a retry that reports a success without a half-done part. Logs the other parts that it lacks. */
 export async function leftOutParts(
   { store, logs, clock }: LeftOutDeps,
   { id, nodeGroup, attempt }: Execution,
 ): Promise<string | undefined> {
-  const own = await store.status.findInstance({ id });
-  if (own === undefined) return undefined;
-  const earlier = (await withRepeated(store, own)).slice(1);
-  const { halfDone, others, deleted, isPartial } = await findOwedParts(store, earlier, own);
-  if (others.length > 0) {
-    const text = `the runner has left out failed parts: ${listOf(others.map(labelOf))}`;
+  const owed = await owedBy(store, id);
+  if (owed === undefined) return undefined;
+  if (owed.others.length > 0) {
+    const text = `the runner has left out failed parts: ${listOf(owed.others.map(labelOf))}`;
     const line = {
       instance_id: id,
       attempt,
@@ -34,6 +41,31 @@ export async function leftOutParts(
     // Like the runner's own lines, it must not delay the end of the run.
     logs.store(nodeGroup, [line]).catch(() => undefined);
   }
+  return errorOf(owed);
+}
+
+/** Returns the error of a retry that lacks a half-done part at the end of a wait, so that the code after it does not run. */
+export async function leftOutAtWait(
+  store: OwedStore,
+  execution: Execution,
+  endedWait: number,
+): Promise<string | undefined> {
+  const { inherited } = execution.policy;
+  if (!inherited || (inherited.halfDone.length === 0 && !inherited.isPartial)) return undefined;
+  const known = waitChecks.get(execution);
+  if (known?.endedWait === endedWait) return known.error;
+  const error = owedBy(store, execution.id, endedWait).then((owed) => owed && errorOf(owed));
+  waitChecks.set(execution, { endedWait, error });
+  error.catch(() => waitChecks.delete(execution));
+  return error;
+}
+
+async function owedBy(store: OwedStore, id: string, endedWait?: number): Promise<OwedParts | undefined> {
+  const own = await store.status.findInstance({ id });
+  return own && findOwedParts(store, (await withRepeated(store, own)).slice(1), own, endedWait);
+}
+
+function errorOf({ halfDone, deleted, isPartial }: OwedParts): string | undefined {
   const more = isPartial ? ', and perhaps others' : '';
   const advice =
     'let it add them again, or finish each with "lts job retry ID --only-failed" unless another part has done its work; then retry this run';

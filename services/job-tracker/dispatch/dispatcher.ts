@@ -369,7 +369,6 @@ export class Dispatcher {
     keptEnding?: string,
   ): void {
     execution.onWorker = true;
-    if (state?.checkpoint) execution.hasCheckpoint = true;
     session.task({
       instance_id: execution.id,
       attempt: execution.attempt,

@@ -14,20 +14,19 @@ import { proxiedStep, unknownEnd } from '../../../shared/workflow/step-elsewhere
 import { withItemSteps } from '../../../shared/workflow/step-items.js';
 import { racingStep } from '../admit/racing-step.js';
 import { leaseMsOf } from '../dispatch/poll-incarnation.js';
-import { repeatedAdder } from '../queue/adding-parts.js';
+import { reviewAdders } from '../queue/adding-parts.js';
 import { mayHaveCutHook } from '../queue/cut-hooks.js';
 import {
   areRetriedAlone,
-  hasFailedCheckpoint,
   mayHaveDoneWork,
   type ObstacleStore,
   runElsewhere,
   succeededAlone,
 } from '../queue/done-work.js';
-import { hasParts, partsWithJobs } from '../queue/part-pages.js';
+import { hasParts, partOutlines, withJobs } from '../queue/part-pages.js';
 import { storedSteps } from '../status/stored-steps.js';
 import { withRepeated, withRetries } from '../store/find-runs.js';
-import type { InstanceRow } from '../store/status-store.js';
+import type { InstanceRow, PartOutline } from '../store/status-store.js';
 import { lateSuccess, lateSuccessOfParts } from './late-success.js';
 import { jobOf } from './run-state.js';
 
@@ -175,7 +174,7 @@ export async function obstaclesOf(store: ObstacleStore, id: string): Promise<str
     return [
       compensationIn(row.runState?.checkpoint) ?? [],
       (await runnerObstacle(store, row)) ?? [],
-      (await repeatedAdder(store, row)).obstacle ?? [],
+      (await reviewAdders(store, row)).obstacles,
     ].flat();
   const { resumed, undoing, unknown } = await stepsOf(store, row, null);
   const obstacles = unknown ? [gapObstacle] : [];
@@ -197,22 +196,20 @@ async function workAlone(store: ObstacleStore, step: InstanceRow): Promise<strin
   return undefined;
 }
 
-/** Returns a text if a run that is no workflow, or one of its parts, would begin without its checkpoint. */
+/** Returns a text if a run that is no workflow would begin without its checkpoint. */
 async function lostCheckpoint(store: ObstacleStore, row: InstanceRow): Promise<string | undefined> {
   const checkpoint = row.state === 'SUCCEEDED' ? '' : row.runState?.checkpoint;
-  const [survey, adders] = [new PartSurvey(), new Set<string>()];
-  if (!checkpoint && !(await hasFailedCheckpoint(store, row))) return undefined;
-  for await (const { job: bytes } of partsWithJobs(store, row)) {
-    const job = decodeJob(bytes);
-    if (job.parent?.added_by) adders.add(job.parent.added_by);
-    else survey.add(job);
+  if (!checkpoint) return undefined;
+  const survey = new PartSurvey();
+  for await (const parts of partOutlines(store, row.id)) {
+    // Only built-in jobs have hidden values.
+    const builtIn: PartOutline[] = [];
+    for (const part of parts.filter(({ addedBy }) => !addedBy))
+      if (part.type.startsWith('lts.')) builtIn.push(part);
+      else survey.add({ task_id: part.taskId });
+    for await (const { job } of withJobs(store, builtIn)) survey.add(decodeJob(job));
   }
-  for (const id of adders) {
-    const part = await store.status.findInstance({ id });
-    if (part?.runState?.checkpoint && part.state !== 'SUCCEEDED')
-      return `part ${part.taskId} would begin without its checkpoint, because it must add its parts again`;
-  }
-  if (!checkpoint || survey.count === 0) return undefined;
+  if (survey.count === 0) return undefined;
   const wasPolled = leaseMsOf((await store.status.listAttempts(row.id)).at(-1)?.incarnation ?? '') !== undefined;
   const why = wasPolled ? 'only the Node.js library takes over parts' : survey.obstacle(checkpoint);
   return why && `run ${row.id} would begin without its checkpoint, because ${why}`;

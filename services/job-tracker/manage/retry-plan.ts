@@ -13,9 +13,8 @@ import { lateSuccess } from './late-success.js';
 import { supersededPart } from './later-parts.js';
 import { cutPart, repeatedCode } from './repeated-code.js';
 import { choosesSteps, rerunOf } from './rerun-of.js';
-import { addedPartsObstacle, repeatedAdder } from '../queue/adding-parts.js';
+import { addedPartsObstacle, addersIn, reviewAdders } from '../queue/adding-parts.js';
 import { hasSavedWork, type ObstacleStore } from '../queue/done-work.js';
-import { PartPositions } from '../queue/part-positions.js';
 import {
   gapObstacle,
   handlerOf,
@@ -103,13 +102,9 @@ async function repeatedWork(store: Store, row: InstanceRow, keepsWork: boolean):
 }
 
 /** A shard or part can go on alone only from a checkpoint, and not if it has added parts, since they belong to its run. */
-async function canGoOn(
-  store: Store,
-  { id, parent, nodeGroup, runState }: InstanceRow,
-  job: Job__Output,
-): Promise<boolean> {
+async function canGoOn(store: Store, { id, parent, runState }: InstanceRow, job: Job__Output): Promise<boolean> {
   if (parent === undefined || job.parent?.step) return true;
-  return Boolean(runState?.checkpoint) && !(await new PartPositions(store, { id: parent, nodeGroup }).hasAdded(id));
+  return Boolean(runState?.checkpoint) && !(await addersIn(store, parent)).some((adder) => adder.id === id);
 }
 
 function aloneWarning(runId: string): string {
@@ -119,8 +114,8 @@ function aloneWarning(runId: string): string {
 async function reviewRunner(store: Store, row: InstanceRow): Promise<Review> {
   const handler = await handlerOf(store, row);
   const obstacles = [(await runnerObstacle(store, row)) ?? [], handler ? `${handler}; ${wholeAdvice}` : []].flat();
-  const { obstacle = [], warning } = await repeatedAdder(store, row);
-  return { obstacles: obstacles.concat(obstacle), warnings: warning ? [warning] : [] };
+  const adders = await reviewAdders(store, row);
+  return { obstacles: obstacles.concat(adders.obstacles), warnings: adders.warnings };
 }
 
 /** Finds why a workflow cannot go on from its failed steps. Throws NOT_CHANGEABLE if it has none. */

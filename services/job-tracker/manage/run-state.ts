@@ -46,7 +46,6 @@ export async function saveCheckpoint(deps: RunStateDeps, request: SaveCheckpoint
   const execution = deps.groups.executions.get(id);
   if (execution?.fence !== fence) return;
   execution.hasProgressed = true;
-  execution.hasCheckpoint = true;
   execution.retriesStep = mayRetryStep(value);
   if (value.startsWith(journalPrefix)) execution.lostTimes = 0;
 }

@@ -1,19 +1,21 @@
 /* Reviews retries of parts and shards that have added parts. Those belong to the run, and only their adder can add them again. */
-import { decodeJob, readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
-import { partsWithJobs } from './part-pages.js';
-import type { InstanceRow, WithStatus } from '../store/status-store.js';
-import { withRepeated } from '../store/find-runs.js';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { contentHashOf } from '../../../shared/workflow/part-content.js';
+import { withRepeated } from '../store/find-runs.js';
+import type { InstanceRow, PartOutline, WithStatus } from '../store/status-store.js';
+import { partOutlines, withJobs } from './part-pages.js';
 
-type Store = WithStatus<'findInstance' | 'listByIds' | 'findJobs' | 'findInstances'>;
+type Store = WithStatus<'findInstance' | 'findJobs' | 'listPartOutlines'>;
 
-/** A caller waits for these reads. Parts of parts are listed by a hash, so the first ones are a random sample. */
-const maxListedParts = 10_000;
-
-interface Adder {
-  row: InstanceRow;
-  /** Whether it had saved a checkpoint when it added a part, or is at-most-once. */
-  hasOwnWork: boolean;
+/** Lists the parts of a run that have added parts. */
+export async function addersIn(store: WithStatus<'listPartOutlines'>, runId: string): Promise<PartOutline[]> {
+  const ids = new Set<string>();
+  for await (const parts of partOutlines(store, runId)) for (const { addedBy } of parts) if (addedBy) ids.add(addedBy);
+  const adders: PartOutline[] = [];
+  // A second pass needs no memory for the other parts.
+  for await (const parts of ids.size > 0 ? partOutlines(store, runId) : [])
+    if (adders.push(...parts.filter(({ id }) => ids.has(id))) === ids.size) break;
+  return adders;
 }
 
 /** Returns a text if a failed part has added parts. Its retry by its own id would not find them. */
@@ -21,45 +23,45 @@ export async function addedPartsObstacle(store: Store, part: InstanceRow): Promi
   const job = decodeJob(part.job ?? Buffer.alloc(0));
   if (part.parent === undefined || job.parent?.step || part.state === 'SUCCEEDED') return undefined;
   const run = await store.status.findInstance({ id: part.parent });
-  const isSame = (row: InstanceRow): boolean =>
-    part.occurrence
-      ? contentHashOf(decodeJob(row.job ?? Buffer.alloc(0))) === contentHashOf(job)
-      : row.taskId === part.taskId;
-  for await (const { row } of run ? addersIn(store, run) : [])
-    if (isSame(row))
-      return `it has added parts, which would all run again; use "lts job retry ${part.parent} --only-failed"`;
+  const text = `it has added parts, which would all run again; use "lts job retry ${part.parent} --only-failed"`;
+  const content = contentHashOf(job);
+  for (const { id } of run ? await withRepeated(store, run) : []) {
+    const adders = await addersIn(store, id);
+    if (!part.occurrence && adders.some(({ taskId }) => taskId === part.taskId)) return text;
+    for await (const adder of withJobs(store, part.occurrence ? adders : []))
+      if (contentHashOf(decodeJob(adder.job)) === content) return text;
+  }
   return undefined;
 }
 
-/** Finds a succeeded part that the retry of a run calls again. That is an obstacle if it has work of its own. */
-export async function repeatedAdder(store: Store, run: InstanceRow): Promise<{ obstacle?: string; warning?: string }> {
-  let warning: string | undefined;
-  for await (const { row, hasOwnWork } of addersIn(store, run)) {
-    if (row.state !== 'SUCCEEDED') continue;
-    const text = `succeeded parts that have added parts run again, such as part ${row.taskId}`;
-    if (hasOwnWork)
-      return {
-        obstacle: `${text}, which has work of its own; retry the failed parts by their ids, or let the runner leave out those that are done`,
-      };
-    warning ??= text;
-  }
-  return warning === undefined ? {} : { warning };
+/** Reviews the parts that have added parts for the retry of their run, which calls them again from their start. */
+export async function reviewAdders(
+  store: Store,
+  run: InstanceRow,
+): Promise<{ obstacles: string[]; warnings: string[] }> {
+  const textOf = ({ taskId }: PartOutline): string =>
+    `succeeded parts that have added parts run again, such as part ${taskId}`;
+  let halfDone: PartOutline | undefined;
+  let withOwnWork: PartOutline | undefined;
+  let succeeded: PartOutline | undefined;
+  for (const { id } of await withRepeated(store, run))
+    for (const adder of await addersIn(store, id)) {
+      if (adder.finalState === 'SUCCEEDED') {
+        succeeded ??= adder;
+        if (adder.hadCheckpoint || adder.isAtMostOnce) withOwnWork ??= adder;
+      } else if (id === run.id && !halfDone && (await hasCheckpoint(store, adder))) halfDone = adder;
+    }
+  const advice = 'retry the failed parts by their ids, or let the runner leave out those that are done';
+  return {
+    obstacles: [
+      halfDone ? `part ${halfDone.taskId} would begin without its checkpoint, because it must add its parts again` : [],
+      withOwnWork ? `${textOf(withOwnWork)}, which has work of its own; ${advice}` : [],
+    ].flat(),
+    warnings: succeeded && !withOwnWork ? [textOf(succeeded)] : [],
+  };
 }
 
-/** Lists the parts that have added parts, in a run and those that it repeats. */
-async function* addersIn(store: Store, newest: InstanceRow): AsyncIterable<Adder> {
-  const hasOwnWork = new Map<string, boolean>();
-  let listed = 0;
-  for (const run of await withRepeated(store, newest))
-    for await (const { row, job } of listed < maxListedParts ? partsWithJobs(store, run) : []) {
-      const id = readGivenFields(job).parent?.added_by;
-      if (id && !hasOwnWork.get(id)) hasOwnWork.set(id, row.followsWork === true);
-      if (++listed === maxListedParts) break;
-    }
-  const ids = [...hasOwnWork.keys()];
-  for (let at = 0; at < ids.length;)
-    for (const row of await store.status.findInstances(ids.slice(at, at + 1_000))) {
-      at++;
-      if (row) yield { row, hasOwnWork: hasOwnWork.get(row.id) === true };
-    }
+/** A part of an ended run is still live if its tracker died before the cancel. */
+async function hasCheckpoint(store: Store, { id, finalState, hadCheckpoint }: PartOutline): Promise<boolean> {
+  return finalState ? hadCheckpoint : Boolean((await store.status.findInstance({ id }))?.runState?.checkpoint);
 }

@@ -12,7 +12,7 @@ import { isCut, mayHaveCutHook } from './cut-hooks.js';
 import { hasParts, partPages } from './part-pages.js';
 
 export type ObstacleStore = WithStatus<
-  'findInstance' | 'listByIds' | 'findJobs' | 'listAttempts' | 'findStates' | 'findInstances'
+  'findInstance' | 'listByIds' | 'findJobs' | 'listAttempts' | 'findStates' | 'listPartOutlines'
 >;
 
 /** Number of parts from which reading them all in pages is cheaper. */
@@ -30,7 +30,9 @@ export async function mayHaveDoneWork(store: ObstacleStore, id: string): Promise
   for await (const parts of partPages(store, row, failedStates)) if (await areRetriedAlone(store, parts)) return true;
   // A runner may go on after its timeout.
   const hasOwnWork = async (run: InstanceRow): Promise<boolean> =>
-    hasCheckpoint(run) || (run.message.startsWith(timedOutPrefix) && !job.wait) || wasCutInWork(store, run);
+    Boolean(run.runState?.checkpoint) ||
+    (run.message.startsWith(timedOutPrefix) && !job.wait) ||
+    wasCutInWork(store, run);
   // Any part shows that the code which adds it has run, such as the hook `before`.
   const doneStates = job.on_worker_loss === 'ON_WORKER_LOSS_FAIL' ? [] : (['SUCCEEDED', 'LOST'] as const);
   if (!job.workflow)
@@ -95,20 +97,11 @@ export async function runElsewhere(store: ObstacleStore, proxy: InstanceRow): Pr
   return earlier && earlier.seq < proxy.seq ? runElsewhere(store, earlier) : found;
 }
 
-/** Whether a failed part may have a checkpoint. This spares most runs the reading of all their parts. */
-export function hasFailedCheckpoint(store: ObstacleStore, run: InstanceRow): Promise<boolean> {
-  return someFailedPart(store, run, hasCheckpoint);
-}
-
-function hasCheckpoint({ runState }: InstanceRow): boolean {
-  return Boolean(runState?.checkpoint);
-}
-
 /** Whether a failed part that has begun passes a test. True if there are too many to read. */
 async function someFailedPart(
   store: ObstacleStore,
   run: InstanceRow,
-  test: (part: InstanceRow) => boolean | Promise<boolean>,
+  test: (part: InstanceRow) => Promise<boolean>,
 ): Promise<boolean> {
   let reads = 0;
   for await (const rows of partPages(store, run, failedStates))

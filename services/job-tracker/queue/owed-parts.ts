@@ -1,12 +1,14 @@
 /*
  * In a retry, a runner may leave out a part that has failed, for example because its query for open work no longer finds it.
  * That may be meant. But if the part has saved work, the retry must not succeed until it is finished.
+ * The runner may add the part until it ends. But the code after a wait relies on the parts before it, so a part is also
+ * owed at the wait whose number it had in the earlier run (`Parent.wait_number`).
  *
  * The retention may delete the earlier runs before a retry ends. So the retry gets the keys of their half-done parts when
  * it is admitted (`Inherited`), and those stand in for a deleted run.
  */
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { earlierRunGone } from '../../../shared/job/repeats.js';
+import { earlierRunGone, lastWaitNumber } from '../../../shared/job/repeats.js';
 import { runStates } from '../../../shared/job/run-states.js';
 import { hasSavedSteps } from '../../../shared/workflow/journal.js';
 import { contentHashOf } from '../../../shared/workflow/part-content.js';
@@ -55,12 +57,14 @@ type Candidate = InstanceRow & { content: string; isDisplaced?: boolean };
  * Finds the parts that a retry owes.
  *
  * @param earlier the runs that it repeats, newest first
- * @param own the retry, when it ends. Without it, the search has limits
+ * @param own the retry, when it ends or has waited. Without it, the search has limits
+ * @param endedWait the number of that wait. Parts that the earlier runs have added after it are not owed yet
  */
 export async function findOwedParts(
   store: OwedStore,
   earlier: readonly InstanceRow[],
   own?: InstanceRow,
+  endedWait = lastWaitNumber,
 ): Promise<OwedParts> {
   const runs = (own ? [own, ...earlier] : earlier).map((row) => ({
     ...row,
@@ -69,7 +73,7 @@ export async function findOwedParts(
   const owed: OwedParts = { halfDone: [], others: [], deleted: [], isPartial: false };
   try {
     Object.assign(owed, await ofDeletedRuns(runs));
-    await addOfKeptRuns(store, owed, runs, own);
+    await addOfKeptRuns(store, owed, runs, own, endedWait);
   } catch (error) {
     if (!(error instanceof TooManyParts)) throw error;
     owed.isPartial = true;
@@ -77,14 +81,15 @@ export async function findOwedParts(
   // The retention deletes parts only after their run, so the lists of a run that is still kept were complete.
   const oldest = earlier.at(-1);
   const isKept = !oldest || (await store.status.findStates([oldest.id])).length > 0;
-  return isKept ? owed : findOwedParts(store, earlier.slice(0, -1), own);
+  return isKept ? owed : findOwedParts(store, earlier.slice(0, -1), own, endedWait);
 }
 
 async function addOfKeptRuns(
   store: OwedStore,
   owed: OwedParts,
   runs: readonly Run[],
-  own?: InstanceRow,
+  own: InstanceRow | undefined,
+  endedWait: number,
 ): Promise<void> {
   let [listed, read] = [0, 0];
   for (const [at, run] of runs.entries()) {
@@ -92,7 +97,8 @@ async function addOfKeptRuns(
     const later = runs.slice(0, at);
     let pages = 0;
     for await (const rows of partPages(store, run, unfinishedStates)) {
-      const parts = await notInPlace(store, rows, later);
+      const due = rows.filter(({ waitNumber = lastWaitNumber }) => waitNumber <= endedWait);
+      const parts = await notInPlace(store, due, later);
       [listed, read] = [listed + rows.length, read + parts.length];
       if (!own && (listed > maxListed || ++pages > maxPages || read > maxRead)) throw new TooManyParts();
       while (parts.length > 0) {
@@ -107,7 +113,7 @@ async function addOfKeptRuns(
 async function ofDeletedRuns(runs: readonly Run[]): Promise<Pick<OwedParts, 'deleted' | 'isPartial'>> {
   const deleted: PartKey[] = [];
   const [newest] = runs;
-  if (!newest || (newest.endedAt > 0 && newest.message.startsWith(deletedPartsError)))
+  if (!newest || (newest.endedAt > 0 && newest.message.includes(deletedPartsError)))
     return { deleted, isPartial: false };
   const lists = runs.flatMap(({ inherited }) => (inherited?.isPartial ? [] : new Set(inherited?.halfDone.map(String))));
   for (const key of runs.at(-1)?.inherited?.halfDone ?? [])

@@ -84,8 +84,6 @@ export interface Execution extends Omit<ExecutingRow, 'taskId'> {
   progressText: string;
   /** Whether it has saved a checkpoint, or fetched for a stream, since the last search for standstills. */
   hasProgressed?: boolean;
-  /** Whether its run has a checkpoint, as far as this owner has seen. */
-  hasCheckpoint?: true;
   /** Whether its progress or its text has changed since then. */
   hasReported?: boolean;
   /** Whether its last checkpoint may have a durable step that is tried again. */

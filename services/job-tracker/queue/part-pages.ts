@@ -1,6 +1,6 @@
 import type { InstanceState } from '../store/instance-state.js';
 import { partIds } from '../store/part-id.js';
-import type { IdPage, InstanceRow, WithStatus } from '../store/status-store.js';
+import type { IdPage, InstanceRow, PartOutline, WithStatus } from '../store/status-store.js';
 import { partsTask } from '../store/task-key.js';
 
 /** Reads the parts of a run that are in these states, or all. A page without rows may have a next one. */
@@ -16,6 +16,19 @@ export async function* partPages(
     const { rows, nextBefore }: IdPage = await store.status.listByIds(filter, { from, before: end });
     yield rows;
     end = nextBefore;
+  }
+}
+
+/** Reads the outlines of all parts of a run, page by page. */
+export async function* partOutlines(
+  store: WithStatus<'listPartOutlines'>,
+  runId: string,
+): AsyncIterable<PartOutline[]> {
+  for (let before: string | undefined; ;) {
+    const parts: PartOutline[] = await store.status.listPartOutlines(runId, before);
+    if (parts.length === 0) return;
+    yield parts.filter(({ parent }) => parent === runId);
+    before = parts.at(-1)?.id;
   }
 }
 

@@ -5,6 +5,7 @@ import type { GetInstanceResponse } from '../../../shared/grpc/generated/lts/v1/
 import { isId } from '../../../shared/ids.js';
 import { groupForm, taskIdForm } from '../../../shared/job/job-names.js';
 import type { Clock } from '../../../shared/time/clock.js';
+import { leftOutAtWait } from '../complete/left-out-parts.js';
 import type { Ownership } from '../lead/ownership.js';
 import { retryIdOf } from '../store/retry-id.js';
 import { isFinal } from '../store/instance-state.js';
@@ -28,7 +29,7 @@ export interface FindDeps {
   clock: Clock;
 }
 
-type WaitDeps = FindDeps & { runEnds: Pick<RunEnds, 'watch'> };
+type WaitDeps = FindDeps & { store: WithStatus<'findStates'>; runEnds: Pick<RunEnds, 'watch'> };
 
 /** Returns one instance. With `wait` it returns when the instance has ended. */
 export async function getInstance(deps: WaitDeps, request: GetInstanceRequest__Output): Promise<GetInstanceResponse> {
@@ -55,7 +56,12 @@ export async function getInstance(deps: WaitDeps, request: GetInstanceRequest__O
       signal_times: row.signalTimes ?? {},
     };
   const steps = request.with_steps && (await stepCountsOf(store, row));
-  return { instance: { ...instance, ...steps, retried_as: retry?.id ?? '' } };
+  const execution = request.ended_wait > 0 ? groups.executions.get(row.id) : undefined;
+  const leftOut = execution && (await leftOutAtWait(store, execution, request.ended_wait));
+  return {
+    instance: { ...instance, ...steps, retried_as: retry?.id ?? '' },
+    ...(leftOut && { left_out_parts: leftOut }),
+  };
 }
 
 /** Poll interval for a run of a group that this tracker does not serve. */

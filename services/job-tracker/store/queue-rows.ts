@@ -46,8 +46,8 @@ export interface RunPolicy {
   step?: true | undefined;
   /** For a part without a name in a retry: its number among the parts of its adder that have its content. */
   occurrence?: number | undefined;
-  /** Whether the part that has added this one is at-most-once, or had a checkpoint, which its success deletes. */
-  followsWork?: true | undefined;
+  /** For a part: the number of the first wait of its run that covers it, if that is known. */
+  waitNumber?: number | undefined;
   /** For a step with steps of its own: the priority of the workflow around it that is no step, or has a priority. */
   basePriority?: number | undefined;
   /** Whether its steps are the items of a `for_each`. */

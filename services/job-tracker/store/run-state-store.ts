@@ -1,7 +1,7 @@
 /*
  * The state of a run: its checkpoint and its signals. `start` and `reassign` return it. It stays with the ended run,
- * except for the checkpoint of a success, and a new run can begin with a state. The journal of a durable run also stays
- * after a success, and each save of it is progress, which resets the count of losses.
+ * and a new run can begin with a state. A success empties the checkpoint, so that the row only shows that there was one.
+ * The journal of a durable run stays after a success, and each save of it is progress, which resets the count of losses.
  *
  * A run sleeps as a waiting row whose last attempt ended with SLEEPS. A signal makes such a row due, and the next
  * `promote` makes it ready like any other. A signal that comes after the start of an attempt sets `has_unseen`, which

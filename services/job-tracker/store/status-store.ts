@@ -20,6 +20,11 @@ export interface StatusStore extends ScheduleQueries, KeyQueries {
   /** Lists the instances of a range of ids, the highest first. A page may be short, as with `listInstances`. */
   listByIds(filter: Omit<InstanceFilter, 'before'>, range: IdRange): Promise<IdPage>;
   /**
+   * Lists a page of the parts of a run before an id, the highest first. The last page is empty. This is far quicker than
+   * `listByIds` with `findJobs`. Other runs of the same millisecond may have rows in it.
+   */
+  listPartOutlines(runId: string, beforeId?: string): Promise<PartOutline[]>;
+  /**
    * Returns these instances in their order, undefined where there is none. Only ended ones need to have their job, and
    * none its run state. The list ends with the row that brings it to `pageBytes`.
    */
@@ -89,6 +94,17 @@ export interface IdPage {
   nextBefore: string | undefined;
 }
 
+/** The facts of a part that the review of a retry needs. */
+export interface PartOutline extends Pick<InstanceRow, 'id' | 'taskId' | 'parent' | 'type'> {
+  /** Undefined if it has not ended. */
+  finalState: InstanceState | undefined;
+  isAtMostOnce: boolean;
+  /** Whether it has ended with a checkpoint, also if its success has erased that. */
+  hadCheckpoint: boolean;
+  /** Id of the part that has added it. Undefined if the run itself has. */
+  addedBy: string | undefined;
+}
+
 /** The state of an instance. */
 export interface KnownState extends Pick<InstanceRow, 'id' | 'createdAt' | 'state'> {}
 
@@ -138,7 +154,7 @@ export interface InstanceRow {
   /** Whether its job has a title or a description. */
   titled?: true | undefined;
   /** These three are those of its policy. */
-  followsWork?: true | undefined;
+  waitNumber?: number | undefined;
   occurrence?: number | undefined;
   inherited?: Inherited | undefined;
   createdAt: number;

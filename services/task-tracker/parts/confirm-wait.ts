@@ -1,7 +1,8 @@
-/* The checks at the end of a wait for parts. Each throws PARENT_OVER. */
+/* The checks at the end of a wait for parts. */
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { InstanceState } from '../../../shared/grpc/generated/lts/v1/InstanceState.js';
-import { findInstance } from './find-instance.js';
+import { DoNotRetry } from '../run/outcome.js';
+import { findInstance, unlessNotFound } from './find-instance.js';
 import type { OwnerCalls } from './owner-calls.js';
 
 interface Waiter {
@@ -24,13 +25,21 @@ export async function requireStored(
   throw new LtsError('PARENT_OVER', 'the store has lost parts of this run; its next attempt adds them again');
 }
 
-/** After a pause of the worker, another attempt may have gone on. The code after the wait must not begin here too. */
+/**
+ * After a pause of the worker, another attempt may have gone on. The code after the wait must not begin here too, and not
+ * in a retry that has left out a half-done part.
+ *
+ * @param endedWait the number of the wait, or 0 if no code follows it
+ */
 export async function requireCurrent(
   calls: OwnerCalls,
   { signal, nodeGroup, instanceId, attempt }: Waiter,
+  endedWait: number,
 ): Promise<void> {
   if (attempt === undefined) return;
-  const run = await findInstance(calls, signal, { instance_id: instanceId, node_group: nodeGroup });
-  if (run?.attempt === attempt && onWorker.includes(run.state)) return;
-  throw new LtsError('PARENT_OVER', `attempt ${attempt} of this run is over`);
+  const request = { instance_id: instanceId, node_group: nodeGroup, without_payload: true, ended_wait: endedWait };
+  const found = await calls.call(signal, 'AdminService/GetInstance', request).catch(unlessNotFound);
+  if (found?.instance?.attempt !== attempt || !onWorker.includes(found.instance.state))
+    throw new LtsError('PARENT_OVER', `attempt ${attempt} of this run is over`);
+  if (found.left_out_parts) throw new DoNotRetry(found.left_out_parts);
 }

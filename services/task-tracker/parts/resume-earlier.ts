@@ -1,26 +1,11 @@
-import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import { givenFields, submissionFields } from '../../../shared/job/given-fields.js';
 import { earlierRunGone, maxRepeats } from '../../../shared/job/repeats.js';
 import { PartSurvey } from '../../../shared/workflow/part-survey.js';
 import { journalPrefix } from '../../../shared/workflow/journal.js';
 import { DoNotRetry } from '../run/outcome.js';
-import type { PartInput, RunnerContext } from '../run/runner.js';
-import { unlessNotFound } from './find-instance.js';
-import type { OwnerCalls } from './owner-calls.js';
-import type { RunParts } from './run-parts.js';
+import type { RunnerContext } from '../run/runner.js';
+import { type CopyContext, copyParts, readWhole } from './copy-parts.js';
 
-type Context = Pick<RunnerContext, 'signal' | 'save' | 'log' | 'job'> & { calls: OwnerCalls; parts: RunParts };
-
-/** Fields that a part gets when it is added. */
-const addedFields = new Set([
-  ...submissionFields,
-  'task_id',
-  'node_group',
-  'parent',
-  'root_run',
-  'data_period',
-  'known_result',
-]);
+type Context = CopyContext & Pick<RunnerContext, 'save' | 'log'>;
 
 /**
  * Lets a retry go on from the checkpoint of a run that has added parts. The tracker withholds such a checkpoint, because
@@ -34,12 +19,7 @@ export async function resumeEarlier(
   isWithheld: boolean,
   depth = 1,
 ): Promise<void> {
-  const read = async (id: string): Promise<Instance__Output | null | undefined> => {
-    const request = { instance_id: id, node_group: context.job.nodeGroup };
-    return (await context.calls.call(context.signal, 'AdminService/GetInstance', request).catch(unlessNotFound))
-      ?.instance;
-  };
-  const earlier = await read(earlierId);
+  const earlier = await readWhole(context, earlierId);
   if (!earlier && isWithheld) throw new DoNotRetry(earlierRunGone);
   const checkpoint = earlier?.run_state?.checkpoint;
   if (earlier?.job?.node_group !== context.job.nodeGroup || earlier.state === 'INSTANCE_STATE_SUCCEEDED') return;
@@ -66,16 +46,7 @@ export async function resumeEarlier(
   const obstacle = survey.obstacle(checkpoint);
   if (obstacle && isDurable) throw new DoNotRetry(`the earlier run cannot go on: ${obstacle}; run all of it again`);
   if (obstacle) return context.log.warn(`the runner begins without its checkpoint, because ${obstacle}`);
-  async function* copies(): AsyncIterable<PartInput> {
-    for (const id of ids.toReversed()) {
-      const job = (await read(id))?.job;
-      if (!job) throw new Error(`part ${id} of the earlier run is not kept any more`);
-      const own = Object.entries(givenFields(job)).filter(([name]) => !addedFields.has(name));
-      yield { ...Object.fromEntries(own), ext_params: job.ext_params, name: job.task_id };
-    }
-  }
-  await context.parts.addCopies(copies());
-  // The retention deletes parts only after their run, so the list was complete.
-  if (!(await read(earlierId))) throw new Error(`the earlier run ${earlierId} is not kept any more`);
+  await copyParts(context, earlierId, ids.toReversed());
+  context.parts.expectAll();
   await context.save(JSON.parse(checkpoint));
 }

@@ -6,6 +6,7 @@ import type { ListInstancesRequest } from '../../../shared/grpc/generated/lts/v1
 import type { ListInstancesResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
 import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { checkJob } from '../../../shared/job/check-job.js';
+import { lastWaitNumber } from '../../../shared/job/repeats.js';
 import { isTruncated, truncationOf } from '../../../shared/text/truncated.js';
 import { traceFields } from '../../../shared/trace/trace-context.js';
 import { contentHashOf } from '../../../shared/workflow/part-content.js';
@@ -74,6 +75,8 @@ export class RunParts {
   readonly #calls: OwnerCalls;
   #added = 0;
   #openWaits = 0;
+  /** Number of the next wait that code of the runner follows. */
+  #waitNumber = 1;
   /** Calls that are not answered yet. */
   readonly #adding = new Set<Promise<number>>();
   /** Number of calls that have added parts. */
@@ -88,8 +91,8 @@ export class RunParts {
   #hasWarnedOfLoss = false;
   /** Ids of the parts 100, 200 and so on, from which results are listed. */
   readonly #cursors: string[] = [];
-  /** Encoded fields that make a job a part, if it has this occurrence. Appending them is the fastest way to set them. */
-  #parent: { occurrence: number; bytes: Buffer } | undefined;
+  /** Encoded fields that make a job a part, for these numbers. Appending them is the fastest way to set them. */
+  #parent: { occurrence: number; waitNumber: number; bytes: Buffer } | undefined;
   /** In a retry, the number of unnamed parts with each content. */
   readonly #occurrences = new Map<string, number>();
   /** Id of the part whose storing was confirmed last. */
@@ -128,6 +131,11 @@ export class RunParts {
   async addCopies(parts: AsyncIterable<PartInput>): Promise<void> {
     await this.add(parts);
     this.#added = 0;
+  }
+
+  /** Lets each wait fail without any half-done part of the earlier run, wherever that run has added it. */
+  expectAll(): void {
+    this.#waitNumber = lastWaitNumber;
   }
 
   /** Counts the parts of earlier attempts as added by this one. */
@@ -212,16 +220,21 @@ export class RunParts {
    * Waits until all parts have ended, also those that are still being added.
    *
    * @param hooks given if the worker itself waits, and not the code of a runner
+   * @param isBeforeCode whether code of the runner follows
    */
-  async wait(hooks?: WaitHooks): Promise<EndedParts> {
+  async wait(hooks?: WaitHooks, isBeforeCode = hooks === undefined): Promise<EndedParts> {
     const { poll, counts } = hooks ?? {};
     if (this.#owner.isPart)
       throw new LtsError('INVALID_ARGUMENT', 'a part cannot wait for parts; the run that it belongs to waits for all');
     this.needsNoSlot(hooks !== undefined || !this.#owner.isAtMostOnce);
     const adds = this.#adds;
+    // Any retry of a durable run has begun with all earlier parts.
+    if (this.isDurable) this.expectAll();
+    const waitNumber = isBeforeCode ? this.#waitNumber : 0;
     this.#openWaits++;
     try {
       await Promise.all(this.#adding);
+      if (waitNumber === this.#waitNumber && waitNumber < lastWaitNumber) this.#waitNumber++;
       await this.#untilEnded(poll);
     } finally {
       if (--this.#openWaits === 0) this.#owner.onWaited?.();
@@ -229,7 +242,7 @@ export class RunParts {
     let failures = 0;
     for await (const part of this.list(failed)) if (counts?.(part) ?? true) failures++;
     await requireStored(this.#calls, this.#owner, this.#newestId);
-    await requireCurrent(this.#calls, this.#owner);
+    await requireCurrent(this.#calls, this.#owner, waitNumber);
     this.#waited = { adds, failures };
     return { failed: failures, results: () => this.#results(counts) };
   }
@@ -306,14 +319,16 @@ export class RunParts {
   }
 
   #parentFields(occurrence: number): Buffer {
-    if (this.#parent?.occurrence === occurrence) return this.#parent.bytes;
-    const { instanceId, fencingToken, repeats, root, period, trace } = this.#owner;
-    const parent = { instance_id: instanceId, fencing_token: fencingToken, ...(occurrence > 0 && { occurrence }) };
+    const { instanceId, fencingToken, repeats, root, period, trace, isResumed } = this.#owner;
+    // The runner may have skipped the waits of earlier attempts.
+    const waitNumber = isResumed ? 0 : this.#waitNumber;
+    if (this.#parent?.occurrence === occurrence && this.#parent.waitNumber === waitNumber) return this.#parent.bytes;
+    const parent = { instance_id: instanceId, fencing_token: fencingToken, occurrence, wait_number: waitNumber };
     const bytes = Buffer.concat([
       encodeJob({ root_run: root, ...(period && { data_period: period }), ...traceFields(trace) }),
       encodeJob({ parent: repeats === '' ? parent : { ...parent, repeats } }),
     ]);
-    this.#parent = { occurrence, bytes };
+    this.#parent = { occurrence, waitNumber, bytes };
     return bytes;
   }
 

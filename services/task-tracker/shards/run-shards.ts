@@ -17,6 +17,7 @@ import type { RunParts, WaitHooks } from '../parts/run-parts.js';
 import { completed } from '../run/lazy-result.js';
 import { endingOf } from '../run/settle.js';
 import { customNodes } from './custom-allocation.js';
+import { takeOverPrepared } from './prepared-parts.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 
 const awayText = 'not run, because the worker is away or may not run the job';
@@ -38,6 +39,7 @@ export async function runShards(context: ShardedContext, job: Job__Output, steps
   const prepared = prepares ? await steps.before?.(context) : undefined;
   const ending = endingOf(await completed(prepared));
   if (ending !== undefined) return ending;
+  if (steps.before && runId && takesOver && stored.length === 0) await takeOverPrepared(context, runId);
   // Shards of an earlier attempt stay as they are, even if there are other workers now.
   const known = needsWorkers ? stored : [];
   const workers = needsWorkers ? await parts.fittingWorkers() : [];
@@ -57,7 +59,7 @@ export async function runShards(context: ShardedContext, job: Job__Output, steps
   const wait = async (): Promise<EndedParts> => {
     if (maxParallel === 0) await parts.add(newParts);
     else await addInTurns(context, { added: newParts, names, maxParallel }, hooks.poll);
-    return parts.wait(hooks);
+    return parts.wait(hooks, steps.after !== undefined);
   };
   if (steps.after !== undefined && shards.length > 0)
     return steps.after(context, await waitForAfter(context, job, names, wait));

@@ -94,6 +94,7 @@ function readParent(r: WireReader): NonNullable<Job__Output['parent']> {
     step: r.bool(4),
     added_by: r.name(5),
     occurrence: r.int32(1000),
+    wait_number: r.int32(1001),
   };
 }
 

@@ -225,6 +225,11 @@ export function asPartOf(bytes: Buffer, { runId, repeats, knownResult, isStep, a
   return Buffer.concat([...kept, ...parent, ...(knownResult === undefined ? [] : knownResultOf(knownResult))]);
 }
 
+/** The first bytes of the stored field `added_by`, for ids with this prefix. */
+export function addedByPrefix(idPrefix: string): Buffer {
+  return Buffer.concat([parentAddedByTag, Buffer.from(idPrefix, 'latin1')]);
+}
+
 /** The bytes of a job with another due time. */
 export function withTriggerTime(bytes: Buffer, at: number): Buffer {
   return Buffer.concat([...withoutFields(bytes, [triggerTimeField]), encodeSlowly({ trigger_time: at })]);

@@ -1,8 +1,11 @@
 import { beforeEach, expect, it } from 'vitest';
 import { allKeys } from '../../../services/job-tracker/store/key-store.js';
 import { withOnlyWaits, withoutOnlyWaits } from '../../../services/job-tracker/store/only-waits.js';
-import type { InstanceRow } from '../../../services/job-tracker/store/status-store.js';
-import type { FinishOutcome, Transition } from '../../../services/job-tracker/store/transitions.js';
+import { partIdOf } from '../../../services/job-tracker/store/part-id.js';
+import type { InstanceRow, PartOutline } from '../../../services/job-tracker/store/status-store.js';
+import { partKey } from '../../../services/job-tracker/store/task-key.js';
+import type { Admit, FinishOutcome, Transition } from '../../../services/job-tracker/store/transitions.js';
+import { asPartOf, encodeJob, type PartOrigin } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
 import { maxSignals, maxStateBytes } from '../../../shared/job/run-state.js';
 import { journalPrefix } from '../../../shared/workflow/journal.js';
@@ -43,6 +46,48 @@ export function runStates(fixture: () => StoreFixture): void {
   const row = (of = id): Promise<InstanceRow | undefined> => open.store.status.findInstance({ id: of });
   const results = async (...transitions: Transition[]): Promise<unknown[]> =>
     (await open.commit(transitions)).map((outcome) => ('result' in outcome ? outcome.result : outcome.kind));
+
+  it('outlines the parts of a run, with their adders and the checkpoints that a success has erased', async () => {
+    const runId = newId(t0);
+    const idOf = (name: string): string => partIdOf(runId, name);
+    const part = (name: string, origin: Partial<PartOrigin> = {}, failOnLoss = false): Partial<Admit> => ({
+      id: idOf(name),
+      taskId: partKey(runId, name),
+      type: 'city',
+      policy: { ...defaultPolicy, failOnLoss, parent: runId },
+      job: asPartOf(encodeJob({ task_id: name, payload: Buffer.from(`\0\xff${idOf('4')}`, 'latin1') }), {
+        runId,
+        repeats: '',
+        ...origin,
+      }),
+    });
+    const saving = await open.running(part('1'));
+    const failing = await open.running(part('2', { addedBy: idOf('1'), repeats: newId(t0), knownResult: '日本語' }));
+    const plain = await open.running(part('3', { addedBy: idOf('2') }, true));
+    await open.admitted(part('4'));
+    await open.commit([save(idOf('1'), 1, 'x'), save(idOf('2'), 1, 'y'), save(idOf('3'), 1, '')]);
+    await open.commit([finish(saving), finish(failing, { next: { state: 'FAILED' } }), finish(plain)]);
+    const outline = (name: string, more: Partial<PartOutline>): Partial<PartOutline> => ({
+      id: idOf(name),
+      taskId: name,
+      parent: runId,
+      type: 'city',
+      isAtMostOnce: false,
+      hadCheckpoint: false,
+      ...more,
+    });
+    const expected = [
+      outline('4', {}),
+      outline('3', { finalState: 'SUCCEEDED', addedBy: idOf('2'), isAtMostOnce: true }),
+      outline('2', { finalState: 'FAILED', addedBy: idOf('1'), hadCheckpoint: true }),
+      outline('1', { finalState: 'SUCCEEDED', hadCheckpoint: true }),
+    ];
+    const { status } = open.store;
+    expect(await status.listPartOutlines(runId)).toEqual(expected);
+    expect(await status.listPartOutlines(runId, idOf('3'))).toEqual(expected.slice(2));
+    expect(await status.listPartOutlines(runId, idOf('1'))).toEqual([]);
+    expect((await row(idOf('1')))?.runState).toBeUndefined();
+  });
 
   it('gives the newest checkpoint to the next attempt, and takes none from an earlier one', async () => {
     const seq = await open.running({ id });

@@ -70,6 +70,27 @@ it.each(['saves', 'is at-most-once'])(
   },
 );
 
+it('a succeeded part that saves after it has added a part runs again only by force', async () => {
+  const [bank, id] = await failedRun({ type: 'month' }, ['z'], {
+    month: ({ addParts }) => addParts([{ name: 'ann', type: 'savingLate' }]),
+    savingLate: async ({ addParts, save }) => {
+      await addParts([{ name: 'z', type: 'pay', payload: 'z' }]);
+      await save('charged');
+    },
+  });
+  expect(await bank.refusalOf(id, onlyFailed)).toContain('part ann');
+});
+
+it('the only part that adds one is found among more than 10,000', async () => {
+  // Numbered parts are listed from the highest on.
+  const others = Array.from({ length: 10_000 }, (_each, at) => ({ name: String(at + 3), type: 'list' }));
+  const [bank, id] = await failedRun({ type: 'month' }, ['z'], {
+    month: ({ addParts }) => addParts([{ name: '2', type: 'adding', on_worker_loss: 'FAIL' }, ...others]),
+    adding: ({ addParts }) => addParts([{ name: '1', type: 'pay', payload: 'z' }]),
+  });
+  expect(await bank.refusalOf(id, onlyFailed)).toContain('part 2');
+});
+
 it('a retry warns that any other part which has added parts runs again', async () => {
   const [bank, id] = await failedMonth({ type: 'regions' }, 'none');
   expect(await bank.retry(id, onlyFailed)).toMatchObject({

@@ -64,7 +64,7 @@ export function end(tables: Tables, row: Row, state: FinalState, at: number, mes
   row.kept &&= {
     ...row.kept,
     isAsleep: false,
-    ...(state === 'SUCCEEDED' && !row.kept.checkpoint?.startsWith(journalPrefix) && { checkpoint: '' }),
+    ...(state === 'SUCCEEDED' && row.kept.checkpoint?.startsWith(journalPrefix) === false && { checkpoint: '' }),
   };
   tables.live.delete(row.seq);
   if (row.owes === undefined || state === 'REPLACED') return undefined;

@@ -1,5 +1,7 @@
 import { keptStateOf } from './run-states.js';
 import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
+import { partIds } from '../../../services/job-tracker/store/part-id.js';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { InstanceState } from '../../../services/job-tracker/store/instance-state.js';
 import type { FeedbackRow, LogRow } from '../../../services/job-tracker/store/log-and-feedback-rows.js';
 import { page } from '../../../services/job-tracker/store/page.js';
@@ -21,6 +23,7 @@ import type {
   InstanceTarget,
   KnownState,
   LivePage,
+  PartOutline,
   StatusStore,
 } from '../../../services/job-tracker/store/status-store.js';
 import { namesOf } from '../../../services/job-tracker/store/task-key.js';
@@ -114,6 +117,28 @@ export class MemoryStatus implements StatusStore {
     const found = all.rows.filter(({ id }) => id >= from && id < before).toSorted((a, b) => (a.id < b.id ? 1 : -1));
     const rows = found.slice(0, filter.limit);
     return { rows, nextBefore: rows.length === filter.limit ? rows.at(-1)?.id : undefined };
+  }
+
+  listPartOutlines(runId: string, beforeId?: string): Promise<PartOutline[]> {
+    const { from, before } = partIds(runId);
+    return this.#run('listPartOutlines', ({ tables }) =>
+      [...tables.byId.values()]
+        .filter(({ id, state }) => id >= from && id < (beforeId ?? before) && state !== 'IGNORED')
+        .toSorted((a, b) => (a.id < b.id ? 1 : -1))
+        .map((row) => {
+          const { id, taskId, parent, type, state, endedAt } = instanceRow(row, undefined);
+          return {
+            id,
+            taskId,
+            parent,
+            type,
+            finalState: endedAt > 0 ? state : undefined,
+            isAtMostOnce: row.policy.failOnLoss,
+            hadCheckpoint: endedAt > 0 && row.kept?.checkpoint !== undefined,
+            addedBy: decodeJob(row.job).parent?.added_by || undefined,
+          };
+        }),
+    );
   }
 
   async findInstances(ids: readonly string[]): Promise<(InstanceRow | undefined)[]> {

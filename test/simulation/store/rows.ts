@@ -66,7 +66,7 @@ export interface Row extends Answered {
 }
 
 export interface KeptState {
-  checkpoint?: string;
+  checkpoint?: string | undefined;
   signals?: Record<string, string>;
   lastSave?: number;
   hasUnseen?: boolean;

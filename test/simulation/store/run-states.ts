@@ -24,7 +24,8 @@ function liveRow(tables: Tables, { id, partition, nodeGroup }: Save | Signal): R
 export function save(tables: Tables, t: Save): SaveOutcome {
   const row = liveRow(tables, t);
   if (row === undefined || !runs(row) || row.fence !== t.fence) return { kind: 'save', isCurrent: false };
-  if (t.sequence > (row.kept?.lastSave ?? 0)) row.kept = { ...row.kept, lastSave: t.sequence, checkpoint: t.value };
+  if (t.sequence > (row.kept?.lastSave ?? 0))
+    row.kept = { ...row.kept, lastSave: t.sequence, checkpoint: t.value || undefined };
   if (t.value.startsWith(journalPrefix)) row.lostTimes = 0;
   return { kind: 'save', isCurrent: true };
 }

@@ -53,7 +53,7 @@ export function toInstanceRow(
     job: data.job ?? undefined,
   };
   if (policy.occurrence !== undefined) row.occurrence = policy.occurrence;
-  if (policy.followsWork) row.followsWork = true;
+  if (policy.waitNumber !== undefined) row.waitNumber = policy.waitNumber;
   if (policy.inherited !== undefined) row.inherited = policy.inherited;
   if (data.lastWorker !== null) row.lastAttempt = { worker: data.lastWorker, assignedAt: data.assignedAt ?? 0 };
   if (data.unseen && data.unseen !== '[]') row.unseenSignals = JSON.parse(data.unseen) as string[];

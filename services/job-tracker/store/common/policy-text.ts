@@ -43,7 +43,7 @@ function textOf(policy: RunPolicy): string {
     more.push(
       step
         ? { parent, step, basePriority: policy.basePriority, hasItems: policy.hasItems }
-        : { parent, occurrence: policy.occurrence, followsWork: policy.followsWork },
+        : { parent, occurrence: policy.occurrence, waitNumber: policy.waitNumber },
     );
   if (rootTime !== undefined) more.push({ rootTime });
   if (followers !== undefined) more.push({ followers });
@@ -61,7 +61,7 @@ function textOf(policy: RunPolicy): string {
 
 /** Rare fields of a policy. A placement is its text, in a list if it does not bind. */
 type Further =
-  | Pick<RunPolicy, 'parent' | 'step' | 'basePriority' | 'hasItems' | 'occurrence' | 'followsWork' | 'inherited'>
+  | Pick<RunPolicy, 'parent' | 'step' | 'basePriority' | 'hasItems' | 'occurrence' | 'waitNumber' | 'inherited'>
   | { rootTime: number }
   | { followers: readonly string[] }
   | { titled: true }

@@ -7,9 +7,17 @@ import type {
   InstanceTarget,
   KnownState,
   LivePage,
+  PartOutline,
 } from '../../status-store.js';
 import { outcomeOf, stateCodes, stateOf } from '../../common/codes.js';
 import { type InstanceColumns, toInstanceRow } from '../../common/instance-columns.js';
+import {
+  maxOutlineBytes,
+  maxOutlineRows,
+  type OutlineColumns,
+  outlineSearch,
+  toOutline,
+} from '../../common/part-outlines.js';
 import { isOpen, page, pageByTask } from '../../page.js';
 import { codesOf, findRuns } from '../search/find-runs.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
@@ -97,6 +105,13 @@ const isFitting = `($2 = '' OR i.group_id = ANY ((SELECT lts.chosen_groups($2)):
 const pageOfFitting = pageSelect(`i.seq = ANY ($1::bigint[]) AND ${isFitting}`, '$9');
 const pageByIds = pageSelect(`i.id >= $1 AND i.id < $10 AND ${isFitting}`, '$9', 'id');
 const pageOfIds = pageSelect(`i.id = ANY ($1::uuid[]) AND ${isFitting}`, '$9', 'id');
+
+const outlinesSelect = `SELECT i.id, i.task_id AS "taskId", i.type, i.policy, e.state, e.checkpoint IS NOT NULL AS "hadCheckpoint",
+    encode(substr(i.job, nullif(position($3::bytea IN i.job), 0) + 2, 36), 'escape') AS "addedBy"
+  FROM (SELECT *, sum(octet_length(job)) OVER (ORDER BY id DESC) - octet_length(job) AS bytes FROM (
+    SELECT id, task_id, type, policy, job FROM lts.instance i WHERE id >= $1 AND id < $2 AND ${isInstance} ORDER BY id DESC LIMIT ${maxOutlineRows}) q) i
+  LEFT JOIN LATERAL (SELECT state, checkpoint FROM lts.ended WHERE id = i.id AND id >= $1 AND id < $2 OFFSET 0) e ON true
+  WHERE i.bytes < ${maxOutlineBytes} ORDER BY i.id DESC`;
 
 const statesSelect = `SELECT i.id, i.created_at AS "createdAt", coalesce(e.state, nullif(l.state, 0), ${stateCodes.WAITING}) AS state
   FROM lts.instance i ${joins} WHERE ${isInstance} AND i.id = ANY ($1::uuid[])`;
@@ -207,6 +222,12 @@ export class InstanceReads {
       [before],
     );
     return rows[0]?.seq;
+  }
+
+  async listPartOutlines(runId: string, beforeId?: string): Promise<PartOutline[]> {
+    const { from, before, addedBy } = outlineSearch(runId, beforeId);
+    const { rows } = await this.#read<OutlineColumns & { id: string }>(outlinesSelect, [from, before, addedBy]);
+    return rows.map((row) => toOutline(row.id, row));
   }
 
   async findInstances(ids: readonly string[]): Promise<(InstanceRow | undefined)[]> {

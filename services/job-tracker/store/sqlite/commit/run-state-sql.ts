@@ -47,7 +47,7 @@ export function prepareRunStateSql(db: Database): RunStateSql {
     ),
     hasFence: db.prepare('SELECT 1 FROM executing WHERE seq = ? AND fence = ?'),
     save: db.prepare(
-      `INSERT INTO run_state (seq, last_save, checkpoint) VALUES (?, ?, ?)
+      `INSERT INTO run_state (seq, last_save, checkpoint) VALUES (?, ?, nullif(?, ''))
        ON CONFLICT DO UPDATE SET last_save = excluded.last_save, checkpoint = excluded.checkpoint WHERE last_save < excluded.last_save`,
     ),
     signal: db.prepare(
@@ -71,7 +71,7 @@ export function prepareRunStateSql(db: Database): RunStateSql {
        ON CONFLICT DO UPDATE SET signals = @signals, checkpoint = @checkpoint`),
     keep: db.prepare(
       `UPDATE ended SET (unseen, signals, checkpoint) =
-         (SELECT s.unseen, s.signals, iif(ended.state = ${stateCodes.SUCCEEDED} AND s.checkpoint NOT GLOB '${journalPrefix}*', NULL, s.checkpoint) FROM run_state s WHERE s.seq = ended.seq)
+         (SELECT s.unseen, s.signals, iif(ended.state = ${stateCodes.SUCCEEDED} AND s.checkpoint NOT GLOB '${journalPrefix}*', '', s.checkpoint) FROM run_state s WHERE s.seq = ended.seq)
        WHERE seq = (SELECT seq FROM run_state WHERE seq = ?)`,
     ),
     remove: db.prepare('DELETE FROM run_state WHERE seq = ?'),

@@ -8,9 +8,17 @@ import type {
   InstanceRow,
   KnownState,
   LivePage,
+  PartOutline,
 } from '../../status-store.js';
 import { outcomeOf, stateCodes, stateOf } from '../../common/codes.js';
 import { type InstanceColumns, toInstanceRow } from '../../common/instance-columns.js';
+import {
+  maxOutlineBytes,
+  maxOutlineRows,
+  type OutlineColumns,
+  outlineSearch,
+  toOutline,
+} from '../../common/part-outlines.js';
 import { isOpen, page, pageBytes, pageByTask, rowBytes } from '../../page.js';
 import { ChosenGroups } from './chosen-groups.js';
 import { answers } from '../commit/known-ids.js';
@@ -79,6 +87,11 @@ const fittingSelect = `SELECT ${columns}, NULL AS job FROM json_each(@seqs) v CR
 const byIdsSelect = `SELECT ${columns}, NULL AS job FROM (SELECT seq FROM instance WHERE id >= @first AND id < @last ORDER BY id DESC) v
   CROSS JOIN instance i ON i.seq = v.seq ${joins} WHERE ${isFitting} ORDER BY i.id DESC LIMIT @limit`;
 
+const outlinesSelect = `SELECT i.id, i.task_id AS taskId, i.type, i.policy, e.state, e.checkpoint IS NOT NULL AS hadCheckpoint,
+    CAST(substr(i.job, nullif(instr(i.job, @addedBy), 0) + 2, 36) AS TEXT) AS addedBy, length(i.job) AS bytes
+  FROM instance i LEFT JOIN ended e ON e.seq = i.seq
+  WHERE i.id >= unhex(@from, '-') AND i.id < unhex(@before, '-') AND ${isInstance} ORDER BY i.id DESC LIMIT ${maxOutlineRows}`;
+
 const statesSelect = `SELECT i.id, i.created_at AS createdAt, ${stateColumn} AS state
   FROM json_each(?) v CROSS JOIN instance i ON i.id = unhex(v.value, '-') ${joins} WHERE ${isInstance}`;
 
@@ -109,6 +122,7 @@ export class InstanceReads {
   readonly #scanEnd: Statement<[number, number], number>;
   readonly #fitting: Statement<[object], InstanceData>;
   readonly #byIds: Statement<[object], InstanceData>;
+  readonly #outlines: Statement<[object], OutlineColumns & { id: Buffer; bytes: number }>;
   readonly #states: Statement<[string], Pick<InstanceData, 'id' | 'createdAt' | 'state'>>;
   readonly #ignored: Statement<[string]>;
   readonly #jobs: Statement<[string], Buffer>;
@@ -143,6 +157,7 @@ export class InstanceReads {
       .pluck();
     this.#fitting = db.prepare(fittingSelect);
     this.#byIds = db.prepare(byIdsSelect);
+    this.#outlines = db.prepare(outlinesSelect);
     this.#states = db.prepare(statesSelect);
     this.#ignored = db.prepare(`SELECT 1 FROM instance WHERE id = unhex(?, '-') AND answer = ${answers.duplicate}`);
     this.#jobs = db.prepare<[string], Buffer>(jobsSelect).pluck();
@@ -236,6 +251,16 @@ export class InstanceReads {
     const { rows, full } = page(found, limit, ({ message }) => message);
     const next = full ? rows.at(-1)?.id : end;
     return { rows: rows.map((row) => instanceRow(row)), nextBefore: next && idFromBytes(next) };
+  }
+
+  listPartOutlines(runId: string, beforeId?: string): PartOutline[] {
+    const parts: PartOutline[] = [];
+    let bytes = 0;
+    for (const data of this.#outlines.iterate(outlineSearch(runId, beforeId))) {
+      parts.push(toOutline(idFromBytes(data.id), data));
+      if ((bytes += data.bytes) >= maxOutlineBytes) break;
+    }
+    return parts;
   }
 
   findInstances(ids: readonly string[]): (InstanceRow | undefined)[] {

@@ -24,7 +24,7 @@ BEGIN
     SELECT seq, ended_at, id, final_state, outcome, truncated, attempts, retry_times,
       lost_times + CASE WHEN outcome = ${OUTCOME_LOST} THEN 1 ELSE 0 END, worker_id, fence, assigned_at, started_at,
       CASE WHEN client_id IS NOT NULL THEN p_owed + 2 * ord END, coalesce(p_messages[k], ''),
-      unseen, signals, CASE WHEN final_state <> ${SUCCEEDED} OR starts_with(checkpoint, '{"lts.durable":') THEN checkpoint END
+      unseen, signals, CASE WHEN final_state <> ${SUCCEEDED} OR starts_with(checkpoint, '{"lts.durable":') THEN checkpoint ELSE left(checkpoint, 0) END
     FROM gone
   ), owed AS (
     INSERT INTO lts.feedback (owed, next_at, id, client_id, part, deliveries, dead, last_error)

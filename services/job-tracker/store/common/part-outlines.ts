@@ -1,0 +1,44 @@
+import { addedByPrefix } from '../../../../shared/grpc/codecs/job-codec.js';
+import { partIds, partPrefixOf } from '../part-id.js';
+import type { IdRange, PartOutline } from '../status-store.js';
+import { namesOf } from '../task-key.js';
+import { stateOf } from './codes.js';
+import { policyOf } from './policy-text.js';
+
+/** Limits of one page of outlines: its rows, and the bytes of the jobs that the store searches. */
+export const maxOutlineRows = 5_000;
+export const maxOutlineBytes = 32 * 1024 * 1024;
+
+/** The columns of an outline that both stores have in the same form. */
+export interface OutlineColumns {
+  taskId: string;
+  type: string;
+  policy: string | null;
+  /** Null for a live part. */
+  state: number | null;
+  hadCheckpoint: number | boolean;
+  addedBy: string | null;
+}
+
+/**
+ * Returns the range of a page, and the bytes with which `added_by` begins in the job of a part. The id follows their
+ * first two. All releases store that field, so the search needs no column and no migration of old rows.
+ */
+export function outlineSearch(runId: string, beforeId?: string): IdRange & { addedBy: Buffer } {
+  const { from, before } = partIds(runId);
+  return { from, before: beforeId ?? before, addedBy: addedByPrefix(partPrefixOf(runId)) };
+}
+
+export function toOutline(id: string, data: OutlineColumns): PartOutline {
+  const { taskId, parent } = namesOf(data.taskId, 0);
+  return {
+    id,
+    taskId,
+    parent,
+    type: data.type,
+    finalState: data.state === null ? undefined : stateOf(data.state),
+    isAtMostOnce: policyOf(data.policy).failOnLoss,
+    hadCheckpoint: Boolean(data.hadCheckpoint),
+    addedBy: data.addedBy ?? undefined,
+  };
+}
