@@ -1,7 +1,6 @@
 /** The code after the parts closes the month. It must run once, when every customer who was charged is booked. */
 import { describe, expect, it } from 'vitest';
-import { DoNotRetry, durable, type NewPart } from '../../../services/task-tracker/index.js';
-import type { EndedParts } from '../../../services/task-tracker/run/runner.js';
+import { DoNotRetry, durable, type EndedParts, type NewPart } from '../../../services/task-tracker/index.js';
 import { type Payouts, task } from '../payouts.js';
 import { failedRun, type Job, onlyFailed } from './billing.js';
 

@@ -1,9 +1,10 @@
 /**
  * A runner adds other customers in each retry, in another order, and old parts are retried by their ids in between. Nobody
- * may be charged twice, and a run may only succeed if everybody who was charged is booked.
+ * may be charged twice, and a run may only succeed if everybody who was charged is booked. The same holds for the code
+ * after the parts, which closes the month once.
  */
 import { expect, it } from 'vitest';
-import type { NewPart } from '../../../services/task-tracker/index.js';
+import { DoNotRetry, type EndedParts, type NewPart } from '../../../services/task-tracker/index.js';
 import { forceAdvice } from '../../../shared/errors/force-advice.js';
 import { sized } from '../../kit/sized.js';
 import { Random } from '../../simulation/random.js';
@@ -14,6 +15,7 @@ import { failedRun, onlyFailed } from './billing.js';
 const customers = ['a', 'b', 'c', 'd', 'e'];
 const payments = customers.flatMap((name) => [`charge ${name}`, `book ${name}`]);
 const rounds = 5;
+const types = ['listed', 'headed', 'regions', 'closing', 'sharded'];
 
 async function failedParts({ stage }: Payouts, parent: string): Promise<string[]> {
   const { instances } = await stage.during(stage.client.list({ parent, states: ['FAILED'] }));
@@ -24,15 +26,24 @@ function unlessRefused(error: unknown): void {
   if (!String(error).endsWith(forceAdvice)) throw error;
 }
 
-it.each(Array.from({ length: sized(12, 240) }, (_, seed) => seed))('the parts of seed %i pay once', async (seed) => {
+it.each(Array.from({ length: sized(20, 400) }, (_, seed) => seed))('the parts of seed %i pay once', async (seed) => {
   const random = new Random(seed);
   const some = <T>(list: readonly T[], share: number): T[] => list.filter(() => random.next() < share);
-  const [isNamed, type] = [seed % 4 === 0, ['listed', 'headed', 'regions'][seed % 3] ?? ''];
+  const [isNamed, type] = [seed % 4 === 0, types[seed % types.length] ?? ''];
   let list = ['a', ...some(customers.slice(1), 0.5)];
   const parts = (): NewPart[] => list.map((name) => ({ type: 'customer', payload: name, ...(isNamed && { name }) }));
-  const [bank, first] = await failedRun({ type }, ['book a', ...some(payments, 0.4)], {
+  const headed = (): NewPart[] => [{ name: 'head', type: 'list' }, ...parts()];
+  let closes = 0;
+  const close = ({ failed }: EndedParts): void => {
+    if (failed > 0) throw new DoNotRetry('parts have failed');
+    closes++;
+  };
+  const job = { type, ...(type === 'sharded' && { sharding: { count: 1 } }) };
+  const [bank, first] = await failedRun(job, ['book a', ...some(payments, 0.4)], {
     listed: ({ addParts }) => addParts(parts()),
-    headed: ({ addParts }) => addParts([{ name: 'head', type: 'list' }, ...parts()]),
+    headed: ({ addParts }) => addParts(headed()),
+    closing: ({ addParts, waitForParts }) => addParts(parts()).then(waitForParts).then(close),
+    sharded: { run: ({ addParts }) => addParts(headed()), after: (_context, ended) => close(ended) },
     regions: ({ addParts }) => addParts([{ name: 'north', type: 'headed' }]),
   });
   const open = (): string[] => customers.filter((name) => !bank.paid.includes(`book ${name}`));
@@ -54,6 +65,7 @@ it.each(Array.from({ length: sized(12, 240) }, (_, seed) => seed))('the parts of
   const state = await bank.stateOf(id);
   const unbooked = open().filter((name) => bank.paid.includes(`charge ${name}`));
   const repeated = bank.paid.filter((name, at) => bank.paid.indexOf(name) < at);
-  const isRight = state === 'SUCCEEDED' && unbooked.length + repeated.length === 0;
-  expect(isRight ? {} : { state, unbooked, repeated, history }).toEqual({});
+  const isClosedOnce = closes === Number(type === 'closing' || type === 'sharded');
+  const isRight = state === 'SUCCEEDED' && unbooked.length + repeated.length === 0 && isClosedOnce;
+  expect(isRight ? {} : { state, unbooked, repeated, closes, history }).toEqual({});
 });
