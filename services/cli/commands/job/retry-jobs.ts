@@ -73,8 +73,10 @@ async function retryOne(id: string, { options, target, output }: ClientCall<Retr
     }));
   if (waits && retried.message !== '') output.message(retried.message);
   if (options.dryRun) output.message('nothing was changed');
+  const keepsWork = options.onlyFailed || Boolean(options.fromStep ?? options.succeededStep ?? options.skipStep);
+  const next = `lts job retry ${retried.new_instance_id}${keepsWork ? ' --only-failed' : ''}`;
   if (retried.outcome === 'RETRY_OUTCOME_ALREADY_RETRIED')
-    output.message(`it was already run again; to run it once more: lts job retry ${retried.new_instance_id}`);
+    output.message(`it was already run again; to run it once more: ${next}`);
   if (retried.outcome === 'RETRY_OUTCOME_ALREADY_RETRIED' && payloadOf(options).payload !== undefined) {
     output.message('the given payload was not used');
     return 'refused';
