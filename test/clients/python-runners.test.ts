@@ -243,8 +243,8 @@ def bill(task):
 def pay(task):
     return task.checkpoint or (task.save('charged'), 1 / 0)`;
     start('owes', 'threads=2', code);
-    const again = async (instance_id: string): ReturnType<Suite['ended']> => {
-      const { jobs } = await suite.client.retry({ instance_id, node_group: 'owes', only_failed: true });
+    const again = async (instance_id: string, force = false): ReturnType<Suite['ended']> => {
+      const { jobs } = await suite.client.retry({ instance_id, node_group: 'owes', only_failed: true, force });
       return suite.ended(jobs[0]?.new_instance_id ?? '');
     };
     const { instance_id: parent } = await suite.run('owes', { node_group: 'owes', payload: 'bill(task)' });
@@ -252,9 +252,10 @@ def pay(task):
     const second = await again(parent);
     expect([stateOf(second), second.message]).toEqual(['FAILED', expect.stringContaining(part)]);
     expect(JSON.stringify(await suite.client.logs({ instance_id: second.instance_id }))).toContain('other content');
-    const third = await again(second.instance_id);
+    await expect(again(second.instance_id)).rejects.toThrow(/has completed.*--force/);
+    const third = await again(second.instance_id, true);
     expect([stateOf(third), (await again(part)).message]).toEqual(['FAILED', 'charged']);
-    expect(stateOf(await again(third.instance_id))).toBe('SUCCEEDED');
+    expect(stateOf(await again(third.instance_id, true))).toBe('SUCCEEDED');
   });
 
   it('the code after a wait does not run in a retry that has left out a half-done part of that wait', async () => {

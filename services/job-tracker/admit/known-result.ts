@@ -9,7 +9,7 @@ import { contentFields } from '../../../shared/workflow/part-content.js';
 import { type ObstacleStore, succeededAlone } from '../queue/done-work.js';
 import { checkChangedPart } from './changed-part.js';
 import { inheritedBy } from './inherited.js';
-import { checkRenamed, earlierNameOf } from './moved-parts.js';
+import { checkOtherAdders, checkRenamed, earlierNameOf } from './moved-parts.js';
 import { refuseRacingStep } from './racing-step.js';
 import { withRepeated, withRetries } from '../store/find-runs.js';
 import { partIdOf } from '../store/part-id.js';
@@ -127,6 +127,8 @@ export class KnownResults {
     // A position says nothing about the work.
     const isAbsent = earlier === undefined || (isChanged && (await positions.keyOf(earlier.taskId)) !== name);
     const isRenamed = isAbsent && isChanged && isNamed && (await checkRenamed(this.#store, job, positions));
+    if (isAbsent && !isNamed && name)
+      search.warnings.push(...(await checkOtherAdders(this.#store, job, positions, name)));
     const alone = earlier && !hasSucceeded ? await this.#retriedAlone(earlier, job, isSame) : undefined;
     if (alone !== undefined) return alone;
     if (earlier && isChanged && isNamed && !isRenamed)

@@ -11,6 +11,8 @@ import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
 type Store = WithStatus<'findInstance'>;
 
+const advice = 'add the parts as before, or leave out those that are done';
+
 /** Returns the name under which the earlier run may have a part. Undefined if it is a further copy of one that it had once. */
 export async function earlierNameOf(
   store: Store,
@@ -40,16 +42,41 @@ export async function checkRenamed(store: Store, job: Job__Output, earlier: Part
   if (!siblings || position === undefined) return false;
   // Unless the contents are known to differ, numbers may be ids that tell the work.
   if (siblings.shared.size > 0 || (siblings.contents.size === 1 && placeOf(job.task_id))) return false;
-  const name = nameAt(adder, position);
-  const part = await store.status.findInstance({ id: partIdOf(earlier.runId, name) });
+  const done = await workAt(store, earlier, nameAt(adder, position));
+  if (done) throw new LtsError('INVALID_ARGUMENT', `${done}; ${advice} without renumbering the others`);
+  return true;
+}
+
+/**
+ * Checks an unnamed part that its adder did not have in the earlier run. Returns a warning if another adder had it, and it has
+ * done work. Throws INVALID_ARGUMENT if it has probably moved: its adder had succeeded without it, and no two parts were equal.
+ *
+ * @param name its name for the earlier run, from `earlierNameOf`
+ */
+export async function checkOtherAdders(
+  store: Store,
+  job: Job__Output,
+  earlier: PartPositions,
+  name: string,
+): Promise<string[]> {
+  const { names, hasEqualParts } = await earlier.byContent();
+  const [other, adder] = [names.get(contentHashOf(job)), placeOf(name)?.adder];
+  if (other === undefined || placeOf(other)?.adder === adder) return [];
+  const done = await workAt(store, earlier, other);
+  if (done === undefined) return [];
+  const row = adder ? await store.status.findInstance({ id: partIdOf(earlier.runId, adder) }) : undefined;
+  if (row?.state === 'SUCCEEDED' && !hasEqualParts)
+    throw new LtsError('INVALID_ARGUMENT', `${done}, which another part or shard had added; ${advice}`);
+  return [`part ${job.task_id} runs as a new part, although ${done}; named parts are recognized under any adder`];
+}
+
+/** Returns a text if a part of the earlier run has done work. */
+async function workAt(store: Store, { runId }: PartPositions, name: string): Promise<string | undefined> {
+  const part = await store.status.findInstance({ id: partIdOf(runId, name) });
   const versions = await withRetries(store, part ? [part] : []);
   const isDone = versions.some(({ state }) => state === 'SUCCEEDED');
-  if (isDone || versions.some(({ runState }) => hasSavedSteps(runState?.checkpoint)))
-    throw new LtsError(
-      'INVALID_ARGUMENT',
-      `its content ${isDone ? 'has succeeded' : 'is half done'} as part ${name} of run ${earlier.runId}; add the parts as before, or leave out those that are done without renumbering the others`,
-    );
-  return true;
+  if (!isDone && !versions.some(({ runState }) => hasSavedSteps(runState?.checkpoint))) return undefined;
+  return `its content ${isDone ? 'has succeeded' : 'is half done'} as part ${name} of run ${runId}`;
 }
 
 /** A stored part names its run as its parent, and one that is being added names its adder. */

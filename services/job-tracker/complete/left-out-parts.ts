@@ -11,6 +11,12 @@ import { withRepeated } from '../store/find-runs.js';
 import type { LogIntake } from './take-logs.js';
 
 const maxNames = 100;
+const byId = '"lts job retry ID --only-failed" unless another part has done its work';
+const atWaitError = `the runner has left out half-done parts; let it add them before this wait, or finish each with ${byId}; then retry this run`;
+const atEndError = `it has left out half-done parts; finish each with ${byId}, and leave this run failed`;
+
+/** Start of the error of a run whose runner has reported a success without its parts. Its retry needs force. */
+export const completedPrefix = 'the runner has completed, but ';
 
 export interface LeftOutDeps {
   store: OwedStore;
@@ -41,7 +47,8 @@ export async function leftOutParts(
     // Like the runner's own lines, it must not delay the end of the run.
     logs.store(nodeGroup, [line]).catch(() => undefined);
   }
-  return errorOf(owed);
+  const error = errorOf(owed, atEndError);
+  return error && completedPrefix + error;
 }
 
 /** Returns the error of a retry that lacks a half-done part at the end of a wait, so that the code after it does not run. */
@@ -54,7 +61,7 @@ export async function leftOutAtWait(
   if (!inherited || (inherited.halfDone.length === 0 && !inherited.isPartial)) return undefined;
   const known = waitChecks.get(execution);
   if (known?.endedWait === endedWait) return known.error;
-  const error = owedBy(store, execution.id, endedWait).then((owed) => owed && errorOf(owed));
+  const error = owedBy(store, execution.id, endedWait).then((owed) => owed && errorOf(owed, atWaitError));
   waitChecks.set(execution, { endedWait, error });
   error.catch(() => waitChecks.delete(execution));
   return error;
@@ -65,12 +72,9 @@ async function owedBy(store: OwedStore, id: string, endedWait?: number): Promise
   return own && findOwedParts(store, (await withRepeated(store, own)).slice(1), own, endedWait);
 }
 
-function errorOf({ halfDone, deleted, isPartial }: OwedParts): string | undefined {
+function errorOf({ halfDone, deleted, isPartial }: OwedParts, halfDoneText: string): string | undefined {
   const more = isPartial ? ', and perhaps others' : '';
-  const advice =
-    'let it add them again, or finish each with "lts job retry ID --only-failed" unless another part has done its work; then retry this run';
-  if (halfDone.length > 0)
-    return `the runner has left out half-done parts; ${advice}: ${listOf(halfDone.map(labelOf))}${more}`;
+  if (halfDone.length > 0) return `${halfDoneText}: ${listOf(halfDone.map(labelOf))}${more}`;
   const names = deleted.map((key) => (typeof key === 'string' ? key : `number ${key[1]}`));
   if (names.length > 0) return deletedPartsError + listOf(names) + more;
   return isPartial ? `${deletedPartsError}unknown, because that run had too many parts` : undefined;

@@ -13,6 +13,7 @@ import { planAgain } from '../../../shared/workflow/plan-again.js';
 import { proxiedStep, unknownEnd } from '../../../shared/workflow/step-elsewhere.js';
 import { withItemSteps } from '../../../shared/workflow/step-items.js';
 import { racingStep } from '../admit/racing-step.js';
+import { completedPrefix } from '../complete/left-out-parts.js';
 import { leaseMsOf } from '../dispatch/poll-incarnation.js';
 import { reviewAdders } from '../queue/adding-parts.js';
 import { mayHaveCutHook } from '../queue/cut-hooks.js';
@@ -65,10 +66,16 @@ export async function handlerOf(store: ObstacleStore, row: InstanceRow): Promise
 }
 
 /** Returns why a run that is no workflow cannot go on where it was, apart from its durable steps. */
-export async function runnerObstacle(store: ObstacleStore, row: InstanceRow): Promise<string | undefined> {
-  if (await mayHaveCutHook(store, row, jobOf(row)))
-    return `run ${row.id} may have been cut off in a hook that has done its work`;
-  return (await lateSuccessOfParts(store, row)) ?? lostCheckpoint(store, row);
+export async function runnerObstacles(store: ObstacleStore, row: InstanceRow): Promise<string[]> {
+  const isCut = await mayHaveCutHook(store, row, jobOf(row));
+  return [
+    isCut ? `run ${row.id} may have been cut off in a hook that has done its work` : [],
+    row.message.startsWith(completedPrefix)
+      ? `the runner of run ${row.id} has completed, and would repeat its work outside of parts; finish any half-done parts by their ids instead`
+      : [],
+    (await lateSuccessOfParts(store, row)) ?? [],
+    (await lostCheckpoint(store, row)) ?? [],
+  ].flat();
 }
 
 /** Whether a retry has failed for a deleted run. In a workflow with steps, `stepsOf` finds the steps that have. */
@@ -173,7 +180,7 @@ export async function obstaclesOf(store: ObstacleStore, id: string): Promise<str
   if (!job.workflow)
     return [
       compensationIn(row.runState?.checkpoint) ?? [],
-      (await runnerObstacle(store, row)) ?? [],
+      await runnerObstacles(store, row),
       (await reviewAdders(store, row)).obstacles,
     ].flat();
   const { resumed, undoing, unknown } = await stepsOf(store, row, null);
@@ -211,6 +218,7 @@ async function lostCheckpoint(store: ObstacleStore, row: InstanceRow): Promise<s
   }
   if (survey.count === 0) return undefined;
   const wasPolled = leaseMsOf((await store.status.listAttempts(row.id)).at(-1)?.incarnation ?? '') !== undefined;
+  if (jobOf(row).sharding) return `run ${row.id} would begin without its checkpoint, because it has shards`;
   const why = wasPolled ? 'only the Node.js library takes over parts' : survey.obstacle(checkpoint);
   return why && `run ${row.id} would begin without its checkpoint, because ${why}`;
 }

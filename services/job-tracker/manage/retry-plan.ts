@@ -5,6 +5,7 @@ import type { RetryJobsRequest__Output } from '../../../shared/grpc/generated/lt
 import { readJournal } from '../../../shared/workflow/journal.js';
 import { enclosingRunOf } from '../status/enclosing-run.js';
 import { storedSteps } from '../status/stored-steps.js';
+import { withRetries } from '../store/find-runs.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { durableRerunOf } from './durable-rerun.js';
 import { type EditedShards, editedShards } from './edited-shards.js';
@@ -25,7 +26,7 @@ import {
   proxyObstacle,
   refuseUnforced,
   type Review,
-  runnerObstacle,
+  runnerObstacles,
   stepsOf,
 } from './retry-obstacles.js';
 import { jobOf } from './run-state.js';
@@ -52,7 +53,7 @@ export async function planRetry(store: Store, row: InstanceRow, request: RetryJo
   const around = await enclosingRunOf(store, row);
   const done = request.force ? undefined : await repeatedWork(store, row, request.only_failed);
   if (done) refuseUnforced(done);
-  const warnings = around === undefined ? [] : [aloneWarning(around)];
+  const warnings = around === undefined ? [] : [await aloneWarning(store, around)];
   const journal = readJournal(row.runState?.checkpoint);
   const hasSteps = journal !== undefined;
   const keeps = (request.only_failed || choosesSteps(request)) && (hasSteps || (await canGoOn(store, row, job)));
@@ -107,13 +108,15 @@ async function canGoOn(store: Store, { id, parent, runState }: InstanceRow, job:
   return Boolean(runState?.checkpoint) && !(await addersIn(store, parent)).some((adder) => adder.id === id);
 }
 
-function aloneWarning(runId: string): string {
-  return `it belongs to run ${runId}, which does not get the new result; to go on with that: lts job retry ${runId} --only-failed`;
+async function aloneWarning(store: Store, runId: string): Promise<string> {
+  const run = await store.status.findInstance({ id: runId });
+  const newestId = (await withRetries(store, run ? [run] : [])).at(-1)?.id ?? runId;
+  return `it belongs to run ${runId}, which does not get the new result; to go on with that: lts job retry ${newestId} --only-failed`;
 }
 
 async function reviewRunner(store: Store, row: InstanceRow): Promise<Review> {
   const handler = await handlerOf(store, row);
-  const obstacles = [(await runnerObstacle(store, row)) ?? [], handler ? `${handler}; ${wholeAdvice}` : []].flat();
+  const obstacles = [await runnerObstacles(store, row), handler ? `${handler}; ${wholeAdvice}` : []].flat();
   const adders = await reviewAdders(store, row);
   return { obstacles: obstacles.concat(adders.obstacles), warnings: adders.warnings };
 }

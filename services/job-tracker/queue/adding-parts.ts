@@ -51,7 +51,8 @@ export async function reviewAdders(
         if (adder.hadCheckpoint || adder.isAtMostOnce) withOwnWork ??= adder;
       } else if (id === run.id && !halfDone && (await hasCheckpoint(store, adder))) halfDone = adder;
     }
-  const advice = 'retry the failed parts by their ids, or let the runner leave out those that are done';
+  const advice =
+    'retry the failed parts by their ids instead, or force this once the runner leaves out those that are done';
   return {
     obstacles: [
       halfDone ? `part ${halfDone.taskId} would begin without its checkpoint, because it must add its parts again` : [],

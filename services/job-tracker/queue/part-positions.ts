@@ -24,6 +24,12 @@ export interface Siblings {
   minCount: number;
 }
 
+/** The first name of each content among the positions of all adders, and whether any content comes twice. */
+interface ContentIndex {
+  names: Map<string, string>;
+  hasEqualParts: boolean;
+}
+
 type Store = WithStatus<'listByIds' | 'findJobs' | 'findStates'>;
 
 /** A search of parts has reached its limit. */
@@ -37,6 +43,7 @@ export class PartPositions {
   readonly #maxParts: number;
   /** Number of parts by the id of their adder, which is empty for the run itself. */
   readonly #counts = new Map<string, number>();
+  #byContent: Promise<ContentIndex> | undefined;
   #read: Promise<ReadonlyMap<string, Siblings>> | undefined;
 
   /** @param maxParts beyond this, methods that need the positions throw `TooManyParts` */
@@ -50,6 +57,17 @@ export class PartPositions {
   /** Returns them by the name of their adder, which is empty for the run itself. */
   byAdder(): Promise<ReadonlyMap<string, Siblings>> {
     return (this.#read ??= this.#readAll());
+  }
+
+  byContent(): Promise<ContentIndex> {
+    return (this.#byContent ??= this.byAdder().then((byAdder) => {
+      const index: ContentIndex = { names: new Map(), hasEqualParts: false };
+      for (const [adder, { contents }] of byAdder)
+        for (const [position, content] of contents)
+          if (index.names.has(content)) index.hasEqualParts = true;
+          else index.names.set(content, nameAt(adder, position));
+      return index;
+    }));
   }
 
   /** Whether a part has added parts. */

@@ -1,4 +1,5 @@
 import type { Attempt } from '../../../shared/grpc/generated/lts/v1/Attempt.js';
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Instance } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { JobResult } from '../../../shared/grpc/generated/lts/v1/JobResult.js';
 import type { LogLine } from '../../../shared/grpc/generated/lts/v1/LogLine.js';
@@ -27,7 +28,7 @@ export function toInstance(row: InstanceRow, groups: OwnedGroups): Instance {
       // Scheduled times that never ran keep no job.
       row.job === undefined || row.job.length === 0
         ? { task_id: row.taskId, node_group: row.nodeGroup, type: row.type, priority: row.priority }
-        : withoutSecrets(decodeJob(row.job)),
+        : withWaitNumber(withoutSecrets(decodeJob(row.job)), row),
     job_incomplete: row.job === undefined || row.job.length === 0,
     state: `INSTANCE_STATE_${row.state}`,
     created_at: row.createdAt,
@@ -47,6 +48,11 @@ export function toInstance(row: InstanceRow, groups: OwnedGroups): Instance {
     parent: row.parent ?? '',
     truncated: isTruncated(row.message),
   };
+}
+
+/** The stored job lacks the number, because it must be the same in each attempt. */
+function withWaitNumber(job: Job__Output, { waitNumber }: InstanceRow): Job__Output {
+  return job.parent && waitNumber ? { ...job, parent: { ...job.parent, wait_number: waitNumber } } : job;
 }
 
 const noPayload = Buffer.alloc(0);

@@ -27,17 +27,45 @@ export async function readWhole(
   return (await calls.call(signal, 'AdminService/GetInstance', request).catch(unlessNotFound))?.instance;
 }
 
-/** Adds parts of an earlier run as they were. Throws if the retention deletes that run meanwhile. */
-export async function copyParts(context: CopyContext, earlierId: string, ids: readonly string[]): Promise<void> {
-  async function* copies(): AsyncIterable<PartInput> {
-    for (const id of ids) {
-      const job = (await readWhole(context, id))?.job;
-      if (!job) throw new Error(`part ${id} of the earlier run is not kept any more`);
-      const own = Object.entries(givenFields(job)).filter(([name]) => !addedFields.has(name));
-      yield { ...Object.fromEntries(own), ext_params: job.ext_params, name: job.task_id };
-    }
+/** Parts of an earlier run, which a retry adds as they were. */
+export class PartCopies {
+  /** Ids, newest first, by the wait that has covered them. */
+  readonly #ids = new Map<number, string[]>();
+  /** The waits that have covered a part without success. */
+  readonly #failedWaits = new Set<number>();
+
+  get isEmpty(): boolean {
+    return this.#ids.size === 0;
   }
-  await context.parts.addCopies(copies());
-  // The retention deletes parts only after their run, so the list was complete.
-  if (!(await readWhole(context, earlierId))) throw new Error(`the earlier run ${earlierId} is not kept any more`);
+
+  /** Takes the parts from the newest on. Those of other parts are not copied, since their adders add them again. */
+  take({ instance_id: id, job, state }: Instance__Output): void {
+    const wait = job?.parent?.wait_number ?? 0;
+    if (state !== 'INSTANCE_STATE_SUCCEEDED') this.#failedWaits.add(wait);
+    if (job?.parent?.added_by) return;
+    const ids = this.#ids.get(wait) ?? [];
+    this.#ids.set(wait, ids);
+    ids.push(id);
+  }
+
+  /** Adds them, and waits where the earlier run has between two that run again. Throws if that run is deleted meanwhile. */
+  async add(context: CopyContext, earlierId: string): Promise<void> {
+    let isAnyRunning = false;
+    for (const [wait, ids] of [...this.#ids].toReversed()) {
+      if (isAnyRunning && this.#failedWaits.has(wait)) await context.parts.wait(undefined, false);
+      await context.parts.addCopies(copiesOf(context, ids.toReversed()), wait);
+      isAnyRunning ||= this.#failedWaits.has(wait);
+    }
+    // The retention deletes parts only after their run, so the list was complete.
+    if (!(await readWhole(context, earlierId))) throw new Error(`the earlier run ${earlierId} is not kept any more`);
+  }
+}
+
+async function* copiesOf(context: CopyContext, ids: readonly string[]): AsyncIterable<PartInput> {
+  for (const id of ids) {
+    const job = (await readWhole(context, id))?.job;
+    if (!job) throw new Error(`part ${id} of the earlier run is not kept any more`);
+    const own = Object.entries(givenFields(job)).filter(([name]) => !addedFields.has(name));
+    yield { ...Object.fromEntries(own), ext_params: job.ext_params, name: job.task_id };
+  }
 }

@@ -3,7 +3,7 @@ import { PartSurvey } from '../../../shared/workflow/part-survey.js';
 import { journalPrefix } from '../../../shared/workflow/journal.js';
 import { DoNotRetry } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
-import { type CopyContext, copyParts, readWhole } from './copy-parts.js';
+import { type CopyContext, PartCopies, readWhole } from './copy-parts.js';
 
 type Context = CopyContext & Pick<RunnerContext, 'save' | 'log'>;
 
@@ -31,22 +31,15 @@ export async function resumeEarlier(
   const isDurable = checkpoint.startsWith(journalPrefix);
   // Another payload may need other parts.
   if (!isDurable && !context.job.payload.equals(earlier.job.payload)) return;
-  const ids: string[] = [];
-  const survey = new PartSurvey();
-  for await (const { instance_id: id, job } of context.parts.list([], {
-    instanceId: earlierId,
-    withJobs: true,
-    byArrival: true,
-  })) {
-    // The part that has added this one does so again.
-    if (!job || job.parent?.added_by) continue;
-    survey.add(job);
-    ids.push(id);
+  const [copies, survey] = [new PartCopies(), new PartSurvey()];
+  for await (const part of context.parts.list([], { instanceId: earlierId, withJobs: true, byArrival: true })) {
+    copies.take(part);
+    if (part.job && !part.job.parent?.added_by) survey.add(part.job);
   }
   const obstacle = survey.obstacle(checkpoint);
   if (obstacle && isDurable) throw new DoNotRetry(`the earlier run cannot go on: ${obstacle}; run all of it again`);
   if (obstacle) return context.log.warn(`the runner begins without its checkpoint, because ${obstacle}`);
-  await copyParts(context, earlierId, ids.toReversed());
+  await copies.add(context, earlierId);
   context.parts.expectAll();
   await context.save(JSON.parse(checkpoint));
 }

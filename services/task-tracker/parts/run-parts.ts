@@ -4,13 +4,12 @@ import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Ins
 import type { InstanceState } from '../../../shared/grpc/generated/lts/v1/InstanceState.js';
 import type { ListInstancesRequest } from '../../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
 import type { ListInstancesResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
-import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { checkJob } from '../../../shared/job/check-job.js';
 import { lastWaitNumber } from '../../../shared/job/repeats.js';
 import { isTruncated, truncationOf } from '../../../shared/text/truncated.js';
 import { traceFields } from '../../../shared/trace/trace-context.js';
-import { contentHashOf } from '../../../shared/workflow/part-content.js';
-import { DoNotRetry, Outcome } from '../run/outcome.js';
+import { Outcome } from '../run/outcome.js';
 import type { EndedParts, PartInput, PartResult } from '../run/runner.js';
 import type { ShardWorker } from '../../../shared/shards/balance-shards.js';
 import { requireCurrent, requireStored } from './confirm-wait.js';
@@ -19,6 +18,7 @@ import { NewsWatch } from './news-watch.js';
 import { oldestFirst, type ReadPage } from './oldest-first.js';
 import { TruncatedReads } from './truncated-reads.js';
 import type { OwnerCalls } from './owner-calls.js';
+import { PartEncoder } from './part-encoder.js';
 import type { PartsOwner } from './parts-owner.js';
 import { type Part, sendParts } from './send-parts.js';
 import { refuseFromBeforeSleep } from './before-sleep.js';
@@ -73,10 +73,13 @@ export class RunParts {
   readonly truncatedReads = new TruncatedReads();
   readonly #owner: PartsOwner;
   readonly #calls: OwnerCalls;
-  #added = 0;
+  readonly #encoder: PartEncoder;
+  #hasAdded = false;
   #openWaits = 0;
-  /** Number of the next wait that code of the runner follows. */
-  #waitNumber = 1;
+  /** Whether the run has begun with all parts of the run that it repeats, so that each wait owes all of them. */
+  #hasAllEarlier = false;
+  /** Sets the count of the encoder before the next parts. */
+  #recount: (() => Promise<void>) | undefined;
   /** Calls that are not answered yet. */
   readonly #adding = new Set<Promise<number>>();
   /** Number of calls that have added parts. */
@@ -85,38 +88,32 @@ export class RunParts {
   #unstored = 0;
   /** The calls that the last finished wait has covered, and the failures that it has reported. */
   #waited = { adds: 0, failures: 0 };
-  /** Whether a part has a user-defined name, which says nothing about its order. */
-  #hasNames = false;
-  #hasWarnedOfKey = false;
-  #hasWarnedOfLoss = false;
   /** Ids of the parts 100, 200 and so on, from which results are listed. */
   readonly #cursors: string[] = [];
-  /** Encoded fields that make a job a part, for these numbers. Appending them is the fastest way to set them. */
-  #parent: { occurrence: number; waitNumber: number; bytes: Buffer } | undefined;
-  /** In a retry, the number of unnamed parts with each content. */
-  readonly #occurrences = new Map<string, number>();
   /** Id of the part whose storing was confirmed last. */
   #newestId: string | undefined;
-  /** Name of the first part that got a number for lack of a name. */
-  #firstNumbered: string | undefined;
 
   constructor(owner: PartsOwner, calls: OwnerCalls) {
     this.#owner = owner;
     this.#calls = calls;
+    this.#encoder = new PartEncoder(owner);
   }
 
   add(parts: Iterable<PartInput> | AsyncIterable<PartInput>): Promise<number> {
-    if (this.#added === 0) this.#owner.onFirstAdd?.();
+    if (!this.#hasAdded) this.#owner.onFirstAdd?.();
+    this.#hasAdded = true;
     this.#adds++;
     this.#unstored++;
     let numberedId = '';
     const onStored = (name: string, id: string): void => {
       this.#newestId = id;
-      if (name === this.#firstNumbered) numberedId = id;
+      if (name === this.#encoder.firstNumbered) numberedId = id;
       const page = Number(name) / resultsPerPage;
-      if (!this.#hasNames && Number.isInteger(page) && page > 0) this.#cursors[page - 1] = id;
+      if (!this.#encoder.hasNames && Number.isInteger(page) && page > 0) this.#cursors[page - 1] = id;
     };
-    const adding: Promise<number> = this.#sendAll(parts, (part) => this.#partOf(part), onStored)
+    const send = (): Promise<number> =>
+      this.#sendAll(parts, (part) => this.#encoder.encode(part, this.isDurable), onStored);
+    const adding: Promise<number> = (this.#recount?.().then(send) ?? send())
       .then(async (count) => {
         if (numberedId && this.#owner.mayHaveSlept) await refuseFromBeforeSleep(this.#calls, this.#owner, numberedId);
         this.#unstored--;
@@ -128,14 +125,29 @@ export class RunParts {
   }
 
   /** Adds parts of an earlier run before the runner begins. They do not shift the numbers of its own. */
-  async addCopies(parts: AsyncIterable<PartInput>): Promise<void> {
+  async addCopies(parts: AsyncIterable<PartInput>, waitNumber: number): Promise<void> {
+    const next = Math.max(this.#encoder.waitNumber, waitNumber + 1);
+    this.#encoder.waitNumber = waitNumber;
+    // The runner has not seen the failures of a wait between copies.
+    this.#waited.failures = 0;
     await this.add(parts);
-    this.#added = 0;
+    Object.assign(this.#encoder, { count: 0, waitNumber: next });
   }
 
   /** Lets each wait fail without any half-done part of the earlier run, wherever that run has added it. */
   expectAll(): void {
-    this.#waitNumber = lastWaitNumber;
+    this.#hasAllEarlier = true;
+  }
+
+  /**
+   * Makes the numbers of further waits and parts independent of the code that this attempt has run or skipped.
+   *
+   * @param countParts is called only if parts are added
+   */
+  continueAt(waitNumber: number, countParts: () => Promise<number>): void {
+    this.#encoder.waitNumber = waitNumber;
+    let counted: Promise<void> | undefined;
+    this.#recount = () => (counted ??= countParts().then((count) => void (this.#encoder.count = count)));
   }
 
   /** Counts the parts of earlier attempts as added by this one. */
@@ -228,13 +240,11 @@ export class RunParts {
       throw new LtsError('INVALID_ARGUMENT', 'a part cannot wait for parts; the run that it belongs to waits for all');
     this.needsNoSlot(hooks !== undefined || !this.#owner.isAtMostOnce);
     const adds = this.#adds;
-    // Any retry of a durable run has begun with all earlier parts.
-    if (this.isDurable) this.expectAll();
-    const waitNumber = isBeforeCode ? this.#waitNumber : 0;
+    const { waitNumber } = this.#encoder;
     this.#openWaits++;
     try {
       await Promise.all(this.#adding);
-      if (waitNumber === this.#waitNumber && waitNumber < lastWaitNumber) this.#waitNumber++;
+      if (isBeforeCode && waitNumber === this.#encoder.waitNumber) this.#encoder.waitNumber++;
       await this.#untilEnded(poll);
     } finally {
       if (--this.#openWaits === 0) this.#owner.onWaited?.();
@@ -242,7 +252,9 @@ export class RunParts {
     let failures = 0;
     for await (const part of this.list(failed)) if (counts?.(part) ?? true) failures++;
     await requireStored(this.#calls, this.#owner, this.#newestId);
-    await requireCurrent(this.#calls, this.#owner, waitNumber);
+    // Any retry of a durable run has begun with all earlier parts.
+    const endedWait = this.#hasAllEarlier || this.isDurable ? lastWaitNumber : waitNumber;
+    await requireCurrent(this.#calls, this.#owner, isBeforeCode ? endedWait : 0);
     this.#waited = { adds, failures };
     return { failed: failures, results: () => this.#results(counts) };
   }
@@ -283,55 +295,6 @@ export class RunParts {
     });
   }
 
-  #partOf({ name, limit_key: key, ...part }: PartInput & { limit_key?: string }): Part {
-    // `step()` of a job type also makes parts.
-    if (key && !this.#hasWarnedOfKey)
-      this.#owner.warn(`the limit_key ${key} does not apply to parts; give it to the run`);
-    this.#hasWarnedOfKey ||= Boolean(key);
-    if (this.#owner.isAtMostOnce && !part.on_worker_loss && !this.#hasWarnedOfLoss) {
-      this.#hasWarnedOfLoss = true;
-      this.#owner.warn('on_worker_loss FAIL of a run does not apply to its parts; give each part FAIL or REQUEUE');
-    }
-    // The numbers begin at 1 in each attempt, so the part would silently count as one that is added already.
-    if (name === undefined && this.#owner.isResumed)
-      throw new LtsError(
-        'INVALID_ARGUMENT',
-        'a part has no name; a run that goes on from a checkpoint must name its parts',
-      );
-    // A retry could not take over such parts, and would have to repeat all steps.
-    if (this.isDurable && (name === undefined || this.#owner.isPart))
-      throw new DoNotRetry('a durable run must name its parts, and cannot add any if it is a shard or part itself');
-    this.#added++;
-    this.#hasNames ||= name !== undefined && !('shard' in part);
-    const { nodeGroup, taskId, isPart, repeats } = this.#owner;
-    const unique = name ?? (isPart ? `${taskId}.${this.#added}` : String(this.#added));
-    if (name === undefined) this.#firstNumbered ??= unique;
-    const bytes = encodeJob(checkJob({ ...part, task_id: unique, node_group: nodeGroup }));
-    const occurrence = name === undefined && repeats !== '' ? this.#countContent(bytes) : 0;
-    return { name: unique, bytes: Buffer.concat([bytes, this.#parentFields(occurrence)]) };
-  }
-
-  #countContent(job: Buffer): number {
-    const content = contentHashOf(decodeJob(job));
-    const count = (this.#occurrences.get(content) ?? 0) + 1;
-    this.#occurrences.set(content, count);
-    return count;
-  }
-
-  #parentFields(occurrence: number): Buffer {
-    const { instanceId, fencingToken, repeats, root, period, trace, isResumed } = this.#owner;
-    // The runner may have skipped the waits of earlier attempts.
-    const waitNumber = isResumed ? 0 : this.#waitNumber;
-    if (this.#parent?.occurrence === occurrence && this.#parent.waitNumber === waitNumber) return this.#parent.bytes;
-    const parent = { instance_id: instanceId, fencing_token: fencingToken, occurrence, wait_number: waitNumber };
-    const bytes = Buffer.concat([
-      encodeJob({ root_run: root, ...(period && { data_period: period }), ...traceFields(trace) }),
-      encodeJob({ parent: repeats === '' ? parent : { ...parent, repeats } }),
-    ]);
-    this.#parent = { occurrence, waitNumber, bytes };
-    return bytes;
-  }
-
   #page(request: ListInstancesRequest): Promise<ListInstancesResponse__Output> {
     return this.#calls.call(this.#owner.signal, 'AdminService/ListInstances', request);
   }
@@ -353,7 +316,7 @@ export class RunParts {
     // Numbered parts are listed in the order of adding, whichever was stored first. Parts with other names, such as
     // those of parts, come first.
     const [first] = (await this.#page({ ...request, page_size: 1 })).instances;
-    request.by_arrival = this.#hasNames || this.isDurable || !/^\d*$/.test(first?.job?.task_id ?? '');
+    request.by_arrival = this.#encoder.hasNames || this.isDurable || !/^\d*$/.test(first?.job?.task_id ?? '');
     const read: ReadPage = async (token) => {
       const { instances, next_page_token: next } = await this.#page({ ...request, page_token: token });
       return { results: instances.filter((part) => counts?.(part) ?? true).map(toResult), next };

@@ -1,26 +1,32 @@
+/* The parts that the hook `before` adds. Once a shard exists, no attempt and no retry calls that hook again. */
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import { secretsOf } from '../../../shared/job/built-in-jobs.js';
-import { type CopyContext, copyParts, readWhole } from '../parts/copy-parts.js';
+import { type CopyContext, PartCopies, readWhole } from '../parts/copy-parts.js';
 import { DoNotRetry } from '../run/outcome.js';
 
-/**
- * Adds the parts that the hook `before` has added in an earlier run, since a retry that keeps shards does not call it.
- * Resolves when they have ended, because the hook may have waited for them.
- */
+/** Adds those of an earlier run. Resolves when they have ended, because the hook may have waited for them. */
 export async function takeOverPrepared(context: CopyContext, earlierId: string): Promise<void> {
-  const ids: string[] = [];
-  // The list begins with the newest parts, which are those of `after`.
-  let isPrepared = false;
-  for await (const part of context.parts.list([], { instanceId: earlierId, withJobs: true, byArrival: true })) {
-    const { job } = part;
-    isPrepared ||= Boolean(job?.shard);
-    if (!job || !isPrepared || job.shard || job.parent?.added_by) continue;
-    if (secretsOf(job).size === 0) ids.push(part.instance_id);
+  const copies = new PartCopies();
+  for await (const part of preparedParts(context, earlierId))
+    if (part.job?.parent?.added_by || secretsOf(part.job ?? {}).size === 0) copies.take(part);
     else await requireSucceeded(context, part);
-  }
-  if (ids.length === 0) return;
-  await copyParts(context, earlierId, ids.toReversed());
+  if (copies.isEmpty) return;
+  await copies.add(context, earlierId);
   await context.parts.wait({});
+}
+
+export async function countPrepared(context: CopyContext, runId: string): Promise<number> {
+  let count = 0;
+  for await (const { job } of preparedParts(context, runId)) if (!job?.parent?.added_by) count++;
+  return count;
+}
+
+/** Lists the parts from before the last shard, newest first. The later ones are those of `after`. */
+async function* preparedParts({ parts }: CopyContext, instanceId: string): AsyncIterable<Instance__Output> {
+  let hasShard = false;
+  for await (const part of parts.list([], { instanceId, withJobs: true, byArrival: true }))
+    if (part.job?.shard) hasShard = true;
+    else if (hasShard) yield part;
 }
 
 /** A worker cannot read the hidden values of a part, so only a retry by its own id can repeat it. */

@@ -94,3 +94,11 @@ export async function decide({ stage }: Payouts, how: 'approve' | 'reject' = 'ap
 export async function edit({ stage }: Payouts, job: Job): Promise<void> {
   await stage.during(stage.client.submit({ ...task, cron_expression: '@never', replace_on_exist: true, ...job }));
 }
+
+/** Retries a run, by force if the only reason against that is a runner that has completed without a half-done part. */
+export function retryEvenIfCompleted(bank: Payouts, id: string): ReturnType<Payouts['retry']> {
+  return bank.retry(id, onlyFailed).catch((error: Error) => {
+    if (!error.message.startsWith(`the runner of run ${id} has completed`)) throw error;
+    return bank.retry(id, { ...onlyFailed, force: true });
+  });
+}

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { NewPart } from '../../../services/task-tracker/index.js';
 import { type Payouts, task } from '../payouts.js';
 import { minuteMs } from '../stage.js';
-import { failedRun, type Job, onlyFailed } from './billing.js';
+import { failedRun, type Job, onlyFailed, retryEvenIfCompleted } from './billing.js';
 
 const unnamed = (payload: string): NewPart => ({ type: 'customer', payload });
 const named = (name: string, payload = name, type = 'customer'): NewPart => ({ name, type, payload });
@@ -27,7 +27,7 @@ async function failedMonth(first: NewPart[], broken = ['book z'], job: Job = {})
   let newest = id;
   const again: Month['again'] = async (...parts) => {
     list = parts;
-    const retry = await bank.retry(newest, onlyFailed);
+    const retry = await retryEvenIfCompleted(bank, newest);
     newest = retry.id;
     const { message } = await bank.stage.during(bank.stage.client.get(task));
     return { paid: retry.paid, end: `${await bank.stateOf(newest)} ${message}` };

@@ -37,6 +37,11 @@ async function failedMonth(job: Job, broken = ['book z'], open = [customer('a'),
       await addParts(open);
       await close(await waitForParts());
     },
+    skipping: async ({ addParts, waitForParts }) => {
+      if (open.length === 0) return void closes.push([]);
+      await addParts(open);
+      await close(await waitForParts());
+    },
     region: ({ addParts }) => addParts(open),
     regions: async ({ addParts, waitForParts }) => {
       await addParts([region]);
@@ -94,6 +99,19 @@ describe.each<Job>([
     expect([second.paid, closes.length, await bank.stateOf(second.id)]).toEqual([['book z'], 1, 'SUCCEEDED']);
   });
 });
+
+it.each<Job>([{ type: 'skipping' }, { workflow: { steps: [{ name: 'bill', job: { type: 'skipping' } }] } }])(
+  'a runner that has completed without a half-done part is called again only by force: %j',
+  async (job) => {
+    const { bank, id, open, closes } = await failedMonth(job);
+    const part = await bank.part(id, ...(job.workflow ? ['bill', 'z'] : ['z']));
+    open.length = 0;
+    const second = await bank.retry(id, onlyFailed);
+    expect((await bank.retry(part, onlyFailed)).paid).toEqual(['book z']);
+    expect(await bank.refusalOf(second.id, onlyFailed)).toContain('has completed');
+    expect(closes).toHaveLength(1);
+  },
+);
 
 describe('the parts of the hook before, which a retry does not call', () => {
   it.each([

@@ -10,7 +10,7 @@ import { sized } from '../../kit/sized.js';
 import { Random } from '../../simulation/random.js';
 import type { Payouts } from '../payouts.js';
 import { withdrawn } from '../periods/nightly-payouts.js';
-import { failedRun, onlyFailed } from './billing.js';
+import { failedRun, onlyFailed, retryEvenIfCompleted } from './billing.js';
 
 const customers = ['a', 'b', 'c', 'd', 'e'];
 const payments = customers.flatMap((name) => [`charge ${name}`, `book ${name}`]);
@@ -49,7 +49,7 @@ it.each(Array.from({ length: sized(20, 400) }, (_, seed) => seed))('the parts of
   const open = (): string[] => customers.filter((name) => !bank.paid.includes(`book ${name}`));
   const [history, failed] = [[`${list.join()}: ${bank.paid.join()}`], [] as string[]];
   let id = first;
-  const retry = async (): Promise<string> => (await bank.retry(id, onlyFailed)).id;
+  const retry = async (): Promise<string> => (await retryEvenIfCompleted(bank, id)).id;
   for (let round = 1; round <= rounds && (await bank.stateOf(id)) !== 'SUCCEEDED'; round++) {
     failed.push(...(await failedParts(bank, id)));
     for (const name of round < rounds ? some(payments, 0.5) : []) bank.broken.add(name);

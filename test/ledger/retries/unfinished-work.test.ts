@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { task } from '../payouts.js';
 import { minuteMs } from '../stage.js';
-import { failedRun, flow, items, onlyFailed, shards, step } from './billing.js';
+import { failedRun, flow, items, onlyFailed, shards, step, retryEvenIfCompleted } from './billing.js';
 
 describe('a step that has succeeded by its own id', () => {
   const steps = (node_group: string): Parameters<typeof flow> => [
@@ -45,12 +45,12 @@ describe('a failed part that the runner does not add again', () => {
     let last = between ? (await bank.retry(id, onlyFailed)).id : id;
     bank.repair();
     for (let tries = 0; tries < 2; tries++) {
-      last = (await bank.retry(last, onlyFailed)).id;
+      last = (await retryEvenIfCompleted(bank, last)).id;
       const { state, message } = await stage.during(stage.client.get(task));
       expect([state, message]).toEqual(['INSTANCE_STATE_FAILED', expect.stringContaining(part)]);
     }
     expect((await bank.retry(part, onlyFailed)).paid).toEqual(['book z']);
-    const final = await bank.retry(last, onlyFailed);
+    const final = await retryEvenIfCompleted(bank, last);
     expect([final.paid, await bank.stateOf(final.id)]).toEqual([[], 'SUCCEEDED']);
   });
 

@@ -1,0 +1,81 @@
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import { checkJob } from '../../../shared/job/check-job.js';
+import { traceFields } from '../../../shared/trace/trace-context.js';
+import { contentHashOf } from '../../../shared/workflow/part-content.js';
+import { DoNotRetry } from '../run/outcome.js';
+import type { PartInput } from '../run/runner.js';
+import type { PartsOwner } from './parts-owner.js';
+import type { Part } from './send-parts.js';
+
+/** Checks, numbers and encodes the parts of one attempt. */
+export class PartEncoder {
+  /** Number of parts before the next one, from which that gets its name if it has none. */
+  count = 0;
+  /** Number of the next wait that code of the runner follows. */
+  waitNumber = 1;
+  /** Whether a part has a user-defined name, which says nothing about its order. */
+  hasNames = false;
+  /** Name of the first part that got a number for lack of a name. */
+  firstNumbered: string | undefined;
+  readonly #owner: PartsOwner;
+  #hasWarnedOfKey = false;
+  #hasWarnedOfLoss = false;
+  /** Encoded fields that make a job a part, for these numbers. Appending them is the fastest way to set them. */
+  #parent: { occurrence: number; waitNumber: number; bytes: Buffer } | undefined;
+  /** In a retry, the number of unnamed parts with each content. */
+  readonly #occurrences = new Map<string, number>();
+
+  constructor(owner: PartsOwner) {
+    this.#owner = owner;
+  }
+
+  encode({ name, limit_key: key, ...part }: PartInput & { limit_key?: string }, isDurable: boolean): Part {
+    // `step()` of a job type also makes parts.
+    if (key && !this.#hasWarnedOfKey)
+      this.#owner.warn(`the limit_key ${key} does not apply to parts; give it to the run`);
+    this.#hasWarnedOfKey ||= Boolean(key);
+    if (this.#owner.isAtMostOnce && !part.on_worker_loss && !this.#hasWarnedOfLoss) {
+      this.#hasWarnedOfLoss = true;
+      this.#owner.warn('on_worker_loss FAIL of a run does not apply to its parts; give each part FAIL or REQUEUE');
+    }
+    // The numbers begin at 1 in each attempt, so the part would silently count as one that is added already.
+    if (name === undefined && this.#owner.isResumed)
+      throw new LtsError(
+        'INVALID_ARGUMENT',
+        'a part has no name; a run that goes on from a checkpoint must name its parts',
+      );
+    // A retry could not take over such parts, and would have to repeat all steps.
+    if (isDurable && (name === undefined || this.#owner.isPart))
+      throw new DoNotRetry('a durable run must name its parts, and cannot add any if it is a shard or part itself');
+    this.count++;
+    this.hasNames ||= name !== undefined && !('shard' in part);
+    const { nodeGroup, taskId, isPart, repeats } = this.#owner;
+    const unique = name ?? (isPart ? `${taskId}.${this.count}` : String(this.count));
+    if (name === undefined) this.firstNumbered ??= unique;
+    const bytes = encodeJob(checkJob({ ...part, task_id: unique, node_group: nodeGroup }));
+    const occurrence = name === undefined && repeats !== '' ? this.#countContent(bytes) : 0;
+    return { name: unique, bytes: Buffer.concat([bytes, this.#parentFields(occurrence)]) };
+  }
+
+  #countContent(job: Buffer): number {
+    const content = contentHashOf(decodeJob(job));
+    const count = (this.#occurrences.get(content) ?? 0) + 1;
+    this.#occurrences.set(content, count);
+    return count;
+  }
+
+  #parentFields(occurrence: number): Buffer {
+    const { instanceId, fencingToken, repeats, root, period, trace, isResumed } = this.#owner;
+    // The runner may have skipped the waits of earlier attempts.
+    const waitNumber = isResumed ? 0 : this.waitNumber;
+    if (this.#parent?.occurrence === occurrence && this.#parent.waitNumber === waitNumber) return this.#parent.bytes;
+    const parent = { instance_id: instanceId, fencing_token: fencingToken, occurrence, wait_number: waitNumber };
+    const bytes = Buffer.concat([
+      encodeJob({ root_run: root, ...(period && { data_period: period }), ...traceFields(trace) }),
+      encodeJob({ parent: repeats === '' ? parent : { ...parent, repeats } }),
+    ]);
+    this.#parent = { occurrence, waitNumber, bytes };
+    return bytes;
+  }
+}
