@@ -277,6 +277,26 @@ def pay(task):
     expect(await run('closes', `' '.join(closes)`)).toBe('SUCCEEDED: prepared prepared');
   });
 
+  it.each([
+    ['replays', `['a']`, 'a, a charge-a'],
+    ['goes on elsewhere', `['a'] if task.attempt == 1 else []`, 'a charge-a, a charge-a'],
+  ])('the waits of a second attempt that %s get the parts that it expects', async (name, open, seen) => {
+    const code = `
+def bill(task):
+    names = lambda: ' '.join(each.name for each in task.wait_for_parts().results())
+    task.add_parts([dict(name=name, payload='1') for name in (${open})])
+    first = names()
+    task.add_parts([dict(name='charge-a', payload='1')])
+    second = names()
+    assert task.attempt > 1
+    return first + ', ' + second`;
+    const group = name.replaceAll(' ', '-');
+    start(group, 'threads=2', code);
+    expect(await run(group, 'bill(task)', { max_retry_times: 1, retry_policy: { delay: 1 } })).toBe(
+      `SUCCEEDED: ${seen}`,
+    );
+  });
+
   it('a backlog needs a bounded number of threads also if parts have the type of their run', async () => {
     const payload = `task.add_parts([dict(name='a', payload='1')]) and threading.active_count()`;
     const ids = await Promise.all(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import itertools
 import json
 import time
@@ -13,6 +14,7 @@ from ._errors import DoNotRetry, LtsError, Stopped
 from ._http import CALL_TIMEOUT, retry_pause
 from ._jobs import batches, written_job
 from ._link import Link, interruption
+from ._replay import ReplayedWaits
 from ._values import Json, encode
 
 _LOSS_WARNING = "on_worker_loss FAIL of a run does not apply to its parts; give each part FAIL or REQUEUE"
@@ -51,8 +53,7 @@ class Parts:
         self._signals = len(task.get("run_state", {}).get("signals", {}))
         self._must_wait = bool(task.get("has_parts") or task.get("kept_ending"))
         self._warns_of_loss = self._job.get("on_worker_loss") == "ON_WORKER_LOSS_FAIL"
-        # The runner may have skipped the waits of earlier attempts.
-        self._knows_waits = not (task.get("has_parts") and task.get("run_state", {}).get("checkpoint"))
+        self._replay = ReplayedWaits(lambda: self._list(with_jobs=True, page_size=1_000))
         self._wait_number = 1
         self._seen_failures = 0
         self._newest_id = ""
@@ -68,29 +69,31 @@ class Parts:
     def wait(self) -> EndedParts:
         """Waits for the runner, whose next code must not run in a retry that has left out a half-done part."""
         number, self._wait_number = self._wait_number, self._wait_number + 1
-        ended = self._wait()
+        ended = self._wait(number)
         if self._job.get("repeats"):
             if error := self._get(self._task["instance_id"], ended_wait=number).get("left_out_parts"):
                 raise DoNotRetry(error)
         return ended
 
-    def _wait(self) -> EndedParts:
+    def _wait(self, number: int = 0) -> EndedParts:
         if self._is_part:
             raise DoNotRetry("a part cannot wait for parts; the run that it belongs to waits for all")
         self._must_wait, began_at = True, time.monotonic()
         while live := next(self._list(states=_LIVE_STATES, page_size=1), None):
             self._link.send("waiting", live["job"].get("type") or "default")
             self._link.sleep(min(max(0.1, (time.monotonic() - began_at) / 10), 2.0))
-        failures = sum(1 for _ in self._list(states=_FAILED_STATES, page_size=1_000))
+        later = self._replay.later_than(number) if number and self._task["attempt"] > 1 else set()
+        failed = [part["job"]["task_id"] in later for part in self._list(states=_FAILED_STATES, page_size=1_000)]
+        failures = failed.count(False)
         # Parts that a restored store has lost would pass for ended ones. The newest is lost first.
         if self._newest_id:
             self._get(self._newest_id)
         # A cancel ends the parts before the worker learns of it.
-        if failures and self._get(self._task["instance_id"])["instance"]["state"] == "INSTANCE_STATE_CANCELLING":
+        if failed and self._get(self._task["instance_id"])["instance"]["state"] == "INSTANCE_STATE_CANCELLING":
             self._link.ask_to_stop("CANCELLED")
             self._link.sleep(0)
-        self._must_wait, self._seen_failures = False, failures
-        return EndedParts(failures, self._results)
+        self._must_wait, self._seen_failures = bool(later), failures
+        return EndedParts(failures, functools.partial(self._results, later))
 
     def finish(self, ending: Json) -> Json:
         """Returns the end of a runner that has returned or sleeps, after the parts that it has not waited for."""
@@ -156,8 +159,10 @@ class Parts:
             self._link.log(_LOSS_WARNING, "WARN")
         job.update({key: self._job[key] for key in ("node_group", "trace_parent", "trace_state") if key in self._job})
         job["parent"] = {key: self._task[key] for key in ("instance_id", "fencing_token")}
-        job["parent"]["wait_number"] = self._wait_number if self._knows_waits else 0
+        job["parent"]["wait_number"] = self._wait_number
         job["task_id"] = str(job.pop("name"))
+        if self._task["attempt"] > 1:
+            self._replay.added.add(job["task_id"])
         return job
 
     def _send(self, jobs: list[Json]) -> None:
@@ -177,10 +182,12 @@ class Parts:
                 return
             self._link.sleep(retry_pause(failures))
 
-    def _results(self, allow_truncated: bool = False) -> list[PartResult]:
+    def _results(self, later: set[str], allow_truncated: bool = False) -> list[PartResult]:
         results = []
         for part in self._list(by_arrival=True, page_size=100):
             name, is_cut = part["job"]["task_id"], bool(part.get("truncated"))
+            if name in later:
+                continue
             succeeded = part["state"] == "INSTANCE_STATE_SUCCEEDED"
             if is_cut and succeeded and not allow_truncated:
                 raise DoNotRetry(f"the result of part {name} was truncated at 64 KiB; see allow_truncated of results")

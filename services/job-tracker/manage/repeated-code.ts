@@ -1,3 +1,4 @@
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { isCut } from '../queue/cut-hooks.js';
 import { type ObstacleStore, runElsewhere, wasCutInWork } from '../queue/done-work.js';
@@ -40,9 +41,15 @@ export async function cutPart(store: ObstacleStore, run: InstanceRow): Promise<s
       const row = await store.status.findInstance({ id });
       const part = row && ((await runElsewhere(store, row)) ?? row);
       if (part && (await wasCutInWork(store, part)))
-        return `${row.taskId} (${id}) is at-most-once and may have done its work before it was cut off, but runs again`;
+        return `${row.taskId} (${id}) is at-most-once and may have done its work before it was cut off, but runs again${isAdded(row) ? ' if the runner adds it; otherwise the run goes on without it, so check its work' : ''}`;
       const inner = part && (await cutPart(store, part));
       if (inner) return inner;
     }
   return undefined;
+}
+
+/** Whether a runner decides about a part, unlike about a step or shard. */
+function isAdded(part: InstanceRow): boolean {
+  const { shard, parent } = decodeJob(part.job ?? Buffer.alloc(0));
+  return !shard && !parent?.step;
 }

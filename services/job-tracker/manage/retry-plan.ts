@@ -3,6 +3,7 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import type { RetryJobsRequest__Output } from '../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
 import { readJournal } from '../../../shared/workflow/journal.js';
+import { completedPrefix } from '../complete/left-out-parts.js';
 import { enclosingRunOf } from '../status/enclosing-run.js';
 import { storedSteps } from '../status/stored-steps.js';
 import { withRetries } from '../store/find-runs.js';
@@ -110,8 +111,9 @@ async function canGoOn(store: Store, { id, parent, runState }: InstanceRow, job:
 
 async function aloneWarning(store: Store, runId: string): Promise<string> {
   const run = await store.status.findInstance({ id: runId });
-  const newestId = (await withRetries(store, run ? [run] : [])).at(-1)?.id ?? runId;
-  return `it belongs to run ${runId}, which does not get the new result; to go on with that: lts job retry ${newestId} --only-failed`;
+  const newest = (await withRetries(store, run ? [run] : [])).at(-1);
+  const advice = `; to go on with that: lts job retry ${newest?.id ?? runId} --only-failed`;
+  return `it belongs to run ${runId}, which does not get the new result${newest?.message.startsWith(completedPrefix) ? '' : advice}`;
 }
 
 async function reviewRunner(store: Store, row: InstanceRow): Promise<Review> {

@@ -52,7 +52,7 @@ export async function reviewAdders(
       } else if (id === run.id && !halfDone && (await hasCheckpoint(store, adder))) halfDone = adder;
     }
   const advice =
-    'retry the failed parts by their ids instead, or force this once the runner leaves out those that are done';
+    'retry the failed parts by their ids and leave this run failed, or force this once that work is skipped or safe to repeat';
   return {
     obstacles: [
       halfDone ? `part ${halfDone.taskId} would begin without its checkpoint, because it must add its parts again` : [],

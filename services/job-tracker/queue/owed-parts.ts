@@ -152,6 +152,7 @@ async function addIfOwed(
   const last = versions.at(-1);
   if (!last || versions.some(({ state }) => state === 'SUCCEEDED')) return;
   const isHalfDone =
+    last.endedAt === 0 ||
     versions.some(({ runState }) => hasSavedSteps(runState?.checkpoint)) ||
     (await someHasParts(store, versions.slice(1)));
   // Without saved work, other content at its position counts as a correction.

@@ -29,13 +29,13 @@ export async function readWhole(
 
 /** Parts of an earlier run, which a retry adds as they were. */
 export class PartCopies {
-  /** Ids, newest first, by the wait that has covered them. */
-  readonly #ids = new Map<number, string[]>();
+  /** Consecutive parts that one wait has covered. Groups and ids begin with the newest. */
+  readonly #groups: { wait: number; ids: string[] }[] = [];
   /** The waits that have covered a part without success. */
   readonly #failedWaits = new Set<number>();
 
   get isEmpty(): boolean {
-    return this.#ids.size === 0;
+    return this.#groups.length === 0;
   }
 
   /** Takes the parts from the newest on. Those of other parts are not copied, since their adders add them again. */
@@ -43,15 +43,15 @@ export class PartCopies {
     const wait = job?.parent?.wait_number ?? 0;
     if (state !== 'INSTANCE_STATE_SUCCEEDED') this.#failedWaits.add(wait);
     if (job?.parent?.added_by) return;
-    const ids = this.#ids.get(wait) ?? [];
-    this.#ids.set(wait, ids);
-    ids.push(id);
+    const group = this.#groups.at(-1);
+    if (group?.wait === wait) group.ids.push(id);
+    else this.#groups.push({ wait, ids: [id] });
   }
 
   /** Adds them, and waits where the earlier run has between two that run again. Throws if that run is deleted meanwhile. */
   async add(context: CopyContext, earlierId: string): Promise<void> {
     let isAnyRunning = false;
-    for (const [wait, ids] of [...this.#ids].toReversed()) {
+    for (const { wait, ids } of this.#groups.toReversed()) {
       if (isAnyRunning && this.#failedWaits.has(wait)) await context.parts.wait(undefined, false);
       await context.parts.addCopies(copiesOf(context, ids.toReversed()), wait);
       isAnyRunning ||= this.#failedWaits.has(wait);

@@ -66,9 +66,8 @@ export class PartEncoder {
   }
 
   #parentFields(occurrence: number): Buffer {
-    const { instanceId, fencingToken, repeats, root, period, trace, isResumed } = this.#owner;
-    // The runner may have skipped the waits of earlier attempts.
-    const waitNumber = isResumed ? 0 : this.waitNumber;
+    const { instanceId, fencingToken, repeats, root, period, trace } = this.#owner;
+    const { waitNumber } = this;
     if (this.#parent?.occurrence === occurrence && this.#parent.waitNumber === waitNumber) return this.#parent.bytes;
     const parent = { instance_id: instanceId, fencing_token: fencingToken, occurrence, wait_number: waitNumber };
     const bytes = Buffer.concat([

@@ -20,6 +20,7 @@ import { TruncatedReads } from './truncated-reads.js';
 import type { OwnerCalls } from './owner-calls.js';
 import { PartEncoder } from './part-encoder.js';
 import type { PartsOwner } from './parts-owner.js';
+import { ReplayedWaits } from './replayed-waits.js';
 import { type Part, sendParts } from './send-parts.js';
 import { refuseFromBeforeSleep } from './before-sleep.js';
 
@@ -74,6 +75,8 @@ export class RunParts {
   readonly #owner: PartsOwner;
   readonly #calls: OwnerCalls;
   readonly #encoder: PartEncoder;
+  /** Set if the run may have parts from before the call of its runner. */
+  #replay: ReplayedWaits | undefined;
   #hasAdded = false;
   #openWaits = 0;
   /** Whether the run has begun with all parts of the run that it repeats, so that each wait owes all of them. */
@@ -97,6 +100,11 @@ export class RunParts {
     this.#owner = owner;
     this.#calls = calls;
     this.#encoder = new PartEncoder(owner);
+    if ((owner.attempt ?? 1) > 1 && !owner.isPart) this.#beginReplay();
+  }
+
+  #beginReplay(): void {
+    this.#replay = new ReplayedWaits(() => this.list([], { withJobs: true }));
   }
 
   add(parts: Iterable<PartInput> | AsyncIterable<PartInput>): Promise<number> {
@@ -107,6 +115,7 @@ export class RunParts {
     let numberedId = '';
     const onStored = (name: string, id: string): void => {
       this.#newestId = id;
+      this.#replay?.added.add(name);
       if (name === this.#encoder.firstNumbered) numberedId = id;
       const page = Number(name) / resultsPerPage;
       if (!this.#encoder.hasNames && Number.isInteger(page) && page > 0) this.#cursors[page - 1] = id;
@@ -126,12 +135,12 @@ export class RunParts {
 
   /** Adds parts of an earlier run before the runner begins. They do not shift the numbers of its own. */
   async addCopies(parts: AsyncIterable<PartInput>, waitNumber: number): Promise<void> {
-    const next = Math.max(this.#encoder.waitNumber, waitNumber + 1);
     this.#encoder.waitNumber = waitNumber;
     // The runner has not seen the failures of a wait between copies.
     this.#waited.failures = 0;
     await this.add(parts);
-    Object.assign(this.#encoder, { count: 0, waitNumber: next });
+    Object.assign(this.#encoder, { count: 0, waitNumber: 1 });
+    this.#beginReplay();
   }
 
   /** Lets each wait fail without any half-done part of the earlier run, wherever that run has added it. */
@@ -146,6 +155,7 @@ export class RunParts {
    */
   continueAt(waitNumber: number, countParts: () => Promise<number>): void {
     this.#encoder.waitNumber = waitNumber;
+    if (this.#replay) this.#replay.firstWait = waitNumber;
     let counted: Promise<void> | undefined;
     this.#recount = () => (counted ??= countParts().then((count) => void (this.#encoder.count = count)));
   }
@@ -235,7 +245,6 @@ export class RunParts {
    * @param isBeforeCode whether code of the runner follows
    */
   async wait(hooks?: WaitHooks, isBeforeCode = hooks === undefined): Promise<EndedParts> {
-    const { poll, counts } = hooks ?? {};
     if (this.#owner.isPart)
       throw new LtsError('INVALID_ARGUMENT', 'a part cannot wait for parts; the run that it belongs to waits for all');
     this.needsNoSlot(hooks !== undefined || !this.#owner.isAtMostOnce);
@@ -245,17 +254,23 @@ export class RunParts {
     try {
       await Promise.all(this.#adding);
       if (isBeforeCode && waitNumber === this.#encoder.waitNumber) this.#encoder.waitNumber++;
-      await this.#untilEnded(poll);
+      await this.#untilEnded(hooks?.poll);
     } finally {
       if (--this.#openWaits === 0) this.#owner.onWaited?.();
     }
+    // The journal of a durable run knows what each wait has reported.
+    const later = isBeforeCode && !this.isDurable ? await this.#replay?.laterThan(waitNumber) : undefined;
+    const counts: WaitHooks['counts'] = later?.size
+      ? (part) => !later.has(part.job?.task_id ?? '') && (hooks?.counts?.(part) ?? true)
+      : hooks?.counts;
     let failures = 0;
     for await (const part of this.list(failed)) if (counts?.(part) ?? true) failures++;
     await requireStored(this.#calls, this.#owner, this.#newestId);
     // Any retry of a durable run has begun with all earlier parts.
     const endedWait = this.#hasAllEarlier || this.isDurable ? lastWaitNumber : waitNumber;
     await requireCurrent(this.#calls, this.#owner, isBeforeCode ? endedWait : 0);
-    this.#waited = { adds, failures };
+    // The later parts count as added since this wait.
+    this.#waited = { adds: later?.size ? adds - 1 : adds, failures };
     return { failed: failures, results: () => this.#results(counts) };
   }
 

@@ -72,6 +72,20 @@ it('a plain part with other content runs again, with a warning', async () => {
   expect(lines.map(({ text }) => text)).toEqual([expect.stringContaining('part a')]);
 });
 
+it('a succeeded at-most-once part with other content is refused', async () => {
+  const once = (payload: string): NewPart => ({ ...named('a', payload, 'pay'), on_worker_loss: 'FAIL' });
+  const { again } = await failedMonth([once('a'), named('z', 'z', 'pay')], ['z']);
+  expect(await again(once('b'))).toEqual(failed('at-most-once.*earlier content'));
+  expect(await again(once('a'), named('z', 'z', 'pay'))).toEqual(succeeded('z'));
+});
+
+it('a retry does not succeed without a part whose own retry still runs', async () => {
+  const { bank, id, again } = await failedMonth([named('z', 'z', 'pay')], ['z']);
+  bank.slow.add('z');
+  const alone = await bank.retry(await bank.part(id, 'z'));
+  expect(await again()).toEqual(failed(alone.id));
+});
+
 describe.each([
   ['listed', '1'],
   ['headed', '2'],

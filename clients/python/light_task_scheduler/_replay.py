@@ -1,0 +1,34 @@
+"""Keeps the parts that a runner had added after a wait out of that wait, when a later attempt replays it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Callable
+
+from ._values import Json
+
+
+class ReplayedWaits:
+    """A runner is replaying if it has added all earlier parts again. Any other may expect all parts at each wait."""
+
+    def __init__(self, list_parts: Callable[[], Iterable[Json]]) -> None:
+        self.added: set[str] = set()
+        self._list_parts = list_parts
+        self._stored: list[tuple[str, int, bool]] | None = None
+
+    def later_than(self, wait_number: int) -> set[str]:
+        """Returns the names of the parts that a wait must not report. Call it when all parts have ended."""
+        if self._stored is None:
+            jobs = (part["job"] for part in self._list_parts())
+            self._stored = [
+                (job["task_id"], job["parent"].get("wait_number", 0), not job["parent"].get("added_by")) for job in jobs
+            ]
+        own = [(name, number) for name, number, is_own in self._stored if is_own and number]
+        last = max([wait_number, *(number for name, number in own if name in self.added)])
+        earlier = {name for name, number in own if number <= last}
+        is_replay = bool(earlier) and earlier <= self.added
+        later = {name for name, number, _ in self._stored if is_replay and number > last}
+        # No further wait can leave any out.
+        if not later:
+            self._stored = []
+        return later

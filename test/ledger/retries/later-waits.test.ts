@@ -1,0 +1,114 @@
+/** A runner is called again after it had got beyond its first wait. That wait must give it the same results as before. */
+import { describe, expect, it } from 'vitest';
+import {
+  DoNotRetry,
+  type EndedParts,
+  type NewPart,
+  Outcome,
+  type RunnerContext,
+} from '../../../services/task-tracker/index.js';
+import { Payouts, type RunnersOf } from '../payouts.js';
+import { minuteMs } from '../stage.js';
+import { failedRun, type Job, onlyFailed } from './billing.js';
+
+const pay = (name: string): NewPart => ({ name, type: 'pay', payload: name });
+
+async function namesIn({ results }: EndedParts): Promise<string[]> {
+  const names: string[] = [];
+  for await (const { name } of results()) names.push(name);
+  return names.toSorted();
+}
+
+/** Adds a charge for each result, and fails if one of them does. */
+async function charge({ addParts, waitForParts }: RunnerContext, usage: EndedParts): Promise<void> {
+  await addParts((await namesIn(usage)).map((name) => pay(`charge-${name}`)));
+  if ((await waitForParts()).failed > 0) throw new DoNotRetry('parts have failed');
+}
+
+async function bill(context: RunnerContext): Promise<void> {
+  await context.addParts(['0', '1'].map((name) => ({ name: `u${name}`, type: 'usage' })));
+  await charge(context, await context.waitForParts());
+}
+
+async function started(runners: ReturnType<RunnersOf>): Promise<Payouts> {
+  const bank = await Payouts.start(() => ({ usage: () => 'measured', ...runners }));
+  await bank.startWorker();
+  return bank;
+}
+
+function failOnce({ attempt }: RunnerContext): void {
+  if (attempt === 1) throw new Error('the database is down');
+}
+
+describe('the charges for the results of the first wait run once', () => {
+  it.each<[Job, string[]]>([
+    [{ type: 'month' }, ['charge-u0', 'charge-u1']],
+    [{ type: 'saving' }, ['charge-u0', 'charge-u1']],
+    [{ type: 'sharded', sharding: { count: 2 } }, ['charge-0', 'charge-1']],
+    [{ type: 'billingAfter', sharding: { count: 1 } }, ['charge-0', 'charge-u0', 'charge-u1']],
+  ])('in a second attempt of %j', async (job, paid) => {
+    const bank = await started({
+      month: (context) => bill(context).then(() => failOnce(context)),
+      saving: async (context) => {
+        await context.save('begun');
+        await bill(context);
+        failOnce(context);
+      },
+      sharded: { run: () => 1, after: (context, shards) => charge(context, shards).then(() => failOnce(context)) },
+      billingAfter: { run: () => 1, after: (context) => bill(context).then(() => failOnce(context)) },
+    });
+    const id = await bank.run({ ...job, max_retry_times: 1 });
+    expect([await bank.stateOf(id), bank.paid.toSorted()]).toEqual(['SUCCEEDED', paid]);
+  });
+
+  it('in a retry that has taken over all parts with a checkpoint', async () => {
+    const [bank, id] = await failedRun({ type: 'month' }, ['charge-u1'], {
+      usage: () => 'measured',
+      month: (context) => context.save('begun').then(() => bill(context)),
+    });
+    const second = await bank.retry(id, onlyFailed);
+    expect([await bank.stateOf(second.id), second.paid]).toEqual(['SUCCEEDED', ['charge-u1']]);
+  });
+});
+
+it.each([true, false])('a failed part after the last wait fails a second attempt, added again: %s', async (adds) => {
+  const bank = await started({
+    month: async (context) => {
+      await context.addParts([pay('a')]);
+      await context.waitForParts();
+      if (adds || context.attempt === 1) await context.addParts([pay('mail')]);
+      failOnce(context);
+    },
+  });
+  bank.broken.add('mail');
+  expect(await bank.stateOf(await bank.run({ type: 'month', max_retry_times: 1 }))).toBe('FAILED');
+});
+
+describe('a runner that goes on elsewhere gets all parts', () => {
+  it.each([[[]], [['c']], [['a']]])('in a loop over the open work %j', async (stillOpen) => {
+    let [open, seen] = [['a', 'b'], [] as string[]];
+    const bank = await started({
+      month: async (context) => {
+        for (const name of open) await context.addParts([pay(name)]).then(context.waitForParts);
+        open = stillOpen;
+        failOnce(context);
+        seen = await namesIn(await context.waitForParts());
+      },
+    });
+    await bank.run({ type: 'month', max_retry_times: 1 });
+    expect(seen).toEqual([...new Set(['a', 'b', ...stillOpen])]);
+  });
+
+  it('if it waits before it adds a round and sleeps', async () => {
+    let seen: string[] = [];
+    const bank = await started({
+      month: async ({ addParts, waitForParts }) => {
+        seen = await namesIn(await waitForParts());
+        return seen.length > 0 ? 'done' : addParts([pay('a')]).then(() => Outcome.sleep(minuteMs));
+      },
+    });
+    await bank.run({ type: 'month' });
+    await bank.stage.advance(5 * minuteMs);
+    expect(seen).toEqual(['a']);
+  });
+});
