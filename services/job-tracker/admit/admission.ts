@@ -306,6 +306,8 @@ export class Admission {
         ? toPartOf(adder, job, bytes, partition, now, result)
         : toPart(job, bytes, partition, now, this.#groups, result);
       takeOver(part, earlier, findings);
+      const execution = findings.earlierWait ? this.#groups.executions.get(job.parent?.instance_id ?? '') : undefined;
+      if (execution) execution.reachedWait = Math.max(execution.reachedWait ?? 0, findings.earlierWait ?? 0);
       this.#admitPart(part, now, withWarnings(findings.warnings, settle));
     } catch (error) {
       settle(refusal('', toLtsError(error)));

@@ -33,6 +33,8 @@ export type Known = string | RunState | undefined;
 export interface Findings {
   warnings: string[];
   inherited?: Inherited | undefined;
+  /** Number of the wait that has covered the part in an earlier run. */
+  earlierWait?: number | undefined;
 }
 
 /** The position of a search in the chain of earlier runs. */
@@ -41,7 +43,7 @@ interface Search {
   depth: number;
   /** Whether a later run has had the part without a result, so that a deleted run had none either. */
   wasDue: boolean;
-  warnings: string[];
+  findings: Findings;
 }
 
 /** A run that others repeat. Its members are undefined until they are needed. */
@@ -96,7 +98,7 @@ export class KnownResults {
   }
 
   async #search(job: Job__Output, runId: string, findings: Findings): Promise<Known> {
-    const search: Search = { runId, depth: 1, wasDue: false, warnings: findings.warnings };
+    const search: Search = { runId, depth: 1, wasDue: false, findings };
     let known: Known;
     if (runId === '') known = await this.#stateOf(job);
     else known = await (job.parent?.step ? this.#resultOfStep(job, runId) : this.#find(job, search));
@@ -114,7 +116,7 @@ export class KnownResults {
   }
 
   async #find(job: Job__Output, search: Search): Promise<Known> {
-    const { runId, depth, wasDue } = search;
+    const { runId, depth, wasDue, findings } = search;
     const run = this.#run(job, runId);
     const positions = (run.positions ??= new PartPositions(this.#store, { id: runId, nodeGroup: job.node_group }));
     const name = await earlierNameOf(this.#store, job, positions);
@@ -126,13 +128,14 @@ export class KnownResults {
     const [isChanged, isNamed] = [!isSame && !job.shard, !job.parent?.occurrence];
     // A position says nothing about the work.
     const isAbsent = earlier === undefined || (isChanged && (await positions.keyOf(earlier.taskId)) !== name);
+    if (!isAbsent) findings.earlierWait = Math.max(findings.earlierWait ?? 0, earlier.waitNumber ?? 0);
     const isRenamed = isAbsent && isChanged && isNamed && (await checkRenamed(this.#store, job, positions));
     if (isAbsent && !isNamed && name)
-      search.warnings.push(...(await checkOtherAdders(this.#store, job, positions, name)));
+      findings.warnings.push(...(await checkOtherAdders(this.#store, job, positions, name)));
     const alone = earlier && !hasSucceeded ? await this.#retriedAlone(earlier, job, isSame) : undefined;
     if (alone !== undefined) return alone;
     if (earlier && isChanged && isNamed && !isRenamed)
-      search.warnings.push(...(await checkChangedPart(this.#store, earlier)));
+      findings.warnings.push(...(await checkChangedPart(this.#store, earlier)));
     if (isSame && !hasSucceeded && stored.known_result !== undefined) return stored.known_result;
     if (isAbsent || (!hasSucceeded && earlier.runState === undefined)) {
       const hasRun = !isAbsent && earlier.attempts > 0 && stored.known_result === undefined;

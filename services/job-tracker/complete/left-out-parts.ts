@@ -61,7 +61,9 @@ export async function leftOutAtWait(
   if (!inherited || (inherited.halfDone.length === 0 && !inherited.isPartial)) return undefined;
   const known = waitChecks.get(execution);
   if (known?.endedWait === endedWait) return known.error;
-  const error = owedBy(store, execution.id, endedWait).then((owed) => owed && errorOf(owed, atWaitError));
+  // The runner may have skipped waits.
+  const reached = Math.max(endedWait, execution.reachedWait ?? 0);
+  const error = owedBy(store, execution.id, reached).then((owed) => owed && errorOf(owed, atWaitError));
   waitChecks.set(execution, { endedWait, error });
   error.catch(() => waitChecks.delete(execution));
   return error;

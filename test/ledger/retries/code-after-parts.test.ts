@@ -37,6 +37,11 @@ async function failedMonth(job: Job, broken = ['book z'], open = [customer('a'),
       await addParts(open);
       await close(await waitForParts());
     },
+    skippingFirst: async ({ addParts, waitForParts }) => {
+      if (open.length > 1) await addParts([{ name: 'prepare', type: 'list' }]).then(waitForParts);
+      await addParts(open);
+      await close(await waitForParts());
+    },
     skipping: async ({ addParts, waitForParts }) => {
       if (open.length === 0) return void closes.push([]);
       await addParts(open);
@@ -75,6 +80,7 @@ async function failedMonth(job: Job, broken = ['book z'], open = [customer('a'),
 describe.each<Job>([
   { type: 'month' },
   { type: 'phases' },
+  { type: 'skippingFirst' },
   { type: 'regions' },
   { type: 'durableRegions' },
   sharded('closing'),
