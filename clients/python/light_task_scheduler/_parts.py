@@ -14,7 +14,7 @@ from ._errors import DoNotRetry, LtsError, Stopped
 from ._http import CALL_TIMEOUT, retry_pause
 from ._jobs import batches, written_job
 from ._link import Link, interruption
-from ._replay import ReplayedWaits
+from ._replay import UNCERTAIN_WARNING, ReplayedWaits
 from ._values import Json, encode
 
 _LOSS_WARNING = "on_worker_loss FAIL of a run does not apply to its parts; give each part FAIL or REQUEUE"
@@ -183,6 +183,9 @@ class Parts:
             self._link.sleep(retry_pause(failures))
 
     def _results(self, later: set[str], allow_truncated: bool = False) -> list[PartResult]:
+        if self._replay.is_uncertain:
+            self._replay.is_uncertain = False
+            self._link.log(UNCERTAIN_WARNING, "WARN")
         results = []
         for part in self._list(by_arrival=True, page_size=100):
             name, is_cut = part["job"]["task_id"], bool(part.get("truncated"))

@@ -7,12 +7,18 @@ from typing import Callable
 
 from ._values import Json
 
+UNCERTAIN_WARNING = (
+    "the runner has not added its earlier parts again, so the results also have those that it added after its wait; "
+    "select them by name"
+)
+
 
 class ReplayedWaits:
     """A runner is replaying if it has added all earlier parts again. Any other may expect all parts at each wait."""
 
     def __init__(self, list_parts: Callable[[], Iterable[Json]]) -> None:
         self.added: set[str] = set()
+        self.is_uncertain = False
         self._list_parts = list_parts
         self._stored: list[tuple[str, int, bool]] | None = None
 
@@ -27,7 +33,9 @@ class ReplayedWaits:
         last = max([wait_number, *(number for name, number in own if name in self.added)])
         earlier = {name for name, number in own if number <= last}
         is_replay = bool(earlier) and earlier <= self.added
-        later = {name for name, number, _ in self._stored if is_replay and number > last}
+        candidates = {name for name, number, _ in self._stored if number > last}
+        self.is_uncertain |= bool(earlier and candidates) and not is_replay
+        later = candidates if is_replay else set()
         # No further wait can leave any out.
         if not later:
             self._stored = []

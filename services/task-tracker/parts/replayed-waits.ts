@@ -7,6 +7,9 @@
  */
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 
+export const uncertainWarning =
+  'the runner has not added its earlier parts again, so the results also have those that it added after its wait; select them by name';
+
 interface StoredPart {
   name: string;
   waitNumber: number;
@@ -19,6 +22,8 @@ export class ReplayedWaits {
   readonly added = new Set<string>();
   /** The wait from which the runner begins. It need not add the parts up to that one again. */
   firstWait = 0;
+  /** Whether a wait has reported parts that may have come after it. */
+  isUncertain = false;
   readonly #list: () => AsyncIterable<Instance__Output>;
   #stored: Promise<StoredPart[]> | undefined;
 
@@ -38,7 +43,9 @@ export class ReplayedWaits {
     const earlier = own.filter((part) => part.waitNumber <= last);
     const isReplay =
       earlier.every(({ name }) => this.added.has(name)) && (earlier.length > 0 || waitNumber === this.firstWait);
-    const later = isReplay ? stored.filter((part) => part.waitNumber > last) : [];
+    const candidates = stored.filter((part) => part.waitNumber > last);
+    this.isUncertain ||= !isReplay && earlier.length > 0 && candidates.length > 0;
+    const later = isReplay ? candidates : [];
     // No further wait can leave any out.
     if (later.length === 0) this.#stored = Promise.resolve([]);
     return new Set(later.map(({ name }) => name));

@@ -20,7 +20,7 @@ import { TruncatedReads } from './truncated-reads.js';
 import type { OwnerCalls } from './owner-calls.js';
 import { PartEncoder } from './part-encoder.js';
 import type { PartsOwner } from './parts-owner.js';
-import { ReplayedWaits } from './replayed-waits.js';
+import { ReplayedWaits, uncertainWarning } from './replayed-waits.js';
 import { type Part, sendParts } from './send-parts.js';
 import { refuseFromBeforeSleep } from './before-sleep.js';
 
@@ -326,6 +326,10 @@ export class RunParts {
   }
 
   async *#results(counts: WaitHooks['counts']): AsyncIterable<PartResult> {
+    if (this.#replay?.isUncertain) {
+      this.#replay.isUncertain = false;
+      this.#owner.warn(uncertainWarning);
+    }
     const { nodeGroup, instanceId: parent } = this.#owner;
     const request: ListInstancesRequest = { node_group: nodeGroup, parent, page_size: resultsPerPage };
     // Numbered parts are listed in the order of adding, whichever was stored first. Parts with other names, such as

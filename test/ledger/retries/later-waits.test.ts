@@ -99,6 +99,21 @@ describe('a runner that goes on elsewhere gets all parts', () => {
     expect(seen).toEqual([...new Set(['a', 'b', ...stillOpen])]);
   });
 
+  it('with a warning if it skips only the adding', async () => {
+    let seen: string[] = [];
+    const bank = await started({
+      month: async (context) => {
+        if (!context.checkpoint) await context.addParts([pay('a')]).then(() => context.save('added'));
+        seen = await namesIn(await context.waitForParts());
+        await context.addParts([pay('b')]).then(context.waitForParts);
+        failOnce(context);
+      },
+    });
+    const id = await bank.run({ type: 'month', max_retry_times: 1 });
+    const lines = await bank.stage.during(bank.stage.client.logs({ instance_id: id }));
+    expect([seen, lines.map(({ text }) => text)]).toEqual([['a', 'b'], [expect.stringContaining('by name')]]);
+  });
+
   it('if it waits before it adds a round and sleeps', async () => {
     let seen: string[] = [];
     const bank = await started({
