@@ -217,8 +217,8 @@ async function lostCheckpoint(store: ObstacleStore, row: InstanceRow): Promise<s
     for await (const { job } of withJobs(store, builtIn)) survey.add(decodeJob(job));
   }
   if (survey.count === 0) return undefined;
-  const wasPolled = leaseMsOf((await store.status.listAttempts(row.id)).at(-1)?.incarnation ?? '') !== undefined;
   if (jobOf(row).sharding) return `run ${row.id} would begin without its checkpoint, because it has shards`;
+  const wasPolled = leaseMsOf((await store.status.listAttempts(row.id)).at(-1)?.incarnation ?? '') !== undefined;
   const why = wasPolled ? 'only the Node.js library takes over parts' : survey.obstacle(checkpoint);
   return why && `run ${row.id} would begin without its checkpoint, because ${why}`;
 }
