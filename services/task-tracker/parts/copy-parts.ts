@@ -27,6 +27,20 @@ export async function readWhole(
   return (await calls.call(signal, 'AdminService/GetInstance', request).catch(unlessNotFound))?.instance;
 }
 
+/** The facts of a part that decide whether and when it is copied. */
+export interface CopiedPart {
+  id: string;
+  wait: number;
+  hasSucceeded: boolean;
+  /** Id of the part that has added it. Empty if the run itself has. */
+  addedBy: string;
+}
+
+export function copiedPartOf({ instance_id: id, job, state }: Instance__Output): CopiedPart {
+  const { wait_number: wait = 0, added_by: addedBy = '' } = job?.parent ?? {};
+  return { id, wait, hasSucceeded: state === 'INSTANCE_STATE_SUCCEEDED', addedBy };
+}
+
 /** Parts of an earlier run, which a retry adds as they were. */
 export class PartCopies {
   /** Consecutive parts that one wait has covered. Groups and ids begin with the newest. */
@@ -34,15 +48,10 @@ export class PartCopies {
   /** The waits that have covered a part without success. */
   readonly #failedWaits = new Set<number>();
 
-  get isEmpty(): boolean {
-    return this.#groups.length === 0;
-  }
-
   /** Takes the parts from the newest on. Those of other parts are not copied, since their adders add them again. */
-  take({ instance_id: id, job, state }: Instance__Output): void {
-    const wait = job?.parent?.wait_number ?? 0;
-    if (state !== 'INSTANCE_STATE_SUCCEEDED') this.#failedWaits.add(wait);
-    if (job?.parent?.added_by) return;
+  take({ id, wait, hasSucceeded, addedBy }: CopiedPart): void {
+    if (!hasSucceeded) this.#failedWaits.add(wait);
+    if (addedBy) return;
     const group = this.#groups.at(-1);
     if (group?.wait === wait) group.ids.push(id);
     else this.#groups.push({ wait, ids: [id] });

@@ -3,7 +3,7 @@ import { PartSurvey } from '../../../shared/workflow/part-survey.js';
 import { journalPrefix } from '../../../shared/workflow/journal.js';
 import { DoNotRetry } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
-import { type CopyContext, PartCopies, readWhole } from './copy-parts.js';
+import { copiedPartOf, type CopyContext, PartCopies, readWhole } from './copy-parts.js';
 
 type Context = CopyContext & Pick<RunnerContext, 'save' | 'log'>;
 
@@ -33,7 +33,7 @@ export async function resumeEarlier(
   if (!isDurable && !context.job.payload.equals(earlier.job.payload)) return;
   const [copies, survey] = [new PartCopies(), new PartSurvey()];
   for await (const part of context.parts.list([], { instanceId: earlierId, withJobs: true, byArrival: true })) {
-    copies.take(part);
+    copies.take(copiedPartOf(part));
     if (part.job && !part.job.parent?.added_by) survey.add(part.job);
   }
   const obstacle = survey.obstacle(checkpoint);

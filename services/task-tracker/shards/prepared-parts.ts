@@ -1,41 +1,65 @@
 /* The parts that the hook `before` adds. Once a shard exists, no attempt and no retry calls that hook again. */
-import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import { secretsOf } from '../../../shared/job/built-in-jobs.js';
-import { type CopyContext, PartCopies, readWhole } from '../parts/copy-parts.js';
+import { type CopiedPart, copiedPartOf, type CopyContext, PartCopies, readWhole } from '../parts/copy-parts.js';
 import { DoNotRetry } from '../run/outcome.js';
 
-/** Adds those of an earlier run. Resolves when they have ended, because the hook may have waited for them. */
+/** The facts of a listed part. */
+interface Listed extends CopiedPart {
+  name: string;
+  hasHidden: boolean;
+  /** Whether the run itself has added it before its last shard. Later ones are those of `after`. */
+  isPrepared: boolean;
+}
+
+/**
+ * Adds those of an earlier run. In place of a succeeded part that has added parts, it adds these, so that the part is not
+ * called again. Resolves when they have ended, because the hook may have waited for them.
+ */
 export async function takeOverPrepared(context: CopyContext, earlierId: string): Promise<void> {
+  const parts = await listParts(context, earlierId);
+  const adders = new Set(parts.map(({ addedBy }) => addedBy));
+  const [skipped, copied] = [new Set<string>(), [] as Listed[]];
+  for (const part of parts.toReversed()) {
+    if (!part.isPrepared && !skipped.has(part.addedBy)) continue;
+    if (part.hasSucceeded && adders.has(part.id)) skipped.add(part.id);
+    else if (part.hasHidden) await requireSucceeded(context, part);
+    else copied.push(part);
+  }
+  if (copied.length === 0) return;
   const copies = new PartCopies();
-  for await (const part of preparedParts(context, earlierId))
-    if (part.job?.parent?.added_by || secretsOf(part.job ?? {}).size === 0) copies.take(part);
-    else await requireSucceeded(context, part);
-  if (copies.isEmpty) return;
+  for (const part of copied.toReversed()) copies.take({ ...part, addedBy: '' });
   await copies.add(context, earlierId);
   await context.parts.wait({});
 }
 
 export async function countPrepared(context: CopyContext, runId: string): Promise<number> {
-  let count = 0;
-  for await (const { job } of preparedParts(context, runId)) if (!job?.parent?.added_by) count++;
-  return count;
+  return (await listParts(context, runId)).filter(({ isPrepared }) => isPrepared).length;
 }
 
-/** Lists the parts from before the last shard, newest first. The later ones are those of `after`. */
-async function* preparedParts({ parts }: CopyContext, instanceId: string): AsyncIterable<Instance__Output> {
+/** Lists all parts of a run, newest first. */
+async function listParts({ parts }: CopyContext, instanceId: string): Promise<Listed[]> {
+  const listed: Listed[] = [];
   let hasShard = false;
-  for await (const part of parts.list([], { instanceId, withJobs: true, byArrival: true }))
-    if (part.job?.shard) hasShard = true;
-    else if (hasShard) yield part;
+  for await (const part of parts.list([], { instanceId, withJobs: true, byArrival: true })) {
+    const [facts, { job }] = [copiedPartOf(part), part];
+    listed.push({
+      ...facts,
+      name: job?.task_id ?? '',
+      hasHidden: secretsOf(job ?? {}).size > 0,
+      isPrepared: hasShard && !job?.shard && facts.addedBy === '',
+    });
+    hasShard ||= Boolean(job?.shard);
+  }
+  return listed;
 }
 
 /** A worker cannot read the hidden values of a part, so only a retry by its own id can repeat it. */
-async function requireSucceeded(context: CopyContext, part: Instance__Output): Promise<void> {
-  let last = part;
-  for (let id = part.instance_id; id !== '' && last.state !== 'INSTANCE_STATE_SUCCEEDED'; id = last.retried_as)
-    last = (await readWhole(context, id)) ?? { ...last, retried_as: '' };
-  if (last.state !== 'INSTANCE_STATE_SUCCEEDED')
+async function requireSucceeded(context: CopyContext, { id, name }: Listed): Promise<void> {
+  let last = await readWhole(context, id);
+  while (last?.retried_as && last.state !== 'INSTANCE_STATE_SUCCEEDED')
+    last = await readWhole(context, last.retried_as);
+  if (last?.state !== 'INSTANCE_STATE_SUCCEEDED')
     throw new DoNotRetry(
-      `part ${part.job?.task_id} of the hook before has hidden values; finish it with "lts job retry ${last.instance_id}", then retry this run`,
+      `part ${name} of the hook before has hidden values; finish it with "lts job retry ${last?.instance_id ?? id}", then retry this run`,
     );
 }

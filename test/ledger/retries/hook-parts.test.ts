@@ -108,6 +108,20 @@ it('a retry fails if a part before a kept wait fails again, and its runner does 
   expect([await bank.stateOf(second.id), second.paid]).toEqual(['FAILED', ['statement']]);
 });
 
+it.each([true, false])('a retry does not call a succeeded adder of before again, named: %s', async (isNamed) => {
+  const customers = ['a', 'z'].map((name) => ({ type: 'customer', payload: name, ...(isNamed && { name }) }));
+  let calls = 0;
+  const [bank, first] = await failedRun(month, ['book z'], {
+    month: { before: ({ addParts }) => addParts([{ name: 'north', type: 'region' }]), run: () => 'done' },
+    region: ({ addParts }) => (calls++, addParts(customers)),
+  });
+  bank.broken.add('book z');
+  const second = await bank.retry(first, onlyFailed);
+  bank.repair();
+  const third = await bank.retry(second.id, onlyFailed);
+  expect([await bank.stateOf(third.id), second.paid, third.paid, calls]).toEqual(['SUCCEEDED', [], ['book z'], 1]);
+});
+
 describe('an unnamed part that another shard adds in the retry', () => {
   async function failedMonth(lists: string[][]): Promise<[Payouts, string]> {
     return failedRun({ type: 'split', sharding: { count: 2 } }, ['z'], {
