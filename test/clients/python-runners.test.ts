@@ -297,6 +297,21 @@ def bill(task):
     );
   });
 
+  it('a second attempt that skips only its first wait does not succeed with the results of that wait', async () => {
+    const code = `
+def bill(task):
+    task.add_parts([dict(name='a', payload='1')])
+    if task.attempt == 1:
+        task.wait_for_parts()
+        task.add_parts([dict(name='b', payload='1')])
+    count = len(task.wait_for_parts().results())
+    assert task.attempt > 1
+    return count`;
+    start('skips', 'threads=2', code);
+    const retries = { max_retry_times: 1, retry_policy: { delay: 1 } };
+    expect(await run('skips', 'bill(task)', retries)).toMatch(/^FAILED.*skipped a wait/);
+  });
+
   it('a backlog needs a bounded number of threads also if parts have the type of their run', async () => {
     const payload = `task.add_parts([dict(name='a', payload='1')]) and threading.active_count()`;
     const ids = await Promise.all(

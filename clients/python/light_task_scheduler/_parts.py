@@ -14,7 +14,7 @@ from ._errors import DoNotRetry, LtsError, Stopped
 from ._http import CALL_TIMEOUT, retry_pause
 from ._jobs import batches, written_job
 from ._link import Link, interruption
-from ._replay import UNCERTAIN_WARNING, ReplayedWaits
+from ._replay import SKIPPED_WAIT_ERROR, UNCERTAIN_WARNING, ReplayedWaits
 from ._values import Json, encode
 
 _LOSS_WARNING = "on_worker_loss FAIL of a run does not apply to its parts; give each part FAIL or REQUEUE"
@@ -59,6 +59,7 @@ class Parts:
         self._newest_id = ""
 
     def add(self, parts: Iterable[Mapping[str, Any]]) -> int:
+        self._replay.is_unconfirmed = self._replay.has_read_unconfirmed = False
         count = 0
         for batch in batches(map(self._job_of, parts), _MAX_BATCH_PARTS):
             self._must_wait = True
@@ -97,6 +98,8 @@ class Parts:
 
     def finish(self, ending: Json) -> Json:
         """Returns the end of a runner that has returned or sleeps, after the parts that it has not waited for."""
+        if self._replay.has_read_unconfirmed and ending["outcome"] == "SUCCESS":
+            raise DoNotRetry(SKIPPED_WAIT_ERROR)
         seen = self._seen_failures
         try:
             unseen = self._wait().failed - seen if self._must_wait and not self._is_part else 0
@@ -183,6 +186,7 @@ class Parts:
             self._link.sleep(retry_pause(failures))
 
     def _results(self, later: set[str], allow_truncated: bool = False) -> list[PartResult]:
+        self._replay.has_read_unconfirmed = self._replay.is_unconfirmed
         if self._replay.is_uncertain:
             self._replay.is_uncertain = False
             self._link.log(UNCERTAIN_WARNING, "WARN")

@@ -11,6 +11,10 @@ UNCERTAIN_WARNING = (
     "the runner has not added its earlier parts again, so the results also have those that it added after its wait; "
     "select them by name"
 )
+SKIPPED_WAIT_ERROR = (
+    "the runner may have skipped a wait, and has returned with results that lack the parts which came after it; "
+    "check its last work, and let it wait as often as in its first attempt"
+)
 
 
 class ReplayedWaits:
@@ -19,6 +23,8 @@ class ReplayedWaits:
     def __init__(self, list_parts: Callable[[], Iterable[Json]]) -> None:
         self.added: set[str] = set()
         self.is_uncertain = False
+        # The last wait has left parts out, and the runner has added none since. Then it may be no replay after all.
+        self.is_unconfirmed = self.has_read_unconfirmed = False
         self._list_parts = list_parts
         self._stored: list[tuple[str, int, bool]] | None = None
 
@@ -36,6 +42,7 @@ class ReplayedWaits:
         candidates = {name for name, number, _ in self._stored if number > last}
         self.is_uncertain |= bool(earlier and candidates) and not is_replay
         later = candidates if is_replay else set()
+        self.is_unconfirmed, self.has_read_unconfirmed = bool(later), False
         # No further wait can leave any out.
         if not later:
             self._stored = []

@@ -10,6 +10,9 @@ import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Ins
 export const uncertainWarning =
   'the runner has not added its earlier parts again, so the results also have those that it added after its wait; select them by name';
 
+export const skippedWaitError =
+  'the runner may have skipped a wait, and has returned with results that lack the parts which came after it; check its last work, and let it wait as often as in its first attempt';
+
 interface StoredPart {
   name: string;
   waitNumber: number;
@@ -24,6 +27,10 @@ export class ReplayedWaits {
   firstWait = 0;
   /** Whether a wait has reported parts that may have come after it. */
   isUncertain = false;
+  /** Whether the last wait has left parts out, and the runner has added none since. Then it may be no replay after all. */
+  isUnconfirmed = false;
+  /** Whether the runner has read results meanwhile. */
+  hasReadUnconfirmed = false;
   readonly #list: () => AsyncIterable<Instance__Output>;
   #stored: Promise<StoredPart[]> | undefined;
 
@@ -46,9 +53,16 @@ export class ReplayedWaits {
     const candidates = stored.filter((part) => part.waitNumber > last);
     this.isUncertain ||= !isReplay && earlier.length > 0 && candidates.length > 0;
     const later = isReplay ? candidates : [];
+    this.isUnconfirmed = later.length > 0 && waitNumber !== this.firstWait;
+    this.hasReadUnconfirmed = false;
     // No further wait can leave any out.
     if (later.length === 0) this.#stored = Promise.resolve([]);
     return new Set(later.map(({ name }) => name));
+  }
+
+  /** Notes that the runner adds parts after a wait, as it did before. */
+  confirm(): void {
+    this.isUnconfirmed = this.hasReadUnconfirmed = false;
   }
 
   async #read(): Promise<StoredPart[]> {

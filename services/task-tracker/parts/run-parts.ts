@@ -10,6 +10,7 @@ import { lastWaitNumber } from '../../../shared/job/repeats.js';
 import { isTruncated, truncationOf } from '../../../shared/text/truncated.js';
 import { traceFields } from '../../../shared/trace/trace-context.js';
 import { Outcome } from '../run/outcome.js';
+import { endingOf } from '../run/settle.js';
 import type { EndedParts, PartInput, PartResult } from '../run/runner.js';
 import type { ShardWorker } from '../../../shared/shards/balance-shards.js';
 import { requireCurrent, requireStored } from './confirm-wait.js';
@@ -20,7 +21,7 @@ import { TruncatedReads } from './truncated-reads.js';
 import type { OwnerCalls } from './owner-calls.js';
 import { PartEncoder } from './part-encoder.js';
 import type { PartsOwner } from './parts-owner.js';
-import { ReplayedWaits, uncertainWarning } from './replayed-waits.js';
+import { ReplayedWaits, skippedWaitError, uncertainWarning } from './replayed-waits.js';
 import { type Part, sendParts } from './send-parts.js';
 import { refuseFromBeforeSleep } from './before-sleep.js';
 
@@ -110,6 +111,7 @@ export class RunParts {
   add(parts: Iterable<PartInput> | AsyncIterable<PartInput>): Promise<number> {
     if (!this.#hasAdded) this.#owner.onFirstAdd?.();
     this.#hasAdded = true;
+    this.#replay?.confirm();
     this.#adds++;
     this.#unstored++;
     let numberedId = '';
@@ -300,6 +302,8 @@ export class RunParts {
    */
   finish(returned: unknown): Promise<unknown> | undefined {
     if (this.#adding.size > 0) return Promise.all(this.#adding).then(() => this.finish(returned) ?? returned);
+    if (this.#replay?.hasReadUnconfirmed && endingOf(returned) === undefined)
+      return Promise.resolve(Outcome.failed(skippedWaitError));
     const { adds, failures: seen } = this.#waited;
     if (this.#adds === adds || this.#owner.isPart) return undefined;
     return this.wait({}).then(({ failed: all }) => {
@@ -326,6 +330,7 @@ export class RunParts {
   }
 
   async *#results(counts: WaitHooks['counts']): AsyncIterable<PartResult> {
+    if (this.#replay?.isUnconfirmed) this.#replay.hasReadUnconfirmed = true;
     if (this.#replay?.isUncertain) {
       this.#replay.isUncertain = false;
       this.#owner.warn(uncertainWarning);

@@ -84,6 +84,27 @@ it.each([true, false])('a failed part after the last wait fails a second attempt
   expect(await bank.stateOf(await bank.run({ type: 'month', max_retry_times: 1 }))).toBe('FAILED');
 });
 
+it.each([
+  [true, 'FAILED'],
+  [false, 'SUCCEEDED'],
+])('a runner that skips only its first wait, and reads the results: %s, ends %s', async (reads, state) => {
+  const bank = await started({
+    month: async (context) => {
+      await context.addParts([pay('a')]);
+      if (!context.checkpoint) {
+        await context.waitForParts();
+        await context.addParts([pay('b')]);
+        await context.save('added');
+      }
+      const ended = await context.waitForParts();
+      failOnce(context);
+      return reads ? namesIn(ended) : 'done';
+    },
+  });
+  const id = await bank.run({ type: 'month', max_retry_times: 1 });
+  expect([await bank.stateOf(id), bank.paid]).toEqual([state, ['a', 'b']]);
+});
+
 describe('a runner that goes on elsewhere gets all parts', () => {
   it.each([[[]], [['c']], [['a']]])('in a loop over the open work %j', async (stillOpen) => {
     let [open, seen] = [['a', 'b'], [] as string[]];
