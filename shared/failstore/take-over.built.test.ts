@@ -230,6 +230,34 @@ describe('a dead neighbour', () => {
     expect(readdirSync(dir)).toEqual(['heir']);
   });
 
+  it.each([1, 2, 3, 4, 5, 6, 7, 8])('leaves no folder if a process is killed at deletion %i of it', async (count) => {
+    const dead = open('dead');
+    put(dead, 'a');
+    dead.close();
+    const taker = new Owner(
+      'taker',
+      `
+      const { default: fs } = await import('node:fs');
+      let calls = 0;
+      for (const name of ['rmSync', 'rmdirSync']) {
+        const real = fs[name];
+        fs[name] = (...args) => {
+          if (++calls < ${count}) return real(...args);
+          say('killed');
+          process.kill(process.pid, 'SIGKILL');
+        };
+      }
+      (await import('node:module')).syncBuiltinESMExports();
+      open().takeOver();
+    `,
+    );
+    await taker.says('killed');
+    await taker.kill();
+    const store = open('heir');
+    takeOver(store);
+    expect([ids(store), readdirSync(dir)]).toEqual([['a'], ['heir']]);
+  });
+
   it('starts with another folder when it comes back during its take-over, and loses nothing', async () => {
     const dead = open('node');
     put(dead, ...numbered('old', 1_000));

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { toLtsError } from '../errors/lts-error.js';
 import { isId } from '../ids.js';
@@ -6,9 +6,10 @@ import type { Logger } from '../log/logger.js';
 import { systemClock } from '../time/clock.js';
 import type { StoredEntry } from './entry.js';
 import { FailStoreFile } from './fail-store-file.js';
-import { identityFile, readIdentity, sameNames, sameScope, type StoreScope } from './folder-identity.js';
+import { readIdentity, sameNames, sameScope, type StoreScope } from './folder-identity.js';
 import { requireLocalDisk } from './local-disk.js';
 import { type OwnerLock, takeOwnerLock } from './owner-lock.js';
+import { finishRemoval, removeFolder } from './remove-folder.js';
 
 /** The location of the folders of dead processes. */
 export interface TakeOverLocation {
@@ -107,10 +108,10 @@ export class TakeOver {
 
   #scanFolders(neighbours: boolean): DeadFolder[] {
     const { dir, own } = this.#location;
-    return readdirSync(dir, { withFileTypes: true })
-      .filter(
-        (each) => each.isDirectory() && join(dir, each.name) !== own && existsSync(join(dir, each.name, 'entries.db')),
-      )
+    const folders = readdirSync(dir, { withFileTypes: true }).filter((each) => each.isDirectory());
+    for (const { name } of folders) this.#guard(join(dir, name), () => finishRemoval(join(dir, name)));
+    return folders
+      .filter(({ name }) => join(dir, name) !== own && existsSync(join(dir, name, 'entries.db')))
       .flatMap(({ name }) => this.#classify(name) ?? [])
       .filter(({ neighbour }) => neighbours || neighbour === '')
       .toSorted((a, b) => (a.folder < b.folder ? -1 : 1));
@@ -217,26 +218,5 @@ export class TakeOver {
         error,
       });
     }
-  }
-}
-
-/** The files of a store, in the order of deletion: after a kill, the rest is found again or is empty. */
-const storeFiles = [
-  'entries.db-wal',
-  'entries.db-shm',
-  'owner.lock-journal',
-  `${identityFile}.new`,
-  identityFile,
-  'entries.db',
-  'owner.lock',
-];
-
-/** Removes an emptied folder, whose lock is held. A file that was set aside stays, together with the folder. */
-function removeFolder(folder: string): void {
-  for (const name of storeFiles) rmSync(join(folder, name), { force: true });
-  try {
-    rmdirSync(folder);
-  } catch {
-    // The folder has files that were set aside, or a new owner.
   }
 }
