@@ -295,6 +295,8 @@ def bill(task):
     expect(await run(group, 'bill(task)', { max_retry_times: 1, retry_policy: { delay: 1 } })).toBe(
       `SUCCEEDED: ${seen}`,
     );
+    const log = await suite.lts('job', 'logs', '--task-id', `t${runs - 1}`, '--group', group);
+    expect(log.includes('select them by name')).toBe(name !== 'replays');
   });
 
   it('a second attempt that skips only its first wait does not succeed with the results of that wait', async () => {
@@ -310,6 +312,31 @@ def bill(task):
     start('skips', 'threads=2', code);
     const retries = { max_retry_times: 1, retry_policy: { delay: 1 } };
     expect(await run('skips', 'bill(task)', retries)).toMatch(/^FAILED.*skipped a wait/);
+  });
+
+  it.each([
+    ['reports', `[dict(name='report', type='mail', payload=str(names))]`, false, /^FAILED.*skipped a wait/],
+    ['resumes', '[]', true, /^FAILED.*skipped a wait/],
+    ['has no open work', '[]', false, /^SUCCEEDED: a b$/],
+    ['adds the rest', `[dict(name='c', payload='1')]`, true, /^SUCCEEDED: a b c$/],
+  ])('a second attempt that %s after its first wait fails or warns', async (name, parts, saves, ending) => {
+    const code = `
+def bill(task):
+    read = lambda: [each.name for each in task.wait_for_parts().results()]
+    task.add_parts([dict(name='a', payload='1')])
+    names = read()
+    task.add_parts([dict(name='b', payload='1')] if task.attempt == 1 else ${parts})
+    ${saves ? `task.save('added')` : 'pass'}
+    names = read()
+    assert task.attempt > 1
+    return ' '.join(names)`;
+    const group = name.replaceAll(' ', '-');
+    start(group, 'threads=2', code);
+    const work = { node_group: group, payload: 'bill(task)', max_retry_times: 1, retry_policy: { delay: 1 } };
+    const ended = await suite.run('bill', work);
+    expect(`${stateOf(ended)}: ${ended.message}`).toMatch(ending);
+    const log = JSON.stringify(await suite.client.logs({ instance_id: ended.instance_id }));
+    expect(log.includes('has not skipped a wait')).toBe(stateOf(ended) === 'SUCCEEDED');
   });
 
   it('a backlog needs a bounded number of threads also if parts have the type of their run', async () => {

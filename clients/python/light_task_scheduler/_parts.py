@@ -14,7 +14,7 @@ from ._errors import DoNotRetry, LtsError, Stopped
 from ._http import CALL_TIMEOUT, retry_pause
 from ._jobs import batches, written_job
 from ._link import Link, interruption
-from ._replay import SKIPPED_WAIT_ERROR, UNCERTAIN_WARNING, ReplayedWaits
+from ._replay import ReplayedWaits
 from ._values import Json, encode
 
 _LOSS_WARNING = "on_worker_loss FAIL of a run does not apply to its parts; give each part FAIL or REQUEUE"
@@ -53,13 +53,17 @@ class Parts:
         self._signals = len(task.get("run_state", {}).get("signals", {}))
         self._must_wait = bool(task.get("has_parts") or task.get("kept_ending"))
         self._warns_of_loss = self._job.get("on_worker_loss") == "ON_WORKER_LOSS_FAIL"
-        self._replay = ReplayedWaits(lambda: self._list(with_jobs=True, page_size=1_000))
+        self._replay = ReplayedWaits(
+            lambda: self._list(with_jobs=True, page_size=1_000),
+            lambda text: link.log(text, "WARN"),
+            "checkpoint" in task.get("run_state", {}),
+        )
         self._wait_number = 1
         self._seen_failures = 0
         self._newest_id = ""
 
     def add(self, parts: Iterable[Mapping[str, Any]]) -> int:
-        self._replay.is_unconfirmed = self._replay.has_read_unconfirmed = False
+        self._replay.on_add()
         count = 0
         for batch in batches(map(self._job_of, parts), _MAX_BATCH_PARTS):
             self._must_wait = True
@@ -98,8 +102,7 @@ class Parts:
 
     def finish(self, ending: Json) -> Json:
         """Returns the end of a runner that has returned or sleeps, after the parts that it has not waited for."""
-        if self._replay.has_read_unconfirmed and ending["outcome"] == "SUCCESS":
-            raise DoNotRetry(SKIPPED_WAIT_ERROR)
+        self._replay.check_return(ending["outcome"] == "SUCCESS")
         seen = self._seen_failures
         try:
             unseen = self._wait().failed - seen if self._must_wait and not self._is_part else 0
@@ -165,7 +168,7 @@ class Parts:
         job["parent"]["wait_number"] = self._wait_number
         job["task_id"] = str(job.pop("name"))
         if self._task["attempt"] > 1:
-            self._replay.added.add(job["task_id"])
+            self._replay.check_part(job)
         return job
 
     def _send(self, jobs: list[Json]) -> None:
@@ -186,10 +189,7 @@ class Parts:
             self._link.sleep(retry_pause(failures))
 
     def _results(self, later: set[str], allow_truncated: bool = False) -> list[PartResult]:
-        self._replay.has_read_unconfirmed = self._replay.is_unconfirmed
-        if self._replay.is_uncertain:
-            self._replay.is_uncertain = False
-            self._link.log(UNCERTAIN_WARNING, "WARN")
+        self._replay.on_read()
         results = []
         for part in self._list(by_arrival=True, page_size=100):
             name, is_cut = part["job"]["task_id"], bool(part.get("truncated"))

@@ -21,7 +21,7 @@ import { TruncatedReads } from './truncated-reads.js';
 import type { OwnerCalls } from './owner-calls.js';
 import { PartEncoder } from './part-encoder.js';
 import type { PartsOwner } from './parts-owner.js';
-import { ReplayedWaits, skippedWaitError, uncertainWarning } from './replayed-waits.js';
+import { ReplayedWaits, skippedWaitError } from './replayed-waits.js';
 import { type Part, sendParts } from './send-parts.js';
 import { refuseFromBeforeSleep } from './before-sleep.js';
 
@@ -105,13 +105,13 @@ export class RunParts {
   }
 
   #beginReplay(): void {
-    this.#replay = new ReplayedWaits(() => this.list([], { withJobs: true }));
+    this.#replay = new ReplayedWaits(this.#owner, () => this.list([], { withJobs: true }));
   }
 
   add(parts: Iterable<PartInput> | AsyncIterable<PartInput>): Promise<number> {
     if (!this.#hasAdded) this.#owner.onFirstAdd?.();
     this.#hasAdded = true;
-    this.#replay?.confirm();
+    this.#replay?.onAdd();
     this.#adds++;
     this.#unstored++;
     let numberedId = '';
@@ -122,8 +122,12 @@ export class RunParts {
       const page = Number(name) / resultsPerPage;
       if (!this.#encoder.hasNames && Number.isInteger(page) && page > 0) this.#cursors[page - 1] = id;
     };
-    const send = (): Promise<number> =>
-      this.#sendAll(parts, (part) => this.#encoder.encode(part, this.isDurable), onStored);
+    const partOf = (input: PartInput): Part => {
+      const part = this.#encoder.encode(input, this.isDurable);
+      this.#replay?.checkPart(part);
+      return part;
+    };
+    const send = (): Promise<number> => this.#sendAll(parts, partOf, onStored);
     const adding: Promise<number> = (this.#recount?.().then(send) ?? send())
       .then(async (count) => {
         if (numberedId && this.#owner.mayHaveSlept) await refuseFromBeforeSleep(this.#calls, this.#owner, numberedId);
@@ -302,8 +306,11 @@ export class RunParts {
    */
   finish(returned: unknown): Promise<unknown> | undefined {
     if (this.#adding.size > 0) return Promise.all(this.#adding).then(() => this.finish(returned) ?? returned);
-    if (this.#replay?.hasReadUnconfirmed && endingOf(returned) === undefined)
+    if (this.#replay?.acceptsReturn(endingOf(returned) === undefined) === false) {
+      // The failure comes through here again.
+      this.#replay = undefined;
       return Promise.resolve(Outcome.failed(skippedWaitError));
+    }
     const { adds, failures: seen } = this.#waited;
     if (this.#adds === adds || this.#owner.isPart) return undefined;
     return this.wait({}).then(({ failed: all }) => {
@@ -330,11 +337,7 @@ export class RunParts {
   }
 
   async *#results(counts: WaitHooks['counts']): AsyncIterable<PartResult> {
-    if (this.#replay?.isUnconfirmed) this.#replay.hasReadUnconfirmed = true;
-    if (this.#replay?.isUncertain) {
-      this.#replay.isUncertain = false;
-      this.#owner.warn(uncertainWarning);
-    }
+    this.#replay?.onRead();
     const { nodeGroup, instanceId: parent } = this.#owner;
     const request: ListInstancesRequest = { node_group: nodeGroup, parent, page_size: resultsPerPage };
     // Numbered parts are listed in the order of adding, whichever was stored first. Parts with other names, such as

@@ -258,6 +258,7 @@ export class JobContext implements RunnerContext {
         period: this.fixedPeriod,
         trace: run.trace,
         signal,
+        hasCheckpoint: () => this.checkpoint !== undefined,
         onWaiting,
         onWaited: () => reportBuffer.hasWaited(handle),
         onFirstAdd: () => reportBuffer.addsParts(handle),

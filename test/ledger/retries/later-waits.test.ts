@@ -105,6 +105,69 @@ it.each([
   expect([await bank.stateOf(id), bank.paid]).toEqual([state, ['a', 'b']]);
 });
 
+describe('a runner that skips its first wait, and builds a third phase from the results of its second', () => {
+  const receipts = (names: string[]): NewPart[] =>
+    names.filter((name) => name === 'b').map((name) => ({ ...pay(`receipt-${name}`), type: 'mail' }));
+  const report = (names: string[]): NewPart[] => [{ name: 'report', type: 'mail', payload: names.join() }];
+
+  it.each([
+    ['a report', report, true, false],
+    ['a report, without a checkpoint', report, false, false],
+    ['a report, and catches the error', report, true, true],
+    ['nothing', receipts, true, false],
+  ])('fails before any further work if it adds %s', async (_, thirdPhase, saves, catches) => {
+    const mails: string[] = [];
+    let isClosed = false;
+    const bank = await started({
+      mail: ({ job }) => mails.push(job.text()),
+      month: async (context) => {
+        await context.addParts([pay('a')]);
+        if (context.attempt === 1) {
+          await context.waitForParts();
+          await context.addParts([pay('b')]);
+          if (saves) await context.save('added');
+        }
+        const names = await namesIn(await context.waitForParts());
+        failOnce(context);
+        const adding = context.addParts(thirdPhase(names));
+        await (catches ? adding.catch(() => 0) : adding);
+        await context.waitForParts();
+        isClosed = true;
+      },
+    });
+    const id = await bank.run({ type: 'month', max_retry_times: 1 });
+    expect([await bank.stateOf(id), bank.paid, mails, isClosed]).toEqual(['FAILED', ['a', 'b'], [], false]);
+  });
+});
+
+describe('a runner that replays its first wait, but adds only the open charges', () => {
+  it.each([
+    ['none, by its own records', 2, false],
+    ['the rest, by its own records', 1, false],
+    ['none, by its checkpoint', 2, true],
+    ['the rest, by its checkpoint', 1, true],
+  ])('charges once and warns if it adds %s', async (_, addedFirst, saves) => {
+    const bank: Payouts = await started({
+      month: async (context) => {
+        await context.addParts(['0', '1'].map((name) => ({ name: `u${name}`, type: 'usage' })));
+        const charges = (await namesIn(await context.waitForParts())).map((name) => pay(`charge-${name}`));
+        const open = charges.slice(bank.paid.length, context.attempt === 1 ? addedFirst : undefined);
+        if (!saves || open.length > 0) await context.addParts(open);
+        if (saves) await context.save('added');
+        await context.waitForParts();
+        failOnce(context);
+      },
+    });
+    const id = await bank.run({ type: 'month', max_retry_times: 1 });
+    const lines = await bank.stage.during(bank.stage.client.logs({ instance_id: id }));
+    expect([await bank.stateOf(id), bank.paid.toSorted(), lines.map(({ text }) => text)]).toEqual([
+      'SUCCEEDED',
+      ['charge-u0', 'charge-u1'],
+      [expect.stringContaining('skipped a wait')],
+    ]);
+  });
+});
+
 describe('a runner that goes on elsewhere gets all parts', () => {
   it.each([[[]], [['c']], [['a']]])('in a loop over the open work %j', async (stillOpen) => {
     let [open, seen] = [['a', 'b'], [] as string[]];
