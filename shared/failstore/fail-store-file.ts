@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import type Database from 'better-sqlite3';
 import { LtsError } from '../errors/lts-error.js';
@@ -31,6 +32,8 @@ export class FailStoreFile {
   readonly #options: FailStoreFileOptions;
   readonly #statements = new Map<string, Database.Statement>();
   #database: Database.Database;
+  /** Inode of the open file, which no other file can get while it is open. */
+  #inode: bigint | undefined;
   #predecessors: string[] = [];
   #counts: FailStoreCounts = { entries: 0, dead: 0, bytes: 0 };
 
@@ -81,7 +84,17 @@ export class FailStoreFile {
         counts.dead += dead ? 1 : 0;
         counts.bytes += body.length + overheadBytes;
       }
+      this.#requireOnDisk();
     });
+  }
+
+  /** A neighbour deletes the folder of a live process that has lost its lock. SQLite would go on writing to the deleted file. */
+  #requireOnDisk(): void {
+    if (this.#inodeOnDisk() === this.#inode) return;
+    throw new LtsError(
+      'STORE_FAILED',
+      `the FailStore ${this.folder} was deleted, or taken over after its lock was lost; restart this process, and do not open or delete owner.lock`,
+    );
   }
 
   /** The number of leading entries that fit. */
@@ -212,7 +225,12 @@ export class FailStoreFile {
     if (this.#database.open) this.#database.close();
   }
 
+  #inodeOnDisk(): bigint | undefined {
+    return statSync(join(this.folder, 'entries.db'), { bigint: true, throwIfNoEntry: false })?.ino;
+  }
+
   #load(): void {
+    this.#inode = this.#inodeOnDisk();
     this.#predecessors = this.#readPredecessors();
     this.#database.transaction(() => this.#remember([this.#options.incarnation])).immediate();
     this.#counts = this.#count();

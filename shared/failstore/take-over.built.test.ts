@@ -295,6 +295,26 @@ describe('a dead neighbour', () => {
   });
 });
 
+it.each([
+  ['its process has read the lock file, as a backup does', `fs.readFileSync(store.folder + '/owner.lock')`],
+  ['the lock file was deleted', `fs.rmSync(store.folder + '/owner.lock')`],
+])('an owner that was taken for dead because %s acknowledges no further entry', async (_, loseLock) => {
+  const owner = new Owner(
+    'live',
+    `const fs = await import('node:fs'); const store = open(); put(store, 'before'); ${loseLock};
+    process.on('SIGUSR2', () => { try { put(store, 'after'); } catch (error) { say(error.message); } say('tried'); }); say('ready');`,
+  );
+  await owner.says('ready');
+  const store = open('neighbour');
+  takeOver(store);
+  owner.child.kill('SIGUSR2');
+  await owner.says('tried');
+  await owner.kill();
+  takeOver(store);
+  expect([ids(store), owner.acked]).toEqual([['before'], ['before']]);
+  expect(owner.output).toContain('restart this process');
+});
+
 describe('what is not taken over', () => {
   it.each([
     ['another cluster', { ...scope, cluster: 'other' }],

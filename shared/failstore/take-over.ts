@@ -173,7 +173,8 @@ export class TakeOver {
       taking.moved += fitting.length;
       for (const { incarnation } of fitting) taking.writers.add(incarnation);
     }
-    if (from.counts.entries > 0) return;
+    // Asks the file, to which an owner that has only lost its lock may have added entries.
+    if (from.list({ limit: 1 }).length > 0) return;
     this.#target.mergeByTime([...taking.writers]);
     // Records the predecessors only now, because naming an ended incarnation means having all of its results.
     this.#target.recordPredecessors(from.predecessors);
