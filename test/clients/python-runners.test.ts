@@ -315,28 +315,46 @@ def bill(task):
   });
 
   it.each([
-    ['reports', `[dict(name='report', type='mail', payload=str(names))]`, false, /^FAILED.*skipped a wait/],
-    ['resumes', '[]', true, /^FAILED.*skipped a wait/],
-    ['has no open work', '[]', false, /^SUCCEEDED: a b$/],
-    ['adds the rest', `[dict(name='c', payload='1')]`, true, /^SUCCEEDED: a b c$/],
-  ])('a second attempt that %s after its first wait fails or warns', async (name, parts, saves, ending) => {
+    ['reports', 'None', `[dict(name='report', type='mail')]`, /^FAILED.*skipped a wait/],
+    ['adds nothing', 'None', '[]', /^FAILED.*skipped a wait/],
+    ['reads its checkpoint', 'None', `task.checkpoint and [dict(name='c', payload='1')]`, /^SUCCEEDED: a, a b c$/],
+    ['has resumed', 'task.checkpoint', '[]', /^SUCCEEDED: a b, a b$/],
+    [
+      'has resumed and charges all',
+      'task.checkpoint',
+      `[dict(name='x' + name) for name in first]`,
+      /^FAILED.*own type/,
+    ],
+  ])('a second attempt that %s after its first wait has no wrong success', async (name, begin, parts, ending) => {
     const code = `
 def bill(task):
     read = lambda: [each.name for each in task.wait_for_parts().results()]
+    ${begin}
     task.add_parts([dict(name='a', payload='1')])
-    names = read()
+    first = read()
     task.add_parts([dict(name='b', payload='1')] if task.attempt == 1 else ${parts})
-    ${saves ? `task.save('added')` : 'pass'}
-    names = read()
+    task.save('added')
+    second = read()
     assert task.attempt > 1
-    return ' '.join(names)`;
+    return ' '.join(first) + ', ' + ' '.join(second)`;
     const group = name.replaceAll(' ', '-');
     start(group, 'threads=2', code);
-    const work = { node_group: group, payload: 'bill(task)', max_retry_times: 1, retry_policy: { delay: 1 } };
-    const ended = await suite.run('bill', work);
-    expect(`${stateOf(ended)}: ${ended.message}`).toMatch(ending);
-    const log = JSON.stringify(await suite.client.logs({ instance_id: ended.instance_id }));
-    expect(log.includes('has not skipped a wait')).toBe(stateOf(ended) === 'SUCCEEDED');
+    expect(await run(group, 'bill(task)', { max_retry_times: 1, retry_policy: { delay: 1 } })).toMatch(ending);
+  });
+
+  it('a second attempt that skips its first wait does not pass over a failed part', async () => {
+    const code = `
+def bill(task):
+    task.add_parts([dict(name='a', payload='1')])
+    if task.attempt == 1:
+        task.wait_for_parts()
+        task.add_parts([dict(name='b', payload='1 / 0')])
+    failed = task.wait_for_parts().failed
+    assert task.attempt > 1
+    return failed or task.wait_for_parts() and 'receipts sent'`;
+    start('passes', 'threads=2', code);
+    const retries = { max_retry_times: 1, retry_policy: { delay: 1 } };
+    expect(await run('passes', 'bill(task)', retries)).toMatch(/^FAILED.*skipped a wait/);
   });
 
   it('a backlog needs a bounded number of threads also if parts have the type of their run', async () => {

@@ -53,17 +53,14 @@ class Parts:
         self._signals = len(task.get("run_state", {}).get("signals", {}))
         self._must_wait = bool(task.get("has_parts") or task.get("kept_ending"))
         self._warns_of_loss = self._job.get("on_worker_loss") == "ON_WORKER_LOSS_FAIL"
-        self._replay = ReplayedWaits(
-            lambda: self._list(with_jobs=True, page_size=1_000),
-            lambda text: link.log(text, "WARN"),
-            "checkpoint" in task.get("run_state", {}),
+        self.replay = ReplayedWaits(
+            lambda: self._list(with_jobs=True, page_size=1_000), lambda text: link.log(text, "WARN")
         )
         self._wait_number = 1
         self._seen_failures = 0
         self._newest_id = ""
 
     def add(self, parts: Iterable[Mapping[str, Any]]) -> int:
-        self._replay.on_add()
         count = 0
         for batch in batches(map(self._job_of, parts), _MAX_BATCH_PARTS):
             self._must_wait = True
@@ -87,9 +84,11 @@ class Parts:
         while live := next(self._list(states=_LIVE_STATES, page_size=1), None):
             self._link.send("waiting", live["job"].get("type") or "default")
             self._link.sleep(min(max(0.1, (time.monotonic() - began_at) / 10), 2.0))
-        later = self._replay.later_than(number) if number and self._task["attempt"] > 1 else set()
+        later = self.replay.later_than(number) if number and self._task["attempt"] > 1 else set()
         failed = [part["job"]["task_id"] in later for part in self._list(states=_FAILED_STATES, page_size=1_000)]
         failures = failed.count(False)
+        if any(failed):
+            self.replay.on_used()
         # Parts that a restored store has lost would pass for ended ones. The newest is lost first.
         if self._newest_id:
             self._get(self._newest_id)
@@ -102,7 +101,7 @@ class Parts:
 
     def finish(self, ending: Json) -> Json:
         """Returns the end of a runner that has returned or sleeps, after the parts that it has not waited for."""
-        self._replay.check_return(ending["outcome"] == "SUCCESS")
+        self.replay.check_end()
         seen = self._seen_failures
         try:
             unseen = self._wait().failed - seen if self._must_wait and not self._is_part else 0
@@ -168,7 +167,7 @@ class Parts:
         job["parent"]["wait_number"] = self._wait_number
         job["task_id"] = str(job.pop("name"))
         if self._task["attempt"] > 1:
-            self._replay.check_part(job)
+            self.replay.check_part(job)
         return job
 
     def _send(self, jobs: list[Json]) -> None:
@@ -189,7 +188,7 @@ class Parts:
             self._link.sleep(retry_pause(failures))
 
     def _results(self, later: set[str], allow_truncated: bool = False) -> list[PartResult]:
-        self._replay.on_read()
+        self.replay.on_used()
         results = []
         for part in self._list(by_arrival=True, page_size=100):
             name, is_cut = part["job"]["task_id"], bool(part.get("truncated"))

@@ -9,17 +9,17 @@ from typing import Callable, NamedTuple
 from ._errors import DoNotRetry
 from ._values import Json
 
-_UNCERTAIN_WARNING = (
-    "the runner has not added its earlier parts again, so the results also have those that it added after its wait; "
+_ALL_PARTS_WARNING = (
+    "the runner may go on from an earlier attempt, so the results also have the parts that it added after its wait; "
     "select them by name"
 )
-_UNCONFIRMED_WARNING = (
-    "the results of a wait lacked the parts that an earlier attempt added after it, and the runner has not added "
-    "those again; check that it has not skipped a wait"
+_UNCONFIRMED_ERROR = (
+    "the runner may have skipped a wait: it has used results that lack the parts which an earlier attempt added next, "
+    "and has not added those again; check its last work, and retry with --only-failed"
 )
-_SKIPPED_WAIT_ERROR = (
-    "the runner may have skipped a wait, and has used results that lack the parts which came after it; "
-    "check its last work, and let it add and wait as in its first attempt"
+_OWN_RESULTS_ERROR = (
+    "part {} is new, and may be built from the results of parts of its own type that an earlier attempt added; "
+    "after a checkpoint, do not add the parts of earlier waits again, and select results by name"
 )
 
 
@@ -32,98 +32,90 @@ class _StoredPart(NamedTuple):
 
 @dataclass
 class _NextPhase:
-    """The first parts that a wait has left out. A replay adds them next."""
+    """The parts that an earlier attempt added right after the last wait."""
 
     wait_number: int
     names: set[str]
     types: set[str]
-    has_read: bool = False
-    has_called_add: bool = False
+    is_hidden: bool
+    is_used: bool = False
 
 
 class ReplayedWaits:
-    """A runner is replaying if it has added all earlier parts again. Any other may expect all parts at each wait.
+    """A runner seems to replay if it has added all earlier parts again, and has not read a checkpoint.
 
-    Even a replaying one may have skipped a wait, which shows in what it does with the results.
+    That is a guess, so a runner that uses such results must confirm it: it adds one of the next parts again, or
+    consults its checkpoint only now. Any other runner gets all parts at each wait.
     """
 
-    def __init__(
-        self, list_parts: Callable[[], Iterable[Json]], warn: Callable[[str], None], has_checkpoint: bool
-    ) -> None:
-        self._list_parts, self._warn, self._has_checkpoint = list_parts, warn, has_checkpoint
+    def __init__(self, list_parts: Callable[[], Iterable[Json]], warn: Callable[[str], None]) -> None:
+        self.has_read_checkpoint = False
+        self._list_parts, self._warn = list_parts, warn
         self._added: set[str] = set()
         self._stored: list[_StoredPart] | None = None
         self._next: _NextPhase | None = None
-        self._is_uncertain = False
+        self._owes_warning = False
         # Stays set, because the runner may catch the error.
-        self._is_refused = False
+        self._refusal = ""
 
     def later_than(self, wait_number: int) -> set[str]:
         """Returns the names of the parts that a wait must not report. Call it when all parts have ended."""
         if self._next and wait_number >= self._next.wait_number:
-            self._pass_phase()
+            self._leave_phase()
         self._require_accepted()
         if self._stored is None:
             self._stored = [_stored_part(part["job"]) for part in self._list_parts()]
         own = [part for part in self._stored if part.is_own and part.wait_number]
         last = max([wait_number, *(part.wait_number for part in own if part.name in self._added)])
         earlier = {part.name for part in own if part.wait_number <= last}
-        is_replay = bool(earlier) and earlier <= self._added
-        candidates = [part for part in self._stored if part.wait_number > last]
-        self._is_uncertain |= bool(earlier and candidates) and not is_replay
-        later = candidates if is_replay else []
-        if later:
-            self._next = self._next or _first_phase_of(later)
-        else:
+        later = [part for part in self._stored if part.wait_number > last]
+        if not (later and earlier and earlier <= self._added):
+            self._owes_warning |= bool(later and earlier)
             # No further wait can leave any out.
             self._stored = []
-        return {part.name for part in later}
+            return set()
+        is_hidden = not self.has_read_checkpoint
+        self._owes_warning |= not is_hidden
+        if not self._next or self._next.is_hidden != is_hidden:
+            self._next = _first_phase_of(later, is_hidden)
+        return {part.name for part in later} if is_hidden else set()
 
-    def on_read(self) -> None:
+    def on_used(self) -> None:
+        """Notes that the runner reads results, or that a wait has left out a failure."""
         if self._next:
-            self._next.has_read = True
-        if self._is_uncertain:
-            self._is_uncertain = False
-            self._warn(_UNCERTAIN_WARNING)
-
-    def on_add(self) -> None:
-        if self._next:
-            self._next.has_called_add = True
+            self._next.is_used = True
+        if self._owes_warning:
+            self._owes_warning = False
+            self._warn(_ALL_PARTS_WARNING)
 
     def check_part(self, job: Json) -> None:
-        """Raises if the part belongs to a later phase than the next one, and may be built from too few results."""
-        if self._next and job["task_id"] in self._next.names:
-            self._next = None
-        elif self._next and self._next.has_read:
-            self._end_phase(_type_of(job) in self._next.types)
+        """Raises if the part may be built from the wrong results."""
+        name, phase = job["task_id"], self._next
+        if phase and name in phase.names:
+            if phase.is_hidden:
+                self._next = None
+        elif phase and phase.is_used:
+            is_alike = _type_of(job) in phase.types
+            if phase.is_hidden and not is_alike:
+                self._leave_phase()
+            if not phase.is_hidden and is_alike and name not in self._added:
+                self._refusal = self._refusal or _OWN_RESULTS_ERROR.format(name)
         self._require_accepted()
-        self._added.add(job["task_id"])
+        self._added.add(name)
 
-    def check_return(self, is_success: bool) -> None:
-        """Raises if the outcome of a runner that has returned must not count."""
-        if is_success and self._next and not self._next.has_called_add:
-            self._end_phase(False)
-        else:
-            self._pass_phase()
+    def check_end(self) -> None:
+        """Raises if the runner must not succeed or sleep now."""
+        self._leave_phase()
         self._require_accepted()
 
-    def _pass_phase(self) -> None:
-        # A checkpoint would make a replay skip the call, so an empty one comes from too few results. Without a
-        # checkpoint, it is the usual way to add only the open work.
-        self._end_phase(not (self._next and self._next.has_called_add and self._has_checkpoint))
-
-    def _end_phase(self, may_be_replay: bool) -> None:
-        phase, self._next = self._next, None
-        if not phase or not phase.has_read:
-            return
-        if may_be_replay:
-            self._warn(_UNCONFIRMED_WARNING)
-        else:
-            self._is_refused = True
+    def _leave_phase(self) -> None:
+        if self._next and self._next.is_hidden and self._next.is_used and not self.has_read_checkpoint:
+            self._refusal = self._refusal or _UNCONFIRMED_ERROR
+        self._next = None
 
     def _require_accepted(self) -> None:
-        if self._is_refused:
-            raise DoNotRetry(_SKIPPED_WAIT_ERROR)
+        if self._refusal:
+            raise DoNotRetry(self._refusal)
 
 
 def _type_of(job: Json) -> str:
@@ -135,7 +127,7 @@ def _stored_part(job: Json) -> _StoredPart:
     return _StoredPart(job["task_id"], _type_of(job), parent.get("wait_number", 0), not parent.get("added_by"))
 
 
-def _first_phase_of(later: list[_StoredPart]) -> _NextPhase:
+def _first_phase_of(later: list[_StoredPart], is_hidden: bool) -> _NextPhase:
     number = min(part.wait_number for part in later)
     parts = [part for part in later if part.wait_number == number]
-    return _NextPhase(number, {part.name for part in parts}, {part.type for part in parts})
+    return _NextPhase(number, {part.name for part in parts}, {part.type for part in parts}, is_hidden)

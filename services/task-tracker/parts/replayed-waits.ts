@@ -1,10 +1,11 @@
 /*
  * A runner that is called again finds the parts that it had added after a wait. If that wait reported them, the runner would
- * take them for results of its earlier parts, and for example charge its own charges.
+ * take them for results of its earlier parts, and for example charge its own charges. But a runner may also go on elsewhere,
+ * and expect all parts at its first wait.
  *
- * But a runner may also go on elsewhere, and expect all parts at its first wait. So a wait leaves the later parts out only if
- * the runner is replaying: it has added all earlier ones again. Even then it may have skipped a wait, which shows in what it
- * does with the results. The Python library has the same rules.
+ * So a wait leaves the later parts out only if the runner seems to replay: it has added all earlier ones again, and has not
+ * read a checkpoint. That is a guess, so a runner that uses such results must confirm it: it adds one of the next parts
+ * again, or consults its checkpoint only now. Otherwise the run fails. The Python library has the same rules.
  */
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
@@ -12,14 +13,17 @@ import { DoNotRetry } from '../run/outcome.js';
 import type { PartsOwner } from './parts-owner.js';
 import type { Part } from './send-parts.js';
 
-const uncertainWarning =
-  'the runner has not added its earlier parts again, so the results also have those that it added after its wait; select them by name';
+const allPartsWarning =
+  'the runner may go on from an earlier attempt, so the results also have the parts that it added after its wait; select them by name';
 
-const unconfirmedWarning =
-  'the results of a wait lacked the parts that an earlier attempt added after it, and the runner has not added those again; check that it has not skipped a wait';
+const unconfirmedError =
+  'the runner may have skipped a wait: it has used results that lack the parts which an earlier attempt added next, and has not added those again; check its last work, and retry with --only-failed';
 
-export const skippedWaitError =
-  'the runner may have skipped a wait, and has used results that lack the parts which came after it; check its last work, and let it add and wait as in its first attempt';
+const ownResultsError = (name: string): string =>
+  `part ${name} is new, and may be built from the results of parts of its own type that an earlier attempt added; after a checkpoint, do not add the parts of earlier waits again, and select results by name`;
+
+const shiftedError =
+  'a part has no name, and the runner has not added all its earlier parts again, so it may have run under another number; name the parts';
 
 interface StoredPart {
   name: string;
@@ -29,15 +33,15 @@ interface StoredPart {
   isOwn: boolean;
 }
 
-/** The first parts that a wait has left out. A replay adds them next. */
+/** The parts that an earlier attempt added right after the last wait. */
 interface NextPhase {
   waitNumber: number;
   names: Set<string>;
   types: Set<string>;
-  /** Whether the runner has read results that lack them. */
-  hasRead: boolean;
-  /** Whether it has called `addParts` since the wait, even without parts. */
-  hasCalledAdd: boolean;
+  /** Whether the wait has left them out. */
+  isHidden: boolean;
+  /** Whether the runner may have used what the wait has reported. */
+  isUsed: boolean;
 }
 
 export class ReplayedWaits {
@@ -48,11 +52,13 @@ export class ReplayedWaits {
   readonly #owner: PartsOwner;
   readonly #list: () => AsyncIterable<Instance__Output>;
   #stored: Promise<StoredPart[]> | undefined;
-  /** Whether a wait has reported parts that may have come after it. */
-  #isUncertain = false;
   #next: NextPhase | undefined;
+  /** Whether a wait has reported parts that may have come after it, and the log does not say so yet. */
+  #owesWarning = false;
+  /** Whether further parts would get other numbers than in the earlier attempt. */
+  #isShifted = false;
   /** Stays set, because the runner may catch the error. */
-  #isRefused = false;
+  #refusal: string | undefined;
 
   /** @param list lists all parts with their jobs */
   constructor(owner: PartsOwner, list: () => AsyncIterable<Instance__Output>) {
@@ -62,7 +68,7 @@ export class ReplayedWaits {
 
   /** Returns the names of the parts that a wait must not report. Call it when all parts have ended. */
   async laterThan(waitNumber: number): Promise<ReadonlySet<string>> {
-    if (this.#next && waitNumber >= this.#next.waitNumber) this.#passPhase();
+    if (this.#next && waitNumber >= this.#next.waitNumber) this.#leavePhase();
     this.#requireAccepted();
     const stored = await (this.#stored ??= this.#read());
     const own = stored.filter((part) => part.isOwn && part.waitNumber > this.firstWait);
@@ -71,62 +77,56 @@ export class ReplayedWaits {
       waitNumber,
     );
     const earlier = own.filter((part) => part.waitNumber <= last);
-    const isReplay =
-      earlier.every(({ name }) => this.added.has(name)) && (earlier.length > 0 || waitNumber === this.firstWait);
-    const candidates = stored.filter((part) => part.waitNumber > last);
-    this.#isUncertain ||= !isReplay && earlier.length > 0 && candidates.length > 0;
-    const later = isReplay ? candidates : [];
-    if (later.length > 0 && waitNumber !== this.firstWait) this.#next ??= firstPhaseOf(later);
-    // No further wait can leave any out.
-    if (later.length === 0) this.#stored = Promise.resolve([]);
-    return new Set(later.map(({ name }) => name));
+    const later = stored.filter((part) => part.waitNumber > last);
+    const isFirst = waitNumber === this.firstWait;
+    const hasAddedAll = earlier.every(({ name }) => this.added.has(name));
+    if (later.length === 0 || !hasAddedAll || (earlier.length === 0 && !isFirst)) {
+      if (later.length > 0 && !hasAddedAll) this.#owesWarning = this.#isShifted = true;
+      // No further wait can leave any out.
+      this.#stored = Promise.resolve([]);
+      return new Set();
+    }
+    const isHidden = isFirst || !this.#owner.hasReadCheckpoint?.();
+    this.#owesWarning ||= !isHidden;
+    if (!isFirst && this.#next?.isHidden !== isHidden) this.#next = firstPhaseOf(later, isHidden);
+    return new Set(isHidden ? later.map(({ name }) => name) : []);
   }
 
-  /** Notes that the runner reads results. */
-  onRead(): void {
-    if (this.#next) this.#next.hasRead = true;
-    if (this.#isUncertain) this.#owner.warn(uncertainWarning);
-    this.#isUncertain = false;
+  /** Notes that the runner reads results, or that a wait has left out a failure. */
+  onUsed(): void {
+    if (this.#next) this.#next.isUsed = true;
+    if (this.#owesWarning) this.#owner.warn(allPartsWarning);
+    this.#owesWarning = false;
   }
 
-  /** Notes a call of `addParts`. */
-  onAdd(): void {
-    if (this.#next) this.#next.hasCalledAdd = true;
-  }
-
-  /** Throws if the part belongs to a later phase than the next one, and may be built from too few results. */
-  checkPart({ name, bytes }: Part): void {
+  /** Throws if the part may be built from the wrong results, or may have run under another name. */
+  checkPart({ name, bytes }: Part, isNamed: boolean): void {
     const next = this.#next;
-    if (next?.names.has(name)) this.#next = undefined;
-    else if (next?.hasRead) this.#endPhase(next.types.has(decodeJob(bytes).type || 'default'));
+    if (!isNamed && this.#isShifted) this.#refusal ??= shiftedError;
+    else if (next?.names.has(name)) {
+      if (next.isHidden) this.#next = undefined;
+    } else if (next?.isUsed) {
+      const isAlike = next.types.has(decodeJob(bytes).type || 'default');
+      if (next.isHidden && !isAlike) this.#leavePhase();
+      if (!next.isHidden && isAlike && !this.added.has(name)) this.#refusal ??= ownResultsError(name);
+    }
     this.#requireAccepted();
   }
 
-  /** Returns whether the outcome of a runner that has returned may count. */
-  acceptsReturn(isSuccess: boolean): boolean {
-    if (isSuccess && this.#next?.hasCalledAdd === false) this.#endPhase(false);
-    else this.#passPhase();
-    return !this.#isRefused;
+  /** Returns why a runner must not succeed or sleep now, if it must not. */
+  refusalOfEnd(): string | undefined {
+    this.#leavePhase();
+    return this.#refusal;
   }
 
-  /**
-   * The runner goes on without having added a part. A checkpoint would make a replay skip the call, so an empty one comes
-   * from too few results. Without a checkpoint, it is the usual way to add only the open work.
-   */
-  #passPhase(): void {
-    this.#endPhase(!(this.#next?.hasCalledAdd && this.#owner.hasCheckpoint?.()));
-  }
-
-  #endPhase(mayBeReplay: boolean): void {
-    const hasRead = this.#next?.hasRead;
+  #leavePhase(): void {
+    if (this.#next?.isHidden && this.#next.isUsed && !this.#owner.hasReadCheckpoint?.())
+      this.#refusal ??= unconfirmedError;
     this.#next = undefined;
-    if (!hasRead) return;
-    if (mayBeReplay) this.#owner.warn(unconfirmedWarning);
-    else this.#isRefused = true;
   }
 
   #requireAccepted(): void {
-    if (this.#isRefused) throw new DoNotRetry(skippedWaitError);
+    if (this.#refusal) throw new DoNotRetry(this.#refusal);
   }
 
   async #read(): Promise<StoredPart[]> {
@@ -140,9 +140,9 @@ export class ReplayedWaits {
   }
 }
 
-function firstPhaseOf(later: StoredPart[]): NextPhase {
+function firstPhaseOf(later: StoredPart[], isHidden: boolean): NextPhase {
   const waitNumber = later.reduce((min, part) => Math.min(min, part.waitNumber), Infinity);
   const parts = later.filter((part) => part.waitNumber === waitNumber);
   const [names, types] = [new Set(parts.map(({ name }) => name)), new Set(parts.map(({ type }) => type))];
-  return { waitNumber, names, types, hasRead: false, hasCalledAdd: false };
+  return { waitNumber, names, types, isHidden, isUsed: false };
 }

@@ -10,7 +10,7 @@ import { lastWaitNumber } from '../../../shared/job/repeats.js';
 import { isTruncated, truncationOf } from '../../../shared/text/truncated.js';
 import { traceFields } from '../../../shared/trace/trace-context.js';
 import { Outcome } from '../run/outcome.js';
-import { endingOf } from '../run/settle.js';
+import { succeedsOrSleeps } from '../run/settle.js';
 import type { EndedParts, PartInput, PartResult } from '../run/runner.js';
 import type { ShardWorker } from '../../../shared/shards/balance-shards.js';
 import { requireCurrent, requireStored } from './confirm-wait.js';
@@ -21,7 +21,7 @@ import { TruncatedReads } from './truncated-reads.js';
 import type { OwnerCalls } from './owner-calls.js';
 import { PartEncoder } from './part-encoder.js';
 import type { PartsOwner } from './parts-owner.js';
-import { ReplayedWaits, skippedWaitError } from './replayed-waits.js';
+import { ReplayedWaits } from './replayed-waits.js';
 import { type Part, sendParts } from './send-parts.js';
 import { refuseFromBeforeSleep } from './before-sleep.js';
 
@@ -111,7 +111,6 @@ export class RunParts {
   add(parts: Iterable<PartInput> | AsyncIterable<PartInput>): Promise<number> {
     if (!this.#hasAdded) this.#owner.onFirstAdd?.();
     this.#hasAdded = true;
-    this.#replay?.onAdd();
     this.#adds++;
     this.#unstored++;
     let numberedId = '';
@@ -124,7 +123,7 @@ export class RunParts {
     };
     const partOf = (input: PartInput): Part => {
       const part = this.#encoder.encode(input, this.isDurable);
-      this.#replay?.checkPart(part);
+      this.#replay?.checkPart(part, input.name !== undefined);
       return part;
     };
     const send = (): Promise<number> => this.#sendAll(parts, partOf, onStored);
@@ -270,7 +269,9 @@ export class RunParts {
       ? (part) => !later.has(part.job?.task_id ?? '') && (hooks?.counts?.(part) ?? true)
       : hooks?.counts;
     let failures = 0;
-    for await (const part of this.list(failed)) if (counts?.(part) ?? true) failures++;
+    for await (const part of this.list(failed))
+      if (later?.has(part.job?.task_id ?? '')) this.#replay?.onUsed();
+      else if (counts?.(part) ?? true) failures++;
     await requireStored(this.#calls, this.#owner, this.#newestId);
     // Any retry of a durable run has begun with all earlier parts.
     const endedWait = this.#hasAllEarlier || this.isDurable ? lastWaitNumber : waitNumber;
@@ -306,11 +307,8 @@ export class RunParts {
    */
   finish(returned: unknown): Promise<unknown> | undefined {
     if (this.#adding.size > 0) return Promise.all(this.#adding).then(() => this.finish(returned) ?? returned);
-    if (this.#replay?.acceptsReturn(endingOf(returned) === undefined) === false) {
-      // The failure comes through here again.
-      this.#replay = undefined;
-      return Promise.resolve(Outcome.failed(skippedWaitError));
-    }
+    const refusal = this.#replay && succeedsOrSleeps(returned) ? this.#replay.refusalOfEnd() : undefined;
+    if (refusal) return Promise.resolve(Outcome.failed(refusal));
     const { adds, failures: seen } = this.#waited;
     if (this.#adds === adds || this.#owner.isPart) return undefined;
     return this.wait({}).then(({ failed: all }) => {
@@ -337,7 +335,7 @@ export class RunParts {
   }
 
   async *#results(counts: WaitHooks['counts']): AsyncIterable<PartResult> {
-    this.#replay?.onRead();
+    this.#replay?.onUsed();
     const { nodeGroup, instanceId: parent } = this.#owner;
     const request: ListInstancesRequest = { node_group: nodeGroup, parent, page_size: resultsPerPage };
     // Numbered parts are listed in the order of adding, whichever was stored first. Parts with other names, such as

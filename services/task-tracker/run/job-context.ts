@@ -35,6 +35,7 @@ export class JobContext implements RunnerContext {
   readonly #deps: JobContextDeps;
   /** The parsed checkpoint, until the next save. */
   #checkpoint: { value: unknown } | undefined;
+  #hasReadCheckpoint = false;
   #acceptsTruncated = false;
 
   constructor(run: Run, deps: JobContextDeps) {
@@ -128,6 +129,7 @@ export class JobContext implements RunnerContext {
 
   get checkpoint(): unknown {
     const text = this.#run.checkpoints?.text ?? this.#run.facts.state?.checkpoint;
+    this.#hasReadCheckpoint ||= Boolean(text);
     return (this.#checkpoint ??= { value: text ? JSON.parse(text) : undefined }).value;
   }
 
@@ -258,7 +260,7 @@ export class JobContext implements RunnerContext {
         period: this.fixedPeriod,
         trace: run.trace,
         signal,
-        hasCheckpoint: () => this.checkpoint !== undefined,
+        hasReadCheckpoint: () => this.#hasReadCheckpoint,
         onWaiting,
         onWaited: () => reportBuffer.hasWaited(handle),
         onFirstAdd: () => reportBuffer.addsParts(handle),

@@ -84,88 +84,135 @@ it.each([true, false])('a failed part after the last wait fails a second attempt
   expect(await bank.stateOf(await bank.run({ type: 'month', max_retry_times: 1 }))).toBe('FAILED');
 });
 
-it.each([
-  [true, 'FAILED'],
-  [false, 'SUCCEEDED'],
-])('a runner that skips only its first wait, and reads the results: %s, ends %s', async (reads, state) => {
-  const bank = await started({
-    month: async (context) => {
-      await context.addParts([pay('a')]);
-      if (!context.checkpoint) {
-        await context.waitForParts();
-        await context.addParts([pay('b')]);
-        await context.save('added');
-      }
-      const ended = await context.waitForParts();
-      failOnce(context);
-      return reads ? namesIn(ended) : 'done';
+describe('a runner that adds its first parts again, but skips their wait', () => {
+  const mail = (text: string): NewPart => ({ name: `mail-${text}`, type: 'mail', payload: text });
+  const charged = async (ended: EndedParts): Promise<string[]> => (await namesIn(ended)).filter((name) => name === 'b');
+  type Rest = (context: RunnerContext, ended: EndedParts) => Promise<unknown>;
+  const rests: Record<string, Rest> = {
+    'adds a report': async ({ addParts }, ended) => addParts([mail((await charged(ended)).join())]),
+    'adds a list': async ({ addParts }, ended) => addParts((await charged(ended)).map(mail)),
+    'adds each part and waits': async ({ addParts, waitForParts }, ended) => {
+      for (const name of await charged(ended)) await addParts([mail(name)]);
+      await waitForParts();
     },
-  });
-  const id = await bank.run({ type: 'month', max_retry_times: 1 });
-  expect([await bank.stateOf(id), bank.paid]).toEqual([state, ['a', 'b']]);
-});
+    'catches errors': async ({ addParts }, ended) => addParts([mail((await charged(ended)).join())]).catch(() => 0),
+    'saves and sleeps': async ({ save }, ended) => save(await charged(ended)).then(() => Outcome.sleep(1)),
+  };
 
-describe('a runner that skips its first wait, and builds a third phase from the results of its second', () => {
-  const receipts = (names: string[]): NewPart[] =>
-    names.filter((name) => name === 'b').map((name) => ({ ...pay(`receipt-${name}`), type: 'mail' }));
-  const report = (names: string[]): NewPart[] => [{ name: 'report', type: 'mail', payload: names.join() }];
-
-  it.each([
-    ['a report', report, true, false],
-    ['a report, without a checkpoint', report, false, false],
-    ['a report, and catches the error', report, true, true],
-    ['nothing', receipts, true, false],
-  ])('fails before any further work if it adds %s', async (_, thirdPhase, saves, catches) => {
+  async function run(rest: Rest | undefined, saves: boolean, broken: string[] = []): Promise<[string, string[]]> {
     const mails: string[] = [];
-    let isClosed = false;
     const bank = await started({
       mail: ({ job }) => mails.push(job.text()),
       month: async (context) => {
+        const { checkpoint } = context;
+        if (Array.isArray(checkpoint)) return context.addParts((checkpoint as string[]).map(mail));
         await context.addParts([pay('a')]);
-        if (context.attempt === 1) {
+        if (saves ? !checkpoint : context.attempt === 1) {
           await context.waitForParts();
           await context.addParts([pay('b')]);
           if (saves) await context.save('added');
         }
-        const names = await namesIn(await context.waitForParts());
+        const ended = await context.waitForParts();
         failOnce(context);
-        const adding = context.addParts(thirdPhase(names));
-        await (catches ? adding.catch(() => 0) : adding);
-        await context.waitForParts();
-        isClosed = true;
+        return rest?.(context, ended);
       },
     });
-    const id = await bank.run({ type: 'month', max_retry_times: 1 });
-    expect([await bank.stateOf(id), bank.paid, mails, isClosed]).toEqual(['FAILED', ['a', 'b'], [], false]);
+    for (const name of broken) bank.broken.add(name);
+    return [await bank.stateOf(await bank.run({ type: 'month', max_retry_times: 1 })), mails];
+  }
+
+  it.each(Object.keys(rests))('by its checkpoint gets all results, and %s', async (name) => {
+    expect(await run(rests[name], true)).toEqual(['SUCCEEDED', ['b']]);
+  });
+
+  it.each(Object.keys(rests))('for another reason fails without further work if it %s', async (name) => {
+    expect(await run(rests[name], false)).toEqual(['FAILED', []]);
+  });
+
+  it('for another reason succeeds if it reads no results', async () => {
+    expect(await run(undefined, false)).toEqual(['SUCCEEDED', []]);
+  });
+
+  it.each([true, false])('sends no receipt for a failed charge, by its checkpoint: %s', async (saves) => {
+    const rest: Rest = async ({ addParts, waitForParts }, { failed }) => {
+      if (failed > 0) throw new DoNotRetry('charges have failed');
+      await addParts([mail('b')]).then(waitForParts);
+    };
+    expect(await run(rest, saves, ['b'])).toEqual(['FAILED', []]);
   });
 });
 
-describe('a runner that replays its first wait, but adds only the open charges', () => {
-  it.each([
-    ['none, by its own records', 2, false],
-    ['the rest, by its own records', 1, false],
-    ['none, by its checkpoint', 2, true],
-    ['the rest, by its checkpoint', 1, true],
-  ])('charges once and warns if it adds %s', async (_, addedFirst, saves) => {
+describe('a runner that replays its first wait', () => {
+  const measure = async ({ addParts, waitForParts }: RunnerContext): Promise<EndedParts> =>
+    addParts(['0', '1'].map((name) => ({ name: `u${name}`, type: 'usage' }))).then(waitForParts);
+  const chargesOf = async (usage: EndedParts): Promise<NewPart[]> =>
+    (await namesIn(usage)).map((name) => pay(`charge-${name}`));
+  const charges = ['charge-u0', 'charge-u1'];
+
+  it.each([1, 2])('and had charged %i by its own records, fails and is finished by a retry', async (count) => {
     const bank: Payouts = await started({
       month: async (context) => {
-        await context.addParts(['0', '1'].map((name) => ({ name: `u${name}`, type: 'usage' })));
-        const charges = (await namesIn(await context.waitForParts())).map((name) => pay(`charge-${name}`));
-        const open = charges.slice(bank.paid.length, context.attempt === 1 ? addedFirst : undefined);
-        if (!saves || open.length > 0) await context.addParts(open);
-        if (saves) await context.save('added');
+        const isFirst = bank.paid.length === 0;
+        const all = await chargesOf(await measure(context));
+        await context.addParts(all.slice(bank.paid.length, isFirst ? count : undefined)).then(context.waitForParts);
+        if (isFirst) failOnce(context);
+      },
+    });
+    const id = await bank.run({ type: 'month', max_retry_times: 1 });
+    const second = await bank.retry(id, onlyFailed);
+    expect([await bank.stateOf(id), await bank.stateOf(second.id), bank.paid.toSorted()]).toEqual([
+      'FAILED',
+      'SUCCEEDED',
+      charges,
+    ]);
+  });
+
+  it.each([1, 2])('and then reads in its checkpoint that it had charged %i, goes on', async (count) => {
+    const bank = await started({
+      month: async (context) => {
+        const all = await chargesOf(await measure(context));
+        await context.addParts(context.checkpoint ? all.slice(count) : all.slice(0, count));
+        await context.save('added').then(context.waitForParts);
+        failOnce(context);
+      },
+    });
+    const id = await bank.run({ type: 'month', max_retry_times: 1 });
+    expect([await bank.stateOf(id), bank.paid.toSorted()]).toEqual(['SUCCEEDED', charges]);
+  });
+
+  it.each([
+    [true, 'SUCCEEDED'],
+    [false, 'FAILED'],
+  ])('after it has read its checkpoint never charges its charges (selects by name: %s)', async (selects, state) => {
+    const bank = await started({
+      month: async (context) => {
+        if (!context.checkpoint) await context.save('begun');
+        const all = await chargesOf(await measure(context));
+        await context.addParts(all.filter(({ name = '' }) => !selects || name.startsWith('charge-u')));
         await context.waitForParts();
         failOnce(context);
       },
     });
     const id = await bank.run({ type: 'month', max_retry_times: 1 });
-    const lines = await bank.stage.during(bank.stage.client.logs({ instance_id: id }));
-    expect([await bank.stateOf(id), bank.paid.toSorted(), lines.map(({ text }) => text)]).toEqual([
-      'SUCCEEDED',
-      ['charge-u0', 'charge-u1'],
-      [expect.stringContaining('skipped a wait')],
-    ]);
+    expect([await bank.stateOf(id), bank.paid.toSorted()]).toEqual([state, charges]);
   });
+});
+
+it('a runner that skips first parts adds no unnamed charge, whose number would be new', async () => {
+  const bank = await started({
+    usage: ({ job }) => job.text(),
+    month: async (context) => {
+      const open = context.attempt === 1 ? ['a', 'b'] : ['c', 'd', 'e', 'f'];
+      await context.addParts(open.map((name) => ({ name, type: 'usage', payload: name })));
+      const ended = await context.waitForParts();
+      const parts: NewPart[] = [];
+      for await (const { result } of ended.results()) parts.push({ type: 'pay', payload: result });
+      await context.addParts(parts).then(context.waitForParts);
+      failOnce(context);
+    },
+  });
+  const id = await bank.run({ type: 'month', max_retry_times: 1 });
+  expect([await bank.stateOf(id), bank.paid.toSorted()]).toEqual(['FAILED', ['a', 'b']]);
 });
 
 describe('a runner that goes on elsewhere gets all parts', () => {
