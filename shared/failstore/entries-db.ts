@@ -52,6 +52,16 @@ export function openEntries(folder: string, incarnation: string, log: Logger): D
   }
 }
 
+/** Counts the entries of a folder whose owner lock the caller holds, without changing them. */
+export function countEntries(folder: string): number {
+  const database = new (sqlite())(join(folder, 'entries.db'), { readonly: true, fileMustExist: true });
+  try {
+    return database.prepare('SELECT count(*) FROM entries').pluck().get() as number;
+  } finally {
+    database.close();
+  }
+}
+
 /** Renames the damaged file together with its log, so that it can be repaired later. */
 export function setAside(path: string, incarnation: string, error: unknown, log: Logger): void {
   let aside = `${path}.damaged-${incarnation}`;

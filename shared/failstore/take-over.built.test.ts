@@ -330,6 +330,20 @@ describe('what is not taken over', () => {
     expect(takeOver(open('heir', { scope: other }))).toBe(1);
   });
 
+  it('is a store with other addresses of the trackers: it is logged once if it is dead and has entries', () => {
+    const { log, lines } = recordingLogger();
+    const other = { scope: { ...scope, cluster: '', endpoints: ['localhost:7401'] } };
+    const [alias, empty] = [open('alias', other), open('empty', other)];
+    put(alias, 'a', 'b');
+    empty.close();
+    const store = open('alive', { log });
+    expect([takeOver(store), lines]).toEqual([0, []]);
+    alias.close();
+    expect(takeOver(store) + takeOver(store)).toBe(0);
+    expect(lines).toMatchObject([['failstore.failed', { folder: alias.folder, entries: 2, owner: other.scope }]]);
+    expect(ids(open('alias', other))).toEqual(['a', 'b']);
+  });
+
   it('is a store without an identity', () => {
     const dead = open('dead');
     put(dead, 'a');

@@ -4,6 +4,7 @@ import { toLtsError } from '../errors/lts-error.js';
 import { isId } from '../ids.js';
 import type { Logger } from '../log/logger.js';
 import { systemClock } from '../time/clock.js';
+import { countEntries } from './entries-db.js';
 import type { StoredEntry } from './entry.js';
 import { FailStoreFile } from './fail-store-file.js';
 import { readIdentity, sameNames, sameScope, type StoreScope } from './folder-identity.js';
@@ -112,7 +113,11 @@ export class TakeOver {
     for (const { name } of folders) this.#guard(join(dir, name), () => finishRemoval(join(dir, name)));
     return folders
       .filter(({ name }) => join(dir, name) !== own && existsSync(join(dir, name, 'entries.db')))
-      .flatMap(({ name }) => this.#classify(name) ?? [])
+      .flatMap(({ name }) => {
+        const found = this.#classify(name);
+        if (!found && neighbours) this.#guard(join(dir, name), () => this.#warnIfStranded(join(dir, name)));
+        return found ?? [];
+      })
       .filter(({ neighbour }) => neighbours || neighbour === '')
       .toSorted((a, b) => (a.folder < b.folder ? -1 : 1));
   }
@@ -131,6 +136,25 @@ export class TakeOver {
     return identity !== undefined && scope !== undefined && sameScope(identity, scope)
       ? { folder, neighbour: identity.nodeId }
       : undefined;
+  }
+
+  /** The same cluster may be known under other addresses. Then nobody would learn that these entries wait. */
+  #warnIfStranded(folder: string): void {
+    const { scope, log } = this.#location;
+    const identity = this.#logged.has(folder) ? undefined : readIdentity(folder);
+    if (identity === undefined || identity.kind !== scope?.kind || identity.nodeGroup !== scope.nodeGroup) return;
+    const lock = takeOwnerLock(folder);
+    if (lock === undefined) return;
+    try {
+      const entries = countEntries(folder);
+      if (entries === 0) return;
+      this.#logged.add(folder);
+      const what =
+        'a dead process with another cluster name or other tracker addresses has left entries; start a node with its settings to send them';
+      log.warn('failstore.failed', { what, folder, entries, owner: identity });
+    } finally {
+      lock.release();
+    }
   }
 
   #begin(found: DeadFolder): void {
