@@ -317,6 +317,7 @@ def bill(task):
   it.each([
     ['reports', 'None', `[dict(name='report', type='mail')]`, /^FAILED.*skipped a wait/],
     ['adds nothing', 'None', '[]', /^FAILED.*skipped a wait/],
+    ['reads what it has saved', 'None', `task.save(first) or task.checkpoint[1:]`, /^FAILED.*skipped a wait/],
     ['reads its checkpoint', 'None', `task.checkpoint and [dict(name='c', payload='1')]`, /^SUCCEEDED: a, a b c$/],
     ['has resumed', 'task.checkpoint', '[]', /^SUCCEEDED: a b, a b$/],
     [

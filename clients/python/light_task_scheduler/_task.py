@@ -131,7 +131,7 @@ class Task:
         """The last value that this attempt or an earlier one has saved, or None."""
         with self._lock:
             self._parsed = self._parsed or [read_checkpoint(self._checkpoint)]
-            self._parts.replay.has_read_checkpoint |= self._parsed[0] is not None
+            self._parts.replay.has_read_checkpoint |= self._parsed[0] is not None and not self._saves
             return self._parsed[0]
 
     def save(self, value: object) -> None:

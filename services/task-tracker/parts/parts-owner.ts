@@ -27,7 +27,7 @@ export interface PartsOwner {
   signal: AbortSignal;
   /** Whether the run has `on_worker_loss: FAIL`. */
   isAtMostOnce?: boolean;
-  /** Whether the runner has read a saved checkpoint in this attempt. */
+  /** Whether the runner has read the checkpoint with which it began. */
   hasReadCheckpoint?(): boolean;
   /** Called when the run no longer needs its slot, with whether another worker could go on with it. */
   onWaiting(canHandOver: boolean): void;

@@ -5,7 +5,7 @@ import { DoNotRetry } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
 import { copiedPartOf, type CopyContext, PartCopies, readWhole } from './copy-parts.js';
 
-type Context = CopyContext & Pick<RunnerContext, 'save' | 'log'>;
+type Context = CopyContext & Pick<RunnerContext, 'log'> & { restore(checkpoint: unknown): Promise<void> };
 
 /**
  * Lets a retry go on from the checkpoint of a run that has added parts. The tracker withholds such a checkpoint, because
@@ -41,5 +41,5 @@ export async function resumeEarlier(
   if (obstacle) return context.log.warn(`the runner begins without its checkpoint, because ${obstacle}`);
   await copies.add(context, earlierId);
   context.parts.expectAll();
-  await context.save(JSON.parse(checkpoint));
+  await context.restore(JSON.parse(checkpoint));
 }

@@ -36,6 +36,7 @@ export class JobContext implements RunnerContext {
   /** The parsed checkpoint, until the next save. */
   #checkpoint: { value: unknown } | undefined;
   #hasReadCheckpoint = false;
+  #hasSaved = false;
   #acceptsTruncated = false;
 
   constructor(run: Run, deps: JobContextDeps) {
@@ -129,7 +130,7 @@ export class JobContext implements RunnerContext {
 
   get checkpoint(): unknown {
     const text = this.#run.checkpoints?.text ?? this.#run.facts.state?.checkpoint;
-    this.#hasReadCheckpoint ||= Boolean(text);
+    this.#hasReadCheckpoint ||= Boolean(text) && !this.#hasSaved;
     return (this.#checkpoint ??= { value: text ? JSON.parse(text) : undefined }).value;
   }
 
@@ -152,10 +153,17 @@ export class JobContext implements RunnerContext {
       const checkpoints = this.#checkpoints();
       this.refuseTruncatedReads();
       const saved = checkpoints.save(value);
+      this.#hasSaved = true;
       // A runner that changes the checkpoint in place keeps its object.
       if (value !== this.#checkpoint?.value) this.#checkpoint = undefined;
       return saved;
     };
+  }
+
+  /** Saves the checkpoint of an earlier run, with which the runner begins. */
+  async restore(value: unknown): Promise<void> {
+    await this.save(value);
+    this.#hasSaved = false;
   }
 
   /** The mark that an earlier attempt of a run with shards has stored. */

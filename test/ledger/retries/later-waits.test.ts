@@ -96,6 +96,10 @@ describe('a runner that adds its first parts again, but skips their wait', () =>
       await waitForParts();
     },
     'catches errors': async ({ addParts }, ended) => addParts([mail((await charged(ended)).join())]).catch(() => 0),
+    'reads what it has saved': async (context, ended) => {
+      await context.save(await charged(ended));
+      await context.addParts((context.checkpoint as string[]).map(mail));
+    },
     'saves and sleeps': async ({ save }, ended) => save(await charged(ended)).then(() => Outcome.sleep(1)),
   };
 
@@ -104,13 +108,13 @@ describe('a runner that adds its first parts again, but skips their wait', () =>
     const bank = await started({
       mail: ({ job }) => mails.push(job.text()),
       month: async (context) => {
-        const { checkpoint } = context;
+        const checkpoint = saves || context.attempt > 2 ? context.checkpoint : undefined;
         if (Array.isArray(checkpoint)) return context.addParts((checkpoint as string[]).map(mail));
         await context.addParts([pay('a')]);
         if (saves ? !checkpoint : context.attempt === 1) {
           await context.waitForParts();
           await context.addParts([pay('b')]);
-          if (saves) await context.save('added');
+          await context.save('added');
         }
         const ended = await context.waitForParts();
         failOnce(context);
@@ -127,6 +131,21 @@ describe('a runner that adds its first parts again, but skips their wait', () =>
 
   it.each(Object.keys(rests))('for another reason fails without further work if it %s', async (name) => {
     expect(await run(rests[name], false)).toEqual(['FAILED', []]);
+  });
+
+  it('by the checkpoint of an earlier run sees a charge that fails again', async () => {
+    const bank: Payouts = await started({
+      month: async (context) => {
+        await context.addParts([pay('a')]);
+        if (!context.checkpoint) await context.waitForParts().then(() => context.addParts([pay('b')]));
+        await context.save('added');
+        if ((await context.waitForParts()).failed > 0) throw new DoNotRetry('charges have failed');
+        bank.paid.push('receipt');
+      },
+    });
+    bank.broken.add('b');
+    const second = await bank.retry(await bank.run({ type: 'month' }), onlyFailed);
+    expect([await bank.stateOf(second.id), bank.paid]).toEqual(['FAILED', ['a']]);
   });
 
   it('for another reason succeeds if it reads no results', async () => {
