@@ -343,6 +343,24 @@ def bill(task):
     expect(await run(group, 'bill(task)', { max_retry_times: 1, retry_policy: { delay: 1 } })).toMatch(ending);
   });
 
+  it('a second attempt that skips its first wait cannot save too few results', async () => {
+    const code = `
+def bill(task):
+    if task.checkpoint:
+        return task.checkpoint
+    task.add_parts([dict(name='a', payload='1')])
+    if task.attempt == 1:
+        task.wait_for_parts()
+        task.add_parts([dict(name='b', payload='1')])
+    count = len(task.wait_for_parts().results())
+    assert task.attempt > 1
+    task.save(count)
+    raise RuntimeError('the database is down')`;
+    start('saves', 'threads=2', code);
+    const retries = { max_retry_times: 2, retry_policy: { delay: 1 } };
+    expect(await run('saves', 'bill(task)', retries)).toMatch(/^FAILED.*skipped a wait/);
+  });
+
   it('a second attempt that skips its first wait does not pass over a failed part', async () => {
     const code = `
 def bill(task):

@@ -103,6 +103,12 @@ class ReplayedWaits:
         self._require_accepted()
         self._added.add(name)
 
+    def check_first_save(self) -> None:
+        """Raises if the first checkpoint of a run may hold too few results. A replay would have saved it earlier."""
+        if self._next and self._next.is_used:
+            self._leave_phase()
+        self._require_accepted()
+
     def check_end(self) -> None:
         """Raises if the runner must not succeed or sleep now."""
         self._leave_phase()

@@ -137,6 +137,8 @@ class Task:
     def save(self, value: object) -> None:
         """Saves a JSON value of at most 64 KiB for later attempts. Raises ATTEMPT_OVER if another one has the run."""
         with self._lock:
+            if self._checkpoint == "null":
+                self._parts.replay.check_first_save()
             self._saves += 1
             request = {key: self._name[key] for key in ("instance_id", "node_group", "fencing_token")}
             self._checkpoint, self._parsed = written_checkpoint(value), []

@@ -113,6 +113,12 @@ export class ReplayedWaits {
     this.#requireAccepted();
   }
 
+  /** Throws before the first checkpoint of a run if it may hold too few results. A replay would have saved it earlier. */
+  checkFirstSave(): void {
+    if (this.#next?.isUsed) this.#leavePhase();
+    this.#requireAccepted();
+  }
+
   /** Returns why a runner must not succeed or sleep now, if it must not. */
   refusalOfEnd(): string | undefined {
     this.#leavePhase();

@@ -148,6 +148,11 @@ export class RunParts {
     this.#beginReplay();
   }
 
+  /** Throws if the run must not get its first checkpoint now. */
+  checkFirstSave(): void {
+    this.#replay?.checkFirstSave();
+  }
+
   /** Lets each wait fail without any half-done part of the earlier run, wherever that run has added it. */
   expectAll(): void {
     this.#hasAllEarlier = true;

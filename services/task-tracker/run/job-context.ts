@@ -128,8 +128,12 @@ export class JobContext implements RunnerContext {
     return () => this.parts.wait();
   }
 
+  get #checkpointText(): string | undefined {
+    return this.#run.checkpoints?.text ?? this.#run.facts.state?.checkpoint;
+  }
+
   get checkpoint(): unknown {
-    const text = this.#run.checkpoints?.text ?? this.#run.facts.state?.checkpoint;
+    const text = this.#checkpointText;
     this.#hasReadCheckpoint ||= Boolean(text) && !this.#hasSaved;
     return (this.#checkpoint ??= { value: text ? JSON.parse(text) : undefined }).value;
   }
@@ -152,6 +156,7 @@ export class JobContext implements RunnerContext {
     return (value) => {
       const checkpoints = this.#checkpoints();
       this.refuseTruncatedReads();
+      if (!this.#checkpointText) this.#run.parts?.checkFirstSave();
       const saved = checkpoints.save(value);
       this.#hasSaved = true;
       // A runner that changes the checkpoint in place keeps its object.

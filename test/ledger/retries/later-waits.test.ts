@@ -148,6 +148,27 @@ describe('a runner that adds its first parts again, but skips their wait', () =>
     expect([await bank.stateOf(second.id), bank.paid]).toEqual(['FAILED', ['a']]);
   });
 
+  it('for another reason cannot save too few results for its retry', async () => {
+    let calls = 0;
+    const bank = await started({
+      month: async (context) => {
+        if (context.checkpoint) return context.addParts((context.checkpoint as string[]).map((n) => pay(`mail-${n}`)));
+        await context.addParts([pay('a')]);
+        if (context.attempt === 1) await context.waitForParts().then(() => context.addParts([pay('b')]));
+        const ended = await context.waitForParts();
+        if (calls++ === 0) failOnce(context);
+        return context.save(await charged(ended)).then(() => Outcome.sleep(1));
+      },
+    });
+    const id = await bank.run({ type: 'month', max_retry_times: 1 });
+    const second = await bank.retry(id, onlyFailed);
+    expect([await bank.stateOf(id), await bank.stateOf(second.id), second.paid]).toEqual([
+      'FAILED',
+      'SUCCEEDED',
+      ['mail-b'],
+    ]);
+  });
+
   it('for another reason succeeds if it reads no results', async () => {
     expect(await run(undefined, false)).toEqual(['SUCCEEDED', []]);
   });
