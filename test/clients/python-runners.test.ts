@@ -315,10 +315,11 @@ def bill(task):
   });
 
   it.each([
-    ['reports', 'None', `[dict(name='report', type='mail')]`, /^FAILED.*skipped a wait/],
-    ['adds nothing', 'None', '[]', /^FAILED.*skipped a wait/],
-    ['reads what it has saved', 'None', `task.save(first) or task.checkpoint[1:]`, /^FAILED.*skipped a wait/],
-    ['reads its checkpoint', 'None', `task.checkpoint and [dict(name='c', payload='1')]`, /^SUCCEEDED: a, a b c$/],
+    ['reports', 'task.save(0)', `[dict(name='report', type='mail')]`, /^FAILED.*skipped a wait/],
+    ['adds nothing', 'task.save(0)', '[]', /^FAILED.*skipped a wait/],
+    ['reads what it has saved', 'task.save(0)', `task.save(first) or task.checkpoint[1:]`, /^FAILED.*skipped a wait/],
+    ['reads its checkpoint', 'None', `task.checkpoint and []`, /^SUCCEEDED: a b, a b$/],
+    ['reads it and charges', 'None', `task.checkpoint and [dict(name='c', payload='1')]`, /^FAILED.*own type/],
     ['has resumed', 'task.checkpoint', '[]', /^SUCCEEDED: a b, a b$/],
     [
       'has resumed and charges all',
@@ -359,6 +360,30 @@ def bill(task):
     start('saves', 'threads=2', code);
     const retries = { max_retry_times: 2, retry_policy: { delay: 1 } };
     expect(await run('saves', 'bill(task)', retries)).toMatch(/^FAILED.*skipped a wait/);
+  });
+
+  it.each([
+    ['reads its checkpoint late', 'None', 'return task.checkpoint and count', /^SUCCEEDED: 2$/],
+    ['saves over its checkpoint', 'None', 'task.save(count)', /^SUCCEEDED: 2$/],
+    ['saves twice', 'task.save(0)', 'task.save(count)', /^FAILED.*skipped a wait/],
+  ])('a second attempt that skips its first wait and %s has no wrong count', async (name, begin, rest, ending) => {
+    const code = `
+def bill(task):
+    if task.attempt > 2:
+        return task.checkpoint
+    ${begin}
+    task.add_parts([dict(name='a', payload='1')])
+    if task.attempt == 1:
+        task.wait_for_parts()
+        task.add_parts([dict(name='b', payload='1')])
+        task.save('added')
+    count = len(task.wait_for_parts().results())
+    assert task.attempt > 1
+    ${rest}
+    raise RuntimeError('the database is down')`;
+    const group = name.replaceAll(' ', '-');
+    start(group, 'threads=2', code);
+    expect(await run(group, 'bill(task)', { max_retry_times: 2, retry_policy: { delay: 1 } })).toMatch(ending);
   });
 
   it('a second attempt that skips its first wait does not pass over a failed part', async () => {

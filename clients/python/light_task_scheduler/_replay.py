@@ -42,14 +42,16 @@ class _NextPhase:
 
 
 class ReplayedWaits:
-    """A runner seems to replay if it has added all earlier parts again, and has not read a checkpoint.
+    """A runner seems to replay if it has added all earlier parts again, and cannot resume from a checkpoint.
 
-    That is a guess, so a runner that uses such results must confirm it: it adds one of the next parts again, or
-    consults its checkpoint only now. Any other runner gets all parts at each wait.
+    That is a guess, so a runner that uses such results must confirm it, by adding one of the next parts again before it
+    saves or ends. Any other runner gets all parts at each wait.
     """
 
     def __init__(self, list_parts: Callable[[], Iterable[Json]], warn: Callable[[str], None]) -> None:
-        self.has_read_checkpoint = False
+        #: Whether the checkpoint with which the runner began is still in place.
+        self.has_old_checkpoint = False
+        self._may_resume = False
         self._list_parts, self._warn = list_parts, warn
         self._added: set[str] = set()
         self._stored: list[_StoredPart] | None = None
@@ -57,6 +59,11 @@ class ReplayedWaits:
         self._owes_warning = False
         # Stays set, because the runner may catch the error.
         self._refusal = ""
+
+    def note_resume(self) -> bool:
+        """Notes whether the old checkpoint is in place. Returns whether it ever was at such a call."""
+        self._may_resume |= self.has_old_checkpoint
+        return self._may_resume
 
     def later_than(self, wait_number: int) -> set[str]:
         """Returns the names of the parts that a wait must not report. Call it when all parts have ended."""
@@ -74,10 +81,9 @@ class ReplayedWaits:
             # No further wait can leave any out.
             self._stored = []
             return set()
-        is_hidden = not self.has_read_checkpoint
+        is_hidden = not self.note_resume()
         self._owes_warning |= not is_hidden
-        if not self._next or self._next.is_hidden != is_hidden:
-            self._next = _first_phase_of(later, is_hidden)
+        self._next = self._next or _first_phase_of(later, is_hidden)
         return {part.name for part in later} if is_hidden else set()
 
     def on_used(self) -> None:
@@ -103,9 +109,9 @@ class ReplayedWaits:
         self._require_accepted()
         self._added.add(name)
 
-    def check_first_save(self) -> None:
-        """Raises if the first checkpoint of a run may hold too few results. A replay would have saved it earlier."""
-        if self._next and self._next.is_used:
+    def check_save(self) -> None:
+        """Raises if a checkpoint may hold too few results. A later attempt would trust it."""
+        if self._next and self._next.is_hidden and self._next.is_used:
             self._leave_phase()
         self._require_accepted()
 
@@ -115,7 +121,7 @@ class ReplayedWaits:
         self._require_accepted()
 
     def _leave_phase(self) -> None:
-        if self._next and self._next.is_hidden and self._next.is_used and not self.has_read_checkpoint:
+        if self._next and self._next.is_hidden and self._next.is_used:
             self._refusal = self._refusal or _UNCONFIRMED_ERROR
         self._next = None
 

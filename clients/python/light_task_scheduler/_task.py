@@ -111,6 +111,7 @@ class Task:
         if limit := int(self.job.get("execution_timeout", 0)):
             self._link.limit_at = time.monotonic() + limit / 1000
         self._parts = Parts(client, self._link, task)
+        self._parts.replay.has_old_checkpoint = self._checkpoint != "null"
 
     @property
     def period(self) -> Period | None:
@@ -131,17 +132,17 @@ class Task:
         """The last value that this attempt or an earlier one has saved, or None."""
         with self._lock:
             self._parsed = self._parsed or [read_checkpoint(self._checkpoint)]
-            self._parts.replay.has_read_checkpoint |= self._parsed[0] is not None and not self._saves
+            self._parts.replay.note_resume()
             return self._parsed[0]
 
     def save(self, value: object) -> None:
         """Saves a JSON value of at most 64 KiB for later attempts. Raises ATTEMPT_OVER if another one has the run."""
         with self._lock:
-            if self._checkpoint == "null":
-                self._parts.replay.check_first_save()
+            self._parts.replay.check_save()
             self._saves += 1
             request = {key: self._name[key] for key in ("instance_id", "node_group", "fencing_token")}
             self._checkpoint, self._parsed = written_checkpoint(value), []
+            self._parts.replay.has_old_checkpoint = False
             request.update(sequence=self._saves, value=self._checkpoint)
         # An outage must not fail an attempt that still has its lease.
         while True:

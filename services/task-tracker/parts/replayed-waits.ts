@@ -3,9 +3,9 @@
  * take them for results of its earlier parts, and for example charge its own charges. But a runner may also go on elsewhere,
  * and expect all parts at its first wait.
  *
- * So a wait leaves the later parts out only if the runner seems to replay: it has added all earlier ones again, and has not
- * read a checkpoint. That is a guess, so a runner that uses such results must confirm it: it adds one of the next parts
- * again, or consults its checkpoint only now. Otherwise the run fails. The Python library has the same rules.
+ * So a wait leaves the later parts out only if the runner seems to replay: it has added all earlier ones again, and cannot
+ * resume from a checkpoint. That is a guess, so a runner that uses such results must confirm it, by adding one of the next
+ * parts again before it saves or ends. Otherwise the run fails. The Python library has the same rules.
  */
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
@@ -86,9 +86,9 @@ export class ReplayedWaits {
       this.#stored = Promise.resolve([]);
       return new Set();
     }
-    const isHidden = isFirst || !this.#owner.hasReadCheckpoint?.();
+    const isHidden = isFirst || !this.#owner.mayResume?.();
     this.#owesWarning ||= !isHidden;
-    if (!isFirst && this.#next?.isHidden !== isHidden) this.#next = firstPhaseOf(later, isHidden);
+    if (!isFirst) this.#next ??= firstPhaseOf(later, isHidden);
     return new Set(isHidden ? later.map(({ name }) => name) : []);
   }
 
@@ -113,9 +113,9 @@ export class ReplayedWaits {
     this.#requireAccepted();
   }
 
-  /** Throws before the first checkpoint of a run if it may hold too few results. A replay would have saved it earlier. */
-  checkFirstSave(): void {
-    if (this.#next?.isUsed) this.#leavePhase();
+  /** Throws if a checkpoint may hold too few results. A later attempt would trust it. */
+  checkSave(): void {
+    if (this.#next?.isHidden && this.#next.isUsed) this.#leavePhase();
     this.#requireAccepted();
   }
 
@@ -126,8 +126,7 @@ export class ReplayedWaits {
   }
 
   #leavePhase(): void {
-    if (this.#next?.isHidden && this.#next.isUsed && !this.#owner.hasReadCheckpoint?.())
-      this.#refusal ??= unconfirmedError;
+    if (this.#next?.isHidden && this.#next.isUsed) this.#refusal ??= unconfirmedError;
     this.#next = undefined;
   }
 

@@ -148,9 +148,9 @@ export class RunParts {
     this.#beginReplay();
   }
 
-  /** Throws if the run must not get its first checkpoint now. */
-  checkFirstSave(): void {
-    this.#replay?.checkFirstSave();
+  /** Throws if the run must not save a checkpoint now. */
+  checkSave(): void {
+    this.#replay?.checkSave();
   }
 
   /** Lets each wait fail without any half-done part of the earlier run, wherever that run has added it. */

@@ -35,7 +35,7 @@ export class JobContext implements RunnerContext {
   readonly #deps: JobContextDeps;
   /** The parsed checkpoint, until the next save. */
   #checkpoint: { value: unknown } | undefined;
-  #hasReadCheckpoint = false;
+  #mayResume = false;
   #hasSaved = false;
   #acceptsTruncated = false;
 
@@ -132,9 +132,14 @@ export class JobContext implements RunnerContext {
     return this.#run.checkpoints?.text ?? this.#run.facts.state?.checkpoint;
   }
 
+  /** Notes whether the checkpoint with which the runner began is still in place. Returns whether it ever was at such a call. */
+  #noteResume(): boolean {
+    return (this.#mayResume ||= Boolean(this.#checkpointText) && !this.#hasSaved);
+  }
+
   get checkpoint(): unknown {
     const text = this.#checkpointText;
-    this.#hasReadCheckpoint ||= Boolean(text) && !this.#hasSaved;
+    this.#noteResume();
     return (this.#checkpoint ??= { value: text ? JSON.parse(text) : undefined }).value;
   }
 
@@ -156,7 +161,7 @@ export class JobContext implements RunnerContext {
     return (value) => {
       const checkpoints = this.#checkpoints();
       this.refuseTruncatedReads();
-      if (!this.#checkpointText) this.#run.parts?.checkFirstSave();
+      this.#run.parts?.checkSave();
       const saved = checkpoints.save(value);
       this.#hasSaved = true;
       // A runner that changes the checkpoint in place keeps its object.
@@ -273,7 +278,7 @@ export class JobContext implements RunnerContext {
         period: this.fixedPeriod,
         trace: run.trace,
         signal,
-        hasReadCheckpoint: () => this.#hasReadCheckpoint,
+        mayResume: () => this.#noteResume(),
         onWaiting,
         onWaited: () => reportBuffer.hasWaited(handle),
         onFirstAdd: () => reportBuffer.addsParts(handle),

@@ -88,6 +88,8 @@ describe('a runner that adds its first parts again, but skips their wait', () =>
   const mail = (text: string): NewPart => ({ name: `mail-${text}`, type: 'mail', payload: text });
   const charged = async (ended: EndedParts): Promise<string[]> => (await namesIn(ended)).filter((name) => name === 'b');
   type Rest = (context: RunnerContext, ended: EndedParts) => Promise<unknown>;
+  /** What the runner does with a checkpoint before its waits. */
+  type Use = 'reads' | 'only saves' | 'none';
   const rests: Record<string, Rest> = {
     'adds a report': async ({ addParts }, ended) => addParts([mail((await charged(ended)).join())]),
     'adds a list': async ({ addParts }, ended) => addParts((await charged(ended)).map(mail)),
@@ -103,18 +105,18 @@ describe('a runner that adds its first parts again, but skips their wait', () =>
     'saves and sleeps': async ({ save }, ended) => save(await charged(ended)).then(() => Outcome.sleep(1)),
   };
 
-  async function run(rest: Rest | undefined, saves: boolean, broken: string[] = []): Promise<[string, string[]]> {
+  async function run(rest: Rest | undefined, use: Use, broken: string[] = []): Promise<[string, string[]]> {
     const mails: string[] = [];
     const bank = await started({
       mail: ({ job }) => mails.push(job.text()),
       month: async (context) => {
-        const checkpoint = saves || context.attempt > 2 ? context.checkpoint : undefined;
+        const checkpoint = use === 'reads' || context.attempt > 2 ? context.checkpoint : undefined;
         if (Array.isArray(checkpoint)) return context.addParts((checkpoint as string[]).map(mail));
         await context.addParts([pay('a')]);
-        if (saves ? !checkpoint : context.attempt === 1) {
+        if (use === 'reads' ? !checkpoint : context.attempt === 1) {
           await context.waitForParts();
           await context.addParts([pay('b')]);
-          await context.save('added');
+          if (use !== 'none') await context.save('added');
         }
         const ended = await context.waitForParts();
         failOnce(context);
@@ -126,11 +128,15 @@ describe('a runner that adds its first parts again, but skips their wait', () =>
   }
 
   it.each(Object.keys(rests))('by its checkpoint gets all results, and %s', async (name) => {
-    expect(await run(rests[name], true)).toEqual(['SUCCEEDED', ['b']]);
+    expect(await run(rests[name], 'reads')).toEqual(['SUCCEEDED', ['b']]);
+  });
+
+  it.each(Object.keys(rests))('with a checkpoint that it has not read gets all results, and %s', async (name) => {
+    expect(await run(rests[name], 'only saves')).toEqual(['SUCCEEDED', ['b']]);
   });
 
   it.each(Object.keys(rests))('for another reason fails without further work if it %s', async (name) => {
-    expect(await run(rests[name], false)).toEqual(['FAILED', []]);
+    expect(await run(rests[name], 'none')).toEqual(['FAILED', []]);
   });
 
   it('by the checkpoint of an earlier run sees a charge that fails again', async () => {
@@ -169,17 +175,59 @@ describe('a runner that adds its first parts again, but skips their wait', () =>
     ]);
   });
 
-  it('for another reason succeeds if it reads no results', async () => {
-    expect(await run(undefined, false)).toEqual(['SUCCEEDED', []]);
+  it.each(['reads it after the wait', 'saves the results in it'])(
+    'for another reason gets all results if it has a checkpoint and %s',
+    async (name) => {
+      const bank = await started({
+        month: async (context) => {
+          const send = (names: string[]): Promise<number> => context.addParts(names.map(mail));
+          if (context.attempt > 2) return send(context.checkpoint as string[]);
+          await context.addParts([pay('a')]);
+          if (context.attempt === 1) await context.waitForParts().then(() => context.addParts([pay('b')]));
+          if (context.attempt === 1) await context.save([]);
+          const names = await charged(await context.waitForParts());
+          failOnce(context);
+          if (name.startsWith('reads')) return context.checkpoint && send(names);
+          await context.save(names);
+          throw new Error('the database is down');
+        },
+        mail: ({ job }): number => bank.paid.push(`mail-${job.text()}`),
+      });
+      const id = await bank.run({ type: 'month', max_retry_times: 2 });
+      expect([await bank.stateOf(id), bank.paid]).toEqual(['SUCCEEDED', ['a', 'b', 'mail-b']]);
+    },
+  );
+
+  it('for another reason cannot save too few results over a checkpoint of the same attempt', async () => {
+    const bank = await started({
+      month: async (context) => {
+        if (context.attempt > 2) return context.addParts((context.checkpoint as string[]).map((n) => pay(`mail-${n}`)));
+        await context.save([]).then(() => context.addParts([pay('a')]));
+        if (context.attempt === 1) await context.waitForParts().then(() => context.addParts([pay('b')]));
+        const names = await charged(await context.waitForParts());
+        failOnce(context);
+        await context.save(names);
+        throw new Error('the database is down');
+      },
+    });
+    const id = await bank.run({ type: 'month', max_retry_times: 2 });
+    expect([await bank.stateOf(id), bank.paid]).toEqual(['FAILED', ['a', 'b']]);
   });
 
-  it.each([true, false])('sends no receipt for a failed charge, by its checkpoint: %s', async (saves) => {
-    const rest: Rest = async ({ addParts, waitForParts }, { failed }) => {
-      if (failed > 0) throw new DoNotRetry('charges have failed');
-      await addParts([mail('b')]).then(waitForParts);
-    };
-    expect(await run(rest, saves, ['b'])).toEqual(['FAILED', []]);
+  it('for another reason succeeds if it reads no results', async () => {
+    expect(await run(undefined, 'none')).toEqual(['SUCCEEDED', []]);
   });
+
+  it.each<Use>(['reads', 'only saves', 'none'])(
+    'sends no receipt for a failed charge (checkpoint: %s)',
+    async (use) => {
+      const rest: Rest = async ({ addParts, waitForParts }, { failed }) => {
+        if (failed > 0) throw new DoNotRetry('charges have failed');
+        await addParts([mail('b')]).then(waitForParts);
+      };
+      expect(await run(rest, use, ['b'])).toEqual(['FAILED', []]);
+    },
+  );
 });
 
 describe('a runner that replays its first wait', () => {
@@ -207,17 +255,23 @@ describe('a runner that replays its first wait', () => {
     ]);
   });
 
-  it.each([1, 2])('and then reads in its checkpoint that it had charged %i, goes on', async (count) => {
+  it.each([1, 2])('and then reads in its checkpoint that it had charged %i, charges each once', async (count) => {
+    let isFixed = false;
     const bank = await started({
       month: async (context) => {
-        const all = await chargesOf(await measure(context));
+        const ended = isFixed ? await context.waitForParts() : await measure(context);
+        const all = (await chargesOf(ended)).filter(({ name = '' }) => name.startsWith('charge-u'));
         await context.addParts(context.checkpoint ? all.slice(count) : all.slice(0, count));
         await context.save('added').then(context.waitForParts);
-        failOnce(context);
+        if (!isFixed) failOnce(context);
       },
     });
     const id = await bank.run({ type: 'month', max_retry_times: 1 });
-    expect([await bank.stateOf(id), bank.paid.toSorted()]).toEqual(['SUCCEEDED', charges]);
+    // A new charge may be a charge of a charge. The error advises the fix.
+    expect(await bank.stateOf(id)).toBe(count === 1 ? 'FAILED' : 'SUCCEEDED');
+    isFixed = true;
+    const last = count === 1 ? (await bank.retry(id, onlyFailed)).id : id;
+    expect([await bank.stateOf(last), bank.paid.toSorted()]).toEqual(['SUCCEEDED', charges]);
   });
 
   it.each([
