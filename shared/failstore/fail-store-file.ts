@@ -88,9 +88,12 @@ export class FailStoreFile {
     });
   }
 
-  /** A neighbour deletes the folder of a live process that has lost its lock. SQLite would go on writing to the deleted file. */
+  /**
+   * A neighbour seals and deletes the folder of a live process that has lost its lock. SQLite would go on writing to the
+   * deleted file.
+   */
   #requireOnDisk(): void {
-    if (this.#inodeOnDisk() === this.#inode) return;
+    if (this.#inodeOnDisk() === this.#inode && this.#prepare('SELECT 1 FROM incarnations LIMIT 1').get()) return;
     throw new LtsError(
       'STORE_FAILED',
       `the FailStore ${this.folder} was deleted, or taken over after its lock was lost; restart this process, and do not open or delete owner.lock`,
@@ -219,6 +222,18 @@ export class FailStoreFile {
   recordPredecessors(incarnations: readonly string[]): void {
     this.#change(() => this.#remember(incarnations));
     this.#predecessors = this.#readPredecessors();
+  }
+
+  /**
+   * If the file is empty, makes an owner that has lost its lock refuse further entries, and returns true. The next open
+   * ends that state.
+   */
+  sealIfEmpty(): boolean {
+    return this.#change(() => {
+      if (this.#prepare('SELECT 1 FROM entries LIMIT 1').get()) return false;
+      this.#prepare('DELETE FROM incarnations').run();
+      return true;
+    });
   }
 
   closeFile(): void {

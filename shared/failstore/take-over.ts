@@ -199,10 +199,11 @@ export class TakeOver {
     }
     // Asks the file, to which an owner that has only lost its lock may have added entries.
     if (from.list({ limit: 1 }).length > 0) return;
-    this.#target.mergeByTime([...taking.writers]);
+    // An interrupted takeover may have moved the entries of the predecessors.
+    this.#target.mergeByTime([...taking.writers, ...from.predecessors]);
     // Records the predecessors only now, because naming an ended incarnation means having all of its results.
     this.#target.recordPredecessors(from.predecessors);
-    this.#releaseFolder(true);
+    if (from.sealIfEmpty()) this.#releaseFolder(true);
   }
 
   #releaseFolder(empty: boolean): void {
