@@ -315,11 +315,17 @@ def bill(task):
   });
 
   it.each([
-    ['reports', 'task.save(0)', `[dict(name='report', type='mail')]`, /^FAILED.*skipped a wait/],
-    ['adds nothing', 'task.save(0)', '[]', /^FAILED.*skipped a wait/],
-    ['reads what it has saved', 'task.save(0)', `task.save(first) or task.checkpoint[1:]`, /^FAILED.*skipped a wait/],
+    ['reports', 'task.save("added")', `[dict(name='report', type='mail')]`, /^FAILED.*skipped a wait/],
+    ['adds nothing', 'task.save("added")', '[]', /^FAILED.*skipped a wait/],
+    [
+      'reads what it has saved',
+      'task.save("added")',
+      `task.save(first) or task.checkpoint[1:]`,
+      /^FAILED.*skipped a wait/,
+    ],
     ['reads its checkpoint', 'None', `task.checkpoint and []`, /^SUCCEEDED: a b, a b$/],
     ['reads it and charges', 'None', `task.checkpoint and [dict(name='c', payload='1')]`, /^FAILED.*own type/],
+    ['saves its stage', 'task.save(0)', `task.save(1) or [dict(name='b', payload='1')]`, /^SUCCEEDED: a b, a b$/],
     ['has resumed', 'task.checkpoint', '[]', /^SUCCEEDED: a b, a b$/],
     [
       'has resumed and charges all',
@@ -365,7 +371,7 @@ def bill(task):
   it.each([
     ['reads its checkpoint late', 'None', 'return task.checkpoint and count', /^SUCCEEDED: 2$/],
     ['saves over its checkpoint', 'None', 'task.save(count)', /^SUCCEEDED: 2$/],
-    ['saves twice', 'task.save(0)', 'task.save(count)', /^FAILED.*skipped a wait/],
+    ['saves twice', 'task.save("added")', 'task.save(count)', /^FAILED.*skipped a wait/],
   ])('a second attempt that skips its first wait and %s has no wrong count', async (name, begin, rest, ending) => {
     const code = `
 def bill(task):

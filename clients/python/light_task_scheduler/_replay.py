@@ -49,9 +49,10 @@ class ReplayedWaits:
     """
 
     def __init__(self, list_parts: Callable[[], Iterable[Json]], warn: Callable[[str], None]) -> None:
-        #: Whether the checkpoint with which the runner began is still in place.
+        #: Whether the runner began with a checkpoint, and has not shown that it starts over by saving it again.
         self.has_old_checkpoint = False
-        self._may_resume = False
+        #: Whether it has read that checkpoint, or had it at a wait.
+        self.may_resume = False
         self._list_parts, self._warn = list_parts, warn
         self._added: set[str] = set()
         self._stored: list[_StoredPart] | None = None
@@ -59,11 +60,6 @@ class ReplayedWaits:
         self._owes_warning = False
         # Stays set, because the runner may catch the error.
         self._refusal = ""
-
-    def note_resume(self) -> bool:
-        """Notes whether the old checkpoint is in place. Returns whether it ever was at such a call."""
-        self._may_resume |= self.has_old_checkpoint
-        return self._may_resume
 
     def later_than(self, wait_number: int) -> set[str]:
         """Returns the names of the parts that a wait must not report. Call it when all parts have ended."""
@@ -81,7 +77,8 @@ class ReplayedWaits:
             # No further wait can leave any out.
             self._stored = []
             return set()
-        is_hidden = not self.note_resume()
+        self.may_resume |= self.has_old_checkpoint
+        is_hidden = not self.may_resume
         self._owes_warning |= not is_hidden
         self._next = self._next or _first_phase_of(later, is_hidden)
         return {part.name for part in later} if is_hidden else set()

@@ -103,6 +103,7 @@ class Task:
         #: Values of the signals that the run had when this attempt began, by name.
         self.signals: dict[str, str] = state.get("signals", {})
         self._checkpoint: str = state.get("checkpoint", "null")
+        self._first_checkpoint = self._checkpoint
         self._parsed: list[Any] = []
         self._name = {**node, **{key: task[key] for key in ("instance_id", "attempt", "fencing_token")}}
         self._lock = threading.Lock()
@@ -132,7 +133,7 @@ class Task:
         """The last value that this attempt or an earlier one has saved, or None."""
         with self._lock:
             self._parsed = self._parsed or [read_checkpoint(self._checkpoint)]
-            self._parts.replay.note_resume()
+            self._parts.replay.may_resume |= self._parsed[0] is not None and not self._saves
             return self._parsed[0]
 
     def save(self, value: object) -> None:
@@ -142,7 +143,7 @@ class Task:
             self._saves += 1
             request = {key: self._name[key] for key in ("instance_id", "node_group", "fencing_token")}
             self._checkpoint, self._parsed = written_checkpoint(value), []
-            self._parts.replay.has_old_checkpoint = False
+            self._parts.replay.has_old_checkpoint = self._first_checkpoint not in ("null", self._checkpoint)
             request.update(sequence=self._saves, value=self._checkpoint)
         # An outage must not fail an attempt that still has its lease.
         while True:

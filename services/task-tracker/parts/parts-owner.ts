@@ -27,7 +27,7 @@ export interface PartsOwner {
   signal: AbortSignal;
   /** Whether the run has `on_worker_loss: FAIL`. */
   isAtMostOnce?: boolean;
-  /** Whether the runner has read the checkpoint with which it began, or still can. Once true, it stays so. */
+  /** Whether the runner may go on from the checkpoint with which it began. Once true, it stays so. */
   mayResume?(): boolean;
   /** Called when the run no longer needs its slot, with whether another worker could go on with it. */
   onWaiting(canHandOver: boolean): void;

@@ -35,6 +35,8 @@ export class JobContext implements RunnerContext {
   readonly #deps: JobContextDeps;
   /** The parsed checkpoint, until the next save. */
   #checkpoint: { value: unknown } | undefined;
+  /** The checkpoint with which the runner began. */
+  #firstCheckpoint: string | undefined;
   #mayResume = false;
   #hasSaved = false;
   #acceptsTruncated = false;
@@ -42,6 +44,7 @@ export class JobContext implements RunnerContext {
   constructor(run: Run, deps: JobContextDeps) {
     this.#run = run;
     this.#deps = deps;
+    this.#firstCheckpoint = run.facts.state?.checkpoint;
   }
 
   get job(): RunnerJob {
@@ -132,14 +135,15 @@ export class JobContext implements RunnerContext {
     return this.#run.checkpoints?.text ?? this.#run.facts.state?.checkpoint;
   }
 
-  /** Notes whether the checkpoint with which the runner began is still in place. Returns whether it ever was at such a call. */
-  #noteResume(): boolean {
-    return (this.#mayResume ||= Boolean(this.#checkpointText) && !this.#hasSaved);
+  /** Only a runner that has saved its first checkpoint again, without reading it, has shown that it starts over. */
+  #checkResume(): boolean {
+    const startsOver = this.#hasSaved && this.#checkpointText === this.#firstCheckpoint;
+    return (this.#mayResume ||= Boolean(this.#firstCheckpoint) && !startsOver);
   }
 
   get checkpoint(): unknown {
     const text = this.#checkpointText;
-    this.#noteResume();
+    this.#mayResume ||= Boolean(text) && !this.#hasSaved;
     return (this.#checkpoint ??= { value: text ? JSON.parse(text) : undefined }).value;
   }
 
@@ -173,6 +177,7 @@ export class JobContext implements RunnerContext {
   /** Saves the checkpoint of an earlier run, with which the runner begins. */
   async restore(value: unknown): Promise<void> {
     await this.save(value);
+    this.#firstCheckpoint = this.#checkpointText;
     this.#hasSaved = false;
   }
 
@@ -278,7 +283,7 @@ export class JobContext implements RunnerContext {
         period: this.fixedPeriod,
         trace: run.trace,
         signal,
-        mayResume: () => this.#noteResume(),
+        mayResume: () => this.#checkResume(),
         onWaiting,
         onWaited: () => reportBuffer.hasWaited(handle),
         onFirstAdd: () => reportBuffer.addsParts(handle),

@@ -274,6 +274,20 @@ describe('a runner that replays its first wait', () => {
     expect([await bank.stateOf(last), bank.paid.toSorted()]).toEqual(['SUCCEEDED', charges]);
   });
 
+  it('and saves each stage without ever reading it, goes on', async () => {
+    const bank = await started({
+      month: async (context) => {
+        await context.save('measuring');
+        const all = await chargesOf(await measure(context));
+        await context.save('charging');
+        await context.addParts(all.filter(({ name = '' }) => name.startsWith('charge-u'))).then(context.waitForParts);
+        failOnce(context);
+      },
+    });
+    const id = await bank.run({ type: 'month', max_retry_times: 1 });
+    expect([await bank.stateOf(id), bank.paid.toSorted()]).toEqual(['SUCCEEDED', charges]);
+  });
+
   it.each([
     [true, 'SUCCEEDED'],
     [false, 'FAILED'],
