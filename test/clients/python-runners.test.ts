@@ -299,21 +299,6 @@ def bill(task):
     expect(log.includes('select them by name')).toBe(name !== 'replays');
   });
 
-  it('a second attempt that skips only its first wait does not succeed with the results of that wait', async () => {
-    const code = `
-def bill(task):
-    task.add_parts([dict(name='a', payload='1')])
-    if task.attempt == 1:
-        task.wait_for_parts()
-        task.add_parts([dict(name='b', payload='1')])
-    count = len(task.wait_for_parts().results())
-    assert task.attempt > 1
-    return count`;
-    start('skips', 'threads=2', code);
-    const retries = { max_retry_times: 1, retry_policy: { delay: 1 } };
-    expect(await run('skips', 'bill(task)', retries)).toMatch(/^FAILED.*skipped a wait/);
-  });
-
   it.each([
     ['reports', 'task.save("added")', `[dict(name='report', type='mail')]`, /^FAILED.*skipped a wait/],
     ['adds nothing', 'task.save("added")', '[]', /^FAILED.*skipped a wait/],
@@ -350,29 +335,15 @@ def bill(task):
     expect(await run(group, 'bill(task)', { max_retry_times: 1, retry_policy: { delay: 1 } })).toMatch(ending);
   });
 
-  it('a second attempt that skips its first wait cannot save too few results', async () => {
-    const code = `
-def bill(task):
-    if task.checkpoint:
-        return task.checkpoint
-    task.add_parts([dict(name='a', payload='1')])
-    if task.attempt == 1:
-        task.wait_for_parts()
-        task.add_parts([dict(name='b', payload='1')])
-    count = len(task.wait_for_parts().results())
-    assert task.attempt > 1
-    task.save(count)
-    raise RuntimeError('the database is down')`;
-    start('saves', 'threads=2', code);
-    const retries = { max_retry_times: 2, retry_policy: { delay: 1 } };
-    expect(await run('saves', 'bill(task)', retries)).toMatch(/^FAILED.*skipped a wait/);
-  });
-
+  const skipped = /^FAILED.*skipped a wait/;
   it.each([
-    ['reads its checkpoint late', 'None', 'return task.checkpoint and count', /^SUCCEEDED: 2$/],
-    ['saves over its checkpoint', 'None', 'task.save(count)', /^SUCCEEDED: 2$/],
-    ['saves twice', 'task.save("added")', 'task.save(count)', /^FAILED.*skipped a wait/],
-  ])('a second attempt that skips its first wait and %s has no wrong count', async (name, begin, rest, ending) => {
+    ['returns', 'None', 'None', 'return count', skipped],
+    ['saves first', 'None', 'None', 'task.save(count)', skipped],
+    ['adds a total', 'None', 'None', `task.add_parts([dict(name='total', payload='1')])`, skipped],
+    ['reads its checkpoint late', 'None', 'task.save(7)', 'return task.checkpoint and count', /^SUCCEEDED: 2$/],
+    ['saves over its checkpoint', 'None', 'task.save(7)', 'task.save(count)', /^SUCCEEDED: 2$/],
+    ['saves twice', 'task.save(7)', 'None', 'task.save(count)', skipped],
+  ])('a second attempt that skips its first wait and %s has no wrong count', async (name, begin, mid, rest, ending) => {
     const code = `
 def bill(task):
     if task.attempt > 2:
@@ -382,7 +353,7 @@ def bill(task):
     if task.attempt == 1:
         task.wait_for_parts()
         task.add_parts([dict(name='b', payload='1')])
-        task.save('added')
+        ${mid}
     count = len(task.wait_for_parts().results())
     assert task.attempt > 1
     ${rest}

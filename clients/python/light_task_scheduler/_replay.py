@@ -45,7 +45,7 @@ class ReplayedWaits:
     """A runner seems to replay if it has added all earlier parts again, and cannot resume from a checkpoint.
 
     That is a guess, so a runner that uses such results must confirm it, by adding one of the next parts again before it
-    saves or ends. Any other runner gets all parts at each wait.
+    adds another, saves or ends. Any other runner gets all parts at each wait.
     """
 
     def __init__(self, list_parts: Callable[[], Iterable[Json]], warn: Callable[[str], None]) -> None:
@@ -98,10 +98,9 @@ class ReplayedWaits:
             if phase.is_hidden:
                 self._next = None
         elif phase and phase.is_used:
-            is_alike = _type_of(job) in phase.types
-            if phase.is_hidden and not is_alike:
+            if phase.is_hidden:
                 self._leave_phase()
-            if not phase.is_hidden and is_alike and name not in self._added:
+            elif name not in self._added and _type_of(job) in phase.types:
                 self._refusal = self._refusal or _OWN_RESULTS_ERROR.format(name)
         self._require_accepted()
         self._added.add(name)

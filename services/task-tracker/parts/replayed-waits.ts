@@ -5,7 +5,7 @@
  *
  * So a wait leaves the later parts out only if the runner seems to replay: it has added all earlier ones again, and cannot
  * resume from a checkpoint. That is a guess, so a runner that uses such results must confirm it, by adding one of the next
- * parts again before it saves or ends. Otherwise the run fails. The Python library has the same rules.
+ * parts again before it adds another, saves or ends. Otherwise the run fails. The Python library has the same rules.
  */
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
@@ -106,9 +106,9 @@ export class ReplayedWaits {
     else if (next?.names.has(name)) {
       if (next.isHidden) this.#next = undefined;
     } else if (next?.isUsed) {
-      const isAlike = next.types.has(decodeJob(bytes).type || 'default');
-      if (next.isHidden && !isAlike) this.#leavePhase();
-      if (!next.isHidden && isAlike && !this.added.has(name)) this.#refusal ??= ownResultsError(name);
+      if (next.isHidden) this.#leavePhase();
+      else if (!this.added.has(name) && next.types.has(decodeJob(bytes).type || 'default'))
+        this.#refusal ??= ownResultsError(name);
     }
     this.#requireAccepted();
   }

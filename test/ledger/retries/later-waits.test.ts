@@ -88,7 +88,7 @@ describe('a runner that adds its first parts again, but skips their wait', () =>
   const mail = (text: string): NewPart => ({ name: `mail-${text}`, type: 'mail', payload: text });
   const charged = async (ended: EndedParts): Promise<string[]> => (await namesIn(ended)).filter((name) => name === 'b');
   type Rest = (context: RunnerContext, ended: EndedParts) => Promise<unknown>;
-  /** What the runner does with a checkpoint before its waits. */
+  /** The runner's use of a checkpoint before its waits. */
   type Use = 'reads' | 'only saves' | 'none';
   const rests: Record<string, Rest> = {
     'adds a report': async ({ addParts }, ended) => addParts([mail((await charged(ended)).join())]),
@@ -212,6 +212,26 @@ describe('a runner that adds its first parts again, but skips their wait', () =>
     });
     const id = await bank.run({ type: 'month', max_retry_times: 2 });
     expect([await bank.stateOf(id), bank.paid]).toEqual(['FAILED', ['a', 'b']]);
+  });
+
+  it('for another reason pays no total of too few results, although the next phase has the same type', async () => {
+    let calls = 0;
+    const bank = await started({
+      month: async (context) => {
+        await context.addParts([pay('a')]);
+        if (context.attempt === 1) await context.waitForParts().then(() => context.addParts([pay('b')]));
+        const names = await namesIn(await context.waitForParts());
+        if (calls++ === 0) failOnce(context);
+        await context.addParts([{ ...pay('total'), payload: `total of ${names.join()}` }]).then(context.waitForParts);
+      },
+    });
+    const id = await bank.run({ type: 'month', max_retry_times: 1 });
+    const second = await bank.retry(id, onlyFailed);
+    expect([await bank.stateOf(id), await bank.stateOf(second.id), bank.paid]).toEqual([
+      'FAILED',
+      'SUCCEEDED',
+      ['a', 'b', 'total of a,b'],
+    ]);
   });
 
   it('for another reason succeeds if it reads no results', async () => {
