@@ -363,6 +363,45 @@ def bill(task):
     expect(await run(group, 'bill(task)', { max_retry_times: 2, retry_policy: { delay: 1 } })).toMatch(ending);
   });
 
+  it.each([
+    ['returns', 'return', skipped],
+    ['adds a total', `return task.add_parts([dict(name='total', payload='1')])`, skipped],
+    ['saves', 'task.save(1); assert task.attempt > 3; return', skipped],
+    ['replays', 'assert task.checkpoint is None', /^SUCCEEDED: 1$/],
+    ['replays and fails', `if task.attempt > 3: return 'early'`, /^SUCCEEDED: early$/],
+  ])('an attempt that %s after an unconfirmed replay has no wrong success', async (name, begin, ending) => {
+    const code = `
+def bill(task):
+    if task.attempt > 2:
+        ${begin}
+    task.add_parts([dict(name='a', payload='1')])
+    count = len(task.wait_for_parts().results())
+    if task.attempt == 2:
+        os.kill(os.getpid(), signal.SIGKILL)
+    task.add_parts([dict(name=name, payload='1') for name in ('b' if task.attempt == 1 else 'cb')])
+    assert task.attempt > ${name.endsWith('fails') ? 3 : 1}
+    return count`;
+    const group = `third-${name.replaceAll(' ', '-')}`;
+    start(group, 'processes=2', code);
+    expect(await run(group, 'bill(task)', { max_retry_times: 3, retry_policy: { delay: 1 } })).toMatch(ending);
+  });
+
+  it.each([
+    ['names', `'a'`, 'each.name'],
+    ['numbers', `'ab'`, 'at'],
+  ])('a second attempt that skips its first parts does not charge its charges by %s', async (group, first, name) => {
+    const code = `
+worker.runner('pay')(lambda task: 1)
+def bill(task):
+    task.add_parts(dict(name=name, payload='1') for name in ${first} if task.attempt == 1)
+    usage = task.wait_for_parts().results()
+    task.add_parts([dict(name=f'charge-{${name}}', type='pay') for at, each in enumerate(usage)])
+    assert task.attempt > 1`;
+    start(group, 'threads=2', code);
+    const retries = { max_retry_times: 1, retry_policy: { delay: 1 } };
+    expect(await run(group, 'bill(task)', retries)).toMatch(/^FAILED.*own type/);
+  });
+
   it('a second attempt that skips its first wait does not pass over a failed part', async () => {
     const code = `
 def bill(task):

@@ -9,6 +9,7 @@ import time
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, Callable, NamedTuple
 
+from ._checkpoint_writer import CheckpointWriter
 from ._client import Client, is_refused, may_repeat
 from ._errors import DoNotRetry, LtsError, Stopped
 from ._http import CALL_TIMEOUT, retry_pause
@@ -47,25 +48,28 @@ class EndedParts(NamedTuple):
 class Parts:
     """A part has a name within its run, so a later attempt that adds it again finds the first one."""
 
-    def __init__(self, client: Client, link: Link, task: Json) -> None:
+    def __init__(self, client: Client, link: Link, task: Json, checkpoints: CheckpointWriter) -> None:
         self._client, self._link, self._task, self._job = client, link, task, task["job"]
         self._is_part = "parent" in self._job and not self._job["parent"].get("step")
         self._signals = len(task.get("run_state", {}).get("signals", {}))
         self._must_wait = bool(task.get("has_parts") or task.get("kept_ending"))
         self._warns_of_loss = self._job.get("on_worker_loss") == "ON_WORKER_LOSS_FAIL"
         self.replay = ReplayedWaits(
-            lambda: self._list(with_jobs=True, page_size=1_000), lambda text: link.log(text, "WARN")
+            lambda: self._list(with_jobs=True, page_size=1_000), lambda text: link.log(text, "WARN"), checkpoints
         )
         self._wait_number = 1
         self._seen_failures = 0
         self._newest_id = ""
 
     def add(self, parts: Iterable[Mapping[str, Any]]) -> int:
+        if isinstance(parts, (list, tuple)) and self._task["attempt"] > 1:
+            self.replay.preview_parts([str(part.get("name")) for part in parts])
         count = 0
         for batch in batches(map(self._job_of, parts), _MAX_BATCH_PARTS):
             self._must_wait = True
             self._send(batch)
             count += len(batch)
+        self.replay.store_mark()
         return count
 
     def wait(self) -> EndedParts:

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import Callable, NamedTuple
+from typing import Callable
 
+from ._checkpoint_writer import CheckpointWriter
 from ._errors import DoNotRetry
+from ._own_results import StoredPart, is_derived_twice, surplus_in
 from ._values import Json
 
 _ALL_PARTS_WARNING = (
@@ -15,19 +17,13 @@ _ALL_PARTS_WARNING = (
 )
 _UNCONFIRMED_ERROR = (
     "the runner may have skipped a wait: it has used results that lack the parts which an earlier attempt added next, "
-    "and has not added those again; check its last work, and retry with --only-failed"
+    "and has not added those again; check its last work, let it add all its parts, "
+    "and retry with --only-failed --force"
 )
 _OWN_RESULTS_ERROR = (
     "part {} is new, and may be built from the results of parts of its own type that an earlier attempt added; "
-    "after a checkpoint, do not add the parts of earlier waits again, and select results by name"
+    "select results by name, and after a checkpoint do not add the parts of earlier waits again"
 )
-
-
-class _StoredPart(NamedTuple):
-    name: str
-    type: str
-    wait_number: int
-    is_own: bool
 
 
 @dataclass
@@ -35,7 +31,6 @@ class _NextPhase:
     """The parts that an earlier attempt added right after the last wait."""
 
     wait_number: int
-    names: set[str]
     types: set[str]
     is_hidden: bool
     is_used: bool = False
@@ -45,19 +40,26 @@ class ReplayedWaits:
     """A runner seems to replay if it has added all earlier parts again, and cannot resume from a checkpoint.
 
     That is a guess, so a runner that uses such results must confirm it, by adding one of the next parts again before it
-    adds another, saves or ends. Any other runner gets all parts at each wait.
+    adds a new one, saves or ends. Until then the run has a stored mark, so that its next attempt owes the same. Any
+    other runner gets all parts at each wait.
     """
 
-    def __init__(self, list_parts: Callable[[], Iterable[Json]], warn: Callable[[str], None]) -> None:
+    def __init__(
+        self, list_parts: Callable[[], Iterable[Json]], warn: Callable[[str], None], checkpoints: CheckpointWriter
+    ) -> None:
         #: Whether the runner began with a checkpoint, and has not shown that it starts over by saving it again.
         self.has_old_checkpoint = False
         #: Whether it has read that checkpoint, or had it at a wait.
         self.may_resume = False
-        self._list_parts, self._warn = list_parts, warn
+        self._list_parts, self._warn, self._checkpoints = list_parts, warn, checkpoints
         self._added: set[str] = set()
-        self._stored: list[_StoredPart] | None = None
+        self._read_parts: dict[str, StoredPart] | None = None
+        # Whether no further wait can leave any parts out.
+        self._is_over = False
         self._next: _NextPhase | None = None
-        self._owes_warning = False
+        # Wait number of the parts that an earlier attempt has left unconfirmed, or 0.
+        self._owed_phase = checkpoints.phase
+        self._has_reported_later = self._has_read_later = False
         # Stays set, because the runner may catch the error.
         self._refusal = ""
 
@@ -66,20 +68,19 @@ class ReplayedWaits:
         if self._next and wait_number >= self._next.wait_number:
             self._leave_phase()
         self._require_accepted()
-        if self._stored is None:
-            self._stored = [_stored_part(part["job"]) for part in self._list_parts()]
-        own = [part for part in self._stored if part.is_own and part.wait_number]
+        if self._is_over:
+            return set()
+        own = [part for part in self._stored.values() if part.is_own and part.wait_number]
         last = max([wait_number, *(part.wait_number for part in own if part.name in self._added)])
         earlier = {part.name for part in own if part.wait_number <= last}
-        later = [part for part in self._stored if part.wait_number > last]
+        later = [part for part in self._stored.values() if part.wait_number > last]
         if not (later and earlier and earlier <= self._added):
-            self._owes_warning |= bool(later and earlier)
-            # No further wait can leave any out.
-            self._stored = []
+            self._has_reported_later |= bool(later and earlier)
+            self._is_over = True
             return set()
         self.may_resume |= self.has_old_checkpoint
         is_hidden = not self.may_resume
-        self._owes_warning |= not is_hidden
+        self._has_reported_later |= not is_hidden
         self._next = self._next or _first_phase_of(later, is_hidden)
         return {part.name for part in later} if is_hidden else set()
 
@@ -87,37 +88,70 @@ class ReplayedWaits:
         """Notes that the runner reads results, or that a wait has left out a failure."""
         if self._next:
             self._next.is_used = True
-        if self._owes_warning:
-            self._owes_warning = False
+        if self._has_reported_later and not self._has_read_later:
+            self._has_read_later = True
             self._warn(_ALL_PARTS_WARNING)
+        self.store_mark()
+
+    def store_mark(self) -> None:
+        """Stores which confirmation the run owes now. After a refusal the mark stays."""
+        if not self._refusal:
+            self._checkpoints.mark_replay(max(self._owed_phase, self._unconfirmed_phase))
+
+    def preview_parts(self, names: list[str]) -> None:
+        """Looks at a whole list before its parts are checked, so that their order does not matter."""
+        for name in names:
+            self._confirm_by(name)
+        if self._has_read_later and (surplus := surplus_in(self._stored, names)):
+            self._refusal = self._refusal or _OWN_RESULTS_ERROR.format(surplus)
 
     def check_part(self, job: Json) -> None:
         """Raises if the part may be built from the wrong results."""
-        name, phase = job["task_id"], self._next
-        if phase and name in phase.names:
-            if phase.is_hidden:
-                self._next = None
-        elif phase and phase.is_used:
-            if phase.is_hidden:
-                self._leave_phase()
-            elif name not in self._added and _type_of(job) in phase.types:
+        name, part_type, phase = job["task_id"], _type_of(job), self._next
+        self._confirm_by(name)
+        is_unconfirmed = self._owed_phase or self._unconfirmed_phase
+        if (is_unconfirmed or self._has_read_later) and name not in self._stored and name not in self._added:
+            has_next_type = phase and phase.is_used and part_type in phase.types
+            if is_unconfirmed:
+                self._refusal = self._refusal or _UNCONFIRMED_ERROR
+            elif has_next_type or is_derived_twice(self._stored, name, part_type):
                 self._refusal = self._refusal or _OWN_RESULTS_ERROR.format(name)
         self._require_accepted()
         self._added.add(name)
 
     def check_save(self) -> None:
         """Raises if a checkpoint may hold too few results. A later attempt would trust it."""
-        if self._next and self._next.is_hidden and self._next.is_used:
+        if self._unconfirmed_phase:
             self._leave_phase()
         self._require_accepted()
 
     def check_end(self) -> None:
         """Raises if the runner must not succeed or sleep now."""
+        if self._owed_phase:
+            raise DoNotRetry(_UNCONFIRMED_ERROR)
         self._leave_phase()
         self._require_accepted()
 
+    @property
+    def _stored(self) -> dict[str, StoredPart]:
+        if self._read_parts is None:
+            self._read_parts = {part["job"]["task_id"]: _stored_part(part["job"]) for part in self._list_parts()}
+        return self._read_parts
+
+    @property
+    def _unconfirmed_phase(self) -> int:
+        """Wait number of the parts that this attempt must add again, or 0."""
+        return self._next.wait_number if self._next and self._next.is_hidden and self._next.is_used else 0
+
+    def _confirm_by(self, name: str) -> None:
+        part = self._stored.get(name) if self._owed_phase or self._next else None
+        if part and part.wait_number == self._owed_phase:
+            self._owed_phase = 0
+        if part and self._next and self._next.is_hidden and part.wait_number == self._next.wait_number:
+            self._next = None
+
     def _leave_phase(self) -> None:
-        if self._next and self._next.is_hidden and self._next.is_used:
+        if self._unconfirmed_phase:
             self._refusal = self._refusal or _UNCONFIRMED_ERROR
         self._next = None
 
@@ -130,12 +164,12 @@ def _type_of(job: Json) -> str:
     return str(job.get("type") or "default")
 
 
-def _stored_part(job: Json) -> _StoredPart:
+def _stored_part(job: Json) -> StoredPart:
     parent = job["parent"]
-    return _StoredPart(job["task_id"], _type_of(job), parent.get("wait_number", 0), not parent.get("added_by"))
+    return StoredPart(job["task_id"], _type_of(job), parent.get("wait_number", 0), not parent.get("added_by"))
 
 
-def _first_phase_of(later: list[_StoredPart], is_hidden: bool) -> _NextPhase:
+def _first_phase_of(later: list[StoredPart], is_hidden: bool) -> _NextPhase:
     number = min(part.wait_number for part in later)
     parts = [part for part in later if part.wait_number == number]
-    return _NextPhase(number, {part.name for part in parts}, {part.type for part in parts}, is_hidden)
+    return _NextPhase(number, {part.type for part in parts}, is_hidden)

@@ -11,10 +11,10 @@ from datetime import datetime, timezone
 from typing import Any, Dict, NamedTuple
 
 from ._awaiting import is_on_event_loop
+from ._checkpoint_writer import CheckpointWriter
 from ._checkpoints import read_checkpoint, written_checkpoint
 from ._client import Client
-from ._errors import DoNotRetry, LtsError
-from ._http import CALL_TIMEOUT
+from ._errors import DoNotRetry
 from ._link import Link
 from ._parts import EndedParts, Parts
 from ._values import CUT_MARK, Json, sendable
@@ -87,7 +87,6 @@ class Task:
     """One attempt of a job, as its runner gets it."""
 
     def __init__(self, client: Client, node: Json, task: Json) -> None:
-        self._client = client
         #: The job with the fields of the contract. Those with their default value are left out.
         self.job: Json = task["job"]
         self.instance_id: str = task["instance_id"]
@@ -102,17 +101,16 @@ class Task:
         self.shard = Shard(shard.get("index", 0), shard.get("count", 1), shard.get("parameter", ""))
         #: Values of the signals that the run had when this attempt began, by name.
         self.signals: dict[str, str] = state.get("signals", {})
-        self._checkpoint: str = state.get("checkpoint", "null")
-        self._first_checkpoint = self._checkpoint
         self._parsed: list[Any] = []
-        self._name = {**node, **{key: task[key] for key in ("instance_id", "attempt", "fencing_token")}}
         self._lock = threading.Lock()
-        self._saves = 0
+        self._has_saved = False
         self._link = Link()
         if limit := int(self.job.get("execution_timeout", 0)):
             self._link.limit_at = time.monotonic() + limit / 1000
-        self._parts = Parts(client, self._link, task)
-        self._parts.replay.has_old_checkpoint = self._checkpoint != "null"
+        self._writer = CheckpointWriter(client, self._link, node["node_group"], task)
+        self._first_checkpoint = self._writer.text or "null"
+        self._parts = Parts(client, self._link, task, self._writer)
+        self._parts.replay.has_old_checkpoint = self._first_checkpoint != "null"
 
     @property
     def period(self) -> Period | None:
@@ -132,28 +130,17 @@ class Task:
     def checkpoint(self) -> Any:
         """The last value that this attempt or an earlier one has saved, or None."""
         with self._lock:
-            self._parsed = self._parsed or [read_checkpoint(self._checkpoint)]
-            self._parts.replay.may_resume |= self._parsed[0] is not None and not self._saves
+            self._parsed = self._parsed or [read_checkpoint(self._writer.text or "null")]
+            self._parts.replay.may_resume |= self._parsed[0] is not None and not self._has_saved
             return self._parsed[0]
 
     def save(self, value: object) -> None:
         """Saves a JSON value of at most 64 KiB for later attempts. Raises ATTEMPT_OVER if another one has the run."""
         with self._lock:
             self._parts.replay.check_save()
-            self._saves += 1
-            request = {key: self._name[key] for key in ("instance_id", "node_group", "fencing_token")}
-            self._checkpoint, self._parsed = written_checkpoint(value), []
-            self._parts.replay.has_old_checkpoint = self._first_checkpoint not in ("null", self._checkpoint)
-            request.update(sequence=self._saves, value=self._checkpoint)
-        # An outage must not fail an attempt that still has its lease.
-        while True:
-            try:
-                self._client.call("JobService/SaveCheckpoint", request, retry_for=CALL_TIMEOUT)
-                return
-            except LtsError as error:
-                if not error.is_transient or error.status == 413 or self._link.emit is None:
-                    raise
-            self._link.sleep(0.1)
+            self._writer.text, self._parsed, self._has_saved = written_checkpoint(value), [], True
+            self._parts.replay.has_old_checkpoint = self._first_checkpoint not in ("null", self._writer.text)
+        self._writer.store()
 
     def log(self, text: object, level: str = "INFO") -> None:
         """Adds a line to the log of the run. `level` is DEBUG, INFO, WARN or ERROR."""

@@ -1,4 +1,4 @@
-import { withoutHookMark } from '../../../shared/shards/hook-mark.js';
+import { withoutMarks } from '../../../shared/workflow/replay-mark.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
@@ -332,8 +332,8 @@ export class Dispatcher {
   /** A later attempt may not add its parts again, so its task must say whether there are any. */
   #send(worker: Worker, execution: Execution, job: Buffer, state: RunState | undefined): void {
     const session = worker.session as WorkerSession;
-    // Workers before 0.23.0 would take the mark for a part of the checkpoint.
-    if (state && !worker.tags.has(keptEndingsTag)) state = { ...state, checkpoint: withoutHookMark(state.checkpoint) };
+    // Workers before 0.23.0 would take a mark for a part of the checkpoint.
+    if (state && !worker.tags.has(keptEndingsTag)) state = { ...state, checkpoint: withoutMarks(state.checkpoint) };
     const found = execution.attempt > 1 ? this.#runParts.findParts(execution) : undefined;
     const read = this.#stateForTask(execution, job, state)?.then(
       (full) => ((state = full), true),

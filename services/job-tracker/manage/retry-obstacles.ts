@@ -73,9 +73,18 @@ export async function runnerObstacles(store: ObstacleStore, row: InstanceRow): P
     row.message.startsWith(completedPrefix)
       ? `the runner of run ${row.id} has completed, and would repeat its work outside of parts; finish any half-done parts by their ids instead`
       : [],
+    unconfirmedReplay(row) ?? [],
     (await lateSuccessOfParts(store, row)) ?? [],
     (await lostCheckpoint(store, row)) ?? [],
   ].flat();
+}
+
+/** Returns a text if the runner may have recorded work as done that it has missed. A new run would succeed without it. */
+export function unconfirmedReplay({ id, hasReplayMark }: InstanceRow): string | undefined {
+  return (
+    hasReplayMark &&
+    `the runner of run ${id} may have worked with incomplete results of its parts; check its last work, let it add all parts of that run again, and use --only-failed`
+  );
 }
 
 /** Whether a retry has failed for a deleted run. In a workflow with steps, `stepsOf` finds the steps that have. */

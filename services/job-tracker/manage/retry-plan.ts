@@ -29,6 +29,7 @@ import {
   type Review,
   runnerObstacles,
   stepsOf,
+  unconfirmedReplay,
 } from './retry-obstacles.js';
 import { jobOf } from './run-state.js';
 import { withdrawnRetry } from '../queue/withdrawn-retry.js';
@@ -99,8 +100,7 @@ async function repeatedWork(store: Store, row: InstanceRow, keepsWork: boolean):
     (await supersededPart(store, row)) ??
     (await addedPartsObstacle(store, row)) ??
     (await proxyObstacle(store, row, keepsWork));
-  if (done !== undefined || !keepsWork) return done;
-  return withdrawnRetry(store, row);
+  return done ?? (keepsWork ? withdrawnRetry(store, row) : unconfirmedReplay(row));
 }
 
 /** A shard or part can go on alone only from a checkpoint, and not if it has added parts, since they belong to its run. */

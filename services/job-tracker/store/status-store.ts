@@ -175,6 +175,8 @@ export interface InstanceRow {
   runState?: RunState | undefined;
   /** The mark that follows its checkpoint. Only `findInstance` returns it. */
   hookMark?: HookMark | undefined;
+  /** Whether its runner has not confirmed a replayed wait. Only `findInstance` returns it. */
+  hasReplayMark?: true;
   /** Names of the signals that no runner and no wait has got. Only `findInstance` returns them. */
   unseenSignals?: string[] | undefined;
   /** Arrival times of the signals that were sent to this live run. Only `findInstance` returns them. */

@@ -29,6 +29,10 @@ export interface PartsOwner {
   isAtMostOnce?: boolean;
   /** Whether the runner may go on from the checkpoint with which it began. Once true, it stays so. */
   mayResume?(): boolean;
+  /** The phase in the replay mark with which the attempt began, or 0. */
+  unconfirmedPhase?: number | undefined;
+  /** Stores that mark. 0 removes it. */
+  markReplay?(phase: number): Promise<void>;
   /** Called when the run no longer needs its slot, with whether another worker could go on with it. */
   onWaiting(canHandOver: boolean): void;
   /** Called when its last open wait is over, so that its own code goes on. */

@@ -5,38 +5,35 @@
  *
  * So a wait leaves the later parts out only if the runner seems to replay: it has added all earlier ones again, and cannot
  * resume from a checkpoint. That is a guess, so a runner that uses such results must confirm it, by adding one of the next
- * parts again before it adds another, saves or ends. Otherwise the run fails. The Python library has the same rules.
+ * parts again before it adds a new one, saves or ends. Otherwise the run fails. A mark is stored before the runner gets the
+ * results, so the next attempt owes that confirmation too, and a retry needs force.
+ *
+ * A runner's wait never leaves out parts from before a sleep: released runners rely on them in runs without any fault. The
+ * Python library, which has no such runners, lacks this exception and has all other rules.
  */
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import { DoNotRetry } from '../run/outcome.js';
+import type { PartInput } from '../run/runner.js';
+import { isDerivedTwice, surplusIn } from './own-results.js';
 import type { PartsOwner } from './parts-owner.js';
 import type { Part } from './send-parts.js';
+import type { StoredPart, StoredParts } from './stored-parts.js';
 
 const allPartsWarning =
   'the runner may go on from an earlier attempt, so the results also have the parts that it added after its wait; select them by name';
 
 const unconfirmedError =
-  'the runner may have skipped a wait: it has used results that lack the parts which an earlier attempt added next, and has not added those again; check its last work, and retry with --only-failed';
+  'the runner may have skipped a wait: it has used results that lack the parts which an earlier attempt added next, and has not added those again; check its last work, let it add all its parts, and retry with --only-failed --force';
 
 const ownResultsError = (name: string): string =>
-  `part ${name} is new, and may be built from the results of parts of its own type that an earlier attempt added; after a checkpoint, do not add the parts of earlier waits again, and select results by name`;
+  `part ${name} is new, and may be built from the results of parts of its own type that an earlier attempt added; select results by name, and after a checkpoint do not add the parts of earlier waits again`;
 
 const shiftedError =
   'a part has no name, and the runner has not added all its earlier parts again, so it may have run under another number; name the parts';
 
-interface StoredPart {
-  name: string;
-  type: string;
-  waitNumber: number;
-  /** Whether the run itself has added it. */
-  isOwn: boolean;
-}
-
 /** The parts that an earlier attempt added right after the last wait. */
 interface NextPhase {
   waitNumber: number;
-  names: Set<string>;
   types: Set<string>;
   /** Whether the wait has left them out. */
   isHidden: boolean;
@@ -50,64 +47,92 @@ export class ReplayedWaits {
   /** The wait from which the runner begins. It need not add the parts up to that one again. */
   firstWait = 0;
   readonly #owner: PartsOwner;
-  readonly #list: () => AsyncIterable<Instance__Output>;
-  #stored: Promise<StoredPart[]> | undefined;
+  readonly #read: () => Promise<StoredParts>;
+  #reading: Promise<StoredParts> | undefined;
+  #stored: StoredParts = new Map();
+  /** Whether no further wait can leave any parts out. */
+  #isOver = false;
   #next: NextPhase | undefined;
-  /** Whether a wait has reported parts that may have come after it, and the log does not say so yet. */
-  #owesWarning = false;
+  /** Wait number of the parts that an earlier attempt has left unconfirmed, or 0. */
+  #owedPhase: number;
+  #mark: { phase: number; stored?: Promise<void> | undefined };
+  /** Whether a wait has reported parts that may have come after it, and whether the runner has read results since. */
+  #hasReportedLater = false;
+  #hasReadLater = false;
   /** Whether further parts would get other numbers than in the earlier attempt. */
   #isShifted = false;
   /** Stays set, because the runner may catch the error. */
   #refusal: string | undefined;
 
-  /** @param list lists all parts with their jobs */
-  constructor(owner: PartsOwner, list: () => AsyncIterable<Instance__Output>) {
+  constructor(owner: PartsOwner, read: () => Promise<StoredParts>) {
     this.#owner = owner;
-    this.#list = list;
+    this.#read = read;
+    this.#owedPhase = owner.unconfirmedPhase ?? 0;
+    this.#mark = { phase: this.#owedPhase };
   }
 
   /** Returns the names of the parts that a wait must not report. Call it when all parts have ended. */
   async laterThan(waitNumber: number): Promise<ReadonlySet<string>> {
     if (this.#next && waitNumber >= this.#next.waitNumber) this.#leavePhase();
     this.#requireAccepted();
-    const stored = await (this.#stored ??= this.#read());
+    if (this.#isOver) return new Set();
+    await this.#load();
+    const stored = [...this.#stored.values()];
+    const isAdded = ({ name }: StoredPart): boolean => this.added.has(name);
     const own = stored.filter((part) => part.isOwn && part.waitNumber > this.firstWait);
     const last = own.reduce(
-      (max, part) => (this.added.has(part.name) ? Math.max(max, part.waitNumber) : max),
+      (max, part) => (isAdded(part) && !part.isBeforeSleep ? Math.max(max, part.waitNumber) : max),
       waitNumber,
     );
     const earlier = own.filter((part) => part.waitNumber <= last);
-    const later = stored.filter((part) => part.waitNumber > last);
+    const following = stored.filter((part) => part.waitNumber > last);
     const isFirst = waitNumber === this.firstWait;
-    const hasAddedAll = earlier.every(({ name }) => this.added.has(name));
-    if (later.length === 0 || !hasAddedAll || (earlier.length === 0 && !isFirst)) {
-      if (later.length > 0 && !hasAddedAll) this.#owesWarning = this.#isShifted = true;
-      // No further wait can leave any out.
-      this.#stored = Promise.resolve([]);
-      return new Set();
-    }
-    const isHidden = isFirst || !this.#owner.mayResume?.();
-    this.#owesWarning ||= !isHidden;
-    if (!isFirst) this.#next ??= firstPhaseOf(later, isHidden);
-    return new Set(isHidden ? later.map(({ name }) => name) : []);
+    const later = following.filter((part) => isFirst || !part.isBeforeSleep);
+    const seemsReplay = (isFirst || earlier.some(isAdded)) && earlier.every((p) => p.isBeforeSleep || isAdded(p));
+    const hidden = seemsReplay && (isFirst || !this.#owner.mayResume?.()) ? later : [];
+    this.#hasReportedLater ||= following.length > hidden.length && earlier.length > 0;
+    this.#isShifted = !seemsReplay && earlier.length > 0 && later.length > 0;
+    this.#isOver = !seemsReplay || later.length === 0;
+    if (!this.#isOver && !isFirst) this.#next ??= firstPhaseOf(later, hidden.length > 0);
+    return new Set(hidden.map(({ name }) => name));
   }
 
-  /** Notes that the runner reads results, or that a wait has left out a failure. */
-  onUsed(): void {
+  /** Notes that the runner reads results, or that a wait has left out a failure. Resolves when it may go on. */
+  async onUsed(): Promise<void> {
     if (this.#next) this.#next.isUsed = true;
-    if (this.#owesWarning) this.#owner.warn(allPartsWarning);
-    this.#owesWarning = false;
+    if (this.#hasReportedLater && !this.#hasReadLater) this.#owner.warn(allPartsWarning);
+    this.#hasReadLater = this.#hasReportedLater;
+    await this.storeMark();
+  }
+
+  /** Stores which confirmation the run owes now. After a refusal the mark stays. */
+  async storeMark(): Promise<void> {
+    const phase = Math.max(this.#owedPhase, this.#unconfirmedPhase);
+    if (phase !== this.#mark.phase && !this.#refusal) this.#mark = { phase, stored: this.#owner.markReplay?.(phase) };
+    await this.#mark.stored;
+  }
+
+  /** Returns a promise if parts cannot be checked yet. */
+  prepare(): Promise<void> | undefined {
+    return this.#owedPhase > 0 ? this.#load() : undefined;
+  }
+
+  /** Looks at a whole list before its parts are checked, so that their order does not matter. */
+  previewParts(parts: readonly PartInput[]): void {
+    const names = parts.flatMap(({ name }) => name ?? []);
+    for (const name of names) this.#confirmBy(name);
+    const surplus = this.#hasReadLater ? surplusIn(this.#stored, names) : undefined;
+    if (surplus) this.#refusal ??= ownResultsError(surplus);
   }
 
   /** Throws if the part may be built from the wrong results, or may have run under another name. */
   checkPart({ name, bytes }: Part, isNamed: boolean): void {
-    const next = this.#next;
     if (!isNamed && this.#isShifted) this.#refusal ??= shiftedError;
-    else if (next?.names.has(name)) {
-      if (next.isHidden) this.#next = undefined;
-    } else if (next?.isUsed) {
-      if (next.isHidden) this.#leavePhase();
-      else if (!this.added.has(name) && next.types.has(decodeJob(bytes).type || 'default'))
+    else if (this.#stored.has(name) || this.added.has(name)) this.#confirmBy(name);
+    else if (this.#owedPhase > 0 || this.#unconfirmedPhase > 0) this.#refusal ??= unconfirmedError;
+    else if (this.#hasReadLater) {
+      const type = decodeJob(bytes).type || 'default';
+      if ((this.#next?.isUsed && this.#next.types.has(type)) || isDerivedTwice(this.#stored, name, type))
         this.#refusal ??= ownResultsError(name);
     }
     this.#requireAccepted();
@@ -115,18 +140,30 @@ export class ReplayedWaits {
 
   /** Throws if a checkpoint may hold too few results. A later attempt would trust it. */
   checkSave(): void {
-    if (this.#next?.isHidden && this.#next.isUsed) this.#leavePhase();
+    if (this.#unconfirmedPhase > 0) this.#leavePhase();
     this.#requireAccepted();
   }
 
   /** Returns why a runner must not succeed or sleep now, if it must not. */
   refusalOfEnd(): string | undefined {
     this.#leavePhase();
-    return this.#refusal;
+    return this.#owedPhase > 0 ? unconfirmedError : this.#refusal;
+  }
+
+  /** Wait number of the parts that this attempt must add again, or 0. */
+  get #unconfirmedPhase(): number {
+    return this.#next?.isHidden && this.#next.isUsed ? this.#next.waitNumber : 0;
+  }
+
+  #confirmBy(name: string): void {
+    const part = this.#stored.get(name);
+    if (part === undefined || part.isBeforeSleep) return;
+    if (part.waitNumber === this.#owedPhase) this.#owedPhase = 0;
+    if (this.#next?.isHidden && part.waitNumber === this.#next.waitNumber) this.#next = undefined;
   }
 
   #leavePhase(): void {
-    if (this.#next?.isHidden && this.#next.isUsed) this.#refusal ??= unconfirmedError;
+    if (this.#unconfirmedPhase > 0) this.#refusal ??= unconfirmedError;
     this.#next = undefined;
   }
 
@@ -134,20 +171,13 @@ export class ReplayedWaits {
     if (this.#refusal) throw new DoNotRetry(this.#refusal);
   }
 
-  async #read(): Promise<StoredPart[]> {
-    const parts: StoredPart[] = [];
-    for await (const { job } of this.#list()) {
-      if (!job?.parent) continue;
-      const { task_id: name, type, parent } = job;
-      parts.push({ name, type: type || 'default', waitNumber: parent.wait_number, isOwn: !parent.added_by });
-    }
-    return parts;
+  async #load(): Promise<void> {
+    this.#stored = await (this.#reading ??= this.#read());
   }
 }
 
 function firstPhaseOf(later: StoredPart[], isHidden: boolean): NextPhase {
   const waitNumber = later.reduce((min, part) => Math.min(min, part.waitNumber), Infinity);
   const parts = later.filter((part) => part.waitNumber === waitNumber);
-  const [names, types] = [new Set(parts.map(({ name }) => name)), new Set(parts.map(({ type }) => type))];
-  return { waitNumber, names, types, isHidden, isUsed: false };
+  return { waitNumber, types: new Set(parts.map(({ type }) => type)), isHidden, isUsed: false };
 }

@@ -23,6 +23,7 @@ import { PartEncoder } from './part-encoder.js';
 import type { PartsOwner } from './parts-owner.js';
 import { ReplayedWaits } from './replayed-waits.js';
 import { type Part, sendParts } from './send-parts.js';
+import { readStoredParts } from './stored-parts.js';
 import { refuseFromBeforeSleep } from './before-sleep.js';
 
 /** Limits of one call. Other jobs of the group wait for its commit. */
@@ -105,7 +106,9 @@ export class RunParts {
   }
 
   #beginReplay(): void {
-    this.#replay = new ReplayedWaits(this.#owner, () => this.list([], { withJobs: true }));
+    this.#replay = new ReplayedWaits(this.#owner, () =>
+      readStoredParts(this.#calls, this.#owner, this.list([], { withJobs: true })),
+    );
   }
 
   add(parts: Iterable<PartInput> | AsyncIterable<PartInput>): Promise<number> {
@@ -126,10 +129,15 @@ export class RunParts {
       this.#replay?.checkPart(part, input.name !== undefined);
       return part;
     };
-    const send = (): Promise<number> => this.#sendAll(parts, partOf, onStored);
-    const adding: Promise<number> = (this.#recount?.().then(send) ?? send())
+    const send = async (): Promise<number> => {
+      if (Array.isArray(parts)) this.#replay?.previewParts(parts as PartInput[]);
+      return this.#sendAll(parts, partOf, onStored);
+    };
+    const preparing = [this.#recount?.(), this.#replay?.prepare()].filter((promise) => promise !== undefined);
+    const adding: Promise<number> = (preparing.length > 0 ? Promise.all(preparing).then(send) : send())
       .then(async (count) => {
         if (numberedId && this.#owner.mayHaveSlept) await refuseFromBeforeSleep(this.#calls, this.#owner, numberedId);
+        await this.#replay?.storeMark();
         this.#unstored--;
         return count;
       })
@@ -275,7 +283,7 @@ export class RunParts {
       : hooks?.counts;
     let failures = 0;
     for await (const part of this.list(failed))
-      if (later?.has(part.job?.task_id ?? '')) this.#replay?.onUsed();
+      if (later?.has(part.job?.task_id ?? '')) await this.#replay?.onUsed();
       else if (counts?.(part) ?? true) failures++;
     await requireStored(this.#calls, this.#owner, this.#newestId);
     // Any retry of a durable run has begun with all earlier parts.
@@ -340,7 +348,7 @@ export class RunParts {
   }
 
   async *#results(counts: WaitHooks['counts']): AsyncIterable<PartResult> {
-    this.#replay?.onUsed();
+    await this.#replay?.onUsed();
     const { nodeGroup, instanceId: parent } = this.#owner;
     const request: ListInstancesRequest = { node_group: nodeGroup, parent, page_size: resultsPerPage };
     // Numbered parts are listed in the order of adding, whichever was stored first. Parts with other names, such as

@@ -14,11 +14,13 @@ export class Checkpoints {
   #sequence = 0;
   #value: string | undefined;
   #mark = '';
+  #replayMark: string;
   /** The newest call, and whether it has not been sent yet. */
   #last: Promise<void> = Promise.resolve();
   #isQueued = false;
 
-  constructor(attempt: AttemptName, calls: Pick<OwnerCalls, 'call'>) {
+  constructor(attempt: AttemptName, calls: Pick<OwnerCalls, 'call'>, replayMark = '') {
+    this.#replayMark = replayMark;
     this.#attempt = attempt;
     this.#calls = calls;
   }
@@ -40,6 +42,12 @@ export class Checkpoints {
     this.#value ??= first;
     this.#mark = text;
     return this.#queue();
+  }
+
+  /** Like `mark`, for the replay mark. A value that leaves no room for it is refused. */
+  markReplay(text: string, first: string): Promise<void> {
+    this.#replayMark = text;
+    return this.mark(this.#mark, first);
   }
 
   #queue(): Promise<void> {
@@ -69,7 +77,7 @@ export class Checkpoints {
 
   async #send(): Promise<void> {
     this.#isQueued = false;
-    const own = this.#value ?? '';
+    const own = (this.#value ?? '') + this.#replayMark;
     const value = Buffer.byteLength(own) + this.#mark.length > maxStateBytes ? own : own + this.#mark;
     const request = { ...this.#attempt, sequence: ++this.#sequence, value };
     await this.#calls.call(this.#closed.signal, 'JobService/SaveCheckpoint', request);

@@ -2,6 +2,7 @@ import type { RootRun__Output } from '../../../shared/grpc/generated/lts/v1/Root
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Mastership } from '../../../shared/master/master-lease.js';
 import { type FixedPeriod, fixedPeriodOf } from '../../../shared/calendar/data-period.js';
+import { replayMarkText } from '../../../shared/workflow/replay-mark.js';
 import { type HookMark, hookMarkText } from '../../../shared/shards/hook-mark.js';
 import { capText } from '../../../shared/text/cap-text.js';
 import { isTruncated } from '../../../shared/text/truncated.js';
@@ -197,7 +198,7 @@ export class JobContext implements RunnerContext {
     if (calls === undefined)
       throw new LtsError('UNSUPPORTED', 'a runner with thread: true cannot save a checkpoint; leave thread out');
     const attempt = { instance_id: this.instanceId, node_group: run.job.nodeGroup, fencing_token: this.fencingToken };
-    run.checkpoints ??= new Checkpoints(attempt, calls);
+    run.checkpoints ??= new Checkpoints(attempt, calls, replayMarkText(run.facts.unconfirmedPhase ?? 0));
     if (run.endedAt !== 0 || run.aborted === 'lost') run.checkpoints.close();
     return run.checkpoints;
   }
@@ -284,6 +285,8 @@ export class JobContext implements RunnerContext {
         trace: run.trace,
         signal,
         mayResume: () => this.#checkResume(),
+        unconfirmedPhase: run.facts.unconfirmedPhase,
+        markReplay: (phase) => this.#checkpoints().markReplay(replayMarkText(phase), state?.checkpoint ?? ''),
         onWaiting,
         onWaited: () => reportBuffer.hasWaited(handle),
         onFirstAdd: () => reportBuffer.addsParts(handle),

@@ -1,6 +1,7 @@
 import type { RunState__Output } from '../../../shared/grpc/generated/lts/v1/RunState.js';
 import { fencesPerEpoch } from '../../../shared/partition.js';
-import { hookMarkIn, withoutHookMark } from '../../../shared/shards/hook-mark.js';
+import { unconfirmedPhaseIn, withoutMarks } from '../../../shared/workflow/replay-mark.js';
+import { hookMarkIn } from '../../../shared/shards/hook-mark.js';
 import type { RawTask } from './work-session.js';
 import type { TaskFacts } from '../run/run.js';
 
@@ -111,8 +112,9 @@ export function readTasks(batch: TaskBatch, take: (facts: TaskFacts, job: Buffer
     };
     const state = batch.states?.get(facts.handle);
     if (state !== undefined) {
-      facts.state = { ...state, checkpoint: withoutHookMark(state.checkpoint) };
+      facts.state = { ...state, checkpoint: withoutMarks(state.checkpoint) };
       facts.hookMark = hookMarkIn(state.checkpoint);
+      facts.unconfirmedPhase = unconfirmedPhaseIn(state.checkpoint);
     }
     if (batch.keptEndings !== undefined) facts.keptEnding = batch.keptEndings.get(facts.handle);
     if (batch.adopted?.has(facts.handle)) facts.isAdopted = true;

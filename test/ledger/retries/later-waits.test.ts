@@ -7,17 +7,10 @@ import {
   Outcome,
   type RunnerContext,
 } from '../../../services/task-tracker/index.js';
-import { Payouts, type RunnersOf } from '../payouts.js';
+import type { Payouts } from '../payouts.js';
 import { minuteMs } from '../stage.js';
 import { failedRun, type Job, onlyFailed } from './billing.js';
-
-const pay = (name: string): NewPart => ({ name, type: 'pay', payload: name });
-
-async function namesIn({ results }: EndedParts): Promise<string[]> {
-  const names: string[] = [];
-  for await (const { name } of results()) names.push(name);
-  return names.toSorted();
-}
+import { failOnce, namesIn, pay, started } from './phases.js';
 
 /** Adds a charge for each result, and fails if one of them does. */
 async function charge({ addParts, waitForParts }: RunnerContext, usage: EndedParts): Promise<void> {
@@ -30,14 +23,9 @@ async function bill(context: RunnerContext): Promise<void> {
   await charge(context, await context.waitForParts());
 }
 
-async function started(runners: ReturnType<RunnersOf>): Promise<Payouts> {
-  const bank = await Payouts.start(() => ({ usage: () => 'measured', ...runners }));
-  await bank.startWorker();
-  return bank;
-}
-
-function failOnce({ attempt }: RunnerContext): void {
-  if (attempt === 1) throw new Error('the database is down');
+async function forcedRetry(bank: Payouts, id: string): ReturnType<Payouts['retry']> {
+  expect(await bank.refusalOf(id, onlyFailed)).toContain('incomplete results');
+  return bank.retry(id, { ...onlyFailed, force: true });
 }
 
 describe('the charges for the results of the first wait run once', () => {
@@ -167,7 +155,7 @@ describe('a runner that adds its first parts again, but skips their wait', () =>
       },
     });
     const id = await bank.run({ type: 'month', max_retry_times: 1 });
-    const second = await bank.retry(id, onlyFailed);
+    const second = await forcedRetry(bank, id);
     expect([await bank.stateOf(id), await bank.stateOf(second.id), second.paid]).toEqual([
       'FAILED',
       'SUCCEEDED',
@@ -226,7 +214,7 @@ describe('a runner that adds its first parts again, but skips their wait', () =>
       },
     });
     const id = await bank.run({ type: 'month', max_retry_times: 1 });
-    const second = await bank.retry(id, onlyFailed);
+    const second = await forcedRetry(bank, id);
     expect([await bank.stateOf(id), await bank.stateOf(second.id), bank.paid]).toEqual([
       'FAILED',
       'SUCCEEDED',
@@ -267,7 +255,7 @@ describe('a runner that replays its first wait', () => {
       },
     });
     const id = await bank.run({ type: 'month', max_retry_times: 1 });
-    const second = await bank.retry(id, onlyFailed);
+    const second = await forcedRetry(bank, id);
     expect([await bank.stateOf(id), await bank.stateOf(second.id), bank.paid.toSorted()]).toEqual([
       'FAILED',
       'SUCCEEDED',

@@ -22,9 +22,9 @@ async function effectsOf(seed: number, isDisturbed: boolean): Promise<string[]> 
 
   const payloadsOf = async ({ failed, results }: EndedParts): Promise<string[]> => {
     if (failed > 0) throw new DoNotRetry('parts have failed');
-    if (fault === 'error') throw new Error('the database is down');
     const payloads: string[] = [];
     for await (const { result } of results()) if (result !== '') payloads.push(result);
+    if (fault === 'error') throw new Error('the database is down');
     return payloads.toSorted();
   };
   const phase = async (context: RunnerContext, label: string, inputs: string[], named = isNamed): Promise<string[]> => {

@@ -1,4 +1,5 @@
-import { hookMarkIn, withoutHookMark } from '../../../../shared/shards/hook-mark.js';
+import { unconfirmedPhaseIn, withoutMarks } from '../../../../shared/workflow/replay-mark.js';
+import { hookMarkIn } from '../../../../shared/shards/hook-mark.js';
 import { dueOf } from '../key-store.js';
 import type { InstanceRow } from '../status-store.js';
 import { namesOf } from '../task-key.js';
@@ -63,10 +64,11 @@ export function toInstanceRow(
   if (data.isAsleep) row.isAsleep = true;
   const hookMark = data.checkpoint && hookMarkIn(data.checkpoint);
   if (hookMark) row.hookMark = hookMark;
+  if (data.checkpoint && unconfirmedPhaseIn(data.checkpoint) > 0) row.hasReplayMark = true;
   return Object.assign(
     row,
     namesOf(data.taskId, data.scheduledAt),
     dueOf(data.dueAt, data.scheduledAt),
-    runStateOf(data.checkpoint ? { checkpoint: withoutHookMark(data.checkpoint), signals: data.signals } : data),
+    runStateOf(data.checkpoint ? { checkpoint: withoutMarks(data.checkpoint), signals: data.signals } : data),
   );
 }
