@@ -17,6 +17,8 @@ export interface JournalEntry {
   followedBy?: string;
   /** Whether the function of the step has waited for parts, of which some had failed. */
   sawFailedParts?: true;
+  /** The phase of the run at the end of the step, if its function has added or awaited parts. */
+  phase?: number;
   /** Whether it came after a failure that a retry has reopened, so that the runner need not reach it again. */
   isOptional?: true;
 }
@@ -56,7 +58,7 @@ export function mayRetryStep(checkpoint: string): boolean {
 
 export type EntryState = 'SUCCEEDED' | 'FAILED' | 'TIMED_OUT' | 'RETRYING' | 'SLEEPING' | 'WAITING';
 
-/** Start of the names under which waits for parts are stored, with the numbers `parts` and `failed` as value. */
+/** Start of the names under which waits for parts are stored, with the numbers `parts`, `failed` and `phase` as value. */
 export const partsWaitPrefix = 'waitForParts #';
 
 export function hasFailedParts({ name, value }: JournalEntry): boolean {

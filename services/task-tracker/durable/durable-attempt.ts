@@ -34,6 +34,7 @@ interface Call {
   seen: number;
   isBusy: boolean;
   sawFailedParts?: boolean;
+  usesParts?: boolean;
   use: PromiseUse;
   settle: (entry: JournalEntry) => void;
 }
@@ -58,6 +59,8 @@ const runningStep = new AsyncLocalStorage<Call>();
  */
 export class DurableAttempt {
   readonly abort: WatchedSignal;
+  /** Grows with each wait for parts, also with those in the steps that a replay skips. */
+  phase = 0;
   readonly #context: RunnerContext;
   readonly #clock: Clock;
   readonly #journal: JournalWriter;
@@ -116,6 +119,13 @@ export class DurableAttempt {
   addParts<T>(add: () => Promise<T>): Promise<T> {
     const failures = this.#seen.filter(hasFailedParts);
     return this.hold(failures.length === 0 ? add() : this.#journal.beforeStep('addParts', failures).then(add));
+  }
+
+  /** Returns the phase, and lets the entry of the running step keep it. */
+  usePhase(): number {
+    const call = this.#stepAround();
+    if (call !== undefined) call.usesParts = true;
+    return this.phase;
   }
 
   /** Notes in the entry of the running step if its wait for parts finds failed ones. */
@@ -224,7 +234,8 @@ export class DurableAttempt {
       [...this.#open.values()].some((call) => call.isBusy && call.use.leftBy === 'all') ||
       calls.some((call) => 'signals' in call.order && (call.isBusy || this.#dueAt(call) <= time));
     for (const { call, at } of due.sort((a, b) => a.at - b.at || 0)) {
-      if (holdsSteps && 'work' in call.order) continue;
+      // A step with parts is tried again in a new attempt, which begins it in the same phase.
+      if ((holdsSteps || call.usesParts) && 'work' in call.order) continue;
       const isDue = at <= (awaitsSignal && 'signals' in call.order ? this.#beganAt : time);
       if (isDue || this.#journal.find(call.name) === undefined) void this.#advance(call, isDue);
     }
@@ -306,6 +317,7 @@ export class DurableAttempt {
     );
     if (entry === undefined) return false;
     this.#seen.push(entry);
+    this.phase = Math.max(this.phase, entry.phase ?? 0);
     this.#endedUses.push(this.#open.get(entry.name)?.use);
     this.#window.open();
     this.#open.get(entry.name)?.settle(entry);
@@ -354,6 +366,7 @@ export class DurableAttempt {
       order.scope.runInAsyncScope(() => runningStep.run(call, order.work, { key, signal }));
     const tries = this.#journal.find(name)?.tries ?? 0;
     const entry = await tryStep(this.#context, this.abort, { ...order, name, work, tries });
+    if (call.usesParts && this.phase > 0) entry.phase = this.phase;
     await this.#journal.record(call.sawFailedParts ? { ...entry, sawFailedParts: true } : entry);
   }
 

@@ -11,7 +11,7 @@ import { completed } from '../run/lazy-result.js';
 import { DoNotRetry, type Outcome } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
 import { DurableAttempt, type Order } from './durable-attempt.js';
-import { durableParts } from './durable-parts.js';
+import { DurableParts } from './durable-parts.js';
 import type { DurableContext, StepContext, StepOptions } from './types.js';
 import { checkWrappers } from './wrapper-check.js';
 
@@ -92,7 +92,12 @@ function contextOf(context: RunnerContext, attempt: DurableAttempt): DurableCont
         refuse('save', 'called', 'a durable run keeps its steps in the checkpoint; return the value from a step'),
       ),
   };
-  Object.assign(own, durableParts(context as JobContext, attempt, own['step'] as DurableContext['step']));
+  const { addParts, waitForParts } = new DurableParts(
+    context as JobContext,
+    attempt,
+    own['step'] as DurableContext['step'],
+  );
+  Object.assign(own, { addParts, waitForParts });
   const get = (target: RunnerContext, name: PropertyKey): unknown =>
     Reflect.get(Object.hasOwn(own, name) ? own : target, name);
   return new Proxy(context, { get }) as unknown as DurableContext;

@@ -4,6 +4,7 @@ import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
 import { settle, VirtualClock } from '../../../test/kit/virtual-clock.js';
 import { Outcome } from '../run/outcome.js';
+import { fittingWorkers } from '../shards/shard-nodes.js';
 import type { OwnerCalls } from './owner-calls.js';
 import type { PartsOwner } from './parts-owner.js';
 import { RunParts } from './run-parts.js';
@@ -56,7 +57,7 @@ function open(answers: SubmitResult[] = [], states: string[] = [], more: Partial
     onWaiting: () => (hasWaited = true),
     ...more,
   };
-  return { parts: new RunParts(owner, calls), owner, run, sent, time, instanceId, hasWaited: () => hasWaited };
+  return { parts: new RunParts(owner, calls), calls, owner, run, sent, time, instanceId, hasWaited: () => hasWaited };
 }
 
 const names = (sent: { name: string }[][]): string[][] => sent.map((batch) => batch.map(({ name }) => name));
@@ -73,7 +74,8 @@ describe('RunParts', () => {
   );
 
   it('counts a node once that an older tracker lists with two processes', async () => {
-    expect(await open().parts.fittingWorkers()).toEqual([
+    const { calls, owner } = open();
+    expect(await fittingWorkers({ ...owner, calls })).toEqual([
       { nodeId: 'a', running: 2 },
       { nodeId: 'b', running: 1 },
     ]);

@@ -12,7 +12,6 @@ import { traceFields } from '../../../shared/trace/trace-context.js';
 import { Outcome } from '../run/outcome.js';
 import { succeedsOrSleeps } from '../run/settle.js';
 import type { EndedParts, PartInput, PartResult } from '../run/runner.js';
-import type { ShardWorker } from '../../../shared/shards/balance-shards.js';
 import { requireCurrent, requireStored } from './confirm-wait.js';
 import { unlessNotFound } from './find-instance.js';
 import { NewsWatch } from './news-watch.js';
@@ -47,7 +46,11 @@ export const liveStates: InstanceState[] = [
   'INSTANCE_STATE_EXECUTING',
   'INSTANCE_STATE_CANCELLING',
 ];
-const failed: InstanceState[] = ['INSTANCE_STATE_FAILED', 'INSTANCE_STATE_LOST', 'INSTANCE_STATE_CANCELLED'];
+export const failedStates: InstanceState[] = [
+  'INSTANCE_STATE_FAILED',
+  'INSTANCE_STATE_LOST',
+  'INSTANCE_STATE_CANCELLED',
+];
 
 /** A step of a workflow, as a job with its name as task_id. */
 export interface NewStep {
@@ -154,6 +157,20 @@ export class RunParts {
     await this.add(parts);
     Object.assign(this.#encoder, { count: 0, waitNumber: 1 });
     this.#beginReplay();
+  }
+
+  /** The wait number of further parts. Durable runs set it themselves. */
+  get waitNumber(): number {
+    return this.#encoder.waitNumber;
+  }
+
+  set waitNumber(value: number) {
+    this.#encoder.waitNumber = value;
+  }
+
+  /** Whether the runner has added a part that the run may have had before. */
+  hasAddedAgain(name: string): boolean {
+    return this.#replay?.added.has(name) ?? false;
   }
 
   /** Throws if the run must not save a checkpoint now. */
@@ -271,7 +288,7 @@ export class RunParts {
     this.#openWaits++;
     try {
       await Promise.all(this.#adding);
-      if (isBeforeCode && waitNumber === this.#encoder.waitNumber) this.#encoder.waitNumber++;
+      if (isBeforeCode && !this.isDurable && waitNumber === this.#encoder.waitNumber) this.#encoder.waitNumber++;
       await this.#untilEnded(hooks?.poll);
     } finally {
       if (--this.#openWaits === 0) this.#owner.onWaited?.();
@@ -282,7 +299,7 @@ export class RunParts {
       ? (part) => !later.has(part.job?.task_id ?? '') && (hooks?.counts?.(part) ?? true)
       : hooks?.counts;
     let failures = 0;
-    for await (const part of this.list(failed))
+    for await (const part of this.list(failedStates))
       if (later?.has(part.job?.task_id ?? '')) await this.#replay?.onUsed();
       else if (counts?.(part) ?? true) failures++;
     await requireStored(this.#calls, this.#owner, this.#newestId);
@@ -368,37 +385,6 @@ export class RunParts {
       isWarned ||= part.truncated;
       yield this.truncatedReads.watched(part);
     }
-  }
-
-  /** The workers that may run the shards of the run, one for each node id. */
-  async fittingWorkers(): Promise<(ShardWorker & { tags: string[] })[]> {
-    const { instanceId, signal } = this.#owner;
-    const { nodes } = await this.#calls.call(signal, 'AdminService/ListNodes', { may_run: instanceId });
-    // An older tracker also lists the ended process of a node that has restarted.
-    return [
-      ...new Map(nodes.map(({ node_id: nodeId, running, tags }) => [nodeId, { nodeId, running, tags }])).values(),
-    ];
-  }
-
-  /** Returns which of these workers ran each shard in the previous run of the job. */
-  async previousNodes(workers: readonly ShardWorker[]): Promise<Map<number, string>> {
-    const { nodeGroup, taskId } = this.#owner;
-    const request: ListInstancesRequest = {
-      node_group: nodeGroup,
-      task_id: taskId,
-      states: ['INSTANCE_STATE_SUCCEEDED', 'INSTANCE_STATE_FAILED'],
-      page_size: 1,
-    };
-    const { instances } = await this.#page(request);
-    const nodes = new Map<number, string>();
-    const [previous] = instances;
-    if (previous === undefined) return nodes;
-    const read = async ({ nodeId }: ShardWorker): Promise<void> => {
-      for await (const { job } of this.list([], { instanceId: previous.instance_id, worker: nodeId }))
-        nodes.set(Number(job?.task_id), nodeId);
-    };
-    await Promise.all(workers.map(read));
-    return nodes;
   }
 
   /** Cancels one part. With a message, only if it is not running. */

@@ -18,6 +18,7 @@ import { completed } from '../run/lazy-result.js';
 import { endingOf } from '../run/settle.js';
 import { customNodes } from './custom-allocation.js';
 import { countPrepared, takeOverPrepared } from './prepared-parts.js';
+import { fittingWorkers, previousNodes } from './shard-nodes.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 
 const awayText = 'not run, because the worker is away or may not run the job';
@@ -44,9 +45,9 @@ export async function runShards(context: ShardedContext, job: Job__Output, steps
   if (steps.before && runId && takesOver && stored.length === 0) await takeOverPrepared(context, runId);
   // Shards of an earlier attempt stay as they are, even if there are other workers now.
   const known = needsWorkers ? stored : [];
-  const workers = needsWorkers ? await parts.fittingWorkers() : [];
+  const workers = needsWorkers ? await fittingWorkers(context) : [];
   const isBalanced = sharding.allocation === 'SHARD_ALLOCATION_BALANCED';
-  const last = isBalanced ? await parts.previousNodes(workers) : undefined;
+  const last = isBalanced ? await previousNodes(context, workers) : undefined;
   let added = planShards(job, { workers, known, earlier: needsWorkers ? earlier : [], last: last ?? new Map() });
   if (sharding.allocation === 'SHARD_ALLOCATION_CUSTOM' && added.length > 0) {
     const nodes = await customNodes(steps.allocate, context, { sharding, shards: [...known, ...added], workers });
@@ -132,11 +133,12 @@ async function addedShards(parts: RunParts, limit: number, instanceId?: string):
  * unless a user asked for exactly these workers, by name or by repeating the run.
  */
 async function broadcastHooks(
-  { parts }: ShardedContext,
+  context: ShardedContext,
   job: Job__Output,
   shards: readonly Shard[],
   earlierRun: string | undefined,
 ): Promise<ShardHooks> {
+  const { parts } = context;
   // Any worker can report the result that a shard takes over.
   const takenOver = new Set<string | undefined>();
   if (earlierRun !== undefined)
@@ -151,7 +153,7 @@ async function broadcastHooks(
       if (node !== undefined && !takenOver.has(part?.task_id)) waiting.push({ id, node });
     }
     if (waiting.length === 0) return false;
-    const presentNodes = new Set((await parts.fittingWorkers()).map(({ nodeId }) => nodeId));
+    const presentNodes = new Set((await fittingWorkers(context)).map(({ nodeId }) => nodeId));
     for (const { id } of waiting.filter(({ node }) => !presentNodes.has(node))) {
       cancelled.add(id);
       await parts.cancel(id, awayText);
