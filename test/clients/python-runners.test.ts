@@ -311,6 +311,7 @@ def bill(task):
     ['reads its checkpoint', 'None', `task.checkpoint and []`, /^SUCCEEDED: a b, a b$/],
     ['reads it and charges', 'None', `task.checkpoint and [dict(name='c', payload='1')]`, /^FAILED.*own type/],
     ['saves its stage', 'task.save(0)', `task.save(1) or [dict(name='b', payload='1')]`, /^SUCCEEDED: a b, a b$/],
+    ['completes a phase', 'None', `[dict(name='c', payload='2')]`, /^SUCCEEDED: a b, a b c$/],
     ['has resumed', 'task.checkpoint', '[]', /^SUCCEEDED: a b, a b$/],
     [
       'has resumed and charges all',

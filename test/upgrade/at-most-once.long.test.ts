@@ -127,3 +127,18 @@ it('is lost while a tracker of 0.22.0 is registered, and waits while one that ca
   await eventually(async () => (await nodes.run('bill')).state === 'INSTANCE_STATE_SUCCEEDED');
   expect(nodes.effects()).toEqual(['early', 'bill', 'part']);
 });
+
+it('a runner with phases does not charge the charges that it has added on a worker of 0.22.0', async () => {
+  const nodes = await MixedNodes.create();
+  nodes.target = await nodes.start(current, 'tracker', 'tracker', 'job-tracker --listen 127.0.0.1:0').address();
+  const worker = await nodes.startWorker(old, 'old-worker', nodes.target);
+  await nodes.lts('job submit --group g --task-id bill --type phases');
+  await eventually(() => nodes.effects().includes('added'));
+  await worker.stop();
+  await nodes.startWorker(current, 'new-worker', nodes.target, '--tags', 'parts');
+  await eventually(async () => /FAILED|SUCCEEDED/.test((await nodes.run('bill')).state));
+  expect(nodes.effects()).toEqual(['added', 'charge-a']);
+  await nodes.lts(`job retry ${(await nodes.run('bill')).instance_id} --only-failed`);
+  await eventually(async () => (await nodes.run('bill')).state === 'INSTANCE_STATE_SUCCEEDED');
+  expect(nodes.effects()).toEqual(['added', 'charge-a', 'added']);
+});

@@ -63,7 +63,7 @@ class Parts:
 
     def add(self, parts: Iterable[Mapping[str, Any]]) -> int:
         if isinstance(parts, (list, tuple)) and self._task["attempt"] > 1:
-            self.replay.preview_parts([str(part.get("name")) for part in parts])
+            self.replay.preview_parts(parts)
         count = 0
         for batch in batches(map(self._job_of, parts), _MAX_BATCH_PARTS):
             self._must_wait = True

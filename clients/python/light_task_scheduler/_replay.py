@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from typing import Callable
+from typing import Any, Callable
 
 from ._checkpoint_writer import CheckpointWriter
 from ._errors import DoNotRetry
-from ._own_results import StoredPart, is_derived_twice, surplus_in
+from ._own_results import OwnResults, PartFacts, part_facts
 from ._values import Json
 
 _ALL_PARTS_WARNING = (
@@ -22,17 +22,15 @@ _UNCONFIRMED_ERROR = (
 )
 _OWN_RESULTS_ERROR = (
     "part {} is new, and may be built from the results of parts of its own type that an earlier attempt added; "
-    "select results by name, and after a checkpoint do not add the parts of earlier waits again"
+    "select results by name; if the runner does, let it skip the parts that it has added before"
 )
 
 
 @dataclass
 class _NextPhase:
-    """The parts that an earlier attempt added right after the last wait."""
+    """The parts that an earlier attempt added right after the last wait, which has left them out."""
 
     wait_number: int
-    types: set[str]
-    is_hidden: bool
     is_used: bool = False
 
 
@@ -53,13 +51,15 @@ class ReplayedWaits:
         self.may_resume = False
         self._list_parts, self._warn, self._checkpoints = list_parts, warn, checkpoints
         self._added: set[str] = set()
-        self._read_parts: dict[str, StoredPart] | None = None
+        self._read_parts: dict[str, PartFacts] | None = None
         # Whether no further wait can leave any parts out.
         self._is_over = False
         self._next: _NextPhase | None = None
         # Wait number of the parts that an earlier attempt has left unconfirmed, or 0.
         self._owed_phase = checkpoints.phase
-        self._has_reported_later = self._has_read_later = False
+        # Set once a wait has reported parts that may have come after it.
+        self._own_results: OwnResults | None = None
+        self._has_read_later = False
         # Stays set, because the runner may catch the error.
         self._refusal = ""
 
@@ -74,21 +74,20 @@ class ReplayedWaits:
         last = max([wait_number, *(part.wait_number for part in own if part.name in self._added)])
         earlier = {part.name for part in own if part.wait_number <= last}
         later = [part for part in self._stored.values() if part.wait_number > last]
-        if not (later and earlier and earlier <= self._added):
-            self._has_reported_later |= bool(later and earlier)
-            self._is_over = True
-            return set()
+        self._is_over = not (later and earlier and earlier <= self._added)
         self.may_resume |= self.has_old_checkpoint
-        is_hidden = not self.may_resume
-        self._has_reported_later |= not is_hidden
-        self._next = self._next or _first_phase_of(later, is_hidden)
-        return {part.name for part in later} if is_hidden else set()
+        if self._is_over or self.may_resume:
+            if later and earlier:
+                self._own_results = self._own_results or OwnResults(self._stored, later, not self._is_over)
+            return set()
+        self._next = self._next or _NextPhase(min(part.wait_number for part in later))
+        return {part.name for part in later}
 
     def on_used(self) -> None:
         """Notes that the runner reads results, or that a wait has left out a failure."""
         if self._next:
             self._next.is_used = True
-        if self._has_reported_later and not self._has_read_later:
+        if self._own_results and not self._has_read_later:
             self._has_read_later = True
             self._warn(_ALL_PARTS_WARNING)
         self.store_mark()
@@ -98,23 +97,21 @@ class ReplayedWaits:
         if not self._refusal:
             self._checkpoints.mark_replay(max(self._owed_phase, self._unconfirmed_phase))
 
-    def preview_parts(self, names: list[str]) -> None:
+    def preview_parts(self, parts: Iterable[Mapping[str, Any]]) -> None:
         """Looks at a whole list before its parts are checked, so that their order does not matter."""
-        for name in names:
-            self._confirm_by(name)
-        if self._has_read_later and (surplus := surplus_in(self._stored, names)):
-            self._refusal = self._refusal or _OWN_RESULTS_ERROR.format(surplus)
+        for part in parts:
+            self._note(str(part.get("name")), part.get("type") or "default")
 
     def check_part(self, job: Json) -> None:
         """Raises if the part may be built from the wrong results."""
-        name, part_type, phase = job["task_id"], _type_of(job), self._next
-        self._confirm_by(name)
+        part = part_facts(job)
+        name = part.name
+        self._note(name, part.type)
         is_unconfirmed = self._owed_phase or self._unconfirmed_phase
         if (is_unconfirmed or self._has_read_later) and name not in self._stored and name not in self._added:
-            has_next_type = phase and phase.is_used and part_type in phase.types
             if is_unconfirmed:
                 self._refusal = self._refusal or _UNCONFIRMED_ERROR
-            elif has_next_type or is_derived_twice(self._stored, name, part_type):
+            elif self._own_results and self._own_results.is_suspect(part):
                 self._refusal = self._refusal or _OWN_RESULTS_ERROR.format(name)
         self._require_accepted()
         self._added.add(name)
@@ -133,21 +130,24 @@ class ReplayedWaits:
         self._require_accepted()
 
     @property
-    def _stored(self) -> dict[str, StoredPart]:
+    def _stored(self) -> dict[str, PartFacts]:
         if self._read_parts is None:
-            self._read_parts = {part["job"]["task_id"]: _stored_part(part["job"]) for part in self._list_parts()}
+            self._read_parts = {part["job"]["task_id"]: part_facts(part["job"]) for part in self._list_parts()}
         return self._read_parts
 
     @property
     def _unconfirmed_phase(self) -> int:
         """Wait number of the parts that this attempt must add again, or 0."""
-        return self._next.wait_number if self._next and self._next.is_hidden and self._next.is_used else 0
+        return self._next.wait_number if self._next and self._next.is_used else 0
 
-    def _confirm_by(self, name: str) -> None:
+    def _note(self, name: str, part_type: str) -> None:
+        """Notes a part that the runner adds, which may confirm the replay."""
+        if self._own_results:
+            self._own_results.note(name, part_type)
         part = self._stored.get(name) if self._owed_phase or self._next else None
         if part and part.wait_number == self._owed_phase:
             self._owed_phase = 0
-        if part and self._next and self._next.is_hidden and part.wait_number == self._next.wait_number:
+        if part and self._next and part.wait_number == self._next.wait_number:
             self._next = None
 
     def _leave_phase(self) -> None:
@@ -158,18 +158,3 @@ class ReplayedWaits:
     def _require_accepted(self) -> None:
         if self._refusal:
             raise DoNotRetry(self._refusal)
-
-
-def _type_of(job: Json) -> str:
-    return str(job.get("type") or "default")
-
-
-def _stored_part(job: Json) -> StoredPart:
-    parent = job["parent"]
-    return StoredPart(job["task_id"], _type_of(job), parent.get("wait_number", 0), not parent.get("added_by"))
-
-
-def _first_phase_of(later: list[StoredPart], is_hidden: bool) -> _NextPhase:
-    number = min(part.wait_number for part in later)
-    parts = [part for part in later if part.wait_number == number]
-    return _NextPhase(number, {part.type for part in parts}, is_hidden)

@@ -14,10 +14,10 @@
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { DoNotRetry } from '../run/outcome.js';
 import type { PartInput } from '../run/runner.js';
-import { isDerivedTwice, surplusIn } from './own-results.js';
+import { OwnResults } from './own-results.js';
 import type { PartsOwner } from './parts-owner.js';
 import type { Part } from './send-parts.js';
-import type { StoredPart, StoredParts } from './stored-parts.js';
+import { factsOf, type StoredPart, type StoredParts } from './stored-parts.js';
 
 const allPartsWarning =
   'the runner may go on from an earlier attempt, so the results also have the parts that it added after its wait; select them by name';
@@ -26,17 +26,14 @@ const unconfirmedError =
   'the runner may have skipped a wait: it has used results that lack the parts which an earlier attempt added next, and has not added those again; check its last work, let it add all its parts, and retry with --only-failed --force';
 
 const ownResultsError = (name: string): string =>
-  `part ${name} is new, and may be built from the results of parts of its own type that an earlier attempt added; select results by name, and after a checkpoint do not add the parts of earlier waits again`;
+  `part ${name} is new, and may be built from the results of parts of its own type that an earlier attempt added; select results by name; if the runner does, let it skip the parts that it has added before`;
 
 const shiftedError =
   'a part has no name, and the runner has not added all its earlier parts again, so it may have run under another number; name the parts';
 
-/** The parts that an earlier attempt added right after the last wait. */
+/** The parts that an earlier attempt added right after the last wait, which has left them out. */
 interface NextPhase {
   waitNumber: number;
-  types: Set<string>;
-  /** Whether the wait has left them out. */
-  isHidden: boolean;
   /** Whether the runner may have used what the wait has reported. */
   isUsed: boolean;
 }
@@ -56,8 +53,8 @@ export class ReplayedWaits {
   /** Wait number of the parts that an earlier attempt has left unconfirmed, or 0. */
   #owedPhase: number;
   #mark: { phase: number; stored?: Promise<void> | undefined };
-  /** Whether a wait has reported parts that may have come after it, and whether the runner has read results since. */
-  #hasReportedLater = false;
+  /** Set once a wait has reported parts that may have come after it. */
+  #ownResults: OwnResults | undefined;
   #hasReadLater = false;
   /** Whether further parts would get other numbers than in the earlier attempt. */
   #isShifted = false;
@@ -90,18 +87,25 @@ export class ReplayedWaits {
     const later = following.filter((part) => isFirst || !part.isBeforeSleep);
     const seemsReplay = (isFirst || earlier.some(isAdded)) && earlier.every((p) => p.isBeforeSleep || isAdded(p));
     const hidden = seemsReplay && (isFirst || !this.#owner.mayResume?.()) ? later : [];
-    this.#hasReportedLater ||= following.length > hidden.length && earlier.length > 0;
+    const reported = hidden.length > 0 ? following.filter((part) => part.isBeforeSleep) : following;
+    if (reported.length > 0 && earlier.length > 0)
+      this.#ownResults ??= new OwnResults(this.#stored, reported, seemsReplay);
+    else this.#ownResults ??= this.#unnumberedResults();
     this.#isShifted = !seemsReplay && earlier.length > 0 && later.length > 0;
     this.#isOver = !seemsReplay || later.length === 0;
-    if (!this.#isOver && !isFirst) this.#next ??= firstPhaseOf(later, hidden.length > 0);
+    if (hidden.length > 0 && !isFirst)
+      this.#next ??= {
+        waitNumber: hidden.reduce((min, part) => Math.min(min, part.waitNumber), Infinity),
+        isUsed: false,
+      };
     return new Set(hidden.map(({ name }) => name));
   }
 
   /** Notes that the runner reads results, or that a wait has left out a failure. Resolves when it may go on. */
   async onUsed(): Promise<void> {
     if (this.#next) this.#next.isUsed = true;
-    if (this.#hasReportedLater && !this.#hasReadLater) this.#owner.warn(allPartsWarning);
-    this.#hasReadLater = this.#hasReportedLater;
+    if (this.#ownResults && !this.#hasReadLater) this.#owner.warn(allPartsWarning);
+    this.#hasReadLater = this.#ownResults !== undefined;
     await this.storeMark();
   }
 
@@ -119,22 +123,21 @@ export class ReplayedWaits {
 
   /** Looks at a whole list before its parts are checked, so that their order does not matter. */
   previewParts(parts: readonly PartInput[]): void {
-    const names = parts.flatMap(({ name }) => name ?? []);
-    for (const name of names) this.#confirmBy(name);
-    const surplus = this.#hasReadLater ? surplusIn(this.#stored, names) : undefined;
-    if (surplus) this.#refusal ??= ownResultsError(surplus);
+    for (const { name, type } of parts) {
+      if (name === undefined) continue;
+      this.#confirmBy(name);
+      this.#ownResults?.note({ name, type: type || 'default' });
+    }
   }
 
   /** Throws if the part may be built from the wrong results, or may have run under another name. */
   checkPart({ name, bytes }: Part, isNamed: boolean): void {
+    const facts = this.#ownResults && factsOf(decodeJob(bytes));
+    if (facts) this.#ownResults?.note(facts);
     if (!isNamed && this.#isShifted) this.#refusal ??= shiftedError;
     else if (this.#stored.has(name) || this.added.has(name)) this.#confirmBy(name);
     else if (this.#owedPhase > 0 || this.#unconfirmedPhase > 0) this.#refusal ??= unconfirmedError;
-    else if (this.#hasReadLater) {
-      const type = decodeJob(bytes).type || 'default';
-      if ((this.#next?.isUsed && this.#next.types.has(type)) || isDerivedTwice(this.#stored, name, type))
-        this.#refusal ??= ownResultsError(name);
-    }
+    else if (facts && this.#hasReadLater && this.#ownResults?.isSuspect(facts)) this.#refusal ??= ownResultsError(name);
     this.#requireAccepted();
   }
 
@@ -152,14 +155,23 @@ export class ReplayedWaits {
 
   /** Wait number of the parts that this attempt must add again, or 0. */
   get #unconfirmedPhase(): number {
-    return this.#next?.isHidden && this.#next.isUsed ? this.#next.waitNumber : 0;
+    return this.#next?.isUsed ? this.#next.waitNumber : 0;
+  }
+
+  /** No wait leaves out parts without a wait number. Those that the runner has not added again may be later ones. */
+  #unnumberedResults(): OwnResults | undefined {
+    const own = [...this.#stored.values()].filter((part) => part.isOwn && part.waitNumber === 0);
+    const guessed = own.map((part) => ({ ...part, waitNumber: this.added.has(part.name) ? 1 : 2 }));
+    const later = guessed.filter((part) => part.waitNumber > 1);
+    if (later.length === 0 || later.length === own.length) return undefined;
+    return new OwnResults(new Map(guessed.map((part) => [part.name, part])), later, false);
   }
 
   #confirmBy(name: string): void {
     const part = this.#stored.get(name);
     if (part === undefined || part.isBeforeSleep) return;
     if (part.waitNumber === this.#owedPhase) this.#owedPhase = 0;
-    if (this.#next?.isHidden && part.waitNumber === this.#next.waitNumber) this.#next = undefined;
+    if (part.waitNumber === this.#next?.waitNumber) this.#next = undefined;
   }
 
   #leavePhase(): void {
@@ -174,10 +186,4 @@ export class ReplayedWaits {
   async #load(): Promise<void> {
     this.#stored = await (this.#reading ??= this.#read());
   }
-}
-
-function firstPhaseOf(later: StoredPart[], isHidden: boolean): NextPhase {
-  const waitNumber = later.reduce((min, part) => Math.min(min, part.waitNumber), Infinity);
-  const parts = later.filter((part) => part.waitNumber === waitNumber);
-  return { waitNumber, types: new Set(parts.map(({ type }) => type)), isHidden, isUsed: false };
 }

@@ -1,12 +1,20 @@
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import { contentHashOf } from '../../../shared/workflow/part-content.js';
 import { attemptsOf } from './find-instance.js';
 import type { OwnerCalls } from './owner-calls.js';
 import type { PartsOwner } from './parts-owner.js';
 
-/** A part as a later attempt finds it. */
-export interface StoredPart {
+export interface PartFacts {
   name: string;
   type: string;
+  /** Hash of its content. Empty without a payload, since such a part takes its work from its name. */
+  content: string;
+}
+
+/** A part as a later attempt finds it. */
+export interface StoredPart extends PartFacts {
+  /** 0 if a node before 0.23.0 has added or stored it. */
   waitNumber: number;
   /** Whether the run itself has added it. */
   isOwn: boolean;
@@ -16,6 +24,10 @@ export interface StoredPart {
 
 /** The parts of a run, by name. */
 export type StoredParts = ReadonlyMap<string, StoredPart>;
+
+export function factsOf(job: Job__Output): PartFacts {
+  return { name: job.task_id, type: job.type || 'default', content: job.payload.length > 0 ? contentHashOf(job) : '' };
+}
 
 /** @param list all parts with their jobs */
 export async function readStoredParts(
@@ -28,8 +40,7 @@ export async function readStoredParts(
   for await (const { job, created_at: createdAt } of list) {
     if (!job?.parent) continue;
     parts.set(job.task_id, {
-      name: job.task_id,
-      type: job.type || 'default',
+      ...factsOf(job),
       waitNumber: job.parent.wait_number,
       isOwn: !job.parent.added_by,
       isBeforeSleep: createdAt < wokeAt,

@@ -264,22 +264,16 @@ describe('a runner that replays its first wait', () => {
   });
 
   it.each([1, 2])('and then reads in its checkpoint that it had charged %i, charges each once', async (count) => {
-    let isFixed = false;
     const bank = await started({
       month: async (context) => {
-        const ended = isFixed ? await context.waitForParts() : await measure(context);
-        const all = (await chargesOf(ended)).filter(({ name = '' }) => name.startsWith('charge-u'));
+        const all = (await chargesOf(await measure(context))).filter(({ name = '' }) => name.startsWith('charge-u'));
         await context.addParts(context.checkpoint ? all.slice(count) : all.slice(0, count));
         await context.save('added').then(context.waitForParts);
-        if (!isFixed) failOnce(context);
+        failOnce(context);
       },
     });
     const id = await bank.run({ type: 'month', max_retry_times: 1 });
-    // A new charge may be a charge of a charge. The error advises the fix.
-    expect(await bank.stateOf(id)).toBe(count === 1 ? 'FAILED' : 'SUCCEEDED');
-    isFixed = true;
-    const last = count === 1 ? (await bank.retry(id, onlyFailed)).id : id;
-    expect([await bank.stateOf(last), bank.paid.toSorted()]).toEqual(['SUCCEEDED', charges]);
+    expect([await bank.stateOf(id), bank.paid.toSorted()]).toEqual(['SUCCEEDED', charges]);
   });
 
   it('and saves each stage without ever reading it, goes on', async () => {

@@ -114,16 +114,3 @@ it('a list of parts confirms the replay, also if a new customer comes first', as
   });
   expect([await bank.stateOf(await bank.run(month)), bank.paid]).toEqual(['SUCCEEDED', ['charge-b', 'charge-a']]);
 });
-
-it.each([[['b']], [[]]])('a runner that measures only %j again does not charge its charges', async (open) => {
-  const bank = await started({
-    month: async (context) => {
-      const usage = await measured(context, context.attempt === 1 ? ['a', 'b'] : open);
-      for (const name of usage) await context.addParts([pay(`charge-${name}`)]);
-      await context.waitForParts();
-      failOnce(context);
-    },
-  });
-  const id = await bank.run(month);
-  expect([await bank.stateOf(id), bank.paid.toSorted()]).toEqual(['FAILED', ['charge-a', 'charge-b']]);
-});

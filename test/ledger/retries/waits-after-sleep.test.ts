@@ -48,17 +48,34 @@ it.each([true, false])('a runner with a checkpoint adds a part in each round (al
   expect(end).toEqual(['SUCCEEDED', ...files]);
 });
 
-it.each<[string, (name: string, at: number) => string, string[]]>([
-  ['a prefix', (name) => `x-${name}`, ['a']],
-  ['a suffix', (name) => `${name}.x`, ['a']],
-  ['both', (name) => `x-${name}-2026`, ['a']],
-  ['a number', (_name, at) => `x-${at}`, ['a', 'b']],
-])('a runner that names each charge with %s does not charge its charges', async (_form, nameOf, customers) => {
+it('a runner adds all instalments that are due in each round', async () => {
   const end = await endOf(async (context) => {
-    await context.addParts((await measured(context, customers)).map(nameOf).map(pay));
+    const customers = (await measured(context)).filter(isCustomer);
+    const rounds = [1, 2].slice(0, context.attempt);
+    await context.addParts(rounds.flatMap((n) => customers.map((name) => ({ ...pay(name), name: `${name}-${n}` }))));
+    return context.attempt < 2 ? Outcome.sleep(1_000) : 'done';
+  });
+  expect(end).toEqual(['SUCCEEDED', 'a', 'a', 'b', 'b']);
+});
+
+it('a runner names each reminder after the one before', async () => {
+  const end = await endOf(async (context) => {
+    await context.addParts([pay(`${(await measured(context, ['a'])).at(-1)}-again`)]);
+    return context.attempt < 2 ? Outcome.sleep(1_000) : 'done';
+  });
+  expect(end).toEqual(['SUCCEEDED', 'a-again', 'a-again-again']);
+});
+
+it.each<[string, (name: string) => string]>([
+  ['a prefix', (name) => `x-${name}`],
+  ['a suffix', (name) => `${name}.x`],
+  ['both', (name) => `x-${name}-2026`],
+])('a runner that names each charge with %s does not charge its charges', async (_form, nameOf) => {
+  const end = await endOf(async (context) => {
+    await context.addParts((await measured(context, ['a'])).map(nameOf).map(pay));
     return context.attempt === 1 ? Outcome.sleep(1_000) : 'done';
   });
-  expect(end).toEqual(['FAILED', ...customers.map(nameOf)]);
+  expect(end).toEqual(['FAILED', nameOf('a')]);
 });
 
 it('the hook after gets only its shards', async () => {
