@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { partIdOf } from '../../services/job-tracker/store/part-id.js';
+import { partIdOf } from '../../shared/workflow/part-id.js';
 import type { Workflow } from '../../shared/grpc/generated/lts/v1/Workflow.js';
 import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import type { Sharding } from '../../shared/grpc/generated/lts/v1/Sharding.js';

@@ -1,6 +1,6 @@
 import { deepStrictEqual } from 'node:assert';
 import { describe, expect, it } from 'vitest';
-import { partIdOf } from '../../services/job-tracker/store/part-id.js';
+import { partIdOf } from '../../shared/workflow/part-id.js';
 import { StepNews } from '../../services/task-tracker/parts/step-news.js';
 import type { LtsError } from '../../shared/errors/lts-error.js';
 import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';

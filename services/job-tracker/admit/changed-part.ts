@@ -2,7 +2,7 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { hasSavedSteps, readJournal } from '../../../shared/workflow/journal.js';
 import { withRepeated, withRetries } from '../store/find-runs.js';
-import { partIdOf } from '../store/part-id.js';
+import { partIdOf } from '../../../shared/workflow/part-id.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
 /**

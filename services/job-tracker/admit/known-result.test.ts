@@ -5,7 +5,7 @@ import { newId } from '../../../shared/ids.js';
 import { readJob } from '../../../shared/job/read-job.js';
 import type { InstanceRow, InstanceTarget } from '../store/status-store.js';
 import { KnownResults } from './known-result.js';
-import { partIdOf } from '../store/part-id.js';
+import { partIdOf } from '../../../shared/workflow/part-id.js';
 
 const run = newId();
 const part: Job = {

@@ -12,7 +12,7 @@ import { inheritedBy } from './inherited.js';
 import { checkOtherAdders, checkRenamed, earlierNameOf } from './moved-parts.js';
 import { refuseRacingStep } from './racing-step.js';
 import { withRepeated, withRetries } from '../store/find-runs.js';
-import { partIdOf } from '../store/part-id.js';
+import { partIdOf } from '../../../shared/workflow/part-id.js';
 import { hasParts, someHasParts } from '../queue/part-pages.js';
 import { PartPositions } from '../queue/part-positions.js';
 import type { Inherited } from '../store/queue-rows.js';

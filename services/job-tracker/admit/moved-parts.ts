@@ -6,7 +6,7 @@ import { hasSavedSteps } from '../../../shared/workflow/journal.js';
 import { contentHashOf } from '../../../shared/workflow/part-content.js';
 import { nameAt, type PartPositions, placeOf } from '../queue/part-positions.js';
 import { withRetries } from '../store/find-runs.js';
-import { partIdOf } from '../store/part-id.js';
+import { partIdOf } from '../../../shared/workflow/part-id.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
 type Store = WithStatus<'findInstance'>;

@@ -8,7 +8,7 @@ import { ownsParts } from '../queue/running-parts.js';
 import type { RunPolicy } from '../store/queue-rows.js';
 import type { Admit } from '../store/transitions.js';
 import { partKey } from '../store/task-key.js';
-import { partIdOf } from '../store/part-id.js';
+import { partIdOf } from '../../../shared/workflow/part-id.js';
 import { toAdmit } from './to-admit.js';
 import { stepKeyOf } from '../store/key-store.js';
 import { forEachOfRun } from '../../../shared/workflow/step-items.js';

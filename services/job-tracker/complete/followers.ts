@@ -9,7 +9,7 @@ import type { ScheduleControl } from '../manage/schedule-control.js';
 import type { Execution } from '../queue/owned-groups.js';
 import type { RepairLocks } from '../queue/repair-locks.js';
 import { haveSameData } from '../queue/same-data.js';
-import { partIdOf } from '../store/part-id.js';
+import { partIdOf } from '../../../shared/workflow/part-id.js';
 import { type PeriodRule, periodRuleOf, unitOfPeriod, zonesDisagree } from '../../../shared/calendar/data-period.js';
 import { isOncePerPeriod } from '../schedule/periods/periods.js';
 import { mayBeOpen } from '../schedule/periods/open-slots.js';

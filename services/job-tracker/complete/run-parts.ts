@@ -3,7 +3,7 @@ import type { Clock } from '../../../shared/time/clock.js';
 import type { PartitionListener } from '../lead/ownership-ports.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { Execution, GroupQueue, OwnedGroups, OwnedPartition } from '../queue/owned-groups.js';
-import { partPrefixOf, prefixOf } from '../store/part-id.js';
+import { partPrefixOf, prefixOf } from '../../../shared/workflow/part-id.js';
 import type { RunPolicy } from '../store/queue-rows.js';
 import type { Admit, Cancel } from '../store/transitions.js';
 import { hasParts } from '../queue/part-pages.js';

@@ -6,7 +6,7 @@ import type { Sharding__Output } from '../../../shared/grpc/generated/lts/v1/Sha
 import { fieldsWhere } from '../../../shared/job/job-fields.js';
 import { shardCount } from '../../../shared/job/sharding.js';
 import { hasParts } from '../queue/part-pages.js';
-import { partIdOf } from '../store/part-id.js';
+import { partIdOf } from '../../../shared/workflow/part-id.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
 type Store = WithStatus<'findSchedule' | 'findInstance' | 'listByIds'>;

@@ -5,7 +5,7 @@ import { contentHashOf } from '../../../shared/workflow/part-content.js';
 import { taskOfStep } from '../../../shared/workflow/step-elsewhere.js';
 import { PartPositions, placeOf } from '../queue/part-positions.js';
 import { enclosingRunOf } from '../status/enclosing-run.js';
-import { partIdOf } from '../store/part-id.js';
+import { partIdOf } from '../../../shared/workflow/part-id.js';
 import { withRetries } from '../store/find-runs.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { jobOf } from './run-state.js';

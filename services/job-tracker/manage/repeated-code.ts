@@ -3,7 +3,7 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { isCut } from '../queue/cut-hooks.js';
 import { type ObstacleStore, runElsewhere, wasCutInWork } from '../queue/done-work.js';
 import { hasParts, partPages } from '../queue/part-pages.js';
-import { numberForm } from '../store/part-id.js';
+import { numberForm } from '../../../shared/workflow/part-id.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
 const maxReadParts = 50;

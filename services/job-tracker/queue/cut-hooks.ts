@@ -5,7 +5,7 @@
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { lostHookPrefix } from '../../../shared/shards/lost-hook.js';
 import { keptEndingPrefix } from '../../../shared/workflow/kept-ending.js';
-import { numberForm } from '../store/part-id.js';
+import { numberForm } from '../../../shared/workflow/part-id.js';
 import type { AttemptRow, InstanceRow, WithStatus } from '../store/status-store.js';
 import { partPages } from './part-pages.js';
 

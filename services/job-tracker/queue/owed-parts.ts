@@ -13,7 +13,7 @@ import { runStates } from '../../../shared/job/run-states.js';
 import { hasSavedSteps } from '../../../shared/workflow/journal.js';
 import { contentHashOf } from '../../../shared/workflow/part-content.js';
 import { withRetries } from '../store/find-runs.js';
-import { partIdOf } from '../store/part-id.js';
+import { partIdOf } from '../../../shared/workflow/part-id.js';
 import type { PartKey } from '../store/queue-rows.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { partPages, someHasParts, withJobs } from './part-pages.js';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { newId } from '../../../shared/ids.js';
-import { partIdOf } from '../store/part-id.js';
+import { partIdOf } from '../../../shared/workflow/part-id.js';
 import type { IdPage, IdRange, InstanceRow } from '../store/status-store.js';
 import { hasParts } from './part-pages.js';
 

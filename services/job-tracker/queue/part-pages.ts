@@ -1,5 +1,5 @@
 import type { InstanceState } from '../store/instance-state.js';
-import { partIds } from '../store/part-id.js';
+import { partIds } from '../../../shared/workflow/part-id.js';
 import type { IdPage, InstanceRow, PartOutline, WithStatus } from '../store/status-store.js';
 import { partsTask } from '../store/task-key.js';
 

@@ -8,7 +8,7 @@
  */
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { contentHashOf } from '../../../shared/workflow/part-content.js';
-import { partIdOf } from '../store/part-id.js';
+import { partIdOf } from '../../../shared/workflow/part-id.js';
 import type { PartKey } from '../store/queue-rows.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { partsWithJobs } from './part-pages.js';

@@ -3,7 +3,7 @@ import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 import { isId } from '../../../shared/ids.js';
 import { elsewhereId } from '../../../shared/workflow/elsewhere-id.js';
 import { proxiedStep, runNamedIn } from '../../../shared/workflow/step-elsewhere.js';
-import { partIdOf } from '../store/part-id.js';
+import { partIdOf } from '../../../shared/workflow/part-id.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
 type Store = WithStatus<'findInstance'>;

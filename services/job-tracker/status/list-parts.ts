@@ -1,6 +1,6 @@
 import { isId } from '../../../shared/ids.js';
 import { liveStates } from '../../../shared/job/run-states.js';
-import { partIds } from '../store/part-id.js';
+import { partIds } from '../../../shared/workflow/part-id.js';
 import type { InstanceFilter, InstanceRow, WithStatus } from '../store/status-store.js';
 import { keyAfterParts, partKey } from '../store/task-key.js';
 

@@ -5,7 +5,8 @@
  * A retry begins with the parts of all phases, and a step that is tried again finds those of its earlier try. So each part
  * has its phase as its wait number, and a wait reports only the phases that the runner has reached.
  */
-import { partsWaitPrefix } from '../../../shared/workflow/journal.js';
+import { type Journal, partsWaitPrefix } from '../../../shared/workflow/journal.js';
+import { partIdOf } from '../../../shared/workflow/part-id.js';
 import { failedStates, type RunParts } from '../parts/run-parts.js';
 import type { DecodedJob } from '../run/decoded-job.js';
 import type { JobContext } from '../run/job-context.js';
@@ -18,6 +19,8 @@ interface StoredWait {
   parts: number;
   failed: number;
   phase: number;
+  /** Id of the run that has waited, if that is a retry. */
+  run?: string;
 }
 
 interface ListedPart {
@@ -59,7 +62,8 @@ export class DurableParts {
       await this.#parts.wait();
       const listed = await this.#list();
       // Only a retry has parts of a later phase here.
-      return this.#count(listed, this.#isRetry ? reached : lastPhaseOf(listed, reached));
+      if (!this.#isRetry) return this.#count(listed, lastPhaseOf(listed, reached));
+      return { ...this.#count(listed, reached), run: this.#context.instanceId };
     };
     // It only reads, so it is tried again even in a run that works at most once.
     const stored = await this.#step(`${partsWaitPrefix}${++this.#waits}`, count, { retries: 3 });
@@ -110,7 +114,9 @@ export class DurableParts {
     return listed;
   }
 
-  async *#results({ parts, phase }: StoredWait): AsyncIterable<PartResult> {
+  async *#results({ parts, phase, run }: StoredWait): AsyncIterable<PartResult> {
+    // The runner may have built on the ids that the parts had in that run.
+    const runId = this.#isRetry && (run ?? (this.#context.checkpoint as Journal).key);
     const [attempt, seen] = [this.#attempt, this.#parts.seenFailures];
     const open = async (): Promise<AsyncIterable<PartResult>> => {
       const ended = await this.#parts.wait();
@@ -121,7 +127,7 @@ export class DurableParts {
     for (let left = parts; left > 0; left--) {
       const next = await attempt.hold(results.next());
       if (next.done) return;
-      yield next.value;
+      yield runId ? Object.assign(next.value, { instanceId: partIdOf(runId, next.value.name) }) : next.value;
     }
   }
 }

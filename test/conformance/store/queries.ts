@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { newId } from '../../../shared/ids.js';
-import { partIdOf, partIds } from '../../../services/job-tracker/store/part-id.js';
+import { partIdOf, partIds } from '../../../shared/workflow/part-id.js';
 import type { InstanceFilter } from '../../../services/job-tracker/store/status-store.js';
 import { partKey } from '../../../services/job-tracker/store/task-key.js';
 import { admit, cancel, finish, OpenStore, retry, t0, type StoreFixture, worker } from './fixture.js';

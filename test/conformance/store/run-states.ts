@@ -1,7 +1,7 @@
 import { beforeEach, expect, it } from 'vitest';
 import { allKeys } from '../../../services/job-tracker/store/key-store.js';
 import { withOnlyWaits, withoutOnlyWaits } from '../../../services/job-tracker/store/only-waits.js';
-import { partIdOf } from '../../../services/job-tracker/store/part-id.js';
+import { partIdOf } from '../../../shared/workflow/part-id.js';
 import type { InstanceRow, PartOutline } from '../../../services/job-tracker/store/status-store.js';
 import { partKey } from '../../../services/job-tracker/store/task-key.js';
 import type { Admit, FinishOutcome, Transition } from '../../../services/job-tracker/store/transitions.js';

@@ -1,6 +1,6 @@
 import { randomFillSync } from 'node:crypto';
 import { beforeEach, expect, it } from 'vitest';
-import { partIdOf } from '../../../services/job-tracker/store/part-id.js';
+import { partIdOf } from '../../../shared/workflow/part-id.js';
 import { partKey } from '../../../services/job-tracker/store/task-key.js';
 import { idGenerator, timeOfId } from '../../../shared/ids.js';
 import {

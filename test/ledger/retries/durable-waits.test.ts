@@ -100,3 +100,26 @@ it.each([true, false])('a retry that needs a wait less gets all its charges (add
   const second = await bank.retry(id, { ...onlyFailed, force: true });
   expect([await bank.stateOf(second.id), seen]).toEqual(['SUCCEEDED', all]);
 });
+
+it.each([[['charge-b']], [['b', 'charge-b']]])(
+  'a stored wait keeps the ids of its parts after failures of %j',
+  async (broken) => {
+    const bank = await started({
+      month: durable(async (context) => {
+        await measure(context);
+        const usage = await context.waitForParts();
+        if (usage.failed > 0) throw new DoNotRetry('parts have failed');
+        for await (const { name, instanceId } of usage.results())
+          await context.addParts([{ ...pay(`charge-${name}`), name: instanceId }]);
+        await close(context);
+      }),
+    });
+    for (const name of broken) bank.broken.add(name);
+    let id = await bank.run({ type: 'month' });
+    for (const name of broken) {
+      bank.broken.delete(name);
+      ({ id } = await bank.retry(id, onlyFailed));
+    }
+    expect([await bank.stateOf(id), bank.paid.toSorted()]).toEqual(['SUCCEEDED', all]);
+  },
+);

@@ -1,6 +1,6 @@
 import { keptStateOf } from './run-states.js';
 import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
-import { partIds } from '../../../services/job-tracker/store/part-id.js';
+import { partIds } from '../../../shared/workflow/part-id.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { InstanceState } from '../../../services/job-tracker/store/instance-state.js';
 import type { FeedbackRow, LogRow } from '../../../services/job-tracker/store/log-and-feedback-rows.js';

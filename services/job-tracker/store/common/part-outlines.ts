@@ -1,5 +1,5 @@
 import { addedByPrefix } from '../../../../shared/grpc/codecs/job-codec.js';
-import { partIds, partPrefixOf } from '../part-id.js';
+import { partIds, partPrefixOf } from '../../../../shared/workflow/part-id.js';
 import type { IdRange, PartOutline } from '../status-store.js';
 import { namesOf } from '../task-key.js';
 import { stateOf } from './codes.js';

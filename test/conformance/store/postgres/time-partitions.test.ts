@@ -1,7 +1,7 @@
 import { randomFillSync } from 'node:crypto';
 import pg from 'pg';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { partIdOf } from '../../../../services/job-tracker/store/part-id.js';
+import { partIdOf } from '../../../../shared/workflow/part-id.js';
 import { partKey } from '../../../../services/job-tracker/store/task-key.js';
 import { idGenerator } from '../../../../shared/ids.js';
 import { systemClock } from '../../../../shared/time/clock.js';

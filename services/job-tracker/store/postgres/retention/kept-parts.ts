@@ -1,4 +1,4 @@
-import { partIds } from '../../part-id.js';
+import { partIds } from '../../../../../shared/workflow/part-id.js';
 import { heldUntil } from '../../schedule-store.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 

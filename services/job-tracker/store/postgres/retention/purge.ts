@@ -1,5 +1,5 @@
 import type { Clock } from '../../../../../shared/time/clock.js';
-import { partIds, partPrefixOf } from '../../part-id.js';
+import { partIds, partPrefixOf } from '../../../../../shared/workflow/part-id.js';
 import type { Connection } from '../connections/connection.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 import type { PartitionMaker } from './partition-maker.js';

@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
-import { derivedId, timeOfId } from '../../../shared/ids.js';
-import type { IdRange } from './status-store.js';
+import { derivedId, timeOfId } from '../ids.js';
 
 export const numberForm: RegExp = /^\d{1,9}$/;
 /** Length of the prefix that the ids of a run's parts share. The rest has 13 digits and a dash. */
@@ -34,7 +33,7 @@ export function prefixOf(id: string): string {
 }
 
 /** The range of the ids of all parts of a run. Other runs of the same millisecond may have ids in it. */
-export function partIds(runId: string): IdRange {
+export function partIds(runId: string): { from: string; before: string } {
   const common = partPrefixOf(runId);
   return { from: `${common}0-000000000000`, before: `${common}f-ffffffffffff` };
 }
