@@ -115,6 +115,10 @@ export class DurableAttempt {
     return this.#stepAround() !== undefined;
   }
 
+  get openSteps(): number {
+    return [...this.#open.values()].filter(({ order }) => 'work' in order).length;
+  }
+
   /** Adds parts outside of steps. Like a step, they may make up for the failed parts that the runner has seen. */
   addParts<T>(add: () => Promise<T>): Promise<T> {
     const failures = this.#seen.filter(hasFailedParts);

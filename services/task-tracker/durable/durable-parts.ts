@@ -74,6 +74,7 @@ export class DurableParts {
   get #parts(): RunParts {
     const { parts } = this.#context;
     this.#firstNumber ||= parts.waitNumber;
+    if (parts.replay) parts.replay.isDurable = true;
     return Object.assign(parts, { isDurable: true });
   }
 
@@ -87,12 +88,23 @@ export class DurableParts {
     const listed = await this.#list();
     const wait = this.#count(listed, reached);
     this.#pass(wait);
+    await this.#expectReplay(listed.filter(({ phase }) => phase > wait.phase));
     return { failed: wait.failed, results: () => upTo(wait.phase, listed, ended) };
+  }
+
+  /** The function of a step may skip a wait like any runner, so it must confirm its replay in the same way. */
+  async #expectReplay(later: readonly ListedPart[]): Promise<void> {
+    const isReopened = Boolean((this.#context.job as DecodedJob).fields.rerun?.from_steps.length);
+    // The later parts may be those of other steps.
+    if (later.length === 0 || isReopened || this.#attempt.openSteps > 1) return;
+    const { replay } = this.#parts;
+    await replay?.expectPhase(this.#firstNumber + later.reduce((min, { phase }) => Math.min(min, phase), Infinity));
+    if (later.some(({ hasFailed }) => hasFailed)) await replay?.onUsed();
   }
 
   #count(listed: readonly ListedPart[], reached: number): StoredWait {
     // An earlier run may have added the same parts after more waits.
-    const added = listed.filter(({ name }) => this.#parts.hasAddedAgain(name));
+    const added = listed.filter(({ name }) => this.#parts.replay?.added.has(name));
     const phase = lastPhaseOf(added, Math.max(reached, this.#addedPhase));
     const reported = listed.filter((part) => part.phase <= phase);
     return { parts: reported.length, failed: reported.filter(({ hasFailed }) => hasFailed).length, phase };

@@ -43,6 +43,8 @@ export class ReplayedWaits {
   readonly added = new Set<string>();
   /** The wait from which the runner begins. It need not add the parts up to that one again. */
   firstWait = 0;
+  /** Whether the runner has durable steps, which it replays after a sleep too. */
+  isDurable = false;
   readonly #owner: PartsOwner;
   readonly #read: () => Promise<StoredParts>;
   #reading: Promise<StoredParts> | undefined;
@@ -99,6 +101,14 @@ export class ReplayedWaits {
         isUsed: false,
       };
     return new Set(hidden.map(({ name }) => name));
+  }
+
+  /** Notes that the wait of a durable step has left out the parts from this number on. */
+  async expectPhase(waitNumber: number): Promise<void> {
+    if (waitNumber !== this.#next?.waitNumber) this.#leavePhase();
+    this.#requireAccepted();
+    await this.#load();
+    this.#next ??= { waitNumber, isUsed: false };
   }
 
   /** Notes that the runner reads results, or that a wait has left out a failure. Resolves when it may go on. */
@@ -169,7 +179,7 @@ export class ReplayedWaits {
 
   #confirmBy(name: string): void {
     const part = this.#stored.get(name);
-    if (part === undefined || part.isBeforeSleep) return;
+    if (part === undefined || (part.isBeforeSleep && !this.isDurable)) return;
     if (part.waitNumber === this.#owedPhase) this.#owedPhase = 0;
     if (part.waitNumber === this.#next?.waitNumber) this.#next = undefined;
   }

@@ -168,9 +168,8 @@ export class RunParts {
     this.#encoder.waitNumber = value;
   }
 
-  /** Whether the runner has added a part that the run may have had before. */
-  hasAddedAgain(name: string): boolean {
-    return this.#replay?.added.has(name) ?? false;
+  get replay(): ReplayedWaits | undefined {
+    return this.#replay;
   }
 
   /** Throws if the run must not save a checkpoint now. */

@@ -123,3 +123,26 @@ it.each([[['charge-b']], [['b', 'charge-b']]])(
     expect([await bank.stateOf(id), bank.paid.toSorted()]).toEqual(['SUCCEEDED', all]);
   },
 );
+
+it('a step that skips a wait in its second try does not succeed with too few results', async () => {
+  let [isCharged, isDown] = [false, true];
+  const work = async (context: DurableContext): Promise<string[]> => {
+    if (isCharged) return succeeded(context);
+    await bill(context);
+    isCharged = true;
+    if (isDown) throw new Error('the database is down');
+    return succeeded(context);
+  };
+  const month = durable(async (context) => {
+    const names = await context.step('bill', () => work(context), { retries: 1, delay: 1_000 });
+    await context.addParts([pay(`total-${names.length}`)]);
+  });
+  const bank = await started({ month });
+  const id = await bank.run({ type: 'month' });
+  expect([await bank.stateOf(id), bank.paid.toSorted()]).toEqual(['FAILED', all]);
+  expect(await bank.refusalOf(id, onlyFailed)).toContain('incomplete results');
+
+  isCharged = isDown = false;
+  const second = await bank.retry(id, { ...onlyFailed, force: true });
+  expect([await bank.stateOf(second.id), second.paid]).toEqual(['SUCCEEDED', ['total-4']]);
+});
