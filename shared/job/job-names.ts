@@ -33,6 +33,7 @@ export const parentCheck = message({
   added_by: instanceIdCheck,
   occurrence: whole(0, 2 ** 31 - 1, ''),
   wait_number: whole(0, 2 ** 31 - 1, ''),
+  origin: matching(/^[0-9a-f.]{1,32}$/, 'give 1 to 32 of the characters 0-9 a-f .', true),
 });
 
 export const rootRunCheck = message({ task_id: taskIdCheck, scheduled_time: time, scheduled: flag });

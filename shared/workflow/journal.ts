@@ -36,6 +36,10 @@ export interface Journal {
   failedAt?: string | undefined;
   /** The step that has ended the run with a result that cannot be stored. */
   unsaved?: string;
+  /** The steps that have used a replayed wait, each with its own phase of which it must add a part again. */
+  unconfirmed?: [step: string, phase: number][];
+  /** The unconfirmed steps of the earlier run that this retry has named. They owe no confirmation. */
+  mayChangeParts?: string[];
 }
 
 export const journalPrefix = '{"lts.durable":';

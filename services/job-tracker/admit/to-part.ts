@@ -72,6 +72,7 @@ export function toPartOf(
   admit.policy.limitKey = isStep && knownResult === undefined ? keyOfStep(adder, job, admit.policy) : undefined;
   if (job.parent?.occurrence) admit.policy.occurrence = job.parent.occurrence;
   admit.policy.waitNumber = addedBy ? adder.policy.waitNumber : job.shard ? 1 : job.parent?.wait_number || undefined;
+  admit.policy.origin = addedBy ? adder.policy.origin : job.parent?.origin || undefined;
   if (isStep && job.workflow) {
     admit.policy.basePriority = job.priority ?? adder.policy.basePriority ?? adder.priority;
     if (forEachOfRun(job.workflow)) admit.policy.hasItems = true;
@@ -122,6 +123,7 @@ const ownFields = Object.keys({
   maxDebounceMs: true,
   occurrence: true,
   waitNumber: true,
+  origin: true,
   inherited: true,
 } satisfies Record<Exclude<keyof RunPolicy, 'parent' | 'step'>, true>) as Exclude<keyof RunPolicy, 'parent' | 'step'>[];
 

@@ -7,7 +7,7 @@ import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
 import { earlierRunGone } from '../../../shared/job/repeats.js';
 import { PartSurvey } from '../../../shared/workflow/part-survey.js';
-import { compensationIn } from '../../../shared/workflow/journal.js';
+import { compensationIn, readJournal } from '../../../shared/workflow/journal.js';
 import { withFollowers } from '../../../shared/workflow/order-steps.js';
 import { planAgain } from '../../../shared/workflow/plan-again.js';
 import { proxiedStep, unknownEnd } from '../../../shared/workflow/step-elsewhere.js';
@@ -80,9 +80,9 @@ export async function runnerObstacles(store: ObstacleStore, row: InstanceRow): P
 }
 
 /** Returns a text if the runner may have recorded work as done that it has missed. A new run would succeed without it. */
-export function unconfirmedReplay({ id, hasReplayMark }: InstanceRow): string | undefined {
+export function unconfirmedReplay({ id, hasReplayMark, runState }: InstanceRow): string | undefined {
   return (
-    hasReplayMark &&
+    (hasReplayMark ?? readJournal(runState?.checkpoint)?.unconfirmed?.[0]) &&
     `the runner of run ${id} may have worked with incomplete results of its parts; check its last work, let it add all parts of that run again, and use --only-failed`
   );
 }

@@ -50,9 +50,9 @@ export function toInstance(row: InstanceRow, groups: OwnedGroups): Instance {
   };
 }
 
-/** The stored job lacks the number, because it must be the same in each attempt. */
-function withWaitNumber(job: Job__Output, { waitNumber }: InstanceRow): Job__Output {
-  return job.parent && waitNumber ? { ...job, parent: { ...job.parent, wait_number: waitNumber } } : job;
+/** The stored job lacks the number and the origin, because it must be the same in each attempt. */
+function withWaitNumber(job: Job__Output, { waitNumber = 0, origin = '' }: InstanceRow): Job__Output {
+  return job.parent ? { ...job, parent: { ...job.parent, wait_number: waitNumber, origin } } : job;
 }
 
 const noPayload = Buffer.alloc(0);

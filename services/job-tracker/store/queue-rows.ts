@@ -48,6 +48,8 @@ export interface RunPolicy {
   occurrence?: number | undefined;
   /** For a part: the number of the first wait of its run that covers it, if that is known. */
   waitNumber?: number | undefined;
+  /** For a part: `Parent.origin`. */
+  origin?: string | undefined;
   /** For a step with steps of its own: the priority of the workflow around it that is no step, or has a priority. */
   basePriority?: number | undefined;
   /** Whether its steps are the items of a `for_each`. */

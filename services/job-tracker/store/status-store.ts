@@ -153,7 +153,8 @@ export interface InstanceRow {
   manual?: true | undefined;
   /** Whether its job has a title or a description. */
   titled?: true | undefined;
-  /** These three are those of its policy. */
+  /** These four are those of its policy. */
+  origin?: string | undefined;
   waitNumber?: number | undefined;
   occurrence?: number | undefined;
   inherited?: Inherited | undefined;

@@ -10,6 +10,7 @@ import type { RunnerContext } from '../run/runner.js';
 import { endingOf } from '../run/settle.js';
 import { CallWindow } from './call-window.js';
 import { JournalWriter } from './journal-writer.js';
+import { type ListedPart, StepPhases, unconfirmedStepError } from './step-phases.js';
 import { tryStep, watched, type WatchedSignal } from './try-step.js';
 import { type ReceivedSignal, type StepContext, StepFailed } from './types.js';
 import { PromiseUse } from './promise-use.js';
@@ -34,7 +35,8 @@ interface Call {
   seen: number;
   isBusy: boolean;
   sawFailedParts?: boolean;
-  usesParts?: boolean;
+  /** Set once the function of the step has added or awaited parts. */
+  phases?: StepPhases;
   use: PromiseUse;
   settle: (entry: JournalEntry) => void;
 }
@@ -115,21 +117,16 @@ export class DurableAttempt {
     return this.#stepAround() !== undefined;
   }
 
-  get openSteps(): number {
-    return [...this.#open.values()].filter(({ order }) => 'work' in order).length;
-  }
-
   /** Adds parts outside of steps. Like a step, they may make up for the failed parts that the runner has seen. */
   addParts<T>(add: () => Promise<T>): Promise<T> {
     const failures = this.#seen.filter(hasFailedParts);
     return this.hold(failures.length === 0 ? add() : this.#journal.beforeStep('addParts', failures).then(add));
   }
 
-  /** Returns the phase, and lets the entry of the running step keep it. */
-  usePhase(): number {
+  /** Returns the phases of the running step, if there is one. Its entry then keeps the phase of the run. */
+  useStepPhases(list: () => Promise<ListedPart[]>): StepPhases | undefined {
     const call = this.#stepAround();
-    if (call !== undefined) call.usesParts = true;
-    return this.phase;
+    return call && (call.phases ??= new StepPhases(call.name, this.#journal, list));
   }
 
   /** Notes in the entry of the running step if its wait for parts finds failed ones. */
@@ -238,8 +235,8 @@ export class DurableAttempt {
       [...this.#open.values()].some((call) => call.isBusy && call.use.leftBy === 'all') ||
       calls.some((call) => 'signals' in call.order && (call.isBusy || this.#dueAt(call) <= time));
     for (const { call, at } of due.sort((a, b) => a.at - b.at || 0)) {
-      // A step with parts is tried again in a new attempt, which begins it in the same phase.
-      if ((holdsSteps || call.usesParts) && 'work' in call.order) continue;
+      // A step with parts is tried again in a new attempt, which replays its waits.
+      if ((holdsSteps || call.phases) && 'work' in call.order) continue;
       const isDue = at <= (awaitsSignal && 'signals' in call.order ? this.#beganAt : time);
       if (isDue || this.#journal.find(call.name) === undefined) void this.#advance(call, isDue);
     }
@@ -369,8 +366,13 @@ export class DurableAttempt {
     const work = (signal: AbortSignal): unknown =>
       order.scope.runInAsyncScope(() => runningStep.run(call, order.work, { key, signal }));
     const tries = this.#journal.find(name)?.tries ?? 0;
-    const entry = await tryStep(this.#context, this.abort, { ...order, name, work, tries });
-    if (call.usesParts && this.phase > 0) entry.phase = this.phase;
+    let entry = await tryStep(this.#context, this.abort, { ...order, name, work, tries });
+    if (call.phases?.replay.hasRefused || (!entry.error && this.#journal.unconfirmedPhaseOf(name) > 0)) {
+      const error = new DoNotRetry(unconfirmedStepError(name));
+      this.#stop ??= { error };
+      entry = { name, error: { message: error.message }, tries: tries + 1 };
+    }
+    if (call.phases && this.phase > 0) entry.phase = this.phase;
     await this.#journal.record(call.sawFailedParts ? { ...entry, sawFailedParts: true } : entry);
   }
 

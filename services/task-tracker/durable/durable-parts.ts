@@ -3,7 +3,8 @@
  * no later part.
  *
  * A retry begins with the parts of all phases, and a step that is tried again finds those of its earlier try. So each part
- * has its phase as its wait number, and a wait reports only the phases that the runner has reached.
+ * has its phase as its wait number, and a wait reports only the phases that the runner has reached. A step also has phases of
+ * its own (`step-phases.ts`).
  */
 import { type Journal, partsWaitPrefix } from '../../../shared/workflow/journal.js';
 import { partIdOf } from '../../../shared/workflow/part-id.js';
@@ -12,6 +13,7 @@ import type { DecodedJob } from '../run/decoded-job.js';
 import type { JobContext } from '../run/job-context.js';
 import type { EndedParts, PartResult } from '../run/runner.js';
 import type { DurableAttempt } from './durable-attempt.js';
+import type { ListedPart, StepPhases } from './step-phases.js';
 import type { DurableContext } from './types.js';
 
 /** The numbers of the parts that a wait has reported, and the last phase among them. */
@@ -21,12 +23,6 @@ interface StoredWait {
   phase: number;
   /** Id of the run that has waited, if that is a retry. */
   run?: string;
-}
-
-interface ListedPart {
-  name: string;
-  phase: number;
-  hasFailed: boolean;
 }
 
 export class DurableParts {
@@ -44,20 +40,21 @@ export class DurableParts {
   }
 
   readonly addParts: DurableContext['addParts'] = (parts) => {
-    const phase = this.#attempt.usePhase();
+    const { phase } = this.#attempt;
+    const step = this.#stepPhases();
     const add = (): Promise<number> => {
       this.#addedPhase = Math.max(this.#addedPhase, phase);
-      this.#parts.waitNumber = this.#firstNumber + phase;
-      return this.#parts.add(parts);
+      const run = this.#parts;
+      const place = { waitNumber: this.#firstNumber + phase, origin: step?.origin ?? '' };
+      return run.add(parts, place, this.#isFirstAttempt ? undefined : step?.replay);
     };
-    return this.#attempt.isInStep ? add() : this.#attempt.addParts(add);
+    return step ? add() : this.#attempt.addParts(add);
   };
 
   readonly waitForParts = async (): Promise<EndedParts> => {
-    const attempt = this.#attempt;
-    const reached = attempt.usePhase();
-    attempt.phase++;
-    if (attempt.isInStep) return attempt.waitInStep(this.#waitInStep(reached));
+    const reached = this.#attempt.phase++;
+    const step = this.#stepPhases();
+    if (step) return this.#attempt.waitInStep(this.#waitInStep(step, reached));
     const count = async (): Promise<StoredWait> => {
       await this.#parts.wait();
       const listed = await this.#list();
@@ -74,7 +71,6 @@ export class DurableParts {
   get #parts(): RunParts {
     const { parts } = this.#context;
     this.#firstNumber ||= parts.waitNumber;
-    if (parts.replay) parts.replay.isDurable = true;
     return Object.assign(parts, { isDurable: true });
   }
 
@@ -82,24 +78,30 @@ export class DurableParts {
     return (this.#context.job as DecodedJob).repeats !== '';
   }
 
-  async #waitInStep(reached: number): Promise<EndedParts> {
-    const ended = await this.#parts.wait();
-    if (this.#context.attempt === 1 && !this.#isRetry) return ended;
-    const listed = await this.#list();
-    const wait = this.#count(listed, reached);
-    this.#pass(wait);
-    await this.#expectReplay(listed.filter(({ phase }) => phase > wait.phase));
-    return { failed: wait.failed, results: () => upTo(wait.phase, listed, ended) };
+  /** Whether this is the first attempt of a run that is no retry. */
+  get #isFirstAttempt(): boolean {
+    return this.#context.attempt === 1 && !this.#isRetry;
   }
 
-  /** The function of a step may skip a wait like any runner, so it must confirm its replay in the same way. */
-  async #expectReplay(later: readonly ListedPart[]): Promise<void> {
-    const isReopened = Boolean((this.#context.job as DecodedJob).fields.rerun?.from_steps.length);
-    // The later parts may be those of other steps.
-    if (later.length === 0 || isReopened || this.#attempt.openSteps > 1) return;
-    const { replay } = this.#parts;
-    await replay?.expectPhase(this.#firstNumber + later.reduce((min, { phase }) => Math.min(min, phase), Infinity));
-    if (later.some(({ hasFailed }) => hasFailed)) await replay?.onUsed();
+  #stepPhases(): StepPhases | undefined {
+    return this.#attempt.useStepPhases(() => this.#list());
+  }
+
+  async #waitInStep(step: StepPhases, reached: number): Promise<EndedParts> {
+    const number = step.beginWait();
+    const ended = await this.#parts.wait();
+    if (this.#isFirstAttempt) return ended;
+    const all = await this.#list();
+    const { earlier, later } = await step.split(number, all);
+    const hidden = new Set(later.map(({ name }) => name));
+    const listed = all.filter(({ name }) => !hidden.has(name));
+    const wait = this.#count(listed, lastPhaseOf(earlier, reached));
+    this.#pass(wait);
+    async function* results(): AsyncIterable<PartResult> {
+      await step.replay.onUsed();
+      for await (const result of upTo(wait.phase, listed, ended)) if (!hidden.has(result.name)) yield result;
+    }
+    return { failed: wait.failed, results };
   }
 
   #count(listed: readonly ListedPart[], reached: number): StoredWait {
@@ -118,10 +120,11 @@ export class DurableParts {
   /** Only whole jobs have a wait number. The first attempt of a first run needs none, and spares their payloads. */
   async #list(): Promise<ListedPart[]> {
     const listed: ListedPart[] = [];
-    const withJobs = this.#isRetry || this.#context.attempt > 1;
+    const withJobs = !this.#isFirstAttempt;
     for await (const { job, state } of this.#parts.list([], { withJobs })) {
       const phase = (job?.parent?.wait_number ?? 0) - this.#firstNumber;
-      listed.push({ name: job?.task_id ?? '', phase, hasFailed: failedStates.includes(state) });
+      const origin = job?.parent?.origin ?? '';
+      listed.push({ name: job?.task_id ?? '', phase, origin, hasFailed: failedStates.includes(state) });
     }
     return listed;
   }

@@ -31,6 +31,16 @@ function entriesForRetry(journal: Journal, reopened: readonly string[]): Journal
     );
 }
 
+/** The retry of a run with unconfirmed steps is forced, so it begins without their marks. */
+function replayFieldsOf(journal: Journal, isOwn: boolean, reopened: readonly string[]): Partial<Journal> {
+  const { unconfirmed = [], mayChangeParts = [] } = journal;
+  const steps = isOwn ? mayChangeParts : unconfirmed.map(([step]) => step).filter((step) => reopened.includes(step));
+  return {
+    ...(isOwn && unconfirmed.length > 0 && { unconfirmed }),
+    ...(steps.length > 0 && { mayChangeParts: steps }),
+  };
+}
+
 /** Keeps the journal of a durable run in its checkpoint. */
 export class JournalWriter {
   readonly #context: RunnerContext;
@@ -54,6 +64,7 @@ export class JournalWriter {
     const entries = stored && (isOwn ? stored.entries : entriesForRetry(stored, reopened));
     this.#context = context;
     this.#journal = { 'lts.durable': 1, key: stored?.key ?? run, run, entries: entries ?? [] };
+    if (stored) Object.assign(this.#journal, replayFieldsOf(stored, isOwn, reopened));
     if (isOwn) this.#ready = Promise.resolve();
     const handlers = new Set(this.entries.map((each) => stateOfEntry(each) === 'FAILED' && each.followedBy));
     this.#required = this.entries
@@ -73,6 +84,21 @@ export class JournalWriter {
 
   find(name: string): JournalEntry | undefined {
     return this.entries.find((entry) => entry.name === name);
+  }
+
+  /** Returns the phase that a step must confirm, or 0. */
+  unconfirmedPhaseOf(step: string): number {
+    return this.#journal.unconfirmed?.find(([name]) => name === step)?.[1] ?? 0;
+  }
+
+  /** Stores that phase. 0 removes it. */
+  markReplay(step: string, phase: number): Promise<void> {
+    const others = this.#journal.unconfirmed?.filter(([name]) => name !== step) ?? [];
+    return this.#save({ unconfirmed: phase > 0 ? [...others, [step, phase]] : others }, `step ${step} cannot go on`);
+  }
+
+  mayChangeParts(step: string): boolean {
+    return this.#journal.mayChangeParts?.includes(step) ?? false;
   }
 
   /** Stores what a retry must know even if the step crashes the worker, and returns its idempotency key. */
@@ -105,7 +131,8 @@ export class JournalWriter {
   #save(change: Partial<Journal>, problem: string): Promise<void> {
     const journal = { ...this.#journal, ...change };
     const isTooLarge = (): boolean =>
-      Buffer.byteLength(JSON.stringify(journal)) > maxStateBytes - (change.entries ? reservedBytes : 0);
+      Buffer.byteLength(JSON.stringify(journal)) >
+      maxStateBytes - ((change.entries ?? change.unconfirmed) ? reservedBytes : 0);
     if (isTooLarge()) journal.entries = journal.entries.map(withShortError);
     if (isTooLarge())
       throw new DoNotRetry(

@@ -31,38 +31,41 @@ export async function readWhole(
 export interface CopiedPart {
   id: string;
   wait: number;
+  origin: string;
   hasSucceeded: boolean;
   /** Id of the part that has added it. Empty if the run itself has. */
   addedBy: string;
 }
 
 export function copiedPartOf({ instance_id: id, job, state }: Instance__Output): CopiedPart {
-  const { wait_number: wait = 0, added_by: addedBy = '' } = job?.parent ?? {};
-  return { id, wait, hasSucceeded: state === 'INSTANCE_STATE_SUCCEEDED', addedBy };
+  const { wait_number: wait = 0, origin = '', added_by: addedBy = '' } = job?.parent ?? {};
+  return { id, wait, origin, hasSucceeded: state === 'INSTANCE_STATE_SUCCEEDED', addedBy };
 }
 
 /** Parts of an earlier run, which a retry adds as they were. */
 export class PartCopies {
-  /** Consecutive parts that one wait has covered. Groups and ids begin with the newest. */
-  readonly #groups: { wait: number; ids: string[] }[] = [];
+  /** Consecutive parts of one origin that one wait has covered. Groups and ids begin with the newest. */
+  readonly #groups: { wait: number; origin: string; ids: string[] }[] = [];
   /** The waits that have covered a part without success. */
   readonly #failedWaits = new Set<number>();
 
   /** Takes the parts from the newest on. Those of other parts are not copied, since their adders add them again. */
-  take({ id, wait, hasSucceeded, addedBy }: CopiedPart): void {
+  take({ id, wait, origin, hasSucceeded, addedBy }: CopiedPart): void {
     if (!hasSucceeded) this.#failedWaits.add(wait);
     if (addedBy) return;
     const group = this.#groups.at(-1);
-    if (group?.wait === wait) group.ids.push(id);
-    else this.#groups.push({ wait, ids: [id] });
+    if (group?.wait === wait && group.origin === origin) group.ids.push(id);
+    else this.#groups.push({ wait, origin, ids: [id] });
   }
 
   /** Adds them, and waits where the earlier run has between two that run again. Throws if that run is deleted meanwhile. */
   async add(context: CopyContext, earlierId: string): Promise<void> {
     let isAnyRunning = false;
-    for (const { wait, ids } of this.#groups.toReversed()) {
-      if (isAnyRunning && this.#failedWaits.has(wait)) await context.parts.wait(undefined, false);
-      await context.parts.addCopies(copiesOf(context, ids.toReversed()), wait);
+    let lastWait: number | undefined;
+    for (const { wait, origin, ids } of this.#groups.toReversed()) {
+      if (isAnyRunning && wait !== lastWait && this.#failedWaits.has(wait)) await context.parts.wait(undefined, false);
+      await context.parts.addCopies(copiesOf(context, ids.toReversed()), { waitNumber: wait, origin });
+      lastWait = wait;
       isAnyRunning ||= this.#failedWaits.has(wait);
     }
     // The retention deletes parts only after their run, so the list was complete.

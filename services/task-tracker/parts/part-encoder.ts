@@ -8,6 +8,12 @@ import type { PartInput } from '../run/runner.js';
 import type { PartsOwner } from './parts-owner.js';
 import type { Part } from './send-parts.js';
 
+/** Where in its runner a part is added: `wait_number` and `origin` of its parent. */
+export interface PartPlace {
+  waitNumber: number;
+  origin: string;
+}
+
 /** Checks, numbers and encodes the parts of one attempt. */
 export class PartEncoder {
   /** Number of parts before the next one, from which that gets its name if it has none. */
@@ -22,7 +28,7 @@ export class PartEncoder {
   #hasWarnedOfKey = false;
   #hasWarnedOfLoss = false;
   /** Encoded fields that make a job a part, for these numbers. Appending them is the fastest way to set them. */
-  #parent: { occurrence: number; waitNumber: number; bytes: Buffer } | undefined;
+  #parent: (PartPlace & { occurrence: number; bytes: Buffer }) | undefined;
   /** In a retry, the number of unnamed parts with each content. */
   readonly #occurrences = new Map<string, number>();
 
@@ -30,7 +36,11 @@ export class PartEncoder {
     this.#owner = owner;
   }
 
-  encode({ name, limit_key: key, ...part }: PartInput & { limit_key?: string }, isDurable: boolean): Part {
+  encode(
+    { name, limit_key: key, ...part }: PartInput & { limit_key?: string },
+    isDurable: boolean,
+    place?: PartPlace,
+  ): Part {
     // `step()` of a job type also makes parts.
     if (key && !this.#hasWarnedOfKey)
       this.#owner.warn(`the limit_key ${key} does not apply to parts; give it to the run`);
@@ -55,7 +65,7 @@ export class PartEncoder {
     if (name === undefined) this.firstNumbered ??= unique;
     const bytes = encodeJob(checkJob({ ...part, task_id: unique, node_group: nodeGroup }));
     const occurrence = name === undefined && repeats !== '' ? this.#countContent(bytes) : 0;
-    return { name: unique, bytes: Buffer.concat([bytes, this.#parentFields(occurrence)]) };
+    return { name: unique, bytes: Buffer.concat([bytes, this.#parentFields(occurrence, place)]) };
   }
 
   #countContent(job: Buffer): number {
@@ -65,16 +75,18 @@ export class PartEncoder {
     return count;
   }
 
-  #parentFields(occurrence: number): Buffer {
+  #parentFields(occurrence: number, place: PartPlace | undefined): Buffer {
     const { instanceId, fencingToken, repeats, root, period, trace } = this.#owner;
-    const { waitNumber } = this;
-    if (this.#parent?.occurrence === occurrence && this.#parent.waitNumber === waitNumber) return this.#parent.bytes;
+    const waitNumber = place?.waitNumber ?? this.waitNumber;
+    const origin = place?.origin ?? '';
+    const last = this.#parent;
+    if (last?.occurrence === occurrence && last.waitNumber === waitNumber && last.origin === origin) return last.bytes;
     const parent = { instance_id: instanceId, fencing_token: fencingToken, occurrence, wait_number: waitNumber };
     const bytes = Buffer.concat([
       encodeJob({ root_run: root, ...(period && { data_period: period }), ...traceFields(trace) }),
-      encodeJob({ parent: repeats === '' ? parent : { ...parent, repeats } }),
+      encodeJob({ parent: { ...parent, ...(repeats && { repeats }), ...(origin && { origin }) } }),
     ]);
-    this.#parent = { occurrence, waitNumber, bytes };
+    this.#parent = { occurrence, waitNumber, origin, bytes };
     return bytes;
   }
 }

@@ -38,14 +38,18 @@ interface NextPhase {
   isUsed: boolean;
 }
 
+/** A runner or a durable step. */
+type ReplayOwner = Partial<Pick<PartsOwner, 'unconfirmedPhase' | 'markReplay' | 'mayResume' | 'warn'>> & {
+  unconfirmedError?: string;
+};
+
 export class ReplayedWaits {
   /** Names of the parts that the runner has added in this attempt. */
   readonly added = new Set<string>();
   /** The wait from which the runner begins. It need not add the parts up to that one again. */
   firstWait = 0;
-  /** Whether the runner has durable steps, which it replays after a sleep too. */
-  isDurable = false;
-  readonly #owner: PartsOwner;
+  readonly #owner: ReplayOwner;
+  readonly #unconfirmedError: string;
   readonly #read: () => Promise<StoredParts>;
   #reading: Promise<StoredParts> | undefined;
   #stored: StoredParts = new Map();
@@ -63,11 +67,16 @@ export class ReplayedWaits {
   /** Stays set, because the runner may catch the error. */
   #refusal: string | undefined;
 
-  constructor(owner: PartsOwner, read: () => Promise<StoredParts>) {
+  constructor(owner: ReplayOwner, read: () => Promise<StoredParts>) {
     this.#owner = owner;
+    this.#unconfirmedError = owner.unconfirmedError ?? unconfirmedError;
     this.#read = read;
     this.#owedPhase = owner.unconfirmedPhase ?? 0;
     this.#mark = { phase: this.#owedPhase };
+  }
+
+  get hasRefused(): boolean {
+    return this.#refusal !== undefined;
   }
 
   /** Returns the names of the parts that a wait must not report. Call it when all parts have ended. */
@@ -103,10 +112,11 @@ export class ReplayedWaits {
     return new Set(hidden.map(({ name }) => name));
   }
 
-  /** Notes that the wait of a durable step has left out the parts from this number on. */
+  /** Notes that the wait of a durable step has left out the parts from this number on. Infinity means none. */
   async expectPhase(waitNumber: number): Promise<void> {
     if (waitNumber !== this.#next?.waitNumber) this.#leavePhase();
     this.#requireAccepted();
+    if (waitNumber === Infinity) return;
     await this.#load();
     this.#next ??= { waitNumber, isUsed: false };
   }
@@ -114,7 +124,7 @@ export class ReplayedWaits {
   /** Notes that the runner reads results, or that a wait has left out a failure. Resolves when it may go on. */
   async onUsed(): Promise<void> {
     if (this.#next) this.#next.isUsed = true;
-    if (this.#ownResults && !this.#hasReadLater) this.#owner.warn(allPartsWarning);
+    if (this.#ownResults && !this.#hasReadLater) this.#owner.warn?.(allPartsWarning);
     this.#hasReadLater = this.#ownResults !== undefined;
     await this.storeMark();
   }
@@ -146,7 +156,7 @@ export class ReplayedWaits {
     if (facts) this.#ownResults?.note(facts);
     if (!isNamed && this.#isShifted) this.#refusal ??= shiftedError;
     else if (this.#stored.has(name) || this.added.has(name)) this.#confirmBy(name);
-    else if (this.#owedPhase > 0 || this.#unconfirmedPhase > 0) this.#refusal ??= unconfirmedError;
+    else if (this.#owedPhase > 0 || this.#unconfirmedPhase > 0) this.#refusal ??= this.#unconfirmedError;
     else if (facts && this.#hasReadLater && this.#ownResults?.isSuspect(facts)) this.#refusal ??= ownResultsError(name);
     this.#requireAccepted();
   }
@@ -160,7 +170,7 @@ export class ReplayedWaits {
   /** Returns why a runner must not succeed or sleep now, if it must not. */
   refusalOfEnd(): string | undefined {
     this.#leavePhase();
-    return this.#owedPhase > 0 ? unconfirmedError : this.#refusal;
+    return this.#owedPhase > 0 ? this.#unconfirmedError : this.#refusal;
   }
 
   /** Wait number of the parts that this attempt must add again, or 0. */
@@ -179,13 +189,13 @@ export class ReplayedWaits {
 
   #confirmBy(name: string): void {
     const part = this.#stored.get(name);
-    if (part === undefined || (part.isBeforeSleep && !this.isDurable)) return;
+    if (part === undefined || part.isBeforeSleep) return;
     if (part.waitNumber === this.#owedPhase) this.#owedPhase = 0;
     if (part.waitNumber === this.#next?.waitNumber) this.#next = undefined;
   }
 
   #leavePhase(): void {
-    if (this.#unconfirmedPhase > 0) this.#refusal ??= unconfirmedError;
+    if (this.#unconfirmedPhase > 0) this.#refusal ??= this.#unconfirmedError;
     this.#next = undefined;
   }
 

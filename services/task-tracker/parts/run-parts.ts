@@ -18,7 +18,7 @@ import { NewsWatch } from './news-watch.js';
 import { oldestFirst, type ReadPage } from './oldest-first.js';
 import { TruncatedReads } from './truncated-reads.js';
 import type { OwnerCalls } from './owner-calls.js';
-import { PartEncoder } from './part-encoder.js';
+import { PartEncoder, type PartPlace } from './part-encoder.js';
 import type { PartsOwner } from './parts-owner.js';
 import { ReplayedWaits } from './replayed-waits.js';
 import { type Part, sendParts } from './send-parts.js';
@@ -114,7 +114,12 @@ export class RunParts {
     );
   }
 
-  add(parts: Iterable<PartInput> | AsyncIterable<PartInput>): Promise<number> {
+  /** @param replay that of the durable step that adds the parts, if one does */
+  add(
+    parts: Iterable<PartInput> | AsyncIterable<PartInput>,
+    place?: PartPlace,
+    replay = this.#replay,
+  ): Promise<number> {
     if (!this.#hasAdded) this.#owner.onFirstAdd?.();
     this.#hasAdded = true;
     this.#adds++;
@@ -123,24 +128,25 @@ export class RunParts {
     const onStored = (name: string, id: string): void => {
       this.#newestId = id;
       this.#replay?.added.add(name);
+      replay?.added.add(name);
       if (name === this.#encoder.firstNumbered) numberedId = id;
       const page = Number(name) / resultsPerPage;
       if (!this.#encoder.hasNames && Number.isInteger(page) && page > 0) this.#cursors[page - 1] = id;
     };
     const partOf = (input: PartInput): Part => {
-      const part = this.#encoder.encode(input, this.isDurable);
-      this.#replay?.checkPart(part, input.name !== undefined);
+      const part = this.#encoder.encode(input, this.isDurable, place);
+      replay?.checkPart(part, input.name !== undefined);
       return part;
     };
     const send = async (): Promise<number> => {
-      if (Array.isArray(parts)) this.#replay?.previewParts(parts as PartInput[]);
+      if (Array.isArray(parts)) replay?.previewParts(parts as PartInput[]);
       return this.#sendAll(parts, partOf, onStored);
     };
-    const preparing = [this.#recount?.(), this.#replay?.prepare()].filter((promise) => promise !== undefined);
+    const preparing = [this.#recount?.(), replay?.prepare()].filter((promise) => promise !== undefined);
     const adding: Promise<number> = (preparing.length > 0 ? Promise.all(preparing).then(send) : send())
       .then(async (count) => {
         if (numberedId && this.#owner.mayHaveSlept) await refuseFromBeforeSleep(this.#calls, this.#owner, numberedId);
-        await this.#replay?.storeMark();
+        await replay?.storeMark();
         this.#unstored--;
         return count;
       })
@@ -150,22 +156,17 @@ export class RunParts {
   }
 
   /** Adds parts of an earlier run before the runner begins. They do not shift the numbers of its own. */
-  async addCopies(parts: AsyncIterable<PartInput>, waitNumber: number): Promise<void> {
-    this.#encoder.waitNumber = waitNumber;
+  async addCopies(parts: AsyncIterable<PartInput>, place: PartPlace): Promise<void> {
     // The runner has not seen the failures of a wait between copies.
     this.#waited.failures = 0;
-    await this.add(parts);
+    await this.add(parts, place);
     Object.assign(this.#encoder, { count: 0, waitNumber: 1 });
     this.#beginReplay();
   }
 
-  /** The wait number of further parts. Durable runs set it themselves. */
+  /** The wait number of further parts. */
   get waitNumber(): number {
     return this.#encoder.waitNumber;
-  }
-
-  set waitNumber(value: number) {
-    this.#encoder.waitNumber = value;
   }
 
   get replay(): ReplayedWaits | undefined {

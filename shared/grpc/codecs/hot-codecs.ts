@@ -95,6 +95,7 @@ function readParent(r: WireReader): NonNullable<Job__Output['parent']> {
     added_by: r.name(5),
     occurrence: r.int32(1000),
     wait_number: r.int32(1001),
+    origin: r.name(1002),
   };
 }
 

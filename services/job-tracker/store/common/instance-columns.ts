@@ -55,6 +55,7 @@ export function toInstanceRow(
   };
   if (policy.occurrence !== undefined) row.occurrence = policy.occurrence;
   if (policy.waitNumber !== undefined) row.waitNumber = policy.waitNumber;
+  if (policy.origin !== undefined) row.origin = policy.origin;
   if (policy.inherited !== undefined) row.inherited = policy.inherited;
   if (data.lastWorker !== null) row.lastAttempt = { worker: data.lastWorker, assignedAt: data.assignedAt ?? 0 };
   if (data.unseen && data.unseen !== '[]') row.unseenSignals = JSON.parse(data.unseen) as string[];

@@ -43,7 +43,7 @@ function textOf(policy: RunPolicy): string {
     more.push(
       step
         ? { parent, step, basePriority: policy.basePriority, hasItems: policy.hasItems }
-        : { parent, occurrence: policy.occurrence, waitNumber: policy.waitNumber },
+        : { parent, occurrence: policy.occurrence, waitNumber: policy.waitNumber, origin: policy.origin },
     );
   if (rootTime !== undefined) more.push({ rootTime });
   if (followers !== undefined) more.push({ followers });
@@ -61,7 +61,8 @@ function textOf(policy: RunPolicy): string {
 
 /** Rare fields of a policy. A placement is its text, in a list if it does not bind. */
 type Further =
-  | Pick<RunPolicy, 'parent' | 'step' | 'basePriority' | 'hasItems' | 'occurrence' | 'waitNumber' | 'inherited'>
+  | Pick<RunPolicy, 'parent' | 'step' | 'basePriority' | 'hasItems' | 'inherited'>
+  | Pick<RunPolicy, 'parent' | 'occurrence' | 'waitNumber' | 'origin'>
   | { rootTime: number }
   | { followers: readonly string[] }
   | { titled: true }

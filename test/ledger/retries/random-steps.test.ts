@@ -1,0 +1,77 @@
+/**
+ * Concurrent durable steps add parts in three phases, each from the results of the one before. With stopped and killed
+ * workers, errors and retries, each part must run once, and each step must count all of its parts.
+ */
+import { expect, it, onTestFinished } from 'vitest';
+import { DoNotRetry, durable, type DurableContext, type Runners } from '../../../services/task-tracker/index.js';
+import { sized } from '../../kit/sized.js';
+import { Random } from '../../simulation/random.js';
+import { task } from '../payouts.js';
+import { type Host, minuteMs, Stage } from '../stage.js';
+
+const faults = ['none', 'none', 'abort', 'kill', 'tracker', 'error', 'error', 'refusal'] as const;
+const regions = ['eu', 'us', 'asia'];
+const disturbedMinutes = 20;
+
+async function effectsOf(seed: number): Promise<string[]> {
+  const random = new Random(seed);
+  const effects: string[] = [];
+  let fault: (typeof faults)[number] = 'none';
+  const strikes = (kind: typeof fault): boolean => fault === kind && random.next() < 0.5;
+
+  const bill = async (host: Host, context: DurableContext, region: string): Promise<number> => {
+    let inputs = [region];
+    for (const label of ['usage', 'charge', 'mail']) {
+      if (random.next() < 0.3) await host.spend(minuteMs);
+      await context.addParts(inputs.map((input) => ({ type: 'work', name: `${input}-${label}` })));
+      inputs = [];
+      for await (const { name, succeeded } of (await context.waitForParts()).results()) {
+        if (!name.startsWith(region)) continue;
+        if (!succeeded) throw new DoNotRetry('parts have failed');
+        inputs.push(name);
+      }
+      if (strikes('error')) throw new Error('the database is down');
+    }
+    return inputs.length;
+  };
+  const optionsOf = (host: Host): { runners: Runners } => ({
+    runners: {
+      work: async ({ signal, job }) => {
+        if (!(await host.spend(minuteMs)) || signal.aborted) throw new Error('stopped');
+        if (strikes('refusal')) throw new DoNotRetry('the bank refuses');
+        effects.push(job.taskId);
+      },
+      month: durable(async (context) => {
+        const options = { retries: 1 + (seed % 3), delay: 1_000 };
+        const steps = regions.map((region) => context.step(region, () => bill(host, context, region), options));
+        await context.addParts([{ type: 'work', name: `total-${(await Promise.all(steps)).join()}` }]);
+      }),
+    },
+  });
+
+  const stage = await Stage.start();
+  onTestFinished(() => stage.close());
+  const { client } = stage;
+  let worker = await stage.startWorker('a', optionsOf);
+  await stage.during(client.submit({ ...task, type: 'month', max_lost: 50 }));
+  for (let minute = 0; minute < 100; minute++) {
+    fault = minute < disturbedMinutes ? random.pick(faults) : 'none';
+    if (fault === 'abort' || fault === 'kill') {
+      await stage[fault](worker);
+      worker = await stage.startWorker('a', optionsOf);
+    } else if (fault === 'tracker') await stage.restartTracker();
+    await stage.advance(minuteMs);
+    const { state, message, instance_id: id } = await stage.during(client.get(task));
+    if (state === 'INSTANCE_STATE_SUCCEEDED') return effects.toSorted();
+    expect(message).not.toContain('skipped a wait');
+    if (state === 'INSTANCE_STATE_FAILED')
+      await stage.during(client.retry({ node_group: 'a', instance_id: id, only_failed: true, force: true }));
+  }
+  throw new Error('the run has not succeeded');
+}
+
+it.each(Array.from({ length: sized(8, 200) }, (_, seed) => seed))('the steps of seed %i charge once', async (seed) => {
+  const ends = ['usage', 'usage-charge', 'usage-mail', 'usage-charge-mail'];
+  const parts = regions.flatMap((region) => ends.map((end) => `${region}-${end}`));
+  expect(await effectsOf(seed)).toEqual([...parts, 'total-4,4,4'].toSorted());
+});

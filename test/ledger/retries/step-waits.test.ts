@@ -1,0 +1,153 @@
+/** A durable step that is tried again finds its own later parts, whatever the other steps of its run do. */
+import { expect, it } from 'vitest';
+import { DoNotRetry, durable, type DurableContext } from '../../../services/task-tracker/index.js';
+import { minuteMs } from '../stage.js';
+import { onlyFailed } from './billing.js';
+import { namesIn, pay, started } from './phases.js';
+
+const again = { retries: 3, delay: 1_000 };
+const forced = { ...onlyFailed, force: true };
+
+async function namesOf({ waitForParts }: DurableContext, region: string): Promise<string[]> {
+  return (await namesIn(await waitForParts())).filter((name) => name.startsWith(region));
+}
+
+async function measure(context: DurableContext, region: string): Promise<string[]> {
+  await context.addParts([{ name: region, type: 'usage' }]);
+  return namesOf(context, region);
+}
+
+async function charge(context: DurableContext, usage: string[]): Promise<void> {
+  await context.addParts(usage.map((name) => pay(`${name}-charge`)));
+  if ((await context.waitForParts()).failed > 0) throw new Error('parts have failed');
+}
+
+/** Returns a function that throws in these of its calls, counted from 1. */
+function outage(...calls: number[]): () => void {
+  let count = 0;
+  return () => {
+    if (calls.includes(++count)) throw new Error('the database is down');
+  };
+}
+
+/** Returns a step that fails after its charges, and then skips them. It returns the number of its parts. */
+function skippingStep(region: string): (context: DurableContext) => Promise<number> {
+  let isCharged = false;
+  return async (context) => {
+    const names = await measure(context, region);
+    if (isCharged) return names.length;
+    await charge(context, names);
+    isCharged = true;
+    throw new Error('the database is down');
+  };
+}
+
+it.each([
+  ['another try', 3, []],
+  ['another try of both', 3, [1]],
+  ['a retry of the run', 0, []],
+])('concurrent steps charge once in %s', async (_form, retries, failuresOfUs) => {
+  const books = Object.entries({ eu: outage(1), us: outage(...failuresOfUs) });
+  const month = durable((context) =>
+    Promise.all(
+      books.map(([region, book]) => {
+        const work = async (): Promise<void> => charge(context, await measure(context, region)).then(book);
+        return context.step(region, work, { ...again, retries });
+      }),
+    ),
+  );
+  const bank = await started({ month });
+  let id = await bank.run({ type: 'month' });
+  if (retries === 0) ({ id } = await bank.retry(id, onlyFailed));
+  expect([await bank.stateOf(id), ...bank.paid.toSorted()]).toEqual(['SUCCEEDED', 'eu-charge', 'us-charge']);
+});
+
+it('the parts of its later parts belong to a step too', async () => {
+  const book = outage(1);
+  const month = durable((context) => {
+    const work = async (): Promise<void> => {
+      const usage = await measure(context, 'eu');
+      await context.addParts(usage.map((name) => ({ name: `${name}-batch`, type: 'batch', payload: name })));
+      await context.waitForParts().then(book);
+    };
+    const other = async (): Promise<void> => charge(context, await measure(context, 'us'));
+    return Promise.all([context.step('eu', work, again), context.step('us', other)]);
+  });
+  const bank = await started({ month, batch: ({ addParts, job }) => addParts([pay(`${job.text()}-charge`)]) });
+  const id = await bank.run({ type: 'month' });
+  // The clock of the stage jumps over the short pauses of a wait.
+  await bank.stage.advance(minuteMs);
+  expect([await bank.stateOf(id), ...bank.paid.toSorted()]).toEqual(['SUCCEEDED', 'eu-charge', 'us-charge']);
+});
+
+it('a step may throw between its results and its next parts', async () => {
+  const [readPrices, book] = [outage(2), outage(1)];
+  const work = async (context: DurableContext): Promise<void> => {
+    const usage = await measure(context, 'eu');
+    readPrices();
+    await charge(context, usage).then(book);
+  };
+  const bank = await started({ month: durable((context) => context.step('eu', () => work(context), again)) });
+  expect([await bank.stateOf(await bank.run({ type: 'month' })), ...bank.paid]).toEqual(['SUCCEEDED', 'eu-charge']);
+});
+
+it('concurrent steps that skip a wait do not succeed with too few results', async () => {
+  const steps = Object.entries({ eu: skippingStep('eu'), us: skippingStep('us') });
+  const month = durable(async (context) => {
+    const counts = steps.map(([name, work]) => context.step(name, () => work(context), again).catch(() => 0));
+    await context.addParts([pay(`total-${(await Promise.all(counts)).join('-')}`)]);
+  });
+  const bank = await started({ month });
+  const id = await bank.run({ type: 'month' });
+  expect([await bank.stateOf(id), ...bank.paid.toSorted()]).toEqual(['FAILED', 'eu-charge', 'us-charge']);
+  expect(await bank.refusalOf(id, onlyFailed)).toContain('incomplete results');
+  expect(await bank.refusalOf(id)).toContain('incomplete results');
+});
+
+it('a step that has used too few results and thrown does not succeed in its next try', async () => {
+  const bill = skippingStep('eu');
+  let total: number | undefined;
+  const work = async (context: DurableContext): Promise<number> => {
+    if (total !== undefined) return total;
+    total = await bill(context);
+    throw new Error('the mail server is down');
+  };
+  const bank = await started({ month: durable((context) => context.step('eu', () => work(context), again)) });
+  expect([await bank.stateOf(await bank.run({ type: 'month' })), total]).toEqual(['FAILED', 1]);
+});
+
+it('a reopened step that skips a wait does not succeed with too few results', async () => {
+  const work = skippingStep('eu');
+  const month = durable(async (context) => {
+    try {
+      const count = await context.step('eu', () => work(context), { retries: 0 });
+      await context.addParts([pay(`total-${count}`)]);
+    } catch (error) {
+      await context.step('notify', () => 'sent');
+      throw error;
+    }
+  });
+  const bank = await started({ month });
+  const { id } = await bank.retry(await bank.run({ type: 'month' }), forced);
+  expect([await bank.stateOf(id), ...bank.paid]).toEqual(['FAILED', 'eu-charge']);
+});
+
+it('a refused step whose next parts have rightly changed goes on if the retry names it', async () => {
+  let hasPrices = false;
+  const book = outage(1);
+  const work = async (context: DurableContext): Promise<void> => {
+    const usage = await measure(context, 'eu');
+    if (hasPrices) return charge(context, usage).then(book);
+    await context.addParts([pay('alert')]).then(context.waitForParts);
+    throw new DoNotRetry('no prices');
+  };
+  const bank = await started({ month: durable((context) => context.step('eu', () => work(context), again)) });
+  let id = await bank.run({ type: 'month' });
+  hasPrices = true;
+  for (const how of [onlyFailed, forced]) {
+    ({ id } = await bank.retry(id, how));
+    expect([await bank.stateOf(id), ...bank.paid]).toEqual(['FAILED', 'alert']);
+  }
+  ({ id } = await bank.retry(id, { force: true, from_steps: ['eu'] }));
+  expect([await bank.stateOf(id), ...bank.paid]).toEqual(['SUCCEEDED', 'alert', 'eu-charge']);
+});
