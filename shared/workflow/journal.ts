@@ -19,7 +19,7 @@ export interface JournalEntry {
   sawFailedParts?: true;
   /** The phase of the run at the end of the step, if its function has added or awaited parts. */
   phase?: number;
-  /** Whether it came after a failure that a retry has reopened, so that the runner need not reach it again. */
+  /** Whether the runner need not reach it again: it came after a reopened failure, or from code that did not fit the run. */
   isOptional?: true;
 }
 

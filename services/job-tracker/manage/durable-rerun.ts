@@ -29,12 +29,18 @@ export function durableRerunOf(
   // A success leaves no state to its retry.
   if (named.length > 0 && state === 'SUCCEEDED')
     throw new LtsError('NOT_CHANGEABLE', 'a durable run that has succeeded cannot go on');
-  const failed = new Set([journal.unsaved, ...journal.entries.filter(isFailure).map(({ name }) => name)]);
+  const stale = journal.entries.flatMap(({ name, error, sawFailedParts }) => (sawFailedParts && !error ? name : []));
+  const failed = new Set([journal.unsaved, ...journal.entries.filter(isFailure).map(({ name }) => name), ...stale]);
   const steps = named.length > 0 ? named : [blockedStepOf(journal) ?? []].flat();
   for (const name of steps) if (!failed.has(name)) refuse('from_steps', name, 'the run has no such failed step');
   const obstacles = steps
     .flatMap((name) => obstacleAt(journal, name) ?? [])
     .concat(state === 'SUCCEEDED' && journal.entries.length > 0 ? succeededText : (partsObstacle(journal) ?? []));
+  const kept = stale.filter((name) => !steps.includes(name));
+  if (kept.length > 0 && state !== 'SUCCEEDED')
+    obstacles.push(
+      `work may stay undone, since steps keep stored results that lack those parts: ${kept.join(', ')}; to run them again, name each in --from-step`,
+    );
   // Failed parts run again, so the waits that have counted them must too.
   const waits = journal.entries.filter((each) => hasFailedParts(each) && each.followedBy !== undefined);
   const reopened = [...new Set([...steps, ...waits.map(({ name }) => name)])];

@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events';
 import { messageOf } from '../../../shared/errors/lts-error.js';
 import { maxSleepMs } from '../../../shared/job/run-state.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
-import { hasFailedParts, type JournalEntry } from '../../../shared/workflow/journal.js';
+import { hasFailedParts, type JournalEntry, partsWaitPrefix } from '../../../shared/workflow/journal.js';
 import type { JobContext } from '../run/job-context.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
@@ -63,6 +63,8 @@ export class DurableAttempt {
   readonly abort: WatchedSignal;
   /** Grows with each wait for parts, also with those in the steps that a replay skips. */
   phase = 0;
+  /** Whether two steps have been open at once. A wait for parts counts as one. */
+  hasBranches = false;
   readonly #context: RunnerContext;
   readonly #clock: Clock;
   readonly #journal: JournalWriter;
@@ -115,6 +117,23 @@ export class DurableAttempt {
 
   get isInStep(): boolean {
     return this.#stepAround() !== undefined;
+  }
+
+  get hasRunnerEnded(): boolean {
+    return this.#end !== undefined;
+  }
+
+  /** Names of the calls whose results the runner has got, and of those that are open. */
+  get callNames(): Record<'ended' | 'open', string[]> {
+    return { ended: this.#seen.map(({ name }) => name), open: [...this.#open.keys()] };
+  }
+
+  storedEntry(name: string): JournalEntry | undefined {
+    return this.#journal.find(name);
+  }
+
+  allowRollback(): Promise<void> {
+    return this.#journal.allowRollback();
   }
 
   /** Adds parts outside of steps. Like a step, they may make up for the failed parts that the runner has seen. */
@@ -174,6 +193,7 @@ export class DurableAttempt {
       }
     });
     result.catch(() => undefined);
+    this.hasBranches ||= [...this.#open.values()].filter(({ order }) => 'work' in order).length > 1;
     this.#schedule();
     return use.watch(result);
   }
@@ -267,7 +287,9 @@ export class DurableAttempt {
     const calls = this.#wanted()
       .filter(({ order, use }) => !('work' in order && use.leftBy))
       .filter((call) => end === undefined || ('error' in end && handlesFailure(call)));
-    const skipped = (calls.length > 0 || (end && 'value' in end)) && this.#journal.skipped(this.#seen);
+    // A wait that extends a stored one is part of the replay.
+    const goesOn = calls.some(({ name }) => !(name.startsWith(partsWaitPrefix) && name.includes('.')));
+    const skipped = (goesOn || (end && 'value' in end)) && this.#journal.skipped(this.#seen);
     if (skipped) {
       const message = `the runner goes on without step ${skipped}, which has run and may have undone earlier work; let the code reach it first, or run all of it again`;
       this.#stop ??= { error: new DoNotRetry(message) };
@@ -317,6 +339,12 @@ export class DurableAttempt {
       ({ name, until }) => until === undefined && this.#open.get(name)?.isBusy === false,
     );
     if (entry === undefined) return false;
+    // The error may come from missing results, so no `catch` must act on it.
+    if (entry.error && this.#journal.unconfirmedPhaseOf(entry.name) > 0) {
+      const message = `step ${entry.name} failed before it had added its earlier parts again: ${entry.error.message}`;
+      this.#stop = { error: new DoNotRetry(message) };
+      return false;
+    }
     this.#seen.push(entry);
     this.phase = Math.max(this.phase, entry.phase ?? 0);
     this.#endedUses.push(this.#open.get(entry.name)?.use);
@@ -370,6 +398,7 @@ export class DurableAttempt {
     if (call.phases?.replay.hasRefused || (!entry.error && this.#journal.unconfirmedPhaseOf(name) > 0)) {
       const error = new DoNotRetry(unconfirmedStepError(name));
       this.#stop ??= { error };
+      if (this.#journal.unconfirmedPhaseOf(name) === 0) await this.#journal.markReplay(name, 1);
       entry = { name, error: { message: error.message }, tries: tries + 1 };
     }
     if (call.phases && this.phase > 0) entry.phase = this.phase;

@@ -6,24 +6,17 @@
  * has its phase as its wait number, and a wait reports only the phases that the runner has reached. A step also has phases of
  * its own (`step-phases.ts`).
  */
-import { type Journal, partsWaitPrefix } from '../../../shared/workflow/journal.js';
+import { type Journal, type JournalEntry, partsWaitPrefix } from '../../../shared/workflow/journal.js';
 import { partIdOf } from '../../../shared/workflow/part-id.js';
 import { failedStates, type RunParts } from '../parts/run-parts.js';
 import type { DecodedJob } from '../run/decoded-job.js';
 import type { JobContext } from '../run/job-context.js';
+import { DoNotRetry } from '../run/outcome.js';
 import type { EndedParts, PartResult } from '../run/runner.js';
 import type { DurableAttempt } from './durable-attempt.js';
-import type { ListedPart, StepPhases } from './step-phases.js';
+import { labelOfStep, type ListedPart, parseOrigin, type StepPhases } from './step-phases.js';
+import { lacksParts, type ReachedParts, type StoredWait, unreached, unreachedNames } from './stored-wait.js';
 import type { DurableContext } from './types.js';
-
-/** The numbers of the parts that a wait has reported, and the last phase among them. */
-interface StoredWait {
-  parts: number;
-  failed: number;
-  phase: number;
-  /** Id of the run that has waited, if that is a retry. */
-  run?: string;
-}
 
 export class DurableParts {
   readonly #context: JobContext;
@@ -34,6 +27,15 @@ export class DurableParts {
   #firstNumber = 0;
   /** The phase of the last parts that this attempt has added. */
   #addedPhase = 0;
+  /** Settles after all calls so far that add parts outside of steps. */
+  #adding: Promise<unknown> = Promise.resolve();
+  /** The parts against which stored waits are checked, the oldest first. */
+  #storedParts: Promise<ListedPart[]> | undefined;
+  /** The parts that the last stored wait has reported although the runner had not reached them. */
+  #unreached: ListedPart[] = [];
+  /** Whether parts outside of steps have come from an iterable, which may yield fewer in a replay. */
+  #hasIterated = false;
+  readonly #labels = new Map<string, string>();
 
   constructor(context: JobContext, attempt: DurableAttempt, step: DurableContext['step']) {
     [this.#context, this.#attempt, this.#step] = [context, attempt, step];
@@ -48,24 +50,22 @@ export class DurableParts {
       const place = { waitNumber: this.#firstNumber + phase, origin: step?.origin ?? '' };
       return run.add(parts, place, this.#isFirstAttempt ? undefined : step?.replay);
     };
-    return step ? add() : this.#attempt.addParts(add);
+    if (step) return add();
+    this.#hasIterated ||= !Array.isArray(parts);
+    const adding = this.#attempt.addParts(add);
+    this.#adding = Promise.allSettled([this.#adding, adding]);
+    // The runner's promise must still report a rejection that it does not handle.
+    return adding.then((count) => count);
   };
 
   readonly waitForParts = async (): Promise<EndedParts> => {
     const reached = this.#attempt.phase++;
     const step = this.#stepPhases();
     if (step) return this.#attempt.waitInStep(this.#waitInStep(step, reached));
-    const count = async (): Promise<StoredWait> => {
-      await this.#parts.wait();
-      const listed = await this.#list();
-      // Only a retry has parts of a later phase here.
-      if (!this.#isRetry) return this.#count(listed, lastPhaseOf(listed, reached));
-      return { ...this.#count(listed, reached), run: this.#context.instanceId };
-    };
-    // It only reads, so it is tried again even in a run that works at most once.
-    const stored = await this.#step(`${partsWaitPrefix}${++this.#waits}`, count, { retries: 3 });
+    const stored = await this.#storedWait(`${partsWaitPrefix}${++this.#waits}`, reached);
     this.#pass(stored);
-    return { failed: stored.failed, results: () => this.#results(stored) };
+    const limit = stored.run ? this.#branchLimit() : undefined;
+    return { failed: stored.failed, results: () => this.#results(stored, limit) };
   };
 
   get #parts(): RunParts {
@@ -87,13 +87,73 @@ export class DurableParts {
     return this.#attempt.useStepPhases(() => this.#list());
   }
 
+  /** Returns the result of a wait outside of steps. One that lacks parts is extended by a further one, named like `#2.1`. */
+  async #storedWait(first: string, reached: number): Promise<StoredWait> {
+    const attempt = this.#attempt;
+    const { ended } = attempt.callNames;
+    const before = attempt.storedEntry(first) && this.#adding.then(() => this.#reachedParts(ended));
+    let run = this.#isRetry ? this.#context.instanceId : undefined;
+    const count = async (): Promise<StoredWait> => {
+      await this.#parts.wait();
+      const listed = await this.#list();
+      return run ? { ...this.#count(listed, reached), run } : this.#count(listed, lastPhaseOf(listed, reached));
+    };
+    for (let [name, extensions] = [first, 0]; ;) {
+      const entry = attempt.storedEntry(name);
+      // It only reads, so it is tried again even in a run that works at most once.
+      const wait = await this.#step(name, count, { retries: 3 });
+      if (entry?.value === undefined || before === undefined) return wait;
+      name = `${first}.${++extensions}`;
+      if (!attempt.storedEntry(name) && !(await attempt.hold(this.#mustExtend(entry, before)))) return wait;
+      run = wait.run ?? (this.#context.checkpoint as Journal).key;
+    }
+  }
+
+  /** Ends the attempt if the stored wait seems to be another one, or cannot be checked. The next step then never begins. */
+  async #mustExtend({ name, value, isOptional }: JournalEntry, before: Promise<ReachedParts>): Promise<boolean> {
+    const { parts, phase, run } = value as StoredWait;
+    try {
+      const all = await (this.#storedParts ??= this.#list());
+      const reported = all.filter((part) => part.phase <= phase || !(this.#isRetry || run)).slice(0, parts);
+      const isShort = lacksParts(reported, all, await before);
+      const reached = this.#reachedParts();
+      const isShifted =
+        !this.#attempt.hasBranches && unreached(this.#unreached, reached).length < this.#unreached.length;
+      const [other] = (this.#unreached = unreached(reported, reached));
+      if (other === undefined || isOptional || !(isShort || isShifted)) return isShort;
+      // A branch that has thrown shifts the waits of the others. Its error must end the attempt.
+      if (this.#attempt.hasRunnerEnded) return true;
+      await this.#attempt.allowRollback();
+      throw new DoNotRetry(
+        `${name} has reported part ${other.name}, but the runner now adds other parts before it; let it add the earlier parts before the same waits, and retry with --only-failed`,
+      );
+    } catch (error) {
+      this.#attempt.fail(error as Error);
+      return true;
+    }
+  }
+
+  /** Branches share phases, so a wait that runs again leaves out what the runner has not reached by now. */
+  #branchLimit(): ReachedParts | undefined {
+    return this.#attempt.hasBranches && !this.#hasIterated ? this.#reachedParts() : undefined;
+  }
+
+  #reachedParts(steps = Object.values(this.#attempt.callNames).flat()): ReachedParts {
+    for (const name of steps) if (!this.#labels.has(name)) this.#labels.set(name, labelOfStep(name));
+    return {
+      names: new Set(this.#parts.replay?.added),
+      steps: new Set(steps.flatMap((name) => this.#labels.get(name) ?? [])),
+    };
+  }
+
   async #waitInStep(step: StepPhases, reached: number): Promise<EndedParts> {
     const number = step.beginWait();
     const ended = await this.#parts.wait();
     if (this.#isFirstAttempt) return ended;
     const all = await this.#list();
     const { earlier, later } = await step.split(number, all);
-    const hidden = new Set(later.map(({ name }) => name));
+    const limit = this.#isRetry && this.#branchLimit();
+    const hidden = new Set([...later.map(({ name }) => name), ...(limit ? unreachedNames(all, limit) : [])]);
     const listed = all.filter(({ name }) => !hidden.has(name));
     const wait = this.#count(listed, lastPhaseOf(earlier, reached));
     this.#pass(wait);
@@ -117,31 +177,36 @@ export class DurableParts {
     this.#parts.inherit(failed);
   }
 
-  /** Only whole jobs have a wait number. The first attempt of a first run needs none, and spares their payloads. */
+  /** Lists from the oldest on. Only whole jobs have a wait number; a first attempt needs none, and spares their payloads. */
   async #list(): Promise<ListedPart[]> {
     const listed: ListedPart[] = [];
     const withJobs = !this.#isFirstAttempt;
-    for await (const { job, state } of this.#parts.list([], { withJobs })) {
-      const phase = (job?.parent?.wait_number ?? 0) - this.#firstNumber;
-      const origin = job?.parent?.origin ?? '';
-      listed.push({ name: job?.task_id ?? '', phase, origin, hasFailed: failedStates.includes(state) });
+    for await (const { instance_id: id, job, state } of this.#parts.list([], { withJobs, byArrival: withJobs })) {
+      const { wait_number: wait = 0, added_by: addedBy = '', origin } = job?.parent ?? {};
+      const phase = wait - this.#firstNumber;
+      const [isOwn, hasFailed] = [addedBy === '' && phase >= 0, failedStates.includes(state)];
+      listed.push({ id, name: job?.task_id ?? '', phase, addedBy, isOwn, hasFailed, ...parseOrigin(origin) });
     }
-    return listed;
+    return listed.toReversed();
   }
 
-  async *#results({ parts, phase, run }: StoredWait): AsyncIterable<PartResult> {
+  async *#results({ parts, phase, run }: StoredWait, limit: ReachedParts | undefined): AsyncIterable<PartResult> {
     // The runner may have built on the ids that the parts had in that run.
     const runId = this.#isRetry && (run ?? (this.#context.checkpoint as Journal).key);
     const [attempt, seen] = [this.#attempt, this.#parts.seenFailures];
+    let hidden: ReadonlySet<string> | undefined;
     const open = async (): Promise<AsyncIterable<PartResult>> => {
       const ended = await this.#parts.wait();
-      return upTo(phase, this.#isRetry ? await this.#list() : [], ended);
+      const listed = this.#isRetry || run ? await this.#list() : [];
+      hidden = limit && unreachedNames(listed, limit);
+      return upTo(phase, listed, ended);
     };
     const results = (await attempt.hold(open()))[Symbol.asyncIterator]();
     this.#parts.inherit(seen);
     for (let left = parts; left > 0; left--) {
       const next = await attempt.hold(results.next());
       if (next.done) return;
+      if (hidden?.has(next.value.name)) continue;
       yield runId ? Object.assign(next.value, { instanceId: partIdOf(runId, next.value.name) }) : next.value;
     }
   }

@@ -8,6 +8,7 @@ import {
   type Journal,
   type JournalEntry,
   obstacleAt,
+  partsWaitPrefix,
   readJournal,
   stateOfEntry,
 } from '../../../shared/workflow/journal.js';
@@ -47,6 +48,8 @@ export class JournalWriter {
   #journal: Journal;
   /** The steps of earlier attempts that may be compensations: all after a failure of the run, else those after an error. */
   readonly #required: string[];
+  /** Names of the entries with which the attempt began. */
+  readonly #firstNames: ReadonlySet<string>;
   /** The save that must be durable before a step begins. Undefined while this run has saved nothing. */
   #ready: Promise<void> | undefined;
 
@@ -66,6 +69,7 @@ export class JournalWriter {
     this.#journal = { 'lts.durable': 1, key: stored?.key ?? run, run, entries: entries ?? [] };
     if (stored) Object.assign(this.#journal, replayFieldsOf(stored, isOwn, reopened));
     if (isOwn) this.#ready = Promise.resolve();
+    this.#firstNames = new Set(this.entries.map(({ name }) => name));
     const handlers = new Set(this.entries.map((each) => stateOfEntry(each) === 'FAILED' && each.followedBy));
     this.#required = this.entries
       .filter((each) => each.signals === undefined && stateOfEntry(each) === 'SUCCEEDED' && !each.isOptional)
@@ -118,6 +122,14 @@ export class JournalWriter {
     } catch (error) {
       return this.#save({ unsaved: entry.name }, problem).then(() => Promise.reject(error as Error));
     }
+  }
+
+  /** Lets the former code of the run pass over the steps that this attempt has added, unless they may be compensations. */
+  async allowRollback(): Promise<void> {
+    if (this.entries.some(isFailure)) return;
+    const isOld = ({ name }: JournalEntry): boolean => this.#firstNames.has(name) || name.startsWith(partsWaitPrefix);
+    const entries = this.entries.map((each): JournalEntry => (isOld(each) ? each : { ...each, isOptional: true }));
+    await this.#save({ entries }, 'the run cannot go on');
   }
 
   /** Names the failure that ends the run, if the tracker needs that to refuse a retry. That would run failed parts again. */

@@ -4,27 +4,43 @@
  * step's next wait.
  */
 import { createHash } from 'node:crypto';
-import type { PartPlace } from '../parts/part-encoder.js';
 import { ReplayedWaits } from '../parts/replayed-waits.js';
 import type { StoredParts } from '../parts/stored-parts.js';
 import type { JournalWriter } from './journal-writer.js';
 
-export interface ListedPart extends Pick<PartPlace, 'origin'> {
+export interface ListedPart {
+  id: string;
   name: string;
   /** The phase of the run in which it was first added. */
   phase: number;
   hasFailed: boolean;
+  /** Id of the part that has added it, or empty. */
+  addedBy: string;
+  /** Whether the durable function has added it. That is not so for the shards before the hook `after`. */
+  isOwn: boolean;
+  /** Label of the step that has added it, or empty. */
+  step: string;
+  stepWait: number;
+}
+
+export function labelOfStep(name: string): string {
+  return createHash('sha256').update(name).digest('hex').slice(0, 12);
+}
+
+export function parseOrigin(origin = ''): Pick<ListedPart, 'step' | 'stepWait'> {
+  const [step = '', wait = 0] = origin.split('.');
+  return { step, stepWait: Number(wait) };
 }
 
 export class StepPhases {
   /** The function of a step may skip a wait like any runner, so it must confirm its replay in the same way. */
   readonly replay: ReplayedWaits;
-  readonly #prefix: string;
+  readonly #label: string;
   readonly #mustConfirm: boolean;
   #waitNumber = 1;
 
   constructor(step: string, journal: JournalWriter, list: () => Promise<ListedPart[]>) {
-    this.#prefix = `${createHash('sha256').update(step).digest('hex').slice(0, 12)}.`;
+    this.#label = labelOfStep(step);
     this.#mustConfirm = !journal.mayChangeParts(step);
     this.replay = new ReplayedWaits(
       {
@@ -38,7 +54,7 @@ export class StepPhases {
 
   /** The origin of the parts that the step adds now. */
   get origin(): string {
-    return `${this.#prefix}${this.#waitNumber}`;
+    return `${this.#label}.${this.#waitNumber}`;
   }
 
   /** Returns the number of a wait that begins. */
@@ -53,16 +69,18 @@ export class StepPhases {
     const last = own.reduce((max, p) => (this.replay.added.has(p.name) ? Math.max(max, this.#waitOf(p)) : max), wait);
     this.#waitNumber = Math.max(this.#waitNumber, last + 1);
     const later = own.filter((part) => this.#waitOf(part) > last);
+    const earlier = own.filter((part) => this.#waitOf(part) <= last);
     if (this.#mustConfirm) {
+      this.replay.noteReported(earlier.flatMap(({ name, stepWait }) => (stepWait > 1 ? name : [])));
       await this.replay.expectPhase(later.reduce((min, part) => Math.min(min, this.#waitOf(part)), Infinity));
       if (later.some(({ hasFailed }) => hasFailed)) await this.replay.onUsed();
     }
-    return { earlier: own.filter((part) => this.#waitOf(part) <= last), later };
+    return { earlier, later };
   }
 
   /** Returns 0 for a part that this step has not added. */
-  #waitOf({ origin }: ListedPart): number {
-    return origin.startsWith(this.#prefix) ? Number(origin.slice(this.#prefix.length)) : 0;
+  #waitOf({ step, stepWait }: ListedPart): number {
+    return step === this.#label ? stepWait : 0;
   }
 
   #asStored(listed: readonly ListedPart[]): StoredParts {
@@ -72,5 +90,5 @@ export class StepPhases {
 }
 
 export function unconfirmedStepError(step: string): string {
-  return `step ${step} may have skipped a wait: it has used results that lack the parts which an earlier try added next, and has not added those again; check its last work, let it add all its parts, and retry with --only-failed --force; if it skips no wait, also name it in --from-step`;
+  return `step ${step} may have skipped a wait: it has used results of parts, and has not added the parts of an earlier try again in their order; check its last work, let it add all its parts, and retry with --only-failed --force`;
 }

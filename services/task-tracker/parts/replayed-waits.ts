@@ -64,6 +64,11 @@ export class ReplayedWaits {
   #hasReadLater = false;
   /** Whether further parts would get other numbers than in the earlier attempt. */
   #isShifted = false;
+  /** Parts that a wait of a durable step has reported before the step had added them again. */
+  readonly #reportedEarly = new Set<string>();
+  /** Whether it has added one of those after using results, so that it may have taken that part for its input. */
+  #isReordered = false;
+  #hasUsed = false;
   /** Stays set, because the runner may catch the error. */
   #refusal: string | undefined;
 
@@ -116,13 +121,18 @@ export class ReplayedWaits {
   async expectPhase(waitNumber: number): Promise<void> {
     if (waitNumber !== this.#next?.waitNumber) this.#leavePhase();
     this.#requireAccepted();
-    if (waitNumber === Infinity) return;
     await this.#load();
-    this.#next ??= { waitNumber, isUsed: false };
+    if (waitNumber < Infinity) this.#next ??= { waitNumber, isUsed: false };
+  }
+
+  /** Notes parts that the wait of a durable step reports, and that an earlier try may have built from results. */
+  noteReported(names: readonly string[]): void {
+    for (const name of names) if (!this.added.has(name)) this.#reportedEarly.add(name);
   }
 
   /** Notes that the runner reads results, or that a wait has left out a failure. Resolves when it may go on. */
   async onUsed(): Promise<void> {
+    this.#hasUsed = true;
     if (this.#next) this.#next.isUsed = true;
     if (this.#ownResults && !this.#hasReadLater) this.#owner.warn?.(allPartsWarning);
     this.#hasReadLater = this.#ownResults !== undefined;
@@ -156,7 +166,8 @@ export class ReplayedWaits {
     if (facts) this.#ownResults?.note(facts);
     if (!isNamed && this.#isShifted) this.#refusal ??= shiftedError;
     else if (this.#stored.has(name) || this.added.has(name)) this.#confirmBy(name);
-    else if (this.#owedPhase > 0 || this.#unconfirmedPhase > 0) this.#refusal ??= this.#unconfirmedError;
+    else if (this.#isReordered || this.#owedPhase > 0 || this.#unconfirmedPhase > 0)
+      this.#refusal ??= this.#unconfirmedError;
     else if (facts && this.#hasReadLater && this.#ownResults?.isSuspect(facts)) this.#refusal ??= ownResultsError(name);
     this.#requireAccepted();
   }
@@ -188,6 +199,7 @@ export class ReplayedWaits {
   }
 
   #confirmBy(name: string): void {
+    this.#isReordered ||= this.#reportedEarly.delete(name) && this.#hasUsed;
     const part = this.#stored.get(name);
     if (part === undefined || part.isBeforeSleep) return;
     if (part.waitNumber === this.#owedPhase) this.#owedPhase = 0;

@@ -151,3 +151,46 @@ it('a refused step whose next parts have rightly changed goes on if the retry na
   ({ id } = await bank.retry(id, { force: true, from_steps: ['eu'] }));
   expect([await bank.stateOf(id), ...bank.paid]).toEqual(['SUCCEEDED', 'alert', 'eu-charge']);
 });
+
+it('a step whose branches come in another order does not charge its charges', async () => {
+  const [regions, book] = [['eu', 'us'], outage(1)];
+  const work = async (context: DurableContext): Promise<void> => {
+    for (const region of regions) await charge(context, await measure(context, region));
+    regions.reverse();
+    book();
+  };
+  const bank = await started({ month: durable((context) => context.step('all', () => work(context), again)) });
+  const id = await bank.run({ type: 'month' });
+  expect([await bank.stateOf(id), ...bank.paid]).toEqual(['FAILED', 'eu-charge', 'us-charge']);
+});
+
+it('an error that may come from too few results reaches no catch', async () => {
+  const bill = skippingStep('eu');
+  const month = durable(async (context) => {
+    const work = async (): Promise<void> => {
+      if ((await bill(context)) < 2) throw new Error('not all are charged');
+    };
+    await context.step('eu', work, again).catch(() => context.addParts([pay('refund')]));
+  });
+  const bank = await started({ month });
+  expect([await bank.stateOf(await bank.run({ type: 'month' })), ...bank.paid]).toEqual(['FAILED', 'eu-charge']);
+});
+
+it('a retry names the steps whose results lack failed parts, and can run them again', async () => {
+  const month = durable(async (context) => {
+    const usage = await context.step('measure', async () => {
+      const names: string[] = [];
+      await context.addParts(['a', 'b'].map(pay));
+      for await (const { name, succeeded } of (await context.waitForParts()).results()) if (succeeded) names.push(name);
+      return names;
+    });
+    await charge(context, usage);
+  });
+  const bank = await started({ month });
+  bank.broken.add('b');
+  const first = await bank.run({ type: 'month', max_retry_times: 0 });
+  bank.repair();
+  expect(await bank.refusalOf(first, onlyFailed)).toMatch(/stored results.*measure/);
+  const { id, paid } = await bank.retry(first, { force: true, from_steps: ['measure'] });
+  expect([await bank.stateOf(id), ...paid]).toEqual(['SUCCEEDED', 'b', 'b-charge']);
+});
