@@ -9,10 +9,22 @@ import {
   type Journal,
   obstacleAt,
   partsObstacle,
+  partsWaitPrefix,
 } from '../../../shared/workflow/journal.js';
 import type { InstanceRow } from '../store/status-store.js';
 
 const succeededText = 'the run has succeeded, so its durable steps would all run again';
+const maxNames = 5;
+
+/** Returns the succeeded steps that have seen failed parts, or have come after a wait that the runner has gone on from. */
+function stepsAfterFailedParts({ entries }: Journal): string[] {
+  const first = entries.findIndex((each) =>
+    hasFailedParts(each) ? each.followedBy : each.sawFailedParts && !each.error,
+  );
+  return (first < 0 ? [] : entries.slice(first))
+    .filter(({ name, error, signals }) => !error && !signals && !name.startsWith(partsWaitPrefix))
+    .map(({ name }) => name);
+}
 
 /**
  * Returns the failed steps that the retry of a durable run tries again, besides those on which no step has built, and the
@@ -29,7 +41,7 @@ export function durableRerunOf(
   // A success leaves no state to its retry.
   if (named.length > 0 && state === 'SUCCEEDED')
     throw new LtsError('NOT_CHANGEABLE', 'a durable run that has succeeded cannot go on');
-  const stale = journal.entries.flatMap(({ name, error, sawFailedParts }) => (sawFailedParts && !error ? name : []));
+  const stale = stepsAfterFailedParts(journal);
   const failed = new Set([journal.unsaved, ...journal.entries.filter(isFailure).map(({ name }) => name), ...stale]);
   const steps = named.length > 0 ? named : [blockedStepOf(journal) ?? []].flat();
   for (const name of steps) if (!failed.has(name)) refuse('from_steps', name, 'the run has no such failed step');
@@ -39,7 +51,7 @@ export function durableRerunOf(
   const kept = stale.filter((name) => !steps.includes(name));
   if (kept.length > 0 && state !== 'SUCCEEDED')
     obstacles.push(
-      `work may stay undone, since steps keep stored results that lack those parts: ${kept.join(', ')}; to run them again, name each in --from-step`,
+      `work may stay undone, since steps keep stored results that may lack the failed parts: ${kept.slice(0, maxNames).join(', ')}${kept.length > maxNames ? ' and later ones' : ''}; to run one again, name it in --from-step`,
     );
   // Failed parts run again, so the waits that have counted them must too.
   const waits = journal.entries.filter((each) => hasFailedParts(each) && each.followedBy !== undefined);

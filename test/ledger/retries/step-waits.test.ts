@@ -184,13 +184,14 @@ it('a retry names the steps whose results lack failed parts, and can run them ag
       for await (const { name, succeeded } of (await context.waitForParts()).results()) if (succeeded) names.push(name);
       return names;
     });
-    await charge(context, usage);
+    await context.step('charge', () => context.addParts(usage.map((name) => pay(`${name}-charge`))));
+    await charge(context, []);
   });
   const bank = await started({ month });
   bank.broken.add('b');
   const first = await bank.run({ type: 'month', max_retry_times: 0 });
   bank.repair();
-  expect(await bank.refusalOf(first, onlyFailed)).toMatch(/stored results.*measure/);
-  const { id, paid } = await bank.retry(first, { force: true, from_steps: ['measure'] });
+  expect(await bank.refusalOf(first, onlyFailed)).toMatch(/stored results.*measure, charge;/);
+  const { id, paid } = await bank.retry(first, { force: true, from_steps: ['measure', 'charge'] });
   expect([await bank.stateOf(id), ...paid]).toEqual(['SUCCEEDED', 'b', 'b-charge']);
 });
