@@ -17,6 +17,8 @@ export interface JournalEntry {
   followedBy?: string;
   /** Whether the function of the step has waited for parts, of which some had failed. */
   sawFailedParts?: true;
+  /** Their number. A retry drops it, because they run again. */
+  failedParts?: number | undefined;
   /** The phase of the run at the end of the step, if its function has added or awaited parts. */
   phase?: number;
   /** Whether the runner need not reach it again: it came after a reopened failure, or from code that did not fit the run. */

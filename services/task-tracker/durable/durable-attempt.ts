@@ -34,7 +34,7 @@ interface Call {
   /** Number of the entries that the runner had seen when it called. */
   seen: number;
   isBusy: boolean;
-  sawFailedParts?: boolean;
+  failedParts?: number;
   /** Set once the function of the step has added or awaited parts. */
   phases?: StepPhases;
   use: PromiseUse;
@@ -128,6 +128,10 @@ export class DurableAttempt {
     return { ended: this.#seen.map(({ name }) => name), open: [...this.#open.keys()] };
   }
 
+  get entries(): readonly JournalEntry[] {
+    return this.#journal.entries;
+  }
+
   storedEntry(name: string): JournalEntry | undefined {
     return this.#journal.find(name);
   }
@@ -143,7 +147,7 @@ export class DurableAttempt {
   }
 
   /** Returns the phases of the running step, if there is one. Its entry then keeps the phase of the run. */
-  useStepPhases(list: () => Promise<ListedPart[]>): StepPhases | undefined {
+  useStepPhases(list: (label: string) => Promise<ListedPart[]>): StepPhases | undefined {
     const call = this.#stepAround();
     return call && (call.phases ??= new StepPhases(call.name, this.#journal, list));
   }
@@ -152,7 +156,7 @@ export class DurableAttempt {
   async waitInStep<T extends { failed: number }>(wait: Promise<T>): Promise<T> {
     const call = this.#stepAround();
     const ended = await wait;
-    if (call !== undefined) call.sawFailedParts = ended.failed > 0;
+    if (call !== undefined) call.failedParts = ended.failed;
     return ended;
   }
 
@@ -402,7 +406,8 @@ export class DurableAttempt {
       entry = { name, error: { message: error.message }, tries: tries + 1 };
     }
     if (call.phases && this.phase > 0) entry.phase = this.phase;
-    await this.#journal.record(call.sawFailedParts ? { ...entry, sawFailedParts: true } : entry);
+    const { failedParts } = call;
+    await this.#journal.record(failedParts ? { ...entry, sawFailedParts: true, failedParts } : entry);
   }
 
   /** Asks the tracker for the signals of open waits. Steps that begin together share one call. */

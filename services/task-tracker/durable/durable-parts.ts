@@ -84,7 +84,18 @@ export class DurableParts {
   }
 
   #stepPhases(): StepPhases | undefined {
-    return this.#attempt.useStepPhases(() => this.#list());
+    return this.#attempt.useStepPhases((label) => this.#listFor(label));
+  }
+
+  /** A step that runs alone takes over the parts of a step that never ended, since that may be its former name. */
+  async #listFor(label: string): Promise<ListedPart[]> {
+    const [all, stored] = [await this.#list(), this.#storedSteps];
+    if (this.#attempt.hasBranches || (this.#context.job as DecodedJob).fields.rerun?.from_steps.length) return all;
+    return all.map((part) => (part.step === '' || stored.has(part.step) ? part : { ...part, step: label }));
+  }
+
+  get #storedSteps(): ReadonlySet<string> {
+    return this.#labelsOf(this.#attempt.entries.flatMap(({ name, until }) => (until === undefined ? name : [])));
   }
 
   /** Returns the result of a wait outside of steps. One that lacks parts is extended by a further one, named like `#2.1`. */
@@ -139,21 +150,25 @@ export class DurableParts {
   }
 
   #reachedParts(steps = Object.values(this.#attempt.callNames).flat()): ReachedParts {
+    return { names: new Set(this.#parts.replay?.added), steps: this.#labelsOf(steps) };
+  }
+
+  #labelsOf(steps: readonly string[]): ReadonlySet<string> {
     for (const name of steps) if (!this.#labels.has(name)) this.#labels.set(name, labelOfStep(name));
-    return {
-      names: new Set(this.#parts.replay?.added),
-      steps: new Set(steps.flatMap((name) => this.#labels.get(name) ?? [])),
-    };
+    return new Set(steps.flatMap((name) => this.#labels.get(name) ?? []));
   }
 
   async #waitInStep(step: StepPhases, reached: number): Promise<EndedParts> {
     const number = step.beginWait();
     const ended = await this.#parts.wait();
     if (this.#isFirstAttempt) return ended;
-    const all = await this.#list();
+    const all = await this.#listFor(step.label);
     const { earlier, later } = await step.split(number, all);
     const limit = this.#isRetry && this.#branchLimit();
-    const hidden = new Set([...later.map(({ name }) => name), ...(limit ? unreachedNames(all, limit) : [])]);
+    const hidden = new Set([
+      ...later.map(({ name }) => name),
+      ...(limit ? unreachedNames(all, limit, this.#storedSteps) : []),
+    ]);
     const listed = all.filter(({ name }) => !hidden.has(name));
     const wait = this.#count(listed, lastPhaseOf(earlier, reached));
     this.#pass(wait);
@@ -165,8 +180,9 @@ export class DurableParts {
   }
 
   #count(listed: readonly ListedPart[], reached: number): StoredWait {
-    // An earlier run may have added the same parts after more waits.
-    const added = listed.filter(({ name }) => this.#parts.replay?.added.has(name));
+    // An earlier run may have added the same parts after more waits, and so may an earlier try of a step that has ended.
+    const ended = this.#labelsOf(this.#attempt.callNames.ended);
+    const added = listed.filter(({ name, step }) => ended.has(step) || this.#parts.replay?.added.has(name));
     const phase = lastPhaseOf(added, Math.max(reached, this.#addedPhase));
     const reported = listed.filter((part) => part.phase <= phase);
     return { parts: reported.length, failed: reported.filter(({ hasFailed }) => hasFailed).length, phase };
@@ -198,7 +214,7 @@ export class DurableParts {
     const open = async (): Promise<AsyncIterable<PartResult>> => {
       const ended = await this.#parts.wait();
       const listed = this.#isRetry || run ? await this.#list() : [];
-      hidden = limit && unreachedNames(listed, limit);
+      hidden = limit && unreachedNames(listed, limit, this.#storedSteps);
       return upTo(phase, listed, ended);
     };
     const results = (await attempt.hold(open()))[Symbol.asyncIterator]();
@@ -210,6 +226,12 @@ export class DurableParts {
       yield runId ? Object.assign(next.value, { instanceId: partIdOf(runId, next.value.name) }) : next.value;
     }
   }
+}
+
+/** The failed parts that a step of an earlier attempt has seen must not fail the run at its next sleep or its end. */
+export function keepSeenFailures(context: JobContext, entries: readonly JournalEntry[]): void {
+  const seen = entries.reduce((max, { failedParts = 0 }) => Math.max(max, failedParts), 0);
+  if (seen > 0 && seen > context.parts.seenFailures) context.parts.inherit(seen);
 }
 
 function lastPhaseOf(parts: readonly ListedPart[], min: number): number {

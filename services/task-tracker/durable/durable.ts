@@ -11,7 +11,7 @@ import { completed } from '../run/lazy-result.js';
 import { DoNotRetry, type Outcome } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
 import { DurableAttempt, type Order } from './durable-attempt.js';
-import { DurableParts } from './durable-parts.js';
+import { DurableParts, keepSeenFailures } from './durable-parts.js';
 import type { DurableContext, StepContext, StepOptions } from './types.js';
 import { checkWrappers } from './wrapper-check.js';
 
@@ -52,7 +52,9 @@ export function durable<Result, Leading extends unknown[] = []>(
     if (fields?.repeats && context.checkpoint === undefined && (context as JobContext).hasCalls)
       await requireEarlierRuns(context as JobContext, fields);
     const given = args.with(at, contextOf(context, attempt)) as [...Leading, DurableContext];
-    return (await attempt.run(async () => completed(body(...given)))) as Awaited<Result>;
+    const result = await attempt.run(async () => completed(body(...given)));
+    keepSeenFailures(context as JobContext, attempt.entries);
+    return result as Awaited<Result>;
   };
 }
 

@@ -25,6 +25,7 @@ const reservedBytes = 600;
 function entriesForRetry(journal: Journal, reopened: readonly string[]): JournalEntry[] {
   const first = journal.entries.findIndex(({ name }) => reopened.includes(name));
   return journal.entries
+    .map((each): JournalEntry => ({ ...each, failedParts: undefined }))
     .map((each, at): JournalEntry => (first >= 0 && at > first ? { ...each, isOptional: true } : each))
     .filter(
       (each) =>

@@ -35,12 +35,12 @@ export function parseOrigin(origin = ''): Pick<ListedPart, 'step' | 'stepWait'> 
 export class StepPhases {
   /** The function of a step may skip a wait like any runner, so it must confirm its replay in the same way. */
   readonly replay: ReplayedWaits;
-  readonly #label: string;
+  readonly label: string;
   readonly #mustConfirm: boolean;
   #waitNumber = 1;
 
-  constructor(step: string, journal: JournalWriter, list: () => Promise<ListedPart[]>) {
-    this.#label = labelOfStep(step);
+  constructor(step: string, journal: JournalWriter, list: (label: string) => Promise<ListedPart[]>) {
+    this.label = labelOfStep(step);
     this.#mustConfirm = !journal.mayChangeParts(step);
     this.replay = new ReplayedWaits(
       {
@@ -48,13 +48,13 @@ export class StepPhases {
         markReplay: (phase) => journal.markReplay(step, phase),
         unconfirmedError: unconfirmedStepError(step),
       },
-      async () => this.#asStored(await list()),
+      async () => this.#asStored(await list(this.label)),
     );
   }
 
   /** The origin of the parts that the step adds now. */
   get origin(): string {
-    return `${this.#label}.${this.#waitNumber}`;
+    return `${this.label}.${this.#waitNumber}`;
   }
 
   /** Returns the number of a wait that begins. */
@@ -80,7 +80,7 @@ export class StepPhases {
 
   /** Returns 0 for a part that this step has not added. */
   #waitOf({ step, stepWait }: ListedPart): number {
-    return step === this.#label ? stepWait : 0;
+    return step === this.label ? stepWait : 0;
   }
 
   #asStored(listed: readonly ListedPart[]): StoredParts {
@@ -90,5 +90,5 @@ export class StepPhases {
 }
 
 export function unconfirmedStepError(step: string): string {
-  return `step ${step} may have skipped a wait: it has used results of parts, and has not added the parts of an earlier try again in their order; check its last work, let it add all its parts, and retry with --only-failed --force`;
+  return `step ${step} may have skipped a wait: it has used results of parts, and has not added the parts of an earlier try again in their order; check its last work, let it add all its parts, and retry with --only-failed --force; if it calls all its waits, also for empty batches, and selects results by name, --from-step skips this check`;
 }

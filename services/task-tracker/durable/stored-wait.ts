@@ -31,9 +31,19 @@ export function unreached(parts: readonly ListedPart[], { names, steps }: Reache
   return parts.filter(({ name, step, isOwn }) => isOwn && !names.has(name) && !steps.has(step));
 }
 
-/** Returns the names of the unreached parts, and of all that those have added. The list begins with the oldest. */
-export function unreachedNames(all: readonly ListedPart[], reached: ReachedParts): Set<string> {
-  const names = new Map(unreached(all, reached).map(({ id, name }) => [id, name]));
+/**
+ * Returns the names of the unreached parts, and of all that those have added.
+ *
+ * @param all the oldest first
+ * @param storedSteps labels of the ended steps in the journal. Any other step may have been reached under a new name.
+ */
+export function unreachedNames(
+  all: readonly ListedPart[],
+  reached: ReachedParts,
+  storedSteps: ReadonlySet<string>,
+): Set<string> {
+  const parts = unreached(all, reached).filter(({ step }) => step === '' || storedSteps.has(step));
+  const names = new Map(parts.map(({ id, name }) => [id, name]));
   for (const { id, name, addedBy } of all) if (names.has(addedBy)) names.set(id, name);
   return new Set(names.values());
 }

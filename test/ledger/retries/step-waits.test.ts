@@ -195,3 +195,52 @@ it('a retry names the steps whose results lack failed parts, and can run them ag
   const { id, paid } = await bank.retry(first, { force: true, from_steps: ['measure', 'charge'] });
   expect([await bank.stateOf(id), ...paid]).toEqual(['SUCCEEDED', 'b', 'b-charge']);
 });
+
+it('a later wait reports all parts of a step whose last try had nothing left to add', async () => {
+  const [open, book] = [['eu1', 'eu2'], outage(1)];
+  const month = durable(async (context) => {
+    const work = async (): Promise<void> => {
+      while (open.length > 0) await charge(context, open.splice(0, 1));
+      book();
+    };
+    await context.step('charge', work, again);
+    const charges = await context.step('count', () => namesOf(context, 'eu'));
+    await context.addParts([pay(`total-${charges.length}`)]);
+  });
+  const bank = await started({ month });
+  expect([await bank.stateOf(await bank.run({ type: 'month' })), bank.paid.at(-1)]).toEqual(['SUCCEEDED', 'total-2']);
+});
+
+it.each([
+  [true, 'SUCCEEDED', ['total-2']],
+  [false, 'FAILED', []],
+])('a renamed step does not succeed without its earlier parts (beside another: %s)', async (hasOther, state, total) => {
+  let name = 'eu';
+  const bill = skippingStep('eu');
+  const month = durable(async (context) => {
+    const [count] = await Promise.all([
+      context.step(name, () => bill(context), { retries: 0 }),
+      hasOther && context.step('us', async () => charge(context, await measure(context, 'us'))),
+    ]);
+    await context.addParts([pay(`total-${count}`)]);
+  });
+  const bank = await started({ month });
+  const first = await bank.run({ type: 'month' });
+  name = 'europe';
+  const { id, paid } = await bank.retry(first, onlyFailed);
+  expect([await bank.stateOf(id), paid]).toEqual([state, total]);
+});
+
+it.each([
+  [['a'], 'SUCCEEDED'],
+  [['a', 'report'], 'FAILED'],
+])('a failed part that a step has seen stays seen after sleeps (failures: %j)', async (broken, state) => {
+  const month = durable(async ({ addParts, waitForParts, step, sleep }) => {
+    await step('charge', async () => (await addParts([pay('a')]).then(waitForParts)).failed);
+    for (const name of ['first', 'second']) await sleep(name, 1_000);
+    await addParts([pay('report')]);
+  });
+  const bank = await started({ month });
+  for (const name of broken) bank.broken.add(name);
+  expect(await bank.stateOf(await bank.run({ type: 'month' }))).toBe(state);
+});
