@@ -13,6 +13,20 @@ const faults = ['none', 'none', 'abort', 'kill', 'tracker', 'error', 'refusal'] 
 const shapes = ['plain', 'saving', 'after', 'hooks'] as const;
 const disturbedMinutes = 14;
 
+/** Only a runner whose last attempt has thrown between its results and its next parts may need force. */
+async function retryFailed(stage: Stage, id: string, message: string): Promise<void> {
+  const request = { node_group: 'a', instance_id: id, only_failed: true };
+  try {
+    await stage.during(stage.client.retry(request));
+  } catch (error) {
+    const isUnconfirmed = /^the runner of run \S+ may have worked with incomplete results/.test(
+      (error as Error).message,
+    );
+    if (!isUnconfirmed || !message.includes('the database is down')) throw error;
+    await stage.during(stage.client.retry({ ...request, force: true }));
+  }
+}
+
 async function effectsOf(seed: number, isDisturbed: boolean): Promise<string[]> {
   const random = new Random(seed);
   const shape = shapes[seed % shapes.length];
@@ -76,10 +90,9 @@ async function effectsOf(seed: number, isDisturbed: boolean): Promise<string[]> 
       worker = await stage.startWorker('a', optionsOf);
     } else if (fault === 'tracker') await stage.restartTracker();
     await stage.advance(minuteMs);
-    const { state, instance_id: id } = await stage.during(client.get(task));
+    const { state, message, instance_id: id } = await stage.during(client.get(task));
     if (state === 'INSTANCE_STATE_SUCCEEDED') break;
-    if (state === 'INSTANCE_STATE_FAILED')
-      await stage.during(client.retry({ node_group: 'a', instance_id: id, only_failed: true }));
+    if (state === 'INSTANCE_STATE_FAILED') await retryFailed(stage, id, message);
   }
   return effects.toSorted();
 }
