@@ -14,7 +14,7 @@ import type { JobContext } from '../run/job-context.js';
 import { DoNotRetry } from '../run/outcome.js';
 import type { EndedParts, PartResult } from '../run/runner.js';
 import type { DurableAttempt } from './durable-attempt.js';
-import { labelOfStep, type ListedPart, parseOrigin, type StepPhases } from './step-phases.js';
+import { labelOfStep, type ListedPart, noStep, parseOrigin, type StepPhases } from './step-phases.js';
 import { lacksParts, type ReachedParts, type StoredWait, unreached, unreachedNames } from './stored-wait.js';
 import type { DurableContext } from './types.js';
 
@@ -47,7 +47,7 @@ export class DurableParts {
     const add = (): Promise<number> => {
       this.#addedPhase = Math.max(this.#addedPhase, phase);
       const run = this.#parts;
-      const place = { waitNumber: this.#firstNumber + phase, origin: step?.origin ?? '' };
+      const place = { waitNumber: this.#firstNumber + phase, origin: step?.origin ?? noStep };
       return run.add(parts, place, this.#isFirstAttempt ? undefined : step?.replay);
     };
     if (step) return add();
@@ -91,7 +91,7 @@ export class DurableParts {
   async #listFor(label: string): Promise<ListedPart[]> {
     const [all, stored] = [await this.#list(), this.#storedSteps];
     if (this.#attempt.hasBranches || (this.#context.job as DecodedJob).fields.rerun?.from_steps.length) return all;
-    return all.map((part) => (part.step === '' || stored.has(part.step) ? part : { ...part, step: label }));
+    return all.map((part) => (part.stepWait === 0 || stored.has(part.step) ? part : { ...part, step: label }));
   }
 
   get #storedSteps(): ReadonlySet<string> {

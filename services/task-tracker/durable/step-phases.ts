@@ -18,10 +18,13 @@ export interface ListedPart {
   addedBy: string;
   /** Whether the durable function has added it. That is not so for the shards before the hook `after`. */
   isOwn: boolean;
-  /** Label of the step that has added it, or empty. */
+  /** Label of the step that has added it, or `noStep`. Empty if that is unknown. */
   step: string;
   stepWait: number;
 }
+
+/** The origin of the parts that are added outside of steps. */
+export const noStep = '0';
 
 export function labelOfStep(name: string): string {
   return createHash('sha256').update(name).digest('hex').slice(0, 12);

@@ -1,5 +1,5 @@
 /* A stored wait for parts is known only by its position. New code or new data may put other parts before that position. */
-import type { ListedPart } from './step-phases.js';
+import { type ListedPart, noStep } from './step-phases.js';
 
 /** The numbers of the parts that a wait has reported, and the last phase among them. */
 export interface StoredWait {
@@ -42,7 +42,7 @@ export function unreachedNames(
   reached: ReachedParts,
   storedSteps: ReadonlySet<string>,
 ): Set<string> {
-  const parts = unreached(all, reached).filter(({ step }) => step === '' || storedSteps.has(step));
+  const parts = unreached(all, reached).filter(({ step }) => step === noStep || storedSteps.has(step));
   const names = new Map(parts.map(({ id, name }) => [id, name]));
   for (const { id, name, addedBy } of all) if (names.has(addedBy)) names.set(id, name);
   return new Set(names.values());
