@@ -150,7 +150,7 @@ export class DurableParts {
   }
 
   #reachedParts(steps = Object.values(this.#attempt.callNames).flat()): ReachedParts {
-    return { names: new Set(this.#parts.replay?.added), steps: this.#labelsOf(steps) };
+    return { names: new Set(this.#parts.addedNames), steps: this.#labelsOf(steps) };
   }
 
   #labelsOf(steps: readonly string[]): ReadonlySet<string> {
@@ -182,7 +182,7 @@ export class DurableParts {
   #count(listed: readonly ListedPart[], reached: number): StoredWait {
     // An earlier run may have added the same parts after more waits, and so may an earlier try of a step that has ended.
     const ended = this.#labelsOf(this.#attempt.callNames.ended);
-    const added = listed.filter(({ name, step }) => ended.has(step) || this.#parts.replay?.added.has(name));
+    const added = listed.filter(({ name, step }) => ended.has(step) || this.#parts.addedNames?.has(name));
     const phase = lastPhaseOf(added, Math.max(reached, this.#addedPhase));
     const reported = listed.filter((part) => part.phase <= phase);
     return { parts: reported.length, failed: reported.filter(({ hasFailed }) => hasFailed).length, phase };

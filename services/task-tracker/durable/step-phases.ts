@@ -41,6 +41,8 @@ export class StepPhases {
   readonly label: string;
   readonly #mustConfirm: boolean;
   #waitNumber = 1;
+  /** The parts as the last wait has listed them, which spares the replay a listing of its own. */
+  #listed: readonly ListedPart[] | undefined;
 
   constructor(step: string, journal: JournalWriter, list: (label: string) => Promise<ListedPart[]>) {
     this.label = labelOfStep(step);
@@ -51,7 +53,7 @@ export class StepPhases {
         markReplay: (phase) => journal.markReplay(step, phase),
         unconfirmedError: unconfirmedStepError(step),
       },
-      async () => this.#asStored(await list(this.label)),
+      async () => this.#asStored(this.#listed ?? (await list(this.label))),
     );
   }
 
@@ -67,6 +69,7 @@ export class StepPhases {
 
   /** Splits the step's own parts into those that a wait reports, and those that an earlier try has added after it. */
   async split(wait: number, listed: readonly ListedPart[]): Promise<Record<'earlier' | 'later', ListedPart[]>> {
+    this.#listed = listed;
     const own = listed.filter((part) => this.#waitOf(part) > 0);
     // An earlier try may have added the same parts after more waits.
     const last = own.reduce((max, p) => (this.replay.added.has(p.name) ? Math.max(max, this.#waitOf(p)) : max), wait);

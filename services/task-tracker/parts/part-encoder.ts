@@ -8,7 +8,7 @@ import type { PartInput } from '../run/runner.js';
 import type { PartsOwner } from './parts-owner.js';
 import type { Part } from './send-parts.js';
 
-/** Where in its runner a part is added: `wait_number` and `origin` of its parent. */
+/** The position of a part in its runner: `wait_number` and `origin` of its parent. */
 export interface PartPlace {
   waitNumber: number;
   origin: string;

@@ -169,8 +169,9 @@ export class RunParts {
     return this.#encoder.waitNumber;
   }
 
-  get replay(): ReplayedWaits | undefined {
-    return this.#replay;
+  /** Names of the parts that the runner has added in this attempt. Undefined unless it replays. */
+  get addedNames(): ReadonlySet<string> | undefined {
+    return this.#replay?.added;
   }
 
   /** Throws if the run must not save a checkpoint now. */

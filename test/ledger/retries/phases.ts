@@ -1,6 +1,7 @@
 /** Tools for runners that add their parts in phases. */
 import type { EndedParts, NewPart, RunnerContext } from '../../../services/task-tracker/index.js';
 import { Payouts, type RunnersOf } from '../payouts.js';
+import type { Stage } from '../stage.js';
 
 export const pay = (name: string): NewPart => ({ name, type: 'pay', payload: name });
 
@@ -20,6 +21,20 @@ export async function started(runners: ReturnType<RunnersOf>): Promise<Payouts> 
   const bank = await Payouts.start(() => ({ usage: () => 'measured', ...runners }));
   await bank.startWorker();
   return bank;
+}
+
+/** Starts a worker, and returns a function that applies the faults of nodes. Runners apply the other faults themselves. */
+export async function startFaultyWorker(
+  stage: Stage,
+  optionsOf: Parameters<Stage['startWorker']>[1],
+): Promise<(fault: string) => Promise<void>> {
+  let worker = await stage.startWorker('a', optionsOf);
+  return async (fault) => {
+    if (fault === 'abort' || fault === 'kill') {
+      await stage[fault](worker);
+      worker = await stage.startWorker('a', optionsOf);
+    } else if (fault === 'tracker') await stage.restartTracker();
+  };
 }
 
 export function failOnce({ attempt }: RunnerContext): void {

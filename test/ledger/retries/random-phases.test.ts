@@ -8,6 +8,7 @@ import { sized } from '../../kit/sized.js';
 import { Random } from '../../simulation/random.js';
 import { task } from '../payouts.js';
 import { type Host, minuteMs, Stage } from '../stage.js';
+import { startFaultyWorker } from './phases.js';
 
 const faults = ['none', 'none', 'abort', 'kill', 'tracker', 'error', 'refusal'] as const;
 const shapes = ['plain', 'saving', 'after', 'hooks'] as const;
@@ -79,16 +80,13 @@ async function effectsOf(seed: number, isDisturbed: boolean): Promise<string[]> 
   const stage = await Stage.start();
   onTestFinished(() => stage.close());
   const { client } = stage;
-  let worker = await stage.startWorker('a', optionsOf);
+  const inject = await startFaultyWorker(stage, optionsOf);
   const sharding = shape === 'after' || shape === 'hooks' ? { count: 2 } : null;
   const limits = { max_retry_times: 50, max_lost: 50, retry_policy: { delay: 1_000 } };
   await stage.during(client.submit({ ...task, ...limits, type: shape ?? '', ...(sharding && { sharding }) }));
   for (let minute = 0; minute < 100; minute++) {
     fault = isDisturbed && minute < disturbedMinutes ? random.pick(faults) : 'none';
-    if (fault === 'abort' || fault === 'kill') {
-      await stage[fault](worker);
-      worker = await stage.startWorker('a', optionsOf);
-    } else if (fault === 'tracker') await stage.restartTracker();
+    await inject(fault);
     await stage.advance(minuteMs);
     const { state, message, instance_id: id } = await stage.during(client.get(task));
     if (state === 'INSTANCE_STATE_SUCCEEDED') break;

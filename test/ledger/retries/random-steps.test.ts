@@ -8,10 +8,11 @@ import { sized } from '../../kit/sized.js';
 import { Random } from '../../simulation/random.js';
 import { task } from '../payouts.js';
 import { type Host, minuteMs, Stage } from '../stage.js';
+import { startFaultyWorker } from './phases.js';
 
 const faults = ['none', 'none', 'abort', 'kill', 'tracker', 'error', 'error', 'refusal'] as const;
 const regions = ['eu', 'us', 'asia'];
-/** What a step covers in a branch. */
+/** The scope of a step within a branch. */
 const shapes = ['branch', 'nothing', 'phase', 'adding'] as const;
 const disturbedMinutes = 20;
 
@@ -68,14 +69,11 @@ async function effectsOf(seed: number): Promise<string[]> {
   const stage = await Stage.start();
   onTestFinished(() => stage.close());
   const { client } = stage;
-  let worker = await stage.startWorker('a', optionsOf);
+  const inject = await startFaultyWorker(stage, optionsOf);
   await stage.during(client.submit({ ...task, type: 'month', max_lost: 50 }));
   for (let minute = 0; minute < 100; minute++) {
     fault = minute < disturbedMinutes ? random.pick(faults) : 'none';
-    if (fault === 'abort' || fault === 'kill') {
-      await stage[fault](worker);
-      worker = await stage.startWorker('a', optionsOf);
-    } else if (fault === 'tracker') await stage.restartTracker();
+    await inject(fault);
     await stage.advance(minuteMs);
     const { state, message, instance_id: id } = await stage.during(client.get(task));
     if (state === 'INSTANCE_STATE_SUCCEEDED') return effects.toSorted();
