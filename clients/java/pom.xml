@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>light-task-scheduler</groupId>
   <artifactId>light-task-scheduler</artifactId>
-  <version>0.23.0</version>
+  <version>0.24.0</version>
   <description>Client and worker for LTS over gRPC</description>
 
   <properties>

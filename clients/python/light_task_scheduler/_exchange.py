@@ -12,7 +12,7 @@ from ._errors import LtsError
 from ._jobs import new_id
 from ._values import Json
 
-VERSION = "0.23.0"
+VERSION = "0.24.0"
 # Time after which an older server is asked again, since it may have been updated.
 _FALLBACK_SECONDS = 30.0
 
