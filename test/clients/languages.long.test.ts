@@ -1,5 +1,7 @@
-import { cpSync, mkdirSync } from 'node:fs';
+import { execFile } from 'node:child_process';
+import { cpSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { startStandalone } from '../../services/standalone/app.js';
 import { standaloneSettings } from '../../services/standalone/config.js';
@@ -45,8 +47,12 @@ client.wait(result['instance_id'], 3)`;
   it('is installed by pip from its folder', async () => {
     const [source, target] = [join(suite.folder, 'source'), join(suite.folder, 'site')];
     cpSync(pythonFolder, source, { recursive: true });
-    const install = ['-m', 'pip', 'install', '--no-index', '--no-build-isolation', '--target', target, source];
-    await new Program(systemPart('pip'), install).result();
+    const install = ['-m', 'pip', 'install', '--target', target, source];
+    // pip fetches setuptools from the index that the environment names.
+    await promisify(execFile)(systemPart('pip'), install);
+    const about = readdirSync(target).filter((name) => name.endsWith('.dist-info'));
+    expect(about).toHaveLength(1);
+    expect(readFileSync(join(target, ...about, 'METADATA'), 'utf8')).toContain('License-Expression: Apache-2.0');
     const check = `import importlib.resources as r; print(r.files('light_task_scheduler').joinpath('py.typed').is_file())`;
     expect(await new Program(systemPart('pip'), ['-S', '-c', check], { PYTHONPATH: target }).result()).toBe('True\n');
   });

@@ -183,10 +183,10 @@ export const systemParts = {
   mypy: { title: 'mypy', findIn: file('mypy'), packages: { ...everywhere('mypy'), dnf: 'python3-mypy' } },
   flake8: { title: 'flake8', findIn: file('flake8'), packages: { ...everywhere('flake8'), dnf: 'python3-flake8' } },
   pip: {
-    title: 'Python with pip, setuptools and wheel',
-    findIn: working('python3', '-c', 'import setuptools, wheel, pip'),
-    packages: { 'apt-get': 'python3-pip python3-setuptools python3-wheel' },
-    otherwise: 'python3 -m venv VENV && VENV/bin/pip install setuptools wheel',
+    title: 'Python with pip',
+    findIn: working('python3', '-c', 'import pip'),
+    packages: { 'apt-get': 'python3-pip' },
+    otherwise: 'python3 -m venv VENV',
     longOnly: true,
   },
   django: {
