@@ -80,8 +80,6 @@ it('a job can be cancelled while it is in the FailStore', async () => {
 it.each([
   ['plain', 'def run(task): charge()', 'FAILED'],
   ['await', 'async def run(task): charge()', 'FAILED'],
-  ['gather', 'async def run(task): asyncio.gather(charge(), charge())', 'FAILED'],
-  ['task', 'async def run(task): await asyncio.wait([asyncio.create_task(charge())])', 'FAILED'],
   ['threaded', 'async def run(task): await asyncio.to_thread(charge)', 'FAILED'],
   ['passed', 'async def pay(): return charge()\nasync def run(task): await asyncio.gather(pay(), pay())', 'FAILED'],
   ['callback', 'def run(task):\n    with contextlib.ExitStack() as commit: commit.callback(charge)', 'FAILED'],
@@ -107,23 +105,30 @@ it.each([
   const ended = await suite.run('t', { node_group: group, ...retry });
   expect([stateOf(ended), ended.attempt]).toEqual([state, 1]);
   if (state === 'FAILED') expect(ended.message).toContain('without awaiting charge');
+  if (group !== 'library') expect(await suite.client.logs({ instance_id: ended.instance_id })).toEqual([]);
 });
 
 it.each([
+  ['last', 'asyncio.create_task(charge())'],
+  ['gather', 'asyncio.gather(charge(), charge())'],
+  ['task', 'await asyncio.wait([asyncio.create_task(charge())])'],
+  ['mirrors', 'await next(asyncio.as_completed([asyncio.sleep(0), charge(0.5)]))'],
   ['running', 'asyncio.create_task(charge()); await asyncio.sleep(0)'],
   ['thread', 'asyncio.create_task(asyncio.to_thread(decline))'],
   ['limited', 'asyncio.create_task(asyncio.wait_for(charge(), 600))'],
   ['executor', 'asyncio.get_running_loop().run_in_executor(None, decline)'],
   ['gathered', 'asyncio.gather(charge(), charge()); await asyncio.sleep(0)'],
-])('work that fails after its runner has returned is no success: %s', async (group, body) => {
+])('left-over work is awaited, and its error only warns: %s', async (group, body) => {
   const code = `
-def decline(): raise KeyError()
-async def charge(): await asyncio.to_thread(decline)
+def decline(): time.sleep(0.1); raise KeyError('declined')
+async def charge(after=0): await asyncio.sleep(after); await asyncio.to_thread(decline)
 async def run(task): ${body}`;
   start(group, 'threads=1', code);
   const ended = await suite.run('t', { node_group: group, ...retry });
-  expect([stateOf(ended), ended.attempt]).toEqual(['FAILED', 1]);
-  expect(ended.message).toContain('without awaiting');
+  expect([stateOf(ended), ended.attempt]).toEqual(['SUCCEEDED', 1]);
+  expect(await suite.client.logs({ instance_id: ended.instance_id })).toMatchObject([
+    { level: 'LOG_LEVEL_WARN', text: expect.stringContaining("KeyError('declined')") },
+  ]);
 });
 
 it('warns of a task that had failed unnoticed before it was cancelled', async () => {

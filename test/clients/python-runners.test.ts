@@ -31,14 +31,46 @@ async function run(group: string, payload: string, work: Work = {}): Promise<str
   return `${stateOf(ended)}: ${ended.message}`;
 }
 
-it('converts results of known types, and fails for others without a retry', async () => {
-  start('values', 'threads=1', `Row = dataclasses.make_dataclass('Row', ['rows'])`);
-  const known = `[Row(5), float('nan'), {datetime.date(2026, 1, 2): {1}}, array.array('i', [1, 2])]`;
-  expect(await run('values', known)).toBe('SUCCEEDED: [{"rows":5},null,{"2026-01-02":[1]},[1,2]]');
-  const work = { max_retry_times: 9 };
-  expect(await run('values', `{'a': [object()]}`, work)).toMatch(/^FAILED.*result\['a'\]\[0\] is of type object/);
-  expect(await run('values', `{1: 0, '1': 0}`, work)).toMatch(/^FAILED.*two keys/);
-  expect(await run('values', '[asyncio.sleep(0)]', work)).toMatch(/^FAILED.*result\[0\] is of type coroutine/);
+it('converts results of known types, and stores other members as text or null', async () => {
+  const code = `
+import io, sqlite3
+Row = dataclasses.make_dataclass('Row', ['rows'])
+class Url:
+    def __str__(self): return 'shop/7'
+class Detached:
+    def model_dump(self): raise KeyError()
+    __str__ = model_dump
+friends = [{'password': 'secret'} for _ in range(30)]
+for each in friends: each['friends'] = list(friends)
+async def finished(): return await asyncio.wait([asyncio.create_task(asyncio.sleep(0))])`;
+  start('values', 'threads=1', code);
+  const warnings = async (): Promise<string[]> =>
+    (await suite.client.logs({ node_group: 'values', task_id: `t${runs - 1}` })).map(({ text }) => text);
+  const known = `[Row(5), float('nan'), {datetime.date(2026, 1, 2): {1}}, array.array('i', [1, 2]), [[]] * 2]`;
+  expect(await run('values', known)).toBe('SUCCEEDED: [{"rows":5},null,{"2026-01-02":[1]},[1,2],[[],[]]]');
+  expect(await warnings()).toEqual([]);
+  for (const [member, stored] of Object.entries({
+    'Row(Url())': { rows: 'shop/7' },
+    'Detached()': null,
+    'float("inf")': null,
+    'bytes([255])': String.raw`b'\xff'`,
+    '{(1, 2): 3, Url(): 4}': { '(1, 2)': 3, 'shop/7': 4 },
+    '{1: 0, "1": 2}': "{1: 0, '1': 2}",
+    'friends[0]': null,
+  })) {
+    expect(await run('values', `[Row(5), ${member}]`)).toBe(`SUCCEEDED: ${JSON.stringify([{ rows: 5 }, stored])}`);
+    expect(await warnings()).toEqual([expect.stringContaining('result[1]')]);
+  }
+  for (const result of ['io.BytesIO()', `sqlite3.connect('').execute('select 1')`, 'finished()', '[10 ** 5000]'])
+    expect(await run('values', result)).toMatch(/^SUCCEEDED/);
+});
+
+it('fails without a retry for a result whose work has not run', async () => {
+  start('lazy', 'threads=1', 'from concurrent.futures import Future');
+  for (const member of ['asyncio.sleep(0)', '(say(n) for n in [1])', 'map(say, [1])', 'Future()'])
+    expect(await run('lazy', `[object(), ${member}]`, { max_retry_times: 9 })).toMatch(
+      /^FAILED.*result\[1\] is of type \w+, whose code has not run/,
+    );
 });
 
 it('awaits any awaitable on one loop, and leaves no work of a failed coroutine behind', async () => {

@@ -1,4 +1,4 @@
-"""Runs awaitables on the one event loop of the process, so that they can share connections and locks."""
+"""Runs awaitables on an event loop: by default one for the process, so that they can share connections and locks."""
 
 from __future__ import annotations
 
@@ -11,19 +11,14 @@ import sys
 import threading
 from collections.abc import Awaitable
 from concurrent.futures import Executor, Future, ThreadPoolExecutor, wait as wait_for_futures
+from contextvars import copy_context
 from functools import partial
-from typing import Any
+from typing import Any, Callable, cast
 
 from ._connections import drop_broken_django_connections
 from ._link import Link, current_link
-from ._unawaited import (
-    WatchedTask,
-    finish_started_work,
-    has_unread_error,
-    note_dropped_gather,
-    note_unawaited_tasks,
-    track_work,
-)
+from ._own_tasks import cancel_own_tasks, task_creator, track_task
+from ._unawaited import WatchedTask, finish_started_work, note_dropped_gather, track_work
 
 _LOOP_THREAD = "lts-asyncio"
 # All slots share the executor, and runs that wait for parts must not use it up.
@@ -32,6 +27,8 @@ _MAX_EXECUTOR_THREADS = 1_000
 _RESULT_TURNS = 100
 # By process id, because a fork does not copy the thread of a loop.
 _event_loops: dict[int, asyncio.AbstractEventLoop] = {}
+# Has the attribute `loop` in the thread of a slot with its own event loop.
+_slot = threading.local()
 
 
 def is_on_event_loop() -> bool:
@@ -57,6 +54,9 @@ def resolve(value: object, link: Link) -> object:
 async def _await_into(outcome: queue.SimpleQueue[object], value: Awaitable[object], link: Link) -> None:
     """Cancels the awaitable at a stop. The outcome comes only after its clean-up."""
     loop, running = asyncio.get_running_loop(), asyncio.current_task()
+    if running and running in link.asyncio_tasks:
+        # This task is the run itself, although the worker has started it.
+        link.asyncio_tasks[running] = None
 
     def cancel(turns: int = _RESULT_TURNS) -> None:
         if link.stop_reason == "SHUTDOWN" and (calls := link.thread_calls.copy()):
@@ -77,7 +77,6 @@ async def _await_into(outcome: queue.SimpleQueue[object], value: Awaitable[objec
         result = await value
         # Hooks, which have no attempt, may start lasting tasks.
         if link.emit and not inspect.isawaitable(result):
-            note_unawaited_tasks(link)
             link.require_awaited()
             await finish_started_work(link)
             if link.held_calls:
@@ -87,8 +86,7 @@ async def _await_into(outcome: queue.SimpleQueue[object], value: Awaitable[objec
     except BaseException as error:
         # After a failure, asyncio.gather leaves its other tasks running.
         try:
-            if others := [each for each in link.asyncio_tasks if each is not running and each.cancel()]:
-                await asyncio.wait(others)
+            await cancel_own_tasks(link)
         finally:
             outcome.put(error)
 
@@ -96,10 +94,9 @@ async def _await_into(outcome: queue.SimpleQueue[object], value: Awaitable[objec
 def _tracked_task(loop: asyncio.AbstractEventLoop, coroutine: Any, **options: Any) -> asyncio.Task[Any]:
     task = WatchedTask(coroutine, loop=loop, **options)
     if link := current_link.get():
-        tasks, is_run = link.asyncio_tasks, link.emit is not None
-        tasks.add(task)
-        task.add_done_callback(lambda done: None if is_run and has_unread_error(done) else tasks.discard(done))
-        track_work(link, task, getattr(coroutine, "__qualname__", "a task"), sys._getframe(1))
+        creator = task_creator(loop, sys._getframe())
+        track_task(link, task, creator)
+        track_work(link, task, getattr(coroutine, "__qualname__", "a task"), creator)
     return task
 
 
@@ -112,7 +109,8 @@ def _tracked_call(default: Executor, executor: Executor | None, func: Any, *args
     """Replaces run_in_executor, because libraries such as Django bring their own executors."""
     def in_thread() -> object:
         drop_broken_django_connections()
-        return func(*args)
+        # The thread also serves other runs.
+        return copy_context().run(func, *args)
 
     link = current_link.get()
     if link and link.emit and link.stop_reason == "SHUTDOWN" and not link.saw_stop and not _is_save(func):
@@ -129,18 +127,52 @@ def _tracked_call(default: Executor, executor: Executor | None, func: Any, *args
     return awaitable
 
 
+class SlotLoop:
+    """Within `with`, the awaitables of this thread have their own event loop. It starts at its first use."""
+
+    def __init__(self) -> None:
+        self._loop: asyncio.AbstractEventLoop | None = None
+        self._is_over = False
+
+    def __enter__(self) -> None:
+        _slot.loop = self
+
+    def __exit__(self, *failure: object) -> None:
+        if self._loop:
+            asyncio.run_coroutine_threadsafe(self._end(), self._loop)
+
+    def get(self) -> asyncio.AbstractEventLoop:
+        if not self._loop:
+            loop = asyncio.new_event_loop()
+            _start_loop(loop, lambda: self._is_over)
+            self._loop = loop
+        return self._loop
+
+    async def _end(self) -> None:
+        if left := [each for each in asyncio.all_tasks() if each is not asyncio.current_task() and each.cancel()]:
+            await asyncio.wait(left)
+        self._is_over = True
+        asyncio.get_running_loop().stop()
+
+
 def _event_loop() -> asyncio.AbstractEventLoop:
+    if own := getattr(_slot, "loop", None):
+        return cast(SlotLoop, own).get()
     pid = os.getpid()
     if pid not in _event_loops:
         loop = asyncio.new_event_loop()
         if _event_loops.setdefault(pid, loop) is loop:
-            threading.Thread(target=_keep_running, args=(loop,), name=_LOOP_THREAD, daemon=True).start()
+            _start_loop(loop, lambda: False)
         else:
             loop.close()
     return _event_loops[pid]
 
 
-def _keep_running(loop: asyncio.AbstractEventLoop) -> None:
+def _start_loop(loop: asyncio.AbstractEventLoop, is_over: Callable[[], bool]) -> None:
+    threading.Thread(target=_keep_running, args=(loop, is_over), name=_LOOP_THREAD, daemon=True).start()
+
+
+def _keep_running(loop: asyncio.AbstractEventLoop, is_over: Callable[[], bool]) -> None:
     asyncio.set_event_loop(loop)
     loop.set_task_factory(_tracked_task)
     loop.set_exception_handler(note_dropped_gather)
@@ -149,8 +181,11 @@ def _keep_running(loop: asyncio.AbstractEventLoop) -> None:
         setattr(loop, "run_in_executor", partial(_tracked_call, executor))
 
     setattr(loop, "set_default_executor", set_default_executor)
-    set_default_executor(ThreadPoolExecutor(_MAX_EXECUTOR_THREADS))
-    while True:
+    threads = ThreadPoolExecutor(_MAX_EXECUTOR_THREADS)
+    set_default_executor(threads)
+    while not is_over():
         # An exit in one task must not stop the others.
         with contextlib.suppress(SystemExit, KeyboardInterrupt):
             loop.run_forever()
+    threads.shutdown(wait=False)
+    loop.close()

@@ -34,8 +34,10 @@ class Link:
         self.stop_reason = ""
         #: Whether the runner has learned of the stop, so that its work may be incomplete.
         self.saw_stop = False
-        #: Unfinished work that the runner has started on the event loop, and tasks that have failed.
-        self.asyncio_tasks: set[asyncio.Task[Any]] = set()
+        #: Top-level package of the runner.
+        self.runner_package = ""
+        #: Unfinished tasks, each with the task of an installed package that it is or was started in, if any.
+        self.asyncio_tasks: dict[asyncio.Task[Any], asyncio.Task[Any] | None] = {}
         self.thread_calls: set[Future[Any]] = set()
         #: Tasks and blocking calls that application code has started, each with its name and its place in the code.
         self.started_work: dict[asyncio.Future[Any], tuple[str, str]] = {}

@@ -5,6 +5,7 @@ from __future__ import annotations
 import builtins
 import contextlib
 import traceback
+from contextvars import copy_context
 from typing import Any, Callable, ContextManager
 
 from ._awaiting import resolve
@@ -12,9 +13,11 @@ from ._connections import drop_broken_django_connections
 from ._errors import DoNotRetry, RetryLater, Sleep, Stopped
 from ._link import Emit, Link, current_link, interruption
 from ._logs import logger
+from ._own_tasks import package_of
+from ._results import result_text
 from ._task import Task
 from ._unawaited import watch_dropped_coroutines
-from ._values import CUT_MARK, Json, encode, plain, sendable
+from ._values import CUT_MARK, Json, sendable
 
 
 class Runners:
@@ -39,10 +42,10 @@ class Runners:
                 logger.exception("a stop hook has failed")
 
     def perform(self, task: Task, emit: Emit) -> None:
-        """Runs one attempt, and emits its end."""
+        """Runs one attempt in a context of its own, and emits its end."""
         task._link.emit = emit
         try:
-            end = self._end_of(task)
+            end = copy_context().run(self._end_of, task)
         except BaseException:
             end = {"outcome": "EXCEPTION", "message": "the error cannot be printed"}
         # Threads that the runner has left behind must not write to the next run.
@@ -84,11 +87,13 @@ class Runners:
             hooks.callback(current_link.reset, current_link.set(task._link))
             for hook in self.around_hooks:
                 hooks.enter_context(_Unsuppressed(hook(task)))
-            result = resolve(self.by_type[task.job.get("type") or "default"](task), task._link)
+            runner = self.by_type[task.job.get("type") or "default"]
+            task._link.runner_package = package_of(runner)
+            result = resolve(runner(task), task._link)
             if task._link.saw_stop:
                 raise Stopped()
             task._link.require_awaited()
-            text = _result_text(result)
+            text = result_text(result, task._link)
         return text
 
 
@@ -113,13 +118,3 @@ def _deciding_error(error: BaseException) -> BaseException:
     if all(isinstance(each, RetryLater) for each in members):
         return members[0]
     return next((each for each in members if isinstance(each, DoNotRetry)), error)
-
-
-def _result_text(result: object) -> str:
-    if result is None or isinstance(result, str):
-        return result or ""
-    try:
-        return encode(plain(result, "result", nan_is_null=True)).decode()
-    except Exception as error:
-        # The work may be done, so such a result must not cause a retry.
-        raise DoNotRetry(f"the runner has returned, but its result cannot be stored: {error}") from error

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import contextlib
 import queue
 import threading
 from functools import partial
 from typing import Any, Callable, Protocol
 
+from ._awaiting import SlotLoop
 from ._reactor import Reactor
 from ._runners import Runners
 from ._task import Task
@@ -39,11 +41,13 @@ class ThreadSlot:
 
     can_kill = False
 
-    def __init__(self, runners: Runners, task_of: Callable[[Json], Task], reactor: Reactor, tell: OnMessage) -> None:
+    def __init__(
+        self, runners: Runners, task_of: Callable[[Json], Task], reactor: Reactor, has_loop: bool, tell: OnMessage
+    ) -> None:
         self._runners, self._task_of, self._reactor, self._tell = runners, task_of, reactor, tell
         self._tasks: queue.SimpleQueue[Task | None] = queue.SimpleQueue()
         self._is_gone = False
-        threading.Thread(target=self._serve, name="lts-runner", daemon=True).start()
+        threading.Thread(target=self._serve, args=(has_loop,), name="lts-runner", daemon=True).start()
         self._emit("ready", None)
 
     def begin(self, task: Json) -> None:
@@ -65,6 +69,9 @@ class ThreadSlot:
         if not self._is_gone:
             self._reactor.post(partial(self._tell, self, kind, value))
 
-    def _serve(self) -> None:
-        while task := self._tasks.get():
-            self._runners.perform(task, self._emit)
+    def _serve(self, has_loop: bool) -> None:
+        with contextlib.ExitStack() as opened:
+            if has_loop:
+                opened.enter_context(SlotLoop())
+            while task := self._tasks.get():
+                self._runners.perform(task, self._emit)

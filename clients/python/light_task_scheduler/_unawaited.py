@@ -30,28 +30,26 @@ _work_owners: weakref.WeakKeyDictionary[asyncio.Future[Any], tuple[weakref.ref[L
 _work_owners = weakref.WeakKeyDictionary()
 
 
-def _is_application_code(code: CodeType | None) -> bool:
+def is_application_code(code: CodeType | None) -> bool:
     """Libraries keep background tasks on purpose, as in a pool of connections."""
     standard = os.path.dirname(os.__file__)
     return code is not None and not (code.co_filename.startswith(standard) or "-packages" in code.co_filename)
 
 
-def _is_asyncio(frame: FrameType) -> bool:
+def is_asyncio(frame: FrameType) -> bool:
     return str(frame.f_globals.get("__name__")).startswith("asyncio.")
 
 
-def has_unread_error(task: asyncio.Future[Any]) -> bool:
+def _has_unread_error(task: asyncio.Future[Any]) -> bool:
     # Task.exception() would mark it as read.
     return bool(getattr(task, "_log_traceback", False))
 
 
-def note_unawaited_tasks(link: Link) -> None:
-    """Notes the tasks that have failed unnoticed or have not begun, when their runner returns."""
-    for task in link.asyncio_tasks:
-        coroutine: Any = task.get_coro()
-        if _is_application_code(getattr(coroutine, "cr_code", None)) and not getattr(task, "_must_cancel", False):
-            if has_unread_error(task) or inspect.getcoroutinestate(coroutine) == inspect.CORO_CREATED:
-                link.unawaited = coroutine.__qualname__
+def _warn_of_error(link: Link, name: str, error: BaseException | None) -> None:
+    with contextlib.suppress(Exception):
+        text = sendable(f"{name} had failed unnoticed: {error!r}")
+        link.log(text, "WARN")
+        logger.warning(text, exc_info=error)
 
 
 def track_work(link: Link, work: asyncio.Future[Any], name: str, caller: FrameType | None) -> None:
@@ -62,27 +60,23 @@ def track_work(link: Link, work: asyncio.Future[Any], name: str, caller: FrameTy
             link.returned_coroutines.append(result)
 
     work.add_done_callback(note_result)
-    while caller and _is_asyncio(caller):
+    while caller and is_asyncio(caller):
         # A coroutine such as wait_for answers for what it starts, and the loop's callbacks belong to no runner.
         if caller.f_code.co_flags & inspect.CO_COROUTINE or caller.f_code.co_name == "_run":
             return
         caller = caller.f_back
-    if link.emit and caller and _is_application_code(caller.f_code):
+    if link.emit and caller and is_application_code(caller.f_code):
         link.started_work[work] = name, f"{caller.f_code.co_filename}:{caller.f_lineno}"
         _work_owners[work] = weakref.ref(link), name
-        work.add_done_callback(lambda _: has_unread_error(work) or link.started_work.pop(work))
+        work.add_done_callback(lambda _: _has_unread_error(work) or link.started_work.pop(work))
 
 
 class WatchedTask(asyncio.Task):  # type: ignore[type-arg]
     """Notes each cancel, and warns of an unread error, which asyncio then discards without a word."""
 
     def cancel(self, msg: Any = None) -> bool:
-        if has_unread_error(self) and (owner := _work_owners.get(self)) and (link := owner[0]()):
-            error = self.exception()
-            with contextlib.suppress(Exception):
-                text = sendable(f"{owner[1]} had failed unnoticed before it was cancelled: {error!r}")
-                link.log(text, "WARN")
-                logger.warning(text)
+        if _has_unread_error(self) and (owner := _work_owners.get(self)) and (link := owner[0]()):
+            _warn_of_error(link, owner[1], self.exception())
         if not self.done() and (link := current_link.get()):
             link.has_cancelled_task = True
         return super().cancel(msg)
@@ -93,12 +87,13 @@ def note_dropped_gather(loop: asyncio.AbstractEventLoop, context: dict[str, Any]
     if not isinstance(context.get("exception"), asyncio.CancelledError):
         for child in getattr(context.get("future"), "_children", ()):
             if (owner := _work_owners.get(child)) and (link := owner[0]()):
-                link.unawaited = owner[1]
+                _warn_of_error(link, f"a gather with {owner[1]}", context.get("exception"))
+                return
     loop.default_exception_handler(context)
 
 
 async def finish_started_work(link: Link) -> None:
-    """Waits for the work that a runner has left running, and notes that which has failed unnoticed or has not begun."""
+    """Waits for the work that a runner has left running, warns of its errors, and notes coroutines that never ran."""
     def running() -> dict[asyncio.Future[Any], tuple[str, str]]:
         return {work: about for work, about in link.started_work.items() if not work.done()}
 
@@ -123,8 +118,8 @@ async def finish_started_work(link: Link) -> None:
         # Lets the callbacks of a gather run.
         await asyncio.sleep(0)
     for work, (name, _) in link.started_work.items():
-        if has_unread_error(work):
-            link.unawaited = name
+        if _has_unread_error(work):
+            _warn_of_error(link, name, work.exception())
     for coroutine in link.returned_coroutines:
         if inspect.getcoroutinestate(coroutine) == inspect.CORO_CREATED:
             link.unawaited = coroutine.__qualname__
@@ -142,9 +137,9 @@ def watch_dropped_coroutines() -> None:
         if link and found and getattr(collector, "phase", "") != "start":
             dropper = sys._getframe(1)
             # A library that expects a plain callback drops the application's coroutine. So does a cancel, on purpose.
-            is_intended = link.has_cancelled_task or _is_asyncio(dropper)
-            is_own = _is_application_code(getattr(event.object, "cr_code", None))
-            if _is_application_code(dropper.f_code) or is_own and not is_intended:
+            is_intended = link.has_cancelled_task or is_asyncio(dropper)
+            is_own = is_application_code(getattr(event.object, "cr_code", None))
+            if is_application_code(dropper.f_code) or is_own and not is_intended:
                 link.unawaited = found[1]
 
     gc.callbacks.append(lambda phase, _: setattr(collector, "phase", phase))

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import asyncio
 import dataclasses
 import inspect
+import io
 import json
 import math
 import uuid
@@ -16,7 +18,7 @@ from enum import Enum
 from fractions import Fraction
 from ipaddress import IPv4Address, IPv6Address
 from pathlib import PurePath
-from typing import Any, Dict
+from typing import Any, Callable, Dict
 
 Json = Dict[str, Any]
 CUT_MARK = "… [truncated]"
@@ -26,6 +28,10 @@ _TEXT_TYPES = (date, time_of_day, timedelta, uuid.UUID, Decimal, Fraction, PureP
 # Above the tracker's limit, so that it marks a text as cut.
 _MAX_TEXT_BYTES = 70_000
 _COMPACT = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"))
+
+
+class UnfinishedWork(TypeError):
+    """A value, such as a coroutine or a generator, stands for code that has not run."""
 
 
 def encode(value: object) -> bytes:
@@ -38,39 +44,51 @@ def sendable(text: str) -> str:
     return text[:_MAX_TEXT_BYTES].encode(errors="replace")[:_MAX_TEXT_BYTES].decode(errors="ignore")
 
 
-def plain(value: Any, path: str, nan_is_null: bool = False) -> Any:
+def plain(value: Any, path: str) -> Any:
     """Returns a value with only the types of JSON. Raises TypeError or ValueError with the path of the member."""
+    return convert(value, path, plain, plain_key)
+
+
+def convert(value: Any, path: str, member: Callable[[Any, str], Any], name: Callable[[Any, str], str]) -> Any:
+    """Converts one level of a value. `member` converts what it contains, and `name` its keys."""
     if isinstance(value, Enum):
-        return plain(value.value, path, nan_is_null)
+        return member(value.value, path)
     if isinstance(value, float) and not math.isfinite(value):
-        if nan_is_null and math.isnan(value):
-            return None
         raise ValueError(f"{path} is {value}, which JSON does not have")
     if value is None or isinstance(value, (str, int, float)):
         return value
     if isinstance(value, _TEXT_TYPES):
         return str(value)
     if isinstance(value, Mapping):
-        members = {_key(key, path): plain(each, f"{path}[{key!r}]", nan_is_null) for key, each in value.items()}
+        members = {name(key, path): member(each, f"{path}[{key!r}]") for key, each in value.items()}
         if len(members) < len(value):
             raise ValueError(f"{path} has two keys that are the same in JSON")
         return members
     if isinstance(value, (list, tuple, Set, ValuesView, deque, range)):
-        return [plain(each, f"{path}[{index}]", nan_is_null) for index, each in enumerate(value)]
-    return plain(_unwrap(value, path), path, nan_is_null)
+        return [member(each, f"{path}[{index}]") for index, each in enumerate(value)]
+    return member(_unwrap(value, path), path)
 
 
-def _key(key: object, path: str) -> str:
+def plain_key(key: object, path: str) -> str:
     name = plain(key, f"a key of {path}")
     if isinstance(name, (list, dict)):
         raise TypeError(f"{path} has the key {key!r}, which is no text, number or date")
     return name if isinstance(name, str) else json.dumps(name)
 
 
+def _is_unfinished(value: object) -> bool:
+    if isinstance(value, (Future, asyncio.Future)):
+        return not value.done() or value.cancelled()
+    # Files, HTTP responses and database cursors iterate over the output of work that is done.
+    if isinstance(value, io.IOBase) or hasattr(type(value), "fetchall"):
+        return False
+    return inspect.isawaitable(value) or isinstance(value, (Iterator, AsyncIterator))
+
+
 def _unwrap(value: Any, path: str) -> object:
     kind = type(value).__name__
-    if inspect.isawaitable(value) or isinstance(value, (Future, Iterator, AsyncIterator)):
-        raise TypeError(f"{path} is of type {kind}, whose code has not run to its end")
+    if _is_unfinished(value):
+        raise UnfinishedWork(f"{path} is of type {kind}, whose code has not run to its end")
     if dataclasses.is_dataclass(type(value)):
         return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
     if isinstance(value, (bytes, bytearray)):

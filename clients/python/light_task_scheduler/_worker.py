@@ -40,6 +40,7 @@ class Worker:
     a shutdown. A runner that was asked to stop gets `stop_wait`: then its process is killed (default 2), or its thread
     abandoned (default 60, or the job's time limit if that is longer).
     With `shards`, all runners must honour `task.shard`.
+    With `loop_per_slot`, each thread has its own event loop, so an async runner that blocks delays no other.
     """
 
     def __init__(
@@ -57,6 +58,7 @@ class Worker:
         resources: Mapping[str, object] | None = None,
         shards: bool = False,
         release: str = "",
+        loop_per_slot: bool = False,
     ) -> None:
         sizes = [each for each in (processes, threads) if each is not None] or [8]
         if len(sizes) > 1 or sizes[0] < 1 or isinstance(tags, str):
@@ -65,6 +67,7 @@ class Worker:
             raise ValueError("this system cannot fork; use threads")
         self._client, self._group, self._node_id, self._grace = client, group, node_id, grace
         self._size, self._forks = sizes[0], processes is not None
+        self._loop_per_slot = loop_per_slot
         self._stop_wait = 2.0 if processes and stop_wait is None else stop_wait
         offered = {name: str(amount) for name, amount in (resources or {}).items()}
         self._offer = {"tags": list(tags), "resources": offered, "shards": shards, "release": release}
@@ -145,7 +148,8 @@ class Worker:
         self._runners.start()
         opened.callback(self._runners.stop)
         reactor = opened.enter_context(contextlib.closing(Reactor()))
-        return reactor, Pool(self._size, partial(ThreadSlot, self._runners, task_of, reactor), self._stop_wait)
+        new_slot = partial(ThreadSlot, self._runners, task_of, reactor, self._loop_per_slot)
+        return reactor, Pool(self._size, new_slot, self._stop_wait)
 
     def _turn(self, reactor: Reactor, pool: Pool, session: Session) -> None:
         now = time.monotonic()
