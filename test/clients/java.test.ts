@@ -89,6 +89,12 @@ it("runs the guide's worker of 15 lines and its client", async () => {
   expect(worker.output).toMatch(/runs \[charge\] of group shop[^]*has stopped/);
 });
 
+it('each runner of the guides returns Done', () => {
+  const runners = examples.filter(({ text }) => text.includes('new Worker(') && text.includes('job ->'));
+  expect(runners.length).toBeGreaterThan(3);
+  for (const { text } of runners) expect(text).toContain('new Done(');
+});
+
 it('the client fails over, resends safely, declares schedules and names its errors', async () => {
   const output = await java('ClientCases', server.addresses.grpc, `127.0.0.1:${await lastingPort()}`).result();
   expect(output.match(/(?<=^> ).*/gm)).toEqual([
@@ -136,7 +142,7 @@ it.each(['trigger', 'one', 'many'])('a call whose replies are lost starts one ru
 });
 
 describe('a runner in Java', () => {
-  const stage = new Stage(library, server, 'java', { slots: 4, grace: 0 });
+  const stage = new Stage(library, server, 'java', { slots: 6, grace: 0 });
   beforeAll(() => stage.start());
   afterAll(() => stage.close());
 
@@ -214,11 +220,20 @@ describe('a runner in Java', () => {
   });
 
   it('neither succeeds nor fails for good after an interrupt, unless it returns Done', async () => {
-    expect(await stage.run('late', { do: 'swallow' }, { execution_timeout: 100 })).toMatch(/^FAILED.*timed out/);
+    expect(await stage.run('late', { do: 'swallow' }, { execution_timeout: 100 })).toMatch(
+      /^FAILED.*timed out.*new Done/,
+    );
     const actions = ['swallow', 'give-up'];
     const complete = ['complete', 'complete-future'];
     for (const action of [...actions, ...complete]) await stage.begin(action, { do: action });
+    for (const action of actions) await stage.begin(`${action}-once`, { do: action }, { on_worker_loss: 'FAIL' });
     await stage.stopWorker('SIGTERM');
+    expect(await stage.ended('swallow-once')).toMatch(/^LOST: stopped by the shutdown.*new Done/);
+    expect(await stage.ended('give-up-once')).toBe('LOST: stopped by the shutdown of its worker');
+    const { instance_id } = await stage.get('swallow');
+    expect((await lts(['job', 'get', instance_id, '-o', 'json', '--target', server.addresses.grpc])).out).toContain(
+      'new Done',
+    );
     for (const action of complete)
       expect(await stage.get(action)).toMatchObject({ state: 'INSTANCE_STATE_SUCCEEDED', message: 'whole' });
     for (const action of actions) expect((await stage.get(action)).state).toBe('INSTANCE_STATE_READY');

@@ -63,8 +63,9 @@ final class HeldAttempt {
       synchronized (this) {
         thread = null;
         Thread.interrupted();
+        var advice = job.hasReturned && stop != Stop.CANCELLED ? "; " + Outcomes.DONE_ADVICE : "";
         // A runner that has caught its interrupt looks like one that has finished, or has failed for good.
-        finish(stop == null || job.isDone ? outcome : Outcomes.of(stop.outcome, stop.text));
+        finish(stop == null || job.isDone ? outcome : Outcomes.of(stop.outcome, stop.text + advice));
       }
     }
     var kind = end().getOutcome();

@@ -16,6 +16,8 @@ public final class JobContext {
 
   /** Whether the runner has returned {@link Done}. */
   boolean isDone;
+  /** Whether the runner has returned a plain result. */
+  boolean hasReturned;
 
   final HeldAttempt attempt;
   private final Client client;

@@ -15,6 +15,9 @@ import lts.proto.LogLevel;
 
 /** Calls a runner, and turns what it returns or throws into an outcome. */
 final class Outcomes {
+  static final String DONE_ADVICE =
+      "the runner has returned after an interrupt; if its work is complete, return new Done(result)";
+
   private Outcomes() {}
 
   static EndTaskRequest.Builder perform(Runner runner, JobContext job) {
@@ -32,7 +35,8 @@ final class Outcomes {
         job.isDone = true;
         return ofResult(done.result());
       }
-      if (Thread.interrupted()) return of(ATTEMPT_OUTCOME_EXCEPTION, "the runner has returned after an interrupt");
+      job.hasReturned = true;
+      if (Thread.interrupted()) return of(ATTEMPT_OUTCOME_EXCEPTION, DONE_ADVICE);
       return ofResult(result);
     } catch (Throwable error) {
       return ofError(error);

@@ -1,6 +1,6 @@
 package lts;
 
-/** The code of a job type. Its thread is interrupted when the attempt must stop, and nothing is a success after that. */
+/** The code of a job type. Its thread is interrupted when the attempt must stop, and only {@link Done} is a success then. */
 @FunctionalInterface
 public interface Runner {
   /**
