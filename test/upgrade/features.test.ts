@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { eventually } from '../kit/eventually.js';
 import { lastingPort } from '../kit/ports.js';
-import { storesFor } from '../kit/sized.js';
-import { releasesWithFeatures, unpack } from './fixtures.js';
+import { sized, storesFor } from '../kit/sized.js';
+import { releasesWith, unpack } from './fixtures.js';
 import { Release } from './release.js';
 import { restored } from './restore.js';
 import { password, workerOptions } from './scenario-features.js';
@@ -81,7 +81,10 @@ async function expectToGoOn(services: Services, printed: Printed): Promise<void>
   });
 }
 
-describe.each(releasesWithFeatures)('workflows, shards, scripts, users and tokens of release %s', (release) => {
+// CI takes the oldest, whose stores pass the most migrations.
+const releases = releasesWith('features').slice(0, sized(2, Infinity));
+
+describe.each(releases)('workflows, shards, scripts, users and tokens of release %s', (release) => {
   it.each(storesFor('sqlite'))('are complete and continue on %s', async (kind) => {
     const { folder, printed } = unpack(release, `features-${kind}`);
     onTestFinished(() => rmSync(folder, { recursive: true }));

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
@@ -6,16 +6,15 @@ import { packageRoot } from '../../shared/package-root.js';
 
 const folder = join(packageRoot, 'test/upgrade/fixtures');
 
-/** The releases with fixtures. */
-export const releases: string[] = readdirSync(folder).filter((name) => statSync(join(folder, name)).isDirectory());
+/** The releases with fixtures, the oldest first. */
+export const releases: string[] = ['6971c1c', '7087944e', 'f7e2bae0', '25defb4f'];
 
-/** The releases that also have the fixtures of scenario-features.ts. */
-export const releasesWithFeatures: string[] = releases.filter((name) =>
-  existsSync(join(folder, name, 'features-sqlite')),
-);
+type Scenario = 'features' | 'state' | 'durable' | 'periods';
 
-/** The releases that also have the fixtures of scenario-state.ts. */
-export const releasesWithState: string[] = releases.filter((name) => existsSync(join(folder, name, 'state-sqlite')));
+/** Returns the releases that also have the fixtures of this scenario. */
+export function releasesWith(scenario: Scenario): string[] {
+  return releases.filter((name) => existsSync(join(folder, name, `${scenario}-sqlite`)));
+}
 
 /** The data of a release, unpacked into a new folder, and the output of its commands. */
 export interface Left {
@@ -24,10 +23,7 @@ export interface Left {
   printed: Record<string, unknown>;
 }
 
-export function unpack(
-  release: string,
-  store: `${'' | 'features-' | 'state-' | 'periods-'}${'sqlite' | 'postgres'}`,
-): Left {
+export function unpack(release: string, store: `${'' | `${Scenario}-`}${'sqlite' | 'postgres'}`): Left {
   const from = join(folder, release, store);
   const to = mkdtempSync(join(tmpdir(), 'lts-upgrade-'));
   for (const path of readdirSync(from, { recursive: true, encoding: 'utf8' })) {

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { packageRoot } from '../../shared/package-root.js';
+import { javaSourceFacts } from './java-facts.js';
 import { brokenPromises, readFacts, writeFacts } from './promises.js';
 import { factsOf } from './promises-of.js';
 import { pythonSourceFacts } from './python-facts.js';
@@ -49,6 +50,24 @@ it.each([
 ])('reports a Python library in which %j becomes %j', (before, after, fact) => {
   const broken = brokenPromises(pythonSourceFacts(python), pythonSourceFacts(python.replace(before, after)));
   expect(broken).toContain(`python ${fact} is gone or has changed`);
+});
+
+const java = `public final class Worker implements AutoCloseable {
+  public record Period(Instant from) {}
+  public static Worker of(Map<String, Long> limits, int slots) {}
+}`;
+
+it.each([
+  ['public final', 'final', 1],
+  [' implements AutoCloseable', '', 1],
+  ['from', 'start', 1],
+  ['public static', 'static', 1],
+  ['static ', '', 1],
+  ['Long', 'Integer', 1],
+  ['slots)', 'slots) throws IOException', 1],
+  ['slots', 'count', 0],
+])('a Java library in which %j becomes %j breaks %i promises', (before, after, count) => {
+  expect(brokenPromises(javaSourceFacts(java), javaSourceFacts(java.replace(before, after)))).toHaveLength(count);
 });
 
 it('reads the file as it was written, also long lines', () => {

@@ -199,6 +199,7 @@ afterEach(async () => {
 const releases = [
   { name: '0.14.1', commit: '7087944e', shopRoles: [], bills: false },
   { name: '0.22.0', commit: 'f7e2bae0', shopRoles: ['submit:accounts'], bills: true },
+  { name: '0.23.0', commit: '25defb4f', shopRoles: ['submit:accounts'], bills: true },
 ];
 
 it.each(releases)(

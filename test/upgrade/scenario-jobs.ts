@@ -6,7 +6,7 @@ export type Line = Record<string, unknown> & { task_id: string };
 /** The start of 2090, which is later than any test. */
 const farAway = Date.UTC(2090, 0, 1);
 /** A time after the creation of the fixtures and before any test. */
-const soon = Date.now() + 300_000;
+const soon = Date.now() + 600_000;
 
 /** One job ends as LOST when its worker is killed, and one schedule has times without a tracker. */
 export const lostAndMissed: Line[] = [
@@ -25,7 +25,7 @@ const owed = { need_feedback: true, submit_node_group: 'billing' };
 /** A schedule that fires a few times during a long run, and ends before its runs. */
 function brief(task_id: string, strategy: string): Line {
   const blocking_policy = { strategy: `BLOCKING_STRATEGY_${strategy}` };
-  const end_time = Date.now() + 6_000;
+  const end_time = Date.now() + 15_000;
   return { task_id, type: 'gated', repeat_interval: 500, repeat_count: -1, end_time, blocking_policy };
 }
 
@@ -46,12 +46,12 @@ export const jobs = (): Line[] => [
     priority: -5,
   },
   { task_id: 'failed', type: 'fail', max_retry_times: 1, retry_policy: { delay: 1 }, ...owed },
-  { task_id: 'retried-later', type: 'fail-once', max_retry_times: 3, retry_policy: { delay: 120_000 } },
+  { task_id: 'retried-later', type: 'fail-once', max_retry_times: 3, retry_policy: { delay: 300_000 } },
   {
     task_id: 'retried-by-a-list',
     type: 'fail-once',
     max_retry_times: 3,
-    retry_policy: { law: 'RETRY_LAW_LIST', delays: [121_000, 1] },
+    retry_policy: { law: 'RETRY_LAW_LIST', delays: [301_000, 1] },
   },
   { task_id: 'executing', type: 'gated', execution_timeout: 3_600_000 },
   { task_id: 'result-kept', type: 'gated', ...owed },

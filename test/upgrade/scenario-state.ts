@@ -94,10 +94,10 @@ export async function startAlertingTracker(services: Services, url: string): Pro
   return tracker;
 }
 
-export function startRecordingWorker(services: Services): ServiceProcess {
+export function startRecordingWorker(services: Services, runners = 'state-runners.js'): ServiceProcess {
   return services.start(
     `task-tracker --group work --node-id worker-1 --work-threads 32 --trackers ${services.options.address}`,
-    ['--runners', fileURLToPath(new URL('state-runners.js', import.meta.url))],
+    ['--runners', fileURLToPath(new URL(runners, import.meta.url))],
     { UPGRADE_EFFECTS: effectsFile(services), UPGRADE_LIBRARY: libraryUrl(services, 'task-tracker') },
   );
 }

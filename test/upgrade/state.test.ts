@@ -6,7 +6,8 @@ import { JobClient, sqlOutbox } from '../../services/job-client/index.js';
 import { type NoticeReceiverFixture, startNoticeReceiver } from '../kit/channels/notice-receiver.js';
 import { eventually } from '../kit/eventually.js';
 import { lastingPort } from '../kit/ports.js';
-import { releasesWithState, unpack } from './fixtures.js';
+import { sized } from '../kit/sized.js';
+import { releasesWith, unpack } from './fixtures.js';
 import { Release } from './release.js';
 import { restored } from './restore.js';
 import {
@@ -115,7 +116,10 @@ async function expectOnlyTheEndTold(receiver: NoticeReceiverFixture): Promise<vo
   ]);
 }
 
-describe.each(releasesWithState)('calendars, keys, waiting runs, alerts and outboxes of release %s', (release) => {
+// CI takes the oldest, whose stores pass the most migrations.
+const releases = releasesWith('state').slice(0, sized(1, Infinity));
+
+describe.each(releases)('calendars, keys, waiting runs, alerts and outboxes of release %s', (release) => {
   it.each(['sqlite', 'postgres'] as const)('continue on %s, and repeat no work', async (kind) => {
     const { folder, printed: recorded } = unpack(release, `state-${kind}`);
     const { writtenAt, ...printed } = recorded;

@@ -1,0 +1,27 @@
+// Reads the public signatures of the Java library from its source, so that the check needs no Java.
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Facts } from './promises.js';
+
+/** Returns a declaration as one word. Only the parameters of a record keep their names, which are its accessors. */
+function signatureOf(declaration: string): string {
+  const text = declaration.replaceAll(/\b(public|final|synchronized) /g, '').trim();
+  const unnamed = text.startsWith('record ') ? text : text.replaceAll(/(?<!,) \w+(?=[,)])/g, '');
+  return unnamed.replaceAll(/,\s+/g, ',').replaceAll(/\s+/g, '_');
+}
+
+/** Returns the declarations of the public type in a source text, and of its public members. */
+export function javaSourceFacts(source: string): Facts {
+  const code = source.replaceAll(/"(?:\\.|[^"\\\n])*"|\/\*[^]*?\*\/|\/\/.*/g, '');
+  const [, kind, name] = /^public (?:\w+ )*?(class|interface|record|enum) (\w+)/m.exec(code) ?? [];
+  if (name === undefined) return {};
+  const declarations = kind === 'interface' ? /^(public | {2}[\w<])[^{;=]*/gm : /^( {2})?public [^{;=]*/gm;
+  return { [`java ${name}`]: (code.match(declarations) ?? []).map(signatureOf) };
+}
+
+/** Returns the public signatures of the Java library of a checkout. */
+export function javaFacts(root: string): Facts {
+  const folder = join(root, 'clients/java/src/main/java/lts');
+  const sources = readdirSync(folder).map((name) => readFileSync(join(folder, name), 'utf8'));
+  return Object.fromEntries(sources.flatMap((source) => Object.entries(javaSourceFacts(source))));
+}
