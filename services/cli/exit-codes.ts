@@ -14,7 +14,8 @@ export const exitCodes = {
   notFound: { code: 3, meaning: 'There is no such job, instance or entry.' },
   refused: {
     code: 4,
-    meaning: 'The server refused the request because of a value, a limit, a full disk or a full backlog.',
+    meaning:
+      'The server refused the request because of a value, a limit, a full disk or a full backlog. For schedule backfill also: it has left out times whose outcome is unknown.',
   },
   unavailable: { code: 5, meaning: 'No server, or no owner of the group, could be reached.' },
   software: { code: 70, meaning: 'A service met an error that it cannot handle.' },

@@ -49,7 +49,12 @@ const catalogue: Workflow = {
     { name: 'check', job: { type: 'catalogue/check' }, after: [{ step: 'build' }] },
     { name: 'publish', job: { type: 'cleanup' }, after: [{ step: 'check' }] },
     { name: 'clear-cache', job: { type: 'cleanup' }, after: [{ step: 'publish' }] },
-    { name: 'tell-editors', job: { type: 'mail/send' }, after: [{ step: 'check', when: 'EDGE_WHEN_FAILURE' }] },
+    {
+      name: 'tell-editors',
+      job: { type: 'mail/send' },
+      after: [{ step: 'check', when: 'EDGE_WHEN_FAILURE' }],
+      undoes: false,
+    },
   ],
 };
 

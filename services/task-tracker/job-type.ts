@@ -110,7 +110,7 @@ export function jobType(definition: Definition): JobType<unknown> {
         type,
       });
       if (!job.task_id && isSchedule(job)) refuse('task_id', undefined, 'a schedule needs a name of its own');
-      if (job.task_id) job.same_type_only ??= true;
+      if (job.task_id && job.same_type_only === undefined) job[typeCheckOf(job)] ??= true;
       const taskId = job.task_id && isScoped ? asTaskId(`${type}:${job.task_id}`) : (job.task_id ?? newId());
       const named = { ...job, task_id: taskId, ...(result && { [resultReader]: result }) } as NewJob;
       const delayMs = delayOf(given, job.trigger_time);
@@ -189,6 +189,11 @@ function keyOfStep(type: string, key: unknown, options: object): object {
       `a step of ${type} has no payload to compute its limit_key from; give step() a limit_key, or '' for none`,
     );
   return {};
+}
+
+/** Returns the flag that guards against a task id of another type. A job that asks to replace may mean that. */
+function typeCheckOf(job: { replace_on_exist?: boolean | undefined }): 'warn_other_type' | 'same_type_only' {
+  return job.replace_on_exist ? 'warn_other_type' : 'same_type_only';
 }
 
 function failureHandlerOf(type: string, defaults: Partial<JobInput>): NewFailureHandler {

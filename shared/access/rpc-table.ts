@@ -84,6 +84,7 @@ const rows: RpcRows = {
   },
   'ScheduleService/PreviewSchedule': { ...readRow, roles: senderRoles, scope: 'none' },
   'ScheduleService/PreviewCalendar': { ...readRow, roles: senderRoles, scope: 'none' },
+  'ScheduleService/PreviewTrigger': { ...readRow, roles: senderRoles, scope: groupScope },
   'ScheduleService/ListScheduleVersions': { ...readRow, roles: senderRoles, scope: groupScope },
   'ScheduleService/ForecastSchedules': { ...readRow, roles: senderRoles, scope: sumsScope },
   'ScheduleService/CompareSchedule': { ...operateRow, scope: groupScope, effect: 'probe' },

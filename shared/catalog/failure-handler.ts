@@ -1,13 +1,15 @@
 import type { FailureHandler__Output } from '../grpc/generated/lts/v1/FailureHandler.js';
-import { matching, refuse, shortText } from '../job/field-checks.js';
+import { flag, matching, refuse, shortText } from '../job/field-checks.js';
 import { jobFields } from '../job/job-fields.js';
 import { groupCheck } from '../job/job-names.js';
+import { undoesSince } from '../workflow/undoes.js';
 import type { CatalogKind } from './kind.js';
 
 export const failureHandler: CatalogKind<FailureHandler__Output> = {
   list: 'failure_handlers',
   plural: 'failure handlers',
   since: '0.21.0',
+  sinceFor: ({ undoes }) => (undoes ? undoesSince : undefined),
   maxEntries: 1_000,
   read: ['submit', 'read'],
   write: ['operate'],
@@ -18,6 +20,7 @@ export const failureHandler: CatalogKind<FailureHandler__Output> = {
     handler_type: shortText,
     max_retry_times: jobFields.max_retry_times.check,
     retry_policy: jobFields.retry_policy.check,
+    undoes: flag,
   },
   check({ type, handler_type: handler }) {
     if (['', '*', type].includes(handler) || handler.startsWith('lts.'))

@@ -13,6 +13,7 @@ import type { FailureHandler } from '../grpc/generated/lts/v1/FailureHandler.js'
 import type { Job } from '../grpc/generated/lts/v1/Job.js';
 import type { RequestOf, ResponseOf, UnaryName } from '../grpc/methods.js';
 import { inNamespace } from '../namespace/names.js';
+import { requireUndoes } from '../workflow/undoes.js';
 import { checkDeclaredJobs, checkedHandlers, definitionsSince, ownerCheck } from './checks.js';
 
 /** Checked definitions, with the full names of their groups. */
@@ -52,8 +53,11 @@ export async function applyOwned(
     [...own].map((group) => [group, { jobs: jobsOf(group), failure_handlers: handlersOf(group) }]),
   );
   for (const [group, each] of declared) checkDeclaredJobs(group, each.jobs);
-  const list = async (): Promise<AppliedGroup__Output[]> =>
-    (await target.call('ScheduleService/ListAppliedGroups', { owner }).catch(explainOlder)).groups;
+  const list = async (): Promise<AppliedGroup__Output[]> => {
+    const reply = await target.call('ScheduleService/ListAppliedGroups', { owner }).catch(explainOlder);
+    if (handlers.some(({ undoes }) => undoes)) requireUndoes(reply.knows_undoes);
+    return reply.groups;
+  };
   const send = (request: RequestOf<'ScheduleService/ApplyDefinitions'>): Promise<ApplyDefinitionsResponse__Output> =>
     target.call('ScheduleService/ApplyDefinitions', { ...request, owner }).catch(explainOlder);
 

@@ -18,6 +18,7 @@ export const submissionFields: readonly string[] = [
   'replace_on_exist',
   'ignore_on_exist',
   'same_type_only',
+  'warn_other_type',
   'max_debounce',
   'suspended',
   'trace_parent',

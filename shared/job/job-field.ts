@@ -66,8 +66,8 @@ export interface JobField<Value> {
 export interface LaterMember {
   /** First release whose JobTrackers know the member. */
   since: string;
-  /** The one value that is new, if the member itself is older. */
-  value?: string;
+  /** The values that are new. Default: all but the empty one. */
+  values?: readonly unknown[];
   /** The capability of the worker that splits the job into shards, or runs its workflow. Unset if it may drop the member. */
   capability?: string;
 }

@@ -4,6 +4,7 @@ import type { Job } from '../grpc/generated/lts/v1/Job.js';
 import type { RetryPolicy } from '../grpc/generated/lts/v1/RetryPolicy.js';
 import { dataPeriodCheck } from '../calendar/data-period.js';
 import { inputsCheck, rerunCheck, workflowCheck } from '../workflow/workflow-fields.js';
+import { undoesSince } from '../workflow/undoes.js';
 import { builtInFields, withBuiltInType } from './built-in-jobs.js';
 import { placementCheck } from './check-placement.js';
 import { scheduleChecks as schedule } from './check-schedule.js';
@@ -141,6 +142,7 @@ export const jobFields: JobFields = {
   replace_on_exist: { ...rootField, kind: 'identity', check: flag, form: 'flag' },
   ignore_on_exist: { ...rootField, kind: 'identity', check: flag, form: 'flag', since: '0.23.0' },
   same_type_only: { ...rootField, kind: 'identity', check: flag, form: 'flag' },
+  warn_other_type: { ...rootField, kind: 'identity', check: flag, form: 'flag' },
   max_debounce: { ...rootField, kind: 'identity', check: milliseconds, form: 'number', since: '0.23.0' },
   suspended: { ...timetableField, kind: 'identity', check: flag, form: 'flag', since: '0.20.0' },
   execution_timeout: { ...attemptField, check: milliseconds, form: 'number' },
@@ -189,7 +191,7 @@ export const jobFields: JobFields = {
     laterMembers: {
       max_parallel: flowMember,
       loads: allocationMember,
-      allocation: { ...allocationMember, value: 'SHARD_ALLOCATION_CUSTOM' },
+      allocation: { ...allocationMember, values: ['SHARD_ALLOCATION_CUSTOM'] },
     },
   },
   stream: { ...attemptField, check: streamCheck, form: 'message', since: '0.23.0', capability: 'stream' },
@@ -260,6 +262,7 @@ export const jobFields: JobFields = {
       max_parallel: flowMember,
       'steps.for_each': flowMember,
       'steps.on_any_failure': flowMember,
+      'steps.undoes': { since: undoesSince, capability: 'undoes', values: [true, false] },
       total_timeout: laterFlowMember,
       'steps.for_each.signal_suffix': laterFlowMember,
     },

@@ -82,14 +82,14 @@ export function withoutInspected<T extends AnyJob>(job: T): T {
 function setMembers(job: AnyJob): (LaterMember & { name: string })[] {
   return setFields(job, rowsWithMembers).flatMap(({ name, row, value }) =>
     Object.entries(row.laterMembers ?? {})
-      .filter(([member, later]) => hasMember(value, member.split('.'), later.value))
+      .filter(([member, later]) => hasMember(value, member.split('.'), later.values))
       .map(([member, later]) => ({ ...later, name: `${name}.${member}` })),
   );
 }
 
-function hasMember(value: unknown, path: readonly string[], wanted?: string): boolean {
+function hasMember(value: unknown, path: readonly string[], wanted?: readonly unknown[]): boolean {
   const [name, ...rest] = path;
-  if (name === undefined && wanted !== undefined) return value === wanted;
+  if (name === undefined && wanted !== undefined) return wanted.includes(value);
   if (name === undefined || isEmptyValue(value)) return !isEmptyValue(value);
   if (Array.isArray(value)) return value.some((each) => hasMember(each, path, wanted));
   return hasMember((value as Record<string, unknown>)[name], rest, wanted);

@@ -184,6 +184,8 @@ export interface NewStep {
   for_each?: NewForEach | null;
   /** Runs the step only if the run fails, after all others, with their errors as inputs. The run still fails. */
   on_any_failure?: boolean;
+  /** Whether the step takes back earlier work, so that going on from the failure needs `force`. Default: only after a FAILURE edge. */
+  undoes?: boolean;
 }
 
 /** A graph of dependent steps. */

@@ -68,3 +68,11 @@ it.each<[string, object]>([
   }
   expect(demandedCapabilities(checked({ workflow: { steps: [{ ...list, job: { sharding: {} } }] } }))).toEqual([]);
 });
+
+it.each([true, false])('keeps undoes: %s from older workers and trackers', (undoes) => {
+  const job = checked({
+    workflow: { steps: [{ name: 'outer', job: { workflow: { steps: [{ ...list, undoes }] } } }] },
+  });
+  expect(demandedCapabilities(job)).toEqual(['lts.can:undoes']);
+  expect(versionedFields(job)).toContainEqual(expect.objectContaining({ since: '0.24.0' }));
+});

@@ -17,7 +17,8 @@ type Ends = ReadonlyMap<string, BegunStep>;
 /**
  * Decides which work of earlier runs a run keeps. The worker acts on it, the tracker checks it, and the console shows it.
  * A step runs if it failed or a user has named it, and so do those after a step that runs. But a failure stays if the
- * workflow has gone on from it. Steps that have never begun, and follow none that runs, are left out.
+ * workflow has gone on from it, unless it is in `resumed_steps`.
+ * Steps that have never begun, and follow none that runs, are left out.
  *
  * @param begun the steps that have begun in the new run
  */
@@ -40,6 +41,7 @@ export function planAgain(
   const decided = new Set([...(rerun?.succeeded_steps ?? []), ...(rerun?.skipped_steps ?? [])]);
   const passed = passedEdges(ordered, earlier);
   const followed = new Set(passed.map(({ step }) => step));
+  for (const name of rerun?.resumed_steps ?? []) followed.delete(name);
   const handled = new Set(
     passed.filter((edge) => edge.when === 'EDGE_WHEN_FAILURE' && wasMet(edge)).map(({ step }) => step),
   );

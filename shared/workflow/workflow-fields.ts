@@ -66,6 +66,7 @@ export const rerunCheck = message({
   from_steps: listOf(durableNameCheck, maxSteps),
   succeeded_steps: stepNames,
   skipped_steps: stepNames,
+  resumed_steps: stepNames,
 });
 
 /** Makes the check of a workflow, each member by itself, from the check of the job of a step. */
@@ -86,6 +87,7 @@ export function workflowCheck(job: FieldCheck): FieldCheck {
         input: optionalName,
         for_each: forEach,
         on_any_failure: flag,
+        undoes: flag,
       }),
       maxSteps,
     ),

@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import type { Instance } from '../../services/job-client/index.js';
 import { schedules } from '../../services/sample/definitions.js';
 import { post } from '../bench/console/start-console.js';
+import { eventually } from '../kit/eventually.js';
 import { desk, nameOf, open, page, shows, suite, useDeskPage, yearly } from './making/desk-page.js';
 import { button, confirm, fill } from './making/desk.js';
 
@@ -24,7 +25,7 @@ it('asks before it repeats a run that has succeeded', async () => {
 it('ships a refunded order only by force', async () => {
   const steps = [
     { name: 'ship', job: { wait: { signal: 'packed', timeout: 1 } } },
-    { name: 'refund', job: { type: 'nothing' }, on_any_failure: true },
+    { name: 'refund', job: { type: 'nothing' }, on_any_failure: true, undoes: true },
   ];
   const { instance_id: id } = await suite.run('refunded', { node_group: 'shop', workflow: { steps } });
   await open(`runs/${id}`);
@@ -35,6 +36,47 @@ it('ships a refunded order only by force', async () => {
   await button(page, 'Force').click();
   await shows('The job starts again.');
   expect(await runsOf('refunded')).toHaveLength(2);
+});
+
+it('leads with finishing a half-done period, and shows a done one before it repeats it', async () => {
+  const steps = [
+    { name: 'bill', job: { type: 'nothing' } },
+    { name: 'send', job: { wait: { approval: true } }, after: ['bill'] },
+  ];
+  const name = nameOf('month');
+  await suite.submit('month', {
+    ...yearly,
+    cron_expression: '@never',
+    time_zone: 'UTC',
+    data_period: { unit: 'MONTH' },
+    workflow: { steps },
+  });
+  /** Decides the approval of the newest run, and tells whether that run has billed. */
+  const hasBilled = async (decision: 'approve' | 'reject'): Promise<boolean> => {
+    const id = (await runsOf('month'))[0]?.instance_id ?? '';
+    const parts = async (): Promise<Instance[]> => (await suite.client.list({ parent: id, with_jobs: true })).instances;
+    await eventually(async () => (await parts()).length === 2);
+    await suite.client.workflows[decision]({ instance_id: id }, { step: 'send' });
+    await suite.ended(id);
+    return (await parts()).every(({ job }) => job?.known_result === undefined);
+  };
+  await suite.client.schedules.trigger(name);
+  expect(await hasBilled('reject')).toBe(true);
+  await open('schedules/shop/month');
+  await button(page, 'Run now').click();
+  await shows('is half done');
+  await page.getByLabel('Start a new run').check();
+  await shows('It repeats the work that is done.');
+  await page.getByLabel('Finish the failed run').check();
+  await button(page, 'Finish the failed run').click();
+  await shows('The job starts again.');
+  expect(await hasBilled('approve')).toBe(false);
+  await button(page, 'Run now').click();
+  await shows('-01 is done.');
+  expect(await runsOf('month')).toHaveLength(2);
+  await page.getByRole('dialog').getByRole('button', { name: 'Run now' }).click();
+  await shows('so this one may repeat its work');
+  expect(await hasBilled('approve')).toBe(true);
 });
 
 it('asks for the payload and the parameters of a run now, and starts it once if the answer is lost', async () => {
@@ -70,6 +112,22 @@ it('lets a payment wait for its approval when the step between them is removed',
   await shows('Saved.');
   const { job } = await suite.client.schedules.get(nameOf('refund'));
   expect(job?.workflow?.steps).toMatchObject([{ name: 'approve' }, { name: 'pay', after: [{ step: 'approve' }] }]);
+});
+
+it.each([
+  ['No', false],
+  ['Yes, like a refund', true],
+])('saves the answer "%s" to whether a step undoes work', async (answer, undoes) => {
+  const task = `undoes-${undoes}`;
+  await suite.submit(task, {
+    ...yearly,
+    workflow: { steps: [{ name: 'a', job: { type: 'nothing' }, undoes: !undoes }] },
+  });
+  await open(`schedules/shop/${task}/edit`);
+  await fill(page, { 'workflow.steps.0.undoes': answer });
+  await button(page, 'Save').click();
+  await shows('Saved.');
+  expect((await suite.client.schedules.get(nameOf(task))).job?.workflow?.steps).toMatchObject([{ undoes }]);
 });
 
 it('merges two edits by step and entry, and names what both have changed', async () => {

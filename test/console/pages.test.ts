@@ -155,10 +155,8 @@ describe('the console', () => {
     await question.getByText('These 2 steps run').waitFor();
     expect(await question.getByRole('listitem').allTextContents()).toEqual(['update-stock', 'remove-drafts']);
     await question.getByRole('button', { name: 'Mark as succeeded' }).click();
-    await question.getByText('may have undone earlier work').waitFor();
-    await question.getByRole('button', { name: 'Force' }).click();
+    await shows('step remove-drafts has run after the failure');
     await page.getByRole('link', { name: 'Open the run' }).last().click();
-    expect(tab.complaints.splice(0)).toEqual([expect.stringContaining('status of 400')]);
     await steps.filter({ hasText: /order.*Counts as succeeded/ }).waitFor();
     await steps.filter({ hasText: /update-stock.*Succeeded/ }).waitFor();
     expect(await idOf('warehouse', 'restock-by-hand')).not.toBe(before);

@@ -11,6 +11,7 @@ async function forced({ lts, effects, broken }: Scene, run: RunRef, reason: stri
   const before = effects.length;
   const refusal = { reason: 'NOT_CHANGEABLE', message: expect.stringMatching(new RegExp(`${reason}.*--force`)) };
   await expect(lts.client.retry({ ...run, only_failed: true })).rejects.toMatchObject(refusal);
+  await expect(lts.client.retry({ ...run, only_failed: true })).rejects.not.toThrow(/--from-step|run all/);
   await lts.advance('1m');
   expect(effects).toHaveLength(before);
   await lts.client.retry({ ...run, only_failed: true, force: true });
@@ -21,7 +22,7 @@ async function forced({ lts, effects, broken }: Scene, run: RunRef, reason: stri
 describe('an order is not shipped after its refund', () => {
   it('by a failure handler, even one that has not started yet', async () => {
     const made = await scene();
-    const handler = { node_group: 'g', type: '*', handler_type: 'echo' };
+    const handler = { node_group: 'g', type: '*', handler_type: 'echo', undoes: true };
     await made.lts.client.apply({ owner: 'o', revision: 1, jobs: [], failure_handlers: [handler] });
     made.broken.add('ship');
     const run = await made.submit({ workflow: { steps: order } });
@@ -32,7 +33,7 @@ describe('an order is not shipped after its refund', () => {
     const made = await scene();
     made.broken.add('ship');
     const run = await made.submit({
-      workflow: { steps: [...order, step('settle', [{ step: 'ship', when: 'ALWAYS' }])] },
+      workflow: { steps: [...order, step('settle', [{ step: 'ship', when: 'ALWAYS' }], { undoes: true })] },
     });
     expect(await forced(made, run, 'step settle')).toEqual(['ship', 'settle']);
   });
@@ -62,7 +63,7 @@ describe('an order is not shipped after its refund', () => {
   it('in a held workflow', async () => {
     const { lts, submit, broken, effects } = await scene();
     broken.add('ship');
-    const steps = [...order, step('refund', [], { on_any_failure: true })];
+    const steps = [...order, step('refund', [], { on_any_failure: true, undoes: true })];
     const run = await submit({ workflow: { steps, on_failure: 'HOLD' } });
     broken.clear();
     for (const change of ['retryStep', 'succeedStep', 'skipStep'] as const)
@@ -77,12 +78,12 @@ it('force repeats only the failed items, if one of them has a step for its failu
   const made = await scene((effects) => ({
     pay: () => (effects.push('pay') === 2 ? Outcome.failed('the bank is down') : undefined),
   }));
-  const inner = [step('pay', [], { job: { type: 'pay' } }), step('tell', [], { on_any_failure: true })];
+  const inner = [step('pay', [], { job: { type: 'pay' } }), step('refund', [], { on_any_failure: true, undoes: true })];
   const steps = [
     step('list', [], { job: { type: 'echo', payload: '[1,2]' } }),
     step('each', 'list', { for_each: { step: 'list', max_parallel: 1 }, job: { workflow: { steps: inner } } }),
   ];
-  expect(await forced(made, await made.submit({ workflow: { steps } }), 'step tell')).toEqual(['pay']);
+  expect(await forced(made, await made.submit({ workflow: { steps } }), 'step refund')).toEqual(['pay']);
 });
 
 it.each<[string, Partial<JobInput>]>([

@@ -65,7 +65,7 @@ describe('only_failed', () => {
   });
 
   const order = [step('charge'), step('ship', 'charge')];
-  const undone = [...order, step('refund', [], { on_any_failure: true })];
+  const undone = [...order, step('refund', [], { on_any_failure: true, undoes: true })];
 
   it.each([
     ['a step for any failure', undone, 'charge'],
@@ -74,7 +74,7 @@ describe('only_failed', () => {
     ['a workflow in another group', nested(undone, 'bank'), 'inner'],
   ])('is refused after the compensation by %s', async (_, steps, from) => {
     const made = await failed(steps, 'ship');
-    await expect(again(made, made.run)).rejects.toThrow('--from-step');
+    await expect(again(made, made.run)).rejects.toThrow(/may have undone|has gone on from its failures/);
     await again(made, made.run, { from_steps: [from] });
     expect(made.effects).toEqual(['charge', 'refund', 'charge', 'ship']);
   });

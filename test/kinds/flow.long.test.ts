@@ -58,7 +58,6 @@ describe.each(storesFor('sqlite'))('on %s,', (store) => {
     it('runs again for each run that fails, and not for the one that succeeds', async () => {
       failing('again', 'a');
       const first = await suite.run('again', flow([step('a'), alarm]));
-      await expect(suite.retryFailed(first, [])).rejects.toMatchObject({ reason: 'NOT_CHANGEABLE' });
       const second = await suite.retryFailed(first);
       witness.on('again');
       expect(await suite.retryFailed(second)).toMatchObject({

@@ -117,8 +117,6 @@ export class Suite {
 
   /** Runs what failed in a run again, and returns the id of the new run. */
   async startRetry({ instance_id, job }: Instance, fromSteps?: string[], force = false): Promise<string> {
-    // The steps for any failure of these tests undo nothing.
-    force ||= fromSteps === undefined && (job?.workflow?.steps ?? []).some((step) => step.on_any_failure);
     const { jobs } = await this.client.retry({
       instance_id,
       node_group: job?.node_group ?? '',

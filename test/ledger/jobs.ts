@@ -49,6 +49,7 @@ function jobOf(work: Work): Job {
     const undo: Step = {
       name: 'undo',
       on_any_failure: true,
+      undoes: true,
       job: { type: 'undo', payload: Buffer.from(name), max_lost: 100 },
     };
     const all = steps.flatMap((step) => stepsOf(step, work));

@@ -74,6 +74,7 @@ export const probes: readonly Probe[] = [
     ),
   ),
   { setting: { replace_on_exist: true }, isDuplicated: true },
+  { base: { replace_on_exist: true }, setting: { warn_other_type: true }, earlier: { type: 'other' } },
   { base: { replace_on_exist: true }, setting: { same_type_only: true }, earlier: { type: 'other' } },
   { setting: { ignore_on_exist: true }, isDuplicated: true },
   { base: { trigger_time: later }, setting: { max_debounce: minuteMs }, isDuplicated: true },

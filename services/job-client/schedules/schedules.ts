@@ -51,6 +51,7 @@ type Fixed =
   | 'replace_on_exist'
   | 'ignore_on_exist'
   | 'same_type_only'
+  | 'warn_other_type'
   | 'max_debounce'
   | 'suspended';
 

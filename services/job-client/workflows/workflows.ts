@@ -106,6 +106,9 @@ export class Workflows {
       prefer_begun: true,
     });
     const request = { ...change, instance_id: id, node_group: job?.node_group ?? '' };
-    await callOwner(this.#deps, 'JobService/ChangeWorkflow', request, callTimeoutMs).catch(throwChangeError);
+    const { warnings } = await callOwner(this.#deps, 'JobService/ChangeWorkflow', request, callTimeoutMs).catch(
+      throwChangeError,
+    );
+    for (const warning of warnings) this.#deps.warn?.(warning);
   }
 }

@@ -37,6 +37,7 @@ import { PolledParts } from './polled-parts.js';
 import { SmallKeys } from './small-keys.js';
 import { countLateArrival, toAdmit } from './to-admit.js';
 import { type Adder, toPart, toPartOf } from './to-part.js';
+import { withTypeWarning } from './type-warning.js';
 import { TypedSchedules } from './typed-schedules.js';
 
 /** Maximum transitions that may wait for a commit before callers are asked to back off. */
@@ -209,12 +210,15 @@ export class Admission {
           return void this.#enrollChecked(job, bytes, fromFailStore, settle);
         this.held.releaseGroup(this.#groups.groups.get(job.node_group));
         const enroll = (done: typeof settle): void => this.#enrollment.enroll(job, admit, done);
-        return job.same_type_only ? void this.#typed.enroll(admit, enroll).then(answer) : enroll(answer);
+        return job.same_type_only || job.warn_other_type
+          ? void this.#typed.enroll(admit, enroll).then(answer)
+          : enroll(answer);
       }
       const group = this.#groups.group(job.node_group, partition);
       countLateArrival(admit, job.trigger_time);
-      if (this.#backlog.room(group) > 0) this.#storeJob(group, job, admit, answer);
-      else void this.#admitToFull(group, job, admit, answer);
+      const reply = job.warn_other_type ? withTypeWarning(this.#instances, admit, answer) : answer;
+      if (this.#backlog.room(group) > 0) this.#storeJob(group, job, admit, reply);
+      else void this.#admitToFull(group, job, admit, reply);
     } catch (error) {
       settle(refusal(id, toLtsError(error)));
     }

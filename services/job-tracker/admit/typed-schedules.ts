@@ -3,12 +3,13 @@ import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitR
 import { typeClash } from '../store/common/type-clash.js';
 import type { WithStatus } from '../store/status-store.js';
 import type { Admit } from '../store/transitions.js';
-import { refusal, toResult } from './answers.js';
+import { refusal, toResult, withWarnings } from './answers.js';
+import { typeWarnings } from './type-warning.js';
 
 type Store = WithStatus<'findInstance' | 'findSchedule'>;
 type Enroll = (settle: (result: SubmitResult) => void) => void;
 
-/** Checks `same_type_only` for schedules, one submit of a task after the other. For single jobs the store does. */
+/** Checks `same_type_only` and `warn_other_type` for schedules, one submit of a task after the other. */
 export class TypedSchedules {
   readonly #store: Store;
   /** The last answer by group and task, until it is given. */
@@ -22,7 +23,7 @@ export class TypedSchedules {
   async enroll(admit: Admit, enroll: Enroll): Promise<SubmitResult> {
     const task = `${admit.nodeGroup}\n${admit.taskId}`;
     const answer = Promise.resolve(this.#last.get(task))
-      .then(async () => (await this.#refusalOf(admit)) ?? new Promise(enroll))
+      .then(() => this.#check(admit, enroll))
       .catch((error: unknown) => refusal(admit.id, toLtsError(error)));
     this.#last.set(task, answer);
     await answer;
@@ -30,11 +31,12 @@ export class TypedSchedules {
     return answer;
   }
 
-  async #refusalOf(admit: Admit): Promise<SubmitResult | undefined> {
+  async #check(admit: Admit, enroll: Enroll): Promise<SubmitResult> {
     const [{ status }, { nodeGroup, taskId }] = [this.#store, admit];
     const other =
       (await status.findSchedule(nodeGroup, taskId)) ??
       (await status.findInstance({ nodeGroup, taskId }).then((run) => (run?.endedAt === 0 ? run : undefined)));
-    return other === undefined || other.type === admit.type ? undefined : toResult(admit.id, typeClash(admit, other));
+    if (admit.sameTypeOnly && other && other.type !== admit.type) return toResult(admit.id, typeClash(admit, other));
+    return new Promise((resolve) => enroll(withWarnings(typeWarnings(admit, other), resolve)));
   }
 }

@@ -22,6 +22,8 @@ import type { ReceivedOf, ReplyOf } from '../../../shared/grpc/methods.js';
 import { groupCheck, taskIdCheck } from '../../../shared/job/job-names.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import type { Ownership } from '../lead/ownership.js';
+import { isOlder } from '../../../shared/older-releases.js';
+import { undoesSince } from '../../../shared/workflow/undoes.js';
 import { requireVersion } from '../lead/require-updated.js';
 import type { OwnedGroups, OwnedPartition } from '../queue/owned-groups.js';
 import { allApplied, type Applied, appliedEntries, type RecordedChange, type Step } from './applied.js';
@@ -59,7 +61,10 @@ export class Definitions {
     await this.#deps.catalog.refresh();
     const own = allApplied(this.#deps.catalog).filter((each) => each.owner === owner);
     const groups = own.map(({ nodeGroup, revision }) => ({ node_group: nodeGroup, revision }));
-    return { groups: groups.toSorted((a, b) => (a.node_group < b.node_group ? -1 : 1)) };
+    return {
+      groups: groups.toSorted((a, b) => (a.node_group < b.node_group ? -1 : 1)),
+      knows_undoes: !this.#deps.view.versions.some(({ version }) => isOlder(version, undoesSince)),
+    };
   }
 
   /** Throws INVALID_ARGUMENT, NOT_CHANGEABLE, NOT_FOUND, OLDER_TRACKER, NOT_OWNER, and the errors of the store. */
@@ -106,6 +111,8 @@ export class Definitions {
       if (groups.partitions.get(ownership.require(nodeGroup)) !== owned) throw ownership.notOwner(nodeGroup);
     };
     requireVersion('an owner of definitions', definitionsSince, view.versions);
+    if (request.failure_handlers.some(({ undoes }) => undoes))
+      requireVersion('a failure handler with undoes', undoesSince, view.versions);
     await catalog.refresh();
     let entry = catalog.documents(appliedEntries).get(`${nodeGroup} ${owner}`);
     if (entry !== undefined && entry.value.revision > revision && !force) return { superseded: true };

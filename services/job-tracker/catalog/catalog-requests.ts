@@ -109,6 +109,7 @@ export class CatalogRequests {
           ? await checkCalendarChange(this.#deps, name, value, rights)
           : await this.#unknownGroups(kind, value, before?.value),
       local: value['local'] === true,
+      undoes: value['undoes'] === true,
     };
     const unchanged = { ...changes, entry: before === undefined ? null : toCatalogEntry(kind, before) };
     if (before !== undefined && changes.changed_fields.length === 0) return unchanged;

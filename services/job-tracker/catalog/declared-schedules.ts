@@ -52,6 +52,7 @@ export function checkedSchedules(nodeGroup: string, jobs: readonly Job__Output[]
       replace_on_exist: false,
       ignore_on_exist: false,
       same_type_only: false,
+      warn_other_type: false,
       trace_parent: '',
       trace_state: '',
     });

@@ -202,6 +202,7 @@ export class FailureHandlers {
       message: run.message.slice(0, maxMessageLength),
       scheduled_time: run.scheduledAt,
       ...runState,
+      ...(handler.undoes && { undoes: true }),
     };
     const { payload, content_type, ext_params, trace_parent, trace_state, limit_key } = job;
     const { node_group, handler_type: type, max_retry_times, retry_policy } = handler;

@@ -1,4 +1,3 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
 import { formatInstant } from '../../../shared/schedule/instant.js';
 import { counted } from '../../../shared/text/counted.js';
 import type { Clock } from '../../../shared/time/clock.js';
@@ -23,20 +22,20 @@ export interface OwedDeps {
 type StoredRun = LastRun & Pick<InstanceRow, 'manual'>;
 
 const pageRows = 1_000;
+const maxNamedRanges = 20;
 /** States of rows whose time a backfill runs again. */
 const repeatableStates: readonly InstanceState[] = ['FAILED', 'LOST', 'CANCELLED', 'REPLACED', 'MISSED', 'DISCARDED'];
 
 /**
  * Returns the times of a backfill that have had no run, or only runs that are known to have failed without saved
- * work. With a ledger, slots are compared instead of times. Throws INVALID_ARGUMENT if it is not known whether a time
- * has had a run.
+ * work. With a ledger, slots are compared instead of times. `unknown` has the times that may or may not have had a run.
  */
 export async function owedAmong(
   deps: OwedDeps,
   row: ScheduleRow,
   times: readonly Occurrence[],
   ledger: Ledger | undefined,
-): Promise<{ owed: Occurrence[]; warnings: string[]; storedIds: string[] }> {
+): Promise<{ owed: Occurrence[]; unknown: Occurrence[]; warnings: string[]; storedIds: string[] }> {
   const { store, lastRuns, clock } = deps;
   const stored = await storedRuns(deps, row, ledger ? 0 : (times[0]?.at ?? Infinity), ledger);
   // A kept failure proves nothing, because the success of its retry may not have been kept.
@@ -68,11 +67,6 @@ export async function owedAmong(
     else if (ledger?.hasRun(time)) deleted.push(time);
     else (isUnknown(time) ? unknown : owed).push(time);
   }
-  if (unknown.length > 0)
-    throw new LtsError(
-      'INVALID_ARGUMENT',
-      `the outcome of ${named(unknown)} is not known, because the retention has passed; choose a period without them, or run all its times with again (--again)`,
-    );
   const isHalfDone = matcher(await halfDoneRuns(store, stored, [...owed, ...deleted], ledger), ledger);
   const wasHalfDone = matcher(
     kept.filter((run) => run.closesPeriod),
@@ -82,7 +76,19 @@ export async function owedAmong(
   const gone = deleted.filter((time) => !isHalfDone(time));
   const [unseen, unfinished] = [gone.filter((time) => !wasHalfDone(time)), gone.filter(wasHalfDone)];
   const warnings = skipWarnings({ unseen, unfinished, halfDone });
-  return { owed: owed.filter((time) => !isHalfDone(time)), warnings, storedIds: stored.map(({ id }) => id) };
+  if (unknown.length > 0) warnings.push(unknownWarning(times, new Set(unknown)));
+  return { owed: owed.filter((time) => !isHalfDone(time)), unknown, warnings, storedIds: stored.map(({ id }) => id) };
+}
+
+/** Names the unknown times as ranges that contain no other time. */
+function unknownWarning(times: readonly Occurrence[], unknown: ReadonlySet<Occurrence>): string {
+  const split: Occurrence[][] = [[]];
+  for (const time of times)
+    if (unknown.has(time)) split.at(-1)?.push(time);
+    else split.push([]);
+  const ranges = split.filter(({ length }) => length > 0);
+  const names = ranges.slice(0, maxNamedRanges).map(named).join(', ');
+  return `skipped ${names}${ranges.length > maxNamedRanges ? ' and later ones' : ''} whose outcome is not known, because the retention has passed; check their work, and run each missing one with lts schedule trigger --at`;
 }
 
 function skipWarnings({

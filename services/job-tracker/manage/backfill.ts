@@ -60,8 +60,8 @@ async function fill(deps: BackfillDeps, request: BackfillScheduleRequest__Output
   const facts = await deps.scheduler.periods.read(row);
   const ledger = ledgerOf(row, facts, now);
   const times = await timesOf(deps, row, facts.times, from, until);
-  const all = { owed: times, warnings: [] as string[], storedIds: [] };
-  const { owed: open, warnings, storedIds } = again ? all : await owedAmong(deps, row, times, ledger);
+  const all = { owed: times, unknown: [], warnings: [] as string[], storedIds: [] };
+  const { owed: open, unknown, warnings, storedIds } = again ? all : await owedAmong(deps, row, times, ledger);
   if (facts.times.next(now)?.at === neverAt)
     warnings.push(`schedule ${taskId} has no times of its own; run a past period with "lts schedule trigger --at"`);
   if (open.length > maxRuns)
@@ -73,7 +73,8 @@ async function fill(deps: BackfillDeps, request: BackfillScheduleRequest__Output
     return {
       scheduled_times: open.map(({ at }) => at),
       instance_ids: [],
-      skipped: times.length - open.length,
+      skipped: times.length - open.length - unknown.length,
+      unknown_times: unknown.map(({ at }) => at),
       warnings,
     };
   const callId = request.instance_id || newId(now);
@@ -102,7 +103,8 @@ async function fill(deps: BackfillDeps, request: BackfillScheduleRequest__Output
   return {
     scheduled_times: started.map(({ at }) => at),
     instance_ids: started.map(idOf),
-    skipped: times.length - started.length,
+    skipped: times.length - started.length - unknown.length,
+    unknown_times: unknown.map(({ at }) => at),
     warnings,
   };
 }

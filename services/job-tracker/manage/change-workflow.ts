@@ -4,7 +4,6 @@ import { quoted } from '../../../shared/errors/quoted.js';
 import type { Reason } from '../../../shared/errors/reasons.js';
 import type { ChangeWorkflowRequest__Output } from '../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.js';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { isId } from '../../../shared/ids.js';
@@ -38,12 +37,13 @@ import type { Cancellation } from './cancellation.js';
 import { type StepPart, storedSteps } from '../status/stored-steps.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { ObstacleStore } from '../queue/done-work.js';
-import { followsFailure, listObstacles, obstaclesOf, refuseUnforced, undoingText } from './retry-obstacles.js';
+import { joinReviews, listObstacles, refuseUnforced, reviewStep, withoutAdvice } from './retry-obstacles.js';
+import { currentJobOf, currentStep, reviewLaterSteps } from './steps/undone-work.js';
 
 export interface ChangeDeps {
   ownership: Pick<Ownership, 'require'>;
   groups: Pick<OwnedGroups, 'executions'>;
-  store: ObstacleStore;
+  store: ObstacleStore & WithStatus<'findSchedule'>;
   repairLocks: RepairLocks;
   admission: Pick<Admission, 'submit' | 'addPartTo'>;
   cancellation: Pick<Cancellation, 'cancel'>;
@@ -52,27 +52,29 @@ export interface ChangeDeps {
   checkStart?: StartCheck | undefined;
 }
 
-const endAdvice = 'end the run and retry it with --from-step';
-
 /**
  * Changes a live run of a workflow. Each change is stored as a part of the run, so the worker that runs the workflow,
- * or its successor, reads it with the steps.
+ * or its successor, reads it with the steps. Returns the warnings.
  */
 export async function changeWorkflow(
   deps: ChangeDeps & RunStateDeps,
   request: ChangeWorkflowRequest__Output,
   caller: string,
-): Promise<void> {
+): Promise<string[]> {
   check(request);
   const { instance_id: id, node_group: group } = request;
   const row = await requireRun(deps, group, id);
-  if (isDecision(request.change)) return decideApproval(deps, row, request, caller);
+  if (isDecision(request.change)) return decideApproval(deps, row, request, caller).then(() => []);
   if (request.change !== 'WORKFLOW_CHANGE_RUN_STEP') return changeSteps(deps, row, request);
   const outermost = await outermostRunOf(deps.store, row);
   return deps.repairLocks.run(outermost, async () => changeSteps(deps, await requireRun(deps, group, id), request));
 }
 
-async function changeSteps(deps: ChangeDeps, row: InstanceRow, request: ChangeWorkflowRequest__Output): Promise<void> {
+async function changeSteps(
+  deps: ChangeDeps,
+  row: InstanceRow,
+  request: ChangeWorkflowRequest__Output,
+): Promise<string[]> {
   const { id, nodeGroup: group } = row;
   const job = jobOf(row);
   if (!job.workflow) throw new LtsError('INVALID_ARGUMENT', `run ${id} is no workflow; it has no steps`);
@@ -82,10 +84,7 @@ async function changeSteps(deps: ChangeDeps, row: InstanceRow, request: ChangeWo
     await requireStartAround(deps, row);
   }
   if (isFinal(row.state))
-    throw new LtsError(
-      'NOT_CHANGEABLE',
-      `run ${id} has ended; run its steps again with lts job retry ${id} --from-step ${request.step || 'STEP'}`,
-    );
+    throw new LtsError('NOT_CHANGEABLE', `run ${id} has ended; go on with lts job retry ${id} ${retryOption(request)}`);
   if (row.state === 'WAITING' || row.state === 'CANCELLING')
     throw new LtsError(
       'NOT_CHANGEABLE',
@@ -98,7 +97,11 @@ async function changeSteps(deps: ChangeDeps, row: InstanceRow, request: ChangeWo
     throw new LtsError('LOADING', `run ${id} has no worker at this moment; repeat the call`);
   const steps = await storedSteps(deps.store, row, job.rerun);
   if (steps.begun.has(timeoutPart))
-    throw new LtsError('NOT_CHANGEABLE', `run ${id} has passed its total_timeout; run it again when it has ended`);
+    throw new LtsError(
+      'NOT_CHANGEABLE',
+      `run ${id} has passed its total_timeout; retry it with --only-failed when it has ended`,
+    );
+  let warnings: string[] = [];
   if (request.change === 'WORKFLOW_CHANGE_RELEASE')
     for (const hold of steps.holds.filter(({ ended_at: endedAt }) => endedAt === 0))
       await deps.cancellation.cancel({ instance_id: hold.id, node_group: group, task_id: '' });
@@ -111,11 +114,19 @@ async function changeSteps(deps: ChangeDeps, row: InstanceRow, request: ChangeWo
     const added =
       request.change === 'WORKFLOW_CHANGE_RUN_STEP'
         ? await partsToRun(deps, workflow, request, steps)
-        : partsToDecide(workflow, request, steps);
+        : partsToDecide(request, steps);
+    if (added.length > 0) warnings = await reviewChange(deps, row, workflow, request, steps);
     for (const part of added) await add(deps, row, part);
   }
   announceChange(deps.directory, deps.groups.executions.get(id));
   deps.directory.flush();
+  return warnings;
+}
+
+/** Returns the option of a retry that makes the same change to an ended run. */
+function retryOption({ change, step }: ChangeWorkflowRequest__Output): string {
+  if (change === 'WORKFLOW_CHANGE_SKIP_STEP') return `--skip-step ${step}`;
+  return change === 'WORKFLOW_CHANGE_STEP_SUCCEEDED' ? `--succeeded-step ${step}` : '--only-failed';
 }
 
 /** Returns a run of an owned group with its job. Throws INVALID_ARGUMENT, NOT_OWNER or INSTANCE_NOT_FOUND. */
@@ -147,7 +158,7 @@ export async function requireNoRelease({ store, checkStart }: ChangeDeps, id: st
 async function partsToRun(
   { store }: ChangeDeps,
   workflow: Workflow,
-  { step, force, instance_id: runId }: ChangeWorkflowRequest__Output,
+  { step }: ChangeWorkflowRequest__Output,
   { newest, begun, rerun, decisionCounts }: StoredSteps<StepPart>,
 ): Promise<Job[]> {
   const { part, count = 0 } = newest.get(step) ?? {};
@@ -155,14 +166,6 @@ async function partsToRun(
   const isDecided = rerun.succeeded_steps.includes(step) || rerun.skipped_steps.includes(step);
   const undone = isDecided ? [waitingPart(decisionPart(step, 'undecided', decisions))] : [];
   if (part !== undefined && hasFailed(part)) {
-    const undoing = undoingStep(workflow, step, newest);
-    const obstacle = listObstacles(
-      (await obstaclesOf(store, part.id)).concat(undoing ? undoingText(undoing, runId) : []),
-    );
-    if (obstacle !== '' && !force)
-      refuseUnforced(
-        `step ${step} cannot go on: ${obstacle}; ${undoing ? endAdvice : `use lts step succeed, or ${endAdvice} ${step}`}`,
-      );
     const job = jobOf(await store.status.findInstance({ id: part.id }));
     return [...undone, { ...job, task_id: repeatPart(step, count), repeats: part.id }];
   }
@@ -176,19 +179,35 @@ async function partsToRun(
   );
 }
 
-/** Returns a step that has begun after the failure of this one. */
-function undoingStep({ steps = [] }: Workflow, failed: string, begun: ReadonlyMap<string, unknown>): Step | undefined {
-  const affected = withFollowers(steps, [failed]);
-  return steps.find(
-    (each) => each.name !== failed && begun.has(each.name ?? '') && followsFailure(each, (name) => affected.has(name)),
+/** Returns the warnings about going on from a failed step. Throws NOT_CHANGEABLE if that needs force. */
+async function reviewChange(
+  { store }: ChangeDeps,
+  row: InstanceRow,
+  { steps = [] }: Workflow,
+  { change, step, force }: ChangeWorkflowRequest__Output,
+  { parts, newest }: StoredSteps<StepPart>,
+): Promise<string[]> {
+  const runs = change === 'WORKFLOW_CHANGE_RUN_STEP';
+  const part = runs ? newest.get(step)?.part : parts.get(step);
+  if (part === undefined || !hasFailed(part)) return [];
+  const current = await currentJobOf(store, row);
+  const affected = withFollowers(steps, [step]);
+  const begun = steps.filter(
+    ({ name = '', on_any_failure: isForAny }) => name !== step && newest.has(name) && (isForAny || affected.has(name)),
   );
+  const later = reviewLaterSteps(row.id, begun, (name) => affected.has(name), current);
+  const own = runs ? [await reviewStep(store, part.id, currentStep(current, step)?.job)] : [];
+  const { obstacles, warnings } = joinReviews([...own, later]);
+  if (obstacles.length === 0) return warnings;
+  const advice = later.obstacles.length === 0 ? '; if all of its work is done, use lts step succeed' : '';
+  if (!force) refuseUnforced(`step ${step} cannot go on: ${listObstacles(obstacles)}${advice}`);
+  return [`forced in spite of: ${listObstacles(obstacles.map(withoutAdvice))}`, ...warnings];
 }
 
 /** Returns the part that stores a decision about a step. The last decision counts. None if it was made before. */
 function partsToDecide(
-  workflow: Workflow,
-  { change, step, force, instance_id: runId }: ChangeWorkflowRequest__Output,
-  { parts, newest, rerun, decisionCounts }: StoredSteps<StepPart>,
+  { change, step }: ChangeWorkflowRequest__Output,
+  { parts, rerun, decisionCounts }: StoredSteps<StepPart>,
 ): Job[] {
   const part = parts.get(step);
   if (part !== undefined && !hasFailed(part))
@@ -198,8 +217,6 @@ function partsToDecide(
     );
   const decision = change === 'WORKFLOW_CHANGE_SKIP_STEP' ? 'skipped' : 'succeeded';
   if (rerun[`${decision}_steps`].includes(step)) return [];
-  const undoing = part !== undefined && !force && undoingStep(workflow, step, newest);
-  if (undoing) refuseUnforced(`${undoingText(undoing, runId)}; ${endAdvice}`);
   return [waitingPart(decisionPart(step, decision, decisionCounts.get(step) ?? 0))];
 }
 

@@ -51,10 +51,13 @@ export function durableRerunOf(
   const kept = stale.filter((name) => !steps.includes(name));
   if (kept.length > 0 && state !== 'SUCCEEDED')
     obstacles.push(
-      `work may stay undone, since steps keep stored results that may lack the failed parts: ${kept.slice(0, maxNames).join(', ')}${kept.length > maxNames ? ' and later ones' : ''}; to run one again, name it in --from-step`,
+      `work may stay undone, since steps keep stored results that may lack the failed parts: ${kept.slice(0, maxNames).join(', ')}${kept.length > maxNames ? ' and later ones' : ''}; check their work`,
     );
   // Failed parts run again, so the waits that have counted them must too.
   const waits = journal.entries.filter((each) => hasFailedParts(each) && each.followedBy !== undefined);
   const reopened = [...new Set([...steps, ...waits.map(({ name }) => name)])];
-  return { rerun: reopened.length === 0 ? null : { from_steps: reopened, succeeded_steps, skipped_steps }, obstacles };
+  return {
+    rerun: reopened.length === 0 ? null : { from_steps: reopened, succeeded_steps, skipped_steps, resumed_steps: [] },
+    obstacles,
+  };
 }

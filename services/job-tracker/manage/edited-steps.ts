@@ -20,8 +20,8 @@ import { type StepPart, stepParts } from '../status/stored-steps.js';
 import { withRepeated } from '../store/find-runs.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { shardedWorkOf } from './edited-shards.js';
-import type { Review } from './retry-obstacles.js';
 import { jobOf } from './run-state.js';
+import type { Review } from './steps/undone-work.js';
 
 /** One workflow, which may be nested, with its current steps. */
 interface Level {
@@ -107,19 +107,18 @@ class EditReview {
   ): Promise<string | undefined> {
     const [{ name }, { now, again = 'WHOLE', cause }] = [step, edited];
     const said = `step ${[...path, name].join('/')} has ${isDone ? 'succeeded' : 'saved work'}`;
-    const advice = (from = name): string => `${undoAdvice}, or confirm the repeat with --from-step ${path[0] ?? from}`;
     const hasWork = await hasSavedWork(this.#store, id);
     if (hasWork && this.#hasNewSteps && (!now || (isDone && hasOtherSteps(step.job, now.job))))
       return `${said}, and may run again under another name after an edit of the schedule; ${undoAdvice}`;
     if (now === undefined) return undefined;
-    if (cause && (hasWork || isDone)) return `${said} before an edit of step ${cause}; ${advice(cause)}`;
+    if (cause && (hasWork || isDone)) return `${said} before an edit of step ${cause}; ${undoAdvice}`;
     if (hasWork && again === 'WHOLE')
-      return `${said}, and would start over after an edit of the steps before it; ${advice()}`;
+      return `${said}, and would start over after an edit of the steps before it; ${undoAdvice}`;
     const startsOver = hasWork && differ(inputOf, step, now) && (isDone || (await this.#hasOnlyCheckpoint(id)));
     if (startsOver) this.warnings.add(`step ${name} has another payload, so all of it runs again`);
     if (startsOver || again !== 'RESUME') return undefined;
     if (hasWork && differ((each) => basisOf(each, run.nodeGroup), step, now))
-      return `${said}, such as shards or durable steps, that does not fit an edit of it; ${advice()}`;
+      return `${said}, such as shards or durable steps, that does not fit an edit of it; ${undoAdvice}`;
     await this.#addInner(id, step, now, [...path, name]);
     return undefined;
   }
@@ -158,13 +157,11 @@ class EditReview {
       const covered = withFollowers(steps, [name]);
       const edited = changed.find((step) => covered.has(step.name));
       if (edited === undefined) continue;
-      let cost = path[0];
+      let repeatsWork = path.length > 0;
       for (const [each, { part }] of earlier)
-        if (!cost && part && covered.has(each) && (await hasSavedWork(this.#store, part.id))) cost = each;
-      const again = `--from-step ${path[0] ?? name}${cost ? `, which repeats the work of step ${cost}` : ''}`;
-      this.obstacles.push(
-        `step ${edited.name} of the schedule was edited after the approval ${name}; ask again with ${again}`,
-      );
+        if (part && covered.has(each)) repeatsWork ||= await hasSavedWork(this.#store, part.id);
+      const advice = repeatsWork ? undoAdvice : `ask again with --from-step ${name}`;
+      this.obstacles.push(`step ${edited.name} of the schedule was edited after the approval ${name}; ${advice}`);
     }
   }
 }

@@ -43,6 +43,7 @@ export function rerunOf(
     from_steps: chosen.from_steps,
     succeeded_steps: [...chosen.succeeded_steps, ...kept(before.succeeded_steps)],
     skipped_steps: [...chosen.skipped_steps, ...kept(before.skipped_steps)],
+    resumed_steps: [],
   };
   return choosesSteps(rerun) ? rerun : null;
 }

@@ -40,6 +40,7 @@ import { taskOfStep } from '../../../shared/workflow/step-elsewhere.js';
 import { enclosingRunOf, outermostRunOf } from '../status/enclosing-run.js';
 import { RetryOrder, tokenForm } from './retry-order.js';
 import { planRetry, type RetryPlan } from './retry-plan.js';
+import type { HandlerEntries } from './steps/undone-work.js';
 import { hasDroppedWork } from '../queue/withdrawn-retry.js';
 
 const failedStates: readonly FinalState[] = ['FAILED', 'LOST', 'CANCELLED'];
@@ -49,6 +50,7 @@ export interface RetryDeps {
   store: ObstacleStore & WithStatus<'listInstances' | 'findSchedule' | 'findPastPeriods'>;
   admission: Pick<Admission, 'retry'>;
   schedules: Pick<ScheduleControl, 'trigger'>;
+  catalog: HandlerEntries;
   pastRetries: PastRetries;
   repairLocks: RepairLocks;
   searches: Searches;
@@ -154,7 +156,7 @@ async function retryOne(deps: RetryDeps, request: RetryJobsRequest__Output): Pro
   )
     throw new LtsError(
       'INVALID_ARGUMENT',
-      `run ${id} succeeded, and no part of it failed; retry a failure inside a succeeded step by its own id; to run all of it again, leave only_failed out`,
+      `run ${id} succeeded, and no part of it failed; retry a failure inside a succeeded step by its own id`,
     );
   const outermost = await outermostRunOf(deps.store, row);
   const retried = await deps.repairLocks.run(outermost, () => retryEnded(deps, row, outermost, request));
@@ -206,7 +208,7 @@ async function retryAll(
   const planned = await Promise.all(
     rows.map(async (row) => {
       const stored = (await deps.store.status.findInstance({ id: row.id })) ?? row;
-      const plan = await planRetry(deps.store, base ?? stored, request).catch((error: unknown) => toLtsError(error));
+      const plan = await planRetry(deps, base ?? stored, request).catch((error: unknown) => toLtsError(error));
       const job = stored.job ?? Buffer.alloc(0);
       return { row, job, plan, hasLedger: await deps.pastRetries.concerns(row, job) };
     }),

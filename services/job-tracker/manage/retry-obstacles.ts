@@ -3,7 +3,6 @@ import { forceAdvice } from '../../../shared/errors/force-advice.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
-import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
 import { earlierRunGone } from '../../../shared/job/repeats.js';
 import { PartSurvey } from '../../../shared/workflow/part-survey.js';
@@ -11,7 +10,7 @@ import { compensationIn, readJournal } from '../../../shared/workflow/journal.js
 import { withFollowers } from '../../../shared/workflow/order-steps.js';
 import { planAgain } from '../../../shared/workflow/plan-again.js';
 import { proxiedStep, unknownEnd } from '../../../shared/workflow/step-elsewhere.js';
-import { withItemSteps } from '../../../shared/workflow/step-items.js';
+import { forEachOfRun, withItemSteps } from '../../../shared/workflow/step-items.js';
 import { racingStep } from '../admit/racing-step.js';
 import { completedPrefix } from '../complete/left-out-parts.js';
 import { leaseMsOf } from '../dispatch/poll-incarnation.js';
@@ -30,16 +29,12 @@ import { withRepeated, withRetries } from '../store/find-runs.js';
 import type { InstanceRow, PartOutline } from '../store/status-store.js';
 import { lateSuccess, lateSuccessOfParts } from './late-success.js';
 import { jobOf } from './run-state.js';
+import { type CurrentJob, currentStep, type Review, reviewLaterSteps } from './steps/undone-work.js';
 
 /** Room for a list of reasons. A gRPC status keeps 1,024 characters, and must end with the advice. */
 const maxListLength = 750;
-export const gapObstacle = `${earlierRunGone} (a forced retry keeps the work that the remaining runs know, and does the rest)`;
-
-/** The reasons for which a retry needs force, and the warnings of its reply. */
-export interface Review {
-  obstacles: string[];
-  warnings: string[];
-}
+export const gapObstacle =
+  'the retention has deleted the run whose succeeded work it should keep; finish that work by hand (a forced retry keeps the work that the remaining runs know, and does the rest)';
 
 export function refuseUnforced(obstacle: string): never {
   throw new LtsError('NOT_CHANGEABLE', obstacle + forceAdvice);
@@ -50,19 +45,15 @@ export function listObstacles(obstacles: readonly string[]): string {
   const all = [...new Set(obstacles)];
   if (all.length <= 1) return all.join();
   const numbered = all.map((text, at) => `(${at + 1}) ${text}`);
-  // The advice of a reason follows its first semicolon.
-  const texts =
-    numbered.join('; ').length > maxListLength ? numbered.map((text) => text.split('; ')[0] ?? '') : numbered;
+  const texts = numbered.join('; ').length > maxListLength ? numbered.map(withoutAdvice) : numbered;
   let length = 0;
   const shown = texts.filter((text, at) => (length += text.length + 2) <= maxListLength + 2 || at === 0);
   return `${all.length} reasons${all.length > shown.length ? ', among them' : ''}: ${shown.join('; ')}`;
 }
 
-/** Returns a text if a failure handler may have undone work that a retry would keep. */
-export async function handlerOf(store: ObstacleStore, row: InstanceRow): Promise<string | undefined> {
-  const handler = await store.status.findInstance({ nodeGroup: row.nodeGroup, taskId: `failure:${row.id}` });
-  if (!handler || !(row.runState?.checkpoint || (await hasParts(store, row, ['SUCCEEDED'])))) return undefined;
-  return `its failure handler ${handler.id} may have undone work that the new run keeps`;
+/** Returns a reason without its advice, which follows the first semicolon. */
+export function withoutAdvice(obstacle: string): string {
+  return obstacle.split('; ')[0] ?? '';
 }
 
 /** Returns why a run that is no workflow cannot go on where it was, apart from its durable steps. */
@@ -115,34 +106,26 @@ export async function proxyObstacle(
   return `the step may repeat work that it has done in another group; retry its workflow${there ? `, or its job there, ${there.id}` : ''}`;
 }
 
-/** Whether a step can begin after the failure of one of the matching steps. */
-export function followsFailure(
-  { after = [], on_any_failure: isForAny }: Step,
-  matches: (name: string) => boolean,
-): boolean {
-  const edges = after.filter(({ when }) => when === 'EDGE_WHEN_FAILURE' || when === 'EDGE_WHEN_ALWAYS');
-  return isForAny === true || edges.some(({ step = '' }) => matches(step));
-}
-
-export function undoingText({ name }: Step, runId: string): string {
-  return `step ${name} of run ${runId} has run after a failure, and may have undone earlier work`;
-}
-
 /** The effect of a retry on the steps of a workflow. */
 export interface RetriedSteps {
   /** The runs of the steps that would go on, by name. */
   resumed: Map<string, string>;
   /** A step that would run, although only a deleted run knew its outcome. */
   unknown: string | undefined;
-  /** A text for each step that may have undone earlier work. */
-  undoing: string[];
+  /** The review of the steps that have followed the failures. */
+  later: Review;
   /** The runs of the failed steps that do not go on, by name. They stay failed, or start over. */
   unfinished: Map<string, string>;
   /** Whether the caller has said which work no longer counts: a step before the handlers is named, or nothing is kept. */
   redoesWork: boolean;
 }
 
-export async function stepsOf(store: ObstacleStore, row: InstanceRow, rerun: Rerun | null): Promise<RetriedSteps> {
+export async function stepsOf(
+  store: ObstacleStore,
+  row: InstanceRow,
+  rerun: Rerun | null,
+  current: CurrentJob,
+): Promise<RetriedSteps> {
   const job = jobOf(row);
   const { steps = [] } = withItemSteps<Workflow>(job.workflow ?? {});
   const { parts, begun } = await storedSteps(store, row, job.rerun);
@@ -150,21 +133,17 @@ export async function stepsOf(store: ObstacleStore, row: InstanceRow, rerun: Rer
   const decided = new Set([...(rerun?.succeeded_steps ?? []), ...(rerun?.skipped_steps ?? [])]);
   const resumed = [...parts].filter(([name]) => plan.get(name) === 'RESUME' && !decided.has(name));
   // A handler that is kept or goes on still has the failure that it is for.
-  const handlers = steps
-    .filter(({ name = '' }) => parts.has(name) && plan.get(name) === 'WHOLE')
-    .filter((step) => followsFailure(step, (name) => begun.get(name)?.end !== 'SUCCEEDED'));
+  const repeated = steps.filter(({ name = '' }) => parts.has(name) && plan.get(name) === 'WHOLE');
+  const later = reviewLaterSteps(row.id, repeated, (name) => begun.get(name)?.end !== 'SUCCEEDED', current);
   const unfinished = [...parts].filter(([name]) => begun.get(name)?.end === 'FAILED' && plan.get(name) !== 'RESUME');
-  const aftermath = withFollowers(
-    steps,
-    handlers.map(({ name = '' }) => name),
-  );
+  const aftermath = withFollowers(steps, later.names);
   return {
     resumed: new Map(resumed.map(([name, { id }]) => [name, id])),
     unknown: [...begun].find(
       ([name, { result }]) =>
         plan.get(name) === 'RESUME' && !decided.has(name) && !parts.has(name) && result.includes(earlierRunGone),
     )?.[0],
-    undoing: handlers.map((step) => undoingText(step, row.id)),
+    later,
     unfinished: new Map(unfinished.map(([name, { id }]) => [name, id])),
     redoesWork:
       (rerun?.from_steps ?? []).some((name) => begun.get(name)?.end === 'SUCCEEDED' && !aftermath.has(name)) ||
@@ -172,30 +151,47 @@ export async function stepsOf(store: ObstacleStore, row: InstanceRow, rerun: Rer
   };
 }
 
-/** Returns the reasons why the failed run of a step cannot go on where it was, at any depth. */
-export async function obstaclesOf(store: ObstacleStore, id: string): Promise<string[]> {
+/** Reviews whether the failed run of a step can go on where it was, at any depth. */
+export async function reviewStep(store: ObstacleStore, id: string, current: CurrentJob): Promise<Review> {
   const row = await store.status.findInstance({ id });
-  if (row === undefined || (await succeededAlone(store, row))) return [];
-  if (await hasFailedForGap(store, row)) return [gapObstacle];
+  if (row === undefined || (await succeededAlone(store, row))) return reviewOf([]);
+  if (await hasFailedForGap(store, row)) return reviewOf([gapObstacle]);
   if (row.message.startsWith(unknownEnd) || (row.message.includes(racingStep) && !proxiedStep(jobOf(row))))
-    return [row.message];
+    return reviewOf([row.message]);
   const alone = await workAlone(store, row);
-  if (alone !== undefined) return [alone];
+  if (alone !== undefined) return reviewOf([alone]);
   const job = jobOf(row);
   if (proxiedStep(job)) {
     const there = await runElsewhere(store, row);
-    return there ? obstaclesOf(store, there.id) : [];
+    return there ? reviewStep(store, there.id, current) : reviewOf([]);
   }
   if (!job.workflow)
-    return [
-      compensationIn(row.runState?.checkpoint) ?? [],
-      await runnerObstacles(store, row),
-      (await reviewAdders(store, row)).obstacles,
-    ].flat();
-  const { resumed, undoing, unknown } = await stepsOf(store, row, null);
-  const obstacles = unknown ? [gapObstacle] : [];
-  for (const inner of resumed.values()) obstacles.push(...(await obstaclesOf(store, inner)));
-  return obstacles.concat(undoing);
+    return reviewOf(
+      [
+        compensationIn(row.runState?.checkpoint) ?? [],
+        await runnerObstacles(store, row),
+        (await reviewAdders(store, row)).obstacles,
+      ].flat(),
+    );
+  const { resumed, later, unknown } = await stepsOf(store, row, null, current);
+  const reviews = [reviewOf(unknown ? [gapObstacle] : [])];
+  for (const [name, inner] of resumed)
+    reviews.push(
+      await reviewStep(store, inner, forEachOfRun(job.workflow) ? current : currentStep(current, name)?.job),
+    );
+  return joinReviews([...reviews, later]);
+}
+
+export function reviewOf(obstacles: string[], warnings: string[] = []): Review {
+  return { obstacles, warnings };
+}
+
+/** Joins reviews. The items of a step all have the same warnings, which are kept once. */
+export function joinReviews(reviews: readonly Review[]): Review {
+  return reviewOf(
+    reviews.flatMap(({ obstacles }) => obstacles),
+    [...new Set(reviews.flatMap(({ warnings }) => warnings))],
+  );
 }
 
 /** Returns a text if a step has done work of which its workflow does not know: too late, or in retries by its own id. */

@@ -13,32 +13,31 @@ import { type EditedShards, editedShards } from './edited-shards.js';
 import { editedSteps } from './edited-steps.js';
 import { lateSuccess } from './late-success.js';
 import { supersededPart } from './later-parts.js';
+import { type OptionalRetry, optionalRetryOf } from './steps/optional-steps.js';
 import { cutPart, repeatedCode } from './repeated-code.js';
 import { choosesSteps, rerunOf } from './rerun-of.js';
 import { addedPartsObstacle, addersIn, reviewAdders } from '../queue/adding-parts.js';
 import { hasSavedWork, type ObstacleStore } from '../queue/done-work.js';
 import {
   gapObstacle,
-  handlerOf,
   hasFailedForGap,
   isWorkDeleted,
+  joinReviews,
   listObstacles,
-  obstaclesOf,
   proxyObstacle,
   refuseUnforced,
-  type Review,
+  reviewOf,
+  reviewStep,
   runnerObstacles,
   stepsOf,
   unconfirmedReplay,
+  withoutAdvice,
 } from './retry-obstacles.js';
 import { jobOf } from './run-state.js';
+import { currentJobOf, currentStep, type HandlerEntries, type Review, reviewHandler } from './steps/undone-work.js';
 import { withdrawnRetry } from '../queue/withdrawn-retry.js';
 
 type Store = ObstacleStore & WithStatus<'findSchedule' | 'listInstances'>;
-
-const wholeAdvice = 'run all of it again';
-const stepAdvice = `name the first step to run again in full with --from-step, or ${wholeAdvice}`;
-const undoneAdvice = `name the first succeeded step to run again with --from-step, or ${wholeAdvice}`;
 
 /** The fields that tie a new run to the ended one, and a warning for the caller, which may be empty. */
 export interface RetryPlan {
@@ -50,7 +49,11 @@ export interface RetryPlan {
  * Decides what the retry of an ended run keeps. Throws NOT_CHANGEABLE if it would build on work that was undone, or repeat
  * work that may be done.
  */
-export async function planRetry(store: Store, row: InstanceRow, request: RetryJobsRequest__Output): Promise<RetryPlan> {
+export async function planRetry(
+  { store, catalog }: { store: Store; catalog: HandlerEntries },
+  row: InstanceRow,
+  request: RetryJobsRequest__Output,
+): Promise<RetryPlan> {
   const job = jobOf(row);
   const around = await enclosingRunOf(store, row);
   const done = request.force ? undefined : await repeatedWork(store, row, request.only_failed);
@@ -69,14 +72,19 @@ export async function planRetry(store: Store, row: InstanceRow, request: RetryJo
   const isChosen = choosesSteps(request);
   const decided = job.workflow ? (await storedSteps(store, row, job.rerun)).rerun : {};
   const durable = journal && durableRerunOf(row, journal, request);
-  const rerun = durable ? durable.rerun : rerunOf(job, decided, request);
+  const isNamedSuccess = row.state === 'SUCCEEDED' && request.instance_id !== '' && !isChosen;
+  const optional = job.workflow && isNamedSuccess ? await optionalRetryOf(store, row) : undefined;
+  const rerun = durable ? durable.rerun : (optional?.rerun ?? rerunOf(job, decided, request));
   const { sharding, obstacle: ofShards } = await editedShards(store, row, job);
   const edits = await editedSteps(store, row, rerun);
-  const own = job.workflow ? await reviewSteps(store, row, rerun, isChosen) : await reviewRunner(store, row);
+  const handler = await reviewHandler(store, catalog, row);
+  const own = job.workflow
+    ? await reviewSteps(store, row, { rerun, isChosen, optional }, handler)
+    : joinReviews([reviewOf(await runnerObstacles(store, row)), handler, await reviewAdders(store, row)]);
   const gap = isDeleted || (await hasFailedForGap(store, row)) ? [gapObstacle] : [];
-  const obstacles = listObstacles(gap.concat(ofShards ?? [], edits.obstacles, durable?.obstacles ?? [], own.obstacles));
-  if (obstacles && !request.force) refuseUnforced(obstacles);
-  if (obstacles) warnings.push(`forced in spite of: ${obstacles}`);
+  const obstacles = gap.concat(ofShards ?? [], edits.obstacles, durable?.obstacles ?? [], own.obstacles);
+  if (obstacles.length > 0 && !request.force) refuseUnforced(listObstacles(obstacles));
+  if (obstacles.length > 0) warnings.push(`forced in spite of: ${listObstacles(obstacles.map(withoutAdvice))}`);
   if (sharding) warnings.push('it keeps the shards of the ended run, which the schedule has no longer');
   const cut = isChosen || row.state === 'SUCCEEDED' ? undefined : await cutPart(store, row);
   const repeated = await repeatedCode(store, row, job, hasSteps);
@@ -116,41 +124,44 @@ async function aloneWarning(store: Store, runId: string): Promise<string> {
   return `it belongs to run ${runId}, which does not get the new result${newest?.message.startsWith(completedPrefix) ? '' : advice}`;
 }
 
-async function reviewRunner(store: Store, row: InstanceRow): Promise<Review> {
-  const handler = await handlerOf(store, row);
-  const obstacles = [await runnerObstacles(store, row), handler ? `${handler}; ${wholeAdvice}` : []].flat();
-  const adders = await reviewAdders(store, row);
-  return { obstacles: obstacles.concat(adders.obstacles), warnings: adders.warnings };
-}
-
 /** Finds why a workflow cannot go on from its failed steps. Throws NOT_CHANGEABLE if it has none. */
-async function reviewSteps(store: Store, row: InstanceRow, rerun: Rerun | null, isChosen: boolean): Promise<Review> {
-  const { resumed, unknown, unfinished, undoing, redoesWork } = await stepsOf(store, row, rerun);
-  if (!isChosen && row.state === 'SUCCEEDED' && resumed.size === 0) {
+async function reviewSteps(
+  store: Store,
+  row: InstanceRow,
+  { rerun, isChosen, optional }: { rerun: Rerun | null; isChosen: boolean; optional: OptionalRetry | undefined },
+  handler: Review,
+): Promise<Review> {
+  const current = await currentJobOf(store, row);
+  const { resumed, unknown, unfinished, later, redoesWork } = await stepsOf(store, row, rerun, current);
+  for (const [name, id] of optional?.runs ?? []) resumed.set(name, id);
+  if (!isChosen && row.state === 'SUCCEEDED' && resumed.size === 0 && !optional) {
     const [name, id] = [...unfinished][0] ?? [];
     const alone = id
-      ? `if nothing has made up for step ${name}, finish it with "lts job retry ${id} --only-failed"; otherwise `
+      ? `; if nothing has made up for step ${name}, finish it with "lts job retry ${id} --only-failed"`
       : '';
-    throw new LtsError(
-      'NOT_CHANGEABLE',
-      `run ${row.id} succeeded, and has gone on from its failures; ${alone}${stepAdvice}`,
+    throw new LtsError('NOT_CHANGEABLE', `run ${row.id} succeeded, and has gone on from its failures${alone}`);
+  }
+  const lost = unknown ?? rerun?.resumed_steps?.find((name) => !resumed.has(name));
+  const reviews = [reviewOf(lost ? [stepObstacle(lost, gapObstacle)] : [], optional ? [optional.warning] : [])];
+  for (const [name, id] of resumed) {
+    const { obstacles, warnings } = await reviewStep(store, id, currentStep(current, name)?.job);
+    reviews.push(
+      reviewOf(
+        obstacles.map((reason) => stepObstacle(name, reason)),
+        warnings,
+      ),
     );
   }
-  const { obstacles, warnings }: Review = {
-    obstacles: unknown ? [stepObstacle(unknown, gapObstacle)] : [],
-    warnings: [],
-  };
-  for (const [name, id] of resumed)
-    for (const reason of await obstaclesOf(store, id)) obstacles.push(stepObstacle(name, reason));
-  for (const text of undoing.concat((await handlerOf(store, row)) ?? []))
-    if (isChosen && redoesWork) warnings.push(text);
-    else obstacles.push(`${text}; ${undoneAdvice}`);
+  const after = joinReviews([later, handler]);
+  reviews.push(
+    isChosen && redoesWork ? reviewOf([], after.obstacles.map(withoutAdvice).concat(after.warnings)) : after,
+  );
   for (const [name, id] of unfinished)
     if (rerun?.from_steps?.includes(name) && (await hasSavedWork(store, id)))
-      warnings.push(`step ${name} starts over, and repeats the work that it has saved`);
-  return { obstacles, warnings };
+      reviews.push(reviewOf([], [`step ${name} starts over, and repeats the work that it has saved`]));
+  return joinReviews(reviews);
 }
 
 function stepObstacle(name: string, reason: string): string {
-  return `step ${name} cannot go on: ${reason}; run all of that step again with --from-step ${name}, or, if all of its work is done, use --succeeded-step ${name}`;
+  return `step ${name} cannot go on: ${reason}; if all of its work is done, use --succeeded-step ${name}`;
 }

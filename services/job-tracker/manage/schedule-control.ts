@@ -38,7 +38,7 @@ import type { WithStatus } from '../store/status-store.js';
 import { checkCalendar } from '../admit/check-calendar.js';
 import { reviewEdit } from '../schedule/periods/review-edit.js';
 import type { Triggered, TriggerOrder } from './trigger-order.js';
-import { triggerPeriod, type TriggerStore } from './trigger-period.js';
+import { planTrigger, type TriggerPeriod, triggerPeriod, type TriggerStore } from './trigger-period.js';
 import { type TriggerTurn, TriggerTurns } from './trigger-turns.js';
 import { manualJob, takenOver } from './manual-job.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
@@ -217,6 +217,15 @@ export class ScheduleControl {
     const { store, repairLocks } = this.#deps;
     const row = await store.readSchedule(order.nodeGroup, order.taskId);
     return row && mayHavePeriods(row) ? repairLocks.run(row, () => this.#triggerOnce(order)) : this.#triggerOnce(order);
+  }
+
+  /** Returns what a trigger without a time would run. Undefined unless the schedule runs each period once. */
+  async previewTrigger(name: ScheduleName, hasOwnData: boolean): Promise<TriggerPeriod['preview']> {
+    this.#require(name);
+    const { store, scheduler, clock } = this.#deps;
+    const row = await this.#read(name);
+    const facts = await scheduler.periods.find(row);
+    return facts && (await planTrigger(store, row, facts, { scheduledTime: 0, hasOwnData }, clock.now())).preview;
   }
 
   async #triggerOnce(order: TriggerOrder): Promise<Triggered> {

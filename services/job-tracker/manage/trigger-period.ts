@@ -8,8 +8,7 @@
  * The one before counts only if the schedule or a leader has started it. Where triggers start all runs, nothing else
  * would run the period of the present time.
  *
- * A trigger that is probably meant as a repair is refused if it would repeat work: the period is half done, or another
- * request has just repaired it.
+ * A trigger warns of the work that it repeats. It is refused only while a repair of its period is live.
  */
 import {
   firstTimeFor,
@@ -19,6 +18,7 @@ import {
   unitOfPeriod,
 } from '../../../shared/calendar/data-period.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
+import type { PreviewTriggerResponse } from '../../../shared/grpc/generated/lts/v1/PreviewTriggerResponse.js';
 import { formatInstant } from '../../../shared/schedule/instant.js';
 import { type JoinStore, keptOf } from '../complete/join.js';
 import type { ObstacleStore } from '../queue/done-work.js';
@@ -27,7 +27,7 @@ import { findLeaders } from '../schedule/periods/find-leaders.js';
 import { mayBeOpen } from '../schedule/periods/open-slots.js';
 import { type ManualPeriod, type PeriodFacts, type RanSlots, ranSlotsOf } from '../schedule/periods/periods.js';
 import { closesPeriod, type LastRun, withPeriods } from '../schedule/periods/run-periods.js';
-import { newestRuns } from '../store/find-runs.js';
+import { newestRuns, withRetries } from '../store/find-runs.js';
 import { retryIdOf } from '../store/retry-id.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import type { WithStatus } from '../store/status-store.js';
@@ -37,6 +37,16 @@ export type TriggerStore = JoinStore & ObstacleStore & WithStatus<'listSchedules
 
 export interface TriggerPeriod extends Pick<ManualPeriod, 'nominal' | 'isRepair'> {
   warnings: string[];
+  preview?: PreviewTriggerResponse;
+  /** The error with which the trigger must be refused. */
+  refusal?: LtsError | undefined;
+}
+
+/** The work that a period has had: see PeriodWork in schedule_service.proto. */
+interface Work {
+  period: string;
+  state: 'done' | 'half_done' | 'live' | 'unknown';
+  instance_id: string;
 }
 
 interface Period {
@@ -50,15 +60,27 @@ interface Period {
 
 /** Number of the newest runs from which a trigger learns the outcomes of periods. */
 const maxComparedRuns = 100;
-/** Time after the success of a repair in which a caller may not know of it. */
-const recentRepairMs = 3_600_000;
 
-/** Chooses the period of a trigger, and says if it is repeated. Throws NOT_CHANGEABLE. */
+/** Returns the period of a trigger that may run. Throws NOT_CHANGEABLE. */
 export async function triggerPeriod(
   store: TriggerStore,
   row: ScheduleRow,
   facts: PeriodFacts,
   { scheduledTime, payload, extParams }: TriggerOrder,
+  now: number,
+): Promise<TriggerPeriod> {
+  const hasOwnData = payload !== undefined || Object.keys(extParams).length > 0;
+  const period = await planTrigger(store, row, facts, { scheduledTime, hasOwnData }, now);
+  if (period.refusal) throw period.refusal;
+  return period;
+}
+
+/** Chooses the period of a trigger, and says if it is repeated. */
+export async function planTrigger(
+  store: TriggerStore,
+  row: ScheduleRow,
+  facts: PeriodFacts,
+  { scheduledTime, hasOwnData }: { scheduledTime: number; hasOwnData: boolean },
   now: number,
 ): Promise<TriggerPeriod> {
   const record = ranSlotsOf(row, facts, now);
@@ -68,31 +90,37 @@ export async function triggerPeriod(
   const own = { nominal, slot: unitFor(rule, nominal) };
   const { periods, isOpen } = await recentPeriods(store, row, record);
   const others = scheduledTime === 0 ? periodsAhead(own, periods, record, now) : [];
-  const hasOwnData = payload !== undefined || Object.keys(extParams).length > 0;
-  const last =
+  const troubled =
     scheduledTime === 0 && !hasOwnData && others.length === 0 ? troubledPeriod(own, periods, record, now) : undefined;
-  if (last !== undefined && (record.ledger || (await findLeaders(store, row)).length > 0)) {
-    await refuseRepaired(store, rule, last, facts.job, now);
-    await refuseHalfDone(store, rule, last);
-    others.push(last);
-  }
+  const last = troubled && (record.ledger || (await findLeaders(store, row)).length > 0) ? troubled : undefined;
+  if (last) others.push(last);
   let chosen = others.findLast(({ slot }) => slot > own.slot) ?? own;
   for (const each of [...others, own].toSorted((a, b) => b.slot - a.slot)) if (await isOpen(each.slot)) chosen = each;
   const isRepair = await isOpen(chosen.slot);
-  const known = periods.find(({ slot }) => slot === chosen.slot && record.ran.has(slot));
-  if (known && !hasOwnData) {
-    await refuseRepaired(store, rule, known, facts.job, now);
-    if (scheduledTime === 0) await refuseHalfDone(store, rule, known);
-  }
-  const isOfFailure = isRepair && record.ran.has(chosen.slot);
-  const warning = isOfFailure ? undefined : repeatWarning(chosen, record, !scheduledTime, now);
-  const counts = hasOwnData && (isOfFailure || (warning === undefined && isDue(record, chosen.slot, now)));
+  const known = periods.find(({ slot }) => slot === chosen.slot) ?? chosen;
+  const [period, hasRun] = [nameOfPeriod(rule, chosen.nominal), record.ran.has(chosen.slot)];
+  const refusal =
+    (last && (await liveRepair(store, rule, last, facts.job))) ??
+    (hasRun && !hasOwnData ? await liveRepair(store, rule, known, facts.job) : undefined);
+  const work = [
+    last && last !== chosen ? await workOf(store, record, last) : [],
+    isRepair ? [] : await workOf(store, record, known),
+  ].flat();
+  const againAt = hasRun ? undefined : laterTimeOf(chosen, record, now);
+  const isForLeader = !hasRun && record.ledger === undefined && !scheduledTime;
+  const counts = hasOwnData && (hasRun ? isRepair : !againAt && isDue(record, chosen.slot, now));
   return {
     ...(chosen !== own && { nominal: chosen.nominal }),
     isRepair,
+    refusal,
+    preview: { period, work, runs_again_at: againAt ?? 0 },
     warnings: [
       chosen === own ? [] : otherPeriod(rule, chosen, isRepair),
-      warning ?? [],
+      work.map((each) => workWarning(each, period)),
+      isForLeader ? `this is the run for the period of ${period}, so no leader starts another` : [],
+      againAt
+        ? `the period of ${period} runs again at ${formatInstant(againAt)}, because this run is ahead of its time`
+        : [],
       counts ? ownDataWarning(rule, chosen) : [],
     ].flat(),
   };
@@ -122,40 +150,44 @@ async function recentPeriods(
   return { periods: [...bySlot.values()].toSorted((a, b) => a.slot - b.slot), isOpen };
 }
 
-/** Refuses if the first run of a period has failed, and its repair is live or recent. A sample is no repair. */
-async function refuseRepaired(
+/** Returns a refusal if the first run of a period has failed, and its repair is live. A sample is no repair. */
+async function liveRepair(
   store: ObstacleStore,
   rule: PeriodRule,
   { nominal, runs = [] }: Period,
   job: Buffer,
-  now: number,
-): Promise<void> {
+): Promise<LtsError | undefined> {
   const repair = runs.findLast((run) => !hasFailed(run));
-  if (repair === undefined || repair === runs.at(-1) || now - (repair.endedAt || now) >= recentRepairMs) return;
+  if (repair === undefined || repair === runs.at(-1)) return undefined;
   const stored = await store.status.findInstance({ id: repair.id });
   const isRetry = runs.some((run) => retryIdOf(run) === repair.id);
-  if (stored && (isRetry || haveSameData(stored.job, job)))
-    throw new LtsError(
-      'NOT_CHANGEABLE',
-      `the period of ${nameOfPeriod(rule, nominal)} has been run again as ${repair.id}, which is ${repair.state}; to repeat its work all the same, use "lts job retry" on that run, or choose another period with --at`,
-    );
+  if (stored?.endedAt !== 0 || !(isRetry || haveSameData(stored.job, job))) return undefined;
+  return new LtsError(
+    'NOT_CHANGEABLE',
+    `the period of ${nameOfPeriod(rule, nominal)} is being repaired by run ${repair.id}, which is ${stored.state}; wait for its end, or cancel it`,
+  );
 }
 
 function hasFailed({ state, endedAt }: LastRun): boolean {
   return endedAt > 0 && state !== 'SUCCEEDED';
 }
 
-async function refuseHalfDone(store: ObstacleStore, rule: PeriodRule, { nominal, runs = [] }: Period): Promise<void> {
-  if (!runs.every(hasFailed)) return;
-  for (const run of runs) {
+/** Returns the work of a period that is not open, if it has had any. */
+async function workOf(
+  store: ObstacleStore,
+  { rule, ran }: RanSlots,
+  { slot, nominal, runs = [] }: Period,
+): Promise<Work[]> {
+  const period = nameOfPeriod(rule, nominal);
+  const good = runs.find((run) => !hasFailed(run));
+  for (const run of good ? [good] : runs) {
     if (!(await closesPeriod(store, run))) continue;
-    const isStored = (await store.status.findInstance({ id: run.id })) !== undefined;
-    const how = isStored ? `with "lts job retry ${run.id} --only-failed"` : 'by hand, since it is past the retention';
-    throw new LtsError(
-      'NOT_CHANGEABLE',
-      `the run for the period of ${nameOfPeriod(rule, nominal)} may have done part of its work; check what it has done and finish it ${how}, or run all of a period with --at`,
-    );
+    const stored = await store.status.findInstance({ id: run.id });
+    const shown = stored && !good ? (await withRetries(store, [stored])).at(-1) : stored;
+    const state = good ? (good.endedAt === 0 ? 'live' : 'done') : 'half_done';
+    return [{ period, state, instance_id: shown?.id ?? '' }];
   }
+  return ran.has(slot) ? [{ period, state: 'unknown', instance_id: '' }] : [];
 }
 
 /** Returns the time of a run, unless an edit of the offset or the zone has given that time another period. */
@@ -192,18 +224,18 @@ function ownDataWarning(rule: PeriodRule, { nominal }: Period): string {
   return `this counts as the run for the period of ${nameOfPeriod(rule, nominal)}, and starts any followers; if its payload or parameters cover only part of that, trigger it again without them`;
 }
 
-function repeatWarning(
-  { slot, nominal }: Period,
-  { rule, ledger, ran }: RanSlots,
-  isImplied: boolean,
-  now: number,
-): string | undefined {
-  const period = `the period of ${nameOfPeriod(rule, nominal)}`;
-  if (ran.has(slot)) return `${period} has had a run, so this one may repeat its work, and that of any followers`;
-  if (ledger === undefined) return isImplied ? `this is the run for ${period}, so no leader starts another` : undefined;
-  const time = ledger.times.firstFrom(slot);
-  const isEarly = time?.slot === slot && time.at > now && !time.isClosed && !ledger.isReopened(slot);
-  return isEarly
-    ? `${period} runs again at ${formatInstant(time.at)}, because this run is ahead of its time`
-    : undefined;
+/** @param chosen the period of the new run */
+function workWarning({ period, state, instance_id: id }: Work, chosen: string): string {
+  const isHalfDone = state === 'half_done';
+  const fact = `the period of ${period} has had a run${id && ` (${id})`}${isHalfDone ? ' that may have done part of its work' : ''}`;
+  if (period === chosen)
+    return `${fact}, so this one may repeat ${isHalfDone ? 'that part' : 'its work, and that of any followers'}`;
+  const how = id ? `with "lts job retry ${id} --only-failed"` : 'by hand, since it is past the retention';
+  return `${fact}, so this one is for the period of ${chosen}${isHalfDone ? `; finish the earlier run ${how}` : ''}`;
+}
+
+/** Returns the time at which the schedule will run a period, if that is still to come. */
+function laterTimeOf({ slot }: Period, { ledger }: RanSlots, now: number): number | undefined {
+  const time = ledger?.times.firstFrom(slot);
+  return time?.slot === slot && time.at > now && !time.isClosed && !ledger?.isReopened(slot) ? time.at : undefined;
 }

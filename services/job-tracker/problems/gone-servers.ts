@@ -1,4 +1,5 @@
 /** Trackers and gateways that went without a shutdown. The owner of partition 0 follows them like two groups of workers. */
+import { isOlder } from '../../../shared/older-releases.js';
 import type { Node } from '../../../shared/grpc/generated/lts/v1/Node.js';
 import type { Catalog } from '../catalog/catalog.js';
 import type { ClusterView } from '../lead/cluster-view.js';
@@ -29,9 +30,9 @@ export async function nextServers(
   now: number,
 ): Promise<WorkerRecord> {
   const { view, gateways, catalog } = deps;
-  // Older trackers do not note their shutdown.
+  // Trackers before 0.23.0 do not note their shutdown.
   const trackers = (view.assignment?.trackers ?? []).filter(
-    ({ nodeId }) => !view.older.some((each) => each.nodeId === nodeId),
+    ({ nodeId }) => !view.older.some((each) => each.nodeId === nodeId && isOlder(each.version, '0.23.0')),
   );
   const connected: KnownWorker[] = [
     ...trackers.map(({ nodeId, incarnation }) => ({

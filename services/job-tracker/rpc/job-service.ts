@@ -13,6 +13,7 @@ import { type ChangeDeps, changeWorkflow, requireNoRelease } from '../manage/cha
 import { retryMany, type RetryDeps } from '../manage/retry-many.js';
 import { runNow, type RunNowDeps } from '../manage/run-now.js';
 import { type RunStateDeps, saveCheckpoint, signalJob } from '../manage/run-state.js';
+import { choosesSteps } from '../manage/rerun-of.js';
 import { toInstance } from '../status/instance-views.js';
 import { restKey } from '../manage/rest-key.js';
 import type { ShardLoads } from '../catalog/shard-loads.js';
@@ -49,10 +50,9 @@ export function jobService(handlers: Handlers, deps: JobDeps): Record<string, Un
       const { rows, nextToken } = await cancelMany(deps, request);
       return { instances: rows.map((row) => toInstance(row, groups)), next_page_token: nextToken };
     },
-    ChangeWorkflow: async (request, call) => {
-      await changeWorkflow({ ...deps, checkStart: startCheckOf(call) }, request, originOf(call).caller);
-      return {};
-    },
+    ChangeWorkflow: async (request, call) => ({
+      warnings: await changeWorkflow({ ...deps, checkStart: startCheckOf(call) }, request, originOf(call).caller),
+    }),
     SaveCheckpoint: (request) => saveCheckpoint(deps, request).then(() => ({})),
     RestKey: (request) => restKey(deps, request).then(() => ({})),
     PlaceShards: async (request) => ({ shards: await deps.shardLoads.place(request) }),
@@ -63,7 +63,7 @@ export function jobService(handlers: Handlers, deps: JobDeps): Record<string, Un
     RetryJobs: async (request, call) => {
       const at = deps.clock.now();
       // The plan looks for a failure handler, so none may start after it.
-      if (request.only_failed) await deps.failureHandlers.pass();
+      if (request.only_failed || choosesSteps(request)) await deps.failureHandlers.pass();
       const { retried, nextToken, skipped } = await retryMany({ ...deps, checkStart: startCheckOf(call) }, request);
       return {
         jobs: retried.map(({ row, ...outcome }) => ({

@@ -85,6 +85,7 @@ export function scheduleService(handlers: Handlers, deps: ScheduleDeps): Record<
     DeleteSchedule: async (request) => toRuns(await schedules.remove(nameIn(request))),
     TriggerSchedule: (request, call) => trigger(schedules, request, call),
     TriggerOnNode: (request, call) => trigger(schedules, request, call),
+    PreviewTrigger: async (request) => (await schedules.previewTrigger(nameIn(request), request.own_data)) ?? {},
     UpdateSchedule: (request, call) => updateSchedule(deps, request, call),
     CompareSchedule: (request) => compareSchedule(schedules, request),
     BackfillSchedule: (request, call) => {

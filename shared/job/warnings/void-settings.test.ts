@@ -1,22 +1,45 @@
 import { expect, it } from 'vitest';
 import type { Job } from '../../grpc/generated/lts/v1/Job.js';
+import type { Edge } from '../../grpc/generated/lts/v1/Edge.js';
+import type { Step } from '../../grpc/generated/lts/v1/Step.js';
 import { voidSettings } from './void-settings.js';
 
 const around = (job: Job): Job => ({ workflow: { steps: [{ name: 's', job }] } });
 const held: Job = {
-  workflow: { on_failure: 'FAILURE_ACTION_HOLD', steps: [{ name: 'refund', on_any_failure: true }] },
+  workflow: { on_failure: 'FAILURE_ACTION_HOLD', steps: [{ name: 'refund', on_any_failure: true, undoes: true }] },
 };
+const pair = (first: Step, edge: Edge = {}, second: Step = {}): Job => ({
+  workflow: {
+    steps: [
+      { name: 'a', ...first },
+      { name: 'b', after: [{ step: 'a', ...edge }], ...second },
+    ],
+  },
+});
+const conditions = [{ path: 'rows', above: 0 }];
+const wait = { signal: 'file', timeout: 9 };
+const lateFile: Step = { optional: true, job: { wait } };
 
 it.each<[Job, string]>([
   [{ limit_key: 'a', ...around(around({ limit_key: 'b' })) }, 'step s: step s: limit_key has no effect'],
   [{ sharding: { count: 2 }, start_within: 1 }, 'start_within only limits'],
   [{ wait: { signal: 'x', timeout: 0, succeed_on_timeout: true } }, 'after 366 days'],
-  [held, 'step refund runs before the decision'],
+  [held, 'step refund undoes work before the decision'],
+  [pair({ disabled: true }, { conditions }), 'step b fails when it needs its condition on step a'],
+  [pair(lateFile), 'give the wait succeed_on_timeout'],
 ])('warns of %j', (job, warning) => {
   expect(voidSettings(job)).toEqual([expect.stringContaining(warning)]);
 });
 
 it.each<Job>([
+  { workflow: { on_failure: 'FAILURE_ACTION_HOLD', steps: [{ name: 'notify', on_any_failure: true }] } },
+  pair({ disabled: true }),
+  pair({}, { conditions }),
+  pair({ job: { wait } }),
+  pair(lateFile, { when: 'EDGE_WHEN_SUCCESS' }),
+  pair(lateFile, {}, { any: true }),
+  pair({ optional: true, job: { wait: { ...wait, succeed_on_timeout: true } } }),
+  pair({ optional: true, job: { wait: { approval: true, timeout: 9 } } }),
   around({ limit_key: 'b' }),
   { limit_key: 'a', ...around({ limit_key: 'a' }) },
   { script: { program: 'sh' }, content_type: 'application/json' },

@@ -1,5 +1,7 @@
 /** Finds settings that are valid but do not do what their author expects. Former releases accept them, so they get a warning. */
 import { isEmptyValue } from '../../grpc/empty-value.js';
+import type { Step } from '../../grpc/generated/lts/v1/Step.js';
+import { declaredUndoes } from '../../workflow/undoes.js';
 import type { AnyJob, JobFieldName } from '../job-field.js';
 import { bothDayFields, shortMonths } from './cron-days.js';
 
@@ -55,9 +57,39 @@ function collect(job: AnyJob, { limitMs, key }: Around, warn: Warn): void {
   const { steps = [], total_timeout: total } = job.workflow;
   const innerMs = Math.min(limitMs, Number(job.execution_timeout) || Infinity, Number(total) || Infinity);
   const inner = { limitMs: innerMs, key: key || (job.limit_key ?? '') };
-  const early = job.workflow.on_failure === 'FAILURE_ACTION_HOLD' && steps.find((step) => step.on_any_failure);
-  if (early) warn(`with HOLD, step ${early.name} runs before the decision, so lts step retry then needs --force`);
+  const early =
+    job.workflow.on_failure === 'FAILURE_ACTION_HOLD' &&
+    steps.find((step) => step.on_any_failure && declaredUndoes(step));
+  if (early)
+    warn(`with HOLD, step ${early.name} undoes work before the decision, so lts step retry then needs --force`);
+  ofEdges(steps, warn);
   for (const { name, job: step } of steps) if (step) collect(step, inner, (text) => warn(`step ${name}: ${text}`));
+}
+
+function ofEdges(steps: readonly Step[], warn: Warn): void {
+  const disabled = new Set(steps.filter((step) => step.disabled).map(({ name }) => name));
+  const waits = new Set(steps.filter(isOptionalWait).map(({ name }) => name));
+  if (disabled.size + waits.size === 0) return;
+  const edges = steps.flatMap((next) => (next.after ?? []).map((edge) => ({ edge, next })));
+  // A handler shows that the timeout is meant to take another branch.
+  for (const { edge } of edges) if (edge.when === 'EDGE_WHEN_FAILURE') waits.delete(edge.step);
+  for (const { edge, next } of edges) {
+    const { step, when, conditions = [] } = edge;
+    if (disabled.has(step) && conditions.length > 0 && when !== 'EDGE_WHEN_FAILURE')
+      warn(
+        `step ${next.name} fails when it needs its condition on step ${step}, which is disabled and has no result; remove that condition`,
+      );
+    if (waits.has(step) && conditions.length === 0 && isEmptyValue(when) && !next.any)
+      warn(
+        `step ${next.name} does not run if the optional wait ${step} times out; give the wait succeed_on_timeout to go on, or the dependency when: SUCCESS if that is meant`,
+      );
+  }
+}
+
+/** Whether a step is an optional wait for a signal that fails at its timeout. */
+function isOptionalWait({ optional, disabled, job }: Step): boolean {
+  const { signal, timeout, succeed_on_timeout: succeeds } = job?.wait ?? {};
+  return Boolean(optional && !disabled && signal && Number(timeout) && !succeeds);
 }
 
 function unused(job: AnyJob, fields: readonly JobFieldName[], where: string, warn: Warn): void {

@@ -480,6 +480,12 @@ export const requestRpcs: Record<string, RequestRpc> = {
     cases: badNames,
     needs: yearly,
   },
+  'ScheduleService/PreviewTrigger': {
+    type: 'PreviewTriggerRequest',
+    valid: () => yearlyName,
+    cases: badNames,
+    needs: yearly,
+  },
   'ScheduleService/CompareSchedule': {
     type: 'CompareScheduleRequest',
     valid: () => yearlyName,

@@ -215,12 +215,20 @@ describe('a backfill after the retention', () => {
     expect([office.bills.length, new Set(office.billed()).size]).toEqual([81, 81]);
   });
 
-  it('skips the kept successes of a schedule without periods, and refuses times of which nothing is known', async () => {
+  it('skips the kept successes of a schedule without periods, and names times of which nothing is known', async () => {
     await office.submit({ cron_expression: '0 18 * * *' });
     await office.until('01-20');
     await office.purge();
     expect(await office.backfill('01-10')).toMatchObject({ scheduled_times: [], skipped: 10 });
-    await expect(office.backfill('01-01')).rejects.toThrow(/outcome of 7 times .* is not known/);
+    const before = office.bills.length;
+    const request = { node_group: 'g', task_id: 'bill', time_from: timeOf('01-01') - 2 * 86_400_000 };
+    const reply = await office.call('ScheduleService/BackfillSchedule', request);
+    expect(reply).toMatchObject({ skipped: 12, unknown_times: { length: 7 } });
+    expect(reply.warnings).toEqual([
+      expect.stringMatching(/7 times \(2091-01-01\S+ to 2091-01-07\S+ whose outcome is not known/),
+    ]);
+    await office.until('01-20T01:00');
+    expect(office.bills).toHaveLength(before + 2);
   });
 });
 

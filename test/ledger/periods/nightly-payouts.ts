@@ -76,6 +76,13 @@ export async function trigger({ stage }: Payouts, fields: object = {}): Promise<
   return said;
 }
 
+/** Returns the work that a trigger would repeat. */
+export async function earlierWork({ stage }: Payouts): Promise<object[]> {
+  const [client, name] = [openClient(Client, stage.address), 'ScheduleService/PreviewTrigger' as const];
+  const reply = await stage.during(answerOf((answer) => startCall(client, { name, request: task }, Infinity, answer)));
+  return (reply as { work: object[] }).work;
+}
+
 /** Starts a run while the group is paused, and cancels it. */
 export async function withdrawn({ stage }: Payouts, start: () => Promise<string>): Promise<string> {
   await stage.during(stage.client.limits.setGroup({ node_group: 'a', paused: true }));

@@ -92,7 +92,7 @@ describe('a backfill after the retention', () => {
     await failing(() => trigger('01-01T09:00'));
     const said = await backfill({ time_from: time, time_before: time + 1 });
     const bills = office.bills.filter(({ scheduledAt }) => scheduledAt === time);
-    expect([said, bills.length]).toEqual([expect.stringContaining('--again'), 1]);
+    expect([said, bills.length]).toEqual([expect.stringContaining(fields.data_period ? '--again' : 'is not known'), 1]);
   });
 
   it('does not repeat a success whose period has got a recent time, for which a trigger has failed', async () => {

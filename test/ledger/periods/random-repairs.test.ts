@@ -7,7 +7,7 @@ import type { Instance } from '../../../services/job-client/index.js';
 import { sized } from '../../kit/sized.js';
 import { Random } from '../../simulation/random.js';
 import { type Payouts, task } from '../payouts.js';
-import { backfill, flow, type Job, night, onlyFailed, shards, trigger } from './nightly-payouts.js';
+import { backfill, earlierWork, flow, type Job, night, onlyFailed, shards, trigger } from './nightly-payouts.js';
 
 const inStep = (job: Job): Job => ({ workflow: { steps: [{ name: 's', job }] } });
 const jobs: Job[] = [
@@ -46,7 +46,10 @@ class Operators {
       await stage.settle();
       const runs = await this.#runs();
       this.diary.push(`broken: ${[...broken].join()}; paused: ${paused}; paid: ${paid.join()}`);
-      await Promise.all(Array.from({ length: this.#pick([1, 2]) ?? 1 }, () => this.#act(runs)));
+      const chosen = Array.from({ length: this.#pick([1, 2]) ?? 1 }, () => this.#pick(actions));
+      await Promise.all(chosen.filter((each) => each !== 'trigger').map((each) => this.#act(runs, each)));
+      // A trigger of a period that has had work asks for a repeat.
+      if (chosen.includes('trigger') && (await earlierWork(this.#bank)).length === 0) await this.#act(runs, 'trigger');
       if (paused && this.#pick([true, false])) await this.#act(await this.#runs(), 'cancel');
       await stage.advance(1_000);
     }

@@ -6,6 +6,7 @@ import { type Payouts, task } from '../payouts.js';
 import { minuteMs } from '../stage.js';
 import {
   backfill,
+  earlierWork,
   flow,
   type Job,
   night,
@@ -19,24 +20,21 @@ import {
 import { timeOf } from './office.js';
 
 describe('on the day of the failure', () => {
-  it.each([{}, { scheduled_time: timeOf('01-01T00:01') }])('a second trigger %j is refused for an hour', async (at) => {
+  it.each([{}, { scheduled_time: timeOf('01-01T00:01') }])('a second trigger %j runs', async (at) => {
     const [bank] = await night(plain, ['0']);
-    const repair = await trigger(bank, at);
-    expect([await trigger(bank, at), bank.paid]).toEqual([expect.stringContaining(`again as ${repair}`), ['0']]);
-    await trigger(bank, { ...at, payload: 'other' });
-    await bank.stage.advance(60 * minuteMs);
     await trigger(bank, at);
-    expect(bank.paid).toEqual(['0', 'other', '0']);
+    await trigger(bank, at);
+    expect(bank.paid).toEqual(['0', '0']);
   });
 
-  it('a trigger of a half-done period is refused, and advises a retry only while the run is stored', async () => {
+  it('the run of a half-done period is offered for a retry only while it is stored', async () => {
     const [bank, id] = await night(shards, ['1']);
     await bank.stage.during(bank.stage.client.schedules.suspend(task));
-    expect([await trigger(bank), bank.paid]).toEqual([expect.stringContaining(`retry ${id} --only-failed`), ['0']]);
+    expect(await earlierWork(bank)).toMatchObject([{ state: 'half_done', instance_id: id }]);
     await bank.stage.advance(240 * minuteMs);
     await bank.stage.purge();
-    for (const said of [await trigger(bank), (await backfill(bank)).warnings.join()])
-      expect(said).toMatch(/^(?!.*only-failed).*part of/);
+    expect(await earlierWork(bank)).toMatchObject([{ state: 'half_done', instance_id: '' }]);
+    expect((await backfill(bank)).warnings.join()).toMatch(/^(?!.*only-failed).*part of/);
     expect(bank.paid).toEqual(['0']);
   });
 });
@@ -54,13 +52,13 @@ describe.each([
   ['shard', shards, '0'],
   ['step', flow(), 's0'],
 ])('a %s that is retried alone', (_, job, name) => {
-  it.each(Object.entries({ backfill, trigger }))('is not repeated by a %s', async (_name, repair) => {
+  it('is not repeated by a backfill, and is shown before a trigger', async () => {
     const [bank, id] = await night(job, ['0', '1']);
     // The schedule now keeps the end of the run, as one without work.
     await bank.stage.purge();
     await bank.retry(await bank.part(id, name));
-    await repair(bank);
-    expect(bank.paid).toEqual(['0']);
+    await backfill(bank);
+    expect([bank.paid, await earlierWork(bank)]).toMatchObject([['0'], [{ state: 'half_done' }]]);
   });
 
   it.each(Object.entries({ backfill, trigger }))('needs force after a %s', async (_name, repair) => {

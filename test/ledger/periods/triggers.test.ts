@@ -18,6 +18,9 @@ async function trigger(time?: string): Promise<string> {
   return warnings.join();
 }
 
+const preview = (): Promise<object> =>
+  office.call('ScheduleService/PreviewTrigger', { task_id: 'bill', node_group: 'g' });
+
 async function failUntil(time: string, tasks = office.failing): Promise<void> {
   tasks.add('bill');
   await office.until(time);
@@ -45,14 +48,19 @@ describe.each([
     expect(office.billed()).toEqual(['2091-01-01', '2091-01-02', '2091-01-03']);
   });
 
-  it('is refused right after that repair', async () => {
+  it('is refused while that repair is live, and runs after it', async () => {
     await office.until('01-02');
     await submit(isFollower, nightly);
     await failUntil('01-03T09:00');
+    await office.stage.during(office.stage.client.limits.setGroup({ node_group: 'g', paused: true }));
     await trigger();
-    await expect(trigger()).rejects.toThrow(/period of 2091-01-01 has been run again as/);
-    await office.until('01-03T23:00');
-    expect(office.billed()).toEqual(['2091-01-01', '2091-01-02']);
+    for (const time of [undefined, '01-02T22:00'])
+      await expect(trigger(time)).rejects.toThrow(/period of 2091-01-01 is being repaired/);
+    await office.stage.during(office.stage.client.limits.setGroup({ node_group: 'g', paused: false }));
+    await office.until('01-03T09:10');
+    expect(await trigger('01-02T22:00')).toMatch(/2091-01-01 has had a run .* may repeat its work/);
+    expect(await trigger()).toContain('so this one is for the period of 2091-01-02');
+    expect(office.billed()).toEqual(['2091-01-01', '2091-01-01', '2091-01-02']);
   });
 
   it.each([false, true])('returns its run if it is repeated with its id (half done: %s)', async (isHalfDone) => {
@@ -90,13 +98,27 @@ describe.each([
     expect(office.billed()).toEqual(['2091-02-01', '2091-03-01']);
   });
 
-  it('is refused while the last period is half done and the next is not due', async () => {
+  it('names the last period if it is half done, and runs the present one', async () => {
     await office.until('01-02');
     await submit(isFollower, nightly);
     await failUntil('01-03T09:00', office.failingLate);
-    await expect(trigger()).rejects.toThrow(/period of 2091-01-01 .* "lts job retry \S+ --only-failed"/);
-    await office.until('01-03T23:00');
+    expect(await preview()).toMatchObject({
+      period: '2091-01-02',
+      work: [{ period: '2091-01-01', state: 'half_done' }],
+    });
+    expect(await trigger()).toMatch(/period of 2091-01-01 .* "lts job retry \S+ --only-failed"/);
     expect(office.billed()).toEqual(['2091-01-01', '2091-01-02']);
+  });
+
+  it('repeats a half-done period with a warning, which a preview shows beforehand', async () => {
+    await office.until('01-02');
+    await submit(isFollower, nightly);
+    expect(await preview()).toMatchObject({ period: '2091-01-01', work: [] });
+    await failUntil('01-02T22:10', office.failingLate);
+    expect(await preview()).toMatchObject({ period: '2091-01-01', work: [{ state: 'half_done' }] });
+    expect(await trigger()).toContain('may have done part of its work, so this one may repeat that part');
+    expect(await preview()).toMatchObject({ work: [{ state: 'done' }] });
+    expect(office.billed()).toEqual(['2091-01-01', '2091-01-01']);
   });
 
   it('keeps the period of a given time, and warns only if it repeats one', async () => {

@@ -66,12 +66,10 @@ class TroubledMonths {
         ...name,
         states: ['INSTANCE_STATE_FAILED', 'INSTANCE_STATE_MISSED'],
       });
-    if (action === 'backfill' && this.#isLive) await office.backfill(start).catch(this.#noteRefusal);
+    if (action === 'backfill' && this.#isLive) await office.backfill(start);
     if (action === 'purge')
       await (this.#losesEnds && this.#pick([true, false]) ? office.purgeUnseen() : office.purge());
   }
-
-  readonly #noteRefusal = (error: unknown): void => void this.diary.push(String(error));
 
   async #remove(): Promise<void> {
     if (this.#isLive) await this.#office.call('ScheduleService/DeleteSchedule', name);

@@ -64,13 +64,13 @@ it.each(repeating)('%s is refused also after a retry that never began', async (_
 it('a new step in the items of for_each is refused', async () => {
   const [bank, id] = await failedRun(items(flow(a, z)));
   await edit(bank, items(checked(false)));
-  expect(await bank.refusalOf(id, onlyFailed)).toContain('--from-step each');
+  expect(await bank.refusalOf(id, onlyFailed)).toMatch(/step each.*undo that edit first; to go on/);
 });
 
 it('only the name of the repeated step confirms an edit', async () => {
   const [bank, id] = await failedRun(flow(a, z));
   await edit(bank, checked(false));
-  expect(await bank.refusalOf(id, { succeeded_steps: ['z'] })).toContain('--from-step a');
+  expect(await bank.refusalOf(id, { succeeded_steps: ['z'] })).toMatch(/step a .*undo that edit first; to go on/);
   expect((await bank.retry(id, { from_steps: ['a'] })).paid).toEqual(['check', 'a', 'z']);
 });
 
@@ -120,7 +120,7 @@ describe('an approval', () => {
       flow(step('ok', [], approval), step('a', ['ok']), step('z', ['a'], { type: 'pay', payload }));
     const [bank, id] = await failedRun(billing('z'));
     await edit(bank, billing('y'));
-    expect(await bank.refusalOf(id, onlyFailed)).toContain('--from-step ok, which repeats the work of step a');
+    expect(await bank.refusalOf(id, onlyFailed)).toContain('after the approval ok; undo that edit first');
     expect((await bank.retry(id, { ...onlyFailed, force: true })).paid).toEqual(['y']);
   });
 });
@@ -136,30 +136,24 @@ it.each<[string, object, object]>([
   expect(await bank.refusalOf(id, onlyFailed)).toContain('after the approval ok');
 });
 
-describe.each([(job: Job): Job => job, only])(
-  'a step that notifies hides no other reason against force, case %#',
-  (placed) => {
-    const notify = { ...step('notify'), on_any_failure: true };
+describe.each([(job: Job): Job => job, only])('a refund hides no other reason against force, case %#', (placed) => {
+  const refund = { ...step('refund'), on_any_failure: true, undoes: true };
 
-    it('such as each edit', async () => {
-      const [bank, id] = await failedRun(placed(flow(a, step('b'), z, notify)));
-      await edit(bank, placed(flow(step('tax'), step('a', ['tax']), step('b', ['tax']), z, notify)));
-      const said = [
-        await bank.refusalOf(id, onlyFailed),
-        (await bank.retry(id, { ...onlyFailed, force: true })).warning,
-      ];
-      for (const text of said)
-        for (const reason of ['step notify', 'a has succeeded', 'b has succeeded']) expect(text).toContain(reason);
-    });
+  it('such as each edit', async () => {
+    const [bank, id] = await failedRun(placed(flow(a, step('b'), z, refund)));
+    await edit(bank, placed(flow(step('tax'), step('a', ['tax']), step('b', ['tax']), z, refund)));
+    const said = [await bank.refusalOf(id, onlyFailed), (await bank.retry(id, { ...onlyFailed, force: true })).warning];
+    for (const text of said)
+      for (const reason of ['step refund', 'a has succeeded', 'b has succeeded']) expect(text).toContain(reason);
+  });
 
-    it('such as work that a step has done alone', async () => {
-      const [bank, id] = await failedRun(placed(flow(step('cut', [], shards), notify)), ['a', 'z']);
-      bank.broken.add('z');
-      const alone = await bank.retry(await bank.part(id, ...(placed === only ? ['s'] : []), 'cut'));
-      expect(await bank.refusalOf(id, onlyFailed)).toContain(alone.id);
-    });
-  },
-);
+  it('such as work that a step has done alone', async () => {
+    const [bank, id] = await failedRun(placed(flow(step('cut', [], shards), refund)), ['a', 'z']);
+    bank.broken.add('z');
+    const alone = await bank.retry(await bank.part(id, ...(placed === only ? ['s'] : []), 'cut'));
+    expect(await bank.refusalOf(id, onlyFailed)).toContain(alone.id);
+  });
+});
 
 it('a refusal with very many reasons fits into its status', async () => {
   const names = Array.from({ length: 30 }, (_, at) => `charge-the-customers-of-region-${at}`);

@@ -138,6 +138,18 @@ describe('definitions in a file', () => {
     await run('schedule', 'delete', '--task-id', 'nightly', '--group', 'etl');
   });
 
+  it('keep undoes of steps and failure handlers through an export', async () => {
+    const handler = "failure_handlers: [{ name: h, node_group: etl, type: '*', handler_type: refund, undoes: true }]";
+    writeFileSync(file, workflow.replace('name: undo,', 'name: undo, undoes: false,') + handler);
+    await applied();
+    const text = (await run('export', '--group', 'etl')).out;
+    expect(text.match(/undoes: \w+/g)?.toSorted()).toEqual(['undoes: false', 'undoes: true']);
+    writeFileSync(file, text);
+    expect((await applied('--dry-run')).filter((line) => !line.startsWith('UNCHANGED'))).toEqual([]);
+    await run('schedule', 'delete', '--task-id', 'nightly', '--group', 'etl');
+    await run('handler', 'delete', 'h');
+  });
+
   it('are refused with the lines of all mistakes, before anything is sent', async () => {
     const wrong = [
       '- {task_id: a, node_group: g}',

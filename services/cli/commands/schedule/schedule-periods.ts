@@ -38,6 +38,7 @@ export const backfillSchedule: ClientHandler<ValuesOf<typeof backfillOptions>> =
     scheduled_times: times,
     instance_ids: ids,
     skipped,
+    unknown_times: unknown,
     warnings,
   } = await target.call('ScheduleService/BackfillSchedule', request).catch((error: unknown) => {
     throw dryRun ? error : backfillFailure(error);
@@ -53,7 +54,7 @@ export const backfillSchedule: ClientHandler<ValuesOf<typeof backfillOptions>> =
   );
   if (skipped > 0) output.message(`${skipped} have run already; --again runs them once more`);
   for (const warning of warnings) output.message(`warning: ${warning}`);
-  return 'ok';
+  return unknown.length > 0 ? 'refused' : 'ok';
 };
 
 /** lts schedule history: lists the versions of a schedule. */

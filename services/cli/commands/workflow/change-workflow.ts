@@ -34,7 +34,8 @@ async function change(
   // Requests are routed by group.
   const { job } = await readInstance(target, { instance_id: id, task_id: '', node_group: '' });
   const whole = { ...request, instance_id: id, node_group: job?.node_group ?? '' };
-  await target.call('JobService/ChangeWorkflow', whole).catch(throwChangeError);
+  const { warnings } = await target.call('JobService/ChangeWorkflow', whole).catch(throwChangeError);
+  for (const warning of warnings) output.message(`warning: ${warning}`);
   const outcome = shortName(String(request.change), 'WORKFLOW_CHANGE');
   output.data({ instance_id: id, change: request.change, step: request.step ?? '' }, () => ({
     head: ['instance id', 'step', 'change'],

@@ -43,8 +43,12 @@ export function askBackfill(which: { node_group: string; task_id: string }, zone
     body: <Fields which={which} period={period} overlaps={overlaps} />,
     button: t.runThem,
     run: async () => {
-      const { scheduled_times: times = [] } = await call('ScheduleService/BackfillSchedule', requestOf(which, period));
-      return { text: t.backfilled(times.length) };
+      const {
+        scheduled_times: times = [],
+        unknown_times: unknown = [],
+        warnings = [],
+      } = await call('ScheduleService/BackfillSchedule', requestOf(which, period));
+      return { text: [t.backfilled(times.length), ...warnings].join(' · '), isBad: unknown.length > 0 };
     },
   });
 }

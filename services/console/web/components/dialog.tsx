@@ -1,4 +1,4 @@
-import { signal } from '@preact/signals';
+import { type ReadonlySignal, signal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { forceAdvice } from '../../../../shared/errors/force-advice.js';
@@ -20,7 +20,7 @@ export interface Confirmation {
   key?: string;
   body: ComponentChildren;
   /** Label of the confirm button. */
-  button: string;
+  button: string | ReadonlySignal<string>;
   isDangerous?: boolean;
   /** Performs the action. A returned notice is shown; an error stays in the dialog, which may then offer to force it. */
   run: (force: boolean) => Promise<Notice | undefined>;

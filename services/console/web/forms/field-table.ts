@@ -41,6 +41,8 @@ export interface Field {
   matters?: Test;
   isRequired?: boolean;
   isWide?: boolean;
+  /** Whether the choices are unset, true and false. */
+  isBoolean?: boolean;
   /** The choice that an unset field means. */
   standard?: string;
 }
@@ -265,6 +267,7 @@ export const stepTable: readonly Field[] = [
     ['step.for_each.max_parallel', 'whole', { applies: has('for_each.step') }],
     ['step.for_each.signal_suffix', 'text', { applies: has('for_each.step') }],
     ['step.input', 'step', { matters: all(follows(1), not(has('for_each.step'))) }],
+    ['step.undoes', 'choice', { isBoolean: true }],
     ['step.on_any_failure', 'flag', { matters: not(follows(1)) }],
     ['step.optional', 'flag'],
     ['step.disabled', 'flag'],
@@ -293,6 +296,7 @@ export const leftOut: Readonly<Record<string, string>> = {
   instance_id: 'names one submission',
   ignore_on_exist: 'it is for programs that repeat their submits',
   same_type_only: 'it is for programs that compute their task ids',
+  warn_other_type: 'it is for programs that compute their task ids',
   max_debounce: 'a form never replaces a job of the same name',
   replace_on_exist: 'a form never replaces a job of the same name',
   trace_parent: 'belongs to the trace of a program',

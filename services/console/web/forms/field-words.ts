@@ -35,7 +35,7 @@ export function weekdayName(day: number): string {
 export function linesOf(field: Field, given: unknown, job?: Values): string[] {
   const { input } = field;
   const value = sentValue(field, given);
-  if (value === undefined || value === false) return [];
+  if (value === undefined || (value === false && !field.isBoolean)) return [];
   if (input === 'time' && !(value instanceof Unparsed))
     return [formatFullTime(Number(value), job && inputZone(jobOf(job)))];
   if (isNotation(input)) return [formatValue(input, value)];
@@ -43,5 +43,5 @@ export function linesOf(field: Field, given: unknown, job?: Values): string[] {
   if (input === 'pairs') return pairsOf(value).map(([name, text]) => `${name} = ${text}`);
   if (input === 'weekdays') return [(value as number[]).map(weekdayName).join(', ')];
   if (Array.isArray(value)) return (value as string[]).map((entry) => entry || '""');
-  return [choicesOf(field).find(([name]) => name === value)?.[1] ?? (value as string)];
+  return [choicesOf(field).find(([name]) => name === String(value as string | boolean))?.[1] ?? (value as string)];
 }

@@ -207,13 +207,14 @@ function Choice({ field, path, value = '', owner, set, attributes }: Control): J
   const ofSteps = (): [string, string][] =>
     listAt(owner, 'after').map(({ step }) => [step as string, f.resultOf(nameOf(steps, step))]);
   const choices = [...choicesOf(field), ...(field.input === 'step' ? ofSteps() : [])];
+  const choose = (name: string): void => set(name === '' ? undefined : field.isBoolean ? name === 'true' : name);
   return (
-    <select {...attributes} onChange={(event) => set(event.currentTarget.value || undefined)}>
+    <select {...attributes} onChange={(event) => choose(event.currentTarget.value)}>
       {choices.map(([name, text]) => (
         <option
           key={name}
           value={name === field.standard ? '' : name}
-          selected={name === (value || (field.standard ?? ''))}
+          selected={name === (String(value as string | boolean) || (field.standard ?? ''))}
         >
           {name === field.standard ? f.standard(text) : text}
         </option>

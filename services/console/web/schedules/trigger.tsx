@@ -1,7 +1,9 @@
-import { type Signal, signal } from '@preact/signals';
+import { computed, type Signal, signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { ask } from '../components/dialog.js';
+import type { Notice } from '../components/notice.js';
 import { PayloadField } from '../components/payload.js';
+import { runAgain } from '../components/run-actions.js';
 import { filledPairs } from '../forms/draft.js';
 import { withLineEndsOf } from '../forms/notation.js';
 import { pairsProblem } from '../forms/problems.js';
@@ -10,10 +12,12 @@ import { isSame } from '../forms/values.js';
 import { fromBase64, textOfBytes, toBase64 } from '../payload.js';
 import { runAddress } from '../state/address.js';
 import { call, CallError } from '../state/call.js';
+import type { Run } from '../state/calls.js';
 import { newId } from '../state/new-id.js';
 import { changeTexts } from '../texts/change-texts.js';
 import { t } from '../texts/texts.js';
 import { startedRuns } from './recent-runs.js';
+import { readPreviews, TriggerPeriod, unfinishedRun } from './trigger-period.js';
 import { ignoreEnter } from '../forms/form-state.js';
 import { TextField } from '../components/field.js';
 import '../style/forms.css';
@@ -25,33 +29,31 @@ export async function askTrigger(which: { node_group: string; task_id: string })
   const node = signal('');
   const stored = textOfBytes(fromBase64(job.payload ?? ''));
   const [payload, parameters] = [signal(stored ?? ''), signal<unknown>(job.ext_params)];
-  const newestRun = async (): Promise<number> =>
-    Number((await call('AdminService/ListInstances', { ...which, page_size: 1 })).instances?.[0]?.created_at ?? 1);
-  let seen = await newestRun();
+  let seen = await newestRun(which);
+  const previews = signal(await readPreviews(which, job));
+  const params = computed(() => Object.fromEntries(filledPairs(parameters.value)));
+  const hasOwnParams = computed(() => !isSame(params.value, job.ext_params ?? {}));
+  const hasOwnData = computed(() => hasOwnParams.value || payload.value !== (stored ?? ''));
+  const finishes = signal(unfinishedRun(previews.value) !== '');
+  const fields = { payload, parameters, node: job.workflow ? undefined : node, isBinary: stored === undefined };
   const explain = async (error: unknown): Promise<never> => {
     if (!(error instanceof CallError) || error.failure.reason !== 'VERSION_CONFLICT') throw error;
-    seen = await newestRun();
+    seen = await newestRun(which);
+    previews.value = await readPreviews(which, job);
     throw new Error(changeTexts.startedMeanwhile);
   };
   // Chosen once, so that a second try after a lost answer makes no second run.
   let id: string | undefined;
   ask({
     title: changeTexts.runNowTitle(which.task_id),
-    body: (
-      <Fields
-        payload={payload}
-        parameters={parameters}
-        node={job.workflow ? undefined : node}
-        isBinary={stored === undefined}
-      />
-    ),
-    button: t.runNow,
-    run: async () => {
+    body: <TriggerPeriod {...{ previews, finishes, hasOwnData }} fields={<Fields {...fields} />} />,
+    button: computed(() => (finishes.value ? changeTexts.finishRun : t.runNow)),
+    run: async (force) => {
+      if (finishes.value) return finish({ instance_id: unfinishedRun(previews.value), job: which }, force);
       const nodeId = node.value.trim();
       const method = nodeId ? 'ScheduleService/TriggerOnNode' : 'ScheduleService/TriggerSchedule';
-      const params = Object.fromEntries(filledPairs(parameters.value));
-      const isChanged = !isSame(params, job.ext_params ?? {});
-      const problem = isChanged && isSame(params, {}) ? changeTexts.keepParameter : pairsProblem(parameters.value);
+      const problem =
+        hasOwnParams.value && isSame(params.value, {}) ? changeTexts.keepParameter : pairsProblem(parameters.value);
       if (problem !== undefined) throw new Error(problem);
       const {
         instance_id: run = '',
@@ -62,7 +64,7 @@ export async function askTrigger(which: { node_group: string; task_id: string })
         ...which,
         instance_id: (id ??= newId()),
         unless_run_after: String(seen),
-        ...(isChanged && { ext_params: params }),
+        ...(hasOwnParams.value && { ext_params: params.value }),
         ...(payload.value !== (stored ?? '') && { payload: toBase64(withLineEndsOf(stored ?? '', payload.value)) }),
       }).catch(explain);
       startedRuns.value += 1;
@@ -70,6 +72,16 @@ export async function askTrigger(which: { node_group: string; task_id: string })
       return { text, link: { href: runAddress(run), text: t.openRun } };
     },
   });
+}
+
+async function newestRun(which: { node_group: string; task_id: string }): Promise<number> {
+  return Number((await call('AdminService/ListInstances', { ...which, page_size: 1 })).instances?.[0]?.created_at ?? 1);
+}
+
+async function finish(run: Run, force: boolean): Promise<Notice> {
+  const notice = await runAgain(run, { only_failed: true, force });
+  startedRuns.value += 1;
+  return notice;
 }
 
 function Fields(props: {

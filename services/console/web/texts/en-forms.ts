@@ -216,6 +216,7 @@ export const enForms = {
     'step.for_each.signal_suffix': ['Signal suffix of each item', 'index, item or item.id'],
     'step.for_each.max_parallel': ['Items at the same time', 'No limit'],
     'step.input': ['Payload comes from'],
+    'step.undoes': ['Undoes earlier work'],
     'step.on_any_failure': ['Runs only if the run fails, after all other steps'],
     'step.optional': ['The workflow goes on if it fails'],
     'step.disabled': ['Does not run, and counts as succeeded'],
@@ -340,6 +341,7 @@ export const enForms = {
     'step.input': {
       '': 'Its own data, or the workflow',
     },
+    'step.undoes': { '': 'Only if it waits for a step to fail', true: 'Yes, like a refund', false: 'No' },
     'edge.when': {
       '': 'has succeeded, or is optional',
       EDGE_WHEN_SUCCESS: 'has succeeded',

@@ -24,7 +24,7 @@ export const enReruns = {
       BACKLOG_FULL: 'the group has as many waiting jobs as its limit allows',
       DISK_LOW: 'the disk of the store is nearly full',
       TOO_MANY_CALLS: 'the cluster has too many calls at once',
-      NOT_CHANGEABLE: 'work may have been undone or done already; open the run and choose the step to begin with',
+      NOT_CHANGEABLE: 'work may have been undone or done already; run it again from its page to see why',
       NOT_FOUND: 'the schedule is gone, and nothing is kept of the job',
     } as Readonly<Record<string, string>>,
     noneYet: 'No run in this state.',

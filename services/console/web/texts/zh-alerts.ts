@@ -102,6 +102,7 @@ export const zhAlerts: typeof enAlerts = {
           handler_type: ['处理任务的类型'],
           max_retry_times: ['最大重试次数'],
           retry_policy: ['重试策略'],
+          undoes: ['会撤销已完成的工作（如退款）'],
         },
       },
       silence: {

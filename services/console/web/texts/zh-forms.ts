@@ -214,6 +214,7 @@ export const zhForms = {
     'step.for_each.signal_suffix': ['每项的信号后缀', 'index、item 或 item.id'],
     'step.for_each.max_parallel': ['同时运行的项数', '不限'],
     'step.input': ['数据来源'],
+    'step.undoes': ['撤销之前的工作'],
     'step.on_any_failure': ['仅在运行失败时，于其他所有步骤之后运行'],
     'step.optional': ['失败后工作流仍继续'],
     'step.disabled': ['不运行，视为成功'],
@@ -338,6 +339,7 @@ export const zhForms = {
     'step.input': {
       '': '自己的或工作流的数据',
     },
+    'step.undoes': { '': '仅当它等待某个步骤失败时', true: '是，例如退款', false: '否' },
     'edge.when': {
       '': '成功，或为可选步骤',
       EDGE_WHEN_SUCCESS: '成功',

@@ -23,7 +23,7 @@ export const zhReruns = {
       BACKLOG_FULL: '该分组等待的任务已达上限',
       DISK_LOW: '存储所在磁盘空间不足',
       TOO_MANY_CALLS: '集群的并发调用过多',
-      NOT_CHANGEABLE: '工作可能已被撤销或已完成；请打开该运行并选择起始步骤',
+      NOT_CHANGEABLE: '工作可能已被撤销或已完成；请在该运行的页面重新运行以查看原因',
       NOT_FOUND: '定时计划已不存在，且没有保留任务内容',
     },
     noneYet: '没有处于此状态的运行。',

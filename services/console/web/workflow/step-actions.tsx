@@ -30,8 +30,8 @@ export async function changeWorkflow(
   change: Pick<Request<'JobService/ChangeWorkflow'>, 'change' | 'step' | 'force'>,
 ): Promise<Notice> {
   const which = { node_group: run.job?.node_group ?? '', instance_id: run.instance_id ?? '' };
-  await call('JobService/ChangeWorkflow', { ...which, ...change });
-  return { text: t.workflow.changed };
+  const { warnings = [] } = await call('JobService/ChangeWorkflow', { ...which, ...change });
+  return { text: [t.workflow.changed, ...warnings].join(' · ') };
 }
 
 /** Confirms an action on a step and lists the steps that will run. It changes a live run, or starts a new one. */
