@@ -8,6 +8,7 @@ import { closeSync, existsSync, openSync, readFileSync, rmSync, statSync, writeS
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { build, isBuilt, root } from './build.mjs';
+import { nodeDir } from './node-headers.mjs';
 
 const minNodeVersion = 20;
 
@@ -32,13 +33,14 @@ function npm(args) {
   const [command, first] = process.env.npm_execpath?.endsWith('.js')
     ? [process.execPath, [process.env.npm_execpath]]
     : ['npm', []];
-  const { status, error } = spawnSync(command, [...first, ...args], { cwd: root, stdio: ['ignore', 2, 2] });
+  const env = { ...process.env, npm_config_nodedir: nodeDir };
+  const { status, error } = spawnSync(command, [...first, ...args], { cwd: root, env, stdio: ['ignore', 2, 2] });
   if (error) log(`npm cannot be started: ${error.message}`);
   return error === undefined && status === 0;
 }
 
 function install() {
-  log('Installing packages (npm ci; the first time takes one to two minutes, better-sqlite3 may be compiled) …');
+  log('Installing packages (npm ci; the first time takes about three minutes if better-sqlite3 must be compiled) …');
   if (npm(['ci', '--no-audit', '--no-fund'])) return;
   fail(
     [

@@ -18,10 +18,12 @@ import { openInbox, runNightly } from './nightly.js';
 import { repositoryFiles } from './repository-files.js';
 import { slotsPerWorker, startSuite, type Suite, workerGroup } from './suite.js';
 
-// Runs a real piece of work on all services: a job counts the repository by map-reduce, with a part for each file. One job
+// Runs a real piece of work on all services: a job counts files of the repository by map-reduce, with a part for each. One job
 // is poison, one asks to run later, one is timed, and one of the two workers is killed half way.
 
 const timeoutMs = 300_000;
+/** Keeps the demonstration short, however the repository grows. */
+const maxFiles = 500;
 const pollIntervalMs = 300;
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
@@ -112,7 +114,8 @@ function printReport({ byWorkers, directly }: Verdict, instances: Instance__Outp
 }
 
 async function demonstrate(folder: string): Promise<boolean> {
-  const paths = repositoryFiles(packageRoot);
+  const files = repositoryFiles(packageRoot);
+  const paths = files.slice(0, maxFiles);
   const startedAt = systemClock.monotonic();
   say(`Starting a JobTracker, a gateway and two workers with ${slotsPerWorker} slots each …`);
   const inbox = await openInbox();
@@ -127,7 +130,7 @@ async function demonstrate(folder: string): Promise<boolean> {
     const verdict = check({ results, instances, direct });
     printReport(verdict, [...instances.values()], systemClock.monotonic() - startedAt);
     say('A workflow counts the documentation, lets a script write a report, and posts it …');
-    const pages = paths.filter((path) => path.startsWith('docs/') && path.endsWith('.md'));
+    const pages = files.filter((path) => path.startsWith('docs/') && path.endsWith('.md'));
     const faults = [...verdict.faults, ...(await runNightly(suite, inbox, packageRoot, pages))];
     for (const line of inbox.received) say(`  ${line.trim()}`);
     for (const fault of faults) say(`WRONG: ${fault}`);
