@@ -67,13 +67,17 @@ function held(): { process: (item: Item) => Promise<void>; begun: number[]; end:
 }
 
 describe('a stream', () => {
-  it.each([{ refill: 'empty' }, { refill: 'low' }, { fetchSize: 3 }] as const)(
-    'fails when process records nothing, and says so once: %j',
-    async (options) => {
+  it.each([
+    [{ refill: 'empty' }, /^3 processed, 0 failed$/],
+    [{ refill: 'low' }, /^3 processed, 0 failed$/],
+    [{ fetchSize: 3 }, /^Error: 3 processed, 0 failed; fetch has returned only items that were just/],
+  ] as const)(
+    'warns once when processed items stay, and fails only if they fill a fetch: %j',
+    async (options, expected) => {
       const { ended, context, clock } = begin({ fetch: new Table(3).fetch, process: () => undefined, key, ...options });
       const end = ended.catch(String);
       await clock.advance(2_000);
-      expect(await end).toContain('3 processed, 0 failed; fetch has returned only items that were just');
+      expect(await end).toMatch(expected);
       expect(context.lines).toEqual([
         expect.stringMatching(/^warn 0, 1, 2: fetch has returned only items that were just/),
       ]);

@@ -180,11 +180,14 @@ export class StreamRun {
     }
     if (entries.length > 0) this.#warnOfRepeats(entries);
     if (entries.length > 0 && idle === 'end' && wasIdle) {
-      // The source may lag behind. If it does not, the run must not end as if nothing were left.
-      if (this.#hasPausedForRepeats) throw new Error(`${this.#counts}; ${repeatWarning}`);
-      this.#hasPausedForRepeats = true;
-      this.#done = done;
-      return this.#pause(idleMs);
+      // The source may lag behind.
+      if (!this.#hasPausedForRepeats) {
+        this.#hasPausedForRepeats = true;
+        this.#done = done;
+        return this.#pause(idleMs);
+      }
+      // Further items may lie behind a full fetch, so the run must not end as if nothing were left.
+      if (entries.length >= fetchSize) throw new Error(`${this.#counts}; ${repeatWarning}`);
     }
     // After an idle pause the items count as new again, because an item may come back with the same key.
     if (!wasIdle) for (const entry of entries) this.#done.add(entry.key);
