@@ -72,7 +72,7 @@ export default defineConfig({
       suite('conformance', ['test/{conformance,upgrade}/**/*.test.js']),
       suite('simulation', ['test/{simulation,ledger}/**/*.test.js']),
       suite('interop', ['test/{interop,clients,deploy,console}/**/*.test.js']),
-      suite('cluster', ['test/{cluster,embedded,kinds}/*.test.js']),
+      suite('cluster', ['test/{cluster,embedded,kinds}/*.test.js', 'test/programs/**/*.test.js']),
       // Only with `npm run test:long`.
       suite(
         'long',

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 from ._values import Json
 
@@ -39,6 +39,8 @@ class OwnResults:
         self._names: dict[str, set[str]] = defaultdict(set)
         # Types of the later parts that the runner has added again.
         self._repeated: set[str] = set()
+        #: Whether the runner has waited again after it read the results.
+        self.has_waited = False
         phases: dict[int, set[str]] = defaultdict(set)
         for part in stored.values():
             self._names[part.type].add(part.name)
@@ -53,18 +55,21 @@ class OwnResults:
         if name in self._later:
             self._repeated.add(part_type)
 
-    def is_suspect(self, part: PartFacts) -> bool:
+    def judge(self, part: PartFacts) -> Literal["refuse", "warn", None]:
+        """Returns the consequence of the sign that a new part shows, if it shows one."""
         if self._is_derived_twice(part):
-            return True
+            return "refuse"
         count, total = self._counts[part.type], len(self._names[part.type])
         if not count or not (self._seems_replay or part.type in self._repeated):
-            return False
+            return None
         if self._has_shared_prefix(part):
-            return True
+            return "refuse"
         if self._distinct[part.type] == count and (part.type, part.content) in self._contents:
-            return True
+            return "refuse"
         sources = sum(len(self._names[each]) for each in self._sources[part.type])
-        return max(2, count) <= sources < total and (self._seems_replay or count == sources or total == 2 * count)
+        if max(2, count) <= sources < total and (self._seems_replay or count == sources or total == 2 * count):
+            return "refuse" if part.type in self._repeated and not self.has_waited else "warn"
+        return None
 
     def _has_shared_prefix(self, part: PartFacts) -> bool:
         names = self._names[part.type]

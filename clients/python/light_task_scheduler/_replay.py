@@ -15,6 +15,14 @@ _ALL_PARTS_WARNING = (
     "the runner may go on from an earlier attempt, so the results also have the parts that it added after its wait; "
     "select them by name"
 )
+_PASSED_PHASE_WARNING = (
+    "a wait has left out the parts that an earlier attempt added next, and the runner has not added them again; "
+    "that is right if it adds only open work, but if it has skipped a wait, it has missed their results"
+)
+_OUTGROWN_WARNING = (
+    "part {} makes its phase larger than the one before; "
+    "unless the runner selects results by name, it may repeat the work of an earlier attempt"
+)
 _UNCONFIRMED_ERROR = (
     "the runner may have skipped a wait: it has used results that lack the parts which an earlier attempt added next, "
     "and has not added those again; check its last work, let it add all its parts, "
@@ -31,15 +39,19 @@ class _NextPhase:
     """The parts that an earlier attempt added right after the last wait, which has left them out."""
 
     wait_number: int
+    #: Types of all parts that were left out.
+    types: set[str]
     is_used: bool = False
 
 
 class ReplayedWaits:
     """A runner seems to replay if it has added all earlier parts again, and cannot resume from a checkpoint.
 
-    That is a guess, so a runner that uses such results must confirm it, by adding one of the next parts again before it
-    adds a new one, saves or ends. Until then the run has a stored mark, so that its next attempt owes the same. Any
-    other runner gets all parts at each wait.
+    That is a guess, so a runner that uses such results must confirm it before it adds another part, saves or ends: by
+    adding one of the next parts again or a new one of their type, or by a further wait. Until then the run has a stored
+    mark, so that its next attempt owes the same. Any other runner gets all parts at each wait.
+
+    These rules are frozen, like those of replayed-waits.ts in the Node.js library.
     """
 
     def __init__(
@@ -60,14 +72,18 @@ class ReplayedWaits:
         # Set once a wait has reported parts that may have come after it.
         self._own_results: OwnResults | None = None
         self._has_read_later = False
+        self._has_warned_of_size = False
         # Stays set, because the runner may catch the error.
         self._refusal = ""
 
     def later_than(self, wait_number: int) -> set[str]:
         """Returns the names of the parts that a wait must not report. Call it when all parts have ended."""
         if self._next and wait_number >= self._next.wait_number:
-            self._leave_phase()
+            self._pass_phase(self._next)
+            self.store_mark()
         self._require_accepted()
+        if self._own_results and self._has_read_later:
+            self._own_results.has_waited = True
         if self._is_over:
             return set()
         own = [part for part in self._stored.values() if part.is_own and part.wait_number]
@@ -80,7 +96,7 @@ class ReplayedWaits:
             if later and earlier:
                 self._own_results = self._own_results or OwnResults(self._stored, later, not self._is_over)
             return set()
-        self._next = self._next or _NextPhase(min(part.wait_number for part in later))
+        self._next = self._next or _NextPhase(min(part.wait_number for part in later), {part.type for part in later})
         return {part.name for part in later}
 
     def on_used(self) -> None:
@@ -99,20 +115,24 @@ class ReplayedWaits:
 
     def preview_parts(self, parts: Iterable[Mapping[str, Any]]) -> None:
         """Looks at a whole list before its parts are checked, so that their order does not matter."""
-        for part in parts:
-            self._note(str(part.get("name")), part.get("type") or "default")
+        named = [(str(part.get("name")), part.get("type") or "default") for part in parts]
+        for name, part_type in named:
+            self._note(name, part_type)
+        for name, part_type in named:
+            self._confirm_by_type(name, part_type)
 
     def check_part(self, job: Json) -> None:
         """Raises if the part may be built from the wrong results."""
         part = part_facts(job)
         name = part.name
         self._note(name, part.type)
+        self._confirm_by_type(name, part.type)
         is_unconfirmed = self._owed_phase or self._unconfirmed_phase
         if (is_unconfirmed or self._has_read_later) and name not in self._stored and name not in self._added:
             if is_unconfirmed:
                 self._refusal = self._refusal or _UNCONFIRMED_ERROR
-            elif self._own_results and self._own_results.is_suspect(part):
-                self._refusal = self._refusal or _OWN_RESULTS_ERROR.format(name)
+            else:
+                self._check_own_results(part)
         self._require_accepted()
         self._added.add(name)
 
@@ -149,6 +169,27 @@ class ReplayedWaits:
             self._owed_phase = 0
         if part and self._next and part.wait_number == self._next.wait_number:
             self._next = None
+
+    def _confirm_by_type(self, name: str, part_type: str) -> None:
+        if self._next and self._next.types == {part_type} and name not in self._stored:
+            self._pass_phase(self._next)
+
+    def _check_own_results(self, part: PartFacts) -> None:
+        verdict = self._own_results and self._own_results.judge(part)
+        if verdict == "refuse":
+            self._refusal = self._refusal or _OWN_RESULTS_ERROR.format(part.name)
+        elif verdict == "warn" and not self._has_warned_of_size:
+            self._has_warned_of_size = True
+            self._warn(_OUTGROWN_WARNING.format(part.name))
+
+    def _pass_phase(self, phase: _NextPhase) -> None:
+        """Accepts the replay although the runner has added no part of the next phase again."""
+        is_owed = self._owed_phase == phase.wait_number
+        if is_owed or phase.is_used:
+            self._warn(_PASSED_PHASE_WARNING)
+        if is_owed:
+            self._owed_phase = 0
+        self._next = None
 
     def _leave_phase(self) -> None:
         if self._unconfirmed_phase:

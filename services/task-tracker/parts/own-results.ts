@@ -5,7 +5,8 @@
  * - The new part is named like `charge-charge-a`.
  * - Its name is a prefix and the name of a later part, and an earlier part has got the same prefix.
  * - It has the content of a later part, although no two of those are equal.
- * - Its type gets more parts than the phase before has, and had no more than that so far.
+ * - Its type gets more parts than the phase before has, and had no more than that so far. A runner that pages through its
+ *   work does that too, so it only gets a warning, unless it has added a later part again and has not waited since.
  *
  * Rounds between sleeps show the other signs in correct runs, so parts from before a sleep count only for the first.
  */
@@ -32,6 +33,7 @@ export class OwnResults {
   readonly #names = new Map<string, Set<string>>();
   /** Types of the later parts that the runner has added again. */
   readonly #repeated = new Set<string>();
+  #hasWaited = false;
 
   /** @param seemsReplay whether the runner had added all earlier parts again before the wait */
   constructor(stored: StoredParts, later: readonly StoredPart[], seemsReplay: boolean) {
@@ -54,13 +56,23 @@ export class OwnResults {
     if (this.#later.has(this.#stored.get(part.name))) this.#repeated.add(part.type);
   }
 
-  /** Whether a new part shows one of the signs. */
-  isSuspect({ name, type, content }: PartFacts): boolean {
-    if (this.#isDerivedTwice(name, type)) return true;
+  /** Notes a further wait after the runner has read the results. */
+  noteWait(): void {
+    this.#hasWaited = true;
+  }
+
+  /** Returns the consequence of the sign that a new part shows, if it shows one. */
+  judge({ name, type, content }: PartFacts): 'refuse' | 'warn' | undefined {
+    if (this.#isDerivedTwice(name, type)) return 'refuse';
     const later = this.#types.get(type);
-    if (later === undefined || !(this.#seemsReplay || this.#repeated.has(type))) return false;
-    if (this.#hasSharedPrefix(name, type)) return true;
-    if (later.contents.size === later.count && later.contents.has(content)) return true;
+    if (later === undefined || !(this.#seemsReplay || this.#repeated.has(type))) return undefined;
+    if (this.#hasSharedPrefix(name, type)) return 'refuse';
+    if (later.contents.size === later.count && later.contents.has(content)) return 'refuse';
+    if (!this.#hasOutgrown(type, later)) return undefined;
+    return this.#repeated.has(type) && !this.#hasWaited ? 'refuse' : 'warn';
+  }
+
+  #hasOutgrown(type: string, later: LaterType): boolean {
     const sizeOf = (each: string): number => this.#names.get(each)?.size ?? 0;
     const sources = [...later.sources].reduce((sum, each) => sum + sizeOf(each), 0);
     if (sources < 2 || later.count > sources || sizeOf(type) <= sources) return false;

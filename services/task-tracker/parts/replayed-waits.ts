@@ -5,11 +5,14 @@
  *
  * So a wait leaves the later parts out only if the runner seems to replay: it has added all earlier ones again, and cannot
  * resume from a checkpoint. That is a guess, so a runner that uses such results must confirm it, by adding one of the next
- * parts again before it adds a new one, saves or ends. Otherwise the run fails. A mark is stored before the runner gets the
+ * parts again. A further wait confirms it too, with a warning, and so does a new named part of the one type that was left
+ * out. If it adds another new part, saves or ends before that, the run fails. A mark is stored before the runner gets the
  * results, so the next attempt owes that confirmation too, and a retry needs force.
  *
  * A runner's wait never leaves out parts from before a sleep: released runners rely on them in runs without any fault. The
  * Python library, which has no such runners, lacks this exception and has all other rules.
+ *
+ * These rules are frozen. Add no guard: some correct runner makes the same calls as each wrong one (`test/programs/waits/`).
  */
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { DoNotRetry } from '../run/outcome.js';
@@ -17,7 +20,7 @@ import type { PartInput } from '../run/runner.js';
 import { OwnResults } from './own-results.js';
 import type { PartsOwner } from './parts-owner.js';
 import type { Part } from './send-parts.js';
-import { factsOf, type StoredPart, type StoredParts } from './stored-parts.js';
+import { factsOf, type PartFacts, type StoredPart, type StoredParts } from './stored-parts.js';
 
 const allPartsWarning =
   'the runner may go on from an earlier attempt, so the results also have the parts that it added after its wait; select them by name';
@@ -28,12 +31,20 @@ const unconfirmedError =
 const ownResultsError = (name: string): string =>
   `part ${name} is new, and may be built from the results of parts of its own type that an earlier attempt added; select results by name; if the runner does, let it skip the parts that it has added before`;
 
+const passedPhaseWarning =
+  'a wait has left out the parts that an earlier attempt added next, and the runner has not added them again; that is right if it adds only open work, but if it has skipped a wait, it has missed their results';
+
+const outgrownWarning = (name: string): string =>
+  `part ${name} makes its phase larger than the one before; unless the runner selects results by name, it may repeat the work of an earlier attempt`;
+
 const shiftedError =
   'a part has no name, and the runner has not added all its earlier parts again, so it may have run under another number; name the parts';
 
 /** The parts that an earlier attempt added right after the last wait, which has left them out. */
 interface NextPhase {
   waitNumber: number;
+  /** The type of all parts that were left out, if they have only one. */
+  type?: string | undefined;
   /** Whether the runner may have used what the wait has reported. */
   isUsed: boolean;
 }
@@ -69,6 +80,7 @@ export class ReplayedWaits {
   /** Whether it has added one of those after using results, so that it may have taken that part for its input. */
   #isReordered = false;
   #hasUsed = false;
+  #hasWarnedOfSize = false;
   /** Stays set, because the runner may catch the error. */
   #refusal: string | undefined;
 
@@ -86,8 +98,10 @@ export class ReplayedWaits {
 
   /** Returns the names of the parts that a wait must not report. Call it when all parts have ended. */
   async laterThan(waitNumber: number): Promise<ReadonlySet<string>> {
-    if (this.#next && waitNumber >= this.#next.waitNumber) this.#leavePhase();
+    if (this.#next && waitNumber >= this.#next.waitNumber) this.#passPhase();
     this.#requireAccepted();
+    await this.storeMark();
+    if (this.#hasReadLater) this.#ownResults?.noteWait();
     if (this.#isOver) return new Set();
     await this.#load();
     const stored = [...this.#stored.values()];
@@ -112,6 +126,7 @@ export class ReplayedWaits {
     if (hidden.length > 0 && !isFirst)
       this.#next ??= {
         waitNumber: hidden.reduce((min, part) => Math.min(min, part.waitNumber), Infinity),
+        type: hidden.every(({ type }) => type === hidden[0]?.type) ? hidden[0]?.type : undefined,
         isUsed: false,
       };
     return new Set(hidden.map(({ name }) => name));
@@ -158,17 +173,19 @@ export class ReplayedWaits {
       this.#confirmBy(name);
       this.#ownResults?.note({ name, type: type || 'default' });
     }
+    for (const { name, type } of parts) if (name !== undefined) this.#confirmByType(name, type || 'default');
   }
 
   /** Throws if the part may be built from the wrong results, or may have run under another name. */
   checkPart({ name, bytes }: Part, isNamed: boolean): void {
-    const facts = this.#ownResults && factsOf(decodeJob(bytes));
+    const facts = (this.#ownResults ?? this.#next) && factsOf(decodeJob(bytes));
+    if (facts && isNamed) this.#confirmByType(name, facts.type);
     if (facts) this.#ownResults?.note(facts);
     if (!isNamed && this.#isShifted) this.#refusal ??= shiftedError;
     else if (this.#stored.has(name) || this.added.has(name)) this.#confirmBy(name);
     else if (this.#isReordered || this.#owedPhase > 0 || this.#unconfirmedPhase > 0)
       this.#refusal ??= this.#unconfirmedError;
-    else if (facts && this.#hasReadLater && this.#ownResults?.isSuspect(facts)) this.#refusal ??= ownResultsError(name);
+    else if (facts && this.#hasReadLater) this.#checkOwnResults(facts);
     this.#requireAccepted();
   }
 
@@ -204,6 +221,25 @@ export class ReplayedWaits {
     if (part === undefined || part.isBeforeSleep) return;
     if (part.waitNumber === this.#owedPhase) this.#owedPhase = 0;
     if (part.waitNumber === this.#next?.waitNumber) this.#next = undefined;
+  }
+
+  #confirmByType(name: string, type: string): void {
+    if (type === this.#next?.type && !this.#stored.has(name)) this.#passPhase();
+  }
+
+  #checkOwnResults(part: PartFacts): void {
+    const verdict = this.#ownResults?.judge(part);
+    if (verdict === 'refuse') this.#refusal ??= ownResultsError(part.name);
+    if (verdict === 'warn' && !this.#hasWarnedOfSize) this.#owner.warn?.(outgrownWarning(part.name));
+    this.#hasWarnedOfSize ||= verdict === 'warn';
+  }
+
+  /** Accepts the replay although the runner has added no part of the next phase again. */
+  #passPhase(): void {
+    const isOwed = this.#owedPhase === this.#next?.waitNumber;
+    if (isOwed || this.#unconfirmedPhase > 0) this.#owner.warn?.(passedPhaseWarning);
+    if (isOwed) this.#owedPhase = 0;
+    this.#next = undefined;
   }
 
   #leavePhase(): void {

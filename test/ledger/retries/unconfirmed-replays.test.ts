@@ -52,6 +52,16 @@ function skipping(records: Set<string>, whenDone?: (context: RunnerContext) => P
 }
 
 describe.each(faults)('after the fault %s', (fault) => {
+  it.each([1, 2])('a runner that has charged %i and adds only open charges confirms its replay', async (count) => {
+    const [bank, id] = await play(fault, async (context, disturb, paid) => {
+      const open = (await measured(context)).map((name) => `charge-${name}`).filter((name) => !paid.includes(name));
+      await disturb();
+      await context.addParts(open.slice(0, count).map(pay)).then(context.waitForParts);
+      failOnce(context);
+    });
+    expect([await bank.stateOf(id), bank.paid.toSorted()]).toEqual(['SUCCEEDED', ['charge-a', 'charge-b', 'fault']]);
+  });
+
   it('a runner that has skipped a wait does not succeed without its receipt', async () => {
     const records = new Set<string>();
     const [bank, id] = await play(fault, skipping(records));
