@@ -1,4 +1,4 @@
-import { cutMark, isTruncated, sizedMark } from './truncated.js';
+import { cutMark, isTruncated, originalBytes, sizedMark, truncatedKindOf } from './truncated.js';
 
 /** Maximum size of a result message and of a log line, in bytes of UTF-8. */
 export const maxTextBytes = 64 * 1024;
@@ -32,4 +32,12 @@ export function capText(raw: string, maxBytes: number = maxTextBytes, mark: stri
 export function capResult(raw: string): CappedText {
   const capped = capText(raw);
   return capped.truncated && !isTruncated(raw) ? capText(raw, maxTextBytes, sizedMark(Buffer.byteLength(raw))) : capped;
+}
+
+/** Caps the error of a step for the inputs of another. If it is or was truncated, its mark says that it is an error. */
+export function capError(error: string, maxBytes: number = maxTextBytes): string {
+  const [bytes, wasTruncated] = [Buffer.byteLength(error), truncatedKindOf(error) !== undefined];
+  if (!wasTruncated && bytes <= maxBytes) return error;
+  const mark = sizedMark(wasTruncated ? originalBytes(error) : bytes, 'error');
+  return capText(error + mark, Math.min(maxBytes, maxTextBytes), mark).text;
 }

@@ -11,14 +11,33 @@ export function isTruncated(text: string): boolean {
   return text.endsWith(cutMark);
 }
 
-/** The end of a truncated result, which had this size. */
-export function sizedMark(bytes: number): string {
-  return ` (of ${bytes} bytes)${cutMark}`;
+/** Minimum size of a result that was truncated with the bare mark: 64 KiB, less a split character. */
+const minBareBytes = 64 * 1024 - 3;
+
+/**
+ * Says what a text was before the scheduler truncated it. Undefined for a whole text, also for a short one that its author
+ * has ended with the mark. An error counts as a result until a workflow passes it to a step.
+ */
+export function truncatedKindOf(text: string): 'result' | 'error' | undefined {
+  if (!isTruncated(text)) return undefined;
+  const size = /\((error )?of (?:\d+ bytes|unknown size)\)$/.exec(text.slice(-64, -cutMark.length));
+  if (size?.[1]) return 'error';
+  return size || new TextEncoder().encode(text).length >= minBareBytes ? 'result' : undefined;
+}
+
+/** Whether work must not build on the text. The beginning of an error is still good for an alarm. */
+export function isTruncatedResult(text: string): boolean {
+  return truncatedKindOf(text) === 'result';
+}
+
+/** The end of a truncated result or error, which had this size. */
+export function sizedMark(bytes: number | undefined, kind: 'result' | 'error' = 'result'): string {
+  return ` (${kind === 'error' ? 'error ' : ''}of ${bytes === undefined ? 'unknown size' : `${bytes} bytes`})${cutMark}`;
 }
 
 /** The size that a truncated result had, if its mark names it. */
 export function originalBytes(result: string): number | undefined {
-  const bytes = /\(of (\d+) bytes\)$/.exec(result.slice(-64, -cutMark.length))?.[1];
+  const bytes = /\((?:error )?of (\d+) bytes\)$/.exec(result.slice(-64, -cutMark.length))?.[1];
   return bytes === undefined ? undefined : Number(bytes);
 }
 

@@ -2,7 +2,7 @@ import type { Edge } from '../grpc/generated/lts/v1/Edge.js';
 import type { Rerun } from '../grpc/generated/lts/v1/Rerun.js';
 import type { Step } from '../grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../grpc/generated/lts/v1/Workflow.js';
-import { isTruncated } from '../text/truncated.js';
+import { isTruncatedResult } from '../text/truncated.js';
 import { meetsCondition } from './meets-condition.js';
 import { orderSteps } from './order-steps.js';
 import { inputError, resultError } from './step-inputs.js';
@@ -336,6 +336,6 @@ function judge(edge: Edge, { state, step }: Pick<PlannedStep, 'state' | 'step'>,
     when === 'EDGE_WHEN_FAILURE' || when === 'EDGE_WHEN_ALWAYS' || (isOptional && when === 'EDGE_WHEN_UNSPECIFIED');
   if (state === 'FAILED' ? !takesFailure : when === 'EDGE_WHEN_FAILURE') return 'REFUSED';
   if (conditions.length === 0) return 'TAKEN';
-  if (state === 'ASSUMED' || isTruncated(result)) return 'UNDECIDABLE';
+  if (state === 'ASSUMED' || isTruncatedResult(result)) return 'UNDECIDABLE';
   return conditions.every((condition) => meetsCondition(condition, result)) ? 'TAKEN' : 'REFUSED';
 }

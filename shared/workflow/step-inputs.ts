@@ -1,6 +1,6 @@
 import type { ForEach } from '../grpc/generated/lts/v1/ForEach.js';
 import type { Step } from '../grpc/generated/lts/v1/Step.js';
-import { isTruncated, truncationOf } from '../text/truncated.js';
+import { isTruncatedResult, truncationOf } from '../text/truncated.js';
 import type { BegunStep } from './plan-steps.js';
 import { listAt, maxItems } from './step-items.js';
 
@@ -22,10 +22,10 @@ export function inputsOf({ after = [] }: Step, begun: ReadonlyMap<string, BegunS
 /** The error of a step that cannot get its inputs. Undefined if it can. */
 export function inputError(step: Step, begun: ReadonlyMap<string, BegunStep>): string | undefined {
   const { input = '' } = step;
-  const payload = begun.get(input)?.result ?? '';
+  const { end, result: payload = '' } = begun.get(input) ?? {};
   // A payload of its own is the default of the input.
   const isMissing = input !== '' && !begun.has(input) && !step.job?.payload?.length;
-  if (isMissing || isTruncated(payload)) return resultError('its input', input, begun);
+  if (isMissing || (end !== 'FAILED' && isTruncatedResult(payload))) return resultError('its input', input, begun);
   const noItems = step.for_each ? itemsError(step.for_each, begun) : undefined;
   if (noItems !== undefined) return noItems;
   const results = Object.values(inputsOf(step, begun));
@@ -41,7 +41,7 @@ function itemsError({ step = '', path = '' }: ForEach, begun: ReadonlyMap<string
   const { end, result = '' } = begun.get(step) ?? {};
   if (end !== 'SUCCEEDED')
     return `its for_each needs the result of ${step}, which ${end === 'FAILED' ? 'has failed' : 'did not run'}`;
-  if (isTruncated(result)) return resultError('its for_each', step, begun);
+  if (isTruncatedResult(result)) return resultError('its for_each', step, begun);
   const count = listAt(result, path)?.length;
   const place = `${path === '' ? '' : `${path} in `}the result of ${step}`;
   if (count === undefined) return `its for_each needs a JSON list, and ${place} is none`;

@@ -75,24 +75,17 @@ it.each(['a bug', 'a step'])('no order ships after its refund when a deployment 
   expect([await after('30d'), effects]).toEqual([expect.stringMatching(/^FAILED .*step refund/), ['refund']]);
 });
 
-it.each([
-  ['slow', () => setTimeout(20)],
-  ['quick', () => setImmediate()],
-])('a transaction around steps is rolled back before their work, with a %s database', async (_name, begin) => {
-  const { effects, after } = await saga(async ({ sleep }, call, done) => {
-    await call('reserve');
-    await begin();
-    try {
-      await call('book');
-      await sleep('cool down', '1m');
-    } finally {
-      done.push('release');
-    }
+it('a sleep that is awaited only after I/O outside of steps does not hold up the steps before', async () => {
+  const { effects, after } = await saga(async ({ sleep }, call) => {
+    const term = sleep('term', '1m');
+    await setTimeout(20);
+    await call('offer');
+    await setTimeout(20);
+    await term;
+    await call('remind');
   });
-  expect([await after('1h'), effects]).toEqual([
-    expect.stringMatching(/^FAILED .*outside of steps before book/),
-    ['reserve', 'release'],
-  ]);
+  expect([await after('1s'), effects]).toEqual([expect.stringMatching(/^WAITING/), ['offer']]);
+  expect([await after('1h'), effects]).toEqual(['SUCCEEDED', ['offer', 'remind']]);
 });
 
 it('a runner may await data in memory between steps, and I/O after them', async () => {

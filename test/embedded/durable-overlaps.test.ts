@@ -86,20 +86,16 @@ it.each<[string, (call: Call) => Promise<unknown>]>([
   expect(await after('30d')).toMatch(/^FAILED .*before the end of notice/);
 });
 
-it.each([
-  [false, 'FAILED', []],
-  [true, 'SUCCEEDED', ['book']],
-])('in hooks with allowDurable %s, a durable run ends %s', async (allowDurable, state, expected) => {
+it.each([undefined, false, true])('a durable run succeeds in hooks with allowDurable %s', async (allowDurable) => {
   const { effects, submit, stateOf } = await scene((done) => {
     const claim: AroundHook = ({ attempt }, next) => setImmediate().then(attempt === 1 ? next : () => 'claimed');
     const book = durable(({ step }) => step('book', () => done.push('book')));
     return withHooks({ saga: book }, { around: [claim], allowDurable });
   });
-  expect([await stateOf(await submit(job)), effects]).toEqual([state, expected]);
+  expect([await stateOf(await submit(job)), effects]).toEqual(['SUCCEEDED', ['book']]);
 });
 
 describe('a wrapper that awaits I/O before a durable runner', () => {
-  /** Its validation does I/O, which is not that of a wrapper. */
   const validate = (value: unknown): Promise<{ value: unknown }> => setImmediate({ value });
   const typed = jobType({ type: 'saga', node_group: 'g', payload: { '~standard': { validate } } });
   const bookOf = (done: string[], isTyped: boolean): Runner => {
@@ -112,44 +108,14 @@ describe('a wrapper that awaits I/O before a durable runner', () => {
     return typed.runner(durable((_payload: unknown, context: DurableContext) => body(context)))['saga'] as Runner;
   };
 
-  it.each([false, true])('cannot roll back stored steps (typed: %s)', async (isTyped) => {
-    const { lts, effects, submit } = await scene((done) => ({
-      saga: async (context) => {
-        await setImmediate('BEGIN');
-        const committed = done.length;
-        try {
-          return await bookOf(done, isTyped)(context);
-        } catch (error) {
-          done.length = committed;
-          throw error;
-        }
-      },
-    }));
-    const run = await submit({ ...job, payload: '{}' });
-    effects.push('mail is up');
-    await lts.client.retry({ ...run, only_failed: true });
-    await lts.advance('1h');
-    const { state, message } = await lts.client.get(task);
-    expect([state, effects]).toEqual(['INSTANCE_STATE_FAILED', ['mail is up']]);
-    expect(message).toContain('allowDurable');
-  });
-
-  it.each([false, true])('runs with allowDurable (typed: %s)', async (isTyped) => {
+  it.each([false, true])('runs it (typed: %s)', async (isTyped) => {
     const { lts, effects, submit, stateOf } = await scene((done) => {
       const connected: Runner = async (context) => {
         await setImmediate();
         return bookOf(done, isTyped)(context);
       };
-      return withHooks({ saga: connected }, { allowDurable: true });
+      return { saga: connected };
     });
-    effects.push('mail is up');
-    const run = await submit({ ...job, payload: '{}' });
-    await lts.advance('1h');
-    expect([await stateOf(run), effects]).toEqual(['SUCCEEDED', ['mail is up', 'book']]);
-  });
-
-  it('is not seen in the validation of a payload', async () => {
-    const { lts, effects, submit, stateOf } = await scene((done) => ({ saga: bookOf(done, true) }));
     effects.push('mail is up');
     const run = await submit({ ...job, payload: '{}' });
     await lts.advance('1h');

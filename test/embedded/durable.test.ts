@@ -86,14 +86,14 @@ describe('the rules of durable steps', () => {
     expect(effects).toEqual(['1970-01-01T00:00:00.000Z', '1970-01-01T00:00:00.000Z']);
   });
 
-  it.each([
-    ['a Map', new Map()],
-    ['return ids in place of data', 'x'.repeat(70_000)],
-  ])('a result that cannot be saved fails the run for good: %s', async (text, result) => {
+  it('a result that is too large fails the run for good', async () => {
     const { effects, after } = await saga(({ step }, call, done) =>
-      step('read', () => done.push('read') && result).catch(() => call('refund')),
+      step('read', () => done.push('read') && 'x'.repeat(70_000)).catch(() => call('refund')),
     );
-    expect([await after('1h'), effects]).toEqual([expect.stringMatching(`^FAILED .*${text}`), ['read']]);
+    expect([await after('1h'), effects]).toEqual([
+      expect.stringMatching(/^FAILED .*return ids in place of data/),
+      ['read'],
+    ]);
   });
 
   it('a race ends the same way in each attempt', async () => {

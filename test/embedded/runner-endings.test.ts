@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { durable, Outcome, Postpone, type Runner, type RunnerContext } from '../../services/task-tracker/index.js';
+import { DoNotRetry, Outcome, Postpone, type Runner } from '../../services/task-tracker/index.js';
 import { jobType } from '../../services/task-tracker/job-type.js';
 import { scene, step } from './scene.js';
 import { eventually } from '../kit/eventually.js';
@@ -41,14 +41,25 @@ describe('a runner that returns when its worker stops', () => {
     await startWorker();
     expect([await stateOf({ instance_id, node_group: 'g' }), effects]).toEqual(['SUCCEEDED', ['page 1', 'page 2']]);
   });
+
+  it.each([
+    ['LOST', 7, /return Outcome\.success\(\)\n7$/],
+    ['SUCCEEDED', Outcome.success('7'), /^7$/],
+  ])('ends %s if it runs at most once and returns %o', async (state, result, message) => {
+    const work = jobType({ type: 'work', node_group: 'g', result: z.number(), on_worker_loss: 'FAIL' });
+    const { lts, effects, worker, stateOf } = await scene((done) =>
+      work.runner(async (_, { signal }) => (done.push('begun'), await once(signal, 'abort'), result)),
+    );
+    const { instance_id } = await lts.client.submit(work.job({}));
+    await eventually(() => effects.length > 0);
+    await worker.drain();
+    expect(await stateOf({ instance_id, node_group: 'g' })).toBe(state);
+    expect((await lts.client.get({ instance_id })).message).toMatch(message);
+  });
 });
 
 describe('a failure or sleep that is passed over', () => {
   const slips: Record<string, Runner> = {
-    'an awaited sleep': async () => {
-      await setTimeout(1);
-      await (Outcome.sleep('1h') as unknown);
-    },
     'a failure in a list': () => ['fine', { second: Outcome.failed('no stock') }],
     'a returned error': () => new Error('no'),
     'a sleep for a missing time': () => Outcome.sleep(undefined),
@@ -61,15 +72,6 @@ describe('a failure or sleep that is passed over', () => {
     }));
     expect(await stateOf(await submit(job))).toBe('FAILED');
     expect([await stateOf(await submit({ type: 'cut', sharding: { count: 2 } })), effects]).toEqual(['FAILED', []]);
-  });
-
-  it('is only a warning if the runner may have made the sleep in advance', async () => {
-    const { lts, submit, stateOf } = await scene(() => ({ work: () => void Outcome.sleep('1h') }));
-    const run = await submit(job);
-    expect([await stateOf(run), await lts.logs(run.instance_id)]).toEqual([
-      'SUCCEEDED',
-      [expect.stringContaining('did not return it')],
-    ]);
   });
 });
 
@@ -92,18 +94,19 @@ describe('a runner that sleeps', () => {
   });
 
   it.each([
-    [1, 'FAILED'],
-    [2, 'SUCCEEDED'],
-  ])('and adds an unnamed part in each attempt from number %i ends %s', async (from, state) => {
+    [1, 'remind', 'SUCCEEDED', [expect.stringContaining('from before the sleep')]],
+    [1, 'warn', 'FAILED', []],
+    [2, 'remind', 'SUCCEEDED', []],
+  ])('and adds an unnamed part from attempt %i on, at last to %s, ends %s', async (from, last, state, lines) => {
     const { lts, effects, submit, stateOf } = await scene(() => ({
       work: async ({ attempt, addParts }) => {
-        if (attempt >= from) await addParts([{ payload: 'remind' }]);
+        if (attempt >= from) await addParts([{ payload: attempt === 1 ? 'remind' : last }]);
         return attempt === 1 ? Outcome.sleep('1h') : 'done';
       },
     }));
     const run = await submit(job);
     await lts.advance('1h');
-    expect([await stateOf(run), effects]).toEqual([state, ['remind']]);
+    expect([await stateOf(run), effects, await lts.logs(run.instance_id)]).toEqual([state, ['remind'], lines]);
   });
 
   it('by Postpone keeps its key until its parts have ended', async () => {
@@ -160,22 +163,6 @@ it('a broadcast with a new coordinator fails if a user cancels the shard of a co
   expect(await stateOf(run)).toBe('FAILED');
 });
 
-it('a sleep that a shared queue makes in the context of another run does not fail that run', async () => {
-  const queue: (() => void)[] = [];
-  const { lts, stateOf } = await scene(() => ({
-    limited: () =>
-      new Promise((resolve) => queue.push(() => resolve(Outcome.sleep('1h')))).then((sleep) => setTimeout(20, sleep)),
-    charge: async () => {
-      (await eventually(() => queue.shift()))();
-    },
-  }));
-  const runs = await lts.client.submitMany(
-    ['limited', 'charge'].map((type) => ({ node_group: 'g', task_id: type, type })),
-  );
-  const states = await Promise.all(runs.map(({ instance_id }) => stateOf({ instance_id, node_group: 'g' })));
-  expect(states).toEqual(['WAITING', 'SUCCEEDED']);
-});
-
 it('a Postpone inside a result is no success', async () => {
   const { submit, stateOf } = await scene(() => ({
     pay: () => Promise.allSettled([Promise.reject(new Postpone('1m'))]),
@@ -199,54 +186,31 @@ it.each([
 });
 
 it.each([
-  [['result'], 'FAILED'],
-  [['result', 'truncated'], 'SUCCEEDED'],
-  [['succeeded'], 'SUCCEEDED'],
-] as const)('a run that reads %j of a truncated part is %s', async (members, state) => {
-  const { submit, stateOf } = await scene((effects) => ({
+  ['a truncated error', new DoNotRetry('rejected '.repeat(9_000)), [/error of step list .* 81000 bytes/]],
+  ['a short text that ends like a truncated one', 'rejected… [truncated]', []],
+])('a step gets %s in its inputs and as its input', async (_, ending, warnings) => {
+  const { lts, submit, effects } = await scene((done) => ({
+    list: () => ending,
+    reads: ({ inputs, job: own, instanceId }) => done.push(instanceId, String(inputs['list']), own.text()),
+  }));
+  const reader = step('reader', [{ step: 'list', when: 'ALWAYS' }], { job: { type: 'reads' }, input: 'list' });
+  await submit({ workflow: { steps: [step('list', [], { job: { type: 'list' } }), reader] } });
+  const [id = '', ...texts] = effects;
+  expect(texts.map((text) => text.slice(0, 8))).toEqual(['rejected', 'rejected']);
+  expect(await lts.logs(id)).toEqual(warnings.map((each) => expect.stringMatching(each)));
+});
+
+it('a run that reads the truncated result of a part gets a warning', async () => {
+  const { lts, submit, stateOf, effects } = await scene((done) => ({
     list: () => 'customer '.repeat(10_000),
     bill: async ({ addParts, waitForParts }) => {
       await addParts([{ type: 'list' }]);
-      for await (const part of (await waitForParts()).results()) effects.push(members.map((name) => part[name]).join());
+      for await (const { result } of (await waitForParts()).results()) done.push(result.slice(0, 8));
     },
   }));
-  expect(await stateOf(await submit({ type: 'bill' }))).toBe(state);
-});
-
-it.each(['saves', 'succeeds', 'inStep', 'beforeStep'])('a run that uses a truncated part fails: %s', async (type) => {
-  const count = async ({
-    addParts,
-    waitForParts,
-  }: Pick<RunnerContext, 'addParts' | 'waitForParts'>): Promise<number> => {
-    await addParts([{ name: 'all', type: 'list' }]);
-    for await (const part of (await waitForParts()).results()) return part.result.split(' ').length;
-    return 0;
-  };
-  const { lts, submit, effects } = await scene((bills) => ({
-    list: () => 'customer '.repeat(10_000),
-    saves: async (context) => {
-      if (context.checkpoint) return bills.push('billed');
-      await context.save(await count(context));
-      return Outcome.sleep('1m');
-    },
-    succeeds: async (context) => Outcome.success(String(await count(context))),
-    inStep: durable(async (context) => {
-      await context.step('count', () => count(context));
-      await context.sleep('pause', '1m');
-      await context.step('bill', () => bills.push('billed'));
-    }),
-    beforeStep: durable(async (context) => {
-      await count(context);
-      await context.step('bill', () => bills.push('billed'));
-    }),
-  }));
-  const run = await submit({ type });
-  await lts.advance('2m');
-  expect(effects).toEqual([]);
-  expect(await lts.client.get(run)).toMatchObject({
-    state: 'INSTANCE_STATE_FAILED',
-    message: expect.stringContaining('truncated at 64 KiB'),
-  });
+  const run = await submit({ type: 'bill' });
+  expect([await stateOf(run), effects]).toEqual(['SUCCEEDED', ['customer']]);
+  expect(await lts.logs(run.instance_id)).toEqual([expect.stringContaining('truncated at 64 KiB')]);
 });
 
 it.each([

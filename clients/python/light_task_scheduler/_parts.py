@@ -199,9 +199,9 @@ class Parts:
             if name in later:
                 continue
             succeeded = part["state"] == "INSTANCE_STATE_SUCCEEDED"
-            if is_cut and succeeded and not allow_truncated:
-                raise DoNotRetry(f"the result of part {name} was truncated at 64 KiB; see allow_truncated of results")
             results.append(PartResult(name, part["instance_id"], succeeded, part.get("message", ""), is_cut))
+        if not allow_truncated and (cut := next((part for part in results if part.truncated), None)):
+            self._link.log(f"the result of part {cut.name} was truncated at 64 KiB; see its member truncated", "WARN")
         return results[::-1]
 
     def _get(self, instance_id: str, **request: object) -> Json:

@@ -6,7 +6,7 @@ import { isId } from '../../../shared/ids.js';
 import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import { capResult } from '../../../shared/text/cap-text.js';
-import { cutMark, isTruncated } from '../../../shared/text/truncated.js';
+import { isTruncated, sizedMark } from '../../../shared/text/truncated.js';
 import type { Worker } from '../dispatch/worker.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { WorkerSession } from '../dispatch/worker-session.js';
@@ -175,7 +175,9 @@ function endOf(result: TaskResult__Output): AttemptEnd {
   const message =
     outcome === undefined ? joined(`the worker reported ${nameOf(result.outcome)}`, result.message) : result.message;
   // Workers in other languages may set the flag alone.
-  const { text, truncated } = capResult(result.truncated && !isTruncated(message) ? message + cutMark : message);
+  const { text, truncated } = capResult(
+    result.truncated && !isTruncated(message) ? message + sizedMark(undefined) : message,
+  );
   return {
     outcome: outcome ?? 'EXCEPTION',
     message: text,

@@ -1,6 +1,6 @@
 import type { Mask } from '../../../shared/secrets/mask.js';
 import { capText, maxTextBytes } from '../../../shared/text/cap-text.js';
-import { cutMark, sizedMark } from '../../../shared/text/truncated.js';
+import { sizedMark } from '../../../shared/text/truncated.js';
 
 /**
  * Characters that a runner keeps of a longer result: enough to mask a secret that spans the report's truncation point.
@@ -14,6 +14,6 @@ export const maxKeptCharacters = 2 * maxTextBytes;
  * @param bytes size of the whole result, if it is known
  */
 export function asCutResult(beginning: string, mask: Mask, bytes?: number): string {
-  const mark = bytes === undefined ? cutMark : sizedMark(bytes);
+  const mark = sizedMark(bytes);
   return capText(mask.hideBeginning(beginning) + mark, maxTextBytes, mark).text;
 }

@@ -1,5 +1,5 @@
 import { messageOf } from '../../../shared/errors/lts-error.js';
-import { isTruncated, truncationOf } from '../../../shared/text/truncated.js';
+import { isTruncatedResult, truncationOf } from '../../../shared/text/truncated.js';
 import { traceHeaders } from '../../../shared/trace/trace-context.js';
 import { DoNotRetry } from '../run/outcome.js';
 import type { RunnerContext, RunnerLog } from '../run/runner.js';
@@ -67,7 +67,11 @@ export function environmentOf(
 /** Throws DoNotRetry if the script names a variable whose value was truncated. */
 function requireWhole(variables: Values, script: RunnerContext['job']['script']): Values {
   for (const [name, value] of Object.entries(variables))
-    if (script && isTruncated(value) && new RegExp(`\\b${name}\\b`).test([script.text, ...script.arguments].join(' ')))
+    if (
+      script &&
+      isTruncatedResult(value) &&
+      new RegExp(`\\b${name}\\b`).test([script.text, ...script.arguments].join(' '))
+    )
       throw new DoNotRetry(
         `${name} ${truncationOf(value)}; store large data elsewhere, or read it from JOB_VALUES_FILE`,
       );

@@ -293,7 +293,7 @@ describe('the values of a script', () => {
   });
 
   it('keep a script from starting if it names a truncated input', async () => {
-    const inputs = { list: '1 2… [truncated]', 'list-size': '3' };
+    const inputs = { list: '1 2 (of 70000 bytes)… [truncated]', 'list-size': '3' };
     const runText = async (text: string): Promise<unknown> =>
       scriptRunner(allowed, systemClock)({ ...contextOf({ script: { program: 'sh', text } }), inputs });
     expect(await runText('echo $JOB_INPUT_LIST_SIZE')).toBe('3');

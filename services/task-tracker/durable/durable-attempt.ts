@@ -8,12 +8,12 @@ import type { JobContext } from '../run/job-context.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
 import { endingOf } from '../run/settle.js';
-import { CallWindow } from './call-window.js';
 import { JournalWriter } from './journal-writer.js';
 import { type ListedPart, StepPhases, unconfirmedStepError } from './step-phases.js';
-import { tryStep, watched, type WatchedSignal } from './try-step.js';
+import { tryStep } from './try-step.js';
 import { type ReceivedSignal, type StepContext, StepFailed } from './types.js';
 import { PromiseUse } from './promise-use.js';
+import { WatchedSignal } from './watched-signal.js';
 
 interface StepOrder {
   work: (step: StepContext) => unknown;
@@ -43,8 +43,11 @@ interface Call {
 
 type End = { value: unknown } | { error: unknown };
 
-/** Time for other work of a runner whose open calls are all given up. After it, the runner must be awaiting one of them. */
-const givenUpTimeoutMs = 60_000;
+/** Time for other work of a runner whose open calls are all given up or idle. After it, it must be awaiting one of them. */
+const otherWorkTimeoutMs = 60_000;
+
+/** Whether the call is a wait that does not hold the runner up, such as the loser of a race. */
+const isIdleWait = ({ order, use }: Call): boolean => 'signals' in order && !use.isPending;
 
 /** The step whose function is running. */
 const runningStep = new AsyncLocalStorage<Call>();
@@ -84,7 +87,6 @@ export class DurableAttempt {
   #hasNewSignal = false;
   #reading: Promise<string[]> | undefined;
   #holds = 0;
-  readonly #window = new CallWindow();
   #timer: Timer | undefined;
 
   constructor(context: RunnerContext, clock: Clock) {
@@ -92,14 +94,13 @@ export class DurableAttempt {
     this.#journal = new JournalWriter(context);
     // Each running step listens.
     setMaxListeners(0, context.signal);
-    this.abort = watched(context.signal);
+    this.abort = new WatchedSignal(context.signal, () => this.#stepAround()?.name);
     context.signal.addEventListener('abort', () => this.#schedule());
   }
 
   async run(body: () => Promise<unknown>): Promise<unknown> {
     const finished = new Promise<End>((resolve) => (this.#finish = resolve));
     this.#schedule();
-    this.#window.open();
     void body()
       .then(
         (value) => (this.#end = { value }),
@@ -165,14 +166,13 @@ export class DurableAttempt {
     this.#holds++;
     return work.finally(() => {
       this.#holds--;
-      this.#window.open();
       this.#schedule();
     });
   }
 
   /** Takes a call of `step`, `sleep` or `waitFor`. A wrong one fails the run. */
   call(name: string, orderOf: () => Order): Promise<unknown> {
-    const use = new PromiseUse();
+    const use = new PromiseUse(() => this.#schedule());
     const result = new Promise((resolve, reject) => {
       const settle = ({ value, error }: JournalEntry): void => {
         if (error === undefined) return resolve(value === undefined ? value : JSON.parse(JSON.stringify(value)));
@@ -192,8 +192,8 @@ export class DurableAttempt {
         });
       } catch (error) {
         this.#stop ??= { error: new DoNotRetry(messageOf(error)) };
-        // The step or transaction around it must end.
-        if (this.isInStep || !this.#window.isOpen) reject(error as Error);
+        // The step around it must end.
+        if (this.isInStep) reject(error as Error);
       }
     });
     result.catch(() => undefined);
@@ -209,15 +209,13 @@ export class DurableAttempt {
   }
 
   #checked(name: string, order: Order): Order {
-    if (this.#finish === undefined)
-      process.emitWarning(`step ${name} was called after its attempt had ended; await only steps, sleeps and waits`);
+    if (this.#finish === undefined && !this.#context.signal.aborted)
+      process.emitWarning(
+        `step ${name} was called after its attempt had ended; beside a sleep or wait, put all I/O into steps`,
+      );
     const around = this.#stepAround();
     if (around !== undefined)
       throw new Error(`${name} is called inside step ${around.name}; call steps, sleeps and waits outside of steps`);
-    if (!this.#window.isOpen && !this.#context.signal.aborted)
-      throw new Error(
-        `the runner has awaited I/O, a timer or a lock outside of steps before ${name}; move that into a step. A transaction around steps would lose their work at a wait or a restart`,
-      );
     if (this.#open.has(name) || this.#seen.some((entry) => entry.name === name))
       throw new Error(`two steps are named ${name}; in a loop, add the item to the name`);
     for (const { name: taker, signals, value } of 'signals' in order ? this.#seen : []) {
@@ -241,7 +239,8 @@ export class DurableAttempt {
     this.#clock.soon(() => this.#turn());
   }
 
-  #turn(): void {
+  /** @param mustSleep whether the time for the runner's other work is over */
+  #turn(mustSleep = false): void {
     this.#isScheduled = false;
     this.#timer?.cancel();
     if (this.#holds > 0) return;
@@ -271,6 +270,11 @@ export class DurableAttempt {
       if (next < Infinity) this.#timer = this.#clock.after(next - time, () => this.#schedule(), { exact: true });
       return;
     }
+    // The runner awaits I/O outside of steps, or a promise of its own that a wait will settle.
+    if (first && !mustSleep && calls.every(isIdleWait)) {
+      this.#timer = this.#clock.after(otherWorkTimeoutMs, () => this.#turn(true));
+      return;
+    }
     const end = this.#stop ?? (first ? this.#sleep(calls, first.at) : this.#runnerEnd());
     if (end === undefined) return this.#limitGivenUp();
     this.#finish?.(end);
@@ -281,7 +285,7 @@ export class DurableAttempt {
     const [name] = this.#open.keys();
     if (name === undefined) return;
     const message = `the runner still waits for step ${name}, which its signal has given up; for a timeout, race it with a sleep`;
-    this.#timer = this.#clock.after(givenUpTimeoutMs, () => this.fail(new DoNotRetry(message)), { exact: true });
+    this.#timer = this.#clock.after(otherWorkTimeoutMs, () => this.fail(new DoNotRetry(message)), { exact: true });
   }
 
   /** Returns the calls that may go on. After an error of the runner, those are the handlers of failed steps. */
@@ -292,7 +296,9 @@ export class DurableAttempt {
       .filter(({ order, use }) => !('work' in order && use.leftBy))
       .filter((call) => end === undefined || ('error' in end && handlesFailure(call)));
     // A wait that extends a stored one is part of the replay.
-    const goesOn = calls.some(({ name }) => !(name.startsWith(partsWaitPrefix) && name.includes('.')));
+    const goesOn = calls.some(
+      (call) => !isIdleWait(call) && !(call.name.startsWith(partsWaitPrefix) && call.name.includes('.')),
+    );
     const skipped = (goesOn || (end && 'value' in end)) && this.#journal.skipped(this.#seen);
     if (skipped) {
       const message = `the runner goes on without step ${skipped}, which has run and may have undone earlier work; let the code reach it first, or run all of it again`;
@@ -352,7 +358,6 @@ export class DurableAttempt {
     this.#seen.push(entry);
     this.phase = Math.max(this.phase, entry.phase ?? 0);
     this.#endedUses.push(this.#open.get(entry.name)?.use);
-    this.#window.open();
     this.#open.get(entry.name)?.settle(entry);
     return this.#open.delete(entry.name);
   }

@@ -13,7 +13,6 @@ import type { RunnerContext } from '../run/runner.js';
 import { DurableAttempt, type Order } from './durable-attempt.js';
 import { DurableParts, keepSeenFailures } from './durable-parts.js';
 import type { DurableContext, StepContext, StepOptions } from './types.js';
-import { checkWrappers } from './wrapper-check.js';
 
 const optionsCheck = message({
   retries: whole(0, 1_000, ''),
@@ -27,7 +26,7 @@ const attempts = new WeakMap<AbortSignal, DurableAttempt>();
 
 /**
  * Makes a runner whose steps, sleeps and waits are stored. After a sleep, a deployment or a crash the function runs again
- * from the top, and gets the stored results. So all I/O, time and chance belong inside steps. The context is the last
+ * from the top, and gets the stored results. So effects, time and chance belong inside steps. The context is the last
  * argument, which also fits `runner` and `onFailure` of a job type.
  */
 export function durable<Result, Leading extends unknown[] = []>(
@@ -44,7 +43,6 @@ export function durable<Result, Leading extends unknown[] = []>(
       first.fail(error);
       throw error;
     }
-    checkWrappers(context.job);
     const attempt = new DurableAttempt(context, context.clock ?? systemClock);
     attempts.set(context.signal, attempt);
     const { fields } = context.job as Partial<DecodedJob>;
@@ -76,7 +74,6 @@ function contextOf(context: RunnerContext, attempt: DurableAttempt): DurableCont
     step: (name: string, work: (step: StepContext) => unknown, options: unknown = {}) =>
       call(name, () => {
         if (typeof work !== 'function') refuse(`the work of step ${name}`, work, 'give a function');
-        (context as Partial<JobContext>).refuseTruncatedReads?.();
         const given = optionsCheck(options, `the options of ${name}`) as StepOptions;
         const { retries = defaultRetries(context), delay = 30_000, signal } = given;
         return { work, retries, delayMs: Number(delay), signal, scope: new AsyncResource('lts.step') };

@@ -1,7 +1,6 @@
 import { messageOf } from '../../../shared/errors/lts-error.js';
 import { derivedId, timeOfId } from '../../../shared/ids.js';
 import { maxStateBytes } from '../../../shared/job/run-state.js';
-import { plainJson } from '../../../shared/text/plain-json.js';
 import {
   hasFailedParts,
   isFailure,
@@ -118,7 +117,7 @@ export class JournalWriter {
   record(entry: JournalEntry): Promise<void> {
     const problem = `step ${entry.name} has run, but cannot be saved`;
     try {
-      const stored = JSON.parse(orFail(problem, () => plainJson(entry, 'its result', refuseBuffer))) as JournalEntry;
+      const stored = JSON.parse(JSON.stringify(entry)) as JournalEntry;
       return this.#save({ entries: [...this.entries.filter(({ name }) => name !== entry.name), stored] }, problem);
     } catch (error) {
       return this.#save({ unsaved: entry.name }, problem).then(() => Promise.reject(error as Error));
@@ -155,10 +154,6 @@ export class JournalWriter {
     this.#journal = journal;
     return saved;
   }
-}
-
-function refuseBuffer(kind: string): void {
-  if (kind === 'Buffer') throw new Error('its result has a Buffer; return it as base64, or where it is stored');
 }
 
 /** The runner never sees the error of a step that is tried again, and the log has all of it. */

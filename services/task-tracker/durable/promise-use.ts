@@ -9,17 +9,28 @@ export class PromiseUse {
   isAwaited = false;
   /** Whether `Promise.race` or `Promise.any` has got it. */
   isRaced = false;
-  #lastCombinator: { name: Combinator; reject: object } | undefined;
+  readonly #combinators: { name: Combinator; reject: object }[] = [];
   /** Number of the `await` expressions and combinators that have got it. */
   #consumers = 0;
+  readonly #onUse: () => void;
+
+  constructor(onUse: () => void) {
+    this.#onUse = onUse;
+  }
+
+  /** Whether the runner may be waiting for it: it was awaited, and not only by combinators that have ended. */
+  get isPending(): boolean {
+    const left = this.#combinators.filter(({ reject }) => ended.has(reject)).length;
+    return this.isAwaited && (left === 0 || left < this.#consumers);
+  }
 
   get isCombined(): boolean {
-    return this.#lastCombinator !== undefined;
+    return this.#combinators.length > 0;
   }
 
   /** The combinator that was its only consumer, and has ended. */
   get leftBy(): Combinator | undefined {
-    const last = this.#lastCombinator;
+    const last = this.#combinators.at(-1);
     return last && this.#consumers === 1 && ended.has(last.reject) ? last.name : undefined;
   }
 
@@ -30,7 +41,7 @@ export class PromiseUse {
       const name = onValue && onError && combinatorThatCalls(watchedChain);
       if (name && onError) {
         const end = (): unknown => ended.add(onError);
-        this.#lastCombinator = { name, reject: onError };
+        this.#combinators.push({ name, reject: onError });
         this.isRaced ||= name !== 'all';
         void chain(name === 'race' ? end : undefined, end);
       }
@@ -39,7 +50,7 @@ export class PromiseUse {
       return this.watch(next);
     };
     // `await`, combinators and `then` each read the constructor once.
-    const get = (): PromiseConstructor => ((this.isAwaited = true), this.#consumers++, Promise);
+    const get = (): PromiseConstructor => ((this.isAwaited = true), this.#consumers++, this.#onUse(), Promise);
     void Object.defineProperty(promise, 'constructor', { get });
     // oxlint-disable-next-line unicorn/no-thenable -- it is a promise.
     return Object.defineProperty(promise, 'then', { value: watchedChain });

@@ -4,10 +4,10 @@ import type { JournalEntry } from '../../../shared/workflow/journal.js';
 import { isError, messageOfError } from '../run/error-text.js';
 import { completed } from '../run/lazy-result.js';
 import { DoNotRetry, Outcome, Postpone, RetryLater } from '../run/outcome.js';
+import { resultJson } from '../run/result-json.js';
 import type { RunnerContext } from '../run/runner.js';
 import { endingOf } from '../run/settle.js';
-import { noteReturned } from '../run/sleep-use.js';
-import { watchAbort } from '../run/watch-abort.js';
+import { WatchedSignal } from './watched-signal.js';
 
 export interface StepTry {
   name: string;
@@ -18,25 +18,7 @@ export interface StepTry {
   delayMs: number;
 }
 
-/** A copy of an attempt's signal that knows whether code has seen its abort. */
-export interface WatchedSignal {
-  signal: AbortSignal;
-  isSeen: boolean;
-  close: () => void;
-}
-
 const maxErrorBytes = 1_000;
-
-export function watched(source: AbortSignal): WatchedSignal {
-  const controller = new AbortController();
-  const abort = (): void => {
-    watchAbort(controller.signal, () => (copy.isSeen = true));
-    controller.abort(source.reason);
-  };
-  const copy = { signal: controller.signal, isSeen: false, close: () => source.removeEventListener('abort', abort) };
-  source.addEventListener('abort', abort);
-  return copy;
-}
 
 /**
  * Calls the function of a step once, and returns its entry. Throws the reason of an abort that may have cut it short.
@@ -46,14 +28,16 @@ export function watched(source: AbortSignal): WatchedSignal {
 export async function tryStep(context: RunnerContext, outer: WatchedSignal, step: StepTry): Promise<JournalEntry> {
   const { name } = step;
   context.signal.throwIfAborted();
-  const own = watched(context.signal);
+  const own = new WatchedSignal(context.signal, () => name);
   let ending: unknown;
   try {
     const value = await completed(step.work(own.signal));
-    if (value instanceof Outcome) noteReturned(value);
     ending = endingOf(value);
     if (ending === undefined && value instanceof Outcome) return { name, value: value.message };
-    if (ending === undefined && !own.isSeen && !outer.isSeen) return { name, value };
+    if (ending === undefined && !own.isSeenBy(name) && !outer.isSeenBy(name)) {
+      const json = resultJson(value, (text) => context.log.warn(`step ${name}: ${text}`));
+      return { name, value: json === '' ? undefined : JSON.parse(json) };
+    }
   } catch (error) {
     ending = error;
   } finally {

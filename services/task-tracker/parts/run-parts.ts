@@ -16,14 +16,13 @@ import { requireCurrent, requireStored } from './confirm-wait.js';
 import { unlessNotFound } from './find-instance.js';
 import { NewsWatch } from './news-watch.js';
 import { oldestFirst, type ReadPage } from './oldest-first.js';
-import { TruncatedReads } from './truncated-reads.js';
 import type { OwnerCalls } from './owner-calls.js';
 import { PartEncoder, type PartPlace } from './part-encoder.js';
 import type { PartsOwner } from './parts-owner.js';
 import { ReplayedWaits } from './replayed-waits.js';
 import { type Part, sendParts } from './send-parts.js';
 import { readStoredParts } from './stored-parts.js';
-import { refuseFromBeforeSleep } from './before-sleep.js';
+import { warnIfFromBeforeSleep } from './before-sleep.js';
 
 /** Limits of one call. Other jobs of the group wait for its commit. */
 const maxBatchParts = 125;
@@ -76,7 +75,6 @@ export interface WaitHooks {
 export class RunParts {
   /** Whether the runner has durable steps. */
   isDurable = false;
-  readonly truncatedReads = new TruncatedReads();
   readonly #owner: PartsOwner;
   readonly #calls: OwnerCalls;
   readonly #encoder: PartEncoder;
@@ -145,7 +143,7 @@ export class RunParts {
     const preparing = [this.#recount?.(), replay?.prepare()].filter((promise) => promise !== undefined);
     const adding: Promise<number> = (preparing.length > 0 ? Promise.all(preparing).then(send) : send())
       .then(async (count) => {
-        if (numberedId && this.#owner.mayHaveSlept) await refuseFromBeforeSleep(this.#calls, this.#owner, numberedId);
+        if (numberedId && this.#owner.mayHaveSlept) await warnIfFromBeforeSleep(this.#calls, this.#owner, numberedId);
         await replay?.storeMark();
         this.#unstored--;
         return count;
@@ -384,7 +382,7 @@ export class RunParts {
       if (part.truncated && !isWarned)
         this.#owner.warn(`the result of part ${part.name} ${truncationOf(part.result)}; see its member truncated`);
       isWarned ||= part.truncated;
-      yield this.truncatedReads.watched(part);
+      yield part;
     }
   }
 

@@ -1,7 +1,6 @@
 import { unknownOptions } from '../../../shared/config/unknown-options.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { withDeadline } from '../../../shared/time/deadline.js';
-import { noteHooks } from '../durable/wrapper-check.js';
 import { originKey } from '../typed/idle-runners.js';
 import { completed } from './lazy-result.js';
 import type { EndedParts, Runner, RunnerContext, Runners, RunnerWithOptions } from './runner.js';
@@ -16,10 +15,7 @@ export type AroundHook = (context: RunnerContext, next: () => Promise<unknown>) 
 export interface Hooks {
   /** Code around each attempt, and around `before` and `after` of shards. The first one is outermost. */
   around?: readonly AroundHook[] | undefined;
-  /**
-   * Lets durable runners run inside `around`, and inside wrappers that await I/O first. None of them may then hold a
-   * transaction, whose rollback would undo stored steps, or take the end of an attempt for that of its run. Default false.
-   */
+  /** Has no effect: durable runners run inside any hook. */
   allowDurable?: boolean | undefined;
   /** Runs before the worker takes its first job, and once in each thread of `thread: true`. Its error ends the start. */
   start?: (() => unknown) | undefined;
@@ -53,13 +49,10 @@ export function withHooks(runners: Runners, hooks: Hooks): Runners {
   if (problems.length > 0) throw new LtsError('CONFIG_INVALID', `hooks: ${problems.join('; ')}`);
   const wrap = <More extends [] | [EndedParts]>(run: (context: RunnerContext, ...more: More) => unknown): typeof run =>
     // The check of the runners names an entry that is no function.
-    (around.length === 0 && hooks.allowDurable !== true) || typeof run !== 'function'
+    around.length === 0 || typeof run !== 'function'
       ? run
       : Object.assign<typeof run, object>(
-          (context, ...more) => {
-            noteHooks(context.job, hooks.allowDurable === true);
-            return callThrough(around, context, () => run(context, ...more));
-          },
+          (context, ...more) => callThrough(around, context, () => run(context, ...more)),
           { [originKey]: Reflect.get(run, originKey) as unknown },
         );
   const wrapEntry = (entry: Runner | RunnerWithOptions): Runner | RunnerWithOptions => {

@@ -5,7 +5,7 @@ import { type FixedPeriod, fixedPeriodOf } from '../../../shared/calendar/data-p
 import { replayMarkText } from '../../../shared/workflow/replay-mark.js';
 import { type HookMark, hookMarkText } from '../../../shared/shards/hook-mark.js';
 import { capText } from '../../../shared/text/cap-text.js';
-import { isTruncated } from '../../../shared/text/truncated.js';
+import { truncatedKindOf } from '../../../shared/text/truncated.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { TraceContext } from '../../../shared/trace/trace-context.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
@@ -13,7 +13,6 @@ import { RunParts } from '../parts/run-parts.js';
 import type { ReportBuffer } from '../report/report-buffer.js';
 import { Checkpoints } from './checkpoints.js';
 import { guardedInputs } from './guarded-inputs.js';
-import { DoNotRetry } from './outcome.js';
 import type { Run } from './run.js';
 import { RunLog } from './run-log.js';
 import type { Period, RunnerContext, RunnerJob, RunnerLog, Shard } from './runner.js';
@@ -165,7 +164,6 @@ export class JobContext implements RunnerContext {
   get save(): RunnerContext['save'] {
     return (value) => {
       const checkpoints = this.#checkpoints();
-      this.refuseTruncatedReads();
       this.#run.parts?.checkSave();
       const saved = checkpoints.save(value);
       this.#hasSaved = true;
@@ -201,12 +199,6 @@ export class JobContext implements RunnerContext {
     run.checkpoints ??= new Checkpoints(attempt, calls, replayMarkText(run.facts.unconfirmedPhase ?? 0));
     if (run.endedAt !== 0 || run.aborted === 'lost') run.checkpoints.close();
     return run.checkpoints;
-  }
-
-  /** Throws before work is recorded that may rest on the truncated result of a part. A later attempt would trust it. */
-  refuseTruncatedReads(): void {
-    const error = this.#run.parts?.truncatedReads.errorOf('');
-    if (error !== undefined) throw new DoNotRetry(error);
   }
 
   get restKey(): RunnerContext['restKey'] {
@@ -255,7 +247,7 @@ export class JobContext implements RunnerContext {
 
   get truncatedInputs(): readonly string[] {
     this.#acceptsTruncated = true;
-    return Object.keys(this.inputs).filter((name) => isTruncated(this.inputs[name] ?? ''));
+    return Object.keys(this.inputs).filter((name) => truncatedKindOf(this.inputs[name] ?? ''));
   }
 
   /** The parts of the run, for the worker's own runners. */

@@ -4,7 +4,6 @@ import { keepDelay } from '../../../shared/time/relative-time.js';
 import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
 import { shareClass } from '../../../shared/errors/share-class.js';
 import { jsonText } from './json-text.js';
-import { watchSleep } from './sleep-use.js';
 
 /** Time of a retry, or end of a sleep: a Date, milliseconds from now, or a duration such as "30s". */
 export type RetryWhen = Date | number | string;
@@ -84,7 +83,7 @@ export class Outcome {
   static sleep(until?: RetryWhen, message = 'asked to sleep'): Outcome {
     if (arguments.length === 1 && until === undefined)
       throw new RangeError('the time of the sleep is undefined; to sleep until a signal, call Outcome.sleep()');
-    return watchSleep(new Outcome('ATTEMPT_OUTCOME_SLEEPS', message, until, 1));
+    return new Outcome('ATTEMPT_OUTCOME_SLEEPS', message, until, 1);
   }
 }
 

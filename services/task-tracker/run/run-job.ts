@@ -1,8 +1,7 @@
 import type { Mastership } from '../../../shared/master/master-lease.js';
-import { isTruncated, truncationOf } from '../../../shared/text/truncated.js';
+import { truncatedKindOf, truncationOf } from '../../../shared/text/truncated.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { Tracer } from '../../../shared/trace/open-telemetry.js';
-import { noteRunnerCall } from '../durable/wrapper-check.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 import { resumeEarlier } from '../parts/resume-earlier.js';
 import { runShards } from '../shards/run-shards.js';
@@ -12,10 +11,9 @@ import { keepEnding, keptEnding, mayLackEnding, resumeEnding } from './kept-endi
 import { completed, isPromiseLike } from './lazy-result.js';
 import { ownRunners, type Perform, type RunnerTable } from './runner-table.js';
 import type { Run } from './run.js';
-import { settleReturned, settleThrown } from './settle.js';
+import { returnedAfterAbort, settleReturned, settleThrown } from './settle.js';
 import { endAttemptSpan, startAttemptSpan } from './attempt-span.js';
-import { Outcome, Postpone } from './outcome.js';
-import { hasSleep, noteReturned, sleepUse, untilClaimed } from './sleep-use.js';
+import { Postpone } from './outcome.js';
 
 export interface RunJobDeps {
   runners: RunnerTable;
@@ -28,9 +26,6 @@ export interface RunJobDeps {
   /** Called when the run no longer needs its slot. */
   onEnd: (run: Run) => void;
 }
-
-/** Number of unfinished runners in this thread, of all its workers. */
-let unfinished = 0;
 
 /*
  * The way of one task through this worker, over one record:
@@ -63,9 +58,9 @@ export function runJob(run: Run, deps: RunJobDeps): void {
     }
     returned =
       deps.tracer === undefined
-        ? sleepUse.run(run, callRunner, run, context, perform, deps)
+        ? callRunner(run, context, perform, deps)
         : deps.tracer.within(run.span?.context ?? deps.tracer.contextOf(run.trace), () =>
-            sleepUse.run(run, callRunner, run, context, perform, deps),
+            callRunner(run, context, perform, deps),
           );
   } catch (error) {
     return onThrown(run, error, deps);
@@ -85,14 +80,14 @@ function callRunner(run: Run, context: JobContext, perform: Perform, { runners, 
     return keptEnding(context).then((ending) => ending ?? runShards(context, toShard, steps));
   }
   const mayResume = repeats !== '' && !state?.checkpoint;
-  const call = (): unknown => (noteRunnerCall(context.job), perform(context, run));
   const mustKnow = mayLackEnding(run);
-  if (!(mayResume || hasParts || mustKnow) || !calls || isPart || Object.hasOwn(ownRunners, type)) return call();
+  if (!(mayResume || hasParts || mustKnow) || !calls || isPart || Object.hasOwn(ownRunners, type))
+    return perform(context, run);
   return (async () => {
     const ending = hasParts || mustKnow ? await keptEnding(context, mustKnow) : undefined;
     if (ending === undefined && mayResume)
       await resumeEarlier(context, repeats, run.facts.hasWithheldCheckpoint === true);
-    return ending ?? call();
+    return ending ?? perform(context, run);
   })();
 }
 
@@ -113,8 +108,10 @@ function findRunner(run: Run, { runners }: RunJobDeps): Perform | undefined {
 }
 
 function warnOfTruncated({ job }: Run, context: JobContext): void {
-  for (const [name, text] of Object.entries(job.inputs))
-    if (isTruncated(text)) context.log.warn(`the result of step ${name} in the inputs ${truncationOf(text)}`);
+  for (const [name, text] of Object.entries(job.inputs)) {
+    const kind = truncatedKindOf(text);
+    if (kind) context.log.warn(`the ${kind} of step ${name} in the inputs ${truncationOf(text)}`);
+  }
 }
 
 /** Starts the timeout in the stream thread, so that it also bounds a run that blocks this thread. */
@@ -126,10 +123,9 @@ function startTimeout(run: Run, { reportBuffer }: RunJobDeps): void {
 }
 
 function performLater(run: Run, returned: PromiseLike<unknown>, deps: RunJobDeps): void {
-  unfinished++;
   returned.then(
-    (value) => (unfinished--, onValue(run, value, deps)),
-    (error: unknown) => (unfinished--, onThrown(run, error, deps)),
+    (value) => onValue(run, value, deps),
+    (error: unknown) => onThrown(run, error, deps),
   );
 }
 
@@ -141,22 +137,15 @@ function onValue(run: Run, value: unknown, deps: RunJobDeps): void {
     return onThrown(run, error, deps);
   }
   if (isPromiseLike(result)) performLater(run, result, deps);
-  else if (result instanceof Outcome || !hasSleep(run, 'awaited')) onReturned(run, result, deps);
-  else void untilClaimed(run, () => unfinished > 0).then(() => onReturned(run, result, deps));
+  else onReturned(run, result, deps);
 }
 
 function onReturned(run: Run, value: unknown, deps: RunJobDeps): void {
-  if (value instanceof Outcome) noteReturned(value);
   const rest = run.parts?.finish(value);
   if (rest !== undefined) return void endAfterParts(run, value, rest, deps);
   settleReturned(run, value);
   if (run.sawAbort && run.outcome === 'ATTEMPT_OUTCOME_INTERRUPTED' && !(value instanceof Error))
-    new JobContext(run, deps).log.warn(
-      'the runner returned after an abort that it may have seen; if its work is complete, return Outcome.success()',
-    );
-  // A correct runner may make its sleep before it knows whether it needs it.
-  if (hasSleep(run, 'made') && run.outcome === 'ATTEMPT_OUTCOME_SUCCESS')
-    new JobContext(run, deps).log.warn('the runner called Outcome.sleep but did not return it, so it has not slept');
+    new JobContext(run, deps).log.warn(returnedAfterAbort);
   report(run, deps);
 }
 

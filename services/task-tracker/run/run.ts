@@ -10,7 +10,6 @@ import type { AbortReason } from '../session/messages.js';
 import { DecodedJob } from './decoded-job.js';
 import type { RunLog } from './run-log.js';
 import { RunAborted } from './runner.js';
-import type { SleepUse } from './sleep-use.js';
 import { watchAbort } from './watch-abort.js';
 
 /** Metadata that arrives with a task. */
@@ -51,7 +50,6 @@ export class Run {
   aborted: AbortReason | undefined;
   /** Whether the runner's code has noticed a shutdown, a loss or a cancel, and so may have left work undone. */
   sawAbort = false;
-  sleeps: SleepUse['sleeps'];
   /** Log of the run, created lazily. */
   log: RunLog | undefined;
   /** Start as wall time in milliseconds since 1970 UTC. 0 before the start. */

@@ -148,7 +148,7 @@ export interface RunnerContext {
   readonly retryTimes: number;
   /** Results of the preceding steps of a workflow by name, or their errors if they failed. */
   readonly inputs: Readonly<Record<string, string>>;
-  /** Names of the `inputs` that were truncated at 64 KiB. Reading one of those throws, unless this was read before. */
+  /** Names of the `inputs` that were truncated at 64 KiB. Reading such a result throws, unless this was read before. */
   readonly truncatedInputs: readonly string[];
   /** Shard to process. A job without shards is shard 0 of 1. */
   readonly shard: Shard;

@@ -7,7 +7,9 @@ import type { Run } from './run.js';
 import { isError, messageOfError } from './error-text.js';
 import { toPlain } from './json-text.js';
 import { messageOfValue } from './value-text.js';
-import { hasSleep, type SleepUse, sleepUse } from './sleep-use.js';
+
+export const returnedAfterAbort =
+  'the runner returned after an abort that it may have seen; if its work is complete, return Outcome.success()';
 
 /** Sets the outcome from the runner's return value. */
 export function settleReturned(run: Run, value: unknown): void {
@@ -36,13 +38,13 @@ function isCompletedPart({ outcome, sawAbort, job }: Run): boolean {
 function settleValue(run: Run, value: unknown): void {
   // A returned error counts as a thrown one.
   if (isError(value)) return settleThrown(run, value);
-  if (value instanceof Outcome) {
-    const cut = value.outcome === 'ATTEMPT_OUTCOME_SUCCESS' && run.parts?.truncatedReads.errorOf(value.message);
-    return cut ? settle(run, 'ATTEMPT_OUTCOME_FAILED', cut) : settleUntil(run, value.outcome, value, value.retryAt);
-  }
+  if (value instanceof Outcome) return settleUntil(run, value.outcome, value, value.retryAt);
   const message = messageOfValue(value);
-  if (run.sawAbort) return settle(run, 'ATTEMPT_OUTCOME_INTERRUPTED', message);
-  const slip = passedOver(run, message, value) ?? run.parts?.truncatedReads.errorOf(message);
+  if (run.sawAbort) {
+    const advice = run.job.type.startsWith('lts.') ? '' : returnedAfterAbort;
+    return settle(run, 'ATTEMPT_OUTCOME_INTERRUPTED', [advice, message].filter(Boolean).join('\n'));
+  }
+  const slip = passedOver(message, value);
   if (slip !== undefined) settle(run, 'ATTEMPT_OUTCOME_FAILED', slip);
   else if (value === undefined) run.outcome = 'ATTEMPT_OUTCOME_SUCCESS';
   else settle(run, 'ATTEMPT_OUTCOME_SUCCESS', message);
@@ -52,7 +54,7 @@ function settleValue(run: Run, value: unknown): void {
 export function endingOf(value: unknown): Outcome | Error | undefined {
   if (isError(value)) return value;
   if (value instanceof Outcome) return value.outcome === 'ATTEMPT_OUTCOME_SUCCESS' ? undefined : value;
-  const slip = passedOver(sleepUse.getStore(), messageOfValue(value), value);
+  const slip = passedOver(messageOfValue(value), value);
   return slip === undefined ? undefined : Outcome.failed(slip);
 }
 
@@ -64,9 +66,7 @@ export function succeedsOrSleeps(value: unknown): boolean {
 }
 
 /** Returns the error of a plain result that hides a sleep or a failure. `text` is its message. */
-function passedOver(attempt: SleepUse | undefined, text: string, value: unknown): string | undefined {
-  if (hasSleep(attempt, 'awaited'))
-    return 'the runner awaited Outcome.sleep and went on without sleeping; return it, or throw Postpone';
+function passedOver(text: string, value: unknown): string | undefined {
   if (!text.includes('"ATTEMPT_OUTCOME_') && !text.includes('"Postpone"')) return undefined;
   let inner: Outcome | Postpone | undefined;
   JSON.stringify(value, (name, member: unknown) => {

@@ -2,22 +2,26 @@ import { getEventListeners } from 'node:events';
 
 /** Calls `onSeen` when code notices the abort of a signal. Call this just before the abort, so other runs pay nothing. */
 export function watchAbort(signal: AbortSignal, onSeen: () => void): void {
-  if (getEventListeners(signal, 'abort').length > 0 || isCombined(signal)) onSeen();
+  if (subscribersOf(signal).length > 0) onSeen();
   // Node.js itself may read the members while it aborts.
-  signal.addEventListener('abort', () => {
-    for (const name of ['aborted', 'reason', 'throwIfAborted']) {
-      const value: unknown = Reflect.get(signal, name);
-      const get = (): unknown => {
-        onSeen();
-        return value;
-      };
-      Object.defineProperty(signal, name, { get, configurable: true });
-    }
-  });
+  signal.addEventListener('abort', () => watchReads(signal, onSeen));
 }
 
-/** Whether `AbortSignal.any` has taken the signal. It adds no listener, and Node.js has no public way to ask. */
-function isCombined(signal: AbortSignal): boolean {
+/** Calls `onRead` when code reads the state of an aborted signal. */
+export function watchReads(signal: AbortSignal, onRead: () => void): void {
+  for (const name of ['aborted', 'reason', 'throwIfAborted']) {
+    const value: unknown = Reflect.get(signal, name);
+    const get = (): unknown => {
+      onRead();
+      return value;
+    };
+    Object.defineProperty(signal, name, { get, configurable: true });
+  }
+}
+
+/** Lists the listeners of a signal, and the results of `AbortSignal.any`, for which Node.js has no public way to ask. */
+export function subscribersOf(signal: AbortSignal): unknown[] {
   const key = Object.getOwnPropertySymbols(signal).find(({ description }) => description === 'kDependantSignals');
-  return key !== undefined && Boolean((Reflect.get(signal, key) as Set<unknown> | undefined)?.size);
+  const combined = key && (Reflect.get(signal, key) as Set<unknown> | undefined);
+  return [...getEventListeners(signal, 'abort'), ...(combined ?? [])];
 }

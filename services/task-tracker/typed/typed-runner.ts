@@ -1,12 +1,11 @@
 import { type Failure, failureInput } from '../../../shared/definitions/failure.js';
 import { messageOf } from '../../../shared/errors/lts-error.js';
-import { plainJson } from '../../../shared/text/plain-json.js';
 import { stringItemType } from '../../../shared/workflow/step-items.js';
-import { hasAwaitedIo, noteRunnerCall } from '../durable/wrapper-check.js';
 import { firstRunOf } from '../parts/first-run.js';
 import type { JobContext } from '../run/job-context.js';
 import { completed } from '../run/lazy-result.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
+import { resultJson } from '../run/result-json.js';
 import type { RunnerContext } from '../run/runner.js';
 import { endingOf } from '../run/settle.js';
 import { forRun } from './generated-values.js';
@@ -21,16 +20,10 @@ export async function payloadOf<Output>(
   // A test may pass a context of its own.
   const runOf = async (): Promise<string> =>
     'hasCalls' in context ? firstRunOf(context as JobContext, failedId) : (failedId ?? context.instanceId);
-  const isDirect = !hasAwaitedIo(context.job);
   let problem: string | undefined;
   for (const input of readingsOf(context, checker.type)) {
     const checked = await checker.validate(input);
-    if (!checked.issues) {
-      const payload = await forRun(checker, input, checked.value, runOf);
-      // The I/O of the validation is not that of a wrapper.
-      if (isDirect) noteRunnerCall(context.job);
-      return payload;
-    }
+    if (!checked.issues) return forRun(checker, input, checked.value, runOf);
     problem ??= checker.textOf(checked.issues);
   }
   throw new DoNotRetry(problem ?? '');
@@ -46,9 +39,9 @@ export async function storedResult(
   if (endingOf(given) !== undefined) return given;
   const value = given instanceof Outcome ? await valueIn(checker, given.message) : given;
   try {
-    const json = plainJson(value, 'the result');
+    const json = resultJson(value, (text) => context.log.warn(text));
     checker.read(json, value);
-    return json;
+    return given instanceof Outcome ? Outcome.success(json) : json;
   } catch (error) {
     // A runner that stops halfway has no result.
     context.signal.throwIfAborted();

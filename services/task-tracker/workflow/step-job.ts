@@ -3,7 +3,7 @@ import type { Job, Job__Output } from '../../../shared/grpc/generated/lts/v1/Job
 import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
 import { fieldsWhere } from '../../../shared/job/job-fields.js';
-import { capText } from '../../../shared/text/cap-text.js';
+import { capError } from '../../../shared/text/cap-text.js';
 import { stringifyExactly } from '../../../shared/text/exact-json.js';
 import type { StepPlan } from '../../../shared/workflow/plan-steps.js';
 import { proxyOf } from '../../../shared/workflow/step-elsewhere.js';
@@ -32,7 +32,7 @@ export function jobOfStep(run: Job__Output, step: Step, plan: StepPlan, item: It
     ? itemRunOf(run, step, plan)
     : item
       ? jobOfItem(run, step, item)
-      : withDataOf(run, step, plan.ends.get(step.input ?? '')?.result);
+      : withDataOf(run, step, step.input ? inputOf(step.input, plan) : undefined);
   const job = run.limit_key ? withoutKeys(own) : own;
   const inputs = inputsOfStep(run, step, plan);
   const isElsewhere = (job.node_group || run.node_group) !== run.node_group;
@@ -58,16 +58,23 @@ function jobOfItem(run: Job__Output, step: Step, { value, signalSuffix }: Item):
   return signalSuffix === undefined ? job : withSignalSuffix(job, signalSuffix);
 }
 
-function inputsOfStep(run: Job__Output, step: Step, { ends, failures }: StepPlan): Record<string, string> {
+function inputOf(name: string, { ends }: StepPlan): string | undefined {
+  const known = ends.get(name);
+  return known?.end === 'FAILED' ? capError(known.result) : known?.result;
+}
+
+function inputsOfStep(run: Job__Output, step: Step, plan: StepPlan): Record<string, string> {
+  const { ends, failures } = plan;
   if (step.on_any_failure) {
     // However many steps have failed, this one must run.
     const maxBytes = Math.floor(maxInputBytes / failures.length);
-    return Object.fromEntries(failures.map((name) => [name, capText(ends.get(name)?.result ?? '', maxBytes).text]));
+    return Object.fromEntries(failures.map((name) => [name, capError(ends.get(name)?.result ?? '', maxBytes)]));
   }
   // The first steps of an inner workflow follow the steps before that workflow.
   if (!step.after?.length) return run.inputs;
   // Each item would store the whole list.
-  return Object.fromEntries(Object.entries(inputsOf(step, ends)).filter(([name]) => name !== step.for_each?.step));
+  const names = Object.keys(inputsOf(step, ends)).filter((name) => name !== step.for_each?.step);
+  return Object.fromEntries(names.map((name) => [name, inputOf(name, plan) ?? '']));
 }
 
 /** The inner workflow that runs the items of a step. */

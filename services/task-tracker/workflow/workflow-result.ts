@@ -1,6 +1,6 @@
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { capText, maxTextBytes } from '../../../shared/text/cap-text.js';
-import { isTruncated, originalBytes, sizedMark } from '../../../shared/text/truncated.js';
+import { truncatedKindOf, originalBytes, sizedMark } from '../../../shared/text/truncated.js';
 import { jsonAt } from '../../../shared/workflow/meets-condition.js';
 import type { StepPlan } from '../../../shared/workflow/plan-steps.js';
 import { firstOf, maxErrorCharacters } from '../report/first-of.js';
@@ -38,7 +38,7 @@ export function resultOfItems(plan: StepPlan): Outcome {
   if (plan.failures.length > 0) return failureOf(plan, 'items');
   const results = Array.from(plan.states.keys(), (name) => plan.ends.get(name)?.result ?? 'null');
   const list = `[${results.map((each) => (jsonAt(each, '') === undefined ? JSON.stringify(each) : each.trim())).join()}]`;
-  const cut = results.filter(isTruncated);
+  const cut = results.filter(truncatedKindOf);
   if (cut.length === 0) return Outcome.success(list);
   // A list with a truncated result is truncated itself.
   const lostBytes = cut.reduce(

@@ -1,0 +1,44 @@
+import { once } from 'node:events';
+import { expect, it } from 'vitest';
+import { durable } from '../../services/task-tracker/index.js';
+import { eventually } from '../kit/eventually.js';
+import { job } from './saga.js';
+import { scene } from './scene.js';
+
+/** Each way gets the runner's signal outside of steps, and returns how a step waits for its abort. */
+const ways: [string, (signal: AbortSignal) => () => Promise<unknown>, string[]][] = [
+  ['reads it', (signal) => () => eventually(() => signal.aborted), []],
+  ['listens to it', (signal) => () => once(signal, 'abort'), []],
+  ['combines it', (signal) => () => once(AbortSignal.any([signal]), 'abort'), []],
+  [
+    'gets it from code outside of steps',
+    (signal) => {
+      const combined = AbortSignal.any([signal]);
+      return () => eventually(() => combined.aborted);
+    },
+    ['mail'],
+  ],
+];
+
+it.each(ways)("a step that stops early by the runner's signal runs again if it %s", async (_, prepare, repeated) => {
+  let hasStopped = false;
+  const { lts, effects, worker, startWorker, stateOf } = await scene((done) => ({
+    saga: durable(async ({ step, signal, attempt }) => {
+      const untilAbort = prepare(signal);
+      await Promise.all([
+        step('pages', async () => {
+          done.push(`page ${attempt}`);
+          if (attempt === 1) await untilAbort();
+          hasStopped = true;
+        }),
+        step('mail', () => (done.push('mail'), eventually(() => hasStopped))),
+      ]);
+    }),
+  }));
+  const { instance_id } = await lts.client.submit(job);
+  await eventually(() => effects.length === 2);
+  await worker.drain();
+  await startWorker();
+  expect(await stateOf({ instance_id, node_group: 'g' })).toBe('SUCCEEDED');
+  expect(effects).toEqual(['page 1', 'mail', 'page 2', ...repeated]);
+});
