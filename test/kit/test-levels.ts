@@ -34,6 +34,7 @@ export const mainPaths: readonly string[] = [
   'kinds/waiting',
   'kinds/workflows',
   'ledger/ledger',
+  'programs/programs',
   'rules/docs.built',
   'simulation/crash-points',
   'simulation/seeds-1',

@@ -1,0 +1,5 @@
+import { packageRoot } from '../../shared/package-root.js';
+import { programs } from './all.js';
+import { describePrograms } from './suite.js';
+
+describePrograms(packageRoot, programs);
