@@ -16,7 +16,8 @@ const minBareBytes = 64 * 1024 - 3;
 
 /**
  * Says what a text was before the scheduler truncated it. Undefined for a whole text, also for a short one that its author
- * has ended with the mark. An error counts as a result until a workflow passes it to a step.
+ * has ended with the mark. An error counts as a result until a workflow passes it to a step. The libraries for
+ * Python and Java have the same rule.
  */
 export function truncatedKindOf(text: string): 'result' | 'error' | undefined {
   if (!isTruncated(text)) return undefined;

@@ -251,11 +251,12 @@ it('a runner gets no truncated result of a step or part unasked', async () => {
     'x.setdefault("a", "")',
     '{} | x',
   ])
-    expect(await run('cut', `(lambda x: ${read})(task.inputs)`, { inputs: { a: '1… [truncated]' } })).toMatch(
-      /^FAILED.*step a/,
-    );
+    expect(
+      await run('cut', `(lambda x: ${read})(task.inputs)`, { inputs: { a: '1 (of 70000 bytes)… [truncated]' } }),
+    ).toMatch(/^FAILED.*step a/);
   const results = `task.add_parts([dict(name='a', payload='"x" * 70_000')]) and task.wait_for_parts().results`;
-  expect(await run('cut', `${results}()[0].name`)).toMatch(/^FAILED.*part a .*truncated/);
+  expect(await run('cut', `${results}()[0].name`)).toBe('SUCCEEDED: a');
+  expect(await suite.lts('job', 'logs', '--task-id', `t${runs - 1}`, '--group', 'cut')).toMatch(/part a .*truncated/);
   expect(await run('cut', `${results}(allow_truncated=True)[0].truncated`)).toBe('SUCCEEDED: true');
 });
 
@@ -372,7 +373,7 @@ def bill(task):
   it.each([
     ['returns', 'None', 'None', 'return count', skipped],
     ['saves first', 'None', 'None', 'task.save(count)', skipped],
-    ['adds a total', 'None', 'None', `task.add_parts([dict(name='total', payload='1')])`, skipped],
+    ['adds a total', 'None', 'None', `task.add_parts([dict(name='total', type='mail')])`, skipped],
     ['reads its checkpoint late', 'None', 'task.save(7)', 'return task.checkpoint and count', /^SUCCEEDED: 2$/],
     ['saves over its checkpoint', 'None', 'task.save(7)', 'task.save(count)', /^SUCCEEDED: 2$/],
     ['saves twice', 'task.save(7)', 'None', 'task.save(count)', skipped],
@@ -444,7 +445,7 @@ def bill(task):
         task.add_parts([dict(name='b', payload='1 / 0')])
     failed = task.wait_for_parts().failed
     assert task.attempt > 1
-    return failed or task.wait_for_parts() and 'receipts sent'`;
+    return failed or 'receipts sent'`;
     start('passes', 'threads=2', code);
     const retries = { max_retry_times: 1, retry_policy: { delay: 1 } };
     expect(await run('passes', 'bill(task)', retries)).toMatch(/^FAILED.*skipped a wait/);

@@ -17,7 +17,7 @@ from ._own_tasks import package_of
 from ._results import result_text
 from ._task import Task
 from ._unawaited import watch_dropped_coroutines
-from ._values import CUT_MARK, Json, sendable
+from ._values import Json, sendable, truncated_kind
 
 
 class Runners:
@@ -81,8 +81,8 @@ class Runners:
         """Calls the runner within its hooks. They see each failure, but cannot turn one into a success."""
         drop_broken_django_connections()
         for name, result_of_step in task.job.get("inputs", {}).items():
-            if result_of_step.endswith(CUT_MARK):
-                task.log(f"the result of step {name} in the inputs was truncated at 64 KiB", "WARN")
+            if kind := truncated_kind(result_of_step):
+                task.log(f"the {kind} of step {name} in the inputs was truncated at 64 KiB", "WARN")
         with contextlib.ExitStack() as hooks:
             hooks.callback(current_link.reset, current_link.set(task._link))
             for hook in self.around_hooks:

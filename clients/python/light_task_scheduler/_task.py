@@ -17,7 +17,7 @@ from ._client import Client
 from ._errors import DoNotRetry
 from ._link import Link
 from ._parts import EndedParts, Parts
-from ._values import CUT_MARK, Json, sendable
+from ._values import Json, sendable, truncated_kind
 
 
 def _utc(milliseconds: int | str) -> datetime:
@@ -54,7 +54,7 @@ class _Inputs(Dict[str, str]):
 
     def __getitem__(self, step: str) -> str:
         text = super().__getitem__(step)
-        if text.endswith(CUT_MARK):
+        if truncated_kind(text) == "result":
             raise DoNotRetry(f"the result of step {step} was truncated at 64 KiB; store large data elsewhere")
         return text
 
@@ -95,7 +95,7 @@ class Task:
         self.fencing_token = int(task["fencing_token"])
         self.scheduled_time = _utc(task.get("scheduled_time", 0))
         self.payload = base64.b64decode(self.job.get("payload", ""))
-        #: Results of the steps before this one, by name. Reading a truncated one raises; `job` has its text.
+        #: Results of the steps before this one, by name. Reading a truncated result raises; `job` has its text.
         self.inputs: dict[str, str] = _Inputs(self.job.get("inputs", {}))
         shard, state = self.job.get("shard", {}), task.get("run_state", {})
         self.shard = Shard(shard.get("index", 0), shard.get("count", 1), shard.get("parameter", ""))

@@ -8,6 +8,7 @@ import inspect
 import io
 import json
 import math
+import re
 import uuid
 from collections import deque
 from collections.abc import AsyncIterator, Iterator, Mapping, Set, ValuesView
@@ -21,7 +22,7 @@ from pathlib import PurePath
 from typing import Any, Callable, Dict
 
 Json = Dict[str, Any]
-CUT_MARK = "… [truncated]"
+_CUT_MARK = re.compile(r"(\((error )?of (?:\d+ bytes|unknown size)\))?… \[truncated]\Z")
 
 # Types whose str() is their whole value.
 _TEXT_TYPES = (date, time_of_day, timedelta, uuid.UUID, Decimal, Fraction, PurePath, IPv4Address, IPv6Address)
@@ -101,3 +102,12 @@ def _unwrap(value: Any, path: str) -> object:
         if hasattr(type(value), method):
             return getattr(value, method)()
     raise TypeError(f"{path} is of type {kind}, which has no JSON form")
+
+
+def truncated_kind(text: str) -> str:
+    """Returns "result" or "error" for an input that the scheduler has truncated, and otherwise ""."""
+    mark = _CUT_MARK.search(text[-64:])
+    # A short text without a size in its mark was shortened by its author.
+    if not mark or (not mark[1] and len(text.encode()) < 64 * 1024 - 3):
+        return ""
+    return "error" if mark[2] else "result"

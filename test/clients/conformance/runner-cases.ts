@@ -1,6 +1,6 @@
 // Cases in which network and server work.
 import { expect } from 'vitest';
-import { cutMark } from '../../../shared/text/truncated.js';
+import { cutMark, sizedMark } from '../../../shared/text/truncated.js';
 import type { Case } from './case.js';
 import type { Stage } from './stage.js';
 
@@ -58,20 +58,22 @@ export const runnerCases: readonly Case[] = [
     name: 'a step is warned of a truncated input',
     needs: ['logs'],
     play: async (stage) => {
-      await stage.run('cut-input', good, { inputs: { list: `1 2${cutMark}` } });
+      await stage.run('cut-input', good, { inputs: { list: `1 2${sizedMark(70_000)}` } });
       await stage.until(async () => (await stage.client.logs(stage.nameOf('cut-input'))).length > 0);
       expect((await stage.client.logs(stage.nameOf('cut-input')))[0]?.text).toMatch(/step list .* truncated/);
     },
   },
   {
-    name: 'a step that reads a truncated input fails',
+    name: 'a step fails only if it reads a truncated result',
     needs: ['inputs'],
     play: async (stage) => {
-      const inputs = { whole: '1', cut: `1 2${cutMark}` };
-      expect(await stage.run('reads-whole', { do: 'input', text: 'whole' }, { inputs })).toBe('SUCCEEDED: 1');
-      expect(await stage.run('reads-cut', { do: 'input', text: 'cut' }, { inputs })).toMatch(
-        /^FAILED.* step cut .*truncated/,
-      );
+      const readable = { whole: '1', teaser: `1 2${cutMark}`, error: `1 2${sizedMark(70_000, 'error')}` };
+      const cut = { sized: sizedMark(70_000), unsized: sizedMark(undefined), bare: '€'.repeat(21_840) + cutMark };
+      const read = (step: string): Promise<string> =>
+        stage.run(`reads-${step}`, { do: 'input', text: step }, { inputs: { ...readable, ...cut } });
+      for (const [step, input] of Object.entries(readable)) expect(await read(step)).toBe(`SUCCEEDED: ${input}`);
+      for (const step of Object.keys(cut))
+        expect(await read(step)).toMatch(new RegExp(`^FAILED.* step ${step} .*truncated`));
     },
   },
   {

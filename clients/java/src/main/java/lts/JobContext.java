@@ -42,10 +42,10 @@ public final class JobContext {
     return attempt.task;
   }
 
-  /** The result of an earlier step, if that has run. Throws {@link DoNotRetry} if it was truncated. */
+  /** The result or error of an earlier step, if that has run. Throws {@link DoNotRetry} for a truncated result. */
   public Optional<String> input(String step) {
     var text = task().getJob().getInputsMap().get(step);
-    if (text != null && text.endsWith(Limits.CUT_MARK))
+    if (text != null && Limits.truncatedKind(text).equals("result"))
       throw new DoNotRetry("the result of step " + step + " was truncated at 64 KiB; store large data elsewhere");
     return Optional.ofNullable(text);
   }

@@ -1,13 +1,16 @@
 package lts;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.regex.Pattern;
 
 /** Fits values to the limits of the contract. */
 final class Limits {
   /** Size of a batch, well below the 1 MB that proxies usually accept. */
   static final int BATCH_BYTES = 256 * 1024;
   static final int BATCH_ITEMS = 1_000;
-  static final String CUT_MARK = "\u2026 [truncated]";
+  private static final Pattern CUT_MARK =
+      Pattern.compile("(\\((error )?of (?:\\d+ bytes|unknown size)\\))?\u2026 \\[truncated]\\z");
 
   /** A little more than the tracker keeps, so that it marks the text as truncated. */
   static final int TEXT_LENGTH = 66_000;
@@ -16,6 +19,15 @@ final class Limits {
 
   static String cut(String text, int length) {
     return text == null ? "" : text.substring(0, Math.min(text.length(), length));
+  }
+
+  /** Returns "result" or "error" for an input that the scheduler has truncated, and otherwise "". */
+  static String truncatedKind(String text) {
+    var mark = CUT_MARK.matcher(text);
+    if (!mark.find(Math.max(0, text.length() - 64))) return "";
+    // A short text without a size in its mark was shortened by its author.
+    if (mark.group(1) == null && text.getBytes(StandardCharsets.UTF_8).length < 64 * 1024 - 3) return "";
+    return mark.group(2) == null ? "result" : "error";
   }
 
   /** Returns at least 1, because 0 means "unset" in the contract. */

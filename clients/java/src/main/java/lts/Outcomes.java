@@ -24,8 +24,9 @@ final class Outcomes {
     try {
       JobContext.CURRENT.set(job);
       job.task().getJob().getInputsMap().forEach((step, text) -> {
-        if (text.endsWith(Limits.CUT_MARK))
-          job.log(LogLevel.LOG_LEVEL_WARN, "the result of step " + step + " in the inputs was truncated at 64 KiB");
+        var kind = Limits.truncatedKind(text);
+        if (!kind.isEmpty())
+          job.log(LogLevel.LOG_LEVEL_WARN, "the " + kind + " of step " + step + " in the inputs was truncated at 64 KiB");
       });
       var result = runner.run(job);
       while (result instanceof Future || result instanceof CompletionStage)
