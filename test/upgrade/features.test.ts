@@ -62,7 +62,8 @@ async function expectToGoOn(services: Services, printed: Printed): Promise<void>
   for (const group of ['work', 'other', 'paused']) services.startWorker(group, ...workerOptions);
   await services.run('queue resume paused');
   await services.run('schedule trigger --group work --task-id nightly');
-  await services.run(`step succeed ${before('workflow-held').instance.instance_id} check`);
+  // A restored dump counts as a store that went back in time, so the tracker first waits for the run's worker.
+  await eventually(() => services.run(`step succeed ${before('workflow-held').instance.instance_id} check`));
   // `close` follows `load`, which ran before the upgrade, and `bill`.
   const tasks = ['workflow-open', 'workflow-held', 'shards-open', 'script-waiting', 'nightly', 'close'];
   await services.until('all has run', (count) => tasks.every((task) => count(task, 'SUCCEEDED') === 1));

@@ -6,7 +6,7 @@ export type Line = Record<string, unknown> & { task_id: string };
 /** The start of 2090, which is later than any test. */
 const farAway = Date.UTC(2090, 0, 1);
 /** A time after the creation of the fixtures and before any test. */
-const soon = Date.now() + 600_000;
+const soon = Date.now() + 300_000;
 
 /** One job ends as LOST when its worker is killed, and one schedule has times without a tracker. */
 export const lostAndMissed: Line[] = [
@@ -22,10 +22,13 @@ export const lostAndMissed: Line[] = [
 
 const owed = { need_feedback: true, submit_node_group: 'billing' };
 
+/** Life of the brief schedules. It includes the start of the command that submits them. */
+export const briefMs = 15_000;
+
 /** A schedule that fires a few times during a long run, and ends before its runs. */
 function brief(task_id: string, strategy: string): Line {
   const blocking_policy = { strategy: `BLOCKING_STRATEGY_${strategy}` };
-  const end_time = Date.now() + 15_000;
+  const end_time = Date.now() + briefMs;
   return { task_id, type: 'gated', repeat_interval: 500, repeat_count: -1, end_time, blocking_policy };
 }
 

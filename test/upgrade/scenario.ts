@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ServiceProcess } from '../kit/service-process.js';
-import { further, jobs, keptByGateway, lostAndMissed, schedules } from './scenario-jobs.js';
+import { briefMs, further, jobs, keptByGateway, lostAndMissed, schedules } from './scenario-jobs.js';
 import { kill, type Printed, type Services } from './services.js';
 
 /** Commands whose output later releases must reproduce. */
@@ -49,6 +49,7 @@ async function fill(services: Services): Promise<void> {
   await services.until('times are missed', (count) => count('missed', 'MISSED') > 0);
   await services.run('schedule delete --group nobody --task-id missed');
   await services.submit(jobs());
+  await sleep(briefMs);
   await services.until(
     'each job is where it shall be',
     (count) =>
