@@ -77,8 +77,15 @@ it.each([shards, { type: 'batch' }, flow(step('a'), step('z'))])(
 describe('a half-done step from which its workflow has gone on', () => {
   const job = flow({ ...step('s', [], shards), optional: true }, step('mail', ['s']));
 
-  it('is finished by the advice of the refusal', async () => {
+  it('is finished by a retry of its workflow, if it is optional', async () => {
     const [bank, id] = await failedRun(job);
+    expect((await bank.retry(id, onlyFailed)).paid).toEqual(['z', 'mail']);
+  });
+
+  it('is finished by the advice of the refusal, if it has a handler', async () => {
+    const [bank, id] = await failedRun(
+      flow(step('s', [], shards), { ...step('mail'), after: [{ step: 's', when: 'FAILURE' }] }),
+    );
     const refusal = await bank.retry(id, onlyFailed).then(() => '', String);
     const [, advised = ''] = /lts job retry (\S+) --only-failed/.exec(refusal) ?? [];
     expect((await bank.retry(advised, onlyFailed)).paid).toEqual(['z']);
