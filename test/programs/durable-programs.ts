@@ -33,7 +33,10 @@ export const durablePrograms: Programs = {
   },
   'steps-inside-a-hook': {
     runners: ({ act, durable, url, withHooks }) => {
-      const checkIn: AroundHook = (_, next) => fetch(url).then(next);
+      const checkIn: AroundHook = async (_, next) => {
+        await fetch(url);
+        return next();
+      };
       const onboard = durable(async ({ step }) => {
         for (const name of ['create the account', 'welcome']) await step(name, () => act(name));
       });

@@ -41,8 +41,8 @@ export function describePrograms(root: string, programs: Programs): void {
       const seen = site.recordsOf(name).effects;
       const wanted = effects.map((each) => [each].flat().toSorted());
       const grouped = wanted.map(({ length }) => seen.splice(0, length).toSorted());
-      expect([...grouped, ...seen], run.message).toEqual(wanted);
-      expect(run.state, run.message).toBe(`INSTANCE_STATE_${state}`);
+      expect([...grouped, ...seen], `the run says: ${run.message}`).toEqual(wanted);
+      expect(run.state, `the run says: ${run.message}`).toBe(`INSTANCE_STATE_${state}`);
       expect(effects.flat()).toContain(deployAt);
       // The client of 0.22.0 reads no logs.
       if (root === packageRoot)

@@ -301,7 +301,7 @@ export class DurableAttempt {
     );
     const skipped = (goesOn || (end && 'value' in end)) && this.#journal.skipped(this.#seen);
     if (skipped) {
-      const message = `the runner goes on without step ${skipped}, which has run and may have undone earlier work; let the code reach it first, or run all of it again`;
+      const message = `the runner goes on without step ${skipped}, which has run and may have undone earlier work; let the code reach it first, and retry with --only-failed`;
       this.#stop ??= { error: new DoNotRetry(message) };
     }
     return this.#stop ? [] : calls;
