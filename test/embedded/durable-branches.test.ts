@@ -187,3 +187,14 @@ it('the text of Outcome.success is checked as a typed result', async () => {
   const { lts, submit } = await scene(() => charge.runner(() => Outcome.success('ch_1')));
   expect((await lts.client.get(await submit(charge.job({})))).message).toBe('"ch_1"');
 });
+
+it('a race ends the same way in each attempt although I/O outside of steps precedes it', async () => {
+  const { effects, after } = await saga(async ({ sleep }, call) => {
+    const deadline = sleep('deadline', '1m');
+    await setTimeout(50);
+    if (!(await Promise.race([deadline, call('ship')]))) return call('refund');
+    await sleep('delivery', '10m');
+    return call('review');
+  });
+  expect([await after('1h'), effects]).toEqual(['SUCCEEDED review', ['ship', 'review']]);
+});

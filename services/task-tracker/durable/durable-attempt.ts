@@ -43,11 +43,8 @@ interface Call {
 
 type End = { value: unknown } | { error: unknown };
 
-/** Time for other work of a runner whose open calls are all given up or idle. After it, it must be awaiting one of them. */
+/** Time for other work of a runner whose open calls are given up or not awaited. After it, it must be awaiting one of them. */
 const otherWorkTimeoutMs = 60_000;
-
-/** Whether the call is a wait that does not hold the runner up, such as the loser of a race. */
-const isIdleWait = ({ order, use }: Call): boolean => 'signals' in order && !use.isPending;
 
 /** The step whose function is running. */
 const runningStep = new AsyncLocalStorage<Call>();
@@ -59,6 +56,8 @@ const runningStep = new AsyncLocalStorage<Call>();
  * 2. It ends the waits that are over, or else begins the steps that are due: a withdrawal comes before a charge. Their
  *    results are stored before step 1 sees them.
  * 3. If nothing is running or being saved, it ends the attempt: with the runner's end, or with a sleep.
+ *
+ * A runner that awaits none of its open calls is doing other work, such as I/O. Results and sleeps wait for its next call.
  *
  * A sleep, an abort and a failed save leave the runner's promises unsettled, so that no `catch` takes them for a failure.
  */
@@ -239,15 +238,18 @@ export class DurableAttempt {
     this.#clock.soon(() => this.#turn());
   }
 
-  /** @param mustSleep whether the time for the runner's other work is over */
-  #turn(mustSleep = false): void {
+  /** @param isOverdue whether the time for the runner's other work is over */
+  #turn(isOverdue = false): void {
     this.#isScheduled = false;
     this.#timer?.cancel();
     if (this.#holds > 0) return;
     const { signal, now } = this.#context;
     if (signal.aborted) this.#stop ??= { error: signal.reason };
-    if (this.#stop === undefined && this.#deliver()) return this.#schedule();
-    const calls = this.#liveCalls();
+    const isElsewhere = !isOverdue && !this.#end && ![...this.#open.values()].some(({ use }) => use.isPending);
+    const result = this.#stop === undefined ? this.#nextResult() : undefined;
+    if (result && isElsewhere) return this.#awaitOtherWork();
+    if (result && this.#deliver(result)) return this.#schedule();
+    const calls = this.#liveCalls(isElsewhere);
     const due = calls.filter(({ isBusy }) => !isBusy).map((call) => ({ call, at: this.#dueAt(call) }));
     // A signal that comes during an attempt is seen only by the next, and must not lose to a deadline here.
     const awaitsSignal = calls.some(({ order }) => 'signals' in order && order.signals.length > 0);
@@ -270,15 +272,15 @@ export class DurableAttempt {
       if (next < Infinity) this.#timer = this.#clock.after(next - time, () => this.#schedule(), { exact: true });
       return;
     }
-    // The runner awaits I/O outside of steps, or a promise of its own that a wait will settle.
-    if (first && !mustSleep && calls.every(isIdleWait)) {
-      this.#timer = this.#clock.after(otherWorkTimeoutMs, () => this.#turn(true));
-      return;
-    }
+    if (first && isElsewhere) return this.#awaitOtherWork();
     const end = this.#stop ?? (first ? this.#sleep(calls, first.at) : this.#runnerEnd());
     if (end === undefined) return this.#limitGivenUp();
     this.#finish?.(end);
     this.#finish = undefined;
+  }
+
+  #awaitOtherWork(): void {
+    this.#timer = this.#clock.after(otherWorkTimeoutMs, () => this.#turn(true));
   }
 
   #limitGivenUp(): void {
@@ -289,16 +291,15 @@ export class DurableAttempt {
   }
 
   /** Returns the calls that may go on. After an error of the runner, those are the handlers of failed steps. */
-  #liveCalls(): Call[] {
+  #liveCalls(isElsewhere: boolean): Call[] {
     const end = this.#end;
     const handlesFailure = ({ order, seen }: Call): boolean => 'work' in order && Boolean(this.#seen[seen - 1]?.error);
     const calls = this.#wanted()
       .filter(({ order, use }) => !('work' in order && use.leftBy))
       .filter((call) => end === undefined || ('error' in end && handlesFailure(call)));
     // A wait that extends a stored one is part of the replay.
-    const goesOn = calls.some(
-      (call) => !isIdleWait(call) && !(call.name.startsWith(partsWaitPrefix) && call.name.includes('.')),
-    );
+    const isReplay = ({ name }: Call): boolean => name.startsWith(partsWaitPrefix) && name.includes('.');
+    const goesOn = calls.some((call) => ('work' in call.order ? !isReplay(call) : !isElsewhere));
     const skipped = (goesOn || (end && 'value' in end)) && this.#journal.skipped(this.#seen);
     if (skipped) {
       const message = `the runner goes on without step ${skipped}, which has run and may have undone earlier work; let the code reach it first, and retry with --only-failed`;
@@ -344,11 +345,13 @@ export class DurableAttempt {
     );
   }
 
-  #deliver(): boolean {
-    const entry = this.#journal.entries.find(
+  #nextResult(): JournalEntry | undefined {
+    return this.#journal.entries.find(
       ({ name, until }) => until === undefined && this.#open.get(name)?.isBusy === false,
     );
-    if (entry === undefined) return false;
+  }
+
+  #deliver(entry: JournalEntry): boolean {
     // The error may come from missing results, so no `catch` must act on it.
     if (entry.error && this.#journal.unconfirmedPhaseOf(entry.name) > 0) {
       const message = `step ${entry.name} failed before it had added its earlier parts again: ${entry.error.message}`;
