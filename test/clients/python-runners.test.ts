@@ -40,6 +40,8 @@ class Url:
 class Detached:
     def model_dump(self): raise KeyError()
     __str__ = model_dump
+class Model(Url):
+    def __await__(self): return asyncio.sleep(0, self).__await__()
 friends = [{'password': 'secret'} for _ in range(30)]
 for each in friends: each['friends'] = list(friends)
 async def finished(): return await asyncio.wait([asyncio.create_task(asyncio.sleep(0))])`;
@@ -51,6 +53,7 @@ async def finished(): return await asyncio.wait([asyncio.create_task(asyncio.sle
   expect(await warnings()).toEqual([]);
   for (const [member, stored] of Object.entries({
     'Row(Url())': { rows: 'shop/7' },
+    'Model()': 'shop/7',
     'Detached()': null,
     'float("inf")': null,
     'bytes([255])': String.raw`b'\xff'`,
@@ -61,13 +64,23 @@ async def finished(): return await asyncio.wait([asyncio.create_task(asyncio.sle
     expect(await run('values', `[Row(5), ${member}]`)).toBe(`SUCCEEDED: ${JSON.stringify([{ rows: 5 }, stored])}`);
     expect(await warnings()).toEqual([expect.stringContaining('result[1]')]);
   }
-  for (const result of ['io.BytesIO()', `sqlite3.connect('').execute('select 1')`, 'finished()', '[10 ** 5000]'])
+  for (const result of [
+    'io.BytesIO()',
+    `sqlite3.connect('').execute('select 1')`,
+    'finished()',
+    'Model()',
+    '[10 ** 5000]',
+  ])
     expect(await run('values', result)).toMatch(/^SUCCEEDED/);
 });
 
 it('fails without a retry for a result whose work has not run', async () => {
-  start('lazy', 'threads=1', 'from concurrent.futures import Future');
-  for (const member of ['asyncio.sleep(0)', '(say(n) for n in [1])', 'map(say, [1])', 'Future()'])
+  start(
+    'lazy',
+    'threads=1',
+    'from concurrent.futures import Future\nfailed = Future()\nfailed.set_exception(KeyError())',
+  );
+  for (const member of ['asyncio.sleep(0)', '(say(n) for n in [1])', 'map(say, [1])', 'Future()', 'failed'])
     expect(await run('lazy', `[object(), ${member}]`, { max_retry_times: 9 })).toMatch(
       /^FAILED.*result\[1\] is of type \w+, whose code has not run/,
     );

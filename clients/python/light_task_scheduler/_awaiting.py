@@ -43,9 +43,12 @@ def resolve(value: object, link: Link) -> object:
         else:
             outcome: queue.SimpleQueue[object] = queue.SimpleQueue()
             asyncio.run_coroutine_threadsafe(_await_into(outcome, value, link), _event_loop())
-            value = outcome.get()
+            awaited, value = value, outcome.get()
             # A cancel does not stop a call of asyncio.to_thread, which must not run beside the next attempt.
             wait_for_futures(link.thread_calls.copy())
+            # Models and clients of some async libraries are awaitables whose result is themselves.
+            if value is awaited:
+                break
     if isinstance(value, BaseException):
         raise value
     return value
@@ -76,7 +79,7 @@ async def _await_into(outcome: queue.SimpleQueue[object], value: Awaitable[objec
     try:
         result = await value
         # Hooks, which have no attempt, may start lasting tasks.
-        if link.emit and not inspect.isawaitable(result):
+        if link.emit and (result is value or not inspect.isawaitable(result)):
             link.require_awaited()
             await finish_started_work(link)
             if link.held_calls:

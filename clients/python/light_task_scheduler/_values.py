@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import dataclasses
-import inspect
 import io
 import json
 import math
 import re
 import uuid
 from collections import deque
-from collections.abc import AsyncIterator, Iterator, Mapping, Set, ValuesView
+from collections.abc import AsyncIterator, Coroutine, Iterator, Mapping, Set, ValuesView
 from concurrent.futures import Future
 from datetime import date, time as time_of_day, timedelta
 from decimal import Decimal
@@ -79,11 +78,12 @@ def plain_key(key: object, path: str) -> str:
 
 def _is_unfinished(value: object) -> bool:
     if isinstance(value, (Future, asyncio.Future)):
-        return not value.done() or value.cancelled()
+        return not value.done() or value.cancelled() or value.exception() is not None
     # Files, HTTP responses and database cursors iterate over the output of work that is done.
     if isinstance(value, io.IOBase) or hasattr(type(value), "fetchall"):
         return False
-    return inspect.isawaitable(value) or isinstance(value, (Iterator, AsyncIterator))
+    # Other awaitables may be finished values, such as the models of an async ORM.
+    return isinstance(value, (Coroutine, Iterator, AsyncIterator))
 
 
 def _unwrap(value: Any, path: str) -> object:
