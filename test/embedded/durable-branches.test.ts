@@ -198,3 +198,12 @@ it('a race ends the same way in each attempt although I/O outside of steps prece
   });
   expect([await after('1h'), effects]).toEqual(['SUCCEEDED review', ['ship', 'review']]);
 });
+
+it('the loser of Promise.any does not hold up I/O outside of steps', async () => {
+  const { effects, after } = await saga(async ({ sleep }, call) => {
+    await Promise.any([call('pay'), sleep('deadline', '3d')]);
+    await setTimeout(50);
+    await call('ship');
+  });
+  expect([await after('1h'), effects]).toEqual(['SUCCEEDED', ['pay', 'ship']]);
+});

@@ -7,12 +7,29 @@ import { scene } from './scene.js';
 const request: Record<string, unknown> = { authorization: 'hunter2' };
 request['socket'] = { request };
 
+class Money {
+  readonly #cents = 7;
+  get cents(): number {
+    return this.#cents;
+  }
+}
+
 it.each<[string, unknown, unknown, RegExp?]>([
-  ['plain data', { at: new Date(0), none: undefined }, { at: '1970-01-01T00:00:00.000Z' }],
+  [
+    'plain data',
+    { at: new Date(0), none: undefined, empty: [{}, []] },
+    { at: '1970-01-01T00:00:00.000Z', empty: [{}, []] },
+  ],
   ['a function', { rows: [1], parse: Number }, { rows: [1] }, /a Function in parse/],
   ['a Map', new Map([['a', new Set([1n])]]), { a: ['1'] }, /a Map, a Set in a, a BigInt in 0/],
   ['NaN', { mean: Number.NaN }, { mean: null }, /NaN in mean/],
   ['a Buffer', Buffer.from([7]), { type: 'Buffer', data: [7] }, /a Buffer/],
+  [
+    'only getters',
+    [new Response(), new Money()],
+    [{}, {}],
+    /all members of a Response in 0, all members of a Money in 1/,
+  ],
   ['a cycle', { config: { token: 'hunter2' }, request }, undefined, /whole result is dropped.*circular.*socket/],
 ])('each attempt gets the stored form of a result with %s', async (_, result, stored, warning) => {
   const got: unknown[] = [];

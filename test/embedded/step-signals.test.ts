@@ -41,4 +41,20 @@ it.each(ways)("a step that stops early by the runner's signal runs again if it %
   await startWorker();
   expect(await stateOf({ instance_id, node_group: 'g' })).toBe('SUCCEEDED');
   expect(effects).toEqual(['page 1', 'mail', 'page 2', ...repeated]);
+  expect((await lts.logs(instance_id))[0]).toMatch(/step pages .*Outcome\.success\(\)/);
+});
+
+it('a step that stops early by a signal that an earlier step has combined runs again', async () => {
+  const { lts, effects, worker, startWorker, stateOf } = await scene((done) => ({
+    saga: durable(async ({ step, signal, attempt }) => {
+      let combined: AbortSignal | undefined;
+      await step('connect', () => void (combined = AbortSignal.any([signal])));
+      await step('pages', () => (done.push(`page ${attempt}`), eventually(() => combined?.aborted ?? true)));
+    }),
+  }));
+  const { instance_id } = await lts.client.submit(job);
+  await eventually(() => effects.length > 0);
+  await worker.drain();
+  await startWorker();
+  expect([await stateOf({ instance_id, node_group: 'g' }), effects]).toEqual(['SUCCEEDED', ['page 1', 'page 2']]);
 });

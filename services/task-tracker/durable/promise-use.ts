@@ -1,6 +1,6 @@
 type Combinator = 'all' | 'race' | 'any';
 
-/** The calls of combinators that have ended, each known by its function `reject`. */
+/** The calls of combinators that have ended, each known by its function `reject`, or for `any` by `resolve`. */
 const ended = new WeakSet<object>();
 
 /** What the runner has done with the promise of a call, and with the promises that are chained to it. */
@@ -9,7 +9,7 @@ export class PromiseUse {
   isAwaited = false;
   /** Whether `Promise.race` or `Promise.any` has got it. */
   isRaced = false;
-  readonly #combinators: { name: Combinator; reject: object }[] = [];
+  readonly #combinators: { name: Combinator; resolve: object; reject: object }[] = [];
   /** Number of the `await` expressions and combinators that have got it. */
   #consumers = 0;
   readonly #onUse: () => void;
@@ -20,7 +20,7 @@ export class PromiseUse {
 
   /** Whether the runner may be waiting for it: it was awaited, and not only by combinators that have ended. */
   get isPending(): boolean {
-    const left = this.#combinators.filter(({ reject }) => ended.has(reject)).length;
+    const left = this.#combinators.filter(({ resolve, reject }) => ended.has(resolve) || ended.has(reject)).length;
     return this.isAwaited && (left === 0 || left < this.#consumers);
   }
 
@@ -39,11 +39,11 @@ export class PromiseUse {
     const watchedChain: typeof chain = (onValue, onError) => {
       const consumers = this.#consumers;
       const name = onValue && onError && combinatorThatCalls(watchedChain);
-      if (name && onError) {
+      if (name && onValue && onError) {
         const end = (): unknown => ended.add(onError);
-        this.#combinators.push({ name, reject: onError });
+        this.#combinators.push({ name, resolve: onValue, reject: onError });
         this.isRaced ||= name !== 'all';
-        void chain(name === 'race' ? end : undefined, end);
+        void chain({ race: end, any: (): unknown => ended.add(onValue), all: undefined }[name], end);
       }
       const next = chain(onValue, onError);
       this.#consumers = consumers;

@@ -6,7 +6,7 @@ import { completed } from '../run/lazy-result.js';
 import { DoNotRetry, Outcome, Postpone, RetryLater } from '../run/outcome.js';
 import { resultJson } from '../run/result-json.js';
 import type { RunnerContext } from '../run/runner.js';
-import { endingOf } from '../run/settle.js';
+import { endingOf, returnedAfterAbort } from '../run/settle.js';
 import { WatchedSignal } from './watched-signal.js';
 
 export interface StepTry {
@@ -38,6 +38,7 @@ export async function tryStep(context: RunnerContext, outer: WatchedSignal, step
       const json = resultJson(value, (text) => context.log.warn(`step ${name}: ${text}`));
       return { name, value: json === '' ? undefined : JSON.parse(json) };
     }
+    if (ending === undefined) context.log.warn(`step ${name} ${returnedAfterAbort}`);
   } catch (error) {
     ending = error;
   } finally {

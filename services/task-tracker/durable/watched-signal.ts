@@ -46,6 +46,9 @@ export class WatchedSignal {
     this.#changeUser();
     for (const user of this.#users.values()) this.#seenBy.add(user);
     this.#controller.abort(this.#source.reason);
-    watchReads(this.signal, () => this.#seenBy.add(this.#currentUser()));
+    // One step may read a signal that another has combined from this one.
+    const combined = [...this.#users.keys()].map((each) => (each as Partial<WeakRef<object>>).deref?.());
+    for (const each of [this.signal, ...combined])
+      if (each instanceof AbortSignal) watchReads(each, () => this.#seenBy.add(this.#currentUser()));
   };
 }

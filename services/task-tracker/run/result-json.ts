@@ -13,10 +13,11 @@ const maxNamedMembers = 5;
 export function resultJson(result: unknown, warn: (text: string) => void): string {
   const changes = new Set<string>();
   function replace(this: Record<string, unknown>, name: string, value: unknown): unknown {
-    const kind = Buffer.isBuffer(this[name]) ? 'a Buffer' : lossyKindOf(this[name], value);
+    const plain = toPlain(name, value);
+    const kind = Buffer.isBuffer(this[name]) ? 'a Buffer' : (emptiedKindOf(plain) ?? lossyKindOf(this[name], value));
     if (kind !== undefined && changes.size <= maxNamedMembers)
       changes.add(changes.size === maxNamedMembers ? 'and more' : `${kind}${name && ` in ${name}`}`);
-    return toPlain(name, value);
+    return plain;
   }
   try {
     const json = JSON.stringify(result, replace) ?? '';
@@ -27,4 +28,11 @@ export function resultJson(result: unknown, warn: (text: string) => void): strin
     warn(`the whole result is dropped, because it is not JSON; return only the data that you need: ${cause}`);
     return '';
   }
+}
+
+/** Names an instance that becomes `{}`, because it has only getters or private fields. */
+function emptiedKindOf(value: unknown): string | undefined {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return undefined;
+  const type = (value.constructor as { name?: string } | undefined)?.name ?? 'Object';
+  return type !== 'Object' && Object.keys(value).length === 0 ? `all members of a ${type}` : undefined;
 }

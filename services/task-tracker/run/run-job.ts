@@ -145,7 +145,7 @@ function onReturned(run: Run, value: unknown, deps: RunJobDeps): void {
   if (rest !== undefined) return void endAfterParts(run, value, rest, deps);
   settleReturned(run, value);
   if (run.sawAbort && run.outcome === 'ATTEMPT_OUTCOME_INTERRUPTED' && !(value instanceof Error))
-    new JobContext(run, deps).log.warn(returnedAfterAbort);
+    new JobContext(run, deps).log.warn(`the runner ${returnedAfterAbort}`);
   report(run, deps);
 }
 

@@ -9,7 +9,7 @@ import { toPlain } from './json-text.js';
 import { messageOfValue } from './value-text.js';
 
 export const returnedAfterAbort =
-  'the runner returned after an abort that it may have seen; if its work is complete, return Outcome.success()';
+  'returned after an abort that it may have seen; if its work is complete, return Outcome.success()';
 
 /** Sets the outcome from the runner's return value. */
 export function settleReturned(run: Run, value: unknown): void {
@@ -41,7 +41,7 @@ function settleValue(run: Run, value: unknown): void {
   if (value instanceof Outcome) return settleUntil(run, value.outcome, value, value.retryAt);
   const message = messageOfValue(value);
   if (run.sawAbort) {
-    const advice = run.job.type.startsWith('lts.') ? '' : returnedAfterAbort;
+    const advice = run.job.type.startsWith('lts.') ? '' : `the runner ${returnedAfterAbort}`;
     return settle(run, 'ATTEMPT_OUTCOME_INTERRUPTED', [advice, message].filter(Boolean).join('\n'));
   }
   const slip = passedOver(message, value);

@@ -94,7 +94,7 @@ it('a step on a FAILURE edge blocks until it gets undoes: false', async () => {
   const request = { ...made.run, from_steps: ['send'] };
   await expect(retry(made, request)).rejects.toThrow('undoes: false');
   await made.lts.client.schedules.update({ ...schedule, workflow: { steps: onFailure({ undoes: false }) } });
-  await retry(made, request);
+  expect(await retry(made, request)).toMatch(/step tell has run after the failure$/);
   expect(made.effects).toEqual(['bill', 'tell', 'send']);
 });
 

@@ -60,7 +60,8 @@ export function reviewLaterSteps(
     if (declared.includes(true)) obstacles.push(undone);
     else if (isHandler && !declared.includes(false))
       obstacles.push(`${undone}, and give it undoes: false if it only notifies`);
-    else if (followsFailure(step, hasFailed)) warnings.push(`step ${name} has run after the failure, and ${noteText}`);
+    else if (followsFailure(step, hasFailed))
+      warnings.push(`step ${name} has run after the failure${declared.includes(false) ? '' : `, and ${noteText}`}`);
     else continue;
     names.push(name);
   }
