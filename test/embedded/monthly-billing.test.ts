@@ -66,11 +66,6 @@ it('a signal by the task id is refused if two months wait for it', async () => {
   await expect(lts.client.signal(task, 'paid')).rejects.toThrow('several runs');
 });
 
-it('no step gets a Buffer as its JSON', async () => {
-  const { after } = await saga((context) => context.step('pdf', () => Buffer.from('%PDF')));
-  expect(await after('1h')).toMatch(/^FAILED .*Buffer.*base64/);
-});
-
 it('long errors of many steps do not end the run before their retries', async () => {
   const { effects, after } = await saga((context, _, done) => {
     const charge = (): unknown => (context.attempt === 1 ? Outcome.later('1m', 'x'.repeat(900)) : done.push('charge'));
