@@ -105,7 +105,7 @@ export function runnersOf(ledger: Ledger, host: Host): Runners {
       return ledger.perform(job.text(), host);
     },
   };
-  return withHooks(runners, { around: [noteSignal], allowDurable: true });
+  return withHooks(runners, { around: [noteSignal] });
 }
 
 /** The lines that are done. */

@@ -12,16 +12,18 @@ export class PromiseUse {
   readonly #combinators: { name: Combinator; resolve: object; reject: object }[] = [];
   /** Number of the `await` expressions and combinators that have got it. */
   #consumers = 0;
+  /** Chained promises without a consumer. Their callbacks may settle another promise, as in `return` of an async function. */
+  readonly #chainEnds = new Set<object>();
   readonly #onUse: () => void;
 
   constructor(onUse: () => void) {
     this.#onUse = onUse;
   }
 
-  /** Whether the runner may be waiting for it: it was awaited, and not only by combinators that have ended. */
+  /** Whether the runner may be waiting for it: it has a callback, or a consumer that has not ended. */
   get isPending(): boolean {
     const left = this.#combinators.filter(({ resolve, reject }) => ended.has(resolve) || ended.has(reject)).length;
-    return this.isAwaited && (left === 0 || left < this.#consumers);
+    return left < this.#consumers || this.#chainEnds.size > 0;
   }
 
   get isCombined(): boolean {
@@ -47,10 +49,17 @@ export class PromiseUse {
       }
       const next = chain(onValue, onError);
       this.#consumers = consumers;
+      if (!name) this.#chainEnds.add(next);
       return this.watch(next);
     };
     // `await`, combinators and `then` each read the constructor once.
-    const get = (): PromiseConstructor => ((this.isAwaited = true), this.#consumers++, this.#onUse(), Promise);
+    const get = (): PromiseConstructor => {
+      this.isAwaited = true;
+      this.#consumers++;
+      this.#chainEnds.delete(promise);
+      this.#onUse();
+      return Promise;
+    };
     void Object.defineProperty(promise, 'constructor', { get });
     // oxlint-disable-next-line unicorn/no-thenable -- it is a promise.
     return Object.defineProperty(promise, 'then', { value: watchedChain });
