@@ -26,9 +26,9 @@ it.each<[string, unknown, unknown, RegExp?]>([
   ['a Buffer', Buffer.from([7]), { type: 'Buffer', data: [7] }, /a Buffer/],
   [
     'only getters',
-    [new Response(), new Money()],
+    [new URLSearchParams(), new Money()],
     [{}, {}],
-    /all members of a Response in 0, all members of a Money in 1/,
+    /all members of a URLSearchParams in 0, all members of a Money in 1/,
   ],
   ['a cycle', { config: { token: 'hunter2' }, request }, undefined, /whole result is dropped.*circular.*socket/],
 ])('each attempt gets the stored form of a result with %s', async (_, result, stored, warning) => {
