@@ -23,7 +23,7 @@ import { slotsPerWorker, startSuite, type Suite, workerGroup } from './suite.js'
 
 const timeoutMs = 300_000;
 /** Keeps the demonstration short, however the repository grows. */
-const maxFiles = 500;
+const maxFiles = 300;
 const pollIntervalMs = 300;
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
