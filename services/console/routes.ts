@@ -5,7 +5,7 @@ import { LtsError } from '../../shared/errors/lts-error.js';
 import type { Logger } from '../../shared/log/logger.js';
 import type { Clock } from '../../shared/time/clock.js';
 import type { ConsoleConfig } from './config.js';
-import { refuseCrossSite } from './guard.js';
+import { refuseCrossSite } from '../../shared/json-api/guard.js';
 import { sendEvents } from './live/events.js';
 import { Prefetcher } from './live/prefetcher.js';
 import type { Polls } from './live/polls.js';
@@ -16,7 +16,7 @@ import { Proxies } from './login/proxies.js';
 import { Sessions } from './login/session.js';
 import { pages } from './pages.js';
 import { bridge } from './rpc/bridge.js';
-import { toFailure } from './rpc/failure.js';
+import { toFailure } from '../../shared/json-api/failure.js';
 import type { Gateway } from './rpc/gateway.js';
 
 export interface RouteDeps {

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { jobFromRecord } from '../../services/cli/job-input/job-from-record.js';
-import { unaryMethods } from '../../services/console/rpc/methods.js';
-import { parseRequest } from '../../services/console/rpc/parse-request.js';
+import { unaryMethods } from '../../shared/json-api/methods.js';
+import { parseRequest } from '../../shared/json-api/parse-request.js';
 import { decodeJob, encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { contract } from '../../shared/grpc/contract.js';
 import type { Job__Output } from '../../shared/grpc/generated/lts/v1/Job.js';

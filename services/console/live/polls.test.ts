@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { VirtualClock } from '../../../test/kit/virtual-clock.js';
 import { Callers } from '../login/callers.js';
 import type { Gateway } from '../rpc/gateway.js';
-import { type UnaryMethod, unaryMethods } from '../rpc/methods.js';
+import { type UnaryMethod, unaryMethods } from '../../../shared/json-api/methods.js';
 import { Polls } from './polls.js';
 
 /** Watches a method whose calls take this long, and records when each of them begins. */

@@ -2,9 +2,9 @@ import type { JsonValue } from '@bufbuild/protobuf';
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 import { type Caller, mayCall } from '../login/callers.js';
-import { type Failure, toFailure } from '../rpc/failure.js';
+import { type Failure, toFailure } from '../../../shared/json-api/failure.js';
 import type { Gateway } from '../rpc/gateway.js';
-import type { UnaryMethod } from '../rpc/methods.js';
+import type { UnaryMethod } from '../../../shared/json-api/methods.js';
 import { Answer } from './answer.js';
 
 /** Result of one poll. */

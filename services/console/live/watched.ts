@@ -1,6 +1,6 @@
 import { rpcAt } from '../../../shared/access/rpc-table.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
-import { type UnaryMethod, unaryMethods } from '../rpc/methods.js';
+import { type UnaryMethod, unaryMethods } from '../../../shared/json-api/methods.js';
 
 /** Maximum number of calls that one page watches. */
 const maxWatchedCalls = 20;

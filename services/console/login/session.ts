@@ -5,7 +5,7 @@ import { providerIn } from '../../../shared/access/tokens/provider-claims.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { type Gateway, loginPath } from '../rpc/gateway.js';
-import { unaryMethods } from '../rpc/methods.js';
+import { unaryMethods } from '../../../shared/json-api/methods.js';
 import { kindViewsFor } from '../catalog.js';
 import { type Caller, type Callers, limitsOf } from './callers.js';
 import type { Proxies } from './proxies.js';

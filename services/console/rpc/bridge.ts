@@ -7,8 +7,8 @@ import { maxMessageBytes } from '../../../shared/grpc/options.js';
 import { afterPause } from '../../../shared/time/process-pause.js';
 import type { Sessions } from '../login/session.js';
 import type { Gateway } from './gateway.js';
-import { unaryMethods } from './methods.js';
-import { parseRequest } from './parse-request.js';
+import { unaryMethods } from '../../../shared/json-api/methods.js';
+import { parseRequest } from '../../../shared/json-api/parse-request.js';
 
 /** Maximum request size. Base64 in JSON is a third longer than its bytes. */
 const maxBodyBytes = Math.ceil((maxMessageBytes * 4) / 3);

@@ -2,7 +2,7 @@ import { plainJob } from '../../../shared/definitions/plain-fields.js';
 import { yamlOf } from '../../../shared/definitions/yaml-text.js';
 import { contract } from '../../../shared/grpc/contract.js';
 import { fieldsWhere } from '../../../shared/job/job-fields.js';
-import { unaryMethods } from './methods.js';
+import { unaryMethods } from '../../../shared/json-api/methods.js';
 
 const { path, requestDeserialize } = contract.JobService.service.SubmitJob;
 const schedulerFields: readonly string[] = fieldsWhere(({ writer }) => writer !== 'anyone');

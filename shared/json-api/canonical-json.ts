@@ -1,11 +1,11 @@
 import { type DescField, type DescMessage, ScalarType } from '@bufbuild/protobuf';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { withBuiltInType } from '../../../shared/job/built-in-jobs.js';
-import { withDelay, withEndlessRepeat } from '../../../shared/job/library/shorthands.js';
-import { withTimes } from '../../../shared/job/library/written-times.js';
-import { durationFields } from '../../../shared/job/new-fields.js';
-import { ExactNumber } from '../../../shared/text/exact-json.js';
-import { parseDuration } from '../../../shared/time/duration.js';
+import { LtsError } from '../errors/lts-error.js';
+import { withBuiltInType } from '../job/built-in-jobs.js';
+import { withDelay, withEndlessRepeat } from '../job/library/shorthands.js';
+import { withTimes } from '../job/library/written-times.js';
+import { durationFields } from '../job/new-fields.js';
+import { ExactNumber } from '../text/exact-json.js';
+import { parseDuration } from '../time/duration.js';
 
 type Members = Record<string, unknown>;
 

@@ -10,8 +10,8 @@ import {
   toJson,
 } from '@bufbuild/protobuf';
 import { FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt';
-import { LtsError, messageOf } from '../../../shared/errors/lts-error.js';
-import { packageRoot } from '../../../shared/package-root.js';
+import { LtsError, messageOf } from '../errors/lts-error.js';
+import { packageRoot } from '../package-root.js';
 import { canonicalJson } from './canonical-json.js';
 
 /**

@@ -1,5 +1,5 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { parseExactly } from '../../../shared/text/exact-json.js';
+import { LtsError } from '../errors/lts-error.js';
+import { parseExactly } from '../text/exact-json.js';
 
 const token = /"[^"\\]*(?:\\.[^"\\]*)*"|[[\]{},:]|[^\s"[\]{},:]+/g;
 
