@@ -1,7 +1,6 @@
 import { type Context, Hono } from 'hono';
 import { compress } from 'hono/compress';
 import { secureHeaders } from 'hono/secure-headers';
-import { LtsError } from '../../shared/errors/lts-error.js';
 import type { Logger } from '../../shared/log/logger.js';
 import type { Clock } from '../../shared/time/clock.js';
 import type { ConsoleConfig } from './config.js';
@@ -16,7 +15,7 @@ import { Proxies } from './login/proxies.js';
 import { Sessions } from './login/session.js';
 import { pages } from './pages.js';
 import { bridge } from './rpc/bridge.js';
-import { toFailure } from '../../shared/json-api/failure.js';
+import { answerFailures } from '../../shared/json-api/routes.js';
 import type { Gateway } from './rpc/gateway.js';
 
 export interface RouteDeps {
@@ -87,15 +86,6 @@ export function createRoutes(config: ConsoleConfig, { gateway, polls, log, clock
     pages(config.basePath, (context) => answersFor(context).catch(() => '{}')),
   );
   app.route(config.basePath, inner);
-  app.notFound((context) => {
-    const { failure } = toFailure(new LtsError('NOT_FOUND', `there is no ${context.req.path.slice(0, 200)} here`));
-    return context.json(failure, 404);
-  });
-  app.onError((error, context) => {
-    const { failure, http } = toFailure(error);
-    if (failure.reason === 'INTERNAL') log.error('rpc.failed', { method: context.req.path, error });
-    context.header('lts-reason', failure.reason);
-    return context.json(failure, http);
-  });
+  answerFailures(app, log);
   return app;
 }

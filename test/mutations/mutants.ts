@@ -377,7 +377,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     guard: 'the console passes on the abort of a poller',
-    file: 'dist/services/console/rpc/bridge.js',
+    file: 'dist/shared/json-api/routes.js',
     from: 'context.req.raw.signal',
     to: 'undefined',
     proof: { project: 'cluster', test: 'dist/test/kinds/pollers.test.js', name: 'sqlite gets no task in a poll' },
