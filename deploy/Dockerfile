@@ -40,7 +40,7 @@ USER 1000:1000
 WORKDIR /app
 # FailStores, and SQLite where it is the store: it has to outlive the container.
 VOLUME /data
-EXPOSE 7400 7401 7480 7490 7491
+EXPOSE 7400 7401 7470 7480 7490 7491
 # Drains: see docs/operations/deploy.md for how long each role may take.
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=10s --timeout=5s --start-period=60s --retries=3 CMD curl -sS --fail-with-body --noproxy "*" "http://$(echo "$LTS_PROBE_LISTEN" | sed 's/^:/0.0.0.0:/')/healthz"

@@ -4,8 +4,8 @@
 #   docker compose -f deploy/compose.postgres.yaml up --build --wait
 #   docker compose -f deploy/compose.postgres.yaml exec job-client lts job submit --task-id hello --group demo --type echo --payload world --wait
 #
-# Applications and workers on this host reach the gateway at 127.0.0.1:7400, browsers the console at 127.0.0.1:7480; nothing else is
-# published. Use this file in place of compose.yaml. Its name differs, so the two share no volume.
+# Applications and workers on this host reach the gateway at 127.0.0.1:7400 (gRPC) and 127.0.0.1:7470 (JSON), browsers the console at
+# 127.0.0.1:7480; nothing else is published. Use this file in place of compose.yaml. Its name differs, so the two share no volume.
 name: lts-postgres
 
 # What every LTS service has in common.
@@ -126,12 +126,14 @@ services:
     command: [job-client]
     environment:
       LTS_LISTEN: 0.0.0.0:7400
+      LTS_HTTP_LISTEN: 0.0.0.0:7470
+      LTS_ALLOWED_HOSTS: job-client
       # Plain text: published on loopback only. Put a proxy with TLS in front of it for other machines.
       LTS_INSECURE: "true"
       LTS_REFLECTION: "true"
       LTS_NODE_ID: job-client-1
       LTS_TRACKERS: job-tracker-1:7401,job-tracker-2:7401
-    ports: ["127.0.0.1:7400:7400"]
+    ports: ["127.0.0.1:7400:7400", "127.0.0.1:7470:7470"]
     # Jobs that no tracker took in time lie there.
     volumes: ["job-client-data:/data"]
     healthcheck: *healthcheck

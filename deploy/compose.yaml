@@ -5,8 +5,8 @@
 #   docker compose -f deploy/compose.yaml up --build --wait
 #   docker compose -f deploy/compose.yaml exec job-client lts job submit --task-id hello --group demo --type echo --payload world --wait
 #
-# Applications and workers on this host reach the gateway at 127.0.0.1:7400, browsers the console at 127.0.0.1:7480; nothing else is
-# published. Three ZooKeepers on one host
+# Applications and workers on this host reach the gateway at 127.0.0.1:7400 (gRPC) and 127.0.0.1:7470 (JSON), browsers the console at
+# 127.0.0.1:7480; nothing else is published. Three ZooKeepers on one host
 # show how it is done; they protect from the loss of a host only when each runs on another.
 name: lts
 
@@ -166,13 +166,15 @@ services:
     command: [job-client]
     environment:
       LTS_LISTEN: 0.0.0.0:7400
+      LTS_HTTP_LISTEN: 0.0.0.0:7470
+      LTS_ALLOWED_HOSTS: job-client
       # Plain text: published on loopback only. Put a proxy with TLS in front of it for other machines.
       LTS_INSECURE: "true"
       LTS_REFLECTION: "true"
       LTS_NODE_ID: job-client-1
       LTS_TRACKERS: job-tracker-1:7401,job-tracker-2:7401
       LTS_ZOOKEEPER: zookeeper-1:2181,zookeeper-2:2181,zookeeper-3:2181
-    ports: ["127.0.0.1:7400:7400"]
+    ports: ["127.0.0.1:7400:7400", "127.0.0.1:7470:7470"]
     # Jobs that no tracker took in time lie there.
     volumes: ["job-client-data:/data"]
     healthcheck: *healthcheck

@@ -162,7 +162,7 @@ func deliver(end fields) {
 
 func main() {
 	if len(os.Args) != 3 {
-		log.Fatal("give the URL of a console, and a group")
+		log.Fatal("give the URL of the JSON API of a gateway or console, and a group")
 	}
 	running, _ := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 	var types []string

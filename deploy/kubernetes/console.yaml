@@ -1,5 +1,5 @@
 # Generated from deploy/chart by `npm run manifests`.
-# The address for browsers, and for clients and workers that use HTTP.
+# The address for browsers.
 apiVersion: v1
 kind: Service
 metadata:

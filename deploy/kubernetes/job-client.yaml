@@ -22,6 +22,7 @@ spec:
   selector: { app.kubernetes.io/name: lts, app.kubernetes.io/component: job-client }
   ports:
     - { name: grpc, port: 7400, targetPort: grpc, appProtocol: kubernetes.io/h2c }
+    - { name: http, port: 7470, targetPort: http }
 ---
 # A connection stays with one gateway. Clients that send much can balance over this name, with dns:/// and round_robin.
 apiVersion: v1
@@ -81,6 +82,8 @@ spec:
             - name: POD_NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             - { name: LTS_ADVERTISE, value: "$(POD_NAME).job-client-headless.$(POD_NAMESPACE).svc:7400" }
+            - { name: LTS_ALLOWED_HOSTS, value: "job-client,job-client.$(POD_NAMESPACE),job-client.$(POD_NAMESPACE).svc,job-client.$(POD_NAMESPACE).svc.cluster.local" }
+            - { name: LTS_HTTP_LISTEN, value: "[::]:7470" }
             - { name: LTS_LISTEN, value: "[::]:7400" }
             - { name: LTS_NODE_ID, value: "$(POD_NAME)" }
           # A pod is removed from its Service only while it is already stopping.
@@ -89,6 +92,7 @@ spec:
               exec: { command: [sleep, "5"] }
           ports:
             - { name: grpc, containerPort: 7400 }
+            - { name: http, containerPort: 7470 }
             - { name: metrics, containerPort: 7490 }
             - { name: probes, containerPort: 7491 }
           startupProbe:

@@ -29,6 +29,7 @@ spec:
   ingress:
     - ports:
         - { protocol: TCP, port: 7400 }
+        - { protocol: TCP, port: 7470 }
       from:
         - podSelector:
             matchLabels: { app.kubernetes.io/name: lts }

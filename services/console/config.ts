@@ -2,6 +2,7 @@ import { accessSetting } from '../../shared/access/access-setting.js';
 import { address, bool, list, listenAddress, text } from '../../shared/config/kinds.js';
 import { requireInsecure } from '../../shared/config/require-insecure.js';
 import { defineSettings, type SettingsOf } from '../../shared/config/settings.js';
+import { allowedHostsSetting } from '../../shared/json-api/allowed-hosts.js';
 
 /** Settings of the console. */
 export const consoleSettings = defineSettings(
@@ -21,12 +22,7 @@ export const consoleSettings = defineSettings(
       default: '/',
       description: 'Path under which a proxy offers the console. The proxy passes it on unchanged.',
     },
-    allowedHosts: {
-      schema: list(text({ pattern: /^[A-Za-z0-9.-]+$/, form: 'a host name without a port', word: 'name' })),
-      default: [],
-      description:
-        'Host names by which browsers reach the console, besides localhost and IP addresses. With an access folder, every name is allowed.',
-    },
+    allowedHosts: allowedHostsSetting,
     trustedProxies: {
       schema: list(
         text({

@@ -56,6 +56,8 @@ async function startGatewayWith(submitTimeout: number, ports: number[]): Promise
   const gateway = await startJobClient(
     {
       listen: { host: '127.0.0.1', port: 0 },
+      httpListen: 'none',
+      allowedHosts: [],
       advertise: undefined,
       trackers: ports.map((port) => ({ host: '127.0.0.1', port })),
       zookeeper: undefined,

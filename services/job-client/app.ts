@@ -7,7 +7,6 @@ import { resolve } from 'node:path';
 import { formatAddress } from '../../shared/config/address.js';
 import { ClusterWatcher } from '../../shared/discovery/cluster-watcher.js';
 import { endpointsOf } from '../../shared/failstore/folder-identity.js';
-import { createServer, serveAt, shutDown } from '../../shared/grpc/listen.js';
 import { newId } from '../../shared/ids.js';
 import type { Logger } from '../../shared/log/logger.js';
 import { version } from '../../shared/version.js';
@@ -21,6 +20,7 @@ import { type ClientDeps, wireClient } from './wire-client.js';
 import { GatewayReports } from './gateway-reports.js';
 import { clientMetrics } from './metrics.js';
 import { watchReadiness } from './readiness.js';
+import { Ports } from './rpc/ports.js';
 import { serve } from './rpc/serve.js';
 
 export interface JobClientDeps {
@@ -37,6 +37,8 @@ export interface JobClientDeps {
 export interface RunningJobClient {
   /** Listen address, as host:port. */
   readonly address: string;
+  /** Startup message for the user. */
+  readonly lines: readonly string[];
   /** Returns its metrics in the text format of Prometheus. */
   metrics(): string;
   /** Shuts down gracefully: refuses new calls, answers the open ones, sends what is stored, and closes. Never rejects. */
@@ -61,10 +63,10 @@ export async function startJobClient(
   const registry = given ?? own;
   const access = openAccess(config);
   const deps = openDeps(config, registry, log, clock);
-  const server = createServer(log);
+  const ports = new Ports(log, clock);
   const reports = new GatewayReports(deps);
-  const serving = serve(server, { ...deps, reports }, config, log, access?.tokens);
-  const port = await serveAt(config, server, access?.credentials, log).catch(async (error: unknown) => {
+  const serving = serve(ports, { ...deps, reports }, config, log, access?.tokens);
+  const port = await ports.open(config, access).catch(async (error: unknown) => {
     await deps.close();
     await own?.close();
     throw error;
@@ -88,6 +90,7 @@ export async function startJobClient(
   const warnings = access && logWarnings(access.warnings, log, clock);
   return {
     address,
+    lines: ports.httpUrl === undefined ? [] : [`  JSON API                ${ports.httpUrl}`],
     metrics: () => clientMetrics(deps),
     drain: async () => {
       leaving = true;
@@ -97,7 +100,7 @@ export async function startJobClient(
       // The end of the session removes a registration that could not be closed.
       const unregistered = withDeadline(Promise.resolve(registration?.close()), callsTimeoutMs, 'leaving', clock);
       await Promise.allSettled([serving.stopTaking(), unregistered, deps.finishSending(sendingTimeoutMs)]);
-      await Promise.all([shutDown(server, callsTimeoutMs, clock), reports.close()]);
+      await Promise.all([ports.close(callsTimeoutMs), reports.close()]);
       await deps.close();
       await own?.close();
       self.close();

@@ -1,4 +1,15 @@
-import { address, bool, duration, list, listenAddress, name, path, size, text } from '../../shared/config/kinds.js';
+import {
+  address,
+  bool,
+  duration,
+  list,
+  listenAddress,
+  name,
+  orNone,
+  path,
+  size,
+  text,
+} from '../../shared/config/kinds.js';
 import { callerLimitSettings } from '../../shared/access/caller-limits.js';
 import {
   acceptPlainTextSetting,
@@ -11,6 +22,7 @@ import {
 } from '../../shared/access/access-setting.js';
 import { requireInsecure } from '../../shared/config/require-insecure.js';
 import { defineSettings, type SettingsOf } from '../../shared/config/settings.js';
+import { allowedHostsSetting } from '../../shared/json-api/allowed-hosts.js';
 
 /** Settings of the JobClient gateway. */
 export const jobClientSettings = defineSettings(
@@ -20,6 +32,13 @@ export const jobClientSettings = defineSettings(
       default: '127.0.0.1:7400',
       description: 'Address on which the gateway serves gRPC. With port 0, the system chooses the port.',
     },
+    httpListen: {
+      schema: orNone(listenAddress()),
+      default: 'none',
+      description:
+        'Address on which the gateway serves the JSON API, usually with port 7470. It has the TLS, tokens and limits of the gRPC port.',
+    },
+    allowedHosts: allowedHostsSetting,
     advertise: {
       schema: address(),
       description: 'Address at which others reach the gateway, if it differs from the listen address.',
@@ -71,6 +90,9 @@ export const jobClientSettings = defineSettings(
   },
   checkServerAccess,
   ({ listen, insecure, access }) => requireInsecure(listen, insecure, access),
+  ({ httpListen, insecure, access }) => {
+    if (httpListen !== 'none') requireInsecure(httpListen, insecure, access);
+  },
   checkZookeeper,
 );
 

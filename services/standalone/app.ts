@@ -144,7 +144,7 @@ export async function startStandalone(config: StandaloneConfig, { log }: { log: 
       address: gateway.address,
       trackerAddress: tracker.address,
       consoleUrl: typeof pages === 'object' ? pages.url : undefined,
-      lines: describe(config, tracker.address, gateway.address, pages),
+      lines: describe(config, tracker.address, gateway, pages),
       closed: Promise.race([worker.closed, tracker.closed]),
       onStray: worker.onStray,
       metrics: () => joinMetrics(tracker.metrics(), gateway.metrics(), worker.metrics()),
@@ -159,7 +159,7 @@ export async function startStandalone(config: StandaloneConfig, { log }: { log: 
 function describe(
   { dataDir, group: given, namespace = '', runners, workThreads, access, requireCertificate }: StandaloneConfig,
   tracker: string,
-  gateway: string,
+  { address: gateway, lines: gatewayLines }: RunningJobClient,
   pages: RunningConsole | NoConsoleReason,
 ): string[] {
   const group = inNamespace(namespace, given);
@@ -171,6 +171,7 @@ function describe(
   return [
     ...(pages === undefined ? [] : [`  console (browsers)      ${shown}`]),
     `  gateway (applications)  ${gateway}`,
+    ...gatewayLines,
     `  job tracker (workers)   ${tracker}`,
     `  worker                  group ${group}, ${workThreads} tasks at once, types ${types}`,
     `  data                    ${join(dataDir)}`,

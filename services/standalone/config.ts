@@ -34,6 +34,7 @@ export const standaloneSettings = defineSettings(
       default: '127.0.0.1:7400',
       description: 'Address on which the gateway serves gRPC, for applications.',
     },
+    httpListen: jobClientSettings.fields.httpListen,
     trackerListen: {
       schema: listenAddress(),
       default: '127.0.0.1:7401',
@@ -158,6 +159,9 @@ export const standaloneSettings = defineSettings(
   },
   checkServerAccess,
   ({ listen, insecure, access }) => requireInsecure(listen, insecure, access),
+  ({ httpListen, insecure, access }) => {
+    if (httpListen !== 'none') requireInsecure(httpListen, insecure, access);
+  },
   ({ trackerListen, insecure, access }) => requireInsecure(trackerListen, insecure, access),
   ({ consoleListen, insecure, access }) => {
     if (consoleListen !== 'none') requireInsecure(consoleListen, insecure, access);

@@ -5,9 +5,14 @@ import { type AccessWarning, folderWarnings } from './access-warnings.js';
 import { certificateFiles } from './certificate-files.js';
 import { TokenChecks } from './tokens/token-checks.js';
 
+/** The TLS files of a server. With `ca`, callers need a certificate of these authorities. */
+export type ServerTls = Identity & { ca?: Buffer };
+
 /** The credentials and token checks of a server. */
 export interface ServerAccess {
   credentials: ServerCredentials;
+  /** Reads the files behind `credentials`, for a port with HTTPS. Throws CONFIG_INVALID. */
+  readTls: () => ServerTls;
   tokens: TokenChecks;
   /** Returns the warnings about its folder, its identity providers and the tokens of its callers. */
   warnings: () => AccessWarning[];
@@ -28,6 +33,7 @@ export function serverAccess(folder: string, requireCertificate: boolean, clock:
   const trusted = requireCertificate ? files : null;
   return {
     credentials: experimental.createCertificateProviderServerCredentials(files, trusted, requireCertificate),
+    readTls: () => ({ ...identity(), ...(authorities && { ca: authorities() }) }),
     tokens,
     warnings: () => [...folderWarnings(folder, clock.now(), identity), ...tokens.warnings()],
   };

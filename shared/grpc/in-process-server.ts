@@ -6,6 +6,8 @@ import {
   type StatusObject,
   type UntypedServiceImplementation,
 } from '@grpc/grpc-js';
+import { fromGrpcError } from '../errors/grpc-status.js';
+import { LtsError } from '../errors/lts-error.js';
 import type { Clock } from '../time/clock.js';
 import { inProcessHost, type InProcessPeer, inProcessPeers } from './in-process.js';
 import { type Method, ServerEnd, type ToClient, type ToServer } from './server-end.js';
@@ -18,11 +20,22 @@ interface Served {
   handle: (call: ServerEnd, answer: (error: StatusObject | null, response?: unknown) => void) => void;
 }
 
+/** A unary call that has reached this process by another transport. */
+export interface RelayedCall {
+  path: string;
+  request: Buffer;
+  metadata: Metadata;
+  /** host:port of the caller. */
+  peer: string;
+  timeoutMs: number | undefined;
+  signal: AbortSignal | undefined;
+}
+
 let servers = 0;
 
 /**
  * A gRPC server for clients in the same thread, without a port. Messages are encoded as on the wire, and arrive in the
- * next turn of the event loop. Calls have no deadline, since nothing between the two sides can hang.
+ * next turn of the event loop. Their calls have no deadline, since nothing between the two sides can hang.
  */
 export class InProcessServer implements InProcessPeer {
   readonly address: string = `${inProcessHost}:${(servers++ % 65_535) + 1}`;
@@ -61,9 +74,35 @@ export class InProcessServer implements InProcessPeer {
     return clientCall(this.#later, (metadata, send) => this.#accept(path, metadata, send));
   }
 
+  /** Handles a call in the name of its remote caller, and returns the bytes of the response. Rejects with an LtsError. */
+  callUnary({ path, request, metadata, peer, timeoutMs, signal }: RelayedCall): Promise<Buffer> {
+    return new Promise((resolve, reject) => {
+      const giveUp = (error: LtsError): void => {
+        reject(error);
+        end?.lose();
+      };
+      const expire = (): void => giveUp(new LtsError('DEADLINE_PASSED', `there was no answer within ${timeoutMs} ms`));
+      const timer = timeoutMs === undefined ? undefined : this.clock.after(timeoutMs, expire);
+      const receive = (item: ToClient): void => {
+        timer?.cancel();
+        if (item.kind === 'data') resolve(item.bytes);
+        else if (item.kind === 'reset') reject(fromGrpcError(closed()));
+        else if (item.error !== undefined) reject(fromGrpcError(item.error));
+      };
+      const end = this.#accept(path, metadata, receive, peer);
+      signal?.addEventListener('abort', () => giveUp(new LtsError('CANCELLED', 'the caller gave up')));
+      end?.take({ kind: 'data', bytes: request });
+    });
+  }
+
   readonly #later = (deliver: () => void): void => this.#context.runInAsyncScope(() => this.clock.soon(deliver));
 
-  #accept(path: string, metadata: Metadata, toClient: (item: ToClient) => void): ServerEnd | undefined {
+  #accept(
+    path: string,
+    metadata: Metadata,
+    toClient: (item: ToClient) => void,
+    peer = 'in-process',
+  ): ServerEnd | undefined {
     const served = this.#isClosed ? undefined : this.#served.get(path);
     if (served === undefined) {
       const error = this.#isClosed ? closed() : statusOf(status.UNIMPLEMENTED, `the server has no method ${path}`);
@@ -75,7 +114,7 @@ export class InProcessServer implements InProcessPeer {
       toClient(item);
       return true;
     };
-    const end = new ServerEnd(served.method, send, 'in-process');
+    const end = new ServerEnd(served.method, send, peer);
     end.metadata = metadata;
     this.#open.add(end);
     end.once('close', () => this.#open.delete(end));

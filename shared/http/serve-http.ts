@@ -1,11 +1,13 @@
 import { createServer, type RequestListener } from 'node:http';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
-import type { Identity } from '../access/access-folder.js';
+import { isDeepStrictEqual } from 'node:util';
 import type { LastGood } from '../access/last-good.js';
+import type { ServerTls } from '../access/server-access.js';
 import { type Address, formatAddress } from '../config/address.js';
 import { cannotListen } from '../grpc/listen.js';
 import type { Clock, Timer } from '../time/clock.js';
+import { withDeadline } from '../time/deadline.js';
 import { every } from '../time/every.js';
 
 /** A listening HTTP or HTTPS server. */
@@ -14,8 +16,8 @@ export interface HttpServer {
   readonly address: string;
   /** Scheme and address, without a path. */
   readonly origin: string;
-  /** Ends all connections. Never rejects. */
-  close(): Promise<void>;
+  /** Ends all connections, those with an open request after `graceMs`. Never rejects. */
+  close(graceMs?: number): Promise<void>;
 }
 
 const certificatePollMs = 1_000;
@@ -28,11 +30,12 @@ const idleTimeoutMs = 620_000;
 /** Serves HTTP, or HTTPS with an identity. Rejects with CONFIG_INVALID if the address cannot be used. */
 export async function serveHttp(
   { host, port }: Address,
-  identity: LastGood<Identity> | undefined,
+  identity: LastGood<ServerTls> | undefined,
   answer: RequestListener,
   clock: Clock,
 ): Promise<HttpServer> {
-  const server = identity === undefined ? createServer(answer) : createTlsServer(identity.value, answer);
+  const tls = identity && { ...identity.value, requestCert: identity.value.ca !== undefined };
+  const server = tls === undefined ? createServer(answer) : createTlsServer(tls, answer);
   server.keepAliveTimeout = idleTimeoutMs;
   // The server's own list lacks the connections that have not finished their TLS handshake.
   const sockets = new Set<Socket>();
@@ -49,9 +52,10 @@ export async function serveHttp(
   return {
     address,
     origin: `${identity === undefined ? 'http' : 'https'}://${address}`,
-    close: async () => {
+    close: async (graceMs = 0) => {
       renewal?.cancel();
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
+      if (graceMs > 0) await withDeadline(closed, graceMs, 'open requests', clock).catch(() => undefined);
       for (const socket of sockets) socket.destroy();
       await closed;
     },
@@ -59,10 +63,10 @@ export async function serveHttp(
 }
 
 /** Uses a new certificate as soon as it is in the folder. Open connections stay. */
-function renewCertificate(server: TlsServer, identity: LastGood<Identity>, clock: Clock): Timer {
+function renewCertificate(server: TlsServer, identity: LastGood<ServerTls>, clock: Clock): Timer {
   let used = identity.value;
   return every(clock, certificatePollMs, () => {
-    if (identity.value.cert.equals(used.cert)) return;
+    if (isDeepStrictEqual(identity.value, used)) return;
     used = identity.value;
     server.setSecureContext(used);
   });

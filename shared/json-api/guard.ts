@@ -14,7 +14,7 @@ export function refuseCrossSite(allowedHosts: readonly string[], needsToken: boo
     if (!needsToken && !names.has(name) && isIP(name.replace(/^\[(.*)\]$/, '$1')) === 0)
       throw new LtsError(
         'NOT_PERMITTED',
-        `the console is not known as ${name.slice(0, 100)}; if that is right, start it with --allowed-hosts`,
+        `this server is not known as ${name.slice(0, 100)}; if that is right, start it with --allowed-hosts`,
       );
     const origin = context.req.header('origin');
     const site = context.req.header('sec-fetch-site') ?? 'none';

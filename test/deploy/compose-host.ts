@@ -60,11 +60,13 @@ export class ComposeHost {
     const host = new ComposeHost(options);
     await host.#startServers();
     for (const name of host.names) {
-      const { LTS_LISTEN, LTS_METRICS_LISTEN, LTS_PROBE_LISTEN } = {
+      const { LTS_LISTEN, LTS_HTTP_LISTEN, LTS_METRICS_LISTEN, LTS_PROBE_LISTEN } = {
         ...host.#image.environment,
         ...host.#service(name).environment,
       };
-      for (const listen of [LTS_LISTEN, LTS_METRICS_LISTEN, LTS_PROBE_LISTEN].filter((each) => each !== undefined))
+      for (const listen of [LTS_LISTEN, LTS_HTTP_LISTEN, LTS_METRICS_LISTEN, LTS_PROBE_LISTEN].filter(
+        (each) => each !== undefined,
+      ))
         host.#addresses.set(`${name}:${listen.split(':')[1]}`, `127.0.0.1:${await lastingPort()}`);
     }
     return host;

@@ -91,6 +91,7 @@ describe.each(composeFiles)('%s', (file) => {
       Object.entries(compose.services).flatMap(([name, { ports = [] }]) => ports.map((port) => [name, port])),
     ).toEqual([
       ['job-client', '127.0.0.1:7400:7400'],
+      ['job-client', '127.0.0.1:7470:7470'],
       ['console', '127.0.0.1:7480:7480'],
     ]);
     for (const { networks } of Object.values(compose.services)) expect(networks).toEqual(['lts']);
@@ -160,6 +161,15 @@ describe('Kubernetes manifests', () => {
       expect(manifest.kind === 'Namespace' ? manifest.metadata.name : manifest.metadata.namespace).toBe(
         kustomization.namespace,
       );
+  });
+
+  it('open the JSON API of the gateway in the same Service and by the same rule as gRPC', () => {
+    const ports = [{ port: 7400 }, { port: 7470 }];
+    const opening = manifests.filter(({ manifest }) => JSON.stringify(manifest).includes('"port":7470'));
+    expect(opening.map(({ manifest }) => manifest)).toMatchObject([
+      { kind: 'Service', spec: { ports } },
+      { kind: 'NetworkPolicy', spec: { ingress: [{ ports }] } },
+    ]);
   });
 
   it('let gateway and console accept calls for some seconds after they were told to stop', () => {

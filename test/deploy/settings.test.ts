@@ -86,6 +86,8 @@ describe('what deploy/ starts', () => {
     if (role === undefined) throw new Error(`lts ${args[0]} is no service`);
     const { values } = loadSettings(settingsOf(role) as Settings, { env, otherKeys });
     expect(values).toHaveProperty(args[0] === 'console' ? 'target' : 'dataDir');
+    if (args[0] === 'job-client' || args[0] === 'standalone')
+      expect(values['httpListen']).toEqual({ ...(values['listen'] as object), port: 7470 });
     // An invalid setting is refused, so the check really sees the settings.
     expect(() => loadSettings(settingsOf(role) as Settings, { env: { ...env, LTS_NODE_IDD: 'x' }, otherKeys })).toThrow(
       'LTS_NODE_IDD',

@@ -34,7 +34,7 @@ const packageOwners: Record<string, string[]> = {
   'string-width': ['services/cli/'],
   yaml: ['shared/config/', 'services/cli/job-input/yaml/', 'shared/definitions/yaml-text.ts'],
   'ical.js': ['services/cli/commands/import/calendar/ics-events.ts'],
-  hono: ['services/console/', 'shared/json-api/'],
+  hono: ['services/console/', 'services/job-client/rpc/json-api.ts', 'shared/json-api/'],
   'openid-client': ['services/console/login/'],
   '@codemirror/view': ['services/console/web/forms/editor.ts'],
   preact: ['services/console/web/'],

@@ -1,4 +1,4 @@
-"""Client and worker for LTS over gRPC. They speak JSON to the console, and need only the standard library.
+"""Client and worker for LTS over gRPC. They speak JSON to a gateway or console, with only the standard library.
 
     worker = Worker(Client("http://127.0.0.1:7480"), "images", processes=4)
 

@@ -34,7 +34,7 @@ def checked_id(instance_id: str) -> str:
 
 
 class Client:
-    """Calls the API through one or several consoles. Threads and forked processes may share it.
+    """Calls the API through one or several gateways or consoles. Threads and forked processes may share it.
 
     `access` is a folder with `token` and `ca.crt`, as `lts token create` makes it. `token` and `ca_file` replace them.
     `timeout` limits each call with its repetitions. `namespace` is put before each group, also by workers.

@@ -55,7 +55,7 @@ class Consoles:
     ) -> None:
         self._urls = [urlsplit(each) for each in ([url] if isinstance(url, str) else url)]
         if not self._urls or any(each.scheme not in ("http", "https") or not each.hostname for each in self._urls):
-            raise ValueError(f"{url!r} is not the address of a console, such as http://127.0.0.1:7480")
+            raise ValueError(f"{url!r} is not the address of the JSON API, such as http://127.0.0.1:7480")
         self.count = len(self._urls)
         self._token_file = None if access is None or token is not None else Path(access, "token")
         self._token = self._token_file.read_text().strip() if self._token_file else token
@@ -67,6 +67,10 @@ class Consoles:
             self._tls = ssl.create_default_context(cafile=ca_file)
             if access is not None and ca_file is None:
                 self._tls.load_verify_locations(Path(access, "ca.crt"))
+            # Only a gateway with --require-certificate asks for the certificate, so the folder may lack it.
+            if access is not None:
+                with contextlib.suppress(OSError):
+                    self._tls.load_cert_chain(Path(access, "tls.crt"), Path(access, "tls.key"), password="")
         self._lock = threading.Lock()
         self._current = 0
         self._idle: list[tuple[http.client.HTTPConnection, float]] = []
@@ -90,7 +94,7 @@ class Consoles:
         except (OSError, http.client.HTTPException) as error:
             self._release(index, connection, has_failed=True)
             if isinstance(error, http.client.UnknownProtocol):
-                advice = "give the address of a console, whose usual port is 7480"
+                advice = "give a gateway's --http-listen or a console, whose usual ports are 7470 and 7480"
                 raise LtsError("CONFIG_INVALID", f"{url.netloc} speaks gRPC; {advice}") from None
             reason = "CONFIG_INVALID" if isinstance(error, ssl.SSLCertVerificationError) else "UNREACHABLE"
             raise LtsError(reason, f"{url.scheme}://{url.netloc} does not answer: {error!r}") from error
@@ -101,7 +105,7 @@ class Consoles:
         refusal = response.getheader("lts-reason", "")
         if not isinstance(reply, dict) or status != 200 and not refusal:
             self._release(index, connection, has_failed=True)
-            raise LtsError("BAD_REPLY", f"{url.netloc} answers {status} from a proxy, or is no console", status)
+            raise LtsError("BAD_REPLY", f"{url.netloc} answers {status} from a proxy, or has no JSON API", status)
         self._release(index, connection, has_failed=status >= 500)
         if status != 200:
             raise LtsError(refusal, reply.get("message", f"status {status}"), status)

@@ -26,7 +26,7 @@ spec:
 
 {{/*
 The selector, the pod and the disk of a workload. Takes root, name, command, values (those of the service), access (tracker,
-gateway or worker) and env; optionally port, stopSeconds and balanced (behind a Service with one address).
+gateway or worker) and env; optionally port (gRPC), httpPort, stopSeconds and balanced (behind a Service with one address).
 */}}
 {{- define "lts.workload" -}}
 {{- $all := .root.Values }}
@@ -94,7 +94,10 @@ template:
         {{- end }}
         ports:
           {{- with .port }}
-          - { name: {{ eq $.command "console" | ternary "http" "grpc" }}, containerPort: {{ . }} }
+          - { name: grpc, containerPort: {{ . }} }
+          {{- end }}
+          {{- with .httpPort }}
+          - { name: http, containerPort: {{ . }} }
           {{- end }}
           - { name: metrics{{ if and $all.access.enabled (ne .access "worker") }}-tls{{ end }}, containerPort: 7490 }
           - { name: probes, containerPort: 7491 }

@@ -1,4 +1,4 @@
-# The address for browsers, and for clients and workers that use HTTP.
+# The address for browsers.
 apiVersion: v1
 kind: Service
 metadata:
@@ -23,4 +23,4 @@ spec:
     "LTS_TARGET" "job-client:7400"
     "LTS_ALLOWED_HOSTS" "console,console.$(POD_NAMESPACE),console.$(POD_NAMESPACE).svc,console.$(POD_NAMESPACE).svc.cluster.local" }}
   {{- include "lts.workload" (dict "root" . "name" "console" "command" "console" "values" .Values.console
-    "access" "gateway" "env" $env "port" 7480 "balanced" true) | nindent 2 }}
+    "access" "gateway" "env" $env "httpPort" 7480 "balanced" true) | nindent 2 }}

@@ -10,6 +10,7 @@ spec:
   selector: {{ include "lts.labels" "job-client" }}
   ports:
     - { name: grpc, port: 7400, targetPort: grpc{{ if not .Values.access.enabled }}, appProtocol: kubernetes.io/h2c{{ end }} }
+    - { name: {{ ternary "https" "http" .Values.access.enabled }}, port: 7470, targetPort: http }
 ---
 # A connection stays with one gateway. Clients that send much can balance over this name, with dns:/// and round_robin.
 apiVersion: v1
@@ -39,6 +40,8 @@ spec:
   podManagementPolicy: Parallel
   {{- $env := dict
     "LTS_LISTEN" (print .Values.listenHost ":7400")
+    "LTS_HTTP_LISTEN" (print .Values.listenHost ":7470")
+    "LTS_ALLOWED_HOSTS" "job-client,job-client.$(POD_NAMESPACE),job-client.$(POD_NAMESPACE).svc,job-client.$(POD_NAMESPACE).svc.cluster.local"
     "LTS_ADVERTISE" "$(POD_NAME).job-client-headless.$(POD_NAMESPACE).svc:7400" }}
   {{- include "lts.workload" (dict "root" . "name" "job-client" "command" "job-client" "values" .Values.gateway
-    "access" "gateway" "env" $env "port" 7400 "balanced" true) | nindent 2 }}
+    "access" "gateway" "env" $env "port" 7400 "httpPort" 7470 "balanced" true) | nindent 2 }}

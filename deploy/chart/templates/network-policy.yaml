@@ -28,6 +28,7 @@ spec:
   ingress:
     - ports:
         - { protocol: TCP, port: 7400 }
+        - { protocol: TCP, port: 7470 }
       {{- if eq .Values.gateway.serviceType "ClusterIP" }}
       from:
         - podSelector:

@@ -50,7 +50,12 @@ const same = (bytes: Buffer): Buffer => bytes;
  *
  * @param accepting throws while the gateway is leaving
  */
-export function addForwarded(server: Server, handlers: Handlers, deps: ForwardDeps, accepting: () => void): void {
+export function addForwarded(
+  server: Pick<Server, 'addService'>,
+  handlers: Handlers,
+  deps: ForwardDeps,
+  accepting: () => void,
+): void {
   for (const rpc of rpcs) {
     if (rpc.route === 'gateway' || rpc.route === 'both') continue;
     const forward = handlers.unary<Buffer, Buffer>((bytes, call) => {

@@ -24,7 +24,7 @@ export class RelayedWorkers {
   }
 
   /** @param accepting throws while the gateway is leaving */
-  addTo(server: Server, handlers: Handlers, accepting: () => void): void {
+  addTo(server: Pick<Server, 'addService'>, handlers: Handlers, accepting: () => void): void {
     const admitted =
       <Call extends WatchCall | WorkerCall>(serve: (call: Call) => void) =>
       (call: Call): void => {

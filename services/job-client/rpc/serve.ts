@@ -41,7 +41,7 @@ export interface RunningServices {
 
 /** Adds all services of the gateway to the server. */
 export function serve(
-  server: Server,
+  server: Pick<Server, 'addService'>,
   deps: ClientDeps & ForwardDeps,
   config: JobClientConfig,
   log: Logger,

@@ -85,6 +85,7 @@ it.each(Object.entries(contexts))('the image builds from the %s, and runs as the
   const submit = 'lts job submit --task-id a --group demo --type echo --payload world --wait --target 127.0.0.2:7400';
   expect(await standalone.exec(submit)).toContain('world');
   expect(await standalone.exec('curl -f 127.0.0.2:7480')).toContain('<html');
+  expect(await standalone.exec('curl -f --json {} 127.0.0.2:7470/lts.v1.AdminService/ListQueues')).toContain('demo');
   expect(await standalone.stop()).toBe(0);
 
   writeFileSync(

@@ -1,0 +1,52 @@
+import type { Server } from '@grpc/grpc-js';
+import type { ServerAccess } from '../../../shared/access/server-access.js';
+import { InProcessServer } from '../../../shared/grpc/in-process-server.js';
+import { createServer, serveAt, shutDown } from '../../../shared/grpc/listen.js';
+import type { HttpServer } from '../../../shared/http/serve-http.js';
+import type { Logger } from '../../../shared/log/logger.js';
+import type { Clock } from '../../../shared/time/clock.js';
+import type { JobClientConfig } from '../config.js';
+
+/** The gateway's ports for gRPC and for the JSON API. Both lead to the same handlers. */
+export class Ports {
+  readonly #grpc: Server;
+  readonly #handlers: InProcessServer;
+  readonly #log: Logger;
+  readonly #clock: Clock;
+  #http: HttpServer | undefined;
+
+  constructor(log: Logger, clock: Clock) {
+    this.#grpc = createServer(log);
+    this.#handlers = new InProcessServer(clock);
+    this.#log = log;
+    this.#clock = clock;
+  }
+
+  /** URL of the JSON API. Undefined if it is off. */
+  get httpUrl(): string | undefined {
+    return this.#http?.origin;
+  }
+
+  addService(...service: Parameters<Server['addService']>): void {
+    this.#grpc.addService(...service);
+    this.#handlers.addService(...service);
+  }
+
+  /** Opens the ports, and returns the number of that for gRPC. Rejects with CONFIG_INVALID. */
+  async open(config: JobClientConfig, access: ServerAccess | undefined): Promise<number> {
+    if (config.httpListen !== 'none') {
+      const { serveJsonApi } = await import('./json-api.js');
+      const deps = { handlers: this.#handlers, access, log: this.#log, clock: this.#clock };
+      this.#http = await serveJsonApi(config.httpListen, config.allowedHosts, deps);
+    }
+    return serveAt(config, this.#grpc, access?.credentials, this.#log).catch(async (error: unknown) => {
+      await this.#http?.close();
+      throw error;
+    });
+  }
+
+  /** Lets open calls finish for `graceMs`, then ends them. */
+  async close(graceMs: number): Promise<void> {
+    await Promise.all([shutDown(this.#grpc, graceMs, this.#clock), this.#http?.close(graceMs)]);
+  }
+}
