@@ -86,6 +86,7 @@ export class Tracker {
       problems,
       alerts,
       this.deps.runEnds,
+      this.deps.resultWatches,
     ];
   }
 
@@ -185,6 +186,7 @@ export class Tracker {
     this.deps.dispatcher.stop();
     this.deps.submitStreams.endAll();
     this.deps.endStreams.endAll();
+    this.deps.resultStreams.endAll();
     for (const { session } of this.deps.directory.all()) session?.drain('');
   }
 

@@ -74,6 +74,9 @@ import { stateForTask, type TaskSignalDeps } from './dispatch/task-signals.js';
 import { GatewayList } from './status/nodes/gateway-list.js';
 import { ShardLoads } from './catalog/shard-loads.js';
 import { WorkerStarts } from './manage/worker-starts.js';
+import { ResultStreams, type WatchGroup } from '../../shared/grpc/result-streams.js';
+import { ResultWatches } from './status/result-watches.js';
+import { runSource } from './status/find-instance.js';
 
 /** Callbacks of a tracker's life cycle for its components. */
 export interface TrackerLife extends OwnershipEvents {
@@ -105,6 +108,8 @@ export interface TrackerDeps {
   pipeline: CommitPipeline;
   runEnds: RunEnds;
   endStreams: EndStreams;
+  resultWatches: ResultWatches;
+  resultStreams: ResultStreams;
   repairs: Repairs;
 
   directory: WorkerDirectory;
@@ -312,8 +317,10 @@ function commitListener(deps: TrackerDeps): CommitListener {
       if (!groups.runningParts.has(parent) || addsShardsInTurns(groups.executions.get(parent))) wake(parent);
     },
     waitsUntil: (partition, at) => deps.dueTimer.dueAt(partition, at),
-    resultOwed: (group, execution, finish) =>
-      deps.delivery.owed(group, execution && finish && freshResult(execution, finish, group)),
+    resultOwed: (group, id, execution, finish) => {
+      deps.delivery.owed(group, execution && finish && freshResult(execution, finish, group));
+      deps.resultWatches.owed(group, id);
+    },
     runs: {
       ended: (id) => {
         deps.runEnds.ended(id);
@@ -343,8 +350,7 @@ function wireFollowers(deps: TrackerDeps, { store, log }: TrackerPorts): Followe
 /** Creates the components that handle the requests of clients and users. */
 function wireRequests(deps: TrackerDeps, { config, registry, newId, log }: TrackerPorts): void {
   deps.submitStreams = new SubmitStreams();
-  deps.runEnds = new RunEnds(deps);
-  deps.endStreams = new EndStreams((run, done) => deps.runEnds.watch(run, done), deps.clock, log);
+  wireWatches(deps, log);
   const { clock, groups, pipeline, ownership, follow, dispatcher, directory } = deps;
   const checkId: IdCheck = (id, now, mayBeAhead = false) =>
     checkIdTime(id, now, config.retention + clock.doubtedMs, mayBeAhead || clock.test !== undefined);
@@ -424,4 +430,13 @@ function wireAlerts(deps: TrackerDeps, ports: TrackerPorts, life: TrackerLife): 
     void deps.failureHandlers.pass();
     void deps.signalRelay.pass();
   });
+}
+
+function wireWatches(deps: TrackerDeps, log: TrackerPorts['log']): void {
+  deps.runEnds = new RunEnds(deps);
+  deps.resultWatches = new ResultWatches(deps);
+  const watchGroup: WatchGroup = (group, watcher) =>
+    deps.resultWatches.watch(group, watcher, deps.view.ownersBeside(deps.member()?.nodeId ?? ''));
+  deps.endStreams = new EndStreams(runSource(deps), deps.clock, log);
+  deps.resultStreams = new ResultStreams(runSource(deps), watchGroup, deps.clock, log);
 }

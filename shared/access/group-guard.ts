@@ -12,6 +12,7 @@ import { requireNamedGroups, requireWriter, startRoles } from './job-rights.js';
 import { type AnyScope, type Message, type Rpc, textIn, withEntriesIn } from './rpc-row.js';
 import { rpcAt, payloadRoles } from './rpc-table.js';
 import { type GroupOf, guardSubmit, requireRuns } from './submit-guard.js';
+import type { Role } from './roles.js';
 
 type Handle<Req, Res> = (request: Req) => Promise<Res> | Res;
 
@@ -64,14 +65,18 @@ export class GroupGuard {
   }
 }
 
-/** Checks the group that a stream names in its first message. Throws NOT_PERMITTED. */
-export function requireGroup(call: { getPath(): string }, group: string): void {
+/** Checks the group that a stream names in its first message. `roles` narrows those of its row. Throws NOT_PERMITTED. */
+export function requireGroup(
+  call: { getPath(): string },
+  group: string,
+  { roles, what }: { roles?: readonly Role[]; what?: string } = {},
+): void {
   const caller = callerOf(call);
   const rpc = rpcAt(call.getPath());
   if (caller === undefined || rpc === undefined || rpc.roles === 'everyone') return;
-  const groups = caller.rights.groupsOf(rpc.roles);
+  const groups = caller.rights.groupsOf(roles ?? rpc.roles);
   if (groups.has(group)) return;
-  const error = refusal(caller, rpc, `for group ${group.slice(0, 64)}`, groups);
+  const error = refusal(caller, rpc, what ?? `for group ${group.slice(0, 64)}`, groups);
   refusalListeners.get(call)?.(error);
   throw error;
 }

@@ -16,8 +16,8 @@ export const maxWaitMs = 10_000;
 const passwordTimeoutMs = 20_000;
 
 /** Roles of clients. They include `work`, because workers add parts to their runs and watch them. */
-const clientRoles = ['submit', 'work', 'read'] as const;
-const senderRoles = ['submit', 'read'] as const;
+export const clientRoles: readonly Role[] = ['submit', 'work', 'read'];
+export const senderRoles: readonly Role[] = ['submit', 'read'];
 
 const groupScope = { group: 'node_group' } as const;
 const ofRun = { group: 'node_group', run: 'instance_id' } as const;
@@ -125,6 +125,14 @@ const rows: RpcRows = {
   'TaskService/EndTask': workRow,
   'TaskService/ExchangeTasks': { ...workRow, isPoll: true, timeoutMs: 3_000 },
   'FeedbackService/WatchFeedback': { roles: ['submit'], scope: 'stream', effect: 'upkeep', route: 'both' },
+  'FeedbackService/WatchResults': { roles: clientRoles, scope: 'stream', effect: 'read', route: 'both' },
+  'FeedbackService/AckFeedback': {
+    roles: ['submit'],
+    scope: { group: 'submit_node_group' },
+    effect: 'change',
+    target: ['feedback_id'],
+    route: 'owner',
+  },
   'ClusterService/WatchCluster': { roles: 'everyone', scope: 'none', effect: 'read', route: 'both' },
 
   'AdminService/GetInstance': { ...readRow, roles: clientRoles, scope: ofRun, waitField: 'wait' },

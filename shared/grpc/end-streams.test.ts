@@ -3,13 +3,14 @@ import { expect, it } from 'vitest';
 import { VirtualClock } from '../../test/kit/virtual-clock.js';
 import { newId } from '../ids.js';
 import { silentLogger } from '../log/logger.js';
-import { EndStreams, type WatchEnd } from './end-streams.js';
+import { EndStreams } from './end-streams.js';
+import type { RunSource } from './watch-run.js';
 
 /** Asks for 120 large results over a link of 1 Mbit/s. Returns the errors, and the number of results that arrive. */
 async function readSlowly(before?: (streams: EndStreams) => void): Promise<[string[], number]> {
   const [clock, message] = [new VirtualClock(), 'x'.repeat(60_000)];
-  const watch: WatchEnd = ({ instance_id }, done) => clock.after(1, () => done({ instance_id, message }));
-  const streams = new EndStreams(watch, clock, silentLogger);
+  const watch: RunSource['watch'] = ({ instance_id }, done) => clock.after(1, () => done({ instance_id, message }));
+  const streams = new EndStreams({ watch, find: async () => ({}) }, clock, silentLogger);
   const errors: string[] = [];
   let bytes = 0;
   const write = ({ length }: Buffer, _: string, done: () => void): void =>

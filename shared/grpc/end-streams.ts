@@ -17,9 +17,7 @@ import type { WatchEndsRequest__Output } from './generated/lts/v1/WatchEndsReque
 import { failStream, type Handlers } from './handlers.js';
 import { endsHeartbeatMs, maxRunsPerFrame } from './options.js';
 import { StreamWriter } from './stream-writer.js';
-
-/** Waits for the end of a run of exactly this group. Calls `done` once, and never before it returns. Throws LtsError. */
-export type WatchEnd = (run: AwaitedRun__Output, done: (end: Instance | LtsError) => void) => Timer;
+import { type RunSource, watchRun } from './watch-run.js';
 
 type Call = ServerDuplexStream<WatchEndsRequest__Output, Buffer>;
 
@@ -35,9 +33,9 @@ export class EndStreams {
   readonly #start: (call: Call) => void;
   #isLeaving = false;
 
-  constructor(watch: WatchEnd, clock: Clock, log: Logger) {
+  constructor(runs: RunSource, clock: Clock, log: Logger) {
     this.#start = (call): void => {
-      const stream: EndStream = new EndStream(call, { watch, clock, log, onClose: () => this.#open.delete(stream) });
+      const stream: EndStream = new EndStream(call, { runs, clock, log, onClose: () => this.#open.delete(stream) });
       this.#open.add(stream);
       if (this.#isLeaving) this.endAll();
     };
@@ -56,7 +54,7 @@ export class EndStreams {
 }
 
 interface StreamDeps {
-  watch: WatchEnd;
+  runs: RunSource;
   clock: Clock;
   log: Logger;
   onClose: () => void;
@@ -66,6 +64,7 @@ interface StreamDeps {
 class EndStream {
   readonly #call: Call;
   readonly #deps: StreamDeps;
+  readonly #runs: RunSource;
   readonly #writer: StreamWriter<Buffer>;
   readonly #heartbeat: Timer;
   readonly #method = methodNamed(name);
@@ -76,6 +75,14 @@ class EndStream {
 
   constructor(call: Call, deps: StreamDeps) {
     [this.#call, this.#deps] = [call, deps];
+    // One lookup at a time, so that a stream with many ids cannot flood the store.
+    let last: Promise<unknown> = Promise.resolve();
+    const find = (id: string): Promise<Instance> => {
+      const found = last.then(() => (this.#waits.has(id) ? deps.runs.find(id) : {}));
+      last = found.catch(() => undefined);
+      return found;
+    };
+    this.#runs = { ...deps.runs, find };
     this.#writer = new StreamWriter<Buffer>(call, { onStall: (error) => this.fail(error), clock: deps.clock });
     this.#writer.onDrain(() => this.#flush());
     this.#heartbeat = every(deps.clock, endsHeartbeatMs, () => this.#queue(Buffer.alloc(0)));
@@ -113,15 +120,15 @@ class EndStream {
   }
 
   #add(run: AwaitedRun__Output): void {
-    if (!isId(run.instance_id) || !groupForm.test(run.node_group))
+    if (!isId(run.instance_id) || (run.node_group !== '' && !groupForm.test(run.node_group)))
       throw new LtsError('INVALID_ARGUMENT', 'give the UUIDv7 that submit gave, and the node_group of the job');
-    requireGroup(this.#call, run.node_group);
+    if (run.node_group !== '') requireGroup(this.#call, run.node_group);
     if (this.#waits.size >= maxRuns)
       throw new LtsError('TOO_MANY_CALLS', `the stream waits for ${maxRuns} runs; add this one later`);
-    this.#waits.set(
-      run.instance_id,
-      this.#deps.watch(run, (end) => this.#answer(run, end)),
-    );
+    const done = (end: Instance | LtsError): void => this.#answer(run, end);
+    const wait =
+      run.node_group === '' ? watchRun(this.#runs, this.#call, run.instance_id, done) : this.#runs.watch(run, done);
+    this.#waits.set(run.instance_id, wait);
   }
 
   #answer({ instance_id: id, node_group: group }: AwaitedRun__Output, end: Instance | LtsError): void {
@@ -133,7 +140,10 @@ class EndStream {
     if (this.#unreadBytes > maxUnreadBytes)
       return refuse('TOO_MANY_CALLS', 'read the answers, then add this run again');
     const bytes = encode({ instances: [end] });
-    const mayInspect = callerOf(this.#call)?.rights.groupsOf(payloadRoles).has(group) ?? true;
+    const mayInspect =
+      callerOf(this.#call)
+        ?.rights.groupsOf(payloadRoles)
+        .has(group || (end.job?.node_group ?? '')) ?? true;
     this.#queue(
       mayInspect ? bytes : encode(hideInspected(typesOf(name).response, decode(bytes) as Message, () => false)),
     );

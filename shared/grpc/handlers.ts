@@ -214,7 +214,8 @@ function beginLimited(
 }
 
 function streamKindOf(call: IncomingCall): 'streams' | 'waits' {
-  return rpcAt(call.getPath())?.name === 'AdminService/WatchEnds' ? 'waits' : 'streams';
+  const method = rpcAt(call.getPath())?.method;
+  return method === 'WatchEnds' || method === 'WatchResults' ? 'waits' : 'streams';
 }
 
 /**

@@ -7,13 +7,14 @@ import { silentLogger } from '../log/logger.js';
 import { systemClock } from '../time/clock.js';
 import { openStreamClient } from './channel.js';
 import { contract, rawContract } from './contract.js';
-import { EndStreams, type WatchEnd } from './end-streams.js';
+import { EndStreams } from './end-streams.js';
 import type { AdminServiceClient } from './generated/lts/v1/AdminService.js';
 import type { AwaitedRun__Output } from './generated/lts/v1/AwaitedRun.js';
 import type { WatchEndsResponse__Output } from './generated/lts/v1/WatchEndsResponse.js';
 import { createHandlers } from './handlers.js';
 import { createServer, listen } from './listen.js';
 import { SubmitStreams } from './submit-streams.js';
+import type { RunSource } from './watch-run.js';
 
 type Duplex = ServerDuplexStream<unknown, unknown>;
 
@@ -48,12 +49,12 @@ it('a submit stream takes no more batches while its replies are not read', async
 describe('a stream of waits', () => {
   const runsOf = (length: number): AwaitedRun__Output[] =>
     Array.from({ length }, () => ({ instance_id: newId(), node_group: 'g' }));
-  type Waits = Map<string, Parameters<WatchEnd>[1]>;
+  type Waits = Map<string, Parameters<RunSource['watch']>[1]>;
 
   async function open(): Promise<{ call: ReturnType<AdminServiceClient['watchEnds']>; waits: Waits }> {
     const waits: Waits = new Map();
-    const watch: WatchEnd = ({ instance_id: id }, done) => (waits.set(id, done), { cancel: () => waits.delete(id) });
-    const address = await serve((server) => new EndStreams(watch, systemClock, silentLogger).addTo(server, handlers));
+    const watch: RunSource['watch'] = ({ instance_id: id }, done) => (waits.set(id, done), { cancel: () => waits.delete(id) });
+    const address = await serve((server) => new EndStreams({ watch, find: async () => ({}) }, systemClock, silentLogger).addTo(server, handlers));
     const client = openStreamClient(contract.AdminService, address);
     onTestFinished(() => client.close());
     return { call: client.watchEnds().on('error', () => undefined), waits };

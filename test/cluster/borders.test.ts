@@ -237,8 +237,37 @@ describe.each(nodes)('at the %s', (node) => {
     expect(mixed.match(/INSTANCE_NOT_FOUND/g)).toHaveLength(new Set(things.runs).size);
     expect([mixed.includes(marker), mixed.includes(foreign)]).toEqual([false, false]);
     expect(await answers(`submit:${granted}`, foreign, things.runs.slice(0, 1))).toContain('NOT_PERMITTED');
+    expect(await answers(`submit:${granted}`, '', [id])).toContain('hidden-4711');
+    expect(await answers(`submit:${granted}`, '', things.runs.slice(0, 1))).toContain('NOT_PERMITTED');
     const read = await answers(`read:${granted}`, own, [id]);
     expect([read.includes('SUCCEEDED'), read.includes('hidden-4711')]).toEqual([true, false]);
+  });
+
+  it.each(['gateway', 'tracker'] as const)('shows a watcher at the %s what its roles allow', async (server) => {
+    const group = { submit_node_group: `watched-${node}-${server}` };
+    const { submit_node_group: name } = group;
+    const job = { type: 'echo', ext_params: { card: 'hidden-4711' }, need_feedback: true, ...group };
+    const run = { instance_id: await scene.run(own, name, job) };
+    const seen = async (request: object, ...grants: string[]): Promise<string> => {
+      const { call, ended } = stream(
+        scene.addresses[server],
+        await scene.token(...grants),
+        'FeedbackService/WatchResults',
+      );
+      const result = new Promise((resolve) => call.on('data', ({ instance }) => instance && resolve(instance)));
+      call.end(request);
+      const text = textOf(await Promise.race([result, ended.then(({ reason, message }) => reason + message)]));
+      return ['NOT_PERMITTED', 'SUCCEEDED', 'echo', 'hidden-4711', foreign]
+        .filter((word) => text.includes(word))
+        .join();
+    };
+    expect(await seen(run, `submit:${granted}`)).toBe('SUCCEEDED,echo,hidden-4711');
+    expect(await seen(run, `read:${granted}`)).toBe('SUCCEEDED,echo');
+    expect(await seen({ instance_id: things.runs[0] }, `submit:${granted}`)).toBe('NOT_PERMITTED');
+    expect(await seen(group, `submit:${granted}`, `work:${name}`)).toBe('NOT_PERMITTED');
+    expect(await seen(group, `submit:${name}`)).toBe('SUCCEEDED');
+    expect(await seen(group, `submit:${name}`, `read:${granted}`)).toBe('SUCCEEDED,echo');
+    expect(await seen(group, `read:${name}`, `inspect:${granted}`)).toBe('SUCCEEDED,echo,hidden-4711');
   });
 
   it('lets the token of a worker cancel runs, but no schedule', async () => {

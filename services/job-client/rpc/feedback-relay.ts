@@ -10,7 +10,7 @@ import { failStream, type Handlers } from '../../../shared/grpc/handlers.js';
 import { StreamWriter } from '../../../shared/grpc/stream-writer.js';
 import { MasterLease } from '../../../shared/master/master-lease.js';
 import type { Logger } from '../../../shared/log/logger.js';
-import type { CallDeps } from '../discover/call-owner.js';
+import { type CallDeps, callOwner } from '../discover/call-owner.js';
 import type { FeedbackStream } from '../results/feedback-stream.js';
 import { FeedbackStreams } from '../results/feedback-streams.js';
 import { groupForm } from '../../../shared/job/job-names.js';
@@ -25,6 +25,7 @@ const maxFrameBytes = 512 * 1024;
 const ackTimeoutMs = 1_000;
 /** Number of remembered clock times of an application, which sends several within a lease. */
 const maxClockTimes = 20;
+const listTimeoutMs = 5_000;
 
 /** The open receivers, so that a leaving gateway can end them. */
 export class FeedbackRelays {
@@ -81,6 +82,8 @@ class FeedbackRelay {
   /** Clock times that the application sent, newest last, with their arrival here. */
   #times: { sentAt: number; at: number }[] = [];
   #known = false;
+  /** The hello, as long as no other frame has followed it. */
+  #onlyHello: FeedbackHello__Output | null | undefined;
   /** Called during shutdown when no result is in flight any more. */
   #onSettled: (() => void) | undefined;
   #closed: Promise<void> | undefined;
@@ -100,7 +103,7 @@ class FeedbackRelay {
     call.on('error', () => void this.#close());
     call.on('cancelled', () => void this.#close());
     call.on('end', () => {
-      if (this.#closed === undefined) void this.#close().then(() => call.end());
+      if (this.#closed === undefined) void this.#close().then(() => this.#finish());
     });
   }
 
@@ -131,6 +134,7 @@ class FeedbackRelay {
 
   #onFrame({ frame, hello, ack, alive }: WatchFeedbackRequest__Output): void {
     if (this.#closed !== undefined) return;
+    this.#onlyHello = hello;
     try {
       if (frame === 'hello' && hello && this.#streams === undefined) return this.#start(hello);
       if (frame === 'ack' && ack && this.#streams !== undefined) return this.#settle(ack.feedback_ids, ack.failures);
@@ -245,6 +249,21 @@ class FeedbackRelay {
     const from = this.#held.get(id);
     this.#held.delete(id);
     return from;
+  }
+
+  /** Ends the stream. A caller whose only frame was a plain hello first sees the results that wait. */
+  async #finish(): Promise<void> {
+    try {
+      if (this.#onlyHello?.monotonic === 0) {
+        const request = { submit_node_group: this.#onlyHello.submit_node_group };
+        const { entries } = await callOwner(this.#deps, 'AdminService/ListFeedback', request, listTimeoutMs);
+        if (entries.length > 0) this.#call.write({ waiting: entries.flatMap(({ result }) => result ?? []) });
+      }
+    } catch (error) {
+      // A receiver that was registered only wants to leave.
+      if (!this.#known) return failStream(this.#call as never, error, this.#log);
+    }
+    this.#call.end();
   }
 
   /** Closes the relay. Resolves when the trackers have stored the application's acks. */

@@ -7,8 +7,8 @@ import type { GroupOf } from '../../../shared/access/submit-guard.js';
 import type { TokenChecks } from '../../../shared/access/tokens/token-checks.js';
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import { contract, rawContract } from '../../../shared/grpc/contract.js';
-import { EndStreams, type WatchEnd } from '../../../shared/grpc/end-streams.js';
-import { createHandlers } from '../../../shared/grpc/handlers.js';
+import { EndStreams } from '../../../shared/grpc/end-streams.js';
+import { createHandlers, type Handlers } from '../../../shared/grpc/handlers.js';
 import { Health } from '../../../shared/grpc/health.js';
 import { isLoopback } from '../../../shared/grpc/listen.js';
 import { exceptPlainText } from '../../../shared/grpc/plain-text.js';
@@ -18,7 +18,7 @@ import type { Logger } from '../../../shared/log/logger.js';
 import type { JobClientConfig } from '../config.js';
 import type { ClientDeps } from '../wire-client.js';
 import { callOwner } from '../discover/call-owner.js';
-import { EndWaiter } from '../jobs/wait-for-end.js';
+import { EndWaiter, readInstance } from '../jobs/wait-for-end.js';
 import { AccessSync } from './access-sync.js';
 import { failStoreService } from './fail-store-service.js';
 import { FeedbackRelays } from './feedback-relay.js';
@@ -26,6 +26,9 @@ import { addForwarded, type ForwardDeps } from './forward.js';
 import { jobService } from './job-service.js';
 import { RelayedWorkers } from './relayed-workers.js';
 import { RevocationFile } from './revocation-file.js';
+import { ResultStreams } from '../../../shared/grpc/result-streams.js';
+import type { RunSource } from '../../../shared/grpc/watch-run.js';
+import { watchTrackers } from './watch-trackers.js';
 
 const services = servedBy('gateway');
 
@@ -67,9 +70,7 @@ export function serve(
   const own = jobService(handlers, deps, accepting, streams, sync.recordSchedules);
   const ownMethods = Object.entries(rawContract.JobService.service).filter(([method]) => method in own);
   server.addService(Object.fromEntries(ownMethods), own);
-  server.addService(contract.FeedbackService.service, relays.service(handlers));
-  const ends = new EndStreams(atOwners(new EndWaiter(deps)), deps.clock, log);
-  ends.addTo(server, handlers);
+  const watches = addWatches(server, handlers, relays, deps, log);
   addForwarded(server, handlers, deps, accepting);
   if (deps.unsentJobs !== undefined)
     server.addService(
@@ -87,15 +88,35 @@ export function serve(
     stopTaking: async () => {
       leaving = true;
       streams.endAll();
-      ends.endAll();
+      for (const each of watches) each.endAll();
       workers.endAll();
       await Promise.all([relays.leaveAll(), sync.close()]);
     },
   };
 }
 
+/** Adds the streams that bring ends and results. */
+function addWatches(
+  server: Pick<Server, 'addService'>,
+  handlers: Handlers,
+  relays: FeedbackRelays,
+  deps: ClientDeps,
+  log: Logger,
+): [EndStreams, ResultStreams] {
+  const runs: RunSource = {
+    find: (id) => readInstance(deps, { instance_id: id, without_payload: true }),
+    watch: atOwners(new EndWaiter(deps)),
+  };
+  const ends = new EndStreams(runs, deps.clock, log);
+  ends.addTo(server, handlers);
+  const results = new ResultStreams(runs, (group, watcher) => watchTrackers(deps, group, watcher), deps.clock, log);
+  const { AckFeedback: _forwarded, ...streams } = contract.FeedbackService.service;
+  server.addService(streams, { ...relays.service(handlers), WatchResults: results.handler(handlers) });
+  return [ends, results];
+}
+
 /** Waits with the gateway's own token, so the run must be of the group that its caller was checked for. */
-function atOwners(waiter: EndWaiter): WatchEnd {
+function atOwners(waiter: EndWaiter): RunSource['watch'] {
   return ({ instance_id: id, node_group: nodeGroup }, answer) => {
     const left = new AbortController();
     void waiter

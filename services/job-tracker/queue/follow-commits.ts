@@ -44,7 +44,12 @@ export interface CommitListener {
   /** Called when a row of the partition waits until this time. */
   waitsUntil(partition: number, at: number): void;
   /** Called when a result is owed to the JobClient group, with the attempt if that has ended the run. */
-  resultOwed(submitNodeGroup: string, execution?: Execution, finish?: Pick<Finish, 'next' | 'at' | 'end'>): void;
+  resultOwed(
+    submitNodeGroup: string,
+    id: string,
+    execution?: Execution,
+    finish?: Pick<Finish, 'next' | 'at' | 'end'>,
+  ): void;
   /** Callbacks for the phases of a run. They matter only for schedules that limit their runs. */
   runs: { ended(id: string): void; waiting(id: string, sleeps: boolean): void; active(id: string): void };
   /** The counter for the statistics. */
@@ -147,7 +152,8 @@ export class FollowCommits {
     const group = this.#groups.group(execution.nodeGroup, execution.partition);
     this.#groups.end(execution);
     this.#listener.attemptEnded(execution, !('state' in next) && ['EXCEPTION', 'LATER', 'LOST'].includes(end.outcome));
-    if (outcome.owedTo !== undefined) this.#listener.resultOwed(outcome.owedTo, execution, { next, at, end });
+    if (outcome.owedTo !== undefined)
+      this.#listener.resultOwed(outcome.owedTo, execution.id, execution, { next, at, end });
     // `waiting` already counts the next run of the task, which was blocked. It does not count the run whose attempt has just ended.
     const runsAgain = !('state' in next);
     const how = runsAgain
@@ -191,7 +197,7 @@ export class FollowCommits {
       this.#left(group, seq, placement);
       this.#listener.counter.count(nodeGroup, failedType, failedType === undefined ? 'cancelled' : 'failed');
       if (attempts !== undefined) this.#listener.retryCancelled(group, id);
-      if (owedTo !== undefined) this.#listener.resultOwed(owedTo);
+      if (owedTo !== undefined) this.#listener.resultOwed(owedTo, id);
       this.#listener.runs.ended(id);
       this.#listener.queuedEnded(id);
     }

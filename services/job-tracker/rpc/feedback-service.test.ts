@@ -33,6 +33,7 @@ class Fixture {
   );
   readonly masters = new ClientMasters(this.groups, this.#delivery, graceMs, this.clock);
   readonly #service = feedbackService(createHandlers(silentLogger), {
+    store: { status: { listFeedback: () => Promise.resolve(this.rows) } },
     delivery: this.#delivery,
     clientMasters: this.masters,
     ownership: { requireAccepting: () => undefined } as unknown as Ownership,

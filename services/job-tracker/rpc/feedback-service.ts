@@ -15,8 +15,11 @@ import type { FeedbackDelivery } from '../feedback/feedback-delivery.js';
 import { toJobResult } from '../status/instance-views.js';
 import type { Receiver } from '../feedback/receiver.js';
 import type { Ownership } from '../lead/ownership.js';
+import { fitText, textLimit } from '../status/fit-texts.js';
+import type { WithStatus } from '../store/status-store.js';
 
 export interface FeedbackDeps {
+  store: WithStatus<'listFeedback'>;
   delivery: FeedbackDelivery;
   clientMasters: ClientMasters;
   ownership: Ownership;
@@ -27,6 +30,7 @@ export interface FeedbackDeps {
 type FeedbackCall = ServerDuplexStream<WatchFeedbackRequest__Output, WatchFeedbackResponse>;
 
 const defaultInFlight = 100;
+const maxShown = 100;
 const maxInFlight = 10_000;
 
 /** Serves FeedbackService, with one receiver per stream. */
@@ -38,10 +42,9 @@ export function feedbackService(handlers: Handlers, deps: FeedbackDeps): Record<
   };
 }
 
-function openReceiver(
-  call: FeedbackCall,
-  { delivery, clientMasters: masters, ownership, clock, log }: FeedbackDeps,
-): void {
+function openReceiver(call: FeedbackCall, deps: FeedbackDeps): void {
+  const { delivery, clientMasters: masters, ownership, clock, log } = deps;
+  let lastFrame: WatchFeedbackRequest__Output | undefined;
   let receiver: Receiver | undefined;
   let ended = false;
   const writer = new StreamWriter<WatchFeedbackResponse>(call, { onStall: (error) => end(error), clock });
@@ -65,11 +68,12 @@ function openReceiver(
     ended = true;
     close();
     // The end of the stream confirms to the receiver that its acks are stored.
-    if (error === undefined) delivery.whenSettled(() => call.end());
+    if (error === undefined) delivery.whenSettled(() => finish(call, lastFrame?.hello, deps));
     else failStream(call as never, error, log);
   };
   call.on('data', (frame: WatchFeedbackRequest__Output) => {
     if (ended) return;
+    lastFrame = frame;
     try {
       if (frame.frame === 'hello' && frame.hello && receiver === undefined) {
         ownership.requireAccepting();
@@ -92,9 +96,25 @@ function openReceiver(
     }
   });
   call.on('end', () => end());
-  call.on('cancelled', close);
-  call.on('error', close);
-  call.on('close', close);
+  for (const event of ['cancelled', 'error', 'close']) call.on(event, close);
+}
+
+/** Ends a stream. A caller whose only frame was a plain hello first sees the results that wait. */
+function finish(
+  call: FeedbackCall,
+  hello: FeedbackHello__Output | null | undefined,
+  { store, log }: FeedbackDeps,
+): void {
+  if (!hello || hello.monotonic > 0) return void call.end();
+  store.status.listFeedback(hello.submit_node_group, false, maxShown).then(
+    (rows) => {
+      const max = textLimit(rows.length);
+      if (rows.length > 0)
+        call.write({ waiting: rows.map((row) => toJobResult({ ...row, message: fitText(row.message, max) })) });
+      call.end();
+    },
+    (error: unknown) => failStream(call as never, error, log),
+  );
 }
 
 function toReceiver(

@@ -25,6 +25,8 @@ import { statisticsService } from './statistics-service.js';
 import { taskService } from './task-service.js';
 import { userService } from './user-service.js';
 import { workerService } from './worker-service.js';
+import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
+import { ackFeedback } from '../feedback/ack-feedback.js';
 
 const services = servedBy('tracker');
 
@@ -52,7 +54,11 @@ export function serve(
   server.addService(contract.ScheduleService.service, scheduleService(handlers, all));
   server.addService(rawContract.WorkerService.service, workerService(handlers, all));
   server.addService(rawContract.TaskService.service, taskService(handlers, all));
-  server.addService(contract.FeedbackService.service, feedbackService(handlers, all));
+  server.addService(contract.FeedbackService.service, {
+    ...feedbackService(handlers, all),
+    ...unaryHandlers<'FeedbackService'>(handlers, { AckFeedback: (request) => ackFeedback(deps, request) }),
+    WatchResults: deps.resultStreams.handler(handlers),
+  });
   server.addService(contract.ClusterService.service, clusterService(handlers, deps.view, deps.clock, log));
   const { WatchEnds: _stream, ...adminCalls } = contract.AdminService.service;
   server.addService(adminCalls, adminService(handlers, all));

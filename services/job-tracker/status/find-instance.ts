@@ -17,6 +17,7 @@ import type { Searches } from './searches.js';
 import { stepCountsOf } from './step-counts.js';
 import { runPages } from '../store/find-runs.js';
 import { liveStates } from '../../../shared/job/run-states.js';
+import type { RunSource } from '../../../shared/grpc/watch-run.js';
 
 /** The name of an instance in a request: its id, or a task whose newest instance is meant. */
 export type Target = Pick<GetInstanceRequest__Output, 'instance_id' | 'task_id' | 'node_group'>;
@@ -61,6 +62,17 @@ export async function getInstance(deps: WaitDeps, request: GetInstanceRequest__O
   return {
     instance: { ...instance, ...steps, retried_as: retry?.id ?? '' },
     ...(leftOut && { left_out_parts: leftOut }),
+  };
+}
+
+/** Returns the runs for the streams that wait for them. */
+export function runSource(deps: WaitDeps): RunSource {
+  return {
+    find: async (id) =>
+      withoutPayload(
+        toInstance(await findInstance(deps, { instance_id: id, task_id: '', node_group: '' }), deps.groups),
+      ),
+    watch: (run, done) => deps.runEnds.watch(run, done),
   };
 }
 

@@ -14,7 +14,7 @@ import { foreign, marker, nextFire, own, type Things } from './scene.js';
  */
 
 const namesGroup = /groups?$/;
-const namesRun = /instance_id|_ids$|^parent$|^may_run$|^repeats$|^added_by$/;
+const namesRun = /instance_id|feedback_id|_ids$|^parent$|^may_run$|^repeats$|^added_by$/;
 const namesTask = /^task_id$|^target$|^text$|^follow/;
 const triesAll = sized(false, true);
 

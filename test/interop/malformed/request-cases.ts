@@ -645,6 +645,21 @@ export const requestRpcs: Record<string, RequestRpc> = {
       taken('an unknown group', { submit_node_group: 'nobody' }),
     ],
   },
+  'FeedbackService/WatchResults': {
+    type: 'WatchResultsRequest',
+    valid: () => ({ submit_node_group: 'hostile' }),
+    cases: [
+      refused('nothing', {}, /either/),
+      refused('a run and a group', { instance_id: unknownId, submit_node_group: 'g' }, /either/),
+      missing('an unknown run', { instance_id: unknownId }),
+    ],
+  },
+  'FeedbackService/AckFeedback': {
+    type: 'AckFeedbackRequest',
+    valid: (id) => ({ submit_node_group: 'hostile', feedback_id: id }),
+    code: status.NOT_FOUND,
+    cases: [refused('nothing', {}, /submit_node_group/), refused('no id', { submit_node_group: 'g' }, /feedback_id/)],
+  },
   'AdminService/ListAudit': {
     type: 'ListAuditRequest',
     valid: () => ({}),

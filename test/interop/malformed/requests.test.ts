@@ -24,6 +24,7 @@ const ofBoth = [
   'CatalogService',
   'AlertService',
   'TaskService',
+  'FeedbackService',
 ];
 /** The services of each node. */
 const served = {

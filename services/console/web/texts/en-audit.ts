@@ -57,6 +57,7 @@ export const enAudit = {
     ),
     DrainNode: words('Drain a node', 'drained', 'drain', node),
     UndrainNode: words('Undrain a node', 'let', 'let', (what) => `${node(what)} work again`),
+    AckFeedback: words('Acknowledge a result', 'acknowledged', 'acknowledge', ({ target }) => `the result ${target}`),
     ResendFeedback: words('Send results again', 'sent', 'send', ({ target }) => `results again ${target}`.trim()),
     PutCatalogEntry: words('Save a catalog entry', 'saved', 'save', entry),
     DeleteCatalogEntry: words('Delete a catalog entry', 'deleted', 'delete', entry),

@@ -35,6 +35,7 @@ export const zhAudit = {
     SetKeyLimits: words('设置键的限制', '设置', ({ target, group }) => `${ofGroup(group)}键 ${target} 的限制`),
     DrainNode: words('停止派发', '停止', (what) => `向${node(what)} 派发`),
     UndrainNode: words('恢复派发', '恢复', (what) => `向${node(what)} 派发`),
+    AckFeedback: words('确认结果', '确认', ({ target }) => `结果 ${target}`),
     ResendFeedback: words('重新发送结果', '重新发送', ({ target }) => `结果 ${target}`.trim()),
     PutCatalogEntry: words('保存目录条目', '保存', entry),
     DeleteCatalogEntry: words('删除目录条目', '删除', entry),
