@@ -37,6 +37,12 @@ describe('toGrpcStatus', () => {
     expect(toGrpcStatus(new LtsError('INVALID_ARGUMENT', 'x'.repeat(1_024)), never).details).toHaveLength(1_024);
   });
 
+  it.each(['日', ' ', '😀'])('stays well below 8 KiB of trailers with an endless text of "%s"', (character) => {
+    const text = character.repeat(10_000);
+    const { details, metadata } = toGrpcStatus(new LtsError('INVALID_ARGUMENT', text, { field: text }), never);
+    expect(encodeURI(details).length + JSON.stringify(metadata.toHttp2Headers()).length).toBeLessThan(6_000);
+  });
+
   it('replaces half characters, which would throw in the transport', () => {
     for (const text of ['\uD83D', 'a\uDE00b', `${'x'.repeat(1_023)}😀`]) {
       const { details } = toGrpcStatus(new LtsError('INVALID_ARGUMENT', text), never);

@@ -3,6 +3,7 @@ import { Metadata, type ServiceError, status, type StatusObject } from '@grpc/gr
 import { LtsError, messageOf, toLtsError } from './lts-error.js';
 import { httpAnswer } from './proxy-answer.js';
 import { type Reason, reasons } from './reasons.js';
+import { addDetails, violatedField } from './status-details.js';
 
 /** Trailing metadata with the stable reason. */
 export const reasonKey = 'lts-reason';
@@ -19,8 +20,14 @@ const waitKey = 'grpc-retry-pushback-ms';
 /**
  * Converts an error to the status for the caller. Unknown errors go to `onUnknown`, and the caller gets only a
  * correlation id.
+ *
+ * @param pathOf returns the path of a wrong field in the request
  */
-export function toGrpcStatus(error: unknown, onUnknown: (error: unknown, correlationId: string) => void): StatusObject {
+export function toGrpcStatus(
+  error: unknown,
+  onUnknown: (error: unknown, correlationId: string) => void,
+  pathOf: (field: string) => string | undefined = (field) => field,
+): StatusObject {
   const known = toLtsError(error);
   const metadata = new Metadata();
   metadata.set(reasonKey, known.reason);
@@ -34,18 +41,24 @@ export function toGrpcStatus(error: unknown, onUnknown: (error: unknown, correla
     onUnknown(known.cause ?? known, correlationId);
     details = `internal error, correlation id ${correlationId}`;
   }
-  return { code: reasons[known.reason].code, details: toStatusDetails(details), metadata };
+  const sent = { code: reasons[known.reason].code, details: fitted(details, maxMessageBytes), metadata };
+  const field = known.field && pathOf(known.field);
+  const violation = field
+    ? { field: fitted(field, maxViolationBytes), description: fitted(details, maxViolationBytes) }
+    : undefined;
+  addDetails(sent, known.reason, violation);
+  return sent;
 }
 
-/**
- * Maximum length of the details. Longer texts would not fit into the trailers, and the caller would get none at all.
- */
-const maxDetailsLength = 1_024;
+/** Maximum size of the message, which the trailers have twice: escaped, and in base64. Java and Python accept 8 KiB of them. */
+const maxMessageBytes = 1_024;
+const maxViolationBytes = 256;
 
 /** Truncates a text and replaces lone surrogates, which cannot be encoded. */
-function toStatusDetails(text: string): string {
-  const cut = text.length <= maxDetailsLength ? text : `${text.slice(0, maxDetailsLength)}…`;
-  return cut.replaceAll(/[\uD800-\uDBFF](?![\uDC00-\uDFFF])|(?<![\uD800-\uDBFF])[\uDC00-\uDFFF]/g, '\uFFFD');
+function fitted(text: string, maxBytes: number): string {
+  const bytes = Buffer.allocUnsafe(maxBytes);
+  const kept = bytes.toString('utf8', 0, bytes.write(text));
+  return kept.length < text.length ? `${kept}…` : kept;
 }
 
 /** The message with which gRPC servers refuse an unknown method. */
@@ -70,6 +83,7 @@ export function fromGrpcError(error: unknown): LtsError {
       : `the server does not know ${unknownCall}: its version is older than that of the caller, or it is another service; update it, or check the address`;
   return new LtsError(reason, message, {
     cause: error,
+    field: violatedField(call.metadata),
     mayBeStored: (call.metadata?.get(mayBeStoredKey).length ?? 0) > 0,
     ...(instanceId === undefined ? {} : { instanceId }),
     ...(owner === undefined ? {} : { owner }),

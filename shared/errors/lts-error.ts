@@ -13,6 +13,8 @@ export interface LtsErrorOptions {
   mayBeStored?: boolean;
   /** Id of the submitted job. */
   instanceId?: string;
+  /** Path of the wrong field. */
+  field?: string | undefined;
 }
 
 /** The error class of LTS. The message has the problem, the offending value and the remedy. */
@@ -30,6 +32,8 @@ export class LtsError extends Error {
   readonly mayBeStored: boolean;
   /** Id of the job of a failed submit or wait. */
   readonly instanceId: string | undefined;
+  /** Path of the wrong field, if the error is about one. */
+  readonly field: string | undefined;
 
   constructor(reason: Reason, message: string, options: LtsErrorOptions = {}) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
@@ -39,9 +43,15 @@ export class LtsError extends Error {
     this.retryAfterMs = options.retryAfterMs;
     this.mayBeStored = options.mayBeStored ?? false;
     this.instanceId = options.instanceId;
+    this.field = options.field;
   }
 }
 shareClass(LtsError, 'LtsError', () => false);
+
+/** Makes the error for a wrong field of a request or a job. */
+export function invalidField(field: string, message: string): LtsError {
+  return new LtsError('INVALID_ARGUMENT', message, { field });
+}
 
 /** The error as an LtsError; anything unknown becomes INTERNAL with its text kept as the cause only. */
 export function toLtsError(error: unknown): LtsError {

@@ -11,6 +11,7 @@ import { systemClock } from '../time/clock.js';
 import { every } from '../time/every.js';
 import { afterPause } from '../time/process-pause.js';
 import { requireReadable } from './contract.js';
+import { pathInRequest } from './field-path.js';
 
 /** Turns functions that return or throw into gRPC handlers; nothing that they throw escapes or leaks. */
 export interface Handlers {
@@ -65,9 +66,7 @@ const streamCheckIntervalMs = 20_000;
 export function createHandlers(log: Logger, rules: CallRules = {}): Handlers {
   const { authorize, limits, refused } = rules;
   const statusOf = (error: unknown, method: string): ReturnType<typeof toGrpcStatus> => {
-    const status = toGrpcStatus(error, (cause, correlationId) =>
-      log.error('rpc.failed', { method, correlationId, error: cause }),
-    );
+    const status = statusAt(method, error, log);
     if (rules.hidesOwner) status.metadata.remove(ownerKey);
     return status;
   };
@@ -240,10 +239,13 @@ export function failStream(
   error: unknown,
   log: Logger,
 ): void {
-  call.emit(
-    'error',
-    toGrpcStatus(error, (cause, correlationId) =>
-      log.error('rpc.failed', { method: call.getPath(), correlationId, error: cause }),
-    ),
+  call.emit('error', statusAt(call.getPath(), error, log));
+}
+
+function statusAt(method: string, error: unknown, log: Logger): ReturnType<typeof toGrpcStatus> {
+  return toGrpcStatus(
+    error,
+    (cause, correlationId) => log.error('rpc.failed', { method, correlationId, error: cause }),
+    (field) => pathInRequest(method, field),
   );
 }

@@ -6,6 +6,7 @@ import type { PackageDefinition } from '@grpc/proto-loader';
 import type protobuf from 'protobufjs';
 import descriptorModule from 'protobufjs/ext/descriptor/index.js';
 import { packageRoot } from '../package-root.js';
+import { detailTypes } from '../errors/status-details.js';
 
 /** The module's own typings do not name the two types that it exports at run time. */
 const descriptor = descriptorModule as unknown as {
@@ -24,6 +25,9 @@ export function addReflection(server: Pick<Server, 'addService'>, services: read
     ) as unknown as { file: protobuf.Message[] };
     return set.file.map((file) => Buffer.from(descriptor.FileDescriptorProto.encode(file).finish()));
   });
+  const details = detailTypes() as unknown as { toDescriptor(syntax: string): { file: protobuf.Message[] } };
+  for (const file of details.toDescriptor('proto3').file)
+    files.push(Buffer.from(descriptor.FileDescriptorProto.encode(file).finish()));
   const definition = {
     all: { format: 'Protocol Buffer 3 DescriptorProto', type: {}, fileDescriptorProtos: files },
   } as unknown as PackageDefinition;

@@ -53,8 +53,13 @@ describe('a stream of waits', () => {
 
   async function open(): Promise<{ call: ReturnType<AdminServiceClient['watchEnds']>; waits: Waits }> {
     const waits: Waits = new Map();
-    const watch: RunSource['watch'] = ({ instance_id: id }, done) => (waits.set(id, done), { cancel: () => waits.delete(id) });
-    const address = await serve((server) => new EndStreams({ watch, find: async () => ({}) }, systemClock, silentLogger).addTo(server, handlers));
+    const watch: RunSource['watch'] = ({ instance_id: id }, done) => (
+      waits.set(id, done),
+      { cancel: () => waits.delete(id) }
+    );
+    const address = await serve((server) =>
+      new EndStreams({ watch, find: async () => ({}) }, systemClock, silentLogger).addTo(server, handlers),
+    );
     const client = openStreamClient(contract.AdminService, address);
     onTestFinished(() => client.close());
     return { call: client.watchEnds().on('error', () => undefined), waits };

@@ -3,13 +3,16 @@ import { mayRepeat, type Reason, reasons } from '../errors/reasons.js';
 import type { SubmitResult, SubmitResult__Output } from './generated/lts/v1/SubmitResult.js';
 import { newSubmitResult } from './codecs/hot-codecs.js';
 
+/** The wrong field of each job that this process has refused. */
+const wrongFields = new WeakMap<SubmitResult, string>();
+
 /** Makes a result with the outcome REJECTED. */
 export function rejectedResult(
   instanceId: string,
-  { reason, message }: Pick<LtsError, 'reason' | 'message'>,
+  { reason, message, field }: Pick<LtsError, 'reason' | 'message'> & { field?: string | undefined },
   mayBeStored = false,
 ): SubmitResult__Output {
-  return {
+  const result: SubmitResult__Output = {
     ...newSubmitResult(),
     instance_id: instanceId,
     outcome: 'SUBMIT_OUTCOME_REJECTED',
@@ -19,6 +22,8 @@ export function rejectedResult(
     may_be_stored: mayBeStored,
     may_repeat: mayRepeat(reason),
   };
+  if (field !== undefined) wrongFields.set(result, field);
+  return result;
 }
 
 /** Returns the error for a job that was not accepted. `suffix` follows its message. */
@@ -27,6 +32,7 @@ export function errorOf(result: SubmitResult, suffix = ''): LtsError | undefined
   if (outcome !== 'SUBMIT_OUTCOME_REJECTED' && outcome !== 'SUBMIT_OUTCOME_NOT_OWNER') return undefined;
   return new LtsError(reason in reasons ? (reason as Reason) : 'INTERNAL', `${message}${suffix}`, {
     mayBeStored: result.may_be_stored === true,
+    field: wrongFields.get(result),
     ...(owner === '' ? {} : { owner }),
     ...(instanceId === '' ? {} : { instanceId }),
   });

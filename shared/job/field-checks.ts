@@ -20,7 +20,7 @@ export type Values = Record<string, unknown>;
 export type FieldCheck = (value: unknown, field: string) => unknown;
 
 export function refuse(field: string, value: unknown, rule: string): never {
-  throw new LtsError('INVALID_ARGUMENT', `${field} is ${show(value)}; ${rule}`);
+  throw new LtsError('INVALID_ARGUMENT', `${field} is ${show(value)}; ${rule}`, { field });
 }
 
 function show(value: unknown): string {

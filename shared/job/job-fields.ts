@@ -311,7 +311,9 @@ function stepJobCheck(value: unknown, field: string): unknown {
     checkWork(checked as Job);
   } catch (error) {
     // These checks name fields as if the job stood alone.
-    throw error instanceof LtsError ? new LtsError(error.reason, `${error.message} (in ${field})`) : error;
+    if (!(error instanceof LtsError)) throw error;
+    const path = error.field === undefined ? field : `${field}.${error.field}`;
+    throw new LtsError(error.reason, `${error.message} (in ${field})`, { field: path });
   }
   return checked;
 }

@@ -108,6 +108,7 @@ function refusalOf(expression: string): Refuse {
     new LtsError(
       'CRON_INVALID',
       `cron expression ${quoted(expression)}${part === '' ? '' : `, at ${quoted(asWritten(expression, part))}`}: ${remedy}`,
+      { field: 'cron_expression' },
     );
 }
 

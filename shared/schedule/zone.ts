@@ -127,5 +127,6 @@ function formatOf(name: string): Intl.DateTimeFormat {
   throw new LtsError(
     'INVALID_ARGUMENT',
     `time zone ${quoted(name)} is not known; use a name of the IANA list such as Europe/Berlin, or leave it empty for UTC`,
+    { field: 'time_zone' },
   );
 }

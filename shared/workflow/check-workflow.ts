@@ -1,7 +1,7 @@
 import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.js';
 import type { Step } from '../grpc/generated/lts/v1/Step.js';
 import { isEmptyValue } from '../grpc/empty-value.js';
-import { LtsError } from '../errors/lts-error.js';
+import { invalidField } from '../errors/lts-error.js';
 import { refuse } from '../job/field-checks.js';
 import { orderSteps } from './order-steps.js';
 import { signalsOf } from './item-signals.js';
@@ -38,15 +38,15 @@ export function checkWorkflow(job: Job | Job__Output): void {
   checkFailureSteps(steps);
   const { circle } = orderSteps(steps);
   if (circle !== undefined)
-    throw new LtsError('INVALID_ARGUMENT', `workflow.steps: these steps wait for each other: ${circle.join(' → ')}`);
+    throw invalidField('workflow.steps', `workflow.steps: these steps wait for each other: ${circle.join(' → ')}`);
   const bytes = sizeOf(steps);
   if (bytes > maxWorkflowBytes)
     refuse('workflow.steps', `${bytes} bytes long`, 'at most 1 MiB in all; store large payloads elsewhere');
 }
 
 function refuseJob(name: string): never {
-  throw new LtsError(
-    'INVALID_ARGUMENT',
+  throw invalidField(
+    'workflow.steps',
     `workflow.steps: step ${name} does nothing; give its job, such as job: { type: load }`,
   );
 }

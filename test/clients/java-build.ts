@@ -16,7 +16,7 @@ export function filesIn(folder: string, ending: string): string[] {
 }
 
 /** Guava brings the annotations, without which the compiler warns of its classes. */
-function classPath(...own: string[]): string {
+export function classPath(...own: string[]): string {
   const jars = [...grpcJars, 'error_prone_annotations.jar'].map((name) => join(systemPart('grpc_java'), name));
   return [...own, ...jars].join(delimiter);
 }

@@ -236,6 +236,14 @@ export const systemParts = {
     },
     otherwise: debianOnly,
   },
+  common_protos: {
+    title: "the jar with Google's common protos",
+    findIn: folderWith('proto-google-common-protos.jar'),
+    folders: ['/usr/share/java'],
+    packages: { 'apt-get': 'libgoogle-common-protos-java' },
+    otherwise: debianOnly,
+    longOnly: true,
+  },
   grpc_java_plugin: {
     title: "protoc's gRPC plugin for Java",
     findIn: file('grpc_java_plugin', 'protoc-gen-grpc-java'),

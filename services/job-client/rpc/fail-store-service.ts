@@ -1,5 +1,5 @@
 import type { UntypedHandleCall } from '@grpc/grpc-js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField } from '../../../shared/errors/lts-error.js';
 import type { FailStore } from '../../../shared/failstore/fail-store.js';
 import type { FailStoreEntry } from '../../../shared/grpc/generated/lts/v1/FailStoreEntry.js';
 import type { Handlers } from '../../../shared/grpc/handlers.js';
@@ -21,7 +21,7 @@ export function failStoreService(
   return unaryHandlers<'FailStoreService'>(handlers, {
     ListEntries: ({ dead_only: deadOnly, page_size: size }) => {
       if (size < 0 || size > maxEntries)
-        throw new LtsError('INVALID_ARGUMENT', `page_size is ${size}; give 1 to ${maxEntries}, or 0 for 100`);
+        throw invalidField('page_size', `page_size is ${size}; give 1 to ${maxEntries}, or 0 for 100`);
       return {
         entries: list(store, deadOnly, size === 0 ? 100 : size),
         total: deadOnly ? store.counts.dead : store.counts.entries,
@@ -29,8 +29,8 @@ export function failStoreService(
     },
     ResendEntries: ({ entry_ids: ids }) => {
       if (ids.length > maxEntries)
-        throw new LtsError(
-          'INVALID_ARGUMENT',
+        throw invalidField(
+          'entry_ids',
           `entry_ids has ${ids.length} entries; give at most ${maxEntries}, or none for all`,
         );
       const resent = store.revive(ids.length === 0 ? 'all' : ids);

@@ -1,6 +1,6 @@
 import type { ServerDuplexStream, UntypedHandleCall } from '@grpc/grpc-js';
 import { requireGroup } from '../../../shared/access/group-guard.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField, LtsError } from '../../../shared/errors/lts-error.js';
 import type { FeedbackHello__Output } from '../../../shared/grpc/generated/lts/v1/FeedbackHello.js';
 import type { GroupMaster__Output } from '../../../shared/grpc/generated/lts/v1/GroupMaster.js';
 import type { JobResult__Output } from '../../../shared/grpc/generated/lts/v1/JobResult.js';
@@ -153,14 +153,14 @@ class FeedbackRelay {
   #start(hello: FeedbackHello__Output): void {
     const { submit_node_group: group, client_id: clientId, max_in_flight: max, master_token: claim, monotonic } = hello;
     if (!groupForm.test(group))
-      throw new LtsError(
-        'INVALID_ARGUMENT',
+      throw invalidField(
+        'submit_node_group',
         `submit_node_group is ${JSON.stringify(group.slice(0, 100))}; give 1 to 64 of the characters A-Z a-z 0-9 . _ : -`,
       );
     if (clientId.length > 128)
-      throw new LtsError('INVALID_ARGUMENT', `client_id has ${clientId.length} characters; give at most 128`);
+      throw invalidField('client_id', `client_id has ${clientId.length} characters; give at most 128`);
     if (max < 0 || max > 10_000)
-      throw new LtsError('INVALID_ARGUMENT', `max_in_flight is ${max}; give 1 to 10,000, or 0 for 100`);
+      throw invalidField('max_in_flight', `max_in_flight is ${max}; give 1 to 10,000, or 0 for 100`);
     requireGroup(this.#call, group);
     this.#maxInFlight = max === 0 ? 100 : max;
     this.#recordTime(monotonic);

@@ -1,6 +1,6 @@
 import type { UntypedHandleCall } from '@grpc/grpc-js';
 import { type SubmittedSchedule, submittedSchedules } from '../../../shared/access/schedule-submits.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField } from '../../../shared/errors/lts-error.js';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import type { ReceivedOf } from '../../../shared/grpc/methods.js';
 import type { SubmitStreams } from '../../../shared/grpc/submit-streams.js';
@@ -30,7 +30,7 @@ export function jobService(
     noFailStore: boolean,
   ): Promise<SubmitResult[]> => {
     if (jobs.length === 0 || jobs.length > maxJobs)
-      throw new LtsError('INVALID_ARGUMENT', `jobs has ${jobs.length} entries; send 1 to ${maxJobs}`);
+      throw invalidField('jobs', `jobs has ${jobs.length} entries; send 1 to ${maxJobs}`);
     accepting();
     deps.submitter.requireRoom();
     const list = new ResultList(jobs.length, deps.submitter.outcomes);

@@ -10,7 +10,7 @@ import { forgottenId } from './check-id.js';
 export function refusal(id: string, error: LtsError): SubmitResult {
   const shown = error.reason === 'INTERNAL' ? 'internal error; see the log of the tracker' : error.message;
   const mayBeStored = error instanceof CommitFailed ? !error.rolledBack : error.reason === 'INTERNAL';
-  const result = rejectedResult(id, { reason: error.reason, message: shown }, mayBeStored);
+  const result = rejectedResult(id, { reason: error.reason, message: shown, field: error.field }, mayBeStored);
   return error.reason === 'NOT_OWNER'
     ? { ...result, outcome: 'SUBMIT_OUTCOME_NOT_OWNER', owner: error.owner ?? '' }
     : result;

@@ -1,4 +1,4 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField, type LtsError } from '../../../shared/errors/lts-error.js';
 import { timeOfId } from '../../../shared/ids.js';
 import { formatInstant } from '../../../shared/schedule/instant.js';
 import { unrecognised } from '../queue/old-id.js';
@@ -14,8 +14,8 @@ export function forgottenId(id: string): LtsError {
 /** The message says when and where the id was made, because clients and gateways make ids by their own clocks. */
 function tooOld(id: string, why: string, now?: number): LtsError {
   const store = now === undefined ? '' : `, and the clock of the store says ${formatInstant(now)}`;
-  return new LtsError(
-    'INVALID_ARGUMENT',
+  return invalidField(
+    'instance_id',
     `instance_id is "${id}"; ${why}, ${unrecognised}. It was made at ${formatInstant(timeOfId(id))}${store}. Make a new one, or set the clock of the client or gateway that made it`,
   );
 }
@@ -29,8 +29,8 @@ function tooOld(id: string, why: string, now?: number): LtsError {
 export function checkIdTime(id: string, now: number, retentionMs: number, mayBeAhead = false): void {
   const madeAt = timeOfId(id);
   if (madeAt > now + maxClockLeadMs && !mayBeAhead)
-    throw new LtsError(
-      'INVALID_ARGUMENT',
+    throw invalidField(
+      'instance_id',
       `instance_id is "${id}"; it was made ${Math.round((madeAt - now) / 1000)} s in the future, at ${formatInstant(madeAt)}, and the clock of the store says ${formatInstant(now)}: set the clock of the client or gateway that made it`,
     );
   if (madeAt < now - retentionMs) throw tooOld(id, 'it is older than the retention', now);

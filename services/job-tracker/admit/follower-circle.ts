@@ -1,4 +1,4 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField } from '../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { WithStatus } from '../store/status-store.js';
@@ -19,8 +19,8 @@ export async function refuseCircle(
     if (next.includes(task)) {
       const way = [task, each];
       for (let at = before.get(each); at !== undefined && at !== task; at = before.get(at)) way.splice(1, 0, at);
-      throw new LtsError(
-        'INVALID_ARGUMENT',
+      throw invalidField(
+        'followers',
         `followers: these schedules would begin each other for ever: ${[...way, task].join(' → ')}`,
       );
     }

@@ -1,4 +1,4 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField, LtsError } from '../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { asPartOf, decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { leaseMsOf } from '../dispatch/poll-incarnation.js';
@@ -148,6 +148,6 @@ function adderOf(
     throw new LtsError('PARENT_OVER', `the attempt of run ${id} that adds the part is over, or is told to stop`);
   requireConfirmed(groups, adder);
   if (adder.nodeGroup !== group)
-    throw new LtsError('INVALID_ARGUMENT', `node_group is ${group}; parts run in the group of their run`);
+    throw invalidField('node_group', `node_group is ${group}; parts run in the group of their run`);
   return adder;
 }

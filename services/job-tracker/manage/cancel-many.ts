@@ -1,4 +1,4 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { CancelJobsRequest__Output } from '../../../shared/grpc/generated/lts/v1/CancelJobsRequest.js';
 import { groupForm } from '../../../shared/job/job-names.js';
@@ -35,11 +35,11 @@ export interface CancelledPage {
 export async function cancelMany(deps: CancelManyDeps, request: CancelJobsRequest__Output): Promise<CancelledPage> {
   const { node_group: nodeGroup, page_token: token, page_size: size } = request;
   if (!groupForm.test(nodeGroup))
-    throw new LtsError('INVALID_ARGUMENT', `node_group is ${quoted(nodeGroup)}; name the group of the jobs`);
+    throw invalidField('node_group', `node_group is ${quoted(nodeGroup)}; name the group of the jobs`);
   if (size < 0 || size > maxTasks)
-    throw new LtsError('INVALID_ARGUMENT', `page_size is ${size}; use 1 to ${maxTasks}, or 0 for ${maxTasks}`);
+    throw invalidField('page_size', `page_size is ${size}; use 1 to ${maxTasks}, or 0 for ${maxTasks}`);
   if (!tokenForm.test(token))
-    throw new LtsError('INVALID_ARGUMENT', 'page_token is not from an earlier answer; start without one');
+    throw invalidField('page_token', 'page_token is not from an earlier answer; start without one');
   const fits = filterOf(request);
   const partition = deps.ownership.require(nodeGroup);
   const page = await deps.store.status.listLive(nodeGroup, token, size === 0 ? maxTasks : size);
@@ -80,7 +80,7 @@ function filterOf({
   const named = states.map((state) => String(state).replace('INSTANCE_STATE_', ''));
   const wrong = named.find((state) => !cancellableStates.includes(state));
   if (wrong !== undefined)
-    throw new LtsError('INVALID_ARGUMENT', `states has ${quoted(wrong)}; use ${cancellableStates.join(', ')}`);
+    throw invalidField('states', `states has ${quoted(wrong)}; use ${cancellableStates.join(', ')}`);
   refuseSeconds('due_from', from);
   refuseSeconds('due_before', before);
   refuseSeconds('created_before', createdBefore);

@@ -1,5 +1,5 @@
 import type { StartCheck } from '../../../shared/access/job-rights.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField, LtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { Reason } from '../../../shared/errors/reasons.js';
 import type { ChangeWorkflowRequest__Output } from '../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.js';
@@ -110,7 +110,7 @@ async function changeSteps(
   } else {
     const workflow = withItemSteps(job.workflow);
     if (!workflow.steps.some(({ name }) => name === request.step))
-      throw new LtsError('INVALID_ARGUMENT', `step is ${quoted(request.step)}; the workflow has no such step`);
+      throw invalidField('step', `step is ${quoted(request.step)}; the workflow has no such step`);
     const added =
       request.change === 'WORKFLOW_CHANGE_RUN_STEP'
         ? await partsToRun(deps, workflow, request, steps)
@@ -135,8 +135,7 @@ export async function requireRun(
   group: string,
   id: string,
 ): Promise<InstanceRow> {
-  if (!isId(id))
-    throw new LtsError('INVALID_ARGUMENT', `instance_id is ${quoted(id)}; use the UUIDv7 that submit gave`);
+  if (!isId(id)) throw invalidField('instance_id', `instance_id is ${quoted(id)}; use the UUIDv7 that submit gave`);
   deps.ownership.require(group);
   const row = await deps.store.status.findInstance({ id });
   if (row?.nodeGroup === group) return row;

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import { isEmptyValue } from '../../../shared/grpc/empty-value.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
@@ -28,14 +28,14 @@ const zonedFields = ['cron_expression', 'daily_window', 'calendar', 'data_period
 export function changedJob(job: Job__Output, change: Job__Output, fields: readonly string[]): ChangedJob {
   const given = change as unknown as Values;
   const paths = fields.length > 0 ? fields : changeableFields.filter((name) => !isEmptyValue(given[name]));
-  if (paths.length === 0) throw new LtsError('INVALID_ARGUMENT', 'fields is empty, and so is job; name what changes');
+  if (paths.length === 0) throw invalidField('fields', 'fields is empty, and so is job; name what changes');
   // Unchanged values are treated like hidden ones that a caller sends back from a list.
   const changed: Values = { ...withoutSecrets(job) };
   for (const path of paths) {
     const [name = '', part, ...more] = path.split('.');
     if (!changeableFields.includes(name) || more.length > 0 || part === '')
-      throw new LtsError(
-        'INVALID_ARGUMENT',
+      throw invalidField(
+        'fields',
         `fields has ${quoted(path)}, which cannot change; use ${changeableFields.join(', ')}`,
       );
     const value = part === undefined ? given[name] : withPart(changed[name], given[name], part, path);
@@ -72,7 +72,7 @@ export function restoredJob(job: Job__Output, earlier: Job__Output): ChangedJob 
 function withPart(old: unknown, change: unknown, part: string, path: string): Values {
   const [before, after] = [old ?? {}, change ?? {}] as [Values, Values];
   if (typeof before !== 'object' || Buffer.isBuffer(before) || Array.isArray(before))
-    throw new LtsError('INVALID_ARGUMENT', `fields has ${quoted(path)}, which has no parts; name the field alone`);
+    throw invalidField('fields', `fields has ${quoted(path)}, which has no parts; name the field alone`);
   const { [part]: _old, ...others } = before;
   return after[part] === undefined ? others : { ...others, [part]: after[part] };
 }

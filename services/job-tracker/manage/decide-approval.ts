@@ -1,4 +1,4 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField, LtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { ChangeWorkflowRequest__Output } from '../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.js';
 import { text } from '../../../shared/job/field-checks.js';
@@ -50,7 +50,7 @@ function lateText(row: InstanceRow | undefined): string {
 async function runOfStep({ store }: RunStateDeps, run: InstanceRow, step: string): Promise<InstanceRow> {
   const { workflow, rerun } = jobOf(run);
   if (!workflow || !withItemSteps(workflow).steps.some(({ name }) => name === step))
-    throw new LtsError('INVALID_ARGUMENT', `step is ${quoted(step)}; run ${run.id} has no such step`);
+    throw invalidField('step', `step is ${quoted(step)}; run ${run.id} has no such step`);
   const { part } = (await storedSteps(store, run, rerun)).newest.get(step) ?? {};
   const row = part && (await store.status.findInstance({ id: part.id }));
   if (row === undefined) throw new LtsError('NOT_CHANGEABLE', `step ${step} has not begun; decide when it waits`);

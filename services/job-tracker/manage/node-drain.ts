@@ -1,4 +1,4 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField, LtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { AssignedTracker } from '../lead/assign.js';
 import { type DrainedNodes, isDrained, isLeaving } from '../lead/drained-nodes.js';
@@ -77,8 +77,8 @@ function names(ids: readonly string[]): string {
 
 function check(nodeId: string): void {
   if (nodeId === '' || nodeId.length > 128 || nodeId.includes('\0'))
-    throw new LtsError(
-      'INVALID_ARGUMENT',
+    throw invalidField(
+      'node_id',
       `node_id is ${quoted(nodeId)}; use the id that lts node list shows, 1 to 128 characters`,
     );
 }

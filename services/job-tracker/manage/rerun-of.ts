@@ -1,4 +1,4 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField, LtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Rerun__Output } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
@@ -33,8 +33,7 @@ export function rerunOf(
   const named = new Set<string>();
   for (const field of ['from_steps', 'succeeded_steps', 'skipped_steps'] as const)
     for (const name of chosen[field]) {
-      if (!names.has(name))
-        throw new LtsError('INVALID_ARGUMENT', `${field} has ${quoted(name)}; the workflow has no such step`);
+      if (!names.has(name)) throw invalidField(field, `${field} has ${quoted(name)}; the workflow has no such step`);
       if (named.has(name)) throw new LtsError('INVALID_ARGUMENT', `step ${name} is named twice; decide once about it`);
       named.add(name);
     }

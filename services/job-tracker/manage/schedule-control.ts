@@ -1,5 +1,5 @@
 import type { StartCheck } from '../../../shared/access/job-rights.js';
-import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField, LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { isId } from '../../../shared/ids.js';
@@ -242,14 +242,14 @@ export class ScheduleControl {
   #checkTrigger({ instanceId, scheduledTime }: TriggerOrder, now: number): void {
     const { disk, checkId } = this.#deps;
     if (scheduledTime > now)
-      throw new LtsError(
-        'INVALID_ARGUMENT',
+      throw invalidField(
+        'scheduled_time',
         `scheduled_time is ${scheduledTime} (${formatInstant(scheduledTime) ?? 'beyond all calendars'}), which is in the future; give a time that has passed, or leave it out to run now`,
       );
     disk.requireRoom();
     if (instanceId !== '' && !isId(instanceId))
-      throw new LtsError(
-        'INVALID_ARGUMENT',
+      throw invalidField(
+        'instance_id',
         `instance_id is ${quoted(instanceId)}; use a UUIDv7 in lower case, or leave it out`,
       );
     if (instanceId !== '') checkId(instanceId, now);
@@ -344,9 +344,9 @@ export class ScheduleControl {
 
   #require({ nodeGroup, taskId }: ScheduleName): number {
     if (!groupForm.test(nodeGroup))
-      throw new LtsError('INVALID_ARGUMENT', `node_group is ${quoted(nodeGroup)}; name the group of the schedule`);
+      throw invalidField('node_group', `node_group is ${quoted(nodeGroup)}; name the group of the schedule`);
     if (!taskIdForm.test(taskId))
-      throw new LtsError('INVALID_ARGUMENT', `task_id is ${quoted(taskId)}; use the task_id of the schedule`);
+      throw invalidField('task_id', `task_id is ${quoted(taskId)}; use the task_id of the schedule`);
     return this.#deps.ownership.require(nodeGroup);
   }
 

@@ -1,5 +1,5 @@
 import type { StartCheck } from '../../../shared/access/job-rights.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField, LtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
@@ -87,8 +87,8 @@ export class ScheduleEdits {
     const { clock, newId, checkId } = this.#deps;
     const { instanceId } = order;
     if (instanceId !== '' && !isId(instanceId))
-      throw new LtsError(
-        'INVALID_ARGUMENT',
+      throw invalidField(
+        'instance_id',
         `instance_id is ${quoted(instanceId)}; use a UUIDv7 in lower case, or leave it out`,
       );
     if (instanceId !== '') checkId(instanceId, clock.now());

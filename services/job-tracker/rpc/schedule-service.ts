@@ -7,7 +7,7 @@ import type { DeleteScheduleRequest__Output } from '../../../shared/grpc/generat
 import type { DeleteScheduleResponse } from '../../../shared/grpc/generated/lts/v1/DeleteScheduleResponse.js';
 import type { UpdateScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/UpdateScheduleRequest.js';
 import type { UpdateScheduleResponse } from '../../../shared/grpc/generated/lts/v1/UpdateScheduleResponse.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField, LtsError } from '../../../shared/errors/lts-error.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Handlers, IncomingCall } from '../../../shared/grpc/handlers.js';
 import type { Schedule } from '../../../shared/grpc/generated/lts/v1/Schedule.js';
@@ -147,9 +147,9 @@ async function updateSchedule(
   if (isRestore && (job !== null || fields.length > 0))
     throw new LtsError('INVALID_ARGUMENT', 'restore_version restores the whole job; give neither job nor fields');
   if (!isRestore && job === null && fields.length === 0)
-    throw new LtsError('INVALID_ARGUMENT', 'job is missing; give the new values in it');
+    throw invalidField('job', 'job is missing; give the new values in it');
   if (version < 0 || !Number.isSafeInteger(version))
-    throw new LtsError('INVALID_ARGUMENT', `version is ${version}; use that of GetSchedule, or 0 for any`);
+    throw invalidField('version', `version is ${version}; use that of GetSchedule, or 0 for any`);
   if (isRestore) ownership.require(name.nodeGroup);
   const change = isRestore ? await findVersion(store, name, restored) : (job ?? noJob);
   const order = { ...name, instanceId, change, fields, version, isRestore };

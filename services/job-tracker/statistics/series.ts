@@ -1,4 +1,4 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField, LtsError } from '../../../shared/errors/lts-error.js';
 import type { GetSeriesRequest__Output } from '../../../shared/grpc/generated/lts/v1/GetSeriesRequest.js';
 import type { GetSeriesResponse } from '../../../shared/grpc/generated/lts/v1/GetSeriesResponse.js';
 import type { Release } from '../../../shared/grpc/generated/lts/v1/Release.js';
@@ -62,8 +62,8 @@ function stepsOf({ from, until }: TimeRange, asked: number, now: number): { buck
   const step = asked === 0 ? (usual ?? Math.ceil((until - from) / usualSteps / hourMs) * hourMs) : asked;
   const bucket = hasMinutes && step % hourMs !== 0 ? minuteMs : hourMs;
   if (step <= 0 || step % bucket !== 0)
-    throw new LtsError(
-      'INVALID_ARGUMENT',
+    throw invalidField(
+      'step',
       `step is ${asked}; use whole ${hasMinutes ? 'minutes' : 'hours, since minutes are kept for two days'} in milliseconds, or 0`,
     );
   if ((until - from) / step > maxSteps)

@@ -1,4 +1,4 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField } from '../../../shared/errors/lts-error.js';
 import { refuseSeconds } from '../../../shared/job/field-checks.js';
 
 /** A period of time, without its end. */
@@ -14,8 +14,8 @@ export function timeRange(from: number, before: number, now: number, usualMs: nu
   const until = before === 0 ? now + 1 : before;
   const range = { from: from === 0 ? Math.max(0, until - usualMs) : from, until };
   if (range.from < 0 || range.from >= until || until > Number.MAX_SAFE_INTEGER)
-    throw new LtsError(
-      'INVALID_ARGUMENT',
+    throw invalidField(
+      'time_from',
       `time_from is ${from} and time_before ${before}; use milliseconds since 1970, the later one in time_before, or 0`,
     );
   return range;

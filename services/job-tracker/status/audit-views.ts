@@ -1,4 +1,4 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField, LtsError } from '../../../shared/errors/lts-error.js';
 import type { AuditEntry, AuditEntry__Output } from '../../../shared/grpc/generated/lts/v1/AuditEntry.js';
 import type { ListAuditRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListAuditRequest.js';
 import type { ListAuditResponse } from '../../../shared/grpc/generated/lts/v1/ListAuditResponse.js';
@@ -34,7 +34,7 @@ export async function listAudit(
 /** Returns the audit records of calls that a gateway has answered itself. Throws INVALID_ARGUMENT. */
 export function toRecords(entries: readonly AuditEntry__Output[], gateway: string): Omit<AuditRow, 'seq'>[] {
   if (entries.length > maxRecordsPerCall)
-    throw new LtsError('INVALID_ARGUMENT', `entries has ${entries.length} entries; send at most ${maxRecordsPerCall}`);
+    throw invalidField('entries', `entries has ${entries.length} entries; send at most ${maxRecordsPerCall}`);
   const wrong = entries.find(({ at, jobs }) => [at, jobs].some((each) => !Number.isSafeInteger(each) || each < 0));
   if (wrong !== undefined)
     throw new LtsError(

@@ -1,4 +1,4 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { RetryJobsRequest__Output } from '../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
 import { isFinal, type FinalState } from '../store/instance-state.js';
@@ -16,14 +16,14 @@ const badStates: readonly FinalState[] = ['FAILED', 'LOST'];
 export function endedFilter(request: EndedRuns): Omit<InstanceFilter, 'nodeGroup' | 'before' | 'limit'> {
   const { ended_from: from, ended_before: until } = request;
   if (from < 0 || until < 0 || (until > 0 && until <= from))
-    throw new LtsError(
-      'INVALID_ARGUMENT',
+    throw invalidField(
+      'ended_from',
       `ended_from is ${from} and ended_before ${until}; use milliseconds since 1970, the later one in ended_before, or 0`,
     );
   const states = request.states.map((name) => {
     const state = String(name).replace('INSTANCE_STATE_', '');
     if (isFinal(state)) return state;
-    throw new LtsError('INVALID_ARGUMENT', `states has ${quoted(state)}; use states of jobs that have ended`);
+    throw invalidField('states', `states has ${quoted(state)}; use states of jobs that have ended`);
   });
   return {
     taskId: request.task_id,

@@ -1,4 +1,4 @@
-import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField, LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { GetInstanceRequest__Output } from '../../../shared/grpc/generated/lts/v1/GetInstanceRequest.js';
 import type { GetInstanceResponse } from '../../../shared/grpc/generated/lts/v1/GetInstanceResponse.js';
@@ -84,8 +84,7 @@ const maxWaitMs = 10_000;
 async function findEnded(deps: WaitDeps, request: GetInstanceRequest__Output): Promise<InstanceRow> {
   const { clock } = deps;
   const { wait } = request;
-  if (wait < 0 || wait > maxWaitMs)
-    throw new LtsError('INVALID_ARGUMENT', `wait is ${wait}; use 0 to ${maxWaitMs} milliseconds`);
+  if (wait < 0 || wait > maxWaitMs) throw invalidField('wait', `wait is ${wait}; use 0 to ${maxWaitMs} milliseconds`);
   const until = clock.monotonic() + wait;
   for (;;) {
     const row = await (request.prefer_begun ? findBegun : findInstance)(deps, request);
@@ -179,7 +178,7 @@ export function requireNoOtherOwner(
 /** Validates the name of an instance. Throws INVALID_ARGUMENT. */
 export function checkTarget({ instance_id, task_id, node_group }: Target): void {
   if (instance_id !== '' && !isId(instance_id))
-    throw new LtsError('INVALID_ARGUMENT', `instance_id is ${quoted(instance_id)}; use the UUIDv7 that submit gave`);
+    throw invalidField('instance_id', `instance_id is ${quoted(instance_id)}; use the UUIDv7 that submit gave`);
   if (instance_id === '' && (!taskIdForm.test(task_id) || !groupForm.test(node_group))) {
     throw new LtsError(
       'INVALID_ARGUMENT',

@@ -1,4 +1,4 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { Instance } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { ListInstancesRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
@@ -147,12 +147,12 @@ function instanceFilter(request: ListInstancesRequest__Output): Omit<InstanceFil
   refuseSeconds('time_from', from);
   refuseSeconds('time_before', until);
   if (from < 0 || until < 0 || (until > 0 && until <= from))
-    throw new LtsError(
-      'INVALID_ARGUMENT',
+    throw invalidField(
+      'time_from',
       `time_from is ${from} and time_before ${until}; use milliseconds since 1970, the later one in time_before, or 0`,
     );
   if (request.parent !== '' && (!isId(request.parent) || request.task_id !== ''))
-    throw new LtsError('INVALID_ARGUMENT', `parent is ${quoted(request.parent)}; give the id of a run, and no task_id`);
+    throw invalidField('parent', `parent is ${quoted(request.parent)}; give the id of a run, and no task_id`);
   return {
     nodeGroup: chosenGroups(request.node_group, request.node_groups),
     taskId: request.parent === '' ? request.task_id : partsTask(request.parent),
@@ -175,6 +175,6 @@ async function arrivalAt(store: WithStatus<'listInstances'>, seq: number | undef
 export function toState(name: unknown): InstanceState {
   const state = String(name).replace('INSTANCE_STATE_', '');
   if (!(runStates as readonly string[]).includes(state))
-    throw new LtsError('INVALID_ARGUMENT', `states has ${quoted(String(name))}; use the names of InstanceState`);
+    throw invalidField('states', `states has ${quoted(String(name))}; use the names of InstanceState`);
   return state as InstanceState;
 }

@@ -1,4 +1,4 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField } from '../../../shared/errors/lts-error.js';
 import type { ListLogsRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListLogsRequest.js';
 import type { ListLogsResponse } from '../../../shared/grpc/generated/lts/v1/ListLogsResponse.js';
 import type { WithStatus } from '../store/status-store.js';
@@ -13,12 +13,9 @@ export async function listLogs(
   deps: FindDeps & { store: WithStatus<'listLogs' | 'lastLogLine'> },
   { attempt, instance_id, last, ...request }: ListLogsRequest__Output,
 ): Promise<ListLogsResponse> {
-  if (attempt < 0) throw new LtsError('INVALID_ARGUMENT', `attempt is ${attempt}; use its number, or 0 for all`);
+  if (attempt < 0) throw invalidField('attempt', `attempt is ${attempt}; use its number, or 0 for all`);
   if (last < 0 || last > maxTailLines)
-    throw new LtsError(
-      'INVALID_ARGUMENT',
-      `last is ${last}; use 1 to ${maxTailLines}, or 0 for a page from page_token on`,
-    );
+    throw invalidField('last', `last is ${last}; use 1 to ${maxTailLines}, or 0 for a page from page_token on`);
   const [place, limit] = [pageToken(request.page_token), pageSize(request.page_size, 1_000, 10_000)];
   const { id } = await findInstance(deps, { instance_id, task_id: '', node_group: '' });
   const end = last === 0 ? undefined : (place ?? (await deps.store.status.lastLogLine(id, attempt, 0)));

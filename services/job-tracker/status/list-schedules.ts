@@ -1,5 +1,5 @@
 import { GroupSet } from '../../../shared/access/group-set.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { ListSchedulesRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListSchedulesRequest.js';
 import type { ListSchedulesResponse } from '../../../shared/grpc/generated/lts/v1/ListSchedulesResponse.js';
@@ -109,10 +109,7 @@ function byTime(store: Store, nodeGroup: GroupChoice, before: number): Order {
   return {
     read: async (token, limit) => {
       if (!/^(\d{1,16}\/\d{1,16})?$/.test(token))
-        throw new LtsError(
-          'INVALID_ARGUMENT',
-          `page_token is ${quoted(token)}; use next_page_token of the page before`,
-        );
+        throw invalidField('page_token', `page_token is ${quoted(token)}; use next_page_token of the page before`);
       const [nextAt = 0, sched = 0] = token.split('/').map(Number);
       const rows = await store.status.listNextSchedules(nodeGroup, { nextAt, sched }, limit);
       return rows.filter((row) => (row.nextAt ?? Infinity) < before);

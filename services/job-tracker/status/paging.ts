@@ -1,4 +1,4 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { Clock } from '../../../shared/time/clock.js';
 
@@ -19,8 +19,7 @@ export function* searchReads(firstSize: number, clock: SearchClock): Iterable<nu
 
 /** Returns the size of a page, or another count that `field` limits. Throws INVALID_ARGUMENT. */
 export function pageSize(asked: number, usual: number, max: number, field = 'page_size'): number {
-  if (asked < 0 || asked > max)
-    throw new LtsError('INVALID_ARGUMENT', `${field} is ${asked}; use 1 to ${max}, or 0 for ${usual}`);
+  if (asked < 0 || asked > max) throw invalidField(field, `${field} is ${asked}; use 1 to ${max}, or 0 for ${usual}`);
   return asked === 0 ? usual : asked;
 }
 
@@ -29,6 +28,6 @@ export function pageToken(token: string): number | undefined {
   if (token === '') return undefined;
   const value = Number(token);
   if (!/^\d{1,16}$/.test(token) || !Number.isSafeInteger(value))
-    throw new LtsError('INVALID_ARGUMENT', `page_token is ${quoted(token)}; use next_page_token of the page before`);
+    throw invalidField('page_token', `page_token is ${quoted(token)}; use next_page_token of the page before`);
   return value;
 }

@@ -1,4 +1,4 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Schedule } from '../../../shared/grpc/generated/lts/v1/Schedule.js';
@@ -115,6 +115,6 @@ export function fromPageToken(token: string): { nodeGroup: string; taskId: strin
   const [nodeGroup = '', ...rest] = token.split(' ');
   const taskId = rest.join(' ');
   if (!groupForm.test(nodeGroup) || !taskIdForm.test(taskId))
-    throw new LtsError('INVALID_ARGUMENT', `page_token is ${quoted(token)}; use next_page_token of the page before`);
+    throw invalidField('page_token', `page_token is ${quoted(token)}; use next_page_token of the page before`);
   return { nodeGroup, taskId };
 }

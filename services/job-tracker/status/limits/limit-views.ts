@@ -1,4 +1,4 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
+import { invalidField, LtsError } from '../../../../shared/errors/lts-error.js';
 import { quoted } from '../../../../shared/errors/quoted.js';
 import type { GroupLimits as GroupLimitsView } from '../../../../shared/grpc/generated/lts/v1/GroupLimits.js';
 import type { KeyLimits as KeyLimitsView } from '../../../../shared/grpc/generated/lts/v1/KeyLimits.js';
@@ -41,7 +41,7 @@ export function toKeyLimits({ maxRunning, startsPerSecond, inOrder, isPaused }: 
 /** Converts a request to a change of limits. Throws INVALID_ARGUMENT. */
 export function toLimitChange({ node_group: group, limits }: SetGroupLimitsRequest__Output): LimitChange {
   if (!groupForm.test(group))
-    throw new LtsError('INVALID_ARGUMENT', `node_group is ${quoted(group)}; name the group whose limits to set`);
+    throw invalidField('node_group', `node_group is ${quoted(group)}; name the group whose limits to set`);
   const change = given({
     backlog: checked(groupLimitChecks, limits, 'backlog'),
     maxRunning: checked(groupLimitChecks, limits, 'max_running'),

@@ -1,4 +1,4 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
+import { invalidField } from '../../../../shared/errors/lts-error.js';
 import type { Node } from '../../../../shared/grpc/generated/lts/v1/Node.js';
 import type { ReceivedOf } from '../../../../shared/grpc/methods.js';
 import type { Clock } from '../../../../shared/time/clock.js';
@@ -22,10 +22,10 @@ export class GatewayList {
 
   /** Records a report. Throws INVALID_ARGUMENT. */
   report({ pid, since, stored, stopped, ...texts }: ReceivedOf<'AdminService/ReportGateway'>): void {
-    if (texts.node_id === '') throw new LtsError('INVALID_ARGUMENT', 'node_id is empty; give the id of the gateway');
+    if (texts.node_id === '') throw invalidField('node_id', 'node_id is empty; give the id of the gateway');
     for (const [field, { length }] of Object.entries(texts))
       if (length > maxTextLength)
-        throw new LtsError('INVALID_ARGUMENT', `${field} has ${length} characters; give at most ${maxTextLength}`);
+        throw invalidField(field, `${field} has ${length} characters; give at most ${maxTextLength}`);
     const name = `${texts.host}\n${texts.node_id}`;
     const at = this.#clock.monotonic();
     const emptyAt = stored === 0 ? at : (this.#reports.get(name)?.emptyAt ?? at);
