@@ -1,3 +1,5 @@
+import type { QueuePlace } from '../grpc/pages.js';
+
 /** An entry to store. */
 export interface NewEntry {
   /**
@@ -59,4 +61,5 @@ export interface EntryTry {
 export interface ListOptions {
   deadOnly?: boolean;
   limit: number;
+  after?: QueuePlace;
 }

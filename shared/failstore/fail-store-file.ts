@@ -6,6 +6,7 @@ import type { Logger } from '../log/logger.js';
 import type { Clock } from '../time/clock.js';
 import { isCorruptionError, openEntries, setAside, toStoreError } from './entries-db.js';
 import type { EntryInfo, EntryTry, FailStoreCounts, ListOptions, NewEntry, OrderKeyOf, StoredEntry } from './entry.js';
+import { queueStart, seqAfter } from '../grpc/pages.js';
 
 /** Approximate cost of an entry besides its body: row and indexes. */
 const overheadBytes = 300;
@@ -156,12 +157,12 @@ export class FailStoreFile {
     });
   }
 
-  list({ deadOnly = false, limit }: ListOptions): EntryInfo[] {
+  list({ deadOnly = false, limit, after = queueStart }: ListOptions): EntryInfo[] {
     return this.#run(() => {
       const select = (dead: 0 | 1, most: number): EntryInfo[] => {
-        const rows = this.#prepare(`SELECT ${infoColumns} FROM entries WHERE dead = ${dead} ORDER BY seq LIMIT ?`).all(
-          most,
-        ) as Row[];
+        const rows = this.#prepare(
+          `SELECT ${infoColumns} FROM entries WHERE dead = ${dead} AND seq > ? ORDER BY seq LIMIT ?`,
+        ).all(seqAfter(after, dead === 1), most) as Row[];
         return rows.map((row) => ({ ...row, dead: dead === 1 }));
       };
       const dead = select(1, limit);

@@ -65,7 +65,7 @@ function listOf(names: readonly string[]): FieldCheck {
 }
 
 const pageToken = matching(/^[ -~]{0,1000}$/, 'give next_page_token of the page before', true);
-const pageSize = whole(0, 1_000, '');
+const pageSize = whole(0, 2 ** 31 - 1, '');
 
 const nameFields = { instance_id: instanceIdCheck, task_id: taskIdCheck, node_group: groupCheck };
 // Checks of the filter's fields. A new field of the contract does not compile until it is listed.

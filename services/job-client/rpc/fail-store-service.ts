@@ -5,8 +5,10 @@ import type { FailStoreEntry } from '../../../shared/grpc/generated/lts/v1/FailS
 import type { Handlers } from '../../../shared/grpc/handlers.js';
 import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
 import { instanceOf, splitKey } from '../unsent/entries.js';
+import { queuePage } from '../../../shared/grpc/pages.js';
+import type { EntryInfo } from '../../../shared/failstore/entry.js';
 
-/** Maximum entries per page, and ids per call. */
+/** Maximum ids per call. */
 const maxEntries = 1_000;
 
 /**
@@ -19,11 +21,11 @@ export function failStoreService(
   onRevived: () => void,
 ): Record<string, UntypedHandleCall> {
   return unaryHandlers<'FailStoreService'>(handlers, {
-    ListEntries: ({ dead_only: deadOnly, page_size: size }) => {
-      if (size < 0 || size > maxEntries)
-        throw invalidField('page_size', `page_size is ${size}; give 1 to ${maxEntries}, or 0 for 100`);
+    ListEntries: async ({ dead_only: deadOnly, ...request }) => {
+      const { page, nextToken } = await queuePage(request, (limit, after) => store.list({ deadOnly, limit, after }));
       return {
-        entries: list(store, deadOnly, size === 0 ? 100 : size),
+        entries: toEntries(store, page),
+        next_page_token: nextToken,
         total: deadOnly ? store.counts.dead : store.counts.entries,
       };
     },
@@ -40,8 +42,8 @@ export function failStoreService(
   });
 }
 
-function list(store: FailStore, deadOnly: boolean, limit: number): FailStoreEntry[] {
-  return store.list({ deadOnly, limit }).map((info) => {
+function toEntries(store: FailStore, page: readonly EntryInfo[]): FailStoreEntry[] {
+  return page.map((info) => {
     const { taskId, nodeGroup } = splitKey(info.key);
     return {
       entry_id: info.id,

@@ -72,7 +72,9 @@ export function addForwarded(
         signal: mayWait(rpc) || isChange(rpc) ? callerLeft(call) : undefined,
         isNewer: unknownJobField(request) !== undefined,
       });
-      return rpc.name === 'AlertService/ListProblems' ? withOwnProblems(deps, answer) : answer;
+      return rpc.name === 'AlertService/ListProblems' && !request['page_token']
+        ? withOwnProblems(deps, answer)
+        : answer;
     });
     const bytesOnly = { ...methodNamed(rpc.name), requestDeserialize: same, responseSerialize: same };
     server.addService({ [rpc.method]: bytesOnly }, { [rpc.method]: forward as UntypedHandleCall });
@@ -104,7 +106,7 @@ function pass(deps: ForwardDeps, rpc: Rpc, request: Message, call: OwnerCall): P
   const { route, timeoutMs = defaultTimeoutMs, waitField = '' } = rpc;
   const toOwner = (): Promise<Buffer> => {
     const key = typeof route === 'object' ? textIn(request, route.by) : groupIn(rpc, request);
-    // The tracker refuses a wait outside these bounds.
+    // The tracker keeps a wait within these bounds.
     const heldMs = mayWait(rpc) ? Math.min(Math.max(Number(request[waitField] ?? maxWaitMs), 0), maxWaitMs) : 0;
     return (rpc.isPoll ? pollOwner : sendToOwner)(deps, key, call, timeoutMs, heldMs) as Promise<Buffer>;
   };

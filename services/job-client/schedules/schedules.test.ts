@@ -160,7 +160,7 @@ describe('the client library', () => {
       'node_group is undefined; it is required',
     );
     await expect(schedules.suspend({ ...name, task_id: '' })).rejects.toThrow('task_id is ""');
-    await expect(schedules.list({ page_size: 1_001 })).rejects.toThrow('page_size is 1001');
+    await expect(schedules.list({ page_size: -1 })).rejects.toThrow('page_size is -1');
     await expect(schedules.trigger({ ...name, scheduled_time: new Date(Number.NaN) })).rejects.toThrow(
       'scheduled_time is a Date',
     );

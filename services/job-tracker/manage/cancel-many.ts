@@ -9,6 +9,7 @@ import type { Ownership } from '../lead/ownership.js';
 import { heldUntil } from '../store/schedule-store.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { Cancellation } from './cancellation.js';
+import { pageSize } from '../../../shared/grpc/pages.js';
 
 /** Maximum number of tasks that one call reads. It equals the number that one commit ends. */
 const maxTasks = 1_000;
@@ -33,16 +34,15 @@ export interface CancelledPage {
  * and a repeated step finds nothing more to cancel.
  */
 export async function cancelMany(deps: CancelManyDeps, request: CancelJobsRequest__Output): Promise<CancelledPage> {
-  const { node_group: nodeGroup, page_token: token, page_size: size } = request;
+  const { node_group: nodeGroup, page_token: token } = request;
   if (!groupForm.test(nodeGroup))
     throw invalidField('node_group', `node_group is ${quoted(nodeGroup)}; name the group of the jobs`);
-  if (size < 0 || size > maxTasks)
-    throw invalidField('page_size', `page_size is ${size}; use 1 to ${maxTasks}, or 0 for ${maxTasks}`);
+  const size = pageSize(request.page_size, maxTasks, maxTasks);
   if (!tokenForm.test(token))
     throw invalidField('page_token', 'page_token is not from an earlier answer; start without one');
   const fits = filterOf(request);
   const partition = deps.ownership.require(nodeGroup);
-  const page = await deps.store.status.listLive(nodeGroup, token, size === 0 ? maxTasks : size);
+  const page = await deps.store.status.listLive(nodeGroup, token, size);
   // A hold ends with its run. Cancelling it alone would release that run.
   const found = page.rows.filter((row) => fits(row) && !(row.parent !== undefined && isHoldPart(row.taskId)));
   const rows = request.dry_run ? found : await cancelAll(deps, partition, found);

@@ -42,6 +42,7 @@ import { RetryOrder, tokenForm } from './retry-order.js';
 import { planRetry, type RetryPlan } from './retry-plan.js';
 import type { HandlerEntries } from './steps/undone-work.js';
 import { hasDroppedWork } from '../queue/withdrawn-retry.js';
+import { pageSize } from '../../../shared/grpc/pages.js';
 
 const failedStates: readonly FinalState[] = ['FAILED', 'LOST', 'CANCELLED'];
 
@@ -100,7 +101,7 @@ async function retryByFilter(
 ): Promise<RetriedPage> {
   const { store, clock, searches } = deps;
   const filter = { ...endedFilter(request), nodeGroup: request.node_group, limit: maxRows };
-  const max = request.page_size === 0 ? maxRows : request.page_size;
+  const max = pageSize(request.page_size, maxRows, maxRows);
   const [later, rivals] = [new LaterRuns(store), new RivalRuns(store)];
   const isStillOwed = async (row: InstanceRow): Promise<boolean> => {
     if ((await store.status.findInstance({ id: retryIdOf(row) })) !== undefined) return false;
@@ -396,7 +397,7 @@ function check(request: RetryJobsRequest__Output): void {
     before !== 0;
   if (id === '' && choosesSteps(request)) refuse('steps are chosen for one run; give its instance_id');
   if (id !== '' && hasFilter) refuse('instance_id selects one job; leave out the filters');
-  if (size < 0 || size > maxRows) refuse(`page_size is ${size}; use 1 to ${maxRows}, or 0 for ${maxRows}`);
+  pageSize(size, maxRows, maxRows);
   if (!tokenForm.test(token)) refuse(`page_token is ${quoted(token)}; use next_page_token of the answer before`);
   if (payload !== undefined && (request.only_failed || choosesSteps(request)))
     refuse('payload goes with the whole run: what succeeded had another one; leave only_failed or payload out');

@@ -21,7 +21,7 @@ import type { LimitSetting } from '../manage/limit-setting.js';
 import type { NodeDrain } from '../manage/node-drain.js';
 import type { ClientMasters } from '../masters/client-masters.js';
 import { listAudit, toRecords } from '../status/audit-views.js';
-import { type ClusterDeps, clusterStatus } from '../status/cluster-status.js';
+import { type ClusterDeps, clusterStatus, clusterSummary } from '../status/cluster-status.js';
 import { type ExplainDeps, explainTarget } from '../status/explain/explain-instance.js';
 import { findInstance, getInstance } from '../status/find-instance.js';
 import { textLimit } from '../status/fit-texts.js';
@@ -94,7 +94,7 @@ export function adminService(handlers: Handlers, deps: AdminDeps): Record<string
     },
     DrainNode: async ({ node_id }) => ({ changed: await drain.drain(node_id) }),
     UndrainNode: async ({ node_id }) => ({ changed: await drain.undrain(node_id) }),
-    GetCluster: () => clusterStatus(deps),
+    GetCluster: ({ summary }) => (summary ? clusterSummary(deps) : clusterStatus(deps)),
     ExplainInstance: (request) => explainTarget(deps, request),
     ListAudit: (request) => {
       deps.ownership.requireAccepting();

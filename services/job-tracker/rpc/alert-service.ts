@@ -6,6 +6,7 @@ import type { Catalog } from '../catalog/catalog.js';
 import type { Ownership } from '../lead/ownership.js';
 import { isListed, toProblemMessage } from '../problems/overview.js';
 import type { ProblemWatch } from '../problems/problem-watch.js';
+import { pageOf } from '../../../shared/grpc/pages.js';
 
 export interface AlertServiceDeps {
   ownership: Pick<Ownership, 'requireAccepting'>;
@@ -20,16 +21,18 @@ const maxListed = 1_000;
 export function alertService(handlers: Handlers, deps: AlertServiceDeps): Record<string, UntypedHandleCall> {
   const { ownership, catalog, alerts } = deps;
   return unaryHandlers<'AlertService'>(handlers, {
-    ListProblems: async ({ node_group: group }) => {
+    ListProblems: async ({ node_group: group, page_token: token }) => {
       await deps.problems.refresh();
       const { problems, unknown, isTruncated } = deps.problems.overview();
       const listed = problems.filter(
         (each) => isListed(each) && (group === '' || [group, ''].includes(each.node_group)),
       );
+      const { page, more, nextToken } = pageOf(listed, token, maxListed);
       return {
-        problems: listed.slice(0, maxListed).map(toProblemMessage),
+        problems: page.map(toProblemMessage),
+        next_page_token: nextToken,
         unknown_partitions: unknown.length,
-        truncated: isTruncated || listed.length > maxListed,
+        truncated: isTruncated || more > 0,
       };
     },
     ListNotices: async () => {

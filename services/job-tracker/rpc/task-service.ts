@@ -20,6 +20,7 @@ import type { Ownership } from '../lead/ownership.js';
 import { requireVersion } from '../lead/require-updated.js';
 import type { Releases } from '../statistics/releases.js';
 import { exchangeTasks, type Reports } from './exchange-tasks.js';
+import { pageSize } from '../../../shared/grpc/pages.js';
 
 export type TaskDeps = PolledDeps & {
   pollers: PollingWorkers;
@@ -77,7 +78,8 @@ function checkNode({ node_group: group, node_id: nodeId }: Pick<AttemptReport, '
 
 function checkPoll(request: TakeTasksRequest__Output): PollRequest {
   const { types, max_tasks: maxTasks, lease } = request;
-  const poll = { ...request, max_tasks: maxTasks || 1, wait: request.wait ?? maxWaitMs, lease: lease || leaseMs.usual };
+  const wait = pageSize(request.wait ?? maxWaitMs, 0, maxWaitMs, 'wait');
+  const poll = { ...request, max_tasks: maxTasks || 1, wait, lease: lease || leaseMs.usual };
   checkNode(poll);
   // A caller that took any type would also get scripts and waits, and report them as done.
   if (types.length === 0) refuse('types', types, 'name the job types that this worker runs');
@@ -87,7 +89,6 @@ function checkPoll(request: TakeTasksRequest__Output): PollRequest {
   for (const name of ['release', 'host', 'version'] as const) shortText(poll[name], name);
   instanceIdCheck(poll.process_id, 'process_id');
   whole(1, 100, '')(poll.max_tasks, 'max_tasks');
-  whole(0, maxWaitMs, ' (milliseconds)')(poll.wait, 'wait');
   whole(leaseMs.min, leaseMs.max, ' (milliseconds), which is 5 seconds to 12 hours')(poll.lease, 'lease');
   return poll;
 }

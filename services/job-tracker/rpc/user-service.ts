@@ -20,6 +20,7 @@ import type { LoginKeys } from '../users/login-keys.js';
 import type { UserAccounts } from '../users/user-accounts.js';
 import type { ProviderLogins } from '../users/provider-logins.js';
 import type { OpenSession, Sessions } from '../users/sessions.js';
+import { pageOf } from '../../../shared/grpc/pages.js';
 
 export interface UserDeps {
   ownership: Pick<Ownership, 'requireAccepting'>;
@@ -79,9 +80,9 @@ export function userService(handlers: Handlers, deps: UserDeps): Record<MethodsO
       await accounts.changePassword(requester, request.old_password, request.new_password);
       return {};
     }),
-    ListSessions: named(async ({ everyone }: ListSessionsRequest__Output, requester) => {
-      const all = await sessions.list(requester, everyone);
-      return { sessions: all.slice(0, maxSessions).map((row) => toSession(row, requester.tokenId)) };
+    ListSessions: named(async ({ everyone, page_token: token }: ListSessionsRequest__Output, requester) => {
+      const { page, nextToken } = pageOf(await sessions.list(requester, everyone), token, maxSessions);
+      return { sessions: page.map((row) => toSession(row, requester.tokenId)), next_page_token: nextToken };
     }),
     EndSession: named(async ({ session_id: id }: EndSessionRequest__Output, requester) => {
       await sessions.end(requester, id);

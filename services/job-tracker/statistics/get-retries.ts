@@ -8,9 +8,9 @@ import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { chosenGroups } from '../status/chosen-groups.js';
 import { toInstance } from '../status/instance-views.js';
 import { toState } from '../status/list-instances.js';
-import { pageSize } from '../status/paging.js';
 import type { Searches } from '../status/searches.js';
 import { causeOf } from '../status/failure-cause.js';
+import { pageSize } from '../../../shared/grpc/pages.js';
 
 export interface RetriesDeps {
   store: WithStatus<'listInstances' | 'findStates' | 'findInstance'>;

@@ -6,7 +6,6 @@ import { hourMs, type StatisticsStore } from '../store/statistics-store.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { chosenGroups } from '../status/chosen-groups.js';
 import { fitText } from '../status/fit-texts.js';
-import { pageSize } from '../status/paging.js';
 import type { Searches } from '../status/searches.js';
 import { causeOf, failedStates } from '../status/failure-cause.js';
 import { type Evidence, evidenceOf } from './release-evidence.js';
@@ -14,6 +13,7 @@ import { toRelease } from './series.js';
 import { partAt, partsOfRange, type TimeRange, timeRange } from './time-range.js';
 import { enclosingRunOf } from '../status/enclosing-run.js';
 import { partSchedules } from '../status/part-schedules.js';
+import { pageOf, pageSize } from '../../../shared/grpc/pages.js';
 
 export interface FailureDeps {
   store: WithStatus<'listInstances' | 'findJobs' | 'findInstance'> & { statistics: StatisticsStore };
@@ -95,13 +95,10 @@ export async function listFailures(
     const ofParts = !cause.ofWholeRuns.has(`${group}\n${type}`);
     return evidenceOf(store, { nodeGroup: group, type, ofParts, firstAt: cause.firstAt, knownFrom }, releases, now);
   };
-  const shown = sorted.slice(0, limit);
+  const { page: shown, more, nextToken } = pageOf(sorted, request.page_token, limit);
   const known = await Promise.all(shown.slice(0, maxCausesWithEvidence).map(([, cause]) => evidence(cause)));
-  return {
-    causes: shown.map(([id, cause], i) => toCause(id, cause, known[i])),
-    more: Math.max(0, sorted.length - limit),
-    searched_after: before === undefined ? 0 : searchedAfter,
-  };
+  const causes = shown.map(([id, cause], i) => toCause(id, cause, known[i]));
+  return { causes, more, next_page_token: nextToken, searched_after: before === undefined ? 0 : searchedAfter };
 }
 
 /** A failed run or part with the task of its schedule, if it has one. */

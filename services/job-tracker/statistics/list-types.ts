@@ -2,10 +2,10 @@ import type { ListTypesRequest__Output } from '../../../shared/grpc/generated/lt
 import type { ListTypesResponse } from '../../../shared/grpc/generated/lts/v1/ListTypesResponse.js';
 import { type CountedRuns, hourMs, minuteMs, type StatisticsStore } from '../store/statistics-store.js';
 import { chosenGroups } from '../status/chosen-groups.js';
-import { pageSize } from '../status/paging.js';
 import { RunCounts } from './run-counts.js';
 import { byBucket, toNumbers } from './series.js';
 import { partAt, partsOfRange, timeRange } from './time-range.js';
+import { pageOf, pageSize } from '../../../shared/grpc/pages.js';
 
 /** Maximum length of a range that is read by the minute. */
 const maxMinuteRangeMs = 3 * hourMs;
@@ -61,13 +61,15 @@ export async function listTypes(
         b.counts.numbers.started - a.counts.numbers.started ||
         (`${a.nodeGroup} ${a.type}` < `${b.nodeGroup} ${b.type}` ? -1 : 1),
     );
+  const { page, more, nextToken } = pageOf(types, request.page_token, limit);
   return {
-    types: types.slice(0, limit).map(({ nodeGroup, counts, ...rest }) => ({
+    types: page.map(({ nodeGroup, counts, ...rest }) => ({
       ...rest,
       node_group: nodeGroup,
       numbers: toNumbers(counts),
     })),
-    more: Math.max(0, types.length - limit),
+    more,
+    next_page_token: nextToken,
   };
 }
 

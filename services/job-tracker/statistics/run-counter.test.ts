@@ -81,7 +81,7 @@ describe('numbers of runs', () => {
     expect(await series({ type: '' })).toEqual([[2, 0]]);
     expect(await series({ type: 'remind', node_group: 'billing' })).toEqual([[10, 5]]);
 
-    const { types = [] } = await listTypes(store, { ...request, page_size: 0 }, clock.now());
+    const { types = [] } = await listTypes(store, { ...request, page_size: 0, page_token: '' }, clock.now());
     expect(types.map(({ type, numbers }) => [type, numbers?.started, numbers?.failed])).toEqual([
       ['remind', 10, 5],
       ['invoice', 7, 1],

@@ -5,7 +5,7 @@ import type { ListAuditResponse } from '../../../shared/grpc/generated/lts/v1/Li
 import { refuseSeconds } from '../../../shared/job/field-checks.js';
 import type { AuditRow, WithAudit } from '../store/audit-store.js';
 import { chosenGroups } from './chosen-groups.js';
-import { pageSize, pageToken } from './paging.js';
+import { pageSize, pageToken } from '../../../shared/grpc/pages.js';
 
 /** Maximum number of entries that a gateway adds at once. */
 const maxRecordsPerCall = 1_000;

@@ -101,6 +101,12 @@ export async function clusterStatus(deps: ClusterDeps): Promise<GetClusterRespon
   };
 }
 
+/** Returns the same without the lists of partitions. */
+export async function clusterSummary(deps: ClusterDeps): Promise<GetClusterResponse> {
+  const status = await clusterStatus(deps);
+  return { ...status, map: { ...status.map, owners: [] }, owned: [], holders: [] };
+}
+
 /** Returns the state of the store as this tracker finds it, also by its last commits and takeovers. */
 export function storeStateOf(
   { ownership, pipeline }: ClusterDeps,

@@ -18,6 +18,7 @@ import { stepCountsOf } from './step-counts.js';
 import { runPages } from '../store/find-runs.js';
 import { liveStates } from '../../../shared/job/run-states.js';
 import type { RunSource } from '../../../shared/grpc/watch-run.js';
+import { pageSize } from '../../../shared/grpc/pages.js';
 
 /** The name of an instance in a request: its id, or a task whose newest instance is meant. */
 export type Target = Pick<GetInstanceRequest__Output, 'instance_id' | 'task_id' | 'node_group'>;
@@ -83,9 +84,7 @@ const maxWaitMs = 10_000;
 /** Returns the instance. With `wait` it returns when the instance has ended or the time is up. */
 async function findEnded(deps: WaitDeps, request: GetInstanceRequest__Output): Promise<InstanceRow> {
   const { clock } = deps;
-  const { wait } = request;
-  if (wait < 0 || wait > maxWaitMs) throw invalidField('wait', `wait is ${wait}; use 0 to ${maxWaitMs} milliseconds`);
-  const until = clock.monotonic() + wait;
+  const until = clock.monotonic() + pageSize(request.wait, 0, maxWaitMs, 'wait');
   for (;;) {
     const row = await (request.prefer_begun ? findBegun : findInstance)(deps, request);
     // Only the owner knows the progress.

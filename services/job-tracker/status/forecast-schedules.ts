@@ -13,8 +13,8 @@ import type { PlanCache } from '../schedule/plan-cache.js';
 import { RanTimes } from '../schedule/ran-times.js';
 import type { WithStatus } from '../store/status-store.js';
 import { chosenGroups } from './chosen-groups.js';
-import { pageSize } from './paging.js';
 import { namespaceOf } from '../../../shared/namespace/names.js';
+import { pageSize } from '../../../shared/grpc/pages.js';
 
 const dayMs = 86_400_000;
 const [maxDays, maxSteps, minStepMs] = [31, 1_500, 60_000] as const;

@@ -7,7 +7,7 @@ import type { WithStatus } from '../store/status-store.js';
 import { chosenGroups } from './chosen-groups.js';
 import { fitText, textLimit } from './fit-texts.js';
 import { toJobResult } from './instance-views.js';
-import { pageSize } from './paging.js';
+import { queuePage } from '../../../shared/grpc/pages.js';
 
 export interface FeedbackListDeps {
   store: WithStatus<'listFeedback'>;
@@ -22,7 +22,9 @@ export async function listFeedback(
 ): Promise<ListFeedbackResponse> {
   ownership.requireAccepting();
   const choice = chosenGroups(request.submit_node_group, request.submit_node_groups);
-  const rows = await store.status.listFeedback(choice, request.dead_only, pageSize(request.page_size, 100, 1_000));
+  const { page: rows, nextToken } = await queuePage(request, (limit, after) =>
+    store.status.listFeedback(choice, request.dead_only, limit, after),
+  );
   const max = textLimit(rows.length);
   return {
     entries: rows.map((row) => ({
@@ -31,6 +33,7 @@ export async function listFeedback(
       next_at: row.nextAt,
       last_error: row.lastError,
     })),
+    next_page_token: nextToken,
     unclaimed: unclaimed
       .all()
       .filter((each) => isChosen(each.submitNodeGroup, choice))

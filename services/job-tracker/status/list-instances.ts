@@ -18,11 +18,12 @@ import { causeOf, failedStates } from './failure-cause.js';
 import { toInstance } from './instance-views.js';
 import { chosenGroups } from './chosen-groups.js';
 import { isPartsToken, listParts, type TokenPage } from './list-parts.js';
-import { pageSize, pageToken, type SearchClock, searchReads } from './paging.js';
+import { type SearchClock, searchReads } from './paging.js';
 import { stepCountsOf } from './step-counts.js';
 import { TextSearch } from './text-search.js';
 import { type JobTexts, runsWithTexts } from './titles.js';
 import { listed, withJobs } from './with-jobs.js';
+import { pageSize, pageToken } from '../../../shared/grpc/pages.js';
 
 export interface ListDeps {
   store: WithStatus<'findInstance' | 'listInstances' | 'listByIds' | 'listLive' | 'findJobs'>;

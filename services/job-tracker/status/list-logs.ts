@@ -4,18 +4,17 @@ import type { ListLogsResponse } from '../../../shared/grpc/generated/lts/v1/Lis
 import type { WithStatus } from '../store/status-store.js';
 import { findInstance, type FindDeps } from './find-instance.js';
 import { toLogLine } from './instance-views.js';
-import { pageSize, pageToken } from './paging.js';
+import { pageSize, pageToken } from '../../../shared/grpc/pages.js';
 
 const maxTailLines = 100_000;
 
 /** Returns a page of the log of an instance. Tokens are the numbers of lines. */
 export async function listLogs(
   deps: FindDeps & { store: WithStatus<'listLogs' | 'lastLogLine'> },
-  { attempt, instance_id, last, ...request }: ListLogsRequest__Output,
+  { attempt, instance_id, ...request }: ListLogsRequest__Output,
 ): Promise<ListLogsResponse> {
   if (attempt < 0) throw invalidField('attempt', `attempt is ${attempt}; use its number, or 0 for all`);
-  if (last < 0 || last > maxTailLines)
-    throw invalidField('last', `last is ${last}; use 1 to ${maxTailLines}, or 0 for a page from page_token on`);
+  const last = pageSize(request.last, 0, maxTailLines, 'last');
   const [place, limit] = [pageToken(request.page_token), pageSize(request.page_size, 1_000, 10_000)];
   const { id } = await findInstance(deps, { instance_id, task_id: '', node_group: '' });
   const end = last === 0 ? undefined : (place ?? (await deps.store.status.lastLogLine(id, attempt, 0)));

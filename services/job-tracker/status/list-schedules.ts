@@ -14,6 +14,7 @@ import { fromPageToken, toListedSchedule, toPageToken } from './schedule-views.j
 import { TextSearch } from './text-search.js';
 import { type JobTexts, schedulesWithTexts } from './titles.js';
 import { listed, withJobs } from './with-jobs.js';
+import { pageSize } from '../../../shared/grpc/pages.js';
 
 type Store = WithStatus<
   'listSchedules' | 'listNextSchedules' | 'findSchedule' | 'listInstances' | 'findInstance' | 'findJobs' | 'listByIds'
@@ -39,7 +40,7 @@ export async function listSchedules(
   request: ListSchedulesRequest__Output,
   now: number,
 ): Promise<ListSchedulesResponse> {
-  const limit = request.page_size === 0 ? 100 : request.page_size;
+  const limit = pageSize(request.page_size, 100, 1_000);
   const groups = chosenGroups(request.node_group, request.node_groups);
   const state = states[request.state];
   const { failing, follower } = request;

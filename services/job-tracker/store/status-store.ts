@@ -7,6 +7,7 @@ import type { ReadyKey } from './queue-rows.js';
 import type { Inherited } from './queue-rows.js';
 import type { RunState } from './run-state-store.js';
 import type { ScheduleQueries } from './schedule-store.js';
+import type { QueuePlace } from '../../../shared/grpc/pages.js';
 
 /** Reads for status calls. They run beside the commits on their own snapshot and never delay them. */
 export interface StatusStore extends ScheduleQueries, KeyQueries {
@@ -59,7 +60,12 @@ export interface StatusStore extends ScheduleQueries, KeyQueries {
   /** Returns the number of the last log line of an attempt (0: of any) up to `lastLine`, after skipping so many; or 0. */
   lastLogLine(id: string, attempt: number, skipped: number, lastLine?: number): Promise<number>;
   /** Lists owed results, dead ones first, then oldest first. */
-  listFeedback(submitNodeGroup: GroupChoice, deadOnly: boolean, limit: number): Promise<FeedbackRow[]>;
+  listFeedback(
+    submitNodeGroup: GroupChoice,
+    deadOnly: boolean,
+    limit: number,
+    after?: QueuePlace,
+  ): Promise<FeedbackRow[]>;
   /** Counts the owed results of each JobClient group, and the dead ones among them. */
   countFeedback(): Promise<{ submitNodeGroup: string; owed: number; dead: number }[]>;
   /** Counts the ready instances of the group before this key, up to `most`. */

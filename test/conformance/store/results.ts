@@ -104,6 +104,9 @@ export function results(fixture: () => StoreFixture): void {
     ]);
     expect(await open.store.status.listFeedback('clients', true, 10)).toMatchObject([{ id: b, lastError: 'broken' }]);
     expect(await open.store.status.listFeedback('clients', false, 1)).toMatchObject([{ id: b }]);
+    const listed = await open.store.status.listFeedback('', false, 10);
+    for (const [i, row] of listed.entries())
+      expect(await open.store.status.listFeedback('', false, 10, row)).toEqual(listed.slice(i + 1));
     expect(await open.store.status.listFeedback('others,cl*', true, 10)).toMatchObject([{ id: b }]);
     expect(await open.store.status.listFeedback('others,x*', false, 10)).toEqual([]);
     expect(await open.store.resendFeedback([a, b, newId()], '', t0 + 7)).toBe(1);

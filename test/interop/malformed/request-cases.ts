@@ -269,7 +269,7 @@ export const requestRpcs: Record<string, RequestRpc> = {
         /states has "FAILED"/,
       ),
       refused('a negative page_size', { node_group: 'hostile', page_size: -1 }, /page_size is -1/),
-      refused('a page_size of 1,001', { node_group: 'hostile', page_size: 1_001 }, /page_size is 1001/),
+      taken('a page_size of 1,001', { node_group: 'hostile', page_size: 1_001 }),
       refused('a page_token that is none', { node_group: 'hostile', page_token: 'x\0' }, /page_token is not from/),
       taken('an unknown group', { node_group: 'nobody' }),
     ],
@@ -293,7 +293,7 @@ export const requestRpcs: Record<string, RequestRpc> = {
         { node_group: 'hostile', ended_from: 2, ended_before: 1 },
         /ended_from is 2/,
       ),
-      refused('a page_size of 1,001', { node_group: 'hostile', page_size: 1_001 }, /page_size is 1001/),
+      taken('a page_size of 1,001', { node_group: 'hostile', page_size: 1_001 }),
       refused('a page_token that is none', { node_group: 'hostile', page_token: 'x\0' }, /page_token is "x/),
       refused('too large a payload', { node_group: 'hostile', payload: Buffer.alloc(1_048_577) }, /payload is/),
       missing('an unknown instance', { instance_id: unknownId, node_group: 'hostile' }),
@@ -342,7 +342,7 @@ export const requestRpcs: Record<string, RequestRpc> = {
     cases: [
       taken('nothing', {}),
       refused('a negative page_size', { page_size: -1 }, /page_size is -1/),
-      refused('a page_size of 1,001', { page_size: 1_001 }, /page_size is 1001/),
+      taken('a page_size of 1,001', { page_size: 1_001 }),
       refused(
         'a page_token that is none',
         { page_token: "'; DROP TABLE schedule" },
@@ -500,7 +500,7 @@ export const requestRpcs: Record<string, RequestRpc> = {
       refused('a time in seconds', { time_from: 1_800_000_000 }, /time_from is 1800000000/),
       refused('a time after the year 9999', { time_from: 9e15 }, /after the year 9999/),
       refused('a step of a second', { step: 1_000 }, /step is 1000/),
-      refused('a page_size of 1,001', { page_size: 1_001 }, /page_size is 1001/),
+      taken('a page_size of 1,001', { page_size: 1_001 }),
       refused('a group that is a path', { node_groups: ['../other'] }, /\.\.\/other/),
     ],
   },
@@ -513,7 +513,7 @@ export const requestRpcs: Record<string, RequestRpc> = {
   'AdminService/GetInstance': {
     type: 'GetInstanceRequest',
     valid: target,
-    cases: [...badTargets, refused('too long a wait', { instance_id: unknownId, wait: 10_001 }, /wait is 10001/)],
+    cases: [...badTargets, refused('a negative wait', { instance_id: unknownId, wait: -1 }, /wait is -1/)],
   },
   'AdminService/ExplainInstance': { type: 'ExplainInstanceRequest', valid: target, cases: badTargets },
   'AdminService/ListInstances': {
@@ -522,7 +522,7 @@ export const requestRpcs: Record<string, RequestRpc> = {
     cases: [
       taken('nothing', {}),
       refused('a negative page_size', { page_size: -1 }, /page_size is -1/),
-      refused('a page_size of 1,001', { page_size: 1_001 }, /page_size is 1001/),
+      taken('a page_size of 1,001', { page_size: 1_001 }),
       refused('a page_token that is none', { page_token: '1 OR 1=1' }, /page_token is "1 OR 1=1"/),
       refused('a negative page_token', { page_token: '-1' }, /page_token is "-1"/),
       refused('the state 0', { states: ['INSTANCE_STATE_UNSPECIFIED'] }, /states/),
@@ -537,7 +537,7 @@ export const requestRpcs: Record<string, RequestRpc> = {
     valid: target,
     cases: [
       ...badTargets.slice(0, 3),
-      refused('a page_size of 10,001', { instance_id: unknownId, page_size: 10_001 }, /page_size is 10001/),
+      missing('too many lines', { instance_id: unknownId, page_size: 10_001, last: 100_001 }),
       refused('a page_token that is none', { instance_id: unknownId, page_token: 'x' }, /page_token is "x"/),
       refused('a negative attempt', { instance_id: unknownId, attempt: -1 }, /attempt is -1/),
     ],
@@ -632,7 +632,7 @@ export const requestRpcs: Record<string, RequestRpc> = {
     valid: () => ({}),
     cases: [
       taken('nothing', {}),
-      refused('a page_size of 1,001', { page_size: 1_001 }, /page_size is 1001/),
+      taken('a page_size of 1,001', { page_size: 1_001 }),
       refused('a negative page_size', { page_size: -1 }, /page_size is -1/),
     ],
   },
@@ -665,7 +665,7 @@ export const requestRpcs: Record<string, RequestRpc> = {
     valid: () => ({}),
     cases: [
       taken('nothing', {}),
-      refused('a page_size of 1,001', { page_size: 1_001 }, /page_size is 1001/),
+      taken('a page_size of 1,001', { page_size: 1_001 }),
       refused('a page_token of its own', { page_token: 'x' }, /page_token is "x"/),
       refused('a time in seconds', { time_from: 1_800_000_000 }, /time_from is 1800000000/),
     ],
@@ -700,7 +700,7 @@ export const requestRpcs: Record<string, RequestRpc> = {
     valid: () => ({}),
     cases: [
       taken('nothing', {}),
-      refused('a page_size of 1,001', { page_size: 1_001 }, /page_size is 1001/),
+      taken('a page_size of 1,001', { page_size: 1_001 }),
       refused('a negative page_size', { page_size: -1 }, /page_size is -1/),
     ],
   },

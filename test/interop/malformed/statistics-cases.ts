@@ -18,16 +18,12 @@ export const statisticsRpcs: Record<string, RequestRpc> = {
   'StatisticsService/ListTypes': {
     type: 'ListTypesRequest',
     valid: () => ({ node_group: 'hostile' }),
-    cases: [...badRanges, refused('a page_size of 1,001', { page_size: 1_001 }, /page_size is 1001/)],
+    cases: [...badRanges, taken('a page_size of 1,001', { page_size: 1_001 })],
   },
   'StatisticsService/ListFailures': {
     type: 'ListFailuresRequest',
     valid: () => ({ node_group: 'hostile' }),
-    cases: [
-      ...badRanges,
-      refused('a page_size of 501', { page_size: 501 }, /page_size is 501/),
-      refused('30,001 runs', { max_runs: 30_001 }, /max_runs is 30001/),
-    ],
+    cases: [...badRanges, taken('a page_size of 501', { page_size: 501 }), taken('30,001 runs', { max_runs: 30_001 })],
   },
   'StatisticsService/GetRetries': {
     type: 'GetRetriesRequest',
@@ -36,7 +32,7 @@ export const statisticsRpcs: Record<string, RequestRpc> = {
       taken('nothing', {}),
       refused('a state of jobs that run', { states: ['INSTANCE_STATE_READY'] }, /READY/),
       refused('a time that ends before it begins', { ended_from: 5, ended_before: 5 }, /ended_before 5/),
-      refused('a page_size of 201', { page_size: 201 }, /page_size is 201/),
+      taken('a page_size of 201', { page_size: 201 }),
     ],
   },
 };

@@ -31,6 +31,7 @@ import { dueOf, hasLimits, type KeyRow } from '../../../services/job-tracker/sto
 import { keyRow } from './keys.js';
 import type { MemoryDatabase } from './memory-database.js';
 import { attemptOf, isBefore, type Row, taskKey } from './rows.js';
+import { type QueuePlace, queueStart, seqAfter } from '../../../shared/grpc/pages.js';
 
 /** Number of instances that one page of a list scans. */
 const scanRows = 5_000;
@@ -233,9 +234,14 @@ export class MemoryStatus implements StatusStore {
     });
   }
 
-  listFeedback(submitNodeGroup: string, deadOnly: boolean, limit: number): Promise<FeedbackRow[]> {
+  listFeedback(
+    submitNodeGroup: string,
+    deadOnly: boolean,
+    limit: number,
+    after: QueuePlace = queueStart,
+  ): Promise<FeedbackRow[]> {
     return this.#run('listFeedback', (db) => {
-      const rows = db.owed(submitNodeGroup);
+      const rows = db.owed(submitNodeGroup).filter(({ seq, dead }) => seq > seqAfter(after, dead));
       const alive = deadOnly ? [] : rows.filter(({ dead }) => !dead);
       return [...rows.filter(({ dead }) => dead), ...alive].slice(0, limit);
     });

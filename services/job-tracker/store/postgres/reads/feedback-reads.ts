@@ -3,6 +3,7 @@ import type { FeedbackRow } from '../../log-and-feedback-rows.js';
 import { isRunKey, taskIdOf } from '../../task-key.js';
 import { finalStateOf, outcomeOf } from '../../common/codes.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
+import { type QueuePlace, queueStart, seqAfter } from '../../../../../shared/grpc/pages.js';
 
 interface FeedbackData extends Omit<FeedbackRow, 'state' | 'outcome'> {
   state: number;
@@ -19,8 +20,8 @@ const listSelect = `SELECT f.owed AS seq, f.id, i.task_id AS "taskId", i.due_at 
     e.state, e.outcome, e.message, e.attempts AS attempt, e.ended_at AS "endedAt", f.deliveries, f.dead, f.next_at AS "nextAt", f.last_error AS "lastError"
   FROM (
     SELECT q.* FROM lts.client_group n CROSS JOIN lts.meta CROSS JOIN LATERAL generate_series(0, meta.partitions - 1) AS p(part)
-    CROSS JOIN (VALUES (true), (false)) AS d(dead) CROSS JOIN LATERAL (
-      SELECT * FROM lts.feedback WHERE client_id = n.client_id AND feedback.part = p.part AND feedback.dead = d.dead ORDER BY owed LIMIT $3) q
+    CROSS JOIN (VALUES (true, $4::bigint), (false, $5::bigint)) AS d(dead, seq) CROSS JOIN LATERAL (
+      SELECT * FROM lts.feedback WHERE client_id = n.client_id AND feedback.part = p.part AND feedback.dead = d.dead AND owed > d.seq ORDER BY owed LIMIT $3) q
     WHERE lts.is_chosen(n.name, $1) AND (d.dead OR NOT $2) ORDER BY q.dead DESC, q.owed LIMIT $3) f
   JOIN lts.client_group c USING (client_id)
   CROSS JOIN LATERAL (SELECT group_id, task_id, due_at FROM lts.instance WHERE id = f.id OFFSET 0) i
@@ -51,8 +52,14 @@ export class FeedbackReads {
   }
 
   /** Lists dead results first, then the oldest. */
-  async listFeedback(submitNodeGroup: GroupChoice, deadOnly: boolean, limit: number): Promise<FeedbackRow[]> {
-    return (await this.#read<FeedbackData>(listSelect, [submitNodeGroup, deadOnly, limit])).rows.map(feedbackRow);
+  async listFeedback(
+    submitNodeGroup: GroupChoice,
+    deadOnly: boolean,
+    limit: number,
+    after: QueuePlace = queueStart,
+  ): Promise<FeedbackRow[]> {
+    const values = [submitNodeGroup, deadOnly, limit, seqAfter(after, true), seqAfter(after, false)];
+    return (await this.#read<FeedbackData>(listSelect, values)).rows.map(feedbackRow);
   }
 
   async countFeedback(): Promise<{ submitNodeGroup: string; owed: number; dead: number }[]> {

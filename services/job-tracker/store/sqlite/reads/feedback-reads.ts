@@ -4,6 +4,7 @@ import { type GroupChoice, isChosen } from '../../group-choice.js';
 import type { FeedbackRow } from '../../log-and-feedback-rows.js';
 import { isRunKey, taskIdOf } from '../../task-key.js';
 import { finalStateOf, outcomeOf } from '../../common/codes.js';
+import { type QueuePlace, queueStart, seqAfter } from '../../../../../shared/grpc/pages.js';
 
 interface FeedbackData extends Omit<FeedbackRow, 'id' | 'state' | 'outcome' | 'dead'> {
   id: Buffer;
@@ -20,7 +21,7 @@ const select = `SELECT f.owed AS seq, i.id, i.task_id AS taskId, i.due_at AS sch
 /** Reads of the feedback queue. */
 export class FeedbackReads {
   readonly #due: Statement<[string, number, number, string, number], FeedbackData>;
-  readonly #ofGroup: Statement<[string, number, number], FeedbackData>;
+  readonly #ofGroup: Statement<[string, number, number, number], FeedbackData>;
   readonly #counts: Statement<[], { submitNodeGroup: string; owed: number; dead: number }>;
   readonly #groups: Statement<[], string>;
 
@@ -28,7 +29,7 @@ export class FeedbackReads {
     this.#due = db.prepare(
       `${select} WHERE c.name = ? AND f.dead = 0 AND f.owed > ? AND f.next_at <= ? AND g.part IN (SELECT value FROM json_each(?)) ORDER BY f.owed LIMIT ?`,
     );
-    this.#ofGroup = db.prepare(`${select} WHERE c.name = ? AND f.dead = ? ORDER BY f.owed LIMIT ?`);
+    this.#ofGroup = db.prepare(`${select} WHERE c.name = ? AND f.dead = ? AND f.owed > ? ORDER BY f.owed LIMIT ?`);
     this.#counts = db.prepare(
       `SELECT c.name AS submitNodeGroup, count(*) AS owed, sum(f.dead) AS dead FROM feedback f JOIN client_group c USING (client_id)
        GROUP BY f.client_id ORDER BY c.name`,
@@ -51,10 +52,17 @@ export class FeedbackReads {
   }
 
   /** Lists owed results, dead ones first, then oldest first. */
-  listFeedback(submitNodeGroup: GroupChoice, deadOnly: boolean, limit: number): FeedbackRow[] {
+  listFeedback(
+    submitNodeGroup: GroupChoice,
+    deadOnly: boolean,
+    limit: number,
+    after: QueuePlace = queueStart,
+  ): FeedbackRow[] {
     const groups = this.#groups.all().filter((group) => isChosen(group, submitNodeGroup));
     const of = (dead: 0 | 1) =>
-      groups.flatMap((group) => this.#ofGroup.all(group, dead, limit)).toSorted((a, b) => a.seq - b.seq);
+      groups
+        .flatMap((group) => this.#ofGroup.all(group, dead, seqAfter(after, dead === 1), limit))
+        .toSorted((a, b) => a.seq - b.seq);
     const rows = deadOnly ? of(1) : [...of(1), ...of(0)];
     return rows.slice(0, limit).map(feedbackRow);
   }
