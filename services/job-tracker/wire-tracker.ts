@@ -75,7 +75,7 @@ import { GatewayList } from './status/nodes/gateway-list.js';
 import { ShardLoads } from './catalog/shard-loads.js';
 import { WorkerStarts } from './manage/worker-starts.js';
 import { ResultStreams, type WatchGroup } from '../../shared/grpc/result-streams.js';
-import { ResultWatches } from './status/result-watches.js';
+import { ResultWatches } from './status/watches/result-watches.js';
 import { runSource } from './status/find-instance.js';
 
 /** Callbacks of a tracker's life cycle for its components. */

@@ -3,10 +3,34 @@ import { join } from 'node:path';
 import protobuf from 'protobufjs';
 import { packageRoot } from '../../shared/package-root.js';
 import { generatedPage, inline, slug, table } from './markdown.js';
+import { typesOf } from '../../shared/grpc/contract.js';
+import type { MethodName } from '../../shared/grpc/methods.js';
 
 const introduction = `The gRPC services, messages and enums of the package \`lts.v1\`, from [the proto files](../../proto/lts/v1). The contract only grows within
 \`v1\`. It calls a run an \`Instance\`. See also [errors](errors.md), [JSON over HTTP](../guides/other-languages.md#json-over-http) and
-[the worker protocol](worker-protocol.md).`;
+[the worker protocol](worker-protocol.md), which also has [the internal calls and fields](worker-protocol.md#internal-calls-and-fields).
+
+Leave a field that is "Output only" out of requests. A \`wait\` or \`page_size\` above its maximum is lowered to it.
+[\`buf.gen.yaml\`](../../proto/buf.gen.yaml) generates packages for Go and Java.`;
+
+const everydayCalls: [purpose: string, name: MethodName][] = [
+  ['Submit a [job](#job), or create a schedule', 'JobService/SubmitJob'],
+  ['Submit many', 'JobService/SubmitJobs'],
+  ['Read a run', 'AdminService/GetInstance'],
+  ['Wait for a run, or watch the results of a group', 'FeedbackService/WatchResults'],
+  ['Cancel a run or a schedule', 'JobService/CancelJob'],
+  ['Run a failed job again', 'JobService/RetryJobs'],
+  ['List runs, such as the ready or the executing ones', 'AdminService/ListInstances'],
+  ['List schedules', 'ScheduleService/ListSchedules'],
+  ['Count the jobs in the queues', 'AdminService/ListQueues'],
+  ['Receive results', 'FeedbackService/WatchFeedback'],
+  ['Acknowledge one result', 'FeedbackService/AckFeedback'],
+  ['Find the leader', 'AdminService/GetCluster'],
+];
+
+type Item = protobuf.ReflectionObject;
+
+const isPublic = ({ comment }: Item): boolean => !comment?.startsWith('Internal');
 
 const link = ({ name }: { name: string }): string => `[${name}](#${slug(name)})`;
 
@@ -28,7 +52,8 @@ function methodRow(method: protobuf.Method): string[] {
 }
 
 function membersOf(item: protobuf.ReflectionObject): string {
-  if (item instanceof protobuf.Service) return table(['RPC', 'messages', 'meaning'], item.methodsArray.map(methodRow));
+  if (item instanceof protobuf.Service)
+    return table(['RPC', 'messages', 'meaning'], item.methodsArray.filter(isPublic).map(methodRow));
   if (item instanceof protobuf.Enum)
     return table(
       ['value', 'number', 'meaning'],
@@ -37,25 +62,68 @@ function membersOf(item: protobuf.ReflectionObject): string {
   if (!(item instanceof protobuf.Type) || item.fieldsArray.length === 0) return '';
   return table(
     ['field', 'number', 'type', 'meaning'],
-    item.fieldsArray.map((field) => [`\`${field.name}\``, String(field.id), typeOf(field), inline(field.comment)]),
+    item.fieldsArray
+      .filter(isPublic)
+      .map((field) => [`\`${field.name}\``, String(field.id), typeOf(field), inline(field.comment)]),
   );
 }
 
-/** Returns the path and the text of the reference of the contract. */
-export function contractPage(): [name: string, text: string] {
+function partsOf(item: Item): Item[] {
+  if (item instanceof protobuf.Service) return item.methodsArray;
+  if (item instanceof protobuf.Type) return item.fieldsArray;
+  if (item instanceof protobuf.Method) return [item.resolvedRequestType ?? [], item.resolvedResponseType ?? []].flat();
+  const { resolvedType } = item as protobuf.Field;
+  return resolvedType ? [resolvedType] : [];
+}
+
+/** Returns the services and types for users, and the types that only internal calls and fields lead to. */
+function readContract(): { items: Item[]; internal: Item[] } {
   const root = new protobuf.Root();
   root.resolvePath = (_origin, target) => join(packageRoot, 'proto', target);
   const files = readdirSync(join(packageRoot, 'proto/lts/v1')).map((file) => `lts/v1/${file}`);
   root.loadSync(files, { keepCase: true, alternateCommentMode: true }).resolveAll();
   const items = root.define('lts.v1').nestedArray.toSorted((a, b) => a.name.localeCompare(b.name, 'en'));
+  const reached = new Set<Item>(items.filter((item) => item instanceof protobuf.Service));
+  for (const item of reached) for (const part of partsOf(item).filter(isPublic)) reached.add(part);
+  return { items: items.filter((item) => reached.has(item)), internal: items.filter((item) => !reached.has(item)) };
+}
+
+const sectionOf = (item: Item): string[] => [`### ${item.name}`, inline(item.comment), membersOf(item)];
+
+/** Returns the internal calls, fields and types, for the page of the protocol. */
+export function internalsText(): string {
+  const { items, internal } = readContract();
+  const rows = [...items, ...internal]
+    .flatMap(partsOf)
+    .filter((part) => !isPublic(part))
+    .map((part) => [
+      `\`${part.parent?.name}.${part.name}\``,
+      part instanceof protobuf.Method ? (methodRow(part)[1] ?? '') : typeOf(part as protobuf.Field),
+      inline(part.comment).replace(/^Internal[.:] /, ''),
+    ]);
+  const here = new Set(internal.map(({ name }) => slug(name)));
+  return [table(['call or field', 'type', 'meaning'], rows), ...internal.flatMap(sectionOf)]
+    .filter((block) => block !== '')
+    .join('\n\n')
+    .replaceAll(/\]\(#(\w+)\)/g, (found, anchor: string) => (here.has(anchor) ? found : `](contract.md#${anchor})`));
+}
+
+/** Returns the path and the text of the reference of the contract. */
+export function contractPage(): [name: string, text: string] {
+  const { items } = readContract();
   const services = items.filter((item) => item instanceof protobuf.Service);
   const chapter = (title: string, chosen: readonly protobuf.ReflectionObject[]): string[] => [
     `## ${title}`,
-    ...chosen.flatMap((item) => [`### ${item.name}`, inline(item.comment), membersOf(item)]),
+    ...chosen.flatMap(sectionOf),
   ];
   const text = generatedPage('The gRPC contract', [
     introduction,
-    `Services: ${services.map(link).join(', ')}. Most users start with the message [Job](#job).`,
+    '## Everyday calls',
+    table(
+      ['to', 'call', 'request'],
+      everydayCalls.map(([purpose, name]) => [purpose, `\`${name}\``, link(typesOf(name).request)]),
+    ),
+    `All services: ${services.map(link).join(', ')}.`,
     ...chapter('Services', services),
     ...chapter(
       'Messages',

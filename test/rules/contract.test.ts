@@ -3,6 +3,8 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { packageRoot } from '../../shared/package-root.js';
+import { fieldsWhere } from '../../shared/job/job-fields.js';
+import { contractPage, internalsText } from './contract-page.js';
 
 const protoFolder = join(packageRoot, 'proto/lts/v1');
 const protos = readdirSync(protoFolder).map((name) => readFileSync(join(protoFolder, name), 'utf8'));
@@ -25,6 +27,22 @@ describe('the contract', () => {
 
   it('is compatible with the baseline', () => {
     expect(buf(['breaking', 'proto', '--against', 'proto/baseline.binpb'])).toBe('');
+  });
+
+  it('marks each field of a job that an application may not set', () => {
+    const job = /^### Job\n.*?^###/ms.exec(contractPage()[1])?.[0];
+    const isMarked = (name: string): boolean =>
+      new RegExp(`^\\| \`${name}\` .*\\| Output only`, 'm').test(job ?? '') ||
+      internalsText().includes(`\`Job.${name}\``);
+    // Runners in other languages set the parent.
+    expect(fieldsWhere(({ writer }) => writer !== 'anyone').filter((name) => !isMarked(name))).toEqual(['parent']);
+  });
+
+  it('has a reference that leads with the everyday calls, and leaves internals to the page of the protocol', () => {
+    const [[, reference], internals] = [contractPage(), internalsText()];
+    expect(/^## .*/m.exec(reference)?.[0]).toBe('## Everyday calls');
+    for (const text of ['RecordAudit` |', '### ReportGatewayRequest', 'from_fail_store` |'])
+      expect([text, reference.includes(text), internals.includes(text)]).toEqual([text, false, true]);
   });
 
   it('has the expected services and methods', () => {

@@ -11,6 +11,7 @@ import { reasons } from '../../shared/errors/reasons.js';
 import { events } from '../../shared/log/events.js';
 import { type Family, familiesBySource } from '../../shared/metrics/families.js';
 import { table } from './markdown.js';
+import { internalsText } from './contract-page.js';
 
 /** Returns the limits in the description of a value, such as "at least 1s", or ''. */
 function limitOf({ form, isList }: SettingDescription): string {
@@ -122,6 +123,7 @@ export const tables: ReadonlyMap<string, () => string> = new Map([
         Object.entries(reasons).map(([reason, { code, action }]) => [`\`${reason}\``, status[code], action]),
       ),
   ],
+  ['internals', internalsText],
   [
     'log events',
     () =>

@@ -9,7 +9,16 @@ import { userService } from './user-service.js';
 type List = (request: object, call: object) => Promise<Record<string, unknown>>;
 
 const handlers = { unary: (handle: unknown) => handle } as Handlers;
-const rows = Array.from({ length: 1_002 }, (_, n) => ({ id: String(n), kind: 'NO_WORKER', node_group: `g${n}` }));
+const rows = Array.from({ length: 1_002 }, (_, n) => ({
+  id: String(n),
+  kind: 'NO_WORKER',
+  solvedAt: 0,
+  values: {},
+  count: 1,
+  subject: '',
+  cause: '',
+  node_group: `g${n}`,
+}));
 const deps = {
   ownership: { requireAccepting: () => undefined },
   loginKeys: { isNeeded: true },

@@ -23,7 +23,7 @@ const failuresRequest = {
     time_from: 0,
     time_before: 0,
     page_size: 0,
-  page_token: '',
+    page_token: '',
     max_runs: 0,
     by_count: false,
   },

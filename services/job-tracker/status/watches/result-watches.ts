@@ -1,10 +1,10 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { Watcher } from '../../../shared/grpc/result-streams.js';
-import { maxTime } from '../../../shared/job/field-checks.js';
-import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { QueueStore } from '../store/queue-store.js';
-import type { WithStatus } from '../store/status-store.js';
-import { toInstance, withoutPayload } from './instance-views.js';
+import { LtsError } from '../../../../shared/errors/lts-error.js';
+import type { Watcher } from '../../../../shared/grpc/result-streams.js';
+import { maxTime } from '../../../../shared/job/field-checks.js';
+import type { OwnedGroups } from '../../queue/owned-groups.js';
+import type { QueueStore } from '../../store/queue-store.js';
+import type { WithStatus } from '../../store/status-store.js';
+import { toInstance, withoutPayload } from '../instance-views.js';
 
 export interface ResultWatchDeps {
   store: WithStatus<'findInstances'> & Pick<QueueStore, 'readFeedback'>;

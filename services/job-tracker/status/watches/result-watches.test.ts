@@ -1,11 +1,11 @@
 import { Writable } from 'node:stream';
 import { expect, it, vi } from 'vitest';
-import { createHandlers } from '../../../shared/grpc/handlers.js';
-import { ResultStreams } from '../../../shared/grpc/result-streams.js';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { OwnedGroups } from '../queue/owned-groups.js';
-import type { InstanceRow } from '../store/status-store.js';
+import { createHandlers } from '../../../../shared/grpc/handlers.js';
+import { ResultStreams } from '../../../../shared/grpc/result-streams.js';
+import { silentLogger } from '../../../../shared/log/logger.js';
+import { VirtualClock } from '../../../../test/kit/virtual-clock.js';
+import { OwnedGroups } from '../../queue/owned-groups.js';
+import type { InstanceRow } from '../../store/status-store.js';
 import { ResultWatches } from './result-watches.js';
 
 it.each([
