@@ -54,6 +54,11 @@ export function isId(text: string): boolean {
   return uuidV7.test(text);
 }
 
+/** Whether the text is a UUID of any version, in either case. */
+export function isUuid(text: string): boolean {
+  return /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i.test(text);
+}
+
 /** Derives a UUIDv7 from a text and a time, so that duplicates get the same id. */
 export function derivedId(text: string, atMs: number): string {
   const bytes = createHash('sha256').update(text).digest().subarray(0, 16);

@@ -178,7 +178,7 @@ export const agentSettings = defineSettings(
       schema: list(text({ max: 128, word: 'type' })),
       default: [],
       description:
-        'Job types whose jobs the agent cuts into shards, for workers that poll. It runs no shard, and no `before` or `after`.',
+        'Job types whose jobs the agent cuts into shards, for other workers. It runs no shard, and no `before` or `after`.',
     },
     workThreads: { ...withoutRunners.workThreads, default: 16 },
   },

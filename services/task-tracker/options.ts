@@ -43,7 +43,7 @@ export interface TaskTrackerOptions {
   workThreads?: number;
   /** Tags that jobs can require in `placement.tags`, such as "gpu" or "zone=eu". */
   tags?: readonly string[];
-  /** Job types without a runner here, whose jobs this worker cuts into shards for workers that poll. Default: none. */
+  /** Job types without a runner here, whose jobs this worker cuts into shards for other workers. Default: none. */
   cutTypes?: readonly string[];
   /** Set by `lts agent --coordinate`: see SharedCoordinator in the contract. */
   coordinator?: { max_runs: number; other_groups: boolean };

@@ -186,7 +186,7 @@ describe('a Python worker', () => {
     const { attempts } = await caller.call<ListAttemptsResponse__Output>('AdminService/ListAttempts', {
       instance_id: result?.instance_id,
     });
-    expect(attempts).toMatchObject([{ outcome: 'ATTEMPT_OUTCOME_EXCEPTION', message: 'timed out after 300 ms' }]);
+    expect(attempts).toMatchObject([{ outcome: 'ATTEMPT_OUTCOME_EXCEPTION', message: 'TimeoutError()' }]);
     worker.kill();
   });
 

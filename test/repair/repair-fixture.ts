@@ -67,6 +67,7 @@ export class FakeWorker {
       coordinator: null,
       is_new: false,
       kept_endings: false,
+      shards_only: false,
       known_epochs: [],
       work_threads: slots,
       host: '',

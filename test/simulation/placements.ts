@@ -125,7 +125,7 @@ export class PlacementChecks {
         offer: new Map(),
         runsShards: true,
         runsWorkflows: true,
-        polls: false,
+        cutsJobs: true,
       })
     )
       this.#violate(`${row.id} was started on ${nodeId}, against its placement ${placement.text}`);

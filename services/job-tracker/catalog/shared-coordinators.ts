@@ -1,6 +1,6 @@
 /*
  * Decides what the agent of `lts agent --coordinate` does in each group. It runs workflows and waits while the group has
- * workers and none of them does. It cuts the types that pollers offer with shards, unless a worker that cuts by itself has
+ * workers and none of them does. It cuts the types of workers that only run shards, unless a worker that cuts by itself has
  * ever offered one: that may have `before` and `after`, and be restarting. Those types are a document of the catalog.
  */
 import { isDeepStrictEqual } from 'node:util';
@@ -40,8 +40,8 @@ export class SharedCoordinators {
   }
 
   /** Handles the Hello of any stream. */
-  joined({ group, coordinator, runsShards, types }: Worker): void {
-    if (runsShards && !coordinator) {
+  joined({ group, coordinator, cutsJobs, types }: Worker): void {
+    if (cutsJobs && !coordinator) {
       const offered = types.size === 0 ? [anyType] : types;
       this.#pending.set(group, [...new Set([...(this.#pending.get(group) ?? []), ...offered])]);
     }
@@ -80,12 +80,14 @@ export class SharedCoordinators {
   #dutiesIn(group: string): Duties {
     const workers = [...this.#deps.directory.ofGroup(group).all].filter(({ coordinator }) => !coordinator);
     const coordinates = workers.some(({ session }) => session) && !workers.some(({ runsWorkflows }) => runsWorkflows);
-    const polled = new Set(workers.flatMap(({ polls, runsShards, types }) => (polls && runsShards ? [...types] : [])));
-    const taken = new Set(polled.size === 0 ? [] : this.#ownCutsIn(group));
+    const uncut = new Set(
+      workers.flatMap(({ runsShards, cutsJobs, types }) => (runsShards && !cutsJobs ? [...types] : [])),
+    );
+    const taken = new Set(uncut.size === 0 ? [] : this.#ownCutsIn(group));
     for (const { cutTypes } of workers) for (const type of cutTypes) taken.add(type);
     return {
       types: new Set(coordinates ? [builtInTypes.workflow, builtInTypes.wait] : []),
-      cutTypes: new Set([...polled].filter((type) => !taken.has(type) && !taken.has(anyType))),
+      cutTypes: new Set([...uncut].filter((type) => !taken.has(type) && !taken.has(anyType))),
     };
   }
 

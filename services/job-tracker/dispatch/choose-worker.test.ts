@@ -15,7 +15,7 @@ class Group {
 
   join(
     nodeId: string,
-    more: Partial<Record<'credits' | 'tags' | 'runsShards' | 'types' | 'available' | 'load', unknown>> = {},
+    more: Partial<Record<'credits' | 'tags' | 'cutsJobs' | 'types' | 'available' | 'load', unknown>> = {},
   ): void {
     const { load = 0, ...members } = more;
     this.workers.add({
@@ -157,7 +157,7 @@ describe('a job with a placement', () => {
   it('gives shards only to workers that know of them', () => {
     const group = new Group('old');
     expect(group.starts({ shards: true })).toEqual([undefined]);
-    group.join('new', { runsShards: true });
+    group.join('new', { cutsJobs: true });
     expect(group.starts({ shards: true }, 2)).toEqual(['new', 'new']);
   });
 

@@ -95,11 +95,11 @@ export function mayRun(
     offer,
     runsShards,
     runsWorkflows,
-    polls,
+    cutsJobs,
     coordinator,
     processId,
   }: Partial<Pick<Worker, 'coordinator' | 'processId'>> &
-    Pick<Worker, 'identity' | 'tags' | 'offer' | 'runsShards' | 'runsWorkflows' | 'polls'>,
+    Pick<Worker, 'identity' | 'tags' | 'offer' | 'runsShards' | 'runsWorkflows' | 'cutsJobs'>,
 ): boolean {
   return (
     notNodes?.includes(identity.nodeId) !== true &&
@@ -107,7 +107,7 @@ export function mayRun(
     (process === undefined || process === processId) &&
     (tags === undefined || tags.every((tag) => has.has(tag))) &&
     (resources === undefined || resources.every(([name, need]) => need <= (offer.get(name)?.amount ?? 0))) &&
-    (shards !== true || (runsShards && (piece === true || !polls))) &&
+    (shards !== true || (piece === true ? runsShards : cutsJobs)) &&
     (workflows !== true || runsWorkflows) &&
     (elsewhere !== true || coordinator?.other_groups !== false)
   );

@@ -95,6 +95,7 @@ class Fixture {
       coordinator: null,
       is_new: false,
       kept_endings: true,
+      shards_only: false,
       known_epochs: [],
       work_threads: 4,
       host: '',

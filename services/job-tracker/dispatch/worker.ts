@@ -45,9 +45,9 @@ export class Worker {
   /** Whether it polls, and has no stream. After a takeover it has no session until its next poll. */
   readonly polls: boolean;
   info: WorkerInfo = { workThreads: 0, host: '', pid: 0, version: '', release: '', address: '' };
-  /** UUIDv7 of the start of its process. Empty if it is not known. */
+  /** UUID of the start of its process. Empty if it is not known. */
   processId = '';
-  /** Time of that start. */
+  /** Time of that start. 0 if it is not known. */
   startedAt = 0;
   /** Types of its runners. Empty means that it runs any type. */
   types: ReadonlySet<string> = new Set();
@@ -55,8 +55,10 @@ export class Worker {
   tags: ReadonlySet<string> = new Set();
   /** Resources that it offers, by name: each in thousandths, and as the worker wrote it. */
   offer: ReadonlyMap<string, { amount: number; text: string }> = new Map();
-  /** Whether it can run shards, and, unless it polls, cut jobs into them. */
+  /** Whether it can run shards. */
   runsShards = false;
+  /** Whether it can also cut jobs into shards. */
+  cutsJobs = false;
   /** Types whose jobs it cuts into shards, although it has no runner for them. */
   cutTypes: ReadonlySet<string> = new Set();
   /** Whether it can run workflows. */
@@ -115,6 +117,7 @@ export class Worker {
       tags,
       resources,
       shards,
+      shards_only: shardsOnly,
       cut_types: cutTypes,
       workflows,
       predecessors,
@@ -125,7 +128,7 @@ export class Worker {
     address: string,
   ): void {
     this.leaving = false;
-    this.setProcess(this.identity.incarnation, isNew ? this.since : undefined);
+    this.setProcess(this.identity.incarnation.toLowerCase(), isNew ? this.since : undefined);
     this.info = {
       workThreads,
       host: host.slice(0, maxNameLength),
@@ -135,7 +138,8 @@ export class Worker {
       address,
     };
     this.#offers({ types, tags, resources, kept_endings });
-    this.runsShards = shards;
+    this.runsShards = shards || shardsOnly;
+    this.cutsJobs = shards;
     this.cutTypes = new Set(cutTypes);
     this.runsWorkflows = workflows;
     this.coordinator = coordinator;
@@ -153,8 +157,8 @@ export class Worker {
 
   /** Takes the id of its process. Returns whether that is another one than before. */
   setProcess(id: string, startedAt?: number): boolean {
-    if (id === this.processId || !isId(id)) return false;
-    [this.processId, this.startedAt] = [id, startedAt ?? timeOfId(id)];
+    if (id === this.processId || id === '') return false;
+    [this.processId, this.startedAt] = [id, startedAt ?? (isId(id) ? timeOfId(id) : 0)];
     return true;
   }
 

@@ -7,7 +7,7 @@
  * may take the run, since its successor has one of its own. If the process stays away, the run is cancelled.
  */
 import { messageOf } from '../../../shared/errors/lts-error.js';
-import { derivedId, timeOfId } from '../../../shared/ids.js';
+import { derivedId, isId, timeOfId } from '../../../shared/ids.js';
 import { LogThrottle } from '../../../shared/log/log-throttle.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import { isReboot, neverAt } from '../../../shared/schedule/never.js';
@@ -92,8 +92,9 @@ export class WorkerStarts {
     if (worker.coordinator || !worker.runs(type) || !mayRun(policy.placement ?? {}, worker)) return;
     // The other half is a margin for the worker's clock.
     const maxAgeMs = retentionMs / 2;
-    // A process that was already too old at its first connection gets its run only from this owner.
-    const idTime = startedAt - timeOfId(processId) > maxAgeMs ? startedAt : timeOfId(processId);
+    // A process that was already too old at its first connection, or whose id has no time, gets its run only from
+    // this owner.
+    const idTime = !isId(processId) || startedAt - timeOfId(processId) > maxAgeMs ? startedAt : timeOfId(processId);
     if (clock.now() - idTime > maxAgeMs) return;
     const instanceId = derivedId(`start of ${processId} for ${nodeGroup}/${taskId}`, idTime);
     const pin = { node_id: identity.nodeId, process_id: processId };

@@ -9,7 +9,7 @@ import type { WorkRequest__Output } from '../../../shared/grpc/generated/lts/v1/
 import { failStream, type Handlers } from '../../../shared/grpc/handlers.js';
 import { helloTimeoutMs } from '../../../shared/grpc/options.js';
 import { StreamWriter } from '../../../shared/grpc/stream-writer.js';
-import { isId } from '../../../shared/ids.js';
+import { isUuid } from '../../../shared/ids.js';
 import { groupForm } from '../../../shared/job/job-names.js';
 import { resourcesCheck } from '../../../shared/job/resources.js';
 import type { Logger } from '../../../shared/log/logger.js';
@@ -187,8 +187,8 @@ class WorkStream {
     if (this.#worker !== undefined) throw badFrame('hello was sent twice on one stream');
     if (hello.node_id === '' || hello.node_id.length > 128 || hello.node_id.includes('\0'))
       throw badFrame(`hello.node_id is ${quoted(hello.node_id)}; use 1 to 128 characters without NUL`);
-    if (!isId(hello.incarnation))
-      throw badFrame(`hello.incarnation is ${quoted(hello.incarnation)}; use a fresh UUIDv7 per process start`);
+    if (!isUuid(hello.incarnation))
+      throw badFrame(`hello.incarnation is ${quoted(hello.incarnation)}; use a fresh UUID per process start`);
     if (!groupForm.test(hello.node_group))
       throw badFrame(`hello.node_group is ${quoted(hello.node_group)}; use 1 to 64 of A-Z a-z 0-9 . _ : -`);
     if (hello.types.length > 1_000 || hello.cut_types.length > 1_000 || hello.predecessors.length > 1_000)
@@ -196,6 +196,8 @@ class WorkStream {
     if (hello.tags.length > 100 || hello.tags.some((tag) => tag.length > maxTypeLength))
       throw badFrame(`hello.tags are more than 100, or longer than ${maxTypeLength} characters`);
     checkOffer(hello);
+    if (hello.shards && hello.shards_only)
+      throw badFrame('hello has both shards and shards_only; leave out shards unless the worker splits jobs itself');
     const longType = [...hello.types, ...hello.cut_types].find((type) => type.length > maxTypeLength);
     if (longType !== undefined)
       throw badFrame(`hello.types has ${quoted(longType)}; use at most ${maxTypeLength} characters`);

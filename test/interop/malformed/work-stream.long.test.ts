@@ -114,11 +114,7 @@ describe('a worker is disconnected with a reason', () => {
     ['a node_id of 129 characters', hello({ node_id: 'n'.repeat(129) }), /hello\.node_id is/],
     ['a node_id with NUL', hello({ node_id: 'a\0b' }), /hello\.node_id is "a\\u0000b"/],
     ['hello without incarnation', hello({ incarnation: '' }), /hello\.incarnation is ""/],
-    [
-      'an incarnation that is a UUIDv4',
-      hello({ incarnation: '0f8fad5b-d9cb-469f-a165-70867728950e' }),
-      /hello\.incarnation is/,
-    ],
+    ['an incarnation that is no UUID', hello({ incarnation: 'poll/5000/0f8fad5b' }), /hello\.incarnation is/],
     ['a group that is none', hello({ node_group: '../x' }), /hello\.node_group is "\.\.\/x"/],
     ['1,001 types', hello({ types: many(1_001, 't') }), /types/],
     ['a type of 129 characters', hello({ types: ['t'.repeat(129)] }), /hello\.types has/],

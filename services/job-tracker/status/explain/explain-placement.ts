@@ -47,7 +47,8 @@ function whyNoneFits(
   if (resources !== undefined && allowed.length > 0) return whichOfferLacks(resources, allowed);
   const { nodes = [], onlyNodes, tags = [] } = rule;
   const { shards, workflows, ...whole } = rule;
-  if ((shards || workflows) && able.some((worker) => mayRun(whole, worker)))
+  const lacksCutter = rule.cut && !able.some(({ cutsJobs }) => cutsJobs);
+  if (lacksCutter || ((shards || workflows) && able.some((worker) => mayRun(whole, worker))))
     return whoLacksCode(rule, able, nodeGroup, type);
   const { tags: _tags, ...untagged } = rule;
   if (able.some((worker) => mayRun(untagged, worker)))
@@ -65,9 +66,12 @@ function whoLacksCode(rule: StoredRule, able: readonly Worker[], nodeGroup: stri
   const update = 'update the library of the workers';
   const command = agentCommand({ nodeGroup, type }, rule);
   if (rule.workflows) return `no connected worker can run workflows; ${update}, or start ${command}`;
-  if (rule.cut) return `no connected worker can cut the job into shards; ${update}, or start ${command}`;
-  const advice = rule.piece && able.some(({ polls }) => polls) ? 'set shards in TakeTasks' : update;
-  return `no connected worker that may run the job can run shards; ${advice}`;
+  const advice = able.some(({ polls }) => polls) ? 'set shards in TakeTasks' : `set shards_only in Hello, or ${update}`;
+  if (!rule.cut) return `no connected worker that may run the job can run shards; ${advice}`;
+  // The agent comes last, because a broadcast fails if it is cut while no worker runs shards.
+  return able.some(({ runsShards }) => runsShards)
+    ? `no connected worker can cut the job into shards; start ${command}`
+    : `no connected worker can run shards or cut the job into them; ${advice}, then start ${command}`;
 }
 
 /** Returns the command of an agent that takes the job, or undefined if the job needs a runner or an allow list. */

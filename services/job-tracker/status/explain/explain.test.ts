@@ -113,7 +113,7 @@ describe('explain', () => {
     ]);
     expect(causes({ tags: ['lts.can:secrets'] })).toEqual([expect.stringMatching(/; update the workers$/)]);
     expect(causes({ shards: true })).toEqual([
-      'WAIT_REASON_NO_NODE_FITS no connected worker that may run the job can run shards; update the library of the workers',
+      'WAIT_REASON_NO_NODE_FITS no connected worker that may run the job can run shards; set shards_only in Hello, or update the library of the workers',
     ]);
     expect(causes({ notNodes: ['a', 'b'] })).toEqual([
       'WAIT_REASON_NO_NODE_FITS the job excludes all connected workers of group g that run its type: a, b',
