@@ -18,16 +18,19 @@ export interface RunSource {
 export function watchRun(runs: RunSource, call: { getPath(): string }, id: string, done: Done): Timer {
   let wait: Timer | undefined;
   let isCancelled = false;
-  runs
-    .find(id)
-    .then((run) => {
+  const start = async (): Promise<void> => {
+    try {
+      const run = await runs.find(id);
       if (isCancelled) return;
       const group = run.job?.node_group ?? '';
       requireGroup(call, group, { what: `for run ${id}, which is of another group` });
       if (run.ended_at) done(run);
       else wait = runs.watch({ instance_id: id, node_group: group }, done);
-    })
-    .catch((error: unknown) => isCancelled || done(toLtsError(error)));
+    } catch (error) {
+      if (!isCancelled) done(toLtsError(error));
+    }
+  };
+  void start();
   return {
     cancel: (): void => {
       isCancelled = true;

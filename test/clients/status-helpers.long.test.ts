@@ -113,5 +113,5 @@ const readers: Record<string, (address: string) => Promise<Program>> = {
 };
 
 it.each(Object.entries(readers))('the status helper of %s reads the reason and the field', async (_, read) => {
-  expect(await (await read(server.addresses.grpc)).result()).toContain('CRON_INVALID job.cron_expression');
+  expect(await (await read(server.addresses.grpc)).result()).toContain('INVALID_ARGUMENT job.cron_expression');
 });

@@ -66,10 +66,10 @@ function call(client: Client, method: MethodDefinition<object, object>, token: s
   });
 }
 
-/** Sends an empty message. Of these streams, the one for submits waits for more. */
+/** Sends an empty message. Of these streams, those for submits and ends wait for more. */
 function beginStream(stream: ClientDuplexStream<object, object>, path: string): ClientDuplexStream<object, object> {
   stream.write({});
-  if (path.endsWith('/SubmitStream')) stream.end();
+  if (/(SubmitStream|WatchEnds)$/.test(path)) stream.end();
   return stream;
 }
 

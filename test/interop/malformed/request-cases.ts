@@ -293,7 +293,7 @@ export const requestRpcs: Record<string, RequestRpc> = {
         { node_group: 'hostile', ended_from: 2, ended_before: 1 },
         /ended_from is 2/,
       ),
-      taken('a page_size of 1,001', { node_group: 'hostile', page_size: 1_001 }),
+      taken('a page_size of 1,001', { node_group: 'hostile', type: 'none', page_size: 1_001 }),
       refused('a page_token that is none', { node_group: 'hostile', page_token: 'x\0' }, /page_token is "x/),
       refused('too large a payload', { node_group: 'hostile', payload: Buffer.alloc(1_048_577) }, /payload is/),
       missing('an unknown instance', { instance_id: unknownId, node_group: 'hostile' }),

@@ -14,7 +14,9 @@ it.each([
   ['drops a watcher that is far behind', 100, 100_001, ['the watcher is 100000 results behind; watch again']],
 ])('%s, and reads nothing without a watcher', async (_, frameMs, results, expected) => {
   const clock = new VirtualClock();
-  const findInstances = vi.fn(async (ids: readonly string[]) => ids.map((id) => ({ id, message: '' }) as InstanceRow));
+  const findInstances = vi.fn<(ids: readonly string[]) => Promise<InstanceRow[]>>(async (ids) =>
+    ids.map((id) => ({ id, message: '' }) as InstanceRow),
+  );
   const store = { status: { findInstances }, readFeedback: async () => [] };
   const watches = new ResultWatches({ store, groups: new OwnedGroups(1) });
   const streams = new ResultStreams(
