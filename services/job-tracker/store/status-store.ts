@@ -5,6 +5,7 @@ import type { KeyQueries } from './key-store.js';
 import type { FeedbackRow, LogRow } from './log-and-feedback-rows.js';
 import type { ReadyKey } from './queue-rows.js';
 import type { Inherited } from './queue-rows.js';
+import type { RequestRow } from './request-store.js';
 import type { RunState } from './run-state-store.js';
 import type { ScheduleQueries } from './schedule-store.js';
 import type { QueuePlace } from '../../../shared/grpc/pages.js';
@@ -32,6 +33,8 @@ export interface StatusStore extends ScheduleQueries, KeyQueries {
   findInstances(ids: readonly string[]): Promise<(InstanceRow | undefined)[]>;
   /** Whether the submit with this id was ignored as a duplicate. */
   isIgnored(id: string): Promise<boolean>;
+  /** Returns the first submissions of these request keys, without those that are not stored. */
+  findRequests(keys: readonly string[]): Promise<RequestRow[]>;
   /** Returns the states of these instances, without those that do not exist. */
   findStates(ids: readonly string[]): Promise<KnownState[]>;
   /**

@@ -2,6 +2,7 @@ import type { Limit, LimitOutcome } from './group-limits.js';
 import type { AttemptOutcome, FinalState } from './instance-state.js';
 import type { HeldRun, Hurry, HurryOutcome, LimitKey, Rest } from './key-store.js';
 import type { EndedQueued, NewlyReady, RunPolicy, WorkerIdentity } from './queue-rows.js';
+import type { RequestKey } from './request-store.js';
 import type { RunState, Save, SaveOutcome, See, Signal, SignalOutcome } from './run-state-store.js';
 import type {
   Alter,
@@ -63,6 +64,7 @@ export interface Admit {
   fromFailStore?: boolean;
   policy: RunPolicy;
   job: Buffer;
+  request?: RequestKey | undefined;
   /** The state with which the run begins. Never with `start`. */
   runState?: RunState | undefined;
   /** Starts the job in the same commit if it is due and not blocked. A slot is reserved for it. Never with a key. */

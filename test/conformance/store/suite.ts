@@ -18,6 +18,7 @@ import { model } from './model.js';
 import { ownership } from './ownership.js';
 import { purging } from './purge.js';
 import { queries } from './queries.js';
+import { requests } from './requests.js';
 import { results } from './results.js';
 import { runs } from './runs.js';
 import { schedules } from './schedules.js';
@@ -65,6 +66,9 @@ export function queueStoreConformance(name: string, make: MakeFixture): void {
     });
     describe('retention', () => {
       purging(current);
+    });
+    describe('request ids', () => {
+      requests(current);
     });
     describe('statistics', () => {
       statistics(current);

@@ -47,6 +47,7 @@ import {
   Tables,
   taskKey,
 } from './rows.js';
+import { purgeRequests } from './requests.js';
 import { applyTransition } from './transitions.js';
 import { MemoryAudit } from './memory-audit.js';
 import { MemoryStatistics } from '../../kit/memory-statistics.js';
@@ -413,6 +414,7 @@ export class MemoryDatabase {
     for (const row of old) this.#remove(row);
     const past = [...tables.past.keys()].filter((id) => timeOfId(id) < before);
     for (const id of past) tables.past.delete(id);
+    purgeRequests(tables, before);
     return old.length + past.length;
   }
 

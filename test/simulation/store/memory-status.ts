@@ -152,6 +152,12 @@ export class MemoryStatus implements StatusStore {
     return this.#run('isIgnored', ({ tables }) => tables.byId.get(id)?.first === 'duplicate');
   }
 
+  findRequests(keys: readonly string[]): ReturnType<StatusStore['findRequests']> {
+    return this.#run('findRequests', ({ tables }) =>
+      keys.flatMap((key) => tables.requests.get(key) ?? []).map(({ createdAt: _at, ...row }) => row),
+    );
+  }
+
   findStates(ids: readonly string[]): Promise<KnownState[]> {
     return this.#run('findStates', ({ tables }) =>
       ids.flatMap((id) => {

@@ -1,4 +1,5 @@
 import { timeOfId } from '../../../shared/ids.js';
+import type { RequestRow } from '../../../services/job-tracker/store/request-store.js';
 import type { AttemptOutcome, FinalState } from '../../../services/job-tracker/store/instance-state.js';
 import type { GroupLimits } from '../../../services/job-tracker/store/group-limits.js';
 import type { KeyLimits } from '../../../services/job-tracker/store/key-store.js';
@@ -124,6 +125,7 @@ export class Tables {
   readonly keys = new Map<string, StoredKey>();
   /** Keys that need a turn, in this commit. */
   readonly notedKeys = new Map<string, Pick<StoredKey, 'partition' | 'nodeGroup' | 'key'>>();
+  readonly requests = new Map<string, RequestRow & { createdAt: number }>();
   readonly feedback = new Map<string, FeedbackRow>();
   readonly logs = new Map<string, LogRow[]>();
   lastSeq = 0;

@@ -37,6 +37,7 @@ import {
 import { areTooMany, endRuns } from './end-runs.js';
 import { giveTurns, hurry, limitKey, rest, startInKey } from './keys.js';
 import { attemptOf, newlyReady, type Row, type Tables, taskKey } from './rows.js';
+import { withRequest } from './requests.js';
 import { keptStateOf, save, see, signal } from './run-states.js';
 import { alter, cancelSchedule, enroll, fire, release } from './schedule-transitions.js';
 import { parkedUntil } from '../../../services/job-tracker/store/run-state-store.js';
@@ -45,7 +46,7 @@ import { parkedUntil } from '../../../services/job-tracker/store/run-state-store
 export function applyTransition(tables: Tables, t: Transition): Outcome {
   switch (t.kind) {
     case 'admit':
-      return admit(tables, t);
+      return withRequest(tables, t, () => admit(tables, t));
     case 'start':
       return start(tables, t);
     case 'reassign':
@@ -65,7 +66,7 @@ export function applyTransition(tables: Tables, t: Transition): Outcome {
       });
       return { kind: 'limit' };
     case 'enroll':
-      return enroll(tables, t);
+      return withRequest(tables, t, () => enroll(tables, t));
     case 'fire':
       return fire(tables, t);
     case 'alter':

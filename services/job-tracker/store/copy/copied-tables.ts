@@ -289,6 +289,19 @@ export const copiedTables: readonly CopiedTable[] = [
     select: 'SELECT group_id, task_id, ended_at, periods, last_runs, may_have_runs FROM past_periods',
   },
   {
+    name: 'request',
+    columns: [
+      ['key', 'uuid'],
+      ['id', 'uuid'],
+      ['kept_from', 'bigint'],
+      ['content', 'int'],
+      ['answer', 'smallint'],
+      ['related_id', 'uuid'],
+      ['type', 'text'],
+    ],
+    select: 'SELECT uuid(key), uuid(id), kept_from, content, answer, uuid(related_id), type FROM request',
+  },
+  {
     name: 'counted',
     columns: [
       ['counted_id', 'int'],

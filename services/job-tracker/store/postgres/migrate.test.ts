@@ -42,6 +42,7 @@ const frozen: Record<string, string> = {
   '0033_signal_times.sql': '4935b9e8448b1ee25ed86237a73be1437892788e53de630993233c47d8786d59',
   '0034_past_periods.sql': 'a9403205214efa0146a62aed0c90da6d4a825a3b7f157ef8bd97209593139dd0',
   '0035_past_runs.sql': '040cbcb91229851e5b626b52f4cae09c9db7b6b01b8fc0aa7b3a1d60bac60ce4',
+  '0036_requests.sql': '07f4cefd0cfe12186079f72ff02cedfe2123dc3821528333cbe7734684352c84',
 };
 
 describe('the migrations of PostgreSQL', () => {

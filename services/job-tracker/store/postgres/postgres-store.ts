@@ -52,6 +52,7 @@ import type { Migration } from './migrate.js';
 import { BlockIndexer } from './search/index-blocks.js';
 import { appendLogs, keepLastRuns, resendFeedback, settleFeedback } from './background-writes.js';
 import { changePastPeriods, findPastPeriods, listPastPeriods } from './past-periods.js';
+import { findRequests } from './requests.js';
 import { onConnection, openStore } from './open.js';
 import { type CallKind, OrderedCalls, type RunStatement } from './connections/ordered-calls.js';
 import { load, nextDue, readExecuting, readReady, recount, seekReady } from './reads/owner-reads.js';
@@ -153,6 +154,7 @@ class PostgresStore implements QueueStore {
       findLastRuns,
       findPastPeriods,
       listPastPeriods,
+      findRequests,
       findSchedule,
       findPastSchedule,
       listKeys,

@@ -5,6 +5,7 @@ import { type Alter, type EndRuns, type Enroll, type Fire, heldUntil, type Relea
 import type { Transition } from '../../transitions.js';
 import { leftCodes, nextAttemptCode, outcomeCodes, stateCodes } from '../../common/codes.js';
 import { policyText } from '../../common/policy-text.js';
+import { requestsText } from '../requests.js';
 import { changeCodes, sqlCodes } from '../sql-codes.js';
 import { numbersBytes } from './array-bytes.js';
 import { ArrayText, numbersText } from './array-text.js';
@@ -49,6 +50,7 @@ export const aloneCodes = {
   addState: 15,
   see: 16,
   rest: 17,
+  addRequests: 18,
 } as const;
 const { CLIENT_MADE_ID, REPLACES, FROM_FAILSTORE, IGNORES, SAME_TYPE_ONLY, WANTS_JOB, REASSIGNS } = sqlCodes;
 
@@ -88,6 +90,8 @@ export class BatchPacker {
   static values(batch: CommitBatch, careful: boolean): unknown[] {
     const packer = new BatchPacker();
     batch.transitions.forEach((transition, i) => packer.#add(transition, i + 1));
+    const requests = requestsText(batch.transitions);
+    if (requests !== undefined) packer.#single(0, aloneCodes.addRequests, 0, 0, 0, 0, requests, '');
     return packer.#finish(batch, careful);
   }
 

@@ -6,6 +6,7 @@ import type { PartitionMaker } from './partition-maker.js';
 import { keptParts } from './kept-parts.js';
 import { renewTimePartition } from './renew-time-partition.js';
 import { dayMs, dropTimePartition, readTimePartitions } from './time-partitions.js';
+import { purgeRequests } from '../requests.js';
 import { sqlCodes } from '../sql-codes.js';
 
 /** Maximum number of instances that one statement deletes. */
@@ -66,6 +67,7 @@ export class Purge {
   /** Returns the number of deleted instances: those of whole time partitions, or up to `limit` rows. */
   async run(before: number, limit: number): Promise<number> {
     await this.#partitionMaker.ahead();
+    await purgeRequests(this.#background, before, this.#clock.now());
     const dropped = await this.#dropTimePartitions(before);
     let deleted = dropped;
     for (const name of [defaultPartition, ...this.#kept.keys()])

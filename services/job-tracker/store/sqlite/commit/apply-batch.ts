@@ -14,6 +14,7 @@ import { finish, late, promote, reassign, start } from './run-transitions.js';
 import { refused } from '../../common/refused.js';
 import type { Limit, LimitOutcome } from '../../group-limits.js';
 import { heldUntil, type Release, type ReleaseOutcome } from '../../schedule-store.js';
+import { addRequest } from '../requests.js';
 import { kindOf } from '../sqlite-errors.js';
 import { StoreFailure } from '../store-failure.js';
 import { enqueueFreed, factsOf, noCounts, type WriterState } from './writer-state.js';
@@ -32,6 +33,7 @@ export function applyBatch(w: WriterState, batch: CommitBatch): Outcome[] {
     const applied: Outcome[] | undefined = isBulk ? applyBulk(w, some) : undefined;
     hadConflict ||= isBulk && applied === undefined;
     outcomes.push(...(applied ?? some.map((t) => apply(w, t))));
+    for (const t of some) addRequest(w.db, t);
   }
   conclude(w);
   return outcomes;
@@ -53,6 +55,7 @@ function applyAlone(w: WriterState, t: Transition): Outcome {
   const { lastSeq, lastOwed } = w;
   try {
     const outcome = apply(w, t);
+    addRequest(w.db, t);
     w.db.exec('RELEASE one');
     return outcome;
   } catch (error) {

@@ -2,6 +2,7 @@ import { idFromBytes, idToBytes, timeOfId } from '../../../../../shared/ids.js';
 import { systemClock } from '../../../../../shared/time/clock.js';
 import { ignoredCode } from '../../common/codes.js';
 import { sameJob } from '../../common/same-job.js';
+import { firstAnswers } from '../../request-store.js';
 import { endWaiting } from './ended-row.js';
 import { noCounts, type WriterState } from './writer-state.js';
 
@@ -13,9 +14,6 @@ const youngestForgottenMs = 30_000;
 
 /** Stored in `instance.answer`: the first answer to an id. */
 export const answers = { accepted: 0, replaced: 1, duplicate: 2, scheduleAccepted: 3, scheduleReplaced: 4 } as const;
-
-/** First answers by their stored number. */
-const firstAnswers = ['accepted', 'replaced', 'duplicate', 'accepted', 'replaced'] as const;
 
 type AnsweredAgain =
   | { result: 'conflict' }

@@ -4,6 +4,7 @@ import { blockOf } from '../search/blocks.js';
 import { endAbove, isPart } from './kept-parts.js';
 import type { BackgroundWork } from '../background-writes.js';
 import { forgetBlocks } from '../search/index-blocks.js';
+import { purgeRequests } from '../requests.js';
 import { statement } from '../statement.js';
 import type { Writer } from '../threads/writer.js';
 
@@ -27,6 +28,7 @@ const workerGraceMs = 2 * 86_400_000;
  */
 export function* purge(writer: Writer, before: number, limit: number, waitMs: number): BackgroundWork<number> {
   const now = systemClock.now();
+  while (writer.transact(({ db }) => purgeRequests(db, before, now))) yield;
   let deleted = 0;
   for (;;) {
     const step = Math.min(stepRuns, limit - deleted);

@@ -14,6 +14,7 @@ import {
 import { JobPacker } from './packed-jobs.js';
 import { policyOf, policyText } from '../../common/policy-text.js';
 import { packSchedule, unpackSchedule } from './schedule-codec.js';
+import type { RequestKey } from '../../request-store.js';
 import type { RunState } from '../../run-state-store.js';
 
 /**
@@ -95,6 +96,7 @@ export class BatchPacker {
         this.job(t.job);
         this.start(t.start);
         this.state(t.runState);
+        this.request(t.request);
         break;
       case 'start':
         this.numbers.push(t.seq, t.attempt, t.fence, ...this.#worker(t.worker), t.at, t.wantJob ? 1 : 0);
@@ -172,6 +174,11 @@ export class BatchPacker {
   start(start: { worker: WorkerIdentity; fence: number } | undefined): void {
     if (start === undefined) this.numbers.push(-1);
     else this.numbers.push(start.fence, ...this.#worker(start.worker));
+  }
+
+  request(request: RequestKey | undefined): void {
+    this.numbers.push(request?.content ?? NaN);
+    if (request !== undefined) this.#strings.push(request.key);
   }
 
   state(state: RunState | undefined): void {
@@ -321,6 +328,11 @@ export class BatchReader {
     return fence === -1 ? undefined : { fence, worker: this.#worker() };
   }
 
+  request(): RequestKey | undefined {
+    const content = this.number();
+    return Number.isNaN(content) ? undefined : { content, key: this.text() };
+  }
+
   state(): RunState | undefined {
     return this.number() === 0 ? undefined : (JSON.parse(this.text()) as RunState);
   }
@@ -356,6 +368,7 @@ export class BatchReader {
       policy: policyOf(policy),
       start: this.start(),
       runState: this.state(),
+      request: this.request(),
     };
   }
 

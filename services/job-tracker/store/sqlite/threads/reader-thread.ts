@@ -9,6 +9,7 @@ import { InstanceReads } from '../reads/instance-reads.js';
 import { KeyReads } from '../reads/key-reads.js';
 import { ScheduleReads } from '../reads/schedule-reads.js';
 import { QueueReads } from '../reads/queue-reads.js';
+import { findRequests } from '../requests.js';
 import { answer, servedBy } from './serve-calls.js';
 import { listReleases, readCounts } from '../statistics.js';
 import type { ThreadPort } from './store-thread.js';
@@ -20,7 +21,7 @@ const callsOf = (db: Database) => ({
   ...methodsOf(new KeyReads(db)),
   ...methodsOf(new ScheduleReads(db)),
   ...bindAll(db, { listAudit, listRevocations, readCounts, listReleases, size: usedBytes }),
-  ...bindAll(db, { ...catalogReads, findPastPeriods, listPastPeriods }),
+  ...bindAll(db, { ...catalogReads, findPastPeriods, listPastPeriods, findRequests }),
   close: (): void => void db.close(),
 });
 

@@ -29,6 +29,7 @@ export function packSchedule(packer: BatchPacker, t: OfSchedule): void {
       );
       packer.optional(t.nextAt);
       packer.job(t.job);
+      packer.request(t.request);
       break;
     case 'fire':
       packer.numbers.push(packer.name(t.nodeGroup), t.sched, t.version, t.over ? 1 : 0, t.at);
@@ -133,6 +134,7 @@ function unpackEnroll(reader: BatchReader, partition: number): Enroll {
     policy: policyOf(policy),
     nextAt: reader.optional(),
     job: reader.job() ?? Buffer.alloc(0),
+    request: reader.request(),
   };
 }
 

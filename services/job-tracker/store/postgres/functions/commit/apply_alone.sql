@@ -69,6 +69,8 @@ BEGIN
       -- Follows the admit or fire of its run. If that was a repeated one, the run has a state already or has begun.
       UPDATE lts.live SET checkpoint = v_more::json ->> 'checkpoint', signals = (v_more::json ->> 'signals')::jsonb
       WHERE seq = (SELECT seq FROM lts.instance WHERE id = v_text::uuid) AND group_id + 0 = t.group_id AND attempts = 0 AND checkpoint IS NULL AND signals IS NULL;
+    WHEN 'addRequests' THEN
+      PERFORM lts.add_requests(v_text::json);
     WHEN 'see' THEN
       PERFORM lts.see(t.group_id, p_id => v_text::uuid, p_names => string_to_array(v_more, ' '));
   END CASE;
