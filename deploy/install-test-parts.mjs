@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, rmSync, writeFileSync } from 'node:fs';
 import './ensure-built.mjs';
 
-const { findPart, howToGet, packageManager, partNames, systemParts, variableOf } =
+const { condaPrefix, findPart, howToGet, packageManager, partNames, systemParts, variableOf } =
   await import('../dist/test/kit/system-parts.js');
 
 const policyFile = '/usr/sbin/policy-rc.d';
@@ -107,6 +107,10 @@ if (process.getuid?.() === 0 && packageManager() === 'apt-get') {
   const packaged = needed.filter((name) => systemParts[name].packages['apt-get'] && !process.env[variableOf(name)]);
   const missing = packaged.filter(isMissing).map((name) => systemParts[name]);
   if (missing.length > 0) install(missing);
+  const ofConda = needed.filter((name) => systemParts[name].condaPackage && !process.env[variableOf(name)]);
+  const packages = ofConda.map((name) => systemParts[name].condaPackage);
+  if (ofConda.some(isMissing))
+    run('micromamba', ['create', '-qy', '-p', condaPrefix, '-c', 'conda-forge', ...packages]);
 }
 if (wanted === 'peers' || process.env.CI === 'true') {
   const lines = needed.filter(isMissing).map((name) => `  ${systemParts[name].title}: ${howToGet(name)}\n`);

@@ -25,6 +25,8 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+      # For grpcurl, which Debian does not have.
+      - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run
 
   # Not part of .ci/run, which must also pass with a registry mirror that serves no advisories.

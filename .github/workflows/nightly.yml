@@ -52,6 +52,8 @@ jobs:
           create-args: -c conda-forge kubernetes-helm kubernetes-server kubernetes-client etcd docker-compose grpcurl actionlint
       - if: matrix.part == 'deploy'
         run: echo "$MAMBA_ROOT_PREFIX/envs/deploy/bin" >> "$GITHUB_PATH"
+      - if: matrix.part != 'deploy'
+        uses: mamba-org/setup-micromamba@v2
       # Each night plays other seeds. The log names the first.
       - run: npm run test:long -- "$PART" --from "$((GITHUB_RUN_NUMBER * 5000 + 1))"
         env:
@@ -67,6 +69,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run
 
   postgres:
@@ -94,4 +97,5 @@ jobs:
         env:
           DEBIAN_FRONTEND: noninteractive
           PACKAGE: ${{ matrix.package }}
+      - uses: mamba-org/setup-micromamba@v2
       - run: npm test -- --project conformance --project cluster

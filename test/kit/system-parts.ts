@@ -2,7 +2,7 @@
 // The configuration loads this file from the source before anything is built, so it imports only Node.js.
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, rmdirSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { homedir, tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 
 export type PackageManager = 'apt-get' | 'dnf' | 'brew';
@@ -15,6 +15,8 @@ export interface SystemPart {
   /** Usual folders of Debian, Fedora and Homebrew, besides PATH and the folders of programs. `*` is any entry. */
   folders?: string[];
   packages: Partial<Record<PackageManager, string>>;
+  /** Its package of conda-forge, which is installed if micromamba is on the PATH. */
+  condaPackage?: string;
   /** The way to get it where no package has it. */
   otherwise?: string;
   /** System service that its Debian package starts. */
@@ -24,6 +26,9 @@ export interface SystemPart {
   /** Whether only the part `deploy` of the long tests needs it. Nothing installs it. */
   deployOnly?: boolean;
 }
+
+/** The environment for the packages of conda-forge. */
+export const condaPrefix: string = join(homedir(), '.cache/lts-test-parts');
 
 const brewPrefixes = ['/opt/homebrew', '/usr/local', '/home/linuxbrew/.linuxbrew'];
 const inBrew = (path: string): string[] => brewPrefixes.map((prefix) => join(prefix, path));
@@ -348,7 +353,13 @@ export const systemParts = {
   kube_apiserver: deployTool('kube-apiserver', 'kubernetes-server'),
   etcd: deployTool('etcd'),
   compose: deployTool('docker-compose'),
-  grpcurl: deployTool('grpcurl'),
+  grpcurl: {
+    ...deployTool('grpcurl'),
+    deployOnly: false,
+    packages: { brew: 'grpcurl' },
+    condaPackage: 'grpcurl',
+    folders: [join(condaPrefix, 'bin')],
+  },
   actionlint: deployTool('actionlint'),
   proc: {
     title: 'the file system /proc',
