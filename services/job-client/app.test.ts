@@ -141,7 +141,7 @@ describe('the gateway', () => {
     const id = newId();
     const jobs = [
       { ...minimalJob, instance_id: id },
-      { ...minimalJob, task_id: '' },
+      { ...minimalJob, node_group: '' },
     ];
     const many = await call<SubmitJobsResponse__Output>((options, answer) => job.submitJobs({ jobs }, options, answer));
     expect(many.results).toMatchObject([

@@ -4,7 +4,6 @@ import { randomBytes } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { hostname } from 'node:os';
 import { unknownOptions } from '../../shared/config/unknown-options.js';
-import { stepTimeoutMs } from '../../shared/access/rpc-table.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { requireAccepted } from '../../shared/grpc/submit-refusal.js';
 import type { CancelJobResponse__Output } from '../../shared/grpc/generated/lts/v1/CancelJobResponse.js';
@@ -25,15 +24,8 @@ import {
 import { clockFor } from '../../shared/grpc/in-process.js';
 import { systemClock, type Timer } from '../../shared/time/clock.js';
 import { callOwner } from './discover/call-owner.js';
-import {
-  checkJobFilter,
-  checkJobName,
-  checkJobRetry,
-  type JobFilter,
-  type JobName,
-  type JobRetry,
-  type RunName,
-} from './jobs/check-requests.js';
+import { cancelRun, retryRuns } from './jobs/change-runs.js';
+import { checkJobFilter, checkJobName, type JobFilter, type RunName, type RunRetry } from './jobs/check-requests.js';
 import {
   type Attempt,
   countRuns,
@@ -180,7 +172,7 @@ export class JobClient {
   /**
    * Submits one job. Resolves when it is durable: ACCEPTED, DUPLICATE_IGNORED, REPLACED, or STORED_LOCALLY on this disk.
    * Throws LtsError otherwise. If its `mayBeStored` is true, the outcome is unknown and the job may run: send it again
-   * with `instance_id: error.instanceId`.
+   * with the same `request_id`, or with `instance_id: error.instanceId`.
    */
   submit(job: JobInput): Promise<SubmittedJob> {
     if (this.#tracer === undefined) return this.#submit(job);
@@ -231,20 +223,12 @@ export class JobClient {
   }
 
   /**
-   * Cancels a job by `instance_id`, or by `task_id` and `node_group`. The outcome is STORED_LOCALLY if the job is still
-   * in this FailStore; finding it there needs `node_group`. Throws LtsError: INSTANCE_NOT_FOUND, INVALID_ARGUMENT,
-   * NO_TRACKER.
+   * Cancels a job by `instance_id`, or by `node_group` with `request_id` or `task_id`. The outcome is STORED_LOCALLY if
+   * the job is still in this FailStore; finding it there needs `node_group`. Throws LtsError: INSTANCE_NOT_FOUND,
+   * INVALID_ARGUMENT, NO_TRACKER.
    */
   async cancel(request: RunName): Promise<CancelledJobs> {
-    this.#requireOpen();
-    const { instance_id, task_id, node_group }: JobName =
-      typeof request === 'string' ? { instance_id: request } : request;
-    const group = node_group || (instance_id ? (await this.get({ instance_id })).job?.node_group : undefined);
-    return this.#deps.canceller.cancel({
-      instance_id: instance_id ?? '',
-      task_id: task_id ?? '',
-      node_group: inNamespace(this.#namespace, group ?? ''),
-    });
+    return cancelRun(this.#open, request);
   }
 
   /**
@@ -261,13 +245,14 @@ export class JobClient {
 
   /** Waits like `run` for a job that was submitted before. Throws INSTANCE_NOT_FOUND. */
   async wait(run: RunName, options: RunOptions = {}): Promise<Instance> {
-    const { instance_id: id, task_id: task = '' } = checkJobName(run);
-    return waitForSuccess(this.#runDeps, { name: id || task, id }, runFinder(this.#deps, run), options);
+    const { instance_id: id, task_id: task = '', request_id: request } = checkJobName(run);
+    return waitForSuccess(this.#runDeps, { name: id || request || task, id }, runFinder(this.#deps, run), options);
   }
 
   get #runDeps(): RunJobDeps {
     return {
       submit: (job) => this.submit(job),
+      find: (run, signal) => runFinder(this.#deps, run)(signal),
       waiter: this.#waiter,
       clock: this.#open.clock,
       closed: this.#closing.signal,
@@ -330,8 +315,8 @@ export class JobClient {
    * Runs ended jobs of a group again: one by `instance_id`, or a page of matching jobs. Call again with `page_token`
    * until `next_page_token` is empty. Each ended run is repeated at most once, so you can repeat the call.
    */
-  async retry(request: JobRetry): Promise<RetryJobsResponse__Output> {
-    return callOwner(this.#open, 'JobService/RetryJobs', checkJobRetry(request), stepTimeoutMs);
+  async retry(request: RunRetry): Promise<RetryJobsResponse__Output> {
+    return retryRuns(this.#open, request);
   }
 
   /**

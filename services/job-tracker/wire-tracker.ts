@@ -1,6 +1,7 @@
 import { builtInTypes } from '../../shared/job/built-in-jobs.js';
 import { isGood, type Member, type Registry } from '../../shared/registry/registry.js';
 import { Admission } from './admit/admission.js';
+import { RequestIds } from './admit/request-ids.js';
 import { Alerts } from './alerts/alerts.js';
 import { isListed } from './problems/overview.js';
 import { ProblemWatch } from './problems/problem-watch.js';
@@ -137,6 +138,7 @@ export interface TrackerDeps {
   guarded: GuardedRuns;
   scheduler: Scheduler;
   admission: Admission;
+  requestIds: RequestIds;
   cancellation: Cancellation;
   schedules: ScheduleControl;
   pastRetries: PastRetries;
@@ -368,6 +370,7 @@ function wireRequests(deps: TrackerDeps, { config, registry, newId, log }: Track
   deps.scheduler = new Scheduler({ ...deps, newId, log, onChanged });
   const enrollment = new Enrollment(pipeline, deps.scheduler, clock);
   deps.admission = new Admission({ ...deps, enrollment, checkId, newId, minStartRate: config.minStartRate });
+  deps.requestIds = new RequestIds(deps);
   dispatcher.onSlotsLeft((group) => deps.admission.held.slotsFreed(group));
   const releaseHeld = (nodeGroup: string): void => deps.admission.held.releaseGroup(groups.groups.get(nodeGroup));
   deps.cancellation = new Cancellation(ownership, pipeline, follow, deps.scheduler, deps.runParts, clock, releaseHeld);

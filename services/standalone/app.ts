@@ -166,7 +166,7 @@ function describe(
   const types = runners === undefined ? Object.keys(sampleRunners).join(', ') : `those of ${runners}`;
   const admin = access === undefined ? undefined : join(access, 'admin');
   const target = `${gateway === '127.0.0.1:7400' ? '' : ` --target ${gateway}`}${admin === undefined ? '' : ` --access ${shellWord(admin)}`}`;
-  const job = { task_id: 'hello-2', node_group: group, type: 'echo', payload: Buffer.from('world').toString('base64') };
+  const job = { task_id: 'hello-2', node_group: group, type: 'echo', payload_text: 'world' };
   const shown = typeof pages === 'object' ? pages.url : `not started: ${pages}`;
   return [
     ...(pages === undefined ? [] : [`  console (browsers)      ${shown}`]),

@@ -28,10 +28,10 @@ export type { Failure, NewFailureHandler, PayloadSchema, TypedJob };
 const computedFields = ['task_id', 'limit_key', 'title'] as const;
 type Computed = (typeof computedFields)[number];
 /** Fields that the definition and the payload determine. */
-type Fixed = 'type' | 'payload' | 'payload_json' | 'content_type';
+type Fixed = 'type' | 'payload' | 'payload_text' | 'payload_json' | 'content_type';
 
 /** The definition of a job type. Any further field of a job is a default for its jobs. */
-export type JobTypeDefinition<Input, Output> = Omit<JobInput, Fixed | Computed | 'instance_id'> & {
+export type JobTypeDefinition<Input, Output> = Omit<JobInput, Fixed | Computed | 'instance_id' | 'request_id'> & {
   /** Name of the type, which selects the runner. */
   type: string;
   /** Schema of the payload. Without one, nothing is checked at run time. */
@@ -86,8 +86,8 @@ export function jobType(definition: Definition): JobType<unknown> {
   if (!type) refuse('type', type, 'give the name of the job type');
   const payloads = new Checker(type, 'payload', schema);
   const results = resultSchema && new Checker(type, 'result', resultSchema);
-  if ('instance_id' in defaults)
-    refuse('instance_id', defaults.instance_id, 'it names one submission; give it to job()');
+  for (const name of ['instance_id', 'request_id'])
+    if (name in defaults) refuse(name, (defaults as Values)[name], 'it names one submission; give it to job()');
   checkJobFields(withShorthands({ ...defaults, type }));
   const result = results && readResult.bind(undefined, results);
   const marked = (runner: Runner, more: Partial<Origin> = {}): Runner =>

@@ -81,6 +81,12 @@ export function requireGroup(
   throw error;
 }
 
+/** Checks the group of a run that a request names by its id alone, without revealing it. Throws NOT_PERMITTED. */
+export function requireRunGroup(caller: Caller, rpc: Rpc, id: string, group: string): void {
+  const groups = caller.rights.groupsOf(rpc.roles === 'everyone' ? [] : rpc.roles);
+  if (!groups.has(group)) throw refusal(caller, rpc, `for run ${quoted(id)}, which is of another group`, groups);
+}
+
 const refusalListeners = new WeakMap<object, (error: LtsError) => void>();
 
 /** Sets the listener that is called when `requireGroup` refuses a stream. */

@@ -59,7 +59,7 @@ const rows: RpcRows = {
     },
     scope: ofRun,
     effect: 'change',
-    target: ['instance_id', 'task_id'],
+    target: ['request_id', 'instance_id', 'task_id'],
     route: 'both',
   },
   'JobService/CancelJobs': { ...changeRunsRow, scope: groupScope, target: [], dryRun: 'dry_run' },

@@ -27,9 +27,14 @@ export function checkDeclaredJobs(nodeGroup: string, jobs: readonly Job[]): void
     if (group !== nodeGroup) refuse(`node_group of job ${task}`, group, `the request is for group ${nodeGroup}`);
     if (!isSchedule(job))
       refuse('task_id', task, 'this job is no schedule; give it cron_expression or repeat_interval, or submit it');
+    refuseDelay(job);
     if (tasks.has(task)) refuse('task_id', task, `group ${nodeGroup} has it twice`);
     tasks.add(task);
   }
+}
+
+export function refuseDelay(job: Job): void {
+  if (job.delay) refuse('delay', job.delay, 'it would move the schedule at each apply; give start_time');
 }
 
 /** Checks the failure handlers of one group, and returns them with all fields. Throws INVALID_ARGUMENT. */

@@ -12,6 +12,7 @@ export const reasons = {
   },
   BAD_FRAME: { code: status.INVALID_ARGUMENT, action: 'The peer violated the stream protocol: update or correct it.' },
   INSTANCE_ID_CONFLICT: { code: status.ALREADY_EXISTS, action: 'Use a new instance_id for a different job.' },
+  REQUEST_ID_CONFLICT: { code: status.ALREADY_EXISTS, action: 'Use a new request_id for a job of another type.' },
   DUPLICATE_IGNORED: {
     code: status.ALREADY_EXISTS,
     action: 'Another job of the task waits: wait for its end, use another task_id, or replace it (`replace_on_exist`).',

@@ -186,6 +186,15 @@ export class FailStoreFile {
     return this.#run(() => this.#prepare(select).all(key, seq, kind) as Row[]).map((row) => ({ ...row, dead: false }));
   }
 
+  findContaining(bytes: Buffer, test: (entry: StoredEntry) => boolean): StoredEntry | undefined {
+    const select = `SELECT ${infoColumns}, body FROM entries WHERE dead = 0 AND instr(body, ?) > 0 ORDER BY seq`;
+    return this.#run(() => {
+      for (const row of this.#prepare(select).iterate(bytes) as Iterable<Row>)
+        if (test({ ...row, dead: false })) return { ...row, dead: false };
+      return undefined;
+    });
+  }
+
   hasKey(key: string): boolean {
     if (this.#counts.entries === this.#counts.dead) return false;
     return this.#run(

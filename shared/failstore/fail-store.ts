@@ -60,6 +60,8 @@ export interface FailStore {
   revive(ids: readonly string[] | 'all'): number;
   /** Returns the pending entries of a kind that have the key of an entry, and come after it. */
   behind(entry: StoredEntry, kind: string): StoredEntry[];
+  /** Returns the oldest pending entry whose body contains these bytes, and that passes the test. Reads all entries. */
+  findContaining(bytes: Buffer, test: (entry: StoredEntry) => boolean): StoredEntry | undefined;
   /** Whether the key has a pending entry. */
   hasKey(key: string): boolean;
   /** Whether the order key has a pending entry. */

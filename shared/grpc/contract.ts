@@ -107,6 +107,12 @@ function readerOf(type: protobuf.Type, hot: HotCodec | undefined): (bytes: Buffe
 }
 
 const unknownFields = new WeakMap<object, string | undefined>();
+const sentBytes = new WeakMap<object, Buffer>();
+
+/** The bytes from which a request with a job was decoded. */
+export function bytesOfRequest(request: object): Buffer | undefined {
+  return sentBytes.get(request);
+}
 
 /** The field of a later release that a job of a request had before it was decoded; see `unknownField`. */
 export function unknownJobField(request: object): string | undefined {
@@ -124,6 +130,7 @@ function recordingUnknown(type: protobuf.Type, read: (bytes: Buffer) => object):
     const { job: given } = holder.decode(bytes) as unknown as { job: Uint8Array | Uint8Array[] };
     const found = [given].flat().map((each) => unknownField(Buffer.from(each)));
     unknownFields.set(request, found.find(Boolean));
+    sentBytes.set(request, bytes);
     return request;
   };
 }

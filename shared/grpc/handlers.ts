@@ -12,6 +12,7 @@ import { every } from '../time/every.js';
 import { afterPause } from '../time/process-pause.js';
 import { requireReadable } from './contract.js';
 import { pathInRequest } from './field-path.js';
+import { expandRequest, type ShortRequestDeps } from './short-requests.js';
 
 /** Turns functions that return or throw into gRPC handlers; nothing that they throw escapes or leaks. */
 export interface Handlers {
@@ -45,6 +46,8 @@ export interface CallRules {
   authorize?: Authorize | undefined;
   /** Keeps callers within their node groups. Required with `authorize`. */
   guard?: GroupGuard | undefined;
+  /** Completes short requests, before the guard sees them. */
+  shortRequests?: ShortRequestDeps | undefined;
   observe?: Observe | undefined;
   /** Called for each handled unary call with a token. `request` has only the content that its caller may send. */
   handling?: ((call: IncomingCall, request: unknown) => void) | undefined;
@@ -114,7 +117,7 @@ export function createHandlers(log: Logger, rules: CallRules = {}): Handlers {
 
 /** Handles a unary call by the rules of its server. */
 async function answer<Req, Res>(
-  { authorize, guard, observe, handling, refused, limits }: CallRules,
+  { authorize, guard, shortRequests, observe, handling, refused, limits }: CallRules,
   call: ServerUnaryCall<Req, Res>,
   handle: (request: Req, call: ServerUnaryCall<Req, Res>) => Promise<Res> | Res,
 ): Promise<Res> {
@@ -137,6 +140,10 @@ async function answer<Req, Res>(
     requireReadable(call.request);
     if (caller !== undefined) recordCaller(call, caller);
     leave = beginLimited(limits, caller, call);
+    if (shortRequests !== undefined) {
+      const full = expandRequest(shortRequests, call.getPath(), call.request as never, caller);
+      call.request = (full instanceof Promise ? await full : full) as Req;
+    }
     if (caller === undefined || guard === undefined) return await observed(call.request);
     const allowed = (request: Req): Promise<Res> | Res => {
       handling?.(call, request);

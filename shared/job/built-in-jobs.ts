@@ -60,8 +60,14 @@ export const builtInFields: Record<Exclude<BuiltInField, 'workflow' | 'wait'>, F
 
 /** Sets the type of a built-in job, unless it has one. */
 export function withBuiltInType(job: Job): void {
+  const type = builtInTypeOf(job);
+  if (type !== undefined && !job.type) job.type = type;
+}
+
+/** The type that a built-in job must have. Undefined for other jobs. */
+export function builtInTypeOf(job: Job | Job__Output): string | undefined {
   const name = builtInFieldNames.find((each) => job[each]);
-  if (name !== undefined && !job.type) job.type = builtInTypes[name];
+  return name && builtInTypes[name];
 }
 
 /** Refuses members that are missing, contradict each other or have no effect. */

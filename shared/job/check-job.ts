@@ -71,12 +71,20 @@ export function checkDecodedJob(job: Job__Output): void {
     const value = values[field];
     if (value !== undefined && value !== null) fields[field]?.(value, field);
   }
+  if (job.task_id === '' && needsTaskId(job))
+    refuse('task_id', '', 'give a name: schedules, parts, replace_on_exist and ignore_on_exist need one');
   if (job.task_id === '') taskIdCheck('', 'task_id');
   if (job.node_group === '') groupCheck('', 'node_group');
   checkConsistency(job);
 }
 
+/** Whether a generated task id would defeat the job's purpose, such as by adding a schedule at each deployment. */
+export function needsTaskId(job: Job__Output): boolean {
+  return Boolean(job.parent) || job.replace_on_exist || job.ignore_on_exist || isSchedule(job);
+}
+
 function checkConsistency(job: Job | Job__Output): void {
+  if (job.delay && job.trigger_time) refuse('delay', job.delay, 'the job has trigger_time; give only one');
   if (job.need_feedback && !job.submit_node_group)
     refuse(
       'submit_node_group',
@@ -113,6 +121,8 @@ function checkPart(job: Job | Job__Output): void {
   if (!job.parent) return;
   if (!job.parent.instance_id) refuse('parent.instance_id', job.parent.instance_id, 'give the id of the run');
   if (isSchedule(job)) refuse('parent', job.parent, 'a part runs once; leave the fields of schedules out');
+  if (job.request_id) refuse('request_id', job.request_id, 'a part is unique by its name; leave it out');
+  if (job.delay) refuse('delay', job.delay, 'a part must be the same in each attempt; give trigger_time');
   if (job.need_feedback) refuse('need_feedback', true, 'the result of a part is for its run');
   if (job.limit_key && !job.parent.step)
     refuse('limit_key', job.limit_key, 'a part has no key; its run keeps the place of the key');

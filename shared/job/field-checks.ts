@@ -1,5 +1,6 @@
 import { didYouMean } from '../config/nearest-name.js';
 import { LtsError } from '../errors/lts-error.js';
+import { isEmptyValue } from '../grpc/empty-value.js';
 import { plainJson } from '../text/plain-json.js';
 import { parseDuration } from '../time/duration.js';
 
@@ -44,8 +45,18 @@ const wholeMilliseconds = whole(0, maxDurationMs, ' (milliseconds), or a duratio
 
 /** Checks a duration, and returns it in milliseconds. */
 export function milliseconds(value: unknown, field: string): unknown {
+  return durationMs(value) ?? wholeMilliseconds(value, field);
+}
+
+/** The milliseconds of a text such as "90s". Undefined for any other value, and beyond the maximum. */
+export function durationMs(value: unknown): number | undefined {
   const parsed = typeof value === 'string' ? parseDuration(value) : undefined;
-  return parsed !== undefined && parsed <= maxDurationMs ? parsed : wholeMilliseconds(value, field);
+  return parsed !== undefined && parsed <= maxDurationMs ? parsed : undefined;
+}
+
+export function durationText(value: unknown, field: string): unknown {
+  if (durationMs(value) !== undefined) return value;
+  return refuse(field, value, 'give a number with one of the units ms, s, m, h and d, such as "90s", up to 366 days');
 }
 
 export function fraction(value: unknown, field: string): unknown {
@@ -79,14 +90,25 @@ export function payload(value: unknown, field: string): unknown {
   return bytes;
 }
 
-/** Returns the fields of a job with its `payload_json` as the payload. */
+/** Returns the fields of a job with its `payload_json` or `payload_text` as the payload. */
 export function withJsonPayload(values: Values, prefix: string): Values {
-  if (values['payload_json'] === undefined) return values;
+  if (values['payload_json'] === undefined) return withTextPayload(values);
   const { payload_json: json, ...fields } = values;
   if ((fields['payload'] ?? undefined) !== undefined)
     refuse(`${prefix}payload`, fields['payload'], 'the job has payload_json; give only one');
   const text = plainJson(json, `${prefix}payload_json`);
   return { ...fields, payload: text, content_type: fields['content_type'] || 'application/json' };
+}
+
+function withTextPayload(values: Values): Values {
+  if (typeof values['payload_text'] !== 'string' || !isEmptyValue(values['payload'])) return values;
+  const { payload_text: plain, ...fields } = values;
+  return { ...fields, payload: plain, content_type: fields['content_type'] || 'text/plain' };
+}
+
+/** Refuses a `payload_text` that could not become the payload. */
+export function unconvertedText(value: unknown, field: string): never {
+  return refuse(field, value, typeof value === 'string' ? 'the job has a payload too; give only one' : 'give a text');
 }
 
 export function params(value: unknown, field: string): unknown {

@@ -15,6 +15,8 @@ export const submissionFields: readonly string[] = [
   'nominal_time',
   'pin',
   'instance_id',
+  'request_id',
+  'delay',
   'replace_on_exist',
   'ignore_on_exist',
   'same_type_only',

@@ -12,6 +12,7 @@ import { secretsCheck } from './check-secrets.js';
 import { checkWork } from './check-work.js';
 import {
   delays,
+  durationText,
   flag,
   fraction,
   listOf,
@@ -25,6 +26,7 @@ import {
   shortText,
   text,
   time,
+  unconvertedText,
   type Values,
   whole,
   withJsonPayload,
@@ -36,7 +38,9 @@ import {
   limitKeyCheck,
   optionalGroupCheck,
   parentCheck,
+  requestIdCheck,
   rootRunCheck,
+  submissionIdCheck,
   taskIdCheck,
 } from './job-names.js';
 import type { JobField, JobFieldName, JobFields } from './job-field.js';
@@ -91,6 +95,9 @@ const timetableField = {
 /** A field that ties a job to other runs. */
 const schedulerField = { ...rootField, writer: 'attempt', inSteps: { refused: 'only the scheduler sets it' } } as const;
 
+/** A field that is converted or removed before the job is stored. */
+const inputField = { ...rootField, kind: 'identity', form: 'text', since: '0.24.0' } as const;
+
 /** A member that decides which steps or shards begin, and when. */
 export const flowMember = { since: '0.20.0', capability: 'flow' } as const;
 const laterFlowMember = { since: '0.23.0', capability: 'flow2' } as const;
@@ -119,6 +126,7 @@ export const jobFields: JobFields = {
   description: { ...attemptField, check: text(4_000), form: 'text', inShards: false },
   type: { ...contentField, check: shortText, form: 'text' },
   payload: { ...contentField, check: payload, form: 'bytes', hide: () => Buffer.alloc(0) },
+  payload_text: { ...inputField, check: unconvertedText, inSteps: 'own' },
   content_type: { ...contentField, check: shortText, form: 'text' },
   ext_params: { ...contentField, check: params, form: 'params', inSteps: 'merged', hide: () => ({}) },
   priority: { ...attemptField, check: whole(-int32, int32 - 1, ''), form: 'number', inShards: false },
@@ -128,6 +136,7 @@ export const jobFields: JobFields = {
     form: 'time',
     inSteps: { refused: 'a step begins after others; give the time to the workflow' },
   },
+  delay: { ...inputField, check: durationText, inSteps: { refused: 'put a step with `wait` before this one' } },
   start_within: { ...attemptField, check: milliseconds, form: 'number', inShards: false, since: '0.20.0' },
   limit_key: { ...rootField, inSteps: 'own', check: limitKeyCheck, form: 'text', since: '0.20.0' },
   max_retry_times: { ...attemptField, check: whole(0, 1_000, ''), form: 'number' },
@@ -148,7 +157,8 @@ export const jobFields: JobFields = {
   execution_timeout: { ...attemptField, check: milliseconds, form: 'number' },
   on_worker_loss: { ...attemptField, check: oneOf(['REQUEUE', 'FAIL'], 'ON_WORKER_LOSS_'), form: 'text' },
   max_lost: { ...attemptField, check: whole(1, 1_000, ''), form: 'number' },
-  instance_id: { ...schedulerField, writer: 'anyone', kind: 'identity', check: instanceIdCheck, form: 'text' },
+  instance_id: { ...schedulerField, writer: 'anyone', kind: 'identity', check: submissionIdCheck, form: 'text' },
+  request_id: { ...inputField, check: requestIdCheck },
   trace_parent: { ...rootField, kind: 'identity', check: validTraceParent, form: 'text' },
   trace_state: { ...rootField, kind: 'identity', check: validTraceState, form: 'text' },
   repeats: { ...schedulerField, check: instanceIdCheck, form: 'text', names: (id) => ({ runs: [id] }) },

@@ -25,6 +25,20 @@ export function instanceIdCheck(value: unknown, field: string): unknown {
     : refuse(field, value, 'give a UUIDv7 in lower case, or leave it out');
 }
 
+/** Checks the id of a submission, which users mistake for a free idempotency key. */
+export function submissionIdCheck(value: unknown, field: string): unknown {
+  return typeof value === 'string' && (value === '' || isId(value))
+    ? value
+    : refuse(field, value, 'give a UUIDv7 in lower case, or leave it out. For any other text there is request_id');
+}
+
+export function requestIdCheck(value: unknown, field: string): unknown {
+  // Lone surrogates all have the same encoding.
+  return typeof value === 'string' && Buffer.byteLength(value) <= 256 && !/\p{Cs}/u.test(value)
+    ? value
+    : refuse(field, value, 'give a text of at most 256 bytes of UTF-8');
+}
+
 export const parentCheck = message({
   instance_id: instanceIdCheck,
   fencing_token: whole(0, Number.MAX_SAFE_INTEGER, ''),

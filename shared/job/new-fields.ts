@@ -119,6 +119,7 @@ export interface CommonFields extends Pick<
   | 'title'
   | 'description'
   | 'type'
+  | 'payload_text'
   | 'content_type'
   | 'ext_params'
   | 'priority'

@@ -80,6 +80,7 @@ export interface CronReading {
 
 type ConvenienceField =
   | 'payload'
+  | 'delay'
   | 'trigger_time'
   | 'execution_timeout'
   | 'start_within'

@@ -1,6 +1,7 @@
 import { type DescField, type DescMessage, ScalarType } from '@bufbuild/protobuf';
 import { LtsError } from '../errors/lts-error.js';
 import { withBuiltInType } from '../job/built-in-jobs.js';
+import { refuse } from '../job/field-checks.js';
 import { withDelay, withEndlessRepeat } from '../job/library/shorthands.js';
 import { withTimes } from '../job/library/written-times.js';
 import { durationFields } from '../job/new-fields.js';
@@ -66,9 +67,21 @@ function textOf(value: unknown): unknown {
   return typeof value === 'number' || typeof value === 'boolean' ? String(value) : value;
 }
 
+function refuseNoRuns(job: Members): void {
+  const [count, interval] = [
+    job['repeat_count'] ?? job['repeatCount'],
+    job['repeat_interval'] ?? job['repeatInterval'],
+  ];
+  if (textOf(count) === '0' && textOf(interval ?? 0) !== '0' && !(job['daily_window'] ?? job['dailyWindow']))
+    refuse('repeat_count', 0, 'give how many runs there are in all, -1 without end');
+}
+
 function valueOf(field: DescField, value: unknown): unknown {
   // In the job of an update, a missing count means that it stays.
   const isNewJob = field.parent.name.startsWith('SubmitJob') && hasMembers(value);
+  // The encoding drops a 0, and a missing count means "without end".
+  if (field.message?.name === 'Job' && field.parent.name !== 'UpdateScheduleRequest' && hasMembers(value))
+    refuseNoRuns(value);
   if (field.message && isNewJob && !('repeatCount' in value || 'dailyWindow' in value))
     return canonicalJson(field.message, withEndlessRepeat(value));
   if (field.message !== undefined) return canonicalJson(field.message, value);

@@ -128,6 +128,16 @@ it.runIf(sized(false, true))('the client awaits a job that is still in a FailSto
   expect(await program.result()).toContain('await DEADLINE_PASSED');
 });
 
+it('a request id and a provisional id both name the first run', async () => {
+  const first = await server.client.submit({ node_group: 'resent', task_id: 't', type: 'mail', request_id: 'order 1' });
+  const lonely = await lonelyGateway(join(server.folder, 'resent'));
+  const program = java('ResentJob', `${lonely.grpc},${server.addresses.grpc}`);
+  await program.says('STORED_LOCALLY');
+  await lonely.kill();
+  program.child.stdin?.write('\n');
+  expect(await program.result()).toContain(`${first.instance_id}\n`.repeat(4));
+});
+
 it.each(['trigger', 'one', 'many'])('a call whose replies are lost starts one run: %s', async (group) => {
   const schedule = { task_id: 't', node_group: group, cron_expression: '0 3 29 2 *', rely_on_prev_cycle: false };
   if (group === 'trigger') await server.client.submit(schedule);

@@ -242,3 +242,22 @@ def run(task): ledger.write('invoice'); worker.stop(); ${rest}`;
   await start(group, `processes=2, ${options}`, code).result();
   expect(readFileSync(file, 'utf8')).toBe('head invoice');
 });
+
+it('a request id and a provisional id both name the first run', async () => {
+  const first = await suite.client.submit({ node_group: 'resent', task_id: 't', request_id: 'order 1' });
+  const lonely = await lonelyGateway(join(suite.folder, 'resent'));
+  const resend = program(`from light_task_scheduler import JobFailed
+client = Client(['http://${lonely.json}', '${suite.consoleUrl}'], timeout=120)
+name = dict(node_group='resent', request_id='order 1')
+provisional = client.submit(**name)
+input(provisional['outcome'])
+print(client.submit(**name)['instance_id'])
+print(client.get(**name)['instance_id'])
+print(*client.cancel(**name)['instance_ids'])
+try: client.wait(provisional['instance_id'])
+except JobFailed as error: print(error.instance['instance_id'])`);
+  await resend.says('STORED_LOCALLY');
+  await lonely.kill();
+  resend.child.stdin?.write('\n');
+  expect(await resend.result()).toContain(`${first.instance_id}\n`.repeat(4));
+});

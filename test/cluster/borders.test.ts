@@ -500,6 +500,21 @@ it('lets an operator of both groups start a workflow with a step in the other', 
   expect(ended.state).toBe('INSTANCE_STATE_SUCCEEDED');
 });
 
+it.each(['gateway', 'tracker'] as const)(
+  'an id or request id alone cancels only in the own group: %s',
+  async (node) => {
+    const token = await scene.token(`submit:${granted}`);
+    const cancel = (request: object): Promise<string> =>
+      answerText(scene.addresses[node], token, 'JobService/CancelJob', request);
+    const hidden = await scene.submit(foreign, node, { delay: '1d', request_id: node });
+    const instance_id = await scene.submit(own, `alone-${node}`, { delay: '1d' });
+    expect(await cancel({ instance_id: hidden })).toContain('which is of another group');
+    expect(await cancel({ instance_id, request_id: node })).toContain('INSTANCE_NOT_FOUND');
+    expect(await cancel({ instance_id, request_id: node, node_group: foreign })).toContain('NOT_PERMITTED');
+    expect(await cancel({ instance_id })).toContain('CANCEL_OUTCOME_CANCELLED');
+  },
+);
+
 // Last, since it ends what the foreign group has.
 it('reaches the foreign group with these requests if the token allows it, so that none of them is empty', async () => {
   const token = await scene.token('administer');

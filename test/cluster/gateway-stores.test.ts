@@ -140,6 +140,8 @@ it.concurrent('does not run a stored job that was cancelled, although a worker i
   const stored = await offline.submitMany([job('by-id'), job('by-task'), known, job('kept')]);
   await offline.cancel({ instance_id: stored[0]?.instance_id ?? '', node_group: 'demo' });
   for (const task of ['by-task', 'known']) await offline.cancel(job(task));
+  const foreign = offline.cancel({ instance_id: stored[3]?.instance_id ?? '', node_group: 'other' });
+  await expect(foreign).rejects.toThrow('JobTracker');
   stored.push(await offline.submit(job('by-id')));
   await offline.close();
 

@@ -16,8 +16,10 @@ import { readCommands, type ShellCommand } from './shell-commands.js';
 /** Commands that start the services. The tests skip them, since the services already run. */
 const starters = ['npm start', 'npx lts standalone'];
 const examples = allBlocks.filter(({ notRun, language }) => notRun === undefined && !pictures.includes(language));
-/** All pages but the one that starts services of its own, which docs-cluster.test.ts runs. */
-const all = [...new Set(examples.map(({ page }) => page))].filter((page) => page !== 'docs/operations/cluster.md');
+/** All pages but those that need a real shell: docs-cluster.test.ts and docs-grpc.test.ts run them. */
+const all = [...new Set(examples.map(({ page }) => page))].filter(
+  (page) => !['docs/operations/cluster.md', 'docs/guides/grpc.md'].includes(page),
+);
 /** The pages that everybody tries first. The others are for `npm run test:long`. */
 const firstPages = [
   'README.md',

@@ -54,3 +54,8 @@ it.each([
 it('a time without a zone is refused with its cause', () => {
   expect(() => byJson('{"trigger_time":"2031-01-01T08:00:00"}')).toThrow('give the time and its zone');
 });
+
+it('a written repeat_count of 0 does not become a schedule without end', () => {
+  expect(() => byJson('{"repeat_interval":"1h","repeat_count":0}')).toThrow('how many runs');
+  expect(byJson('{"repeat_interval":"0","repeat_count":0}').repeat_count).toBe(0);
+});

@@ -19,7 +19,7 @@ it.each(['SUCCEEDED', 'CANCELLED', 'REPLACED'])('the commit of a run that is %s 
   const { parts } = cluster.ownerOf(0);
   const [id = ''] = await cluster.submit({ task_id: 't', trigger_time: cluster.world.storeWall.now() + 5_000 });
   vi.spyOn(parts.runEnds, 'sweep').mockReturnValue();
-  const answered = getInstance(parts, { ...request, instance_id: id }).then(({ instance }) => ({
+  const answered = getInstance(parts, { ...request, instance_id: id, request_id: '' }).then(({ instance }) => ({
     state: instance?.state,
     lateMs: parts.clock.now() - Number(instance?.ended_at),
   }));

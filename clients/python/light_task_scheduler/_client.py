@@ -54,14 +54,14 @@ class Client:
             raise ValueError("timeout must be above 0 seconds")
         self._consoles = Consoles(url, access, token, ca_file)
         self._timeout, self._namespace = timeout, check_namespace(namespace)
-        # Groups of the latest jobs that went to the FailStore of a gateway, by id. `get` cannot find these jobs.
-        self._stored: OrderedDict[str, str] = OrderedDict()
+        # Groups and request ids of the latest jobs that went to the FailStore of a gateway, by their provisional ids.
+        self._stored: OrderedDict[str, Json] = OrderedDict()
 
     def submit(self, *, timeout: float | None = None, **job: Any) -> Json:
         """Submits a job, and returns the result with `instance_id` and `outcome` once the job is durable.
 
         `payload` is text or bytes, and `payload_json` any JSON value. After an LtsError that `is_transient`, the job
-        may run: to send it again safely, give `instance_id=error.instance_id`.
+        may run: to send it again safely, give the same `request_id`, or `instance_id=error.instance_id`.
         """
         written = new_job(job)
         try:
@@ -101,15 +101,17 @@ class Client:
         """Returns a run once it has SUCCEEDED; its `message` is the result. Raises JobFailed, or TimeoutError."""
         return self._wait(checked_id(instance_id), timeout, instance_id in self._stored)
 
-    def get(self, instance_id: str) -> Json:
-        """Returns a run. Fields with their default value are left out."""
-        instance: Json = self.call("AdminService/GetInstance", {"instance_id": checked_id(instance_id)})["instance"]
+    def get(self, instance_id: str = "", *, request_id: str = "", node_group: str = "") -> Json:
+        """Returns a run, by its id or by `request_id` and `node_group`. Fields with their default are left out."""
+        name = self._name(instance_id, request_id, node_group)
+        instance: Json = self.call("AdminService/GetInstance", name)["instance"]
         return instance
 
-    def cancel(self, instance_id: str) -> Json:
-        """Cancels a run."""
-        group = self._stored.get(checked_id(instance_id)) or self.get(instance_id)["job"]["node_group"]
-        return self.call("JobService/CancelJob", {"instance_id": instance_id, "node_group": group})
+    def cancel(self, instance_id: str = "", *, request_id: str = "", node_group: str = "") -> Json:
+        """Cancels a run, by its id or by `request_id` and `node_group`."""
+        name = self._name(instance_id, request_id, node_group)
+        group = name.get("node_group") or self.get(instance_id, request_id=request_id)["job"]["node_group"]
+        return self.call("JobService/CancelJob", {**name, "node_group": group})
 
     def call(self, method: str, request: Json, *, retry_for: float | None = None, timeout: float | None = None) -> Json:
         """Calls any unary method, and repeats it after transient errors for `retry_for`. `timeout` limits one try."""
@@ -131,9 +133,13 @@ class Client:
             require_own_run(self._namespace, reply["instance"])
         return reply
 
+    def _name(self, instance_id: str, request_id: str = "", node_group: str = "") -> Json:
+        name = {"instance_id": checked_id(instance_id), "request_id": request_id, "node_group": node_group}
+        return {key: value for key, value in {**name, **self._stored.get(instance_id, {})}.items() if value}
+
     def _note(self, job: Json, result: Json) -> None:
         if result["outcome"] == "SUBMIT_OUTCOME_STORED_LOCALLY":
-            self._stored[result["instance_id"]] = job.get("node_group", "")
+            self._stored[result["instance_id"]] = {key: job.get(key) for key in ("node_group", "request_id")}
             if len(self._stored) > 100_000:
                 self._stored.popitem(last=False)
         elif result["outcome"] == "SUBMIT_OUTCOME_DUPLICATE_IGNORED" and is_schedule(job):
@@ -163,7 +169,7 @@ class Client:
         until = math.inf if timeout is None else time.monotonic() + timeout
         while True:
             wait_ms = int(max(0.0, min(1.5, self._timeout / 2, until - time.monotonic())) * 1000)
-            request = {"instance_id": instance_id, "without_payload": True, "wait": wait_ms}
+            request = {**self._name(instance_id), "without_payload": True, "wait": wait_ms}
             try:
                 instance: Json = self.call("AdminService/GetInstance", request, retry_for=0)["instance"]
                 if instance["state"] == "INSTANCE_STATE_SUCCEEDED":

@@ -22,7 +22,7 @@ export const clientHeadings: Headings = { Options: /./, ...connection };
 
 export const jobHeadings: Headings = {
   Job: /./,
-  Duplicates: oneOf('replace|ignoreOnExist|maxDebounce|failOnDuplicate|instanceId'),
+  Duplicates: oneOf('replace|ignoreOnExist|maxDebounce|failOnDuplicate|requestId|instanceId'),
   'Retries and timeouts': oneOf('maxRetryTimes|retry.*|timeoutRun|startWithin|onWorkerLoss|maxLost'),
   Result: oneOf('wait|waitTimeout|needFeedback|submitGroup'),
   Schedule: oneOf(...Object.keys(firingOptions), 'follow.*'),

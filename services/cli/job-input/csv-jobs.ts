@@ -12,7 +12,6 @@ type CellReader = (cell: string, place: string, name: string) => unknown;
 /** Parsers of non-text cells. They return JSON values. */
 const readers: Partial<Record<FileForm, CellReader>> = { number, time: instant, flag, message, json };
 
-const payloads = ['payload_text', 'payload_json'];
 const paramsPrefix = 'ext_params.';
 
 /** Detects the dialect from the first line. Returns undefined if it is not a CSV header. */
@@ -35,7 +34,7 @@ export async function* csvRecords(path: string, dialect: CsvDialect): AsyncGener
 }
 
 function checkHeader(cells: readonly string[], place: string): string[] {
-  const known = [...jobFieldNames, ...payloads];
+  const known = [...jobFieldNames, 'payload_json'];
   const names = cells.map((cell) => {
     const name = cell.trim().replace(/^ext_params\./i, paramsPrefix);
     return known.find((field) => field === name.toLowerCase()) ?? name;

@@ -103,6 +103,7 @@ export function jobFromOptions(options: SubmitOptions, nowMs: number, shardingOf
     followers: options.followers,
     follows_all: options.followsAll,
     ...firingFromOptions(options, nowMs),
+    request_id: options.requestId,
     instance_id: options.instanceId ?? newId(),
   });
 }

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { refuseDelay } from '../../../shared/definitions/checks.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { newId } from '../../../shared/ids.js';
@@ -29,6 +30,7 @@ export function jobFromRecord({ place, read, placeOf }: JobRecord, { keepsHidden
     const checked = checkJob(
       typeof raw === 'object' && raw !== null && !Array.isArray(raw) ? withPayload(withTimes(raw)) : raw,
     );
+    if (keepsHidden) refuseDelay(checked);
     const job = keepsHidden
       ? mapSecrets(checked, (value) => (value === hiddenPlaceholder ? hiddenValue : value))
       : checked;

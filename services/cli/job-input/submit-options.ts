@@ -1,7 +1,7 @@
 import { builtInOptions } from './built-in-options.js';
 import { bool, choice, decimal, duration, int, list, path, text, verbatim } from '../../../shared/config/kinds.js';
 import { resourceList } from '../../../shared/job/resources-setting.js';
-import { group, taskId } from '../options/common-options.js';
+import { group, requestId, taskId } from '../options/common-options.js';
 
 /** The --param option, for entries of ext_params. */
 export const param = {
@@ -304,6 +304,10 @@ export const submitOptions = {
   ...followerOptions,
   ...firingOptions,
   ...builtInOptions,
+  requestId: {
+    ...requestId,
+    description: 'Idempotency key. A later submit with it returns the first run.',
+  },
   instanceId: {
     schema: text({ word: 'id' }),
     description: 'UUIDv7 of the submission. Use the same one to send the submission again safely. Default: a new one.',

@@ -1,4 +1,4 @@
-import { text } from '../../../shared/config/kinds.js';
+import { text, verbatim } from '../../../shared/config/kinds.js';
 
 // Options that several commands share. The flag (--kebab-case) follows from the key. Options of a command are read only
 // from its command line, never from the environment or a file.
@@ -11,6 +11,13 @@ export const group = { schema: text(), description: 'Group of workers (queue) th
 
 /** Options that select a run or a schedule by task and group. */
 export const selectorOptions = { taskId, group };
+
+export const requestId = {
+  schema: verbatim({ max: 256, word: 'id', pattern: /./s, form: 'a text of 1 to 256 bytes' }),
+  description: 'Request id with which the job was submitted. Needs --group.',
+};
+
+export const runOptions = { ...selectorOptions, requestId };
 
 /** Base of an option whose value parse-time.ts reads. */
 export const time = { schema: text({ word: 'time' }) };

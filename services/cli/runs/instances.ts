@@ -2,20 +2,26 @@ import type { ValuesOf } from '../../../shared/config/settings.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.js';
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import type { selectorOptions } from '../options/common-options.js';
+import type { runOptions } from '../options/common-options.js';
 import { shortName } from '../output/output.js';
 import type { Target } from '../target.js';
 import { UsageError } from '../usage-error.js';
 
-/** Selector of one run: its id, or a task for its newest run. */
+/** Selector of one run: its id, its request id, or a task for its newest run. */
 export interface InstanceName {
   instance_id: string;
   task_id: string;
   node_group: string;
+  request_id?: string;
 }
 
 /** Builds the selector from the command line. Throws UsageError if it selects nothing. */
-export function instanceName(id: string | undefined, options: ValuesOf<typeof selectorOptions>): InstanceName {
+export function instanceName(id: string | undefined, options: ValuesOf<typeof runOptions>): InstanceName {
+  if (options.requestId !== undefined) {
+    if (id !== undefined || options.group === undefined)
+      throw new UsageError('--request-id needs --group, and no instance id');
+    return { instance_id: '', task_id: '', node_group: options.group, request_id: options.requestId };
+  }
   if (id === undefined && (options.taskId === undefined || options.group === undefined)) {
     throw new UsageError('name the job: its instance id, or --task-id and --group');
   }

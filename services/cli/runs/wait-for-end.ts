@@ -1,5 +1,6 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { type Clock, systemClock } from '../../../shared/time/clock.js';
 import type { ExitName } from '../exit-codes.js';
 import { hasEnded, readInstance, stateOf } from './instances.js';
@@ -19,13 +20,13 @@ export async function waitForEnd(
   timeoutMs: number,
   target: Target,
   output: Output,
-  stored: ReadonlySet<string> = new Set(),
+  stored: ReadonlyMap<string, Job> = new Map(),
   clock: Clock = systemClock,
 ): Promise<ExitName> {
   const until = clock.monotonic() + timeoutMs;
   const ended: Instance__Output[] = [];
-  const reporter = new WaitReporter(target, output, clock, stored);
-  for (const id of ids) ended.push(await waitForOne(id, until, target, reporter, stored.has(id), clock));
+  const reporter = new WaitReporter(target, output, clock, new Set(stored.keys()));
+  for (const id of ids) ended.push(await waitForOne(id, until, target, reporter, stored.get(id), clock));
   output.data(ended.length === 1 ? ended[0] : ended, () => ({
     head: ['instance id', 'task id', 'state', 'attempts', 'message'],
     rows: ended.map((instance) => [
@@ -40,23 +41,31 @@ export async function waitForEnd(
 }
 
 async function waitForOne(
-  id: string,
+  sentId: string,
   until: number,
   target: Target,
   reporter: WaitReporter,
-  isStored: boolean,
+  stored: Job | undefined,
   clock: Clock,
 ): Promise<Instance__Output> {
   let last = 'its state is not known';
-  let group = '';
+  let [id, group] = [sentId, ''];
+  // The id of a stored job with a request id is provisional.
+  const byRequest = stored?.request_id && { request_id: stored.request_id, node_group: stored.node_group ?? '' };
   for (let pauseMs = firstPollMs; ; pauseMs = Math.min(pauseMs * 2, maxPollMs)) {
     // The tracker holds the call for the pause, and answers as soon as the run ends. The reports come in between.
     const nextAt = Math.min(clock.monotonic() + pauseMs, until);
     try {
       const wait = Math.max(0, Math.ceil(nextAt - clock.monotonic()));
-      const instance = await readInstance(target, { instance_id: id, task_id: '', node_group: group, wait });
+      const instance = await readInstance(target, {
+        instance_id: id,
+        task_id: '',
+        node_group: group,
+        wait,
+        ...byRequest,
+      });
       if (hasEnded(instance)) return instance;
-      group = instance.job?.node_group ?? '';
+      [id, group] = [instance.instance_id, instance.job?.node_group ?? ''];
       last = `it is ${stateOf(instance)}; see: lts job explain ${id}`;
       if (instance.state === 'INSTANCE_STATE_WAITING' || instance.state === 'INSTANCE_STATE_READY')
         await reporter.poll(id, group, instance.attempt);
@@ -71,7 +80,7 @@ async function waitForOne(
         error.reason === 'INVALID_ARGUMENT'
       )
         throw error;
-      last = isStored && isNotForwardedYet(error) ? storedMessage : error.message;
+      last = stored && isNotForwardedYet(error) ? storedMessage : error.message;
       await reporter.poll(id, '');
     }
     const leftMs = until - clock.monotonic();

@@ -16,20 +16,21 @@ export function refuseSchedule(job: Job | undefined): void {
 
 /** Waits for submitted jobs. An interrupt ends the wait, not the jobs. */
 export function waitForResults(
-  results: readonly SubmitResult__Output[],
+  submitted: readonly { job: Job; result: SubmitResult__Output }[],
   timeoutMs: number,
   target: Target,
   output: Output,
 ): Promise<ExitName> {
+  const results = submitted.map(({ result }) => result);
   const warnings = results.flatMap(({ outcome, message }) => (/ACCEPTED|REPLACED/.test(outcome) && message) || []);
   for (const warning of new Set(warnings)) output.message(`warning: ${warning}`);
-  const stored = results.filter(({ outcome }) => outcome === 'SUBMIT_OUTCOME_STORED_LOCALLY');
+  const stored = submitted.filter(({ result }) => result.outcome === 'SUBMIT_OUTCOME_STORED_LOCALLY');
   return waitForRuns(
     results.map(idToWaitFor),
     timeoutMs,
     target,
     output,
-    new Set(stored.map(({ instance_id: id }) => id)),
+    new Map(stored.map(({ job, result }) => [result.instance_id, job])),
   );
 }
 
@@ -39,7 +40,7 @@ export function waitForRuns(
   timeoutMs: number,
   target: Target,
   output: Output,
-  stored?: ReadonlySet<string>,
+  stored?: ReadonlyMap<string, Job>,
 ): Promise<ExitName> {
   // Exit at once. A call may be in flight, but nothing is lost with it.
   process.once('SIGINT', () => {

@@ -2,7 +2,7 @@ import type { GetInstanceRequest } from '../../../shared/grpc/generated/lts/v1/G
 import type { InstanceState } from '../../../shared/grpc/generated/lts/v1/InstanceState.js';
 import type { ListInstancesRequest } from '../../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
 import type { RetryJobsRequest } from '../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
-import { groupCheck, instanceIdCheck, taskIdCheck } from '../../../shared/job/job-names.js';
+import { groupCheck, instanceIdCheck, requestIdCheck, taskIdCheck } from '../../../shared/job/job-names.js';
 import {
   checkFields,
   type FieldCheck,
@@ -23,9 +23,10 @@ import type { EnumName } from '../../../shared/job/new-job.js';
 type FinalName = (typeof finalStates)[number];
 type StateName = (typeof runStates)[number];
 
-/** Identifies a run: by its `instance_id`, or as the newest run of a task by `task_id` and `node_group`. */
+/** Identifies a run: by its `instance_id`, or by `node_group` with its `request_id` or as the newest run of a `task_id`. */
 export interface JobName {
   instance_id?: string | undefined;
+  request_id?: string | undefined;
   task_id?: string | undefined;
   /** Group of the job. With an `instance_id` it is optional, but finds the run in a single call. */
   node_group?: string | undefined;
@@ -56,6 +57,9 @@ export interface JobRetry extends Omit<RetryJobsRequest, 'states' | 'ended_from'
   payload?: Uint8Array | string;
 }
 
+/** A retry, in which an `instance_id` needs no group. */
+export type RunRetry = JobRetry | (Partial<JobRetry> & { instance_id: string });
+
 function listOf(names: readonly string[]): FieldCheck {
   const state = oneOf(names, 'INSTANCE_STATE_');
   return (value, field) =>
@@ -67,7 +71,12 @@ function listOf(names: readonly string[]): FieldCheck {
 const pageToken = matching(/^[ -~]{0,1000}$/, 'give next_page_token of the page before', true);
 const pageSize = whole(0, 2 ** 31 - 1, '');
 
-const nameFields = { instance_id: instanceIdCheck, task_id: taskIdCheck, node_group: groupCheck };
+const nameFields = {
+  instance_id: instanceIdCheck,
+  request_id: requestIdCheck,
+  task_id: taskIdCheck,
+  node_group: groupCheck,
+};
 // Checks of the filter's fields. A new field of the contract does not compile until it is listed.
 const filterFields: Record<keyof ListInstancesRequest, FieldCheck> = {
   node_group: groupCheck,
@@ -122,6 +131,9 @@ export type RunName = JobName | string;
 
 export function checkJobName(given: RunName): GetInstanceRequest {
   const { instance_id: id, outcome, state, existing_instance_id: existing } = (given ?? {}) as Values;
+  const { request_id, node_group } = (given ?? {}) as JobName;
+  // An id beside a request id may be provisional.
+  if (request_id) return checkRequest({ request_id, node_group: node_group ?? '' }, nameFields);
   const ofAnswer = outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED' ? existing : id;
   const name =
     typeof given === 'string' ? { instance_id: given } : (outcome ?? state) ? { instance_id: ofAnswer } : given;
@@ -147,7 +159,7 @@ const selectorFields = [
   'cause',
 ] as const;
 
-export function checkJobRetry(retry: JobRetry): RetryJobsRequest {
+export function checkJobRetry(retry: RunRetry): RetryJobsRequest {
   // An empty value must not select all jobs of the group.
   for (const field of selectorFields) {
     const value: unknown = retry?.[field];

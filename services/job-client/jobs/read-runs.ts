@@ -27,7 +27,8 @@ export function runFinder(deps: CallDeps, run: RunName): (signal: AbortSignal) =
       try {
         return await findRun(deps, run, signal);
       } catch (error) {
-        if (!isRetryable(toLtsError(error).reason)) throw error;
+        const { reason } = toLtsError(error);
+        if (!isRetryable(reason) && !(isStored(run) && reason === 'INSTANCE_NOT_FOUND')) throw error;
       }
       await deps.clock.sleep(backoffMs(tries, 50, 1_000), signal);
     }
@@ -36,10 +37,13 @@ export function runFinder(deps: CallDeps, run: RunName): (signal: AbortSignal) =
 
 async function findRun(deps: CallDeps, run: RunName, signal?: AbortSignal): Promise<AwaitedRun> {
   const name = checkJobName(run);
-  const id = name.instance_id || (await readInstance(deps, { ...name, without_payload: true }, signal)).instance_id;
-  const isStored = (run as { outcome?: string }).outcome === 'SUBMIT_OUTCOME_STORED_LOCALLY';
-  return { id, nodeGroup: name.node_group ?? '', isStored };
+  // Only a call that waits tells an ignored duplicate from a job that has not arrived.
+  const request = { ...name, without_payload: true, ...(isStored(run) && { wait: 1 }) };
+  const id = name.instance_id || (await readInstance(deps, request, signal)).instance_id;
+  return { id, nodeGroup: name.node_group ?? '', isStored: isStored(run) };
 }
+
+const isStored = (run: RunName): boolean => (run as { outcome?: string }).outcome === 'SUBMIT_OUTCOME_STORED_LOCALLY';
 
 export async function readAttempts(deps: CallDeps, run: RunName): Promise<Attempt[]> {
   const { id } = await findRun(deps, run);

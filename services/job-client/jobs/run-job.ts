@@ -39,6 +39,7 @@ shareClass(JobFailed, 'JobFailed', () => false);
 
 export interface RunJobDeps {
   submit(job: JobInput): Promise<SubmitResult__Output>;
+  find(run: SubmitResult__Output, signal: AbortSignal): Promise<AwaitedRun>;
   waiter: EndWaiter;
   clock: Clock;
   /** Aborted when the client is closed. */
@@ -51,7 +52,7 @@ export async function runJob(deps: RunJobDeps, job: JobInput, options: RunOption
     throw new LtsError('INVALID_ARGUMENT', `task ${job.task_id} is a schedule, which has no end; submit it`);
   // The wait can end before the submit is answered.
   const id = job.instance_id || newJobId(deps.clock);
-  const submit = (): Promise<AwaitedRun> => submitted(deps, { ...job, instance_id: id });
+  const submit = (signal: AbortSignal): Promise<AwaitedRun> => submitted(deps, { ...job, instance_id: id }, signal);
   const instance = await waitForSuccess(deps, { name: job.task_id, id }, submit, options);
   const read = (job as WithResultReader)[resultReader];
   return read === undefined ? instance : Object.assign(instance, { result: read(instance) });
@@ -117,8 +118,10 @@ function followersOf(source: AbortSignal): Set<AbortController> {
   return all;
 }
 
-async function submitted(deps: RunJobDeps, job: JobInput): Promise<AwaitedRun> {
-  const { instance_id: id, outcome, existing_instance_id: existing } = await deps.submit(job);
+async function submitted(deps: RunJobDeps, job: JobInput, signal: AbortSignal): Promise<AwaitedRun> {
+  const result = await deps.submit(job);
+  const { instance_id: id, outcome, existing_instance_id: existing } = result;
+  if ('request_id' in result) return deps.find(result, signal);
   if (outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED')
     throw new LtsError(
       'DUPLICATE_IGNORED',

@@ -13,6 +13,7 @@ export async function signalJob(deps: CallDeps, run: RunName, name: string, give
   signalNameCheck(false)(name, 'name');
   const value = typeof given === 'string' ? given : plainJson(given, 'value');
   checkStateValue(value, 'value');
+  if (target.request_id) target.instance_id = (await readInstance(deps, target)).instance_id;
   // Requests are routed by group.
   const group = target.node_group || (await readInstance(deps, { ...target, without_payload: true })).job?.node_group;
   const request = { ...target, node_group: group ?? '', name, value };

@@ -14,6 +14,7 @@ import { isLoopback } from '../../../shared/grpc/listen.js';
 import { exceptPlainText } from '../../../shared/grpc/plain-text.js';
 import { addReflection } from '../../../shared/grpc/reflection.js';
 import { SubmitStreams } from '../../../shared/grpc/submit-streams.js';
+import { newId } from '../../../shared/ids.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { JobClientConfig } from '../config.js';
 import type { ClientDeps } from '../wire-client.js';
@@ -59,6 +60,7 @@ export function serve(
   const handlers = createHandlers(log, {
     authorize: tokens && exceptPlainText(sync.authorize),
     guard: new GroupGuard(groupAt(deps)),
+    shortRequests: { groupOf: groupAt(deps), newId: () => newId() },
     observe: sync.observe,
     handling: sync.count,
     refused: sync.refused,

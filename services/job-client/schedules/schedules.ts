@@ -48,6 +48,7 @@ type Fixed =
   | 'task_id'
   | 'node_group'
   | 'instance_id'
+  | 'request_id'
   | 'replace_on_exist'
   | 'ignore_on_exist'
   | 'same_type_only'

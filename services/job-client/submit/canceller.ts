@@ -1,11 +1,11 @@
 import type { Metadata } from '@grpc/grpc-js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField, LtsError } from '../../../shared/errors/lts-error.js';
 import type { CancelJobRequest } from '../../../shared/grpc/generated/lts/v1/CancelJobRequest.js';
 import type { CancelJobResponse__Output } from '../../../shared/grpc/generated/lts/v1/CancelJobResponse.js';
 import { isId } from '../../../shared/ids.js';
 import { callOwner, type CallDeps } from '../discover/call-owner.js';
 import type { UnsentJobs } from '../unsent/unsent-jobs.js';
-import { groupForm, taskIdForm } from '../../../shared/job/job-names.js';
+import { groupForm, requestIdCheck, taskIdForm } from '../../../shared/job/job-names.js';
 
 /** Cancels jobs at the owner, or queues the cancel behind the job's entries in the FailStore. */
 export class Canceller {
@@ -46,13 +46,15 @@ export class Canceller {
   }
 }
 
-function check({ instance_id: id = '', task_id: taskId = '', node_group: nodeGroup = '' }: CancelJobRequest): void {
+function check(request: CancelJobRequest): void {
+  const { instance_id: id = '', task_id: taskId = '', node_group: nodeGroup = '' } = request;
   if (typeof nodeGroup !== 'string' || !groupForm.test(nodeGroup))
-    throw new LtsError('INVALID_ARGUMENT', `node_group is ${JSON.stringify(nodeGroup)}; name the group of the job`);
+    throw invalidField('node_group', `node_group is ${JSON.stringify(nodeGroup)}; name the group of the job`);
+  if (request.request_id) return void requestIdCheck(request.request_id, 'request_id');
   if (id === '' && taskId === '')
     throw new LtsError('INVALID_ARGUMENT', 'instance_id and task_id are empty; give one of them');
   if (id !== '' && (typeof id !== 'string' || !isId(id)))
-    throw new LtsError('INVALID_ARGUMENT', `instance_id is ${JSON.stringify(id)}; give the UUIDv7 that submit gave`);
+    throw invalidField('instance_id', `instance_id is ${JSON.stringify(id)}; give the UUIDv7 that submit gave`);
   if (id === '' && (typeof taskId !== 'string' || !taskIdForm.test(taskId)))
-    throw new LtsError('INVALID_ARGUMENT', `task_id is ${JSON.stringify(taskId)}; give the task_id of the job`);
+    throw invalidField('task_id', `task_id is ${JSON.stringify(taskId)}; give the task_id of the job`);
 }

@@ -48,7 +48,17 @@ export function fromValues(
   if (!checked.instance_id) checked.instance_id = newId();
   const { node_group: nodeGroup = '', task_id: taskId = '', instance_id: instanceId } = checked;
   const orderKey = orderKeyOf(checked);
-  return { bytes: encodeJob(checked), nodeGroup, taskId, instanceId, orderKey, sink, index, late: false };
+  const named = checked.request_id ? withRequestName(sink, checked.request_id, nodeGroup) : sink;
+  return { bytes: encodeJob(checked), nodeGroup, taskId, instanceId, orderKey, sink: named, index, late: false };
+}
+
+/** Adds the request id to a result whose own id is provisional, so that `wait`, `get` and `cancel` find the run by it. */
+function withRequestName(sink: ResultSink, requestId: string, nodeGroup: string): ResultSink {
+  const name = { request_id: requestId, node_group: nodeGroup };
+  return {
+    settle: (index, result) =>
+      sink.settle(index, result.outcome === 'SUBMIT_OUTCOME_STORED_LOCALLY' ? { ...result, ...name } : result),
+  };
 }
 
 /** Checks an encoded job. Its bytes are forwarded unchanged, including unknown fields. Throws INVALID_ARGUMENT. */

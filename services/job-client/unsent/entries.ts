@@ -10,6 +10,8 @@ export type EntryKind = 'SUBMIT' | 'CANCEL';
 export interface StoredCancel {
   /** Id of the run. Empty for a cancel by task. */
   instanceId: string;
+  /** Request id of the job, if it has one. `instanceId` is then provisional. */
+  requestId?: string;
   taskId: string;
   nodeGroup: string;
   /** Wall time of the cancel in milliseconds. Later submissions are not affected. */
@@ -30,6 +32,7 @@ export function submitEntry(job: PendingJob): NewEntry {
 export function cancelEntry(request: CancelJobRequest, key: string, at: number): NewEntry {
   const { instance_id: instanceId = '', node_group: nodeGroup = '' } = request;
   const stored: StoredCancel = { instanceId, taskId: splitKey(key).taskId, nodeGroup, at };
+  if (request.request_id) stored.requestId = request.request_id;
   return { id: newId(), kind: 'CANCEL' satisfies EntryKind, key, body: Buffer.from(JSON.stringify(stored)) };
 }
 

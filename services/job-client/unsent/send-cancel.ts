@@ -11,7 +11,7 @@ const liveStates = ['INSTANCE_STATE_WAITING', 'INSTANCE_STATE_READY', 'INSTANCE_
  * old enough, otherwise its live instances that are. Jobs that are gone are ignored. Throws LtsError.
  */
 export async function sendCancel(deps: CallDeps, entry: StoredEntry, timeoutMs: number): Promise<void> {
-  const { instanceId, taskId, nodeGroup, at } = storedCancel(entry);
+  const { instanceId, requestId = '', taskId, nodeGroup, at } = storedCancel(entry);
   const targetsSchedule = instanceId === '' && (await isScheduleBefore(deps, nodeGroup, taskId, at, timeoutMs));
   const ids =
     instanceId === '' && !targetsSchedule
@@ -22,7 +22,9 @@ export async function sendCancel(deps: CallDeps, entry: StoredEntry, timeoutMs: 
       callOwner(
         deps,
         'JobService/CancelJob',
-        id === '' ? { task_id: taskId, node_group: nodeGroup } : { instance_id: id, node_group: nodeGroup },
+        id === ''
+          ? { task_id: taskId, node_group: nodeGroup }
+          : { instance_id: id, request_id: requestId, node_group: nodeGroup },
         timeoutMs,
       ),
     );

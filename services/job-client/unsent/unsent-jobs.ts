@@ -2,13 +2,14 @@ import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { NewEntry } from '../../../shared/failstore/entry.js';
 import type { FailStore } from '../../../shared/failstore/fail-store.js';
 import { newSubmitResult } from '../../../shared/grpc/codecs/hot-codecs.js';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { CancelJobRequest } from '../../../shared/grpc/generated/lts/v1/CancelJobRequest.js';
 import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
-import { keyOf, type PendingJob } from '../submit/pending-job.js';
+import { fieldsOf, keyOf, type PendingJob } from '../submit/pending-job.js';
 import { rejected } from '../submit/send-batch.js';
-import { cancelEntry, submitEntry } from './entries.js';
+import { cancelEntry, splitKey, submitEntry } from './entries.js';
 
 /*
  * What could not be sent, on this disk, until it can.
@@ -87,9 +88,14 @@ export class UnsentJobs {
   }
 
   /** Stores a cancel if its job, or an earlier call for it, is still here. Otherwise returns undefined. */
-  addCancel(request: CancelJobRequest): Promise<void> | undefined {
-    const key = this.#keyOfCancel(request);
-    if (key === undefined || !this.#holdsKey(key)) return undefined;
+  addCancel(given: CancelJobRequest): Promise<void> | undefined {
+    const { node_group: group = '', task_id: taskId = '' } = given;
+    const isByTask = !given.instance_id && !given.request_id;
+    const job = isByTask ? undefined : this.#jobOfCancel(given);
+    const key = isByTask ? keyOf(group, taskId) : job?.key;
+    if (key === undefined || splitKey(key).nodeGroup !== group || !this.#holdsKey(key)) return undefined;
+    // The job may be the resend of a run with another id.
+    const request = job ? { ...given, instance_id: job.id, request_id: fieldsOf(job.body).request_id ?? '' } : given;
     return new Promise((resolve, reject) => {
       this.#enqueue(cancelEntry(request, key, this.#clock.now()), (error) =>
         error === undefined ? resolve() : reject(error),
@@ -125,9 +131,12 @@ export class UnsentJobs {
     return this.#waitingKeys.has(key) || this.store.hasKey(key);
   }
 
-  #keyOfCancel({ instance_id: id, task_id: taskId, node_group: nodeGroup = '' }: CancelJobRequest): string | undefined {
-    if (!id) return keyOf(nodeGroup, taskId ?? '');
-    return this.#waiting.find(({ entry }) => entry.id === id)?.entry.key ?? this.store.get(id)?.key;
+  #jobOfCancel({ instance_id: id = '', request_id, node_group }: CancelJobRequest): NewEntry | undefined {
+    const buffered = this.#waiting.map(({ entry }) => entry);
+    if (!request_id) return buffered.find((entry) => entry.id === id) ?? this.store.get(id);
+    const isMeant = ({ kind, key, body }: NewEntry): boolean =>
+      kind === 'SUBMIT' && splitKey(key).nodeGroup === node_group && fieldsOf(body).request_id === request_id;
+    return this.store.findContaining(encodeJob({ request_id }), isMeant) ?? buffered.find(isMeant);
   }
 
   #enqueue(entry: NewEntry, done: BufferedEntry['done']): void {

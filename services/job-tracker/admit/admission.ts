@@ -1,4 +1,4 @@
-import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField, LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { refuseSchedulerFields } from '../../../shared/job/check-job.js';
@@ -43,7 +43,7 @@ import { TypedSchedules } from './typed-schedules.js';
 /** Maximum transitions that may wait for a commit before callers are asked to back off. */
 const maxPipelineDepth = 50_000;
 const maxPipelineBytes = 64 * 1024 * 1024;
-const batchJobs = 1_000;
+export const batchJobs = 1_000;
 
 type PartTracking = Pick<RunParts, 'added' | 'notStored' | 'hasRoom' | 'refusal'>;
 
@@ -123,7 +123,7 @@ export class Admission {
   /** Returns one result per job, in order. Throws only errors of the whole batch. */
   submit(jobs: readonly Buffer[], fromFailStore: boolean): Promise<SubmitResult[]> {
     if (jobs.length === 0 || jobs.length > batchJobs)
-      throw new LtsError('INVALID_ARGUMENT', `jobs has ${jobs.length} entries; send 1 to ${batchJobs}`);
+      throw invalidField('jobs', `jobs has ${jobs.length} entries; send 1 to ${batchJobs}`);
     // A tracker without partitions answers each job with its owner instead.
     if (this.#ownership.serving) this.#requireRoom(jobs);
     return new Promise((resolve) => {

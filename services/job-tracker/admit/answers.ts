@@ -49,7 +49,11 @@ export function toResult(id: string, outcome: AdmitOutcome | Exclude<EnrollOutco
   }
 }
 
-function toFirstAnswer(id: string, first: 'accepted' | 'replaced' | 'duplicate', existing: string): SubmitResult {
+export function toFirstAnswer(
+  id: string,
+  first: 'accepted' | 'replaced' | 'duplicate',
+  existing: string,
+): SubmitResult {
   if (first === 'accepted') return { instance_id: id, outcome: 'SUBMIT_OUTCOME_ACCEPTED' };
   const outcome = first === 'replaced' ? 'SUBMIT_OUTCOME_REPLACED' : 'SUBMIT_OUTCOME_DUPLICATE_IGNORED';
   return { instance_id: id, outcome, existing_instance_id: existing };

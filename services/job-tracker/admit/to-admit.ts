@@ -1,7 +1,9 @@
+import { withoutRequestId } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { timeOfId } from '../../../shared/ids.js';
 import { waitMsOf } from '../../../shared/job/wait.js';
 import type { Admit } from '../store/transitions.js';
+import { contentHashOf, requestKeyOf } from './request-key.js';
 import { policyOf } from './run-policy.js';
 
 /** Converts a submitted job to the transition that stores it. */
@@ -13,10 +15,11 @@ export function toAdmit(
   now: number,
   fromFailStore: boolean,
 ): Admit {
+  const { request_id: requestId } = job;
   return {
     kind: 'admit',
     id,
-    clientId: job.instance_id !== '',
+    clientId: job.instance_id !== '' || Boolean(requestId),
     partition,
     nodeGroup: job.node_group,
     taskId: job.task_id,
@@ -31,7 +34,9 @@ export function toAdmit(
     sameTypeOnly: job.same_type_only || undefined,
     fromFailStore,
     policy: policyOf(job),
-    job: bytes,
+    // The stored job lacks the request id, so nothing that is made from it can inherit one.
+    job: requestId === undefined ? bytes : withoutRequestId(bytes),
+    request: requestId ? { key: requestKeyOf(job.node_group, requestId), content: contentHashOf(job) } : undefined,
   };
 }
 

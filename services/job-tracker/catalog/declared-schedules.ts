@@ -45,7 +45,7 @@ type Outcome = 'CREATED' | 'CHANGED' | 'DELETED' | 'UNCHANGED' | 'ENDED';
 /** Checks the jobs of a request as a submit would, and returns them without the fields of a submission. */
 export function checkedSchedules(nodeGroup: string, jobs: readonly Job__Output[]): Job__Output[] {
   checkDeclaredJobs(nodeGroup, jobs as never);
-  return jobs.map((job) => {
+  return jobs.map(({ request_id: _requestId, ...job }) => {
     const bytes = encodeJob({
       ...job,
       instance_id: '',

@@ -1,4 +1,4 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { invalidField, LtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { CancelJobRequest__Output } from '../../../shared/grpc/generated/lts/v1/CancelJobRequest.js';
 import type { CancelJobResponse } from '../../../shared/grpc/generated/lts/v1/CancelJobResponse.js';
@@ -42,16 +42,16 @@ export class Cancellation {
     this.#releaseHeld = releaseHeld;
   }
 
-  async cancel(request: CancelJobRequest__Output): Promise<CancelJobResponse> {
+  async cancel(request: Omit<CancelJobRequest__Output, 'request_id'>): Promise<CancelJobResponse> {
     const { instance_id: id, task_id: taskId, node_group: nodeGroup, message } = request;
     if (!groupForm.test(nodeGroup))
-      throw new LtsError('INVALID_ARGUMENT', `node_group is ${quoted(nodeGroup)}; name the group of the job`);
+      throw invalidField('node_group', `node_group is ${quoted(nodeGroup)}; name the group of the job`);
     if (id === '' && taskId === '')
       throw new LtsError('INVALID_ARGUMENT', 'neither instance_id nor task_id is given; name one');
     if (id !== '' && !isId(id))
-      throw new LtsError('INVALID_ARGUMENT', `instance_id is ${quoted(id)}; use the UUIDv7 that submit gave`);
+      throw invalidField('instance_id', `instance_id is ${quoted(id)}; use the UUIDv7 that submit gave`);
     if (id === '' && !taskIdForm.test(taskId))
-      throw new LtsError('INVALID_ARGUMENT', `task_id is ${quoted(taskId)}; use the task_id of the job`);
+      throw invalidField('task_id', `task_id is ${quoted(taskId)}; use the task_id of the job`);
     if (id === '' && message !== undefined) throw new LtsError('INVALID_ARGUMENT', 'message goes with instance_id');
     const partition = this.#ownership.require(nodeGroup);
     const cancel: Cancel = {

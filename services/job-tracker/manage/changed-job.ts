@@ -4,6 +4,7 @@ import { quoted } from '../../../shared/errors/quoted.js';
 import { isEmptyValue } from '../../../shared/grpc/empty-value.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { withoutSecrets } from '../../../shared/job/built-in-jobs.js';
+import { durationText, refuse, unconvertedText } from '../../../shared/job/field-checks.js';
 import { changeableFields } from '../../../shared/job/job-fields.js';
 import { withSecretsOf } from '../../../shared/job/kept-values.js';
 
@@ -27,6 +28,10 @@ const zonedFields = ['cron_expression', 'daily_window', 'calendar', 'data_period
  */
 export function changedJob(job: Job__Output, change: Job__Output, fields: readonly string[]): ChangedJob {
   const given = change as unknown as Values;
+  // Valid short fields are converted by now.
+  if (change.payload_text !== undefined) unconvertedText(change.payload_text, 'payload_text');
+  if (change.delay !== undefined)
+    refuse('delay', durationText(change.delay, 'delay'), 'the job has trigger_time; give only one');
   const paths = fields.length > 0 ? fields : changeableFields.filter((name) => !isEmptyValue(given[name]));
   if (paths.length === 0) throw invalidField('fields', 'fields is empty, and so is job; name what changes');
   // Unchanged values are treated like hidden ones that a caller sends back from a list.

@@ -13,6 +13,7 @@ import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
 import { isId } from '../../../shared/ids.js';
 import { findKeptEnding } from '../../../shared/workflow/kept-ending.js';
 import { maxTextBytes } from '../../../shared/text/cap-text.js';
+import type { RequestIds } from '../admit/request-ids.js';
 import type { AuditTrail } from '../audit/audit-trail.js';
 import type { RevokedTokens } from '../audit/revoked-tokens.js';
 import type { SharedCoordinators } from '../catalog/shared-coordinators.js';
@@ -43,6 +44,7 @@ import { storedKeyOf } from '../store/key-store.js';
 export interface AdminDeps extends ClusterDeps, ExplainDeps, QueueDeps {
   ownership: ClusterDeps['ownership'];
   runEnds: RunEnds;
+  requestIds: RequestIds;
   coordinators: SharedCoordinators;
   gateways: GatewayList;
   store: ClusterDeps['store'];
@@ -66,7 +68,7 @@ export function adminService(handlers: Handlers, deps: AdminDeps): Record<string
   /** Addresses of the other owners, whose facts are missing in this reply. */
   const missing = (): string[] => deps.view.ownersBeside(deps.member()?.nodeId ?? '');
   return unaryHandlers<'AdminService'>(handlers, {
-    GetInstance: (request) => getInstance(deps, request),
+    GetInstance: async (request) => getInstance(deps, await deps.requestIds.resolve(request)),
     ListInstances: (request) => listInstances(deps, request),
     ListAttempts: (request) => listAttempts(deps, request),
     ListLogs: (request) => listLogs(deps, request),
@@ -95,7 +97,7 @@ export function adminService(handlers: Handlers, deps: AdminDeps): Record<string
     DrainNode: async ({ node_id }) => ({ changed: await drain.drain(node_id) }),
     UndrainNode: async ({ node_id }) => ({ changed: await drain.undrain(node_id) }),
     GetCluster: ({ summary }) => (summary ? clusterSummary(deps) : clusterStatus(deps)),
-    ExplainInstance: (request) => explainTarget(deps, request),
+    ExplainInstance: async (request) => explainTarget(deps, await deps.requestIds.resolve(request)),
     ListAudit: (request) => {
       deps.ownership.requireAccepting();
       return listAudit(deps.store, request);

@@ -5,6 +5,7 @@ import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitR
 import type { SubmitStreams } from '../../../shared/grpc/submit-streams.js';
 import type { Handlers, IncomingCall } from '../../../shared/grpc/handlers.js';
 import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
+import type { RequestIds } from '../admit/request-ids.js';
 import type { AuditTrail } from '../audit/audit-trail.js';
 import type { FailureHandlers } from '../catalog/failure-handlers.js';
 import type { Admission } from '../admit/admission.js';
@@ -24,6 +25,7 @@ export type JobDeps = RetryDeps &
   RunStateDeps &
   RunNowDeps & {
     admission: Admission;
+    requestIds: RequestIds;
     shardLoads: ShardLoads;
     failureHandlers: Pick<FailureHandlers, 'pass'>;
     submitStreams: SubmitStreams;
@@ -32,16 +34,17 @@ export type JobDeps = RetryDeps &
 
 /** Serves JobService. Jobs arrive as their bytes. */
 export function jobService(handlers: Handlers, deps: JobDeps): Record<string, UntypedHandleCall> {
-  const { admission, cancellation, groups, audit } = deps;
+  const { requestIds, cancellation, groups, audit } = deps;
   const submit = async (jobs: readonly Buffer[], late: boolean, call: IncomingCall): Promise<SubmitResult[]> => {
-    const results = await admission.submit(jobs, late);
+    const results = await requestIds.submit(jobs, late);
     // Tasks of the same commit leave first, so that no job begins later because its reply is being written.
     await new Promise<void>((resolve) => deps.clock.soon(resolve));
     audit.recordSchedules(submittedSchedules(call, jobs, results));
     return results;
   };
   const changes = unaryHandlers<'JobService', 'SubmitJob' | 'SubmitJobs'>(handlers, {
-    CancelJob: async (request, call) => {
+    CancelJob: async (given, call) => {
+      const request = await requestIds.resolve(given);
       const checkStart = startCheckOf(call);
       if (checkStart !== undefined) await requireNoRelease({ ...deps, checkStart }, request.instance_id);
       return cancellation.cancel(request);

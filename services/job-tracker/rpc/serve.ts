@@ -10,7 +10,7 @@ import { isLoopback } from '../../../shared/grpc/listen.js';
 import { exceptPlainText } from '../../../shared/grpc/plain-text.js';
 import { addReflection } from '../../../shared/grpc/reflection.js';
 import { refuseService } from '../../../shared/grpc/refuse-services.js';
-import { isId } from '../../../shared/ids.js';
+import { isId, newId } from '../../../shared/ids.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { JobTrackerConfig } from '../config.js';
 import type { TrackerDeps } from '../wire-tracker.js';
@@ -38,12 +38,12 @@ export function serve(
   log: Logger,
   tokens?: TokenChecks,
 ): Health {
-  const guard = new GroupGuard(async (id) =>
-    isId(id) ? (await deps.store.status.findInstance({ id }))?.nodeGroup : undefined,
-  );
+  const groupOf = async (id: string): Promise<string | undefined> =>
+    isId(id) ? (await deps.store.status.findInstance({ id }))?.nodeGroup : undefined;
   const handlers = createHandlers(log, {
     authorize: tokens && exceptPlainText(tokens.authorize),
-    guard,
+    guard: new GroupGuard(groupOf),
+    shortRequests: { groupOf, newId: () => newId(deps.clock.now()) },
     observe: deps.audit.observe,
     handling: deps.audit.count,
     refused: deps.audit.refused,

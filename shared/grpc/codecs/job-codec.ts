@@ -124,7 +124,7 @@ export function withInstanceId(bytes: Buffer, instanceId: string): Buffer {
 }
 
 /** The bytes of a message without some of its fields. */
-function withoutFields(bytes: Buffer, fields: readonly number[]): Buffer[] {
+export function withoutFields(bytes: Buffer, fields: readonly number[]): Buffer[] {
   const kept: Buffer[] = [];
   let from = 0;
   for (let at = 0; at < bytes.length;) {
@@ -140,11 +140,37 @@ function withoutFields(bytes: Buffer, fields: readonly number[]): Buffer[] {
   return kept;
 }
 
-/** Whether the job is recurring. Reads only the field tags. */
-export function isRecurring(bytes: Buffer): boolean {
+/** The bytes of a message with each value at a path of field numbers converted. The same buffer if none changes. */
+export function mapField(bytes: Buffer, path: readonly number[], convert: (value: Buffer) => Buffer): Buffer {
+  const [field, ...inner] = path;
+  if (field === undefined) return convert(bytes);
+  const parts: Buffer[] = [];
+  let from = 0;
+  for (let at = 0; at < bytes.length;) {
+    const tag = readNumber(bytes, at);
+    const sizeAt = afterNumber();
+    at = afterField(bytes, tag % 8, sizeAt);
+    if (tag < 0 || at < 0 || at > bytes.length) return bytes;
+    if (tag !== field * 8 + 2) continue;
+    const value = bytes.subarray(afterNumber(), at);
+    const converted = mapField(value, inner, convert);
+    if (converted === value) continue;
+    const size = Buffer.alloc(5);
+    parts.push(bytes.subarray(from, sizeAt), size.subarray(0, writeNumber(size, 0, converted.length)), converted);
+    from = at;
+  }
+  return from === 0 ? bytes : Buffer.concat([...parts, bytes.subarray(from)]);
+}
+
+export const isRecurring = (bytes: Buffer): boolean => hasField(bytes, scheduleFieldNumbers);
+export const hasRequestId = (bytes: Buffer): boolean => hasField(bytes, requestIdNumbers);
+export const withoutRequestId = (bytes: Buffer): Buffer => Buffer.concat(withoutFields(bytes, [...requestIdNumbers]));
+
+/** Whether a message has one of these fields. Reads only the field tags. */
+export function hasField(bytes: Buffer, fields: ReadonlySet<number>): boolean {
   for (let at = 0; at < bytes.length && at >= 0;) {
     const tag = readNumber(bytes, at);
-    if (tag < 0 || scheduleFieldNumbers.has(Math.floor(tag / 8))) return tag >= 0;
+    if (tag < 0 || fields.has(Math.floor(tag / 8))) return tag >= 0;
     at = afterField(bytes, tag % 8, afterNumber());
   }
   return false;
@@ -167,6 +193,7 @@ const instanceIdField = 17;
 const triggerTimeField = 8;
 /** The field numbers of cron_expression and repeat_interval. */
 const scheduleFieldNumbers: ReadonlySet<number> = new Set([18, 23]);
+const requestIdNumbers: ReadonlySet<number> = new Set([65]);
 const parentField = 33;
 const repeatsField = 36;
 const knownResultField = 37;

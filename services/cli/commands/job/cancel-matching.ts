@@ -41,6 +41,8 @@ export async function cancelMatching({
   const { group, type, state, dueFrom, dueBefore, all, limit = Infinity, dryRun } = options;
   if (args[0] !== undefined || options.taskId !== undefined)
     throw new UsageError('an instance id or --task-id selects the job already; leave out the filters');
+  if (options.requestId !== undefined)
+    throw new UsageError('--request-id selects the job already; leave out the filters');
   if (group === undefined) throw new UsageError('name the group of the jobs: --group');
   if (!all && [type, state, dueFrom, dueBefore].every((value) => value === undefined))
     throw new UsageError('say which jobs: --type, --state, --due-from, --due-before, or --all');

@@ -1,6 +1,6 @@
 import { type ArgumentSpec, command, type CommandSet } from '../../command.js';
 import { submitOptions } from '../../job-input/submit-options.js';
-import { selectorOptions } from '../../options/common-options.js';
+import { runOptions } from '../../options/common-options.js';
 import { cancelOptions, listJobsOptions, logsOptions, retryOptions, signalOptions } from './options.js';
 
 const instanceId: ArgumentSpec = {
@@ -34,7 +34,7 @@ export const jobCommands: CommandSet = {
       path: ['job', 'get'],
       description: 'Shows one job with its attempts.',
       arguments: [instanceId],
-      options: selectorOptions,
+      options: runOptions,
       examples: ['lts job get --task-id hello --group demo'],
       exits: ['notFound'],
       handler: async () => (await import('./get-job.js')).getJob,
@@ -78,7 +78,7 @@ export const jobCommands: CommandSet = {
       path: ['job', 'run-now'],
       description: 'Makes a waiting job ready now, ahead of all others, and shows why it still waits.',
       arguments: [instanceId],
-      options: selectorOptions,
+      options: runOptions,
       examples: ['lts job run-now --task-id report --group demo'],
       exits: ['notFound'],
       handler: async () => (await import('./run-now.js')).runNow,
@@ -109,7 +109,7 @@ export const jobCommands: CommandSet = {
       path: ['job', 'explain'],
       description: 'Shows why a job does not run.',
       arguments: [instanceId],
-      options: selectorOptions,
+      options: runOptions,
       examples: ['lts job explain --task-id hello --group demo'],
       exits: ['notFound'],
       handler: async () => (await import('./explain-job.js')).explainJob,

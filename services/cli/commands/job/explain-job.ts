@@ -2,19 +2,14 @@ import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { WaitCause__Output } from '../../../../shared/grpc/generated/lts/v1/WaitCause.js';
 import type { ClientHandler } from '../../command.js';
-import type { selectorOptions } from '../../options/common-options.js';
+import type { runOptions } from '../../options/common-options.js';
 import { hasEnded, instanceName, readInstance, stateOf } from '../../runs/instances.js';
 import { formatRows } from '../../output/columns.js';
 import { formatTime, shortName } from '../../output/output.js';
 import type { Target } from '../../target.js';
 
 /** lts job explain: shows why a job does not run. */
-export const explainJob: ClientHandler<ValuesOf<typeof selectorOptions>> = async ({
-  args,
-  options,
-  target,
-  output,
-}) => {
+export const explainJob: ClientHandler<ValuesOf<typeof runOptions>> = async ({ args, options, target, output }) => {
   const name = instanceName(args[0], options);
   const answer = await target.call('AdminService/ExplainInstance', name);
   const state = shortName(answer.state, 'INSTANCE_STATE');

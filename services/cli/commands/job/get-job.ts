@@ -5,7 +5,7 @@ import { traceIdOf, traceOfJob } from '../../../../shared/trace/trace-context.js
 import { roughDuration } from '../../../../shared/time/duration.js';
 import { type ListedStep, listSteps } from '../../../../shared/workflow/list-steps.js';
 import type { ClientHandler } from '../../command.js';
-import type { selectorOptions } from '../../options/common-options.js';
+import type { runOptions } from '../../options/common-options.js';
 import { describeWork } from '../../output/describe-work.js';
 import { decisionText, describeWaitingSteps, stateEntries, waitEntries, waitsOfSteps } from './describe-waits.js';
 import { firstParts } from './first-parts.js';
@@ -14,7 +14,7 @@ import { formatRows } from '../../output/columns.js';
 import { formatParams, formatRecord, formatTime, shortName } from '../../output/output.js';
 
 /** lts job get: shows one run with its job and its attempts. */
-export const getJob: ClientHandler<ValuesOf<typeof selectorOptions>> = async ({ args, options, target, output }) => {
+export const getJob: ClientHandler<ValuesOf<typeof runOptions>> = async ({ args, options, target, output }) => {
   const instance = await readInstance(target, instanceName(args[0], options));
   const attempts = await readAttempts(target, instance.instance_id);
   const steps = await listSteps((request) => target.call('AdminService/ListInstances', request), instance);

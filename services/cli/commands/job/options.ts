@@ -1,6 +1,6 @@
 import { bool, choice, duration, int, list, path, text, verbatim } from '../../../../shared/config/kinds.js';
 import { finalStates, runStates } from '../../../../shared/job/run-states.js';
-import { causeOption, group, taskId, time, selectorOptions } from '../../options/common-options.js';
+import { causeOption, group, taskId, time, runOptions } from '../../options/common-options.js';
 import { groupsOption } from '../../options/group-filter.js';
 
 export const listJobsOptions = {
@@ -28,7 +28,7 @@ export const listJobsOptions = {
 } as const;
 
 export const cancelOptions = {
-  ...selectorOptions,
+  ...runOptions,
   type: { schema: text({ max: 255 }), description: 'Cancels only jobs of the group with this type.' },
   state: {
     schema: list(choice(['WAITING', 'READY', 'EXECUTING'])),
@@ -99,13 +99,13 @@ export const retryOptions = {
 } as const;
 
 export const logsOptions = {
-  ...selectorOptions,
+  ...runOptions,
   attempt: { schema: int({ min: 1 }), description: 'Only this attempt.' },
   follow: { schema: bool(), default: false, description: 'Prints new lines until the job has ended.' },
   last: { schema: int({ min: 1, max: 100_000 }), description: 'Number of lines to print from the end of the log.' },
 } as const;
 
 export const signalOptions = {
-  ...selectorOptions,
+  ...runOptions,
   value: { schema: verbatim({ max: 65_536 }), description: 'Value of the signal, such as JSON. At most 64 KiB.' },
 } as const;

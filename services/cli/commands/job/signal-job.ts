@@ -14,6 +14,7 @@ export const signalJob: ClientHandler<ValuesOf<typeof signalOptions>> = async ({
       'name the signal: lts job signal ID NAME, or lts job signal --task-id TASK --group GROUP NAME',
     );
   const run = instanceName(id, options);
+  if (run.request_id) run.instance_id = (await readInstance(target, run)).instance_id;
   // Requests are routed by group.
   run.node_group ||= (await readInstance(target, run)).job?.node_group ?? '';
   const answer = await target.call('JobService/SignalJob', { ...run, name, value: options.value ?? '' });

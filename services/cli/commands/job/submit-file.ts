@@ -79,7 +79,7 @@ async function submitAll(
     throw error;
   }
   exit = sending.isInterrupted ? 'interrupted' : exitOfResults(resultsOf(all), options.failOnDuplicate);
-  if (options.wait && exit === 'ok') return waitForResults(resultsOf(all), options.waitTimeout, target, output);
+  if (options.wait && exit === 'ok') return waitForResults(all, options.waitTimeout, target, output);
   await printSubmitted(all, output);
   return exit;
 }
@@ -138,7 +138,7 @@ async function* send(path: string, sending: SendState, target: Target, output: O
 }
 
 const resendAdvice =
-  'look for them with "lts job list" before you send them again: only jobs whose line has an instance_id can be sent twice without running twice';
+  'look for them with "lts job list" before you send them again: only jobs whose line has a request_id or an instance_id can be sent twice without running twice';
 
 /** Whether the call certainly did not reach a server. A gateway's report about its trackers does not count. */
 function neverConnected(error: unknown): boolean {

@@ -27,7 +27,7 @@ export const submitJob: ClientHandler<SubmitOptions> = async (call) => {
   const waits = options.wait && exit === 'ok';
   if (!waits) await printSubmitted([{ job, result }], output);
   await printHint(job, result, target, output);
-  return waits ? waitForResults([result], options.waitTimeout, target, output) : exit;
+  return waits ? waitForResults([{ job, result }], options.waitTimeout, target, output) : exit;
 };
 
 async function printHint(job: Job, result: SubmitResult__Output, target: Target, output: Output): Promise<void> {

@@ -83,6 +83,7 @@ export const clearable = {
 const {
   replace: _replace,
   instanceId: _id,
+  requestId: _requestId,
   file: _file,
   wait: _wait,
   waitTimeout: _waitTimeout,

@@ -64,7 +64,15 @@ function clearedField(option: string): string {
 
 /** Builds a job from the given options, without the defaults that `lts job submit` adds. */
 function changeOf(options: UpdateOptions): Job {
-  const all = { replace: undefined, instanceId: undefined, file: undefined, wait: false, waitTimeout: 0, ...options };
+  const all = {
+    replace: undefined,
+    instanceId: undefined,
+    requestId: undefined,
+    file: undefined,
+    wait: false,
+    waitTimeout: 0,
+    ...options,
+  };
   const {
     task_id: _task,
     node_group: _group,

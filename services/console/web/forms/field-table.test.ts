@@ -64,7 +64,7 @@ it('offers a step the fields that steps may have, and no others', () => {
   const offered = jobTable.filter((field) => drafts.some((draft) => field.applies?.(draft, {})));
   const names = new Set(offered.flatMap(({ path }) => (path.startsWith('_') ? [] : path.split('.', 1))));
   const allowed = jobFieldRows.flatMap(([name, { inSteps }]) => (typeof inSteps === 'string' ? [name] : []));
-  expect([...names].toSorted()).toEqual(allowed.toSorted());
+  expect([...names].toSorted()).toEqual(allowed.filter((name) => name !== 'payload_text').toSorted());
 });
 
 it('has the same parts of each text in both languages', () => {

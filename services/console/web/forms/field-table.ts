@@ -294,6 +294,9 @@ export const derivedFields: Readonly<Record<string, FieldName>> = {
 /** Fields that no form has, each with the reason. An edit leaves them as they are, and a duplicate drops them. */
 export const leftOut: Readonly<Record<string, string>> = {
   instance_id: 'names one submission',
+  request_id: 'names one submission',
+  payload_text: 'a short form of payload',
+  delay: 'a short form of trigger_time',
   ignore_on_exist: 'it is for programs that repeat their submits',
   same_type_only: 'it is for programs that compute their task ids',
   warn_other_type: 'it is for programs that compute their task ids',

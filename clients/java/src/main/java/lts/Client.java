@@ -46,8 +46,10 @@ public final class Client implements AutoCloseable {
     try {
       var result = call(JobServiceGrpc.getSubmitJobMethod(), request).getResult();
       if (!result.getMessage().isEmpty()) Log.write(Level.WARNING, request.getJob().getTaskId() + ": " + result.getMessage());
-      if (result.getOutcome() == SubmitOutcome.SUBMIT_OUTCOME_STORED_LOCALLY)
-        while (!gateways.storedJobs.offer(result.getInstanceId())) gateways.storedJobs.poll();
+      if (result.getOutcome() == SubmitOutcome.SUBMIT_OUTCOME_STORED_LOCALLY) {
+        var name = nameOf(result.getInstanceId()).setNodeGroup(request.getJob().getNodeGroup());
+        gateways.storedJobs.put(result.getInstanceId(), name.setRequestId(request.getJob().getRequestId()).build());
+      }
       return result;
     } catch (LtsException error) {
       throw error.about(request.getJob().getInstanceId());
@@ -95,13 +97,29 @@ public final class Client implements AutoCloseable {
   }
 
   public Instance get(String instanceId) {
-    var request = GetInstanceRequest.newBuilder().setInstanceId(instanceId).build();
+    return call(AdminServiceGrpc.getGetInstanceMethod(), nameOf(instanceId).build()).getInstance();
+  }
+
+  /** Returns the run that was submitted with a {@link NewJob#requestId}. */
+  public Instance getByRequestId(String group, String requestId) {
+    var request = GetInstanceRequest.newBuilder().setNodeGroup(group).setRequestId(requestId).build();
     return call(AdminServiceGrpc.getGetInstanceMethod(), request).getInstance();
   }
 
   /** Cancels one run. */
+  public CancelJobResponse cancel(String instanceId) {
+    return cancel(nameOf(instanceId).getNodeGroup(), instanceId);
+  }
+
+  /** Cancels one run without a lookup of its group. */
   public CancelJobResponse cancel(String group, String instanceId) {
-    var request = CancelJobRequest.newBuilder().setNodeGroup(group).setInstanceId(instanceId).build();
+    var request = CancelJobRequest.newBuilder().setNodeGroup(group).setInstanceId(instanceId);
+    return call(JobServiceGrpc.getCancelJobMethod(), request.setRequestId(nameOf(instanceId).getRequestId()).build());
+  }
+
+  /** Cancels the run that was submitted with a {@link NewJob#requestId}. */
+  public CancelJobResponse cancelByRequestId(String group, String requestId) {
+    var request = CancelJobRequest.newBuilder().setNodeGroup(group).setRequestId(requestId).build();
     return call(JobServiceGrpc.getCancelJobMethod(), request);
   }
 
@@ -142,7 +160,7 @@ public final class Client implements AutoCloseable {
   }
 
   private Instance await(String id, long until) {
-    var request = GetInstanceRequest.newBuilder().setInstanceId(id).setWithoutPayload(true);
+    var request = nameOf(id).setWithoutPayload(true);
     LtsException last = null;
     do {
       try {
@@ -155,12 +173,16 @@ public final class Client implements AutoCloseable {
         if (run.getEndedAt() > 0) throw new JobFailedException(run);
       } catch (LtsException error) {
         // A job in the FailStore of a gateway cannot be found before it is sent on.
-        var mayCome = error.isTransient() || error.reason().equals("INSTANCE_NOT_FOUND") && gateways.storedJobs.contains(id);
+        var mayCome = error.isTransient() || error.reason().equals("INSTANCE_NOT_FOUND") && gateways.storedJobs.containsKey(id);
         if (!mayCome || Thread.currentThread().isInterrupted()) throw error.about(id);
         last = error;
       }
     } while (Time.now() < until);
     throw new LtsException("DEADLINE_PASSED", "run " + id + " has not ended in time; it continues", true, last).about(id);
+  }
+
+  private GetInstanceRequest.Builder nameOf(String id) {
+    return gateways.storedJobs.getOrDefault(id, GetInstanceRequest.getDefaultInstance()).toBuilder().setInstanceId(id);
   }
 
   private Client until(long deadline) {

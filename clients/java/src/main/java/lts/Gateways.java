@@ -7,21 +7,28 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Queue;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import lts.proto.GetInstanceRequest;
 
 /** The connections to the gateways. Calls go to one of them until it fails. */
 final class Gateways {
   private static final Metadata.Key<String> TOKEN = Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
   final List<String> addresses;
-  /** Ids of the latest jobs that went to a FailStore. */
-  final Queue<String> storedJobs = new LinkedBlockingQueue<>(100_000);
+  /** Names of the latest jobs that went to a FailStore, by their ids. With a request id, that id is provisional. */
+  final Map<String, GetInstanceRequest> storedJobs = Collections.synchronizedMap(new LinkedHashMap<>() {
+    @Override
+    protected boolean removeEldestEntry(Map.Entry<String, GetInstanceRequest> eldest) {
+      return size() > 100_000;
+    }
+  });
   private final List<ManagedChannel> channels;
   private final Access access;
   private final AtomicInteger current = new AtomicInteger();

@@ -41,6 +41,11 @@ public final class NewJob {
     return with(fields -> fields.setInstanceId(instanceId));
   }
 
+  /** Idempotency key, any text of up to 256 bytes: all submissions with it to one group make one run. */
+  public NewJob requestId(String requestId) {
+    return with(fields -> fields.setRequestId(requestId));
+  }
+
   public NewJob payload(String text) {
     return with(fields -> fields.setPayload(ByteString.copyFromUtf8(text)));
   }

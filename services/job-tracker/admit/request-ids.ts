@@ -1,0 +1,141 @@
+/*
+ * Answers a job whose request id is stored with the first submission, and passes the others on to the admission.
+ *
+ * Order: a batch with request ids waits for one read. Later batches of its groups wait behind it, so jobs keep their
+ * order. It also waits for the replies to earlier batches with one of its request ids, so that the read finds those.
+ *
+ * Failure: the read is no fence. If another owner stores the request id after it, the store refuses the job
+ * (store/request-store.ts), and a second read gives the answer.
+ */
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
+import { quoted } from '../../../shared/errors/quoted.js';
+import { hasRequestId } from '../../../shared/grpc/codecs/job-codec.js';
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
+import { groupCheck } from '../../../shared/job/job-names.js';
+import { readJob } from '../../../shared/job/read-job.js';
+import type { Ownership } from '../lead/ownership.js';
+import type { RequestRow } from '../store/request-store.js';
+import type { WithStatus } from '../store/status-store.js';
+import { type Admission, batchJobs } from './admission.js';
+import { refusal, toFirstAnswer } from './answers.js';
+import { contentHashOf, requestKeyOf } from './request-key.js';
+
+export interface RequestIdDeps {
+  admission: Pick<Admission, 'submit'>;
+  ownership: Pick<Ownership, 'serving' | 'requireAccepting'>;
+  store: WithStatus<'findRequests'>;
+}
+
+/** A job of a batch. An invalid one has only its bytes, and gets its error from the admission. */
+interface SentJob {
+  bytes: Buffer;
+  job?: Job__Output;
+  key?: string;
+  result?: SubmitResult | undefined;
+}
+
+type Waits = Map<string, Promise<unknown>>;
+
+export class RequestIds {
+  readonly #deps: RequestIdDeps;
+  /** By group: settles when its last waiting batch has reached the admission. */
+  readonly #turns: Waits = new Map();
+  /** By request key: settles when its last batch has its reply. */
+  readonly #replies: Waits = new Map();
+
+  constructor(deps: RequestIdDeps) {
+    this.#deps = deps;
+  }
+
+  /** Like `Admission.submit`. */
+  submit(jobs: readonly Buffer[], isLate: boolean): Promise<SubmitResult[]> {
+    const { admission, ownership } = this.#deps;
+    const isPlain = this.#turns.size === 0 && !jobs.some(hasRequestId);
+    if (isPlain || !ownership.serving || jobs.length === 0 || jobs.length > batchJobs)
+      return admission.submit(jobs, isLate);
+    const sent = jobs.map((bytes) => read(bytes, isLate));
+    const groups = new Set(sent.flatMap(({ job }) => job?.node_group ?? []));
+    const keys = new Set(sent.flatMap(({ key }) => key ?? []));
+    const lookedUp = after(this.#replies, keys).then(() => this.#answerStored(sent));
+    const turn = Promise.allSettled([after(this.#turns, groups), lookedUp]).then(() => lookedUp);
+    const replies = turn.then(() => this.#admit(sent, isLate));
+    hold(this.#turns, groups, turn);
+    hold(this.#replies, keys, replies);
+    return replies;
+  }
+
+  /** Returns a request with the id of the run that its `request_id` names. Rejects with INSTANCE_NOT_FOUND. */
+  async resolve<T extends { request_id: string; node_group: string; instance_id: string }>(request: T): Promise<T> {
+    const { request_id: requestId, node_group: group } = request;
+    if (requestId === '') return request;
+    groupCheck(group, 'node_group');
+    this.#deps.ownership.requireAccepting();
+    const [row] = await this.#deps.store.status.findRequests([requestKeyOf(group, requestId)]);
+    if (row !== undefined) return { ...request, instance_id: row.id };
+    throw new LtsError(
+      'INSTANCE_NOT_FOUND',
+      `group ${group} has no request_id ${quoted(requestId)}; its job may still be in a FailStore, or be past the retention`,
+    );
+  }
+
+  async #admit(sent: readonly SentJob[], isLate: boolean): Promise<SubmitResult[]> {
+    const firsts = new Map(sent.toReversed().map((each) => [each.key, each]));
+    const fresh = sent.filter((each) => !each.result && (each.key === undefined || firsts.get(each.key) === each));
+    const jobs = fresh.map(({ bytes }) => bytes);
+    const results = jobs.length === 0 ? [] : await this.#deps.admission.submit(jobs, isLate);
+    fresh.forEach((each, index) => (each.result = results[index]));
+    const open = sent.filter(({ key, result }) => key && (!result || result.reason === 'INVALID_ARGUMENT'));
+    await this.#answerStored(open).catch((error: unknown) => {
+      for (const each of open) each.result = refusal(each.job?.instance_id ?? '', toLtsError(error));
+    });
+    // A repetition within the batch shares the refusal of the first job.
+    return sent.map(({ result, key }) => result ?? firsts.get(key)?.result ?? {});
+  }
+
+  async #answerStored(sent: readonly SentJob[]): Promise<void> {
+    const keys = sent.flatMap(({ key }) => key ?? []);
+    if (keys.length === 0) return;
+    const rows = new Map((await this.#deps.store.status.findRequests(keys)).map((row) => [row.key, row]));
+    for (const each of sent) {
+      const row = rows.get(each.key ?? '');
+      if (row !== undefined && each.job !== undefined) each.result = answerAgain(row, each.job);
+    }
+  }
+}
+
+function read(bytes: Buffer, isLate: boolean): SentJob {
+  try {
+    const job = readJob(bytes, isLate);
+    return job.request_id ? { bytes, job, key: requestKeyOf(job.node_group, job.request_id) } : { bytes, job };
+  } catch {
+    return { bytes };
+  }
+}
+
+/** A job of another type is certainly other work. Another payload may only have a newer timestamp. */
+function answerAgain({ id, type, content, first, existingId }: RequestRow, job: Job__Output): SubmitResult {
+  const advice = 'give each job a request_id of its own';
+  if (type !== (job.type || 'default')) {
+    const message = `request_id ${quoted(job.request_id ?? '')} belongs to ${id}, a job of type ${type}; ${advice}`;
+    return refusal(job.instance_id, new LtsError('REQUEST_ID_CONFLICT', message));
+  }
+  const result = toFirstAnswer(id, first, existingId);
+  if (content === contentHashOf(job)) return result;
+  return {
+    ...result,
+    message: `the request_id was sent before with another payload or other parameters, and only that first job runs; ${advice}`,
+  };
+}
+
+function after(waits: Waits, names: ReadonlySet<string>): Promise<unknown> {
+  return Promise.all(new Set([...names].flatMap((name) => waits.get(name) ?? [])));
+}
+
+function hold(waits: Waits, names: ReadonlySet<string>, until: Promise<unknown>): void {
+  const release = (): void => {
+    for (const name of names) if (waits.get(name) === released) waits.delete(name);
+  };
+  const released = until.then(release, release);
+  for (const name of names) waits.set(name, released);
+}

@@ -1,0 +1,18 @@
+import java.time.Duration;
+import lts.Client;
+import lts.NewJob;
+
+/** Sends a job again to a gateway without a tracker, and goes on at another one after a line of input. */
+public class ResentJob {
+  public static void main(String[] args) throws Exception {
+    try (var client = new Client(args[0]).withTimeout(Duration.ofMinutes(2))) {
+      var provisional = client.submit(NewJob.of("resent", "mail").requestId("order 1"));
+      System.out.println(provisional.getOutcome());
+      System.in.read();
+      System.out.println(client.get(provisional.getInstanceId()).getInstanceId());
+      System.out.println(client.getByRequestId("resent", "order 1").getInstanceId());
+      System.out.println(client.cancel(provisional.getInstanceId()).getInstanceIds(0));
+      System.out.println(client.cancelByRequestId("resent", "order 1").getInstanceIds(0));
+    }
+  }
+}
