@@ -1,7 +1,7 @@
 """A worker on the bidirectional stream. Usage: python3 stream_worker.py GATEWAY_HOST:PORT GROUP"""
-import asyncio, sys, time, typing, uuid
-import grpc
+import asyncio, signal, sys, time, typing, uuid, grpc
 from lts.v1 import instance_pb2 as runs, worker_service_pb2 as pb, worker_service_pb2_grpc as rpc
+TRY_AGAIN = (pb.REFUSAL_REASON_LOADING, pb.REFUSAL_REASON_NOT_OWNER)
 
 class Worker:
     def __init__(self, group: str) -> None:
@@ -9,6 +9,7 @@ class Worker:
                               node_group=group, types=['echo', 'wait'], work_threads=4, shards_only=True)
         self.held, self.running = {}, {}  # By (instance id, attempt): results until their ack, and running code.
         self.epochs, self.welcome, self.grace_timer = {}, pb.Welcome(ping_interval=5000), None
+        self.leaving = asyncio.Event()  # After SIGTERM, the worker finishes its attempts and exits.
 
     async def run(self, task: pb.Task) -> str:  # Your code. A cancel or a timeout ends it at an await.
         print('run', task.job.task_id, flush=True)
@@ -16,7 +17,8 @@ class Worker:
         return f'{task.job.task_id} got {task.job.payload.decode()}'
 
     async def serve(self, address: str) -> None:
-        while True:
+        asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, self.leaving.set)
+        while self.held or not self.leaving.is_set():
             await self.session(address)
             await asyncio.sleep(1)
 
@@ -31,8 +33,7 @@ class Worker:
                 print('lost', repr(error), file=sys.stderr)
         self.outbox.put_nowait(None)
         if self.owns:  # After the grace time, other workers get these attempts.
-            self.grace_timer = asyncio.get_running_loop().call_later(
-                self.welcome.grace / 1000, self.stop, set(self.running), runs.ATTEMPT_OUTCOME_INTERRUPTED)
+            self.grace_timer = asyncio.get_running_loop().call_later(self.welcome.grace / 1000, self.stop, {*self.held})
 
     async def requests(self, outbox: asyncio.Queue) -> typing.AsyncIterator[pb.WorkRequest]:
         yield pb.WorkRequest(hello=self.hello)
@@ -55,11 +56,12 @@ class Worker:
             held = [pb.HeldAttempt(instance_id=i, attempt=a, finished=(i, a) not in self.running) for i, a in self.held]
             self.outbox.put_nowait({'inventory': pb.Inventory(held=held, end=True, question=frame.owns.question)})
         elif frame.HasField('results_ack'):
-            again = (pb.REFUSAL_REASON_LOADING, pb.REFUSAL_REASON_NOT_OWNER)
             sent, self.unacked = self.unacked, set()
-            if any(refusal.reason in again for refusal in frame.results_ack.refusals):
+            if any(refusal.reason in TRY_AGAIN for refusal in frame.results_ack.refusals):
                 return  # The next frame, at the latest a ping, sends the results again.
             self.held = {key: result for key, result in self.held.items() if key not in sent}
+        if self.leaving.is_set() and not self.held:
+            return self.outbox.put_nowait({'goodbye': pb.Goodbye()})
         for task in frame.tasks.tasks:
             self.start((task.instance_id, task.attempt), task)
         self.stop({(each.instance_id, each.attempt) for each in frame.cancels.attempts}, runs.ATTEMPT_OUTCOME_CANCELLED)
@@ -73,11 +75,10 @@ class Worker:
             self.running[key] = asyncio.create_task(asyncio.wait_for(work, task.job.execution_timeout / 1000 or None))
             self.running[key].add_done_callback(lambda _: self.finish(self.running.pop(key), self.held[key]))
 
-    def stop(self, keys: set, outcome: int) -> None:
+    def stop(self, keys: set, outcome: int = runs.ATTEMPT_OUTCOME_INTERRUPTED) -> None:
         for key in keys & self.running.keys():
-            if not self.held[key].outcome:  # A second cancel would interrupt the code's clean-up.
+            if not self.held[key].outcome and self.running[key].cancel():  # A second cancel would stop its clean-up.
                 self.held[key].outcome = outcome
-                self.running[key].cancel()
 
     def finish(self, work: asyncio.Task, result: pb.TaskResult) -> None:
         if not work.cancelled():
@@ -89,11 +90,10 @@ class Worker:
     def report(self) -> None:  # Sends results, one frame at a time, and the total of tasks that this stream may bring.
         if self.owns and not self.unacked and (ended := self.held.keys() - self.running.keys()):
             self.unacked, self.sequence = ended, self.sequence + 1
-            results = [self.held[key] for key in ended]
-            self.outbox.put_nowait({'results': pb.Results(sequence=self.sequence, results=results)})
+            self.outbox.put_nowait({'results': pb.Results(sequence=self.sequence, results=map(self.held.get, ended))})
         if self.owns:
             free = self.hello.work_threads - len(self.running)
-            self.outbox.put_nowait({'slots': pb.Slots(granted=self.received + free)})
+            self.outbox.put_nowait({'slots': pb.Slots(granted=self.received + free, leaving=self.leaving.is_set())})
 
 if __name__ == '__main__':
     asyncio.run(Worker(sys.argv[2]).serve(sys.argv[1]))

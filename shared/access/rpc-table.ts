@@ -53,7 +53,7 @@ const rows: RpcRows = {
     roles: ['submit', 'work', 'operate'],
     // A cancel by task also ends a schedule.
     stricter: {
-      when: ({ instance_id: id }) => id === '',
+      when: ({ instance_id: id, request_id: requestId }) => id === '' && !requestId,
       roles: ['submit', 'operate'],
       what: 'without an instance_id',
     },

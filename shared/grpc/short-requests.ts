@@ -83,7 +83,7 @@ async function withGroup({ groupOf }: ShortRequestDeps, rpc: Rpc, request: Reque
   if (group === undefined)
     throw new LtsError(
       'INSTANCE_NOT_FOUND',
-      `there is no instance ${id}; check the id. A schedule needs task_id and node_group, and a job that is STORED_LOCALLY its node_group`,
+      `there is no instance ${id}; check the id. A schedule needs task_id and node_group`,
     );
   if (caller !== undefined) requireRunGroup(caller, rpc, id, group);
   const added = { node_group: group };

@@ -48,10 +48,12 @@ export function milliseconds(value: unknown, field: string): unknown {
   return durationMs(value) ?? wholeMilliseconds(value, field);
 }
 
-/** The milliseconds of a text such as "90s". Undefined for any other value, and beyond the maximum. */
+/** The milliseconds of a text such as "90s", or "1m30s" as Go prints it. Undefined for any other value, and beyond the maximum. */
 export function durationMs(value: unknown): number | undefined {
-  const parsed = typeof value === 'string' ? parseDuration(value) : undefined;
-  return parsed !== undefined && parsed <= maxDurationMs ? parsed : undefined;
+  if (typeof value !== 'string') return undefined;
+  const terms = value.length > 64 ? [value] : value.split(/(?<=[a-z])(?=\d)/);
+  const sum = terms.reduce((ms, term) => ms + (parseDuration(term) ?? Infinity), 0);
+  return sum <= maxDurationMs ? sum : undefined;
 }
 
 export function durationText(value: unknown, field: string): unknown {

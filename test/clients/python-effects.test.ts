@@ -252,8 +252,8 @@ name = dict(node_group='resent', request_id='order 1')
 provisional = client.submit(**name)
 input(provisional['outcome'])
 print(client.submit(**name)['instance_id'])
-print(client.get(**name)['instance_id'])
-print(*client.cancel(**name)['instance_ids'])
+print(client.get_by_request_id(**name)['instance_id'])
+print(*client.cancel_by_request_id(**name)['instance_ids'])
 try: client.wait(provisional['instance_id'])
 except JobFailed as error: print(error.instance['instance_id'])`);
   await resend.says('STORED_LOCALLY');

@@ -1,7 +1,9 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { JobClient, type JobInput } from '../../services/job-client/index.js';
 import { TaskTracker } from '../../services/task-tracker/index.js';
+import type { ResponseOf } from '../../shared/grpc/methods.js';
 import { newId } from '../../shared/ids.js';
+import { Caller } from '../interop/caller.js';
 import { eventually } from '../kit/eventually.js';
 import { lts } from '../kit/lts.js';
 import { Cluster, group } from './cluster.js';
@@ -42,6 +44,13 @@ it('a request runs once through two gateways, a failover and their FailStores', 
   expect(byOne).toEqual(byOther);
   expect(await patient.submit(job('ended'))).toMatchObject({ instance_id: first });
 
+  const plain = new Caller(hastyAt);
+  onTestFinished(() => plain.close());
+  const storedTasks = async (): Promise<string[]> => {
+    const page = await plain.call<ResponseOf<'FailStoreService/ListEntries'>>('FailStoreService/ListEntries', {});
+    return page.entries.map((entry) => entry.task_id);
+  };
+  await eventually(async () => (await storedTasks()).length === 0);
   for (const tracker of cluster.liveTrackers) await tracker.kill();
   const command = (line: string): ReturnType<typeof lts> =>
     lts(`${line} --group ${group} --target ${hastyAt}`.split(' '));
@@ -52,13 +61,15 @@ it('a request runs once through two gateways, a failover and their FailStores', 
   await expect(hasty.cancel({ instance_id, node_group: group })).resolves.toMatchObject({ instance_count: 1 });
   const [withdrawn = ''] = await hasty.submitMany([job('withdrawn'), job('withdrawn')]);
   expect((await command('job cancel --request-id withdrawn')).err).toContain('STORED_LOCALLY');
+  const [, copy] = await hasty.submitMany([job('copied'), job('copied')]);
+  await plain.call('JobService/CancelJob', { instance_id: copy?.instance_id });
   const waited = command('job submit --task-id by-command --request-id ended --payload ended --wait');
-  await eventually(async () => (await lts(['failstore', 'list', '--target', hastyAt])).out.includes('by-command'));
+  await eventually(async () => (await storedTasks()).includes('by-command'));
 
   await owner.start();
   expect(await hasty.wait(provisional)).toMatchObject({ instance_id: first });
   expect(await waited).toMatchObject({ code: 0, out: expect.stringContaining(first) });
   expect((await command('job get --request-id ended')).out).toContain(first);
-  for (const run of [waiting, withdrawn]) await expect(patient.wait(run)).rejects.toThrow('CANCELLED');
+  for (const run of [waiting, withdrawn, copy ?? '']) await expect(patient.wait(run)).rejects.toThrow('CANCELLED');
   expect(ran.toSorted()).toEqual(['ended', ...ids].toSorted());
 });

@@ -23,7 +23,7 @@ it('concurrent and batched resends make one run each, in the order of their key'
   await client.limits.setGroup({ node_group: 'g', key_in_order: true });
   const tasks = Array.from({ length: 700 }, (_, i) => `t${i}`);
   const jobs = tasks.map((id, i) => ({ node_group: 'g', task_id: id, limit_key: 'k', request_id: i < 300 ? id : '' }));
-  const resends = jobs.slice(0, 300).map((each) => ({ ...each, task_id: `again-${each.task_id}` }));
+  const resends = jobs.slice(0, 300);
   const results = await client.submitMany([...jobs.slice(0, 300), ...resends, ...resends, ...jobs.slice(300)]);
   await lts.settle({ busyTimeoutMs: 120_000 });
   expect(results.slice(300, 900)).toEqual([...results.slice(0, 300), ...results.slice(0, 300)]);
@@ -34,10 +34,11 @@ it('other content gets a warning, and another type a refusal', async () => {
   const { lts, client, effects } = await scene();
   const first = await client.submit({ ...job, ext_params: { a: '1', b: '2' } });
   expect(await client.submit({ ...job, ext_params: { b: '2', a: '1' }, type: 'default' })).toEqual(first);
-  expect(await client.submit({ ...job, payload_text: 'new' })).toMatchObject({
-    instance_id: first.instance_id,
-    message: expect.stringContaining('only that first job runs'),
-  });
+  for (const other of [{ payload_text: 'new' }, { task_id: 'other' }, { cron_expression: '@daily' }])
+    expect(await client.submit({ ...job, ext_params: { a: '1', b: '2' }, ...other })).toMatchObject({
+      instance_id: first.instance_id,
+      message: expect.stringContaining('only that first job runs'),
+    });
   await expect(client.submit({ ...job, type: 'mail' })).rejects.toMatchObject({ reason: 'REQUEST_ID_CONFLICT' });
   await lts.settle();
   expect(effects).toEqual(['t']);
@@ -61,6 +62,7 @@ it('an ignored duplicate stays ignored after the other job has ended', async () 
   const ignored = await client.submit(job);
   await lts.advance('1m');
   expect(await client.submit(job)).toEqual({ ...ignored, outcome: 'SUBMIT_OUTCOME_DUPLICATE_IGNORED' });
+  await expect(client.cancel(name)).rejects.toThrow(`${ignored.existing_instance_id} had its task_id`);
   await lts.settle();
   expect(effects).toEqual(['t']);
 });
@@ -92,7 +94,7 @@ it('retries, handlers, fires and shards do not inherit it', async () => {
   expect(await client.submit(schedule)).toEqual(await client.submit(schedule));
   await lts.advance('2h');
   expect(effects).toEqual(['charge', 'handler', 'charge', 'shard', 'shard', 'shard', 'shard']);
-  expect(await client.submit(charge.job({}, { request_id: 'charge' }))).toMatchObject({ instance_id });
+  expect(await client.submit(charge.job({}, { request_id: 'charge' }))).toMatchObject({ instance_id, message: '' });
 });
 
 it('has up to 256 bytes, and is no default of a type', async () => {
@@ -100,4 +102,12 @@ it('has up to 256 bytes, and is no default of a type', async () => {
   await client.run({ ...task, request_id: 'ü'.repeat(128) });
   await expect(client.submit({ ...task, request_id: 'ü'.repeat(129) })).rejects.toThrow('at most 256 bytes');
   expect(() => jobType({ type: 'mail', ...name })).toThrow('give it to job()');
+});
+
+it('a declared schedule has no delay, which each deployment would count anew', async () => {
+  const { client } = await scene();
+  const apply = (more: object): Promise<unknown> =>
+    client.apply({ owner: 'app', revision: 1, jobs: [{ ...task, cron_expression: '@daily', ...more }] });
+  await expect(apply({ delay: '1d' })).rejects.toThrow('give start_time');
+  await apply({ start_time: Date.UTC(2027, 5) });
 });

@@ -32,7 +32,8 @@ describe.each(['gatewayAddress', 'trackerAddress'] as const)('at the %s', (node_
     const id = await submit(short);
     const full = { type: 'echo', ...text, task_id: id, trigger_time: timeOfId(id) + 90_000 };
     // The store refuses a known id with other content.
-    for (const job of [full, short]) expect(await submit({ ...job, instance_id: id })).toBe(id);
+    for (const job of [full, short, { ...short, delay: '1m30s' }])
+      expect(await submit({ ...job, instance_id: id })).toBe(id);
     expect(await stored(id)).toMatchObject(full);
     expect((await stored(await submit(short)))?.task_id).not.toBe(id);
   });

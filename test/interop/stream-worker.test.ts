@@ -73,6 +73,15 @@ describe('the example of a stream worker', () => {
     expect([stateOf(await suite.ended(id)), calls(worker)]).toEqual(['CANCELLED', ['long', 'next']]);
   });
 
+  it('finishes its job at SIGTERM, and exits', async () => {
+    const worker = start('deployed');
+    const id = await suite.submit('slow', { node_group: 'deployed', type: 'wait', payload: '2' });
+    await eventually(() => calls(worker).length > 0);
+    worker.kill('SIGTERM');
+    expect(await worker.exited()).toBe(0);
+    expect(await suite.ended(id)).toMatchObject({ message: 'slow got 2', attempt: 1 });
+  });
+
   it.each(['result', 'ack'])('runs a job once although its %s is lost', async (node_group) => {
     const [worker, proxy] = await startBehindProxy(node_group);
     // The second is the end of a gRPC message with a ResultsAck of sequence 1.

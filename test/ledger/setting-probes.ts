@@ -77,7 +77,7 @@ export const probes: readonly Probe[] = [
   { setting: { replace_on_exist: true }, isDuplicated: true },
   { base: { replace_on_exist: true }, setting: { warn_other_type: true }, earlier: { type: 'other' } },
   { base: { replace_on_exist: true }, setting: { same_type_only: true }, earlier: { type: 'other' } },
-  { setting: { request_id: mark }, isDuplicated: true },
+  { base: { replace_on_exist: true }, setting: { request_id: mark }, isDuplicated: true },
   { setting: { ignore_on_exist: true }, isDuplicated: true },
   { base: { trigger_time: later }, setting: { max_debounce: minuteMs }, isDuplicated: true },
   { base: { trigger_time: later, replace_on_exist: true }, setting: { max_debounce: minuteMs }, isDuplicated: true },

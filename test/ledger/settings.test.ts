@@ -44,7 +44,8 @@ const fieldOf = ({ setting }: Probe): string => Object.keys(setting).join();
 /** Submits a job, and tells whether the probe's setting was refused or warned of. */
 async function isObjected(client: JobClient, task_id: string, job: Job, probe: Probe): Promise<boolean> {
   const [result] = await client.submitMany([{ ...job, task_id, node_group: 'g' } as JobInput]);
-  return result?.reason === 'INVALID_ARGUMENT' || result?.message.includes(fieldOf(probe)) === true;
+  const storedField = fieldOf(probe).replace('payload_text', 'payload');
+  return result?.reason === 'INVALID_ARGUMENT' || result?.message.includes(storedField) === true;
 }
 
 it('each field has a probe', () => {

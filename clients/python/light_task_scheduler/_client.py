@@ -101,17 +101,26 @@ class Client:
         """Returns a run once it has SUCCEEDED; its `message` is the result. Raises JobFailed, or TimeoutError."""
         return self._wait(checked_id(instance_id), timeout, instance_id in self._stored)
 
-    def get(self, instance_id: str = "", *, request_id: str = "", node_group: str = "") -> Json:
-        """Returns a run, by its id or by `request_id` and `node_group`. Fields with their default are left out."""
-        name = self._name(instance_id, request_id, node_group)
+    def get(self, instance_id: str) -> Json:
+        """Returns a run. Fields with their default value are left out."""
+        instance: Json = self.call("AdminService/GetInstance", self._name(instance_id))["instance"]
+        return instance
+
+    def get_by_request_id(self, node_group: str, request_id: str) -> Json:
+        """Returns the run that was submitted with a `request_id`."""
+        name = {"node_group": node_group, "request_id": request_id}
         instance: Json = self.call("AdminService/GetInstance", name)["instance"]
         return instance
 
-    def cancel(self, instance_id: str = "", *, request_id: str = "", node_group: str = "") -> Json:
-        """Cancels a run, by its id or by `request_id` and `node_group`."""
-        name = self._name(instance_id, request_id, node_group)
-        group = name.get("node_group") or self.get(instance_id, request_id=request_id)["job"]["node_group"]
+    def cancel(self, instance_id: str) -> Json:
+        """Cancels a run."""
+        name = self._name(instance_id)
+        group = name.get("node_group") or self.get(instance_id)["job"]["node_group"]
         return self.call("JobService/CancelJob", {**name, "node_group": group})
+
+    def cancel_by_request_id(self, node_group: str, request_id: str) -> Json:
+        """Cancels the run that was submitted with a `request_id`."""
+        return self.call("JobService/CancelJob", {"node_group": node_group, "request_id": request_id})
 
     def call(self, method: str, request: Json, *, retry_for: float | None = None, timeout: float | None = None) -> Json:
         """Calls any unary method, and repeats it after transient errors for `retry_for`. `timeout` limits one try."""
@@ -133,13 +142,13 @@ class Client:
             require_own_run(self._namespace, reply["instance"])
         return reply
 
-    def _name(self, instance_id: str, request_id: str = "", node_group: str = "") -> Json:
-        name = {"instance_id": checked_id(instance_id), "request_id": request_id, "node_group": node_group}
-        return {key: value for key, value in {**name, **self._stored.get(instance_id, {})}.items() if value}
+    def _name(self, instance_id: str) -> Json:
+        stored: Json = self._stored.get(checked_id(instance_id), {})
+        return {"instance_id": instance_id, **stored}
 
     def _note(self, job: Json, result: Json) -> None:
         if result["outcome"] == "SUBMIT_OUTCOME_STORED_LOCALLY":
-            self._stored[result["instance_id"]] = {key: job.get(key) for key in ("node_group", "request_id")}
+            self._stored[result["instance_id"]] = {key: job[key] for key in ("node_group", "request_id") if key in job}
             if len(self._stored) > 100_000:
                 self._stored.popitem(last=False)
         elif result["outcome"] == "SUBMIT_OUTCOME_DUPLICATE_IGNORED" and is_schedule(job):

@@ -60,7 +60,7 @@ export function serve(
   const handlers = createHandlers(log, {
     authorize: tokens && exceptPlainText(sync.authorize),
     guard: new GroupGuard(groupAt(deps)),
-    shortRequests: { groupOf: groupAt(deps), newId: () => newId() },
+    shortRequests: { groupOf: async (id) => deps.unsentJobs?.groupOf(id) ?? groupAt(deps)(id), newId: () => newId() },
     observe: sync.observe,
     handling: sync.count,
     refused: sync.refused,

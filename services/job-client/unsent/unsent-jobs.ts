@@ -103,6 +103,12 @@ export class UnsentJobs {
     });
   }
 
+  /** Returns the group of a job that waits here. */
+  groupOf(id: string): string | undefined {
+    const entry = this.store.get(id);
+    return entry?.dead === false ? splitKey(entry.key).nodeGroup : undefined;
+  }
+
   /** Stops holding a group, because the scheduler answers for it again. */
   release(nodeGroup: string): void {
     this.#heldGroups.delete(nodeGroup);
@@ -131,9 +137,12 @@ export class UnsentJobs {
     return this.#waitingKeys.has(key) || this.store.hasKey(key);
   }
 
-  #jobOfCancel({ instance_id: id = '', request_id, node_group }: CancelJobRequest): NewEntry | undefined {
+  /** Returns the job that a cancel names. Of several with one request id, only the oldest can run. */
+  #jobOfCancel({ instance_id: id = '', request_id: given, node_group }: CancelJobRequest): NewEntry | undefined {
     const buffered = this.#waiting.map(({ entry }) => entry);
-    if (!request_id) return buffered.find((entry) => entry.id === id) ?? this.store.get(id);
+    const byId = buffered.find((entry) => entry.id === id) ?? this.store.get(id);
+    const request_id = given || (byId && fieldsOf(byId.body).request_id);
+    if (!request_id) return byId;
     const isMeant = ({ kind, key, body }: NewEntry): boolean =>
       kind === 'SUBMIT' && splitKey(key).nodeGroup === node_group && fieldsOf(body).request_id === request_id;
     return this.store.findContaining(encodeJob({ request_id }), isMeant) ?? buffered.find(isMeant);

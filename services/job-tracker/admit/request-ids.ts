@@ -65,13 +65,19 @@ export class RequestIds {
     return replies;
   }
 
-  /** Returns a request with the id of the run that its `request_id` names. Rejects with INSTANCE_NOT_FOUND. */
+  /** Fills in the id that the `request_id` of a request names. Rejects with INSTANCE_NOT_FOUND or DUPLICATE_IGNORED. */
   async resolve<T extends { request_id: string; node_group: string; instance_id: string }>(request: T): Promise<T> {
     const { request_id: requestId, node_group: group } = request;
     if (requestId === '') return request;
     groupCheck(group, 'node_group');
     this.#deps.ownership.requireAccepting();
     const [row] = await this.#deps.store.status.findRequests([requestKeyOf(group, requestId)]);
+    if (row?.first === 'duplicate')
+      throw new LtsError(
+        // As by its id: a caller that waits must learn that the run never comes.
+        'wait' in request && request.wait ? 'DUPLICATE_IGNORED' : 'INSTANCE_NOT_FOUND',
+        `request_id ${quoted(requestId)} was ignored: ${row.existingId} had its task_id`,
+      );
     if (row !== undefined) return { ...request, instance_id: row.id };
     throw new LtsError(
       'INSTANCE_NOT_FOUND',
@@ -124,7 +130,7 @@ function answerAgain({ id, type, content, first, existingId }: RequestRow, job: 
   if (content === contentHashOf(job)) return result;
   return {
     ...result,
-    message: `the request_id was sent before with another payload or other parameters, and only that first job runs; ${advice}`,
+    message: `the request_id was sent before with another task_id, payload, ext_params or timetable, and only that first job runs; ${advice}`,
   };
 }
 

@@ -33,3 +33,10 @@ it.each<[Job, string?]>([
     expect(() => requireUpdated(decoded(each), [{ nodeId: 'old', version: '0.22.0' }])).toThrow('0.23.0 or newer');
   }
 });
+
+it('a request id needs all trackers on 0.24.0, and no newer worker', () => {
+  const [job, older] = [decoded({ request_id: 'r' }), [{ nodeId: 'old', version: '0.23.0' }]];
+  expect(() => requireUpdated(job, older)).toThrow('request_id needs all JobTrackers on version 0.24.0');
+  expect(() => requireUpdated(decoded({ payload_text: 'hi' }), older)).not.toThrow();
+  expect(placementOf(job)).toBeUndefined();
+});

@@ -65,7 +65,11 @@ export class Cancellation {
     const done = await this.apply(cancel);
     if (!hasFound(done)) {
       const named = id === '' ? `task ${taskId}` : `instance ${id}`;
-      throw new LtsError('INSTANCE_NOT_FOUND', `group ${nodeGroup} has no ${named}; check the id and the group`);
+      const advice = id === '' ? '' : '. A schedule is cancelled by its task_id';
+      throw new LtsError(
+        'INSTANCE_NOT_FOUND',
+        `group ${nodeGroup} has no ${named}; check the id and the group${advice}`,
+      );
     }
     return { ...toResponse(done), schedule_id: done.schedule ?? '' };
   }

@@ -10,7 +10,7 @@
 export interface RequestKey {
   /** Hash of the group and the request id, in the form of a UUID. The text itself is not stored. */
   key: string;
-  /** Hash of the payload and the parameters. */
+  /** Hash of the fields that a resend does not change. */
   content: number;
 }
 

@@ -37,8 +37,8 @@ const badJob = (name: string, fields: object, says: RegExp, reason?: string): Re
 
 /** Values directly inside and outside each limit of job.proto. */
 const jobCases: RequestCase[] = [
-  refused('nothing', {}, /task_id is ""/),
-  badJob('no task_id', { task_id: '' }, /task_id is ""/),
+  refused('nothing', {}, /node_group is ""/),
+  badJob('a schedule without task_id', { task_id: '', cron_expression: '@daily' }, /task_id is ""/),
   badJob('a task_id of 129 characters', { task_id: 'x'.repeat(129) }, /task_id is "x{100}…"/),
   badJob('a task_id with a space in front', { task_id: ' x' }, /task_id is " x"/),
   badJob('a task_id that is not ASCII', { task_id: 'größe' }, /task_id is "größe"/),
@@ -106,7 +106,11 @@ const jobCases: RequestCase[] = [
     /cron_dialect is CRON_DIALECT_UNIX without cron_expression/,
   ),
   badJob('cron and interval', { cron_expression: '@daily', repeat_interval: 1_000 }, /repeat_interval 1000/),
-  badJob('an interval alone', { repeat_interval: 1_000 }, /repeat_interval is 1000 and repeat_count is 0 or left out/),
+  badJob(
+    'an interval with no runs',
+    { repeat_interval: 1_000, repeat_count: 0 },
+    /repeat_interval is 1000 and repeat_count is 0 or left out/,
+  ),
   badJob('a negative interval', { repeat_interval: -1, repeat_count: 1 }, /repeat_interval is -1/),
   badJob('a repeat_count of -2', { repeat_interval: 1_000, repeat_count: -2 }, /repeat_count is -2/),
   badJob(

@@ -1,12 +1,12 @@
 """
-Extends clients/grpc/stream_worker.py by parts, masters, the search for the owner, and a graceful leave at SIGTERM.
+Extends clients/grpc/stream_worker.py by parts, masters and the search for the owner.
 Usage: python3 worker.py HOST:PORT[,HOST:PORT...] NODE_GROUP with the addresses of the JobTrackers.
 """
 import asyncio, itertools, pathlib, signal, sys, typing
 
 import grpc
 import parts
-from lts.v1 import instance_pb2 as runs, worker_service_pb2 as pb
+from lts.v1 import worker_service_pb2 as pb
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[3] / 'clients/grpc'))
 from stream_worker import Worker
@@ -16,7 +16,7 @@ class FullWorker(Worker):
     def __init__(self, group: str) -> None:
         super().__init__(group)
         self.hello.types.extend(['default', 'square', 'sum'])
-        self.master, self.leaving, self.owner = None, False, ''
+        self.master, self.owner = None, ''
         self.waiting = set()  # Attempts that only wait for their parts. They need no slot.
 
     async def run(self, task: pb.Task) -> str:
@@ -36,9 +36,9 @@ class FullWorker(Worker):
                 self.waiting.remove(key)
 
     async def serve(self, addresses: str) -> None:
-        asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, self.leave)
+        asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, self.leaving.set)
         trackers = itertools.cycle(addresses.split(','))
-        while self.held or not self.leaving:
+        while self.held or not self.leaving.is_set():
             # One tracker owns the group. The others name it; when it is gone, they name the next one.
             self.address, self.owner = self.owner or next(trackers), ''
             await self.session(self.address)
@@ -49,7 +49,6 @@ class FullWorker(Worker):
         async for frame in super().requests(outbox):
             if frame.HasField('slots'):
                 frame.slots.granted += len(self.waiting)
-                frame.slots.leaving = self.leaving
             yield frame
 
     def receive(self, frame: pb.WorkResponse) -> None:
@@ -63,23 +62,10 @@ class FullWorker(Worker):
         elif frame.HasField('drain'):  # Running attempts go on, and are reported to the next owner.
             self.owner = frame.drain.owner
             self.outbox.put_nowait(None)
-        if self.leaving and not self.held:
-            self.outbox.put_nowait({'goodbye': pb.Goodbye()})
-            self.outbox.put_nowait(None)
-
-    def start(self, key: tuple, task: pb.Task) -> None:
-        if self.leaving:  # The task was on its way. Without started_at, it goes to another worker.
-            unstarted = pb.TaskResult(instance_id=key[0], attempt=key[1], outcome=runs.ATTEMPT_OUTCOME_INTERRUPTED)
-            self.held.setdefault(key, unstarted)
-        super().start(key, task)
 
     def report_waiting(self, keys: set) -> None:
         waiting = [pb.AttemptRef(instance_id=i, attempt=a) for i, a in keys]
         self.outbox.put_nowait({'progress': pb.Progress(waiting=waiting)})
-        self.report()
-
-    def leave(self) -> None:
-        self.leaving = True
         self.report()
 
 

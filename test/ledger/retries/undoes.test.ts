@@ -1,4 +1,4 @@
-/** What has followed a failure blocks its repair only if it undoes work. */
+/** A step or handler that ran after a failure blocks the repair only if it undoes work. */
 import { describe, expect, it } from 'vitest';
 import type { PlayedScheduler } from '../../../services/embedded/test-scheduler.js';
 import { type Flow, type RunRef, type Scene, scene, step } from '../../embedded/scene.js';
