@@ -35,9 +35,10 @@ export async function endProcesses(tree: ProcessTree, clock: Clock, killGraceMs:
   const began = clock.monotonic();
   const asked = new Set<number>();
   for (let pauseMs = 5; ; pauseMs = Math.min(pauseMs * 2, 100)) {
-    const left = processesOf(tree);
-    if (left.length === 0) return asked.size;
+    const unknown: number[] = [];
+    const left = processesOf(tree, unknown);
     const isInGrace = clock.monotonic() - began < killGraceMs;
+    if (left.length === 0 && (unknown.length === 0 || !isInGrace)) return asked.size;
     for (const pid of left) if (!isInGrace || !asked.has(pid)) signal(pid, isInGrace ? 'SIGTERM' : 'SIGKILL');
     for (const pid of left) asked.add(pid);
     await clock.sleep(pauseMs);
@@ -56,10 +57,12 @@ function signal(pid: number, name: NodeJS.Signals): boolean {
 /**
  * Returns the live processes of a run. A process can leave its group (setsid) or outlive its parent, so on Linux those
  * with the marker are included. Elsewhere it returns the group, as a negative number.
+ *
+ * @param unknown gets the processes whose environment cannot be read yet, because they are inside an exec
  */
-export function processesOf({ root, mark }: ProcessTree): number[] {
+export function processesOf({ root, mark }: ProcessTree, unknown: number[] = []): number[] {
   if (process.platform !== 'linux') return isGroupAlive(root) ? [-root] : [];
-  return processesAfter(root).filter((pid) => isPartOf(pid, root, mark));
+  return processesAfter(root).filter((pid) => isPartOf(pid, root, mark, unknown));
 }
 
 function isGroupAlive(root: number): boolean {
@@ -77,16 +80,29 @@ function processesAfter(root: number): number[] {
   return newest < root ? all : all.filter((pid) => pid >= root);
 }
 
-function isPartOf(pid: number, root: number, mark: string): boolean {
+/** Reads fields of /proc/PID/stat. They follow the name, which may contain any character. */
+function statOf(pid: number): { state: string; group: number; image: string; isLoading: boolean } {
+  const fields = readFileSync(`/proc/${pid}/stat`, 'latin1')
+    .replace(/^.*\) /s, '')
+    .split(' ');
+  const [state = '', group, size, codeStart, stackStart] = [3, 5, 23, 26, 28].map((number) => fields[number - 3]);
+  return {
+    state,
+    group: Number(group),
+    image: `${codeStart} ${stackStart}`,
+    isLoading: size !== '0' && codeStart === '0',
+  };
+}
+
+function isPartOf(pid: number, root: number, mark: string, unknown: number[]): boolean {
   if (pid === process.pid) return false;
   try {
-    // State, parent and group follow the name, which may contain any character.
-    const [state, , group] = readFileSync(`/proc/${pid}/stat`, 'latin1')
-      .replace(/^.*\) /s, '')
-      .split(' ');
+    const { state, group, image, isLoading } = statOf(pid);
     // A zombie has ended and only waits for its parent.
     if (state === 'Z' || state === 'X') return false;
-    const isPart = Number(group) === root || readFileSync(`/proc/${pid}/environ`, 'latin1').split('\0').includes(mark);
+    const environment = group === root ? mark : readFileSync(`/proc/${pid}/environ`, 'latin1');
+    const isPart = environment.split('\0').includes(mark);
+    if (!isPart && (isLoading || statOf(pid).image !== image)) unknown.push(pid);
     // This throws for a process of another user, such as one that was started with sudo.
     return isPart && process.kill(pid, 0);
   } catch {

@@ -134,6 +134,14 @@ describe('the processes of a script', () => {
     expect(context.lines).toEqual(['info done', expect.stringMatching(/^warn the program left \d process/)]);
     expect(left(context)).toEqual([]);
   });
+
+  it('are found while they are inside an exec', async () => {
+    const text = `setsid ${'env '.repeat(500)}sleep 300 > /dev/null 2>&1 & sleep 0.02`;
+    for (let round = 0; round < 30; round++) {
+      const { context } = await run({ program: 'sh', text });
+      expect(context.lines).toEqual([expect.stringMatching(/^warn the program left \d process/)]);
+    }
+  });
 });
 
 describe('a worker', () => {
