@@ -40,7 +40,10 @@ it('sends a watcher away while the tracker has no map, and keeps it once there i
   const { WatchCluster } = clusterService(handlers, view, clock, silentLogger);
   const watch = (): unknown[] => {
     const errors: unknown[] = [];
-    const call = Object.assign(new EventEmitter(), { write: () => true }).on('error', (error) => errors.push(error));
+    const call = Object.assign(new EventEmitter(), {
+      getPath: () => '/lts.v1.ClusterService/WatchCluster',
+      write: () => true,
+    }).on('error', (error) => errors.push(error));
     (WatchCluster as unknown as (call: EventEmitter) => void)(call);
     return errors;
   };
