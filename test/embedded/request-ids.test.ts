@@ -111,3 +111,12 @@ it('a declared schedule has no delay, which each deployment would count anew', a
   await expect(apply({ delay: '1d' })).rejects.toThrow('give start_time');
   await apply({ start_time: Date.UTC(2027, 5) });
 });
+
+it('a record with a request_id of the application is still read and cancelled by its id', async () => {
+  const { lts, client, effects } = await scene();
+  const record = { ...(await client.submit({ ...task, delay: '1h' })), request_id: 'of the web request' };
+  expect(await client.get(record)).toMatchObject({ instance_id: record.instance_id });
+  await client.cancel(record);
+  await lts.advance('2h');
+  expect(effects).toEqual([]);
+});

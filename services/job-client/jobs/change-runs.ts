@@ -4,7 +4,14 @@ import type { ResponseOf } from '../../../shared/grpc/methods.js';
 import { inNamespace } from '../../../shared/namespace/names.js';
 import { type CallDeps, callOwner } from '../discover/call-owner.js';
 import type { Canceller } from '../submit/canceller.js';
-import { checkJobName, checkJobRetry, type JobName, type RunName, type RunRetry } from './check-requests.js';
+import {
+  checkJobName,
+  checkJobRetry,
+  isByRequestId,
+  type JobName,
+  type RunName,
+  type RunRetry,
+} from './check-requests.js';
 import { readInstance } from './wait-for-end.js';
 
 export async function cancelRun(
@@ -15,7 +22,7 @@ export async function cancelRun(
   return deps.canceller.cancel({
     instance_id: name.instance_id ?? '',
     task_id: name.task_id ?? '',
-    ...(name.request_id && { request_id: name.request_id }),
+    ...(isByRequestId(name) && { request_id: name.request_id ?? '' }),
     node_group: inNamespace(deps.namespace ?? '', name.node_group || (await groupOf(deps, name))),
   });
 }

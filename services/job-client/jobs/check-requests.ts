@@ -129,11 +129,19 @@ const retryFields: Record<Exclude<keyof RetryJobsRequest, '_payload'>, FieldChec
 /** A run: its id, its name, the result of its submit, or the run itself. For an ignored duplicate, the run that has its task. */
 export type RunName = JobName | string;
 
+/**
+ * Whether the request id names the run: alone, or beside a provisional id. Beside another name it may be a column of
+ * the application's own record.
+ */
+export function isByRequestId(name: RunName): boolean {
+  const { request_id, instance_id, task_id, outcome } = (name ?? {}) as Values;
+  return Boolean(request_id) && (outcome === 'SUBMIT_OUTCOME_STORED_LOCALLY' || !(instance_id || task_id));
+}
+
 export function checkJobName(given: RunName): GetInstanceRequest {
   const { instance_id: id, outcome, state, existing_instance_id: existing } = (given ?? {}) as Values;
   const { request_id, node_group } = (given ?? {}) as JobName;
-  // An id beside a request id may be provisional.
-  if (request_id) return checkRequest({ request_id, node_group: node_group ?? '' }, nameFields);
+  if (isByRequestId(given)) return checkRequest({ request_id, node_group: node_group ?? '' }, nameFields);
   const ofAnswer = outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED' ? existing : id;
   const name =
     typeof given === 'string' ? { instance_id: given } : (outcome ?? state) ? { instance_id: ofAnswer } : given;
