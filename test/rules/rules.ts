@@ -72,7 +72,7 @@ const trackerLayers: readonly string[] = [
 const upwardImports: Record<string, string> = {
   'queue/follow-commits.ts > dispatch/reservation.ts': 'a committed start is handed back with its reservation',
   'queue/follow-commits.ts > statistics/run-counter.ts': 'runs are counted where their commits arrive',
-  'complete/followers.ts > manage/schedule-control.ts': 'a follower is triggered as a user would trigger it',
+  'complete/followers.ts > manage/schedules/schedule-control.ts': 'a follower is triggered as a user would trigger it',
 };
 const tracker = 'services/job-tracker/';
 

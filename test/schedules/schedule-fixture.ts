@@ -8,7 +8,7 @@ import type { Fire, FireRun, ScheduleRow } from '../../services/job-tracker/stor
 import type { InstanceRow } from '../../services/job-tracker/store/status-store.js';
 import { runKey } from '../../services/job-tracker/store/task-key.js';
 import { toPastSchedule, toSchedule } from '../../services/job-tracker/status/schedule-views.js';
-import type { ShownSchedule } from '../../services/job-tracker/manage/schedule-control.js';
+import type { ShownSchedule } from '../../services/job-tracker/manage/schedules/schedule-control.js';
 import { eventually } from '../kit/eventually.js';
 import { type FakeWorker, RepairFixture } from '../repair/repair-fixture.js';
 

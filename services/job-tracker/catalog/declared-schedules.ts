@@ -20,7 +20,7 @@ import { checkCalendar } from '../admit/check-calendar.js';
 import { refuseCircle } from '../admit/follower-circle.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import { requireUpdated } from '../lead/require-updated.js';
-import type { ScheduleControl } from '../manage/schedule-control.js';
+import type { ScheduleControl } from '../manage/schedules/schedule-control.js';
 import type { Calendars } from '../schedule/calendars.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import type { WithStatus } from '../store/status-store.js';

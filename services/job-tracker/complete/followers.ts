@@ -5,7 +5,7 @@ import { maxRepeats } from '../../../shared/job/repeats.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { ObstacleStore } from '../queue/done-work.js';
-import type { ScheduleControl } from '../manage/schedule-control.js';
+import type { ScheduleControl } from '../manage/schedules/schedule-control.js';
 import type { Execution } from '../queue/owned-groups.js';
 import type { RepairLocks } from '../queue/repair-locks.js';
 import { haveSameData } from '../queue/same-data.js';

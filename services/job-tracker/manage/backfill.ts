@@ -16,8 +16,8 @@ import { ledgerOf } from '../schedule/periods/periods.js';
 import type { Scheduler } from '../schedule/scheduler.js';
 import { type OwedDeps, owedAmong } from './backfill-owed.js';
 import type { WithStatus } from '../store/status-store.js';
-import type { ScheduleControl } from './schedule-control.js';
-import type { TriggerOrder } from './trigger-order.js';
+import type { ScheduleControl } from './schedules/schedule-control.js';
+import type { TriggerOrder } from './schedules/trigger-order.js';
 
 export interface BackfillDeps extends OwedDeps {
   schedules: Pick<ScheduleControl, 'trigger'>;

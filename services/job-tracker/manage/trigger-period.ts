@@ -31,7 +31,7 @@ import { newestRuns, withRetries } from '../store/find-runs.js';
 import { retryIdOf } from '../store/retry-id.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import type { WithStatus } from '../store/status-store.js';
-import type { TriggerOrder } from './trigger-order.js';
+import type { TriggerOrder } from './schedules/trigger-order.js';
 
 export type TriggerStore = JoinStore & ObstacleStore & WithStatus<'listSchedules'>;
 

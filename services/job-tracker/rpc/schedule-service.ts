@@ -34,7 +34,12 @@ import { backfill, type BackfillDeps } from '../manage/backfill.js';
 import { forecastSchedules } from '../status/forecast-schedules.js';
 import { previewCalendar, previewSchedule } from '../schedule/preview-times.js';
 import { findVersion, listVersions } from '../status/schedule-versions.js';
-import type { ScheduleControl, ScheduleName, StartedSchedule, StoppedRuns } from '../manage/schedule-control.js';
+import type {
+  ScheduleControl,
+  ScheduleName,
+  StartedSchedule,
+  StoppedRuns,
+} from '../manage/schedules/schedule-control.js';
 import { listSchedules } from '../status/list-schedules.js';
 import { toLastRun, toPastSchedule, toSchedule } from '../status/schedule-views.js';
 import type { WithAudit } from '../store/audit-store.js';

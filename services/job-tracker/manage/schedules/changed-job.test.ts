@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { Job, Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { secretsOf, withoutSecrets } from '../../../shared/job/built-in-jobs.js';
+import type { Job, Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
+import { secretsOf, withoutSecrets } from '../../../../shared/job/built-in-jobs.js';
 import { changedJob } from './changed-job.js';
 
 const decoded = (job: Job): Job__Output => decodeJob(encodeJob(job));

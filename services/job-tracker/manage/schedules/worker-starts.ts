@@ -6,17 +6,17 @@
  * has the time of the start, and no run is made for one whose first run the retention may have removed. Only that process
  * may take the run, since its successor has one of its own. If the process stays away, the run is cancelled.
  */
-import { messageOf } from '../../../shared/errors/lts-error.js';
-import { derivedId, isId, timeOfId } from '../../../shared/ids.js';
-import { LogThrottle } from '../../../shared/log/log-throttle.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import { isReboot, neverAt } from '../../../shared/schedule/never.js';
-import { planFromText } from '../../../shared/schedule/schedule-plan.js';
-import { mayRun } from '../dispatch/choose-worker.js';
-import type { Worker } from '../dispatch/worker.js';
-import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { ScheduleRow } from '../store/schedule-store.js';
-import type { WithStatus } from '../store/status-store.js';
+import { messageOf } from '../../../../shared/errors/lts-error.js';
+import { derivedId, isId, timeOfId } from '../../../../shared/ids.js';
+import { LogThrottle } from '../../../../shared/log/log-throttle.js';
+import type { Logger } from '../../../../shared/log/logger.js';
+import { isReboot, neverAt } from '../../../../shared/schedule/never.js';
+import { planFromText } from '../../../../shared/schedule/schedule-plan.js';
+import { mayRun } from '../../dispatch/choose-worker.js';
+import type { Worker } from '../../dispatch/worker.js';
+import type { OwnedGroups } from '../../queue/owned-groups.js';
+import type { ScheduleRow } from '../../store/schedule-store.js';
+import type { WithStatus } from '../../store/status-store.js';
 import { type AbandonedRunDeps, AbandonedRuns } from './abandoned-runs.js';
 import type { ScheduleControl } from './schedule-control.js';
 

@@ -1,6 +1,6 @@
-import type { StartCheck } from '../../../shared/access/job-rights.js';
-import type { Job, Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import type { ManualPeriod } from '../schedule/periods/periods.js';
+import type { StartCheck } from '../../../../shared/access/job-rights.js';
+import type { Job, Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import type { ManualPeriod } from '../../schedule/periods/periods.js';
 
 /** A request for a manual run. */
 export interface TriggerOrder extends Pick<ManualPeriod, 'nominal' | 'isOnlyFirst' | 'mayBeEarly' | 'isRepair'> {

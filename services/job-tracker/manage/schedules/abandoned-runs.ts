@@ -1,13 +1,13 @@
-import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import type { WorkerDirectory } from '../dispatch/worker-directory.js';
-import { partPages } from '../queue/part-pages.js';
-import type { GuardedRuns } from '../schedule/guarded-runs.js';
-import { runPages } from '../store/find-runs.js';
-import type { ScheduleRow } from '../store/schedule-store.js';
-import type { InstanceRow, WithStatus } from '../store/status-store.js';
-import { isManual } from '../store/task-key.js';
-import type { Cancellation } from './cancellation.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
+import type { Clock } from '../../../../shared/time/clock.js';
+import type { WorkerDirectory } from '../../dispatch/worker-directory.js';
+import { partPages } from '../../queue/part-pages.js';
+import type { GuardedRuns } from '../../schedule/guarded-runs.js';
+import { runPages } from '../../store/find-runs.js';
+import type { ScheduleRow } from '../../store/schedule-store.js';
+import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import { isManual } from '../../store/task-key.js';
+import type { Cancellation } from '../cancellation.js';
 
 export interface AbandonedRunDeps {
   store: WithStatus<'listInstances' | 'listByIds' | 'findInstance'>;

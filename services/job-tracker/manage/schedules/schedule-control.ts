@@ -1,47 +1,47 @@
-import type { StartCheck } from '../../../shared/access/job-rights.js';
-import { invalidField, LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
-import { quoted } from '../../../shared/errors/quoted.js';
-import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { isId } from '../../../shared/ids.js';
-import { groupForm, taskIdForm } from '../../../shared/job/job-names.js';
-import { formatInstant } from '../../../shared/schedule/instant.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import { timeSlices } from '../../../shared/time/time-slices.js';
-import { refuseCircle } from '../admit/follower-circle.js';
-import { forgottenId, type IdCheck } from '../admit/check-id.js';
-import type { DiskGuard } from '../queue/disk-guard.js';
-import type { FollowCommits } from '../queue/follow-commits.js';
-import type { ClusterView } from '../lead/cluster-view.js';
-import type { Ownership } from '../lead/ownership.js';
-import type { Backlog } from '../queue/backlog.js';
-import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
-import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { RepairLocks } from '../queue/repair-locks.js';
-import type { QueueStore } from '../store/queue-store.js';
+import type { StartCheck } from '../../../../shared/access/job-rights.js';
+import { invalidField, LtsError, toLtsError } from '../../../../shared/errors/lts-error.js';
+import { quoted } from '../../../../shared/errors/quoted.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
+import { isId } from '../../../../shared/ids.js';
+import { groupForm, taskIdForm } from '../../../../shared/job/job-names.js';
+import { formatInstant } from '../../../../shared/schedule/instant.js';
+import type { Clock } from '../../../../shared/time/clock.js';
+import { timeSlices } from '../../../../shared/time/time-slices.js';
+import { refuseCircle } from '../../admit/follower-circle.js';
+import { forgottenId, type IdCheck } from '../../admit/check-id.js';
+import type { DiskGuard } from '../../queue/disk-guard.js';
+import type { FollowCommits } from '../../queue/follow-commits.js';
+import type { ClusterView } from '../../lead/cluster-view.js';
+import type { Ownership } from '../../lead/ownership.js';
+import type { Backlog } from '../../queue/backlog.js';
+import type { CommitPipeline, Settle } from '../../queue/commit-pipeline.js';
+import type { OwnedGroups } from '../../queue/owned-groups.js';
+import type { RepairLocks } from '../../queue/repair-locks.js';
+import type { QueueStore } from '../../store/queue-store.js';
 import {
   type Alter,
   type AlterOutcome,
   heldUntil,
   type PastSchedule,
   type ScheduleRow,
-} from '../store/schedule-store.js';
-import { newestRuns } from '../store/find-runs.js';
-import { newSeries } from '../store/ran-record.js';
-import type { Searches } from '../status/searches.js';
-import { type Calendars, mayHavePeriods } from '../schedule/calendars.js';
-import { type GuardedRuns, taskName } from '../schedule/guarded-runs.js';
-import { RanTimes } from '../schedule/ran-times.js';
-import { resumedTime } from '../schedule/resumed-time.js';
+} from '../../store/schedule-store.js';
+import { newestRuns } from '../../store/find-runs.js';
+import { newSeries } from '../../store/ran-record.js';
+import type { Searches } from '../../status/searches.js';
+import { type Calendars, mayHavePeriods } from '../../schedule/calendars.js';
+import { type GuardedRuns, taskName } from '../../schedule/guarded-runs.js';
+import { RanTimes } from '../../schedule/ran-times.js';
+import { resumedTime } from '../../schedule/resumed-time.js';
 import { ScheduleEdits, type UpdateOrder } from './schedule-edits.js';
-import type { Scheduler } from '../schedule/scheduler.js';
-import type { WithStatus } from '../store/status-store.js';
-import { checkCalendar } from '../admit/check-calendar.js';
-import { reviewEdit } from '../schedule/periods/review-edit.js';
+import type { Scheduler } from '../../schedule/scheduler.js';
+import type { WithStatus } from '../../store/status-store.js';
+import { checkCalendar } from '../../admit/check-calendar.js';
+import { reviewEdit } from '../../schedule/periods/review-edit.js';
 import type { Triggered, TriggerOrder } from './trigger-order.js';
-import { planTrigger, type TriggerPeriod, triggerPeriod, type TriggerStore } from './trigger-period.js';
+import { planTrigger, type TriggerPeriod, triggerPeriod, type TriggerStore } from '../trigger-period.js';
 import { type TriggerTurn, TriggerTurns } from './trigger-turns.js';
 import { manualJob, takenOver } from './manual-job.js';
-import type { WorkerDirectory } from '../dispatch/worker-directory.js';
+import type { WorkerDirectory } from '../../dispatch/worker-directory.js';
 
 /** The name of a schedule: its group and task. */
 export interface ScheduleName {

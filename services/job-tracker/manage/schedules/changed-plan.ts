@@ -1,11 +1,17 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { phaseOf, planOf, planToText, type SchedulePlan, timetableOf } from '../../../shared/schedule/schedule-plan.js';
-import { spreadOf } from '../../../shared/schedule/spread.js';
-import type { ScheduleRow } from '../store/schedule-store.js';
+import { LtsError } from '../../../../shared/errors/lts-error.js';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import {
+  phaseOf,
+  planOf,
+  planToText,
+  type SchedulePlan,
+  timetableOf,
+} from '../../../../shared/schedule/schedule-plan.js';
+import { spreadOf } from '../../../../shared/schedule/spread.js';
+import type { ScheduleRow } from '../../store/schedule-store.js';
 import type { ChangedJob } from './changed-job.js';
-import { replacedSeries } from '../store/ran-record.js';
-import { RanTimes } from '../schedule/ran-times.js';
+import { replacedSeries } from '../../store/ran-record.js';
+import { RanTimes } from '../../schedule/ran-times.js';
 
 /** Fields that determine the scheduled times, except for the end. */
 const timingFields = [
