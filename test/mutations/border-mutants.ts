@@ -143,10 +143,10 @@ export const borderMutants: readonly Mutant[] = [
   ),
   ofFields(
     'the group of a known result',
-    'services/job-tracker/admit/known-result.ts',
+    'services/job-tracker/admit/rerun/known-result.ts',
     'earlier.nodeGroup !== job.node_group',
     'false',
-    'services/job-tracker/admit/known-result.test.ts',
+    'services/job-tracker/admit/rerun/known-result.test.ts',
     'with the same content',
   ),
 ];

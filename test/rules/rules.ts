@@ -52,6 +52,7 @@ const trackerLayers: readonly string[] = [
   'problems',
   // Changes and lists.
   'catalog',
+  'rerun',
   'manage',
   'statistics',
   'status',

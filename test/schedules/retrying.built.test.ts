@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { type RetriedPage, retryMany } from '../../services/job-tracker/manage/retry-many.js';
+import { type RetriedPage, retryMany } from '../../services/job-tracker/rerun/retry-many.js';
 import type { InstanceRow } from '../../services/job-tracker/store/status-store.js';
 import { contract } from '../../shared/grpc/contract.js';
 import type {

@@ -30,7 +30,7 @@ import { earlySignal } from './early-signals.js';
 import type { Enrollment } from './enrollment.js';
 import { refuseCircle } from './follower-circle.js';
 import { HeldAdmits } from './held-admits.js';
-import { type Findings, type Known, KnownResults, type KnownResultStore } from './known-result.js';
+import { type Findings, type Known, KnownResults, type KnownResultStore } from './rerun/known-result.js';
 import { keepsPartsSince, requireUpdated } from '../lead/require-updated.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { PolledParts } from './polled-parts.js';

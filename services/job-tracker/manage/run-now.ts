@@ -12,7 +12,9 @@ import { isFinal } from '../store/instance-state.js';
 import { waitText } from '../status/explain/explain-sleep.js';
 import { requireStartAround } from './require-start-around.js';
 import { jobOf } from './run-state.js';
-import { isChangePart, requireRun } from './change-workflow.js';
+import { requireRun } from './require-run.js';
+import type { InstanceRow } from '../store/status-store.js';
+import { isHoldPart, lastValidTime } from '../../../shared/workflow/changed-steps.js';
 
 export interface RunNowDeps extends ExplainDeps {
   ownership: Ownership;
@@ -57,4 +59,9 @@ export async function runNow(
   await pipeline.barrier();
   const explained = await explainTarget(deps, { instance_id: id, node_group: nodeGroup, task_id: '' });
   return { changed, state: explained.state ?? 'INSTANCE_STATE_UNSPECIFIED', causes: explained.causes ?? [] };
+}
+
+/** Whether a run is a part that only records a change of its workflow. */
+function isChangePart({ parent, taskId, dueAt }: InstanceRow): boolean {
+  return parent !== undefined && (isHoldPart(taskId) || dueAt === lastValidTime);
 }

@@ -30,7 +30,7 @@ import { maxListedIds } from '../manage/cancellation.js';
 import type { Ownership } from '../lead/ownership.js';
 import type { LastRuns } from '../recover/last-runs.js';
 import type { ScheduleQueries } from '../store/schedule-store.js';
-import { backfill, type BackfillDeps } from '../manage/backfill.js';
+import { backfill, type BackfillDeps } from '../rerun/backfill.js';
 import { forecastSchedules } from '../status/forecast-schedules.js';
 import { previewCalendar, previewSchedule } from '../schedule/preview-times.js';
 import { findVersion, listVersions } from '../status/schedule-versions.js';

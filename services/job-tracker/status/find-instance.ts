@@ -5,7 +5,7 @@ import type { GetInstanceResponse } from '../../../shared/grpc/generated/lts/v1/
 import { isId } from '../../../shared/ids.js';
 import { groupForm, taskIdForm } from '../../../shared/job/job-names.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import { leftOutAtWait } from '../complete/left-out-parts.js';
+import { leftOutAtWait } from '../complete/rerun/left-out-parts.js';
 import type { Ownership } from '../lead/ownership.js';
 import { retryIdOf } from '../store/retry-id.js';
 import { isFinal } from '../store/instance-state.js';

@@ -1,10 +1,10 @@
 import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import type { WorkerPin__Output } from '../../../../shared/grpc/generated/lts/v1/WorkerPin.js';
 import { refuse } from '../../../../shared/job/field-checks.js';
-import { inheritedBy } from '../../admit/inherited.js';
+import { inheritedBy } from '../../admit/rerun/inherited.js';
 import { placementOf } from '../../admit/placement-of.js';
-import { repeatedState } from '../../admit/repeated-state.js';
-import type { OwedStore } from '../../queue/owed-parts.js';
+import { repeatedState } from '../../admit/rerun/repeated-state.js';
+import type { OwedStore } from '../../queue/rerun/owed-parts.js';
 import type { RunPolicy } from '../../store/queue-rows.js';
 import { mayRun } from '../../dispatch/choose-worker.js';
 import type { Worker } from '../../dispatch/worker.js';

@@ -11,7 +11,7 @@
  *   runs that a release without ledgers has made      are entered by the rule of that release, and its gaps are MISSED
  *
  * The ledger outlasts its schedule, together with the last runs (recover/last-runs.ts). A retry without a schedule is
- * entered there (manage/past-retries.ts), and the next schedule of the task inherits it (earlier-slots.ts).
+ * entered there (rerun/past-retries.ts), and the next schedule of the task inherits it (earlier-slots.ts).
  */
 import { createHash } from 'node:crypto';
 import { dayMs } from '../../../../shared/schedule/civil-date.js';

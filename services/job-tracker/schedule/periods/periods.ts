@@ -6,7 +6,7 @@ import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import { planFromText, planOf } from '../../../../shared/schedule/schedule-plan.js';
 import { spreadOf } from '../../../../shared/schedule/spread.js';
 import { Semaphore } from '../../../../shared/semaphore.js';
-import { haveSameData } from '../../queue/same-data.js';
+import { haveSameData } from '../../queue/rerun/same-data.js';
 import type { Fire, ScheduleRow } from '../../store/schedule-store.js';
 import type { WithStatus } from '../../store/status-store.js';
 import { type Calendars, mayHavePeriods } from '../calendars.js';

@@ -9,7 +9,7 @@ import {
 import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import { isNever } from '../../../../shared/schedule/never.js';
-import { mayHaveDoneWork, type ObstacleStore } from '../../queue/done-work.js';
+import { mayHaveDoneWork, type ObstacleStore } from '../../queue/rerun/done-work.js';
 import type { InstanceRow, WithStatus } from '../../store/status-store.js';
 
 /** The work that a run of a schedule stands for. */

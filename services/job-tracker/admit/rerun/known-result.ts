@@ -1,0 +1,232 @@
+import { isDeepStrictEqual } from 'node:util';
+import { LRUCache } from 'lru-cache';
+import { LtsError, toLtsError } from '../../../../shared/errors/lts-error.js';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import { decodeJob, readGivenFields } from '../../../../shared/grpc/codecs/job-codec.js';
+import { earlierRunGone, maxRepeats } from '../../../../shared/job/repeats.js';
+import { journalPrefix } from '../../../../shared/workflow/journal.js';
+import { contentFields } from '../../../../shared/workflow/part-content.js';
+import { type ObstacleStore, succeededAlone } from '../../queue/rerun/done-work.js';
+import { checkChangedPart } from './changed-part.js';
+import { inheritedBy } from './inherited.js';
+import { checkOtherAdders, checkRenamed, earlierNameOf } from './moved-parts.js';
+import { refuseRacingStep } from './racing-step.js';
+import { withRepeated, withRetries } from '../../store/find-runs.js';
+import { partIdOf } from '../../../../shared/workflow/part-id.js';
+import { hasParts, someHasParts } from '../../queue/part-pages.js';
+import { PartPositions } from '../../queue/rerun/part-positions.js';
+import type { Inherited } from '../../store/queue-rows.js';
+import type { InstanceRow } from '../../store/status-store.js';
+import type { RunState } from '../../store/run-state-store.js';
+import { repeatedState, stateLeftBy } from './repeated-state.js';
+import { onlyStepElsewhere } from '../../../../shared/workflow/step-elsewhere.js';
+
+/** Time after which an earlier run that no retry has asked for is forgotten. It holds an entry for each numbered part. */
+const idleRunMs = 10 * 60_000;
+
+export type KnownResultStore = ObstacleStore;
+
+/** The result of a job that need not run again, or the state with which it begins. */
+export type Known = string | RunState | undefined;
+
+/** Further findings of a search: the warnings for the reply, and what the policy of the job must keep. */
+export interface Findings {
+  warnings: string[];
+  inherited?: Inherited | undefined;
+  /** Number of the wait that has covered the part in an earlier run. */
+  earlierWait?: number | undefined;
+}
+
+/** The position of a search in the chain of earlier runs. */
+interface Search {
+  runId: string;
+  depth: number;
+  /** Whether a later run has had the part without a result, so that a deleted run had none either. */
+  wasDue: boolean;
+  findings: Findings;
+}
+
+/** A run that others repeat. Its members are undefined until they are needed. */
+interface EarlierRun {
+  /** Id of the run that it repeats in turn, or empty. Resolves with undefined if it is deleted. */
+  repeats?: Promise<string | undefined>;
+  positions?: PartPositions;
+  /** Promise of the newest answer. */
+  answered?: Promise<unknown>;
+}
+
+/** Finds the result or state that a job or part takes over from an earlier run. */
+export class KnownResults {
+  readonly #store: KnownResultStore;
+  readonly #runs = new LRUCache<string, EarlierRun>({ max: 10 * maxRepeats, ttl: idleRunMs });
+
+  constructor(store: KnownResultStore) {
+    this.#store = store;
+  }
+
+  /**
+   * Returns no result if the part must run: it did not succeed there, had other content, or added parts, which only it
+   * can add again. The answers for one run come in the order of the calls, so that its parts are stored in that order.
+   *
+   * @param findings gets filled in
+   */
+  of(job: Job__Output, findings: Findings = { warnings: [] }): Promise<Known> {
+    const runId = job.parent?.repeats ?? '';
+    const run = this.#run(job, runId);
+    const found = this.#search(job, runId, findings);
+    const answer = Promise.allSettled([run.answered, found]).then(() => found);
+    // A failed read is not cached.
+    run.answered = answer.catch(
+      (error: unknown) => toLtsError(error).reason === 'INVALID_ARGUMENT' || this.#runs.clear(),
+    );
+    return answer;
+  }
+
+  sweep(): void {
+    this.#runs.purgeStale();
+  }
+
+  invalidate(): void {
+    this.#runs.clear();
+  }
+
+  /** A job of another group finds no parts of a run, and must not share that finding. */
+  #run({ node_group: group }: Job__Output, runId: string): EarlierRun {
+    const run = this.#runs.get(`${group} ${runId}`) ?? {};
+    this.#runs.set(`${group} ${runId}`, run);
+    return run;
+  }
+
+  async #search(job: Job__Output, runId: string, findings: Findings): Promise<Known> {
+    const search: Search = { runId, depth: 1, wasDue: false, findings };
+    let known: Known;
+    if (runId === '') known = await this.#stateOf(job);
+    else known = await (job.parent?.step ? this.#resultOfStep(job, runId) : this.#find(job, search));
+    if (typeof known !== 'string' && (!job.parent || job.parent.step))
+      findings.inherited = await inheritedBy(this.#store, job, known);
+    return known;
+  }
+
+  /** The worker of a workflow names the run that has the result, and the parts that a step adds are its own. */
+  async #resultOfStep(job: Job__Output, runId: string): Promise<string | undefined> {
+    const step = await this.#store.status.findInstance({ id: job.repeats || partIdOf(runId, job.task_id) });
+    if (step === undefined) await this.#refuseNew(job, job.parent?.instance_id ?? '');
+    if (step?.nodeGroup !== job.node_group || step.state !== 'SUCCEEDED') return undefined;
+    return isSameStep(decodeJob(step.job ?? Buffer.alloc(0)), job) ? step.message : undefined;
+  }
+
+  async #find(job: Job__Output, search: Search): Promise<Known> {
+    const { runId, depth, wasDue, findings } = search;
+    const run = this.#run(job, runId);
+    const positions = (run.positions ??= new PartPositions(this.#store, { id: runId, nodeGroup: job.node_group }));
+    const name = await earlierNameOf(this.#store, job, positions);
+    const earlier = name ? await this.#store.status.findInstance({ id: partIdOf(runId, name) }) : undefined;
+    if (earlier !== undefined && earlier.nodeGroup !== job.node_group) return undefined;
+    const stored = decodeJob(earlier?.job ?? Buffer.alloc(0));
+    const hasSucceeded = earlier?.state === 'SUCCEEDED';
+    const isSame = earlier !== undefined && isSamePart(stored, job);
+    const [isChanged, isNamed] = [!isSame && !job.shard, !job.parent?.occurrence];
+    // A position says nothing about the work.
+    const isAbsent = earlier === undefined || (isChanged && (await positions.keyOf(earlier.taskId)) !== name);
+    if (!isAbsent) findings.earlierWait = Math.max(findings.earlierWait ?? 0, earlier.waitNumber ?? 0);
+    const isRenamed = isAbsent && isChanged && isNamed && (await checkRenamed(this.#store, job, positions));
+    if (isAbsent && !isNamed && name)
+      findings.warnings.push(...(await checkOtherAdders(this.#store, job, positions, name)));
+    const alone = earlier && !hasSucceeded ? await this.#retriedAlone(earlier, job, isSame) : undefined;
+    if (alone !== undefined) return alone;
+    if (earlier && isChanged && isNamed && !isRenamed)
+      findings.warnings.push(...(await checkChangedPart(this.#store, earlier)));
+    if (isSame && !hasSucceeded && stored.known_result !== undefined) return stored.known_result;
+    if (isAbsent || (!hasSucceeded && earlier.runState === undefined)) {
+      const hasRun = !isAbsent && earlier.attempts > 0 && stored.known_result === undefined;
+      if (hasRun || depth === maxRepeats) return undefined;
+      const before = await (run.repeats ??= this.#repeatedBy(runId));
+      const isDue = wasDue || !isAbsent;
+      if (before === undefined && !isDue) await this.#refuseUnknownPart(job);
+      return before ? this.#find(job, { ...search, runId: before, depth: depth + 1, wasDue: isDue }) : undefined;
+    }
+    if (!isSame) return undefined;
+    const hasAddedParts = (): Promise<boolean> => positions.hasAdded(earlier.id);
+    if (!hasSucceeded) return stateLeftBy(earlier, hasAddedParts);
+    return (await hasAddedParts()) ? undefined : earlier.message;
+  }
+
+  /** Returns the result or state of a failed part that was retried by its own id. Refuses it if only that retry can go on. */
+  async #retriedAlone(part: InstanceRow, job: Job__Output, isSame: boolean): Promise<Known> {
+    const retries = (await withRetries(this.#store, [part])).slice(1);
+    if (!isSame && !retries.some((each) => isSamePart(decodeJob(each.job ?? Buffer.alloc(0)), job))) return undefined;
+    const done = retries.find(({ state, endedAt }) => state === 'SUCCEEDED' || endedAt === 0);
+    if (done?.endedAt === 0)
+      throw new LtsError('INVALID_ARGUMENT', `its work runs by itself, as ${done.id}; retry when that has ended`);
+    if (done) return done.message;
+    if (await someHasParts(this.#store, retries))
+      throw new LtsError(
+        'INVALID_ARGUMENT',
+        `it has added parts by itself; finish it first with "lts job retry ${retries.at(-1)?.id} --only-failed"`,
+      );
+    const saved = retries.findLast(({ runState }) => runState?.checkpoint);
+    return saved && stateLeftBy(saved, () => Promise.resolve(false));
+  }
+
+  async #repeatedBy(id: string): Promise<string | undefined> {
+    const run = await this.#store.status.findInstance({ id });
+    return run && readGivenFields(run.job ?? Buffer.alloc(0)).repeats;
+  }
+
+  /** Refuses a part that may have run in a deleted run, unless one of the later runs has got beyond that one. */
+  async #refuseUnknownPart(job: Job__Output): Promise<void> {
+    const { status } = this.#store;
+    const adder = await status.findInstance({ id: job.parent?.instance_id ?? '' });
+    const isStep = readGivenFields(adder?.job ?? Buffer.alloc(0)).parent?.step;
+    const own = adder?.parent !== undefined && !isStep ? await status.findInstance({ id: adder.parent }) : adder;
+    if (own === undefined) return;
+    for (const run of await withRepeated(this.#store, own)) {
+      const checkpoint = run.runState?.checkpoint;
+      if (run !== own && run.message.includes(earlierRunGone)) return;
+      // A run gets the checkpoint of an earlier one only together with its parts.
+      if (checkpoint && (checkpoint.startsWith(journalPrefix) || (await hasParts(this.#store, run)))) return;
+      if ((await status.listAttempts(run.id)).some(({ outcome }) => outcome === 'SLEEPS')) return;
+    }
+    await this.#refuseNew(job, own.id);
+  }
+
+  /** Refuses a part for its deleted earlier run, unless it is only added again. */
+  async #refuseNew(job: Job__Output, runId: string): Promise<void> {
+    if (!(await this.#store.status.findInstance({ id: partIdOf(runId, job.task_id) })))
+      throw new LtsError('INVALID_ARGUMENT', earlierRunGone);
+  }
+
+  async #stateOf(job: Job__Output): Promise<Known> {
+    const result = job.parent?.step ? await this.#resultOfFailedStep(job) : undefined;
+    if (result !== undefined) return result;
+    await refuseRacingStep(this.#store, job);
+    return repeatedState(this.#store, job);
+  }
+
+  /** Returns the result of a step that has succeeded by its own id, or was cancelled before it had reported a known one. */
+  async #resultOfFailedStep(job: Job__Output): Promise<string | undefined> {
+    const earlier = await this.#store.status.findInstance({ id: job.repeats });
+    if (earlier?.nodeGroup !== job.node_group) return undefined;
+    const stored = decodeJob(earlier.job ?? Buffer.alloc(0));
+    if (!isSameStep(stored, job)) return undefined;
+    return stored.known_result ?? (await succeededAlone(this.#store, earlier))?.message;
+  }
+}
+
+/** Whether a step works on the data that it had in an earlier run. Other edits of its schedule do not undo its work. */
+function isSameStep(stored: Job__Output, job: Job__Output): boolean {
+  const payloadOf = (each: Job__Output): unknown =>
+    (each.payload.length === 0 && onlyStepElsewhere(each)?.job?.payload) || each.payload;
+  return haveSameInputs(stored, job) && isDeepStrictEqual(payloadOf(stored), payloadOf(job));
+}
+
+function isSamePart(stored: Job__Output, job: Job__Output): boolean {
+  return contentFields.every((field) =>
+    field === 'inputs' && job.shard ? haveSameInputs(stored, job) : isDeepStrictEqual(stored[field], job[field]),
+  );
+}
+
+/** Compares the inputs that both have. An edit can change the edges, and `any` gets the results that happen to be there. */
+function haveSameInputs(stored: Job__Output, job: Job__Output): boolean {
+  return Object.entries(job.inputs).every(([name, text]) => (stored.inputs[name] ?? text) === text);
+}

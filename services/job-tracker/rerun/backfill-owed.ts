@@ -1,0 +1,175 @@
+import { formatInstant } from '../../../shared/schedule/instant.js';
+import { counted } from '../../../shared/text/counted.js';
+import type { Clock } from '../../../shared/time/clock.js';
+import type { Ledger } from '../schedule/periods/ledger.js';
+import { mayBeOpen } from '../schedule/periods/open-slots.js';
+import type { Occurrence } from '../schedule/periods/period-times.js';
+import { closesPeriod, keptRuns, type LastRun, withPeriods } from '../schedule/periods/run-periods.js';
+import { RanTimes } from '../schedule/ran-times.js';
+import type { Searches } from '../status/searches.js';
+import type { InstanceState } from '../store/instance-state.js';
+import type { ScheduleRow } from '../store/schedule-store.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
+import type { ObstacleStore } from '../queue/rerun/done-work.js';
+
+export interface OwedDeps {
+  store: ObstacleStore & WithStatus<'listInstances' | 'findJobs' | 'findLastRuns' | 'knownSince'>;
+  searches: Searches;
+  lastRuns: { retentionMs: number };
+  clock: Clock;
+}
+
+type StoredRun = LastRun & Pick<InstanceRow, 'manual'>;
+
+const pageRows = 1_000;
+const maxNamedRanges = 20;
+/** States of rows whose time a backfill runs again. */
+const repeatableStates: readonly InstanceState[] = ['FAILED', 'LOST', 'CANCELLED', 'REPLACED', 'MISSED', 'DISCARDED'];
+
+/**
+ * Returns the times of a backfill that have had no run, or only runs that are known to have failed without saved
+ * work. With a ledger, slots are compared instead of times. `unknown` has the times that may or may not have had a run.
+ */
+export async function owedAmong(
+  deps: OwedDeps,
+  row: ScheduleRow,
+  times: readonly Occurrence[],
+  ledger: Ledger | undefined,
+): Promise<{ owed: Occurrence[]; unknown: Occurrence[]; warnings: string[]; storedIds: string[] }> {
+  const { store, lastRuns, clock } = deps;
+  const stored = await storedRuns(deps, row, ledger ? 0 : (times[0]?.at ?? Infinity), ledger);
+  // A kept failure proves nothing, because the success of its retry may not have been kept.
+  const kept = keptRuns(await store.status.findLastRuns(row.sched));
+  const isDone = matcher(
+    [...stored, ...kept].filter(({ state }) => !repeatableStates.includes(state)),
+    ledger,
+  );
+  const hasRow = matcher(stored, ledger);
+  // Later runs are deleted after the scheduled one.
+  const hasFirstRow = matcher(
+    stored.filter(({ manual, scheduledAt }) => !manual && scheduledAt > 0),
+    ledger,
+  );
+  const keptSince = Math.max(clock.now() - lastRuns.retentionMs, await store.status.knownSince());
+  const { since } = new RanTimes(row);
+  const isUnknown = ({ at }: Occurrence): boolean => at < keptSince && (ledger?.isUnknown(at) ?? at >= since);
+  const isOpen = async (time: Occurrence): Promise<boolean> => {
+    if (hasFirstRow(time)) return true;
+    if (isUnknown(time)) return false;
+    for (const slot of time.slots) if (!(await mayBeOpen(store, ledger?.entries ?? {}, kept, slot))) return false;
+    return true;
+  };
+  const [owed, deleted, unknown]: [Occurrence[], Occurrence[], Occurrence[]] = [[], [], []];
+  for (const time of times) {
+    // Without a ledger, the schedule would run its due times once more.
+    if (isDone(time) || (!ledger && time.at >= (row.nextAt ?? Infinity))) continue;
+    if (hasRow(time) && (await isOpen(time))) owed.push(time);
+    else if (ledger?.hasRun(time)) deleted.push(time);
+    else (isUnknown(time) ? unknown : owed).push(time);
+  }
+  const isHalfDone = matcher(await halfDoneRuns(store, stored, [...owed, ...deleted], ledger), ledger);
+  const wasHalfDone = matcher(
+    kept.filter((run) => run.closesPeriod),
+    ledger,
+  );
+  const halfDone = [...deleted, ...owed].filter(isHalfDone).toSorted((a, b) => a.at - b.at);
+  const gone = deleted.filter((time) => !isHalfDone(time));
+  const [unseen, unfinished] = [gone.filter((time) => !wasHalfDone(time)), gone.filter(wasHalfDone)];
+  const warnings = skipWarnings({ unseen, unfinished, halfDone });
+  if (unknown.length > 0) warnings.push(unknownWarning(times, new Set(unknown)));
+  return { owed: owed.filter((time) => !isHalfDone(time)), unknown, warnings, storedIds: stored.map(({ id }) => id) };
+}
+
+/** Names the unknown times as ranges that contain no other time. */
+function unknownWarning(times: readonly Occurrence[], unknown: ReadonlySet<Occurrence>): string {
+  const split: Occurrence[][] = [[]];
+  for (const time of times)
+    if (unknown.has(time)) split.at(-1)?.push(time);
+    else split.push([]);
+  const ranges = split.filter(({ length }) => length > 0);
+  const names = ranges.slice(0, maxNamedRanges).map(named).join(', ');
+  return `skipped ${names}${ranges.length > maxNamedRanges ? ' and later ones' : ''} whose outcome is not known, because the retention has passed; check their work, and run each missing one with lts schedule trigger --at`;
+}
+
+function skipWarnings({
+  unseen,
+  unfinished,
+  halfDone,
+}: Record<'unseen' | 'unfinished' | 'halfDone', Occurrence[]>): string[] {
+  const warnings: string[] = [];
+  if (unseen.length > 0)
+    warnings.push(
+      `the runs for ${named(unseen)} are not kept any more; if one has failed, repeat its time with --again`,
+    );
+  if (unfinished.length > 0)
+    warnings.push(
+      `skipped ${named(unfinished)} whose runs may have done part of their work, and are past the retention; do the rest by hand, or repeat all of it with --again`,
+    );
+  if (halfDone.length > 0)
+    warnings.push(
+      `skipped ${named(halfDone)} whose runs were cut off or have done part of their work; check what they have done, then finish them with lts job retry --only-failed, or repeat all of it with --again`,
+    );
+  return warnings;
+}
+
+/** Returns the unsuccessful runs that were lost or have saved work, and may be for one of these times. */
+async function halfDoneRuns(
+  store: ObstacleStore,
+  runs: readonly LastRun[],
+  owed: readonly Occurrence[],
+  ledger: Ledger | undefined,
+): Promise<LastRun[]> {
+  const times = new Set(owed.map(({ at }) => at));
+  const found: LastRun[] = [];
+  for (const run of runs) {
+    const mayBeOwed =
+      repeatableStates.includes(run.state) && (ledger?.times.isOncePerPeriod || times.has(run.scheduledAt));
+    if (mayBeOwed && run.state !== 'MISSED' && (await closesPeriod(store, run))) found.push(run);
+  }
+  return found;
+}
+
+function named(times: readonly Occurrence[]): string {
+  const ends = new Set([times[0], times.at(-1)].map((time) => formatInstant(time?.at ?? 0)));
+  return `${counted(times.length, 'time')} (${[...ends].join(' to ')})`;
+}
+
+/** Returns a test whether one of these runs is for an occurrence. */
+function matcher(runs: readonly LastRun[], ledger: Ledger | undefined): (time: Occurrence) => boolean {
+  const [slots, times] = [new Set<number>(), new Set<number>()];
+  for (const { scheduledAt, nominal = scheduledAt, period, state } of runs) {
+    // Earlier releases kept no period, and took it from the scheduled time.
+    const isEarlier = period === undefined && ledger?.times.isOncePerPeriod && state === 'SUCCEEDED';
+    const slot = isEarlier ? ledger.times.slotAt(nominal) : ledger?.times.slotOf({ nominal, period });
+    if (slot !== undefined) slots.add(slot);
+    if (slot === undefined || !ledger?.times.isOncePerPeriod) times.add(scheduledAt);
+  }
+  return (time) => times.has(time.at) || time.slots.some((slot) => slots.has(slot));
+}
+
+/** Reads the runs that were created since `from`. */
+async function storedRuns(
+  { store, searches }: OwedDeps,
+  { nodeGroup, taskId }: ScheduleRow,
+  from: number,
+  ledger: Ledger | undefined,
+): Promise<StoredRun[]> {
+  const runs: StoredRun[] = [];
+  let before: number | undefined;
+  do {
+    const filter = { nodeGroup, taskId, states: [], before, limit: pageRows };
+    const page = await searches.run(() => store.status.listInstances(filter));
+    const rows = page.rows.map(({ id, scheduledAt, createdAt, state, endedAt, manual }) => ({
+      id,
+      scheduledAt,
+      createdAt,
+      state,
+      endedAt,
+      manual,
+    }));
+    runs.push(...(ledger ? await withPeriods(store, rows) : rows));
+    // A run is created after its scheduled time.
+    before = (page.rows.at(-1)?.createdAt ?? from) < from ? undefined : page.nextBefore;
+  } while (before !== undefined);
+  return runs;
+}

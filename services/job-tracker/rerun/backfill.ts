@@ -1,0 +1,174 @@
+import type { StartCheck } from '../../../shared/access/job-rights.js';
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import type { BackfillScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/BackfillScheduleRequest.js';
+import type { BackfillScheduleResponse } from '../../../shared/grpc/generated/lts/v1/BackfillScheduleResponse.js';
+import { derivedId, isId, newId, timeOfId } from '../../../shared/ids.js';
+import { refuseSeconds } from '../../../shared/job/field-checks.js';
+import { neverAt } from '../../../shared/schedule/never.js';
+import { counted } from '../../../shared/text/counted.js';
+import type { Clock } from '../../../shared/time/clock.js';
+import { timeSlices } from '../../../shared/time/time-slices.js';
+import type { ScheduleRow } from '../store/schedule-store.js';
+import type { Calendars } from '../schedule/calendars.js';
+import type { RepairLocks } from '../queue/rerun/repair-locks.js';
+import type { Occurrence, PeriodTimes } from '../schedule/periods/period-times.js';
+import { ledgerOf } from '../schedule/periods/periods.js';
+import type { Scheduler } from '../schedule/scheduler.js';
+import { type OwedDeps, owedAmong } from './backfill-owed.js';
+import type { WithStatus } from '../store/status-store.js';
+import type { ScheduleControl } from '../manage/schedules/schedule-control.js';
+import type { TriggerOrder } from '../manage/schedules/trigger-order.js';
+
+export interface BackfillDeps extends OwedDeps {
+  schedules: Pick<ScheduleControl, 'trigger'>;
+  scheduler: Pick<Scheduler, 'plans' | 'periods'>;
+  calendars: Calendars;
+  repairLocks: RepairLocks;
+  store: OwedDeps['store'] & WithStatus<'findSchedule'>;
+  clock: Clock;
+  /** The check of the jobs that the caller may start. */
+  checkStart?: StartCheck | undefined;
+}
+
+/** Maximum number of runs that one call creates. It equals the limit on a schedule's live runs. */
+const maxRuns = 1_000;
+/** Number of runs that are created at once. */
+const runsPerChunk = 50;
+/** Part of the period that is searched without a pause: 30 days. */
+const searchStepMs = 30 * 86_400_000;
+
+/**
+ * Creates runs for the scheduled times of a period. Their ids are derived from the call's id and their time, so a
+ * repeated call creates no duplicates. The calls of a schedule take turns, so that each sees the runs of the one before.
+ */
+export async function backfill(
+  deps: BackfillDeps,
+  request: BackfillScheduleRequest__Output,
+): Promise<BackfillScheduleResponse> {
+  return deps.repairLocks.run({ nodeGroup: request.node_group, taskId: request.task_id }, () => fill(deps, request));
+}
+
+async function fill(deps: BackfillDeps, request: BackfillScheduleRequest__Output): Promise<BackfillScheduleResponse> {
+  const { clock, store, checkStart } = deps;
+  const { node_group: nodeGroup, task_id: taskId, at_once: atOnce, again } = request;
+  const now = clock.now();
+  const { from, until } = periodOf(request, now);
+  const row = await store.status.findSchedule(nodeGroup, taskId);
+  if (row === undefined)
+    throw new LtsError('NOT_FOUND', `group ${nodeGroup} has no live schedule ${taskId}; check the task and the group`);
+  await deps.calendars.refreshFor([row]);
+  const facts = await deps.scheduler.periods.read(row);
+  const ledger = ledgerOf(row, facts, now);
+  const times = await timesOf(deps, row, facts.times, from, until);
+  const all = { owed: times, unknown: [], warnings: [] as string[], storedIds: [] };
+  const { owed: open, unknown, warnings, storedIds } = again ? all : await owedAmong(deps, row, times, ledger);
+  if (facts.times.next(now)?.at === neverAt)
+    warnings.push(`schedule ${taskId} has no times of its own; run a past period with "lts schedule trigger --at"`);
+  if (open.length > maxRuns)
+    throw new LtsError(
+      'INVALID_ARGUMENT',
+      `the period has more than ${maxRuns} times that have not run; choose a shorter one, and the next one after it`,
+    );
+  if (request.dry_run)
+    return {
+      scheduled_times: open.map(({ at }) => at),
+      instance_ids: [],
+      skipped: times.length - open.length - unknown.length,
+      unknown_times: unknown.map(({ at }) => at),
+      warnings,
+    };
+  const callId = request.instance_id || newId(now);
+  const idOf = ({ nominal }: Occurrence): string => derivedId(`backfill ${callId} ${nominal}`, timeOfId(callId));
+  const ids = await triggerAll(
+    deps,
+    open.map((time) => ({
+      nodeGroup,
+      taskId,
+      scheduledTime: time.at,
+      nominal: time.nominal,
+      // The schedule itself, or a retry, may run the period meanwhile.
+      isOnlyFirst: !again && ledger?.hasRun(time) === false,
+      isRepair: !again,
+      extParams: {},
+      payload: undefined,
+      atOnce: atOnce || 1,
+      checkStart,
+      instanceId: idOf(time),
+    })),
+  );
+  // A call that was sent again has skipped the runs of its first try.
+  const earlier = storedIds.filter((id) => timeOfId(id) === timeOfId(callId));
+  const own = new Set([...earlier, ...ids]);
+  const started = (earlier.length > 0 ? times : open).filter((time) => own.has(idOf(time)));
+  return {
+    scheduled_times: started.map(({ at }) => at),
+    instance_ids: started.map(idOf),
+    skipped: times.length - started.length - unknown.length,
+    unknown_times: unknown.map(({ at }) => at),
+    warnings,
+  };
+}
+
+async function triggerAll({ schedules }: BackfillDeps, orders: readonly TriggerOrder[]): Promise<string[]> {
+  const ids: string[] = [];
+  for (let at = 0; at < orders.length; at += runsPerChunk) {
+    const results = await Promise.allSettled(
+      orders.slice(at, at + runsPerChunk).map((order) => schedules.trigger(order)),
+    );
+    for (const each of results) if (each.status === 'fulfilled') ids.push(each.value.instanceId);
+    for (const each of results) if (each.status === 'rejected') throw withProgress(each.reason, ids, orders.length);
+  }
+  return ids;
+}
+
+/** Adds to the error of a backfill how many runs it has created, since these run all the same. */
+function withProgress(error: unknown, ids: readonly string[], wanted: number): unknown {
+  const created = ids.filter(Boolean).length;
+  if (created === 0 || !(error instanceof LtsError)) return error;
+  const { reason, message, owner } = error;
+  const progress = `The backfill has created ${counted(created, 'run')} of ${wanted}, oldest first`;
+  return new LtsError(reason, `${message}. ${progress}`, { cause: error, ...(owner && { owner }) });
+}
+
+/** Returns the period of a request. Throws INVALID_ARGUMENT. */
+function periodOf(request: BackfillScheduleRequest__Output, now: number): { from: number; until: number } {
+  const { time_from: from, time_before: before, at_once: atOnce, instance_id: id } = request;
+  refuseSeconds('time_from', from);
+  refuseSeconds('time_before', before);
+  const until = before === 0 ? now : before;
+  const refuse = (message: string): never => {
+    throw new LtsError('INVALID_ARGUMENT', message);
+  };
+  if (from <= 0) refuse('time_from is missing; give the start of the period in milliseconds since 1970');
+  if (until > now) refuse('time_before is in the future; the schedule itself runs the times to come');
+  if (until <= from)
+    refuse(`the period ends at ${until}, before it begins at ${from}; give the later time in time_before`);
+  if (atOnce < 0 || atOnce > maxRuns) refuse(`at_once is ${atOnce}; use 1 to ${maxRuns}, or 0 for 1`);
+  if (id !== '' && !isId(id)) refuse('instance_id is no UUIDv7 in lower case; give one, or leave it out');
+  return { from, until };
+}
+
+/** Returns the scheduled times of the period, including those before the schedule's start. */
+async function timesOf(
+  { clock }: BackfillDeps,
+  row: ScheduleRow,
+  times: PeriodTimes,
+  from: number,
+  until: number,
+): Promise<Occurrence[]> {
+  const { plan } = times;
+  if (plan.times.kind === 'repeat' && plan.times.fixedDelay)
+    throw new LtsError(
+      'INVALID_ARGUMENT',
+      `schedule ${row.taskId} counts from the end of each run, so past times are not known; trigger it instead`,
+    );
+  const found: Occurrence[] = [];
+  const giveWay = timeSlices(clock);
+  for (let start = from; start < until; start += searchStepMs) {
+    await giveWay();
+    for (const each of times.between(start, Math.min(start + searchStepMs, until)))
+      if (found.push(each) > 100 * maxRuns)
+        throw new LtsError('INVALID_ARGUMENT', `the period has more than ${100 * maxRuns} times; choose a shorter one`);
+  }
+  return found.toSorted((a, b) => a.at - b.at);
+}

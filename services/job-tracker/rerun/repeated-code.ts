@@ -1,0 +1,55 @@
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import { isCut } from '../queue/rerun/cut-hooks.js';
+import { type ObstacleStore, runElsewhere, wasCutInWork } from '../queue/rerun/done-work.js';
+import { hasParts, partPages } from '../queue/part-pages.js';
+import { numberForm } from '../../../shared/workflow/part-id.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
+
+const maxReadParts = 50;
+
+/** Returns a warning if the retry of the failed work of an at-most-once run calls code again that has not failed itself. */
+export async function repeatedCode(
+  store: WithStatus<'listAttempts' | 'listByIds'>,
+  row: InstanceRow,
+  job: Job__Output,
+  isDurable: boolean,
+): Promise<string | undefined> {
+  if (job.on_worker_loss !== 'ON_WORKER_LOSS_FAIL' || job.workflow) return undefined;
+  if (isDurable) {
+    const last = (await store.status.listAttempts(row.id)).at(-1);
+    return last && isCut(last) ? 'a durable step that was cut off runs again, with the same key' : undefined;
+  }
+  if (await wasCutInWork(store, row)) return 'its runner was cut off and may have done its work, but is called again';
+  if (!job.sharding)
+    return (await hasParts(store, row))
+      ? 'its runner is called again, and repeats its work outside of parts'
+      : undefined;
+  if (!row.hookMark?.hasBegun) return undefined;
+  for await (const parts of partPages(store, row))
+    if (parts.some(({ taskId }) => !numberForm.test(taskId)))
+      return 'its hook after is called again, and repeats its work outside of parts';
+  return undefined;
+}
+
+/** Returns a warning if a step, shard or part at any depth is at-most-once, and was cut off. */
+export async function cutPart(store: ObstacleStore, run: InstanceRow): Promise<string | undefined> {
+  let reads = 0;
+  for await (const rows of partPages(store, run, ['FAILED', 'LOST', 'CANCELLED']))
+    for (const { id } of rows.filter(({ attempts }) => attempts > 0)) {
+      if (++reads > maxReadParts) return undefined;
+      const row = await store.status.findInstance({ id });
+      const part = row && ((await runElsewhere(store, row)) ?? row);
+      if (part && (await wasCutInWork(store, part)))
+        return `${row.taskId} (${id}) is at-most-once and may have done its work before it was cut off, but runs again${isAdded(row) ? ' if the runner adds it; otherwise the run goes on without it, so check its work' : ''}`;
+      const inner = part && (await cutPart(store, part));
+      if (inner) return inner;
+    }
+  return undefined;
+}
+
+/** Whether a runner decides about a part, unlike about a step or shard. */
+function isAdded(part: InstanceRow): boolean {
+  const { shard, parent } = decodeJob(part.job ?? Buffer.alloc(0));
+  return !shard && !parent?.step;
+}

@@ -1,0 +1,408 @@
+import type { StartCheck } from '../../../shared/access/job-rights.js';
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
+import { quoted } from '../../../shared/errors/quoted.js';
+import { type Reason, reasons } from '../../../shared/errors/reasons.js';
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import type { RetryJobsRequest__Output } from '../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
+import type { RetriedJob } from '../../../shared/grpc/generated/lts/v1/RetriedJob.js';
+import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
+import { asRepeated, decodeJob, encodeJob, withInstanceId } from '../../../shared/grpc/codecs/job-codec.js';
+import { isId } from '../../../shared/ids.js';
+import { checkJob } from '../../../shared/job/check-job.js';
+import { groupForm, taskIdForm } from '../../../shared/job/job-names.js';
+import { isSchedule } from '../../../shared/job/check-schedule.js';
+import { jobFieldNamed } from '../../../shared/job/job-fields.js';
+import { unknownField } from '../../../shared/job/unknown-field.js';
+import { fixedPeriodOf } from '../../../shared/calendar/data-period.js';
+import type { Clock } from '../../../shared/time/clock.js';
+import { withLinkedTrace } from '../../../shared/trace/job-bytes.js';
+import type { Ownership } from '../lead/ownership.js';
+import { closesPeriod, periodOfRow } from '../schedule/periods/run-periods.js';
+import { isFinal, type FinalState } from '../store/instance-state.js';
+import { hasParts } from '../queue/part-pages.js';
+import type { ObstacleStore } from '../queue/rerun/done-work.js';
+import type { LockTask, RepairLocks } from '../queue/rerun/repair-locks.js';
+import type { Searches } from '../status/searches.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
+import type { ScheduleControl } from '../manage/schedules/schedule-control.js';
+import type { TriggerOrder } from '../manage/schedules/trigger-order.js';
+import type { Admission } from '../admit/admission.js';
+import { causeOf } from '../status/failure-cause.js';
+import { endedFilter } from '../status/ended-filter.js';
+import { refuseUnforced } from './retry-obstacles.js';
+import { mayHaveLateSuccess } from './late-success.js';
+import { LaterRuns } from './later-runs.js';
+import { rivalObstacle, RivalRuns } from './rival-runs.js';
+import type { PastRetries } from './past-retries.js';
+import { choosesSteps } from './rerun-of.js';
+import { retryIdOf } from '../store/retry-id.js';
+import { taskOfStep } from '../../../shared/workflow/step-elsewhere.js';
+import { enclosingRunOf, outermostRunOf } from '../status/enclosing-run.js';
+import { RetryOrder, tokenForm } from './retry-order.js';
+import { planRetry, type RetryPlan } from './retry-plan.js';
+import type { HandlerEntries } from './undone-work.js';
+import { hasDroppedWork } from '../queue/rerun/withdrawn-retry.js';
+import { pageSize } from '../../../shared/grpc/pages.js';
+
+const failedStates: readonly FinalState[] = ['FAILED', 'LOST', 'CANCELLED'];
+
+export interface RetryDeps {
+  ownership: Pick<Ownership, 'require'>;
+  store: ObstacleStore & WithStatus<'listInstances' | 'findSchedule' | 'findPastPeriods'>;
+  admission: Pick<Admission, 'retry'>;
+  schedules: Pick<ScheduleControl, 'trigger'>;
+  catalog: HandlerEntries;
+  pastRetries: PastRetries;
+  repairLocks: RepairLocks;
+  searches: Searches;
+  clock: Clock;
+  /** The check of the jobs that the caller may start. */
+  checkStart?: StartCheck | undefined;
+}
+
+/** An ended run with the result of its retry. */
+export interface Retried extends Omit<RetriedJob, 'instance'> {
+  row: InstanceRow;
+}
+
+/** A page of retried jobs. */
+export interface RetriedPage {
+  retried: Retried[];
+  nextToken: string;
+  skipped: number;
+}
+
+const maxRows = 1_000;
+/** Number of jobs whose bytes are in memory at once. */
+const chunkRows = 50;
+/** Approximate maximum duration of a step. Its caller waits for ten seconds. */
+const stepMs = 2_000;
+
+/**
+ * Runs one step of a retry. Only the token holds the position, and the id of a new run depends on the ended one. So a
+ * repeated step, here or at the next owner of the group, runs nothing twice.
+ */
+export async function retryMany(deps: RetryDeps, request: RetryJobsRequest__Output): Promise<RetriedPage> {
+  check(request);
+  deps.ownership.require(request.node_group);
+  if (request.instance_id !== '') return retryOne(deps, request);
+  // The wait for the lock counts, so that concurrent steps still answer in time.
+  const until = deps.clock.monotonic() + stepMs;
+  const step = (lock: LockTask): Promise<RetriedPage> => retryByFilter(deps, request, until, lock);
+  if (request.dry_run) return step(() => Promise.resolve());
+  return deps.repairLocks.runForFilter({ nodeGroup: request.node_group, taskId: request.task_id }, step);
+}
+
+async function retryByFilter(
+  deps: RetryDeps,
+  request: RetryJobsRequest__Output,
+  until: number,
+  lock: LockTask,
+): Promise<RetriedPage> {
+  const { store, clock, searches } = deps;
+  const filter = { ...endedFilter(request), nodeGroup: request.node_group, limit: maxRows };
+  const max = pageSize(request.page_size, maxRows, maxRows);
+  const [later, rivals] = [new LaterRuns(store), new RivalRuns(store)];
+  const isStillOwed = async (row: InstanceRow): Promise<boolean> => {
+    if ((await store.status.findInstance({ id: retryIdOf(row) })) !== undefined) return false;
+    return (await rivals.isOwed(row, filter.states)) ?? !(await later.has(row));
+  };
+  const done: RetriedPage = { retried: [], skipped: 0, nextToken: request.page_token };
+  const order = new RetryOrder(
+    (before) => searches.run(() => store.status.listInstances({ ...filter, before })),
+    request.page_token,
+  );
+  do {
+    const found = await order.next(Math.min(chunkRows, max - done.retried.length));
+    const matching = found.filter((row) => request.cause === '' || causeOf(row) === request.cause);
+    // A step or part runs again with its run.
+    const outermost = await where(matching, async (row) => (await enclosingRunOf(store, row)) === undefined);
+    await Promise.all(outermost.map(({ taskId }) => lock(taskId)));
+    const rows = await where(outermost, isStillOwed);
+    done.skipped += outermost.length - rows.length;
+    done.retried.push(...(await retryAll(deps, rows, request)));
+    done.nextToken = order.token;
+  } while (done.nextToken !== '' && done.retried.length < max && clock.monotonic() < until && !isExhausted(done));
+  return done;
+}
+
+async function where(rows: InstanceRow[], test: (row: InstanceRow) => Promise<boolean>): Promise<InstanceRow[]> {
+  const passes = await Promise.all(rows.map(test));
+  return rows.filter((_row, i) => passes[i]);
+}
+
+/** Whether further jobs would be refused as well. */
+function isExhausted({ retried }: RetriedPage): boolean {
+  return retried.some(
+    ({ reason }) => reason !== undefined && reasons[reason as Reason].code === reasons.BACKLOG_FULL.code,
+  );
+}
+
+/** Retries the named run, even if its task has run since. A refusal becomes the error of the call. */
+async function retryOne(deps: RetryDeps, request: RetryJobsRequest__Output): Promise<RetriedPage> {
+  const { instance_id: id, node_group: nodeGroup } = request;
+  const row = await deps.store.status.findInstance({ id });
+  if (row === undefined || row.nodeGroup !== nodeGroup)
+    throw new LtsError(
+      'INSTANCE_NOT_FOUND',
+      `group ${nodeGroup} has no instance ${id}; check the id and the group, or it ended too long ago to be kept (--retention, --retention-size)`,
+    );
+  if (!isFinal(row.state))
+    throw new LtsError('NOT_ENDED', `instance ${id} is ${row.state}; only ended jobs can run again`);
+  if (
+    request.only_failed &&
+    !choosesSteps(request) &&
+    row.state === 'SUCCEEDED' &&
+    !(await hasParts(deps.store, row, failedStates))
+  )
+    throw new LtsError(
+      'INVALID_ARGUMENT',
+      `run ${id} succeeded, and no part of it failed; retry a failure inside a succeeded step by its own id`,
+    );
+  const outermost = await outermostRunOf(deps.store, row);
+  const retried = await deps.repairLocks.run(outermost, () => retryEnded(deps, row, outermost, request));
+  if (retried?.outcome === 'RETRY_OUTCOME_REJECTED')
+    throw new LtsError((retried.reason ?? 'INTERNAL') as Reason, retried.message ?? '');
+  return { retried: retried === undefined ? [] : [retried], nextToken: '', skipped: 0 };
+}
+
+async function retryEnded(
+  deps: RetryDeps,
+  row: InstanceRow,
+  outermost: InstanceRow,
+  request: RetryJobsRequest__Output,
+): Promise<Retried | undefined> {
+  const { store } = deps;
+  const retry = await store.status.findInstance({ id: retryIdOf(row) });
+  const isDropped = retry !== undefined && request.only_failed && (await hasDroppedWork(store, row, retry));
+  const known = isDropped ? await store.status.findInstance({ id: retryIdOf(retry) }) : retry;
+  if (known !== undefined) return { row, ...alreadyRetried(known.id) };
+  const isRepeat = row.state === 'SUCCEEDED' && (!request.only_failed || choosesSteps(request));
+  if (!request.force && !isRepeat) await refuseRivals(new RivalRuns(store), row, outermost);
+  const [retried] = await retryAll(deps, [retry ?? row], request, row);
+  return retried && { ...retried, row };
+}
+
+async function refuseRivals(rivals: RivalRuns, row: InstanceRow, outermost: InstanceRow): Promise<void> {
+  const rival = await rivals.of(outermost);
+  if (rival !== undefined) refuseUnforced(rivalObstacle(rival));
+  // The other group may have another owner, which the lock does not hold up.
+  if (row.nodeGroup !== outermost.nodeGroup && (await rivals.isOpen(outermost)))
+    refuseUnforced(
+      `a backfill or trigger could run its period at the same time; retry its workflow ${outermost.id}, which has done no work yet`,
+    );
+}
+
+/**
+ * Plans all retries, then starts them in the order of the rows.
+ *
+ * @param base the run whose work a single retry keeps
+ */
+async function retryAll(
+  deps: RetryDeps,
+  rows: readonly InstanceRow[],
+  request: RetryJobsRequest__Output,
+  base?: InstanceRow,
+): Promise<Retried[]> {
+  const isOnlyList = request.dry_run && !request.only_failed && request.instance_id === '';
+  if (isOnlyList && !rows.some(mayHaveLateSuccess)) return rows.map((row) => ({ row }));
+  const planned = await Promise.all(
+    rows.map(async (row) => {
+      const stored = (await deps.store.status.findInstance({ id: row.id })) ?? row;
+      const plan = await planRetry(deps, base ?? stored, request).catch((error: unknown) => toLtsError(error));
+      const job = stored.job ?? Buffer.alloc(0);
+      return { row, job, plan, hasLedger: await deps.pastRetries.concerns(row, job) };
+    }),
+  );
+  const start = async ({ row, job, plan, hasLedger }: (typeof planned)[number]): Promise<Retried> => {
+    if (plan instanceof LtsError) return { row, ...refused(plan, retryIdOf(row)) };
+    const outcome = request.dry_run ? {} : await runAgain(deps, { row, job, hasLedger }, request.payload, plan.again);
+    return { row, ...(plan.warning && { message: plan.warning }), ...outcome };
+  };
+  const retried: Promise<Retried>[] = [];
+  for (const each of planned) {
+    retried.push(start(each));
+    // A run of a schedule is stored only after reads, which the next run would overtake.
+    if (each.row.scheduledAt > 0 || each.hasLedger) await Promise.all(retried);
+  }
+  return Promise.all(retried);
+}
+
+type Outcome = Omit<RetriedJob, 'instance'>;
+
+async function runAgain(
+  deps: RetryDeps,
+  { row, job, hasLedger }: { row: InstanceRow; job: Buffer; hasLedger: boolean },
+  payload: Buffer | undefined,
+  again: InheritedFields,
+): Promise<Outcome> {
+  const id = retryIdOf(row);
+  try {
+    // Earlier releases stored bytes that decode as another job once fields are cut out of them.
+    unknownField(job);
+    if (row.scheduledAt > 0) {
+      const { nodeGroup, taskId } = row;
+      if ((await deps.store.status.findSchedule(nodeGroup, taskId)) !== undefined)
+        return await trigger(deps, row, job, payload, again);
+      if (job.length === 0)
+        throw new LtsError(
+          'NOT_FOUND',
+          `the schedule of task ${taskId} has ended, and run ${row.id} has no copy of its job; submit the job again`,
+        );
+    }
+    deps.checkStart?.(decodeJob(job));
+    const now = deps.clock.now();
+    const { bytes, dueAt } = oneShotOf(row, withTaskOfPart(row, job), id, payload, now);
+    const admit = (): Promise<Outcome> => admitRetry(deps, asRepeated(withLinkedTrace(bytes), again), id, dueAt);
+    return await (hasLedger ? deps.pastRetries.run(row, bytes, admit, hasNoRun) : admit());
+  } catch (error) {
+    return refused(toLtsError(error), id);
+  }
+}
+
+async function admitRetry({ admission }: RetryDeps, job: Buffer, id: string, dueAt: number): Promise<Outcome> {
+  try {
+    return toOutcome(await admission.retry(job, id, dueAt), id);
+  } catch (error) {
+    return refused(toLtsError(error), id);
+  }
+}
+
+function hasNoRun({ new_instance_id: id }: Outcome): boolean {
+  return id === undefined;
+}
+
+/** Fields that the new run inherits from the ended one. */
+type InheritedFields = RetryPlan['again'];
+
+/** Retries a run of a live schedule as a manual run for the same scheduled time, under the rules of the schedule. */
+async function trigger(
+  { store, schedules, checkStart }: RetryDeps,
+  row: InstanceRow,
+  job: Buffer,
+  payload: Buffer | undefined,
+  again: InheritedFields,
+): Promise<Outcome> {
+  const { nodeGroup, taskId, scheduledAt: scheduledTime } = row;
+  const instanceId = retryIdOf(row);
+  const { pin } = decodeJob(job);
+  await schedules.trigger({
+    pin: pin && { ...pin, process_id: '' },
+    nodeGroup,
+    taskId,
+    instanceId,
+    scheduledTime,
+    payload,
+    extParams: {},
+    checkStart,
+    mayBeEarly: !row.manual,
+    isRepair: !(await closesPeriod(store, row)),
+    // A scheduled time that never ran may have no stored job.
+    nominal: job.length === 0 ? undefined : decodeJob(job).nominal_time || scheduledTime,
+    given: job.length === 0 ? undefined : { ...givenIn(decodeJob(job), scheduledTime), ...again },
+  });
+  return { outcome: 'RETRY_OUTCOME_ACCEPTED', new_instance_id: instanceId };
+}
+
+/** Returns the fields that a retry keeps, because the schedule may have changed since. */
+function givenIn(
+  job: Job__Output,
+  scheduledAt: number,
+): Omit<NonNullable<TriggerOrder['given']>, keyof InheritedFields> {
+  const { payload, content_type, ext_params, data_period: period, time_zone: zone } = job;
+  return {
+    payload,
+    content_type,
+    ext_params,
+    ...(period && { data_period: fixedPeriodOf(period, zone, scheduledAt) }),
+  };
+}
+
+/** Gives a part that is retried alone a task of its own, because parts of different runs have the same names. */
+function withTaskOfPart({ parent, taskId }: InstanceRow, job: Buffer): Buffer {
+  return parent === undefined ? job : encodeJob({ ...decodeJob(job), task_id: taskOfStep(parent, taskId) });
+}
+
+/** Builds the one-time job of a retry. Its runner sees the same scheduled time again. */
+function oneShotOf(
+  { scheduledAt, createdAt }: InstanceRow,
+  stored: Buffer,
+  id: string,
+  payload: Buffer | undefined,
+  now: number,
+): { bytes: Buffer; dueAt: number } {
+  const job = decodeJob(stored);
+  const dueAt = scheduledAt > 0 ? scheduledAt : job.trigger_time > 0 ? Math.max(job.trigger_time, createdAt) : now;
+  if (payload === undefined && !isSchedule(job) && !job.data_period)
+    return { bytes: withInstanceId(stored, id), dueAt };
+  // The period gets fixed bounds, because the retry may lack the zone or the due time from which they follow.
+  const { period = null, nominal, isGiven } = periodOfRow(job, { scheduledAt, createdAt });
+  const time = period && !isGiven && { nominal_time: nominal };
+  const changed = {
+    ...job,
+    instance_id: id,
+    data_period: period,
+    ...time,
+    ...(payload === undefined ? {} : { payload }),
+  };
+  if (!isSchedule(job)) return { bytes: encodeJob(changed), dueAt };
+  const oneShot = Object.entries(changed).filter(([field]) => jobFieldNamed(field)?.kind !== 'timetable');
+  return { bytes: encodeJob({ ...Object.fromEntries(oneShot), trigger_time: dueAt }), dueAt };
+}
+
+function toOutcome(result: SubmitResult, id: string): Outcome {
+  if (result.outcome === 'SUBMIT_OUTCOME_ACCEPTED' || result.outcome === 'SUBMIT_OUTCOME_REPLACED')
+    return { outcome: 'RETRY_OUTCOME_ACCEPTED', new_instance_id: id };
+  if (result.outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED')
+    return {
+      outcome: 'RETRY_OUTCOME_DUPLICATE_IGNORED',
+      existing_instance_id: result.existing_instance_id ?? '',
+    };
+  const reason = (result.reason ?? '') in reasons ? (result.reason as Reason) : 'INTERNAL';
+  return refused(new LtsError(reason, result.message ?? '', { owner: result.owner ?? '' }), id);
+}
+
+/**
+ * Converts a refusal to an outcome. A transient error, such as a group that moves to another tracker, fails the whole
+ * call, which may be repeated.
+ */
+function refused(error: LtsError, id: string): Outcome {
+  const { reason, message } = error;
+  // A concurrent call has retried it first, with another payload.
+  if (reason === 'INSTANCE_ID_CONFLICT') return alreadyRetried(id);
+  if (reason === 'INTERNAL' || transientCodes.has(reasons[reason].code)) throw error;
+  return { outcome: 'RETRY_OUTCOME_REJECTED', reason, message };
+}
+
+const transientCodes = new Set<number>([reasons.NOT_OWNER.code, reasons.STALE_EPOCH.code]);
+
+function alreadyRetried(id: string): Outcome {
+  return { outcome: 'RETRY_OUTCOME_ALREADY_RETRIED', new_instance_id: id };
+}
+
+/** Validates a request. Throws INVALID_ARGUMENT. */
+function check(request: RetryJobsRequest__Output): void {
+  const { node_group: nodeGroup, instance_id: id, task_id: taskId, page_size: size, page_token: token } = request;
+  const { ended_from: from, ended_before: before, payload } = request;
+  const refuse = (message: string): never => {
+    throw new LtsError('INVALID_ARGUMENT', message);
+  };
+  if (!groupForm.test(nodeGroup)) refuse(`node_group is ${quoted(nodeGroup)}; name the group of the jobs`);
+  if (id !== '' && !isId(id)) refuse(`instance_id is ${quoted(id)}; use the UUIDv7 that submit gave`);
+  if (taskId !== '' && !taskIdForm.test(taskId)) refuse(`task_id is ${quoted(taskId)}; use the task_id of the job`);
+  const hasFilter =
+    taskId + request.type + request.task_tracker + request.cause !== '' ||
+    request.states.length > 0 ||
+    from !== 0 ||
+    before !== 0;
+  if (id === '' && choosesSteps(request)) refuse('steps are chosen for one run; give its instance_id');
+  if (id !== '' && hasFilter) refuse('instance_id selects one job; leave out the filters');
+  pageSize(size, maxRows, maxRows);
+  if (!tokenForm.test(token)) refuse(`page_token is ${quoted(token)}; use next_page_token of the answer before`);
+  if (payload !== undefined && (request.only_failed || choosesSteps(request)))
+    refuse('payload goes with the whole run: what succeeded had another one; leave only_failed or payload out');
+  if (payload !== undefined) checkJob({ task_id: 'retry', node_group: nodeGroup, payload });
+  // An omitted id must not select all failed jobs.
+  if (id === '' && !hasFilter)
+    refuse('give instance_id, or say which jobs: states, such as FAILED, task_id, type, cause or a time');
+}

@@ -1,0 +1,229 @@
+/* Finds the reasons for which a retry that keeps work could build on work that was undone, or repeat work that is done. */
+import { forceAdvice } from '../../../shared/errors/force-advice.js';
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
+import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
+import { earlierRunGone } from '../../../shared/job/repeats.js';
+import { PartSurvey } from '../../../shared/workflow/part-survey.js';
+import { compensationIn, readJournal } from '../../../shared/workflow/journal.js';
+import { withFollowers } from '../../../shared/workflow/order-steps.js';
+import { planAgain } from '../../../shared/workflow/plan-again.js';
+import { proxiedStep, unknownEnd } from '../../../shared/workflow/step-elsewhere.js';
+import { forEachOfRun, withItemSteps } from '../../../shared/workflow/step-items.js';
+import { racingStep } from '../admit/rerun/racing-step.js';
+import { completedPrefix } from '../complete/rerun/left-out-parts.js';
+import { leaseMsOf } from '../dispatch/poll-incarnation.js';
+import { reviewAdders } from '../queue/rerun/adding-parts.js';
+import { mayHaveCutHook } from '../queue/rerun/cut-hooks.js';
+import {
+  areRetriedAlone,
+  mayHaveDoneWork,
+  type ObstacleStore,
+  runElsewhere,
+  succeededAlone,
+} from '../queue/rerun/done-work.js';
+import { hasParts, partOutlines, withJobs } from '../queue/part-pages.js';
+import { storedSteps } from '../status/stored-steps.js';
+import { withRepeated, withRetries } from '../store/find-runs.js';
+import type { InstanceRow, PartOutline } from '../store/status-store.js';
+import { lateSuccess, lateSuccessOfParts } from './late-success.js';
+import { jobOf } from '../manage/run-state.js';
+import { type CurrentJob, currentStep, type Review, reviewLaterSteps } from './undone-work.js';
+
+/** Room for a list of reasons. A gRPC status keeps 1,024 characters, and must end with the advice. */
+const maxListLength = 750;
+export const gapObstacle =
+  'the retention has deleted the run whose succeeded work it should keep; finish that work by hand (a forced retry keeps the work that the remaining runs know, and does the rest)';
+
+export function refuseUnforced(obstacle: string): never {
+  throw new LtsError('NOT_CHANGEABLE', obstacle + forceAdvice);
+}
+
+/** Joins the reasons against a retry. Since `force` overrides all at once, a harmless one must not hide another. */
+export function listObstacles(obstacles: readonly string[]): string {
+  const all = [...new Set(obstacles)];
+  if (all.length <= 1) return all.join();
+  const numbered = all.map((text, at) => `(${at + 1}) ${text}`);
+  const texts = numbered.join('; ').length > maxListLength ? numbered.map(withoutAdvice) : numbered;
+  let length = 0;
+  const shown = texts.filter((text, at) => (length += text.length + 2) <= maxListLength + 2 || at === 0);
+  return `${all.length} reasons${all.length > shown.length ? ', among them' : ''}: ${shown.join('; ')}`;
+}
+
+/** Returns a reason without its advice, which follows the first semicolon. */
+export function withoutAdvice(obstacle: string): string {
+  return obstacle.split('; ')[0] ?? '';
+}
+
+/** Returns why a run that is no workflow cannot go on where it was, apart from its durable steps. */
+export async function runnerObstacles(store: ObstacleStore, row: InstanceRow): Promise<string[]> {
+  const isCut = await mayHaveCutHook(store, row, jobOf(row));
+  return [
+    isCut ? `run ${row.id} may have been cut off in a hook that has done its work` : [],
+    row.message.startsWith(completedPrefix)
+      ? `the runner of run ${row.id} has completed, and would repeat its work outside of parts; finish any half-done parts by their ids instead`
+      : [],
+    unconfirmedReplay(row) ?? [],
+    (await lateSuccessOfParts(store, row)) ?? [],
+    (await lostCheckpoint(store, row)) ?? [],
+  ].flat();
+}
+
+/** Returns a text if the runner may have recorded work as done that it has missed. A new run would succeed without it. */
+export function unconfirmedReplay({ id, hasReplayMark, runState }: InstanceRow): string | undefined {
+  return (
+    (hasReplayMark ?? readJournal(runState?.checkpoint)?.unconfirmed?.[0]) &&
+    `the runner of run ${id} may have worked with incomplete results of its parts; check its last work, let it add all parts of that run again, and use --only-failed`
+  );
+}
+
+/** Whether a retry has failed for a deleted run. In a workflow with steps, `stepsOf` finds the steps that have. */
+export async function hasFailedForGap(store: ObstacleStore, row: InstanceRow): Promise<boolean> {
+  return row.message.includes(earlierRunGone) && !(jobOf(row).workflow && (await hasParts(store, row)));
+}
+
+/** Whether all that is left of a chain of runs are retries that never began. */
+export async function isWorkDeleted(store: ObstacleStore, row: InstanceRow): Promise<boolean> {
+  const isEmpty = (run: InstanceRow): boolean =>
+    run.attempts === 0 && !run.runState?.checkpoint && jobOf(run).repeats !== '';
+  return isEmpty(row) && (await withRepeated(store, row)).every(isEmpty);
+}
+
+/** Returns why the proxy of a failed step cannot be retried alone. Its retry begins anew, unlike that of its job. */
+export async function proxyObstacle(
+  store: ObstacleStore,
+  row: InstanceRow,
+  keepsWork: boolean,
+): Promise<string | undefined> {
+  const job = jobOf(row);
+  if (!proxiedStep(job) || row.state === 'SUCCEEDED') return undefined;
+  const there = await runElsewhere(store, row);
+  const repeats = keepsWork
+    ? job.repeats !== '' || (await mayHaveDoneWork(store, row.id))
+    : there && (await areRetriedAlone(store, [there]));
+  if (!repeats) return undefined;
+  return `the step may repeat work that it has done in another group; retry its workflow${there ? `, or its job there, ${there.id}` : ''}`;
+}
+
+/** The effect of a retry on the steps of a workflow. */
+export interface RetriedSteps {
+  /** The runs of the steps that would go on, by name. */
+  resumed: Map<string, string>;
+  /** A step that would run, although only a deleted run knew its outcome. */
+  unknown: string | undefined;
+  /** The review of the steps that have followed the failures. */
+  later: Review;
+  /** The runs of the failed steps that do not go on, by name. They stay failed, or start over. */
+  unfinished: Map<string, string>;
+  /** Whether the caller has said which work no longer counts: a step before the handlers is named, or nothing is kept. */
+  redoesWork: boolean;
+}
+
+export async function stepsOf(
+  store: ObstacleStore,
+  row: InstanceRow,
+  rerun: Rerun | null,
+  current: CurrentJob,
+): Promise<RetriedSteps> {
+  const job = jobOf(row);
+  const { steps = [] } = withItemSteps<Workflow>(job.workflow ?? {});
+  const { parts, begun } = await storedSteps(store, row, job.rerun);
+  const plan = planAgain(steps, begun, rerun);
+  const decided = new Set([...(rerun?.succeeded_steps ?? []), ...(rerun?.skipped_steps ?? [])]);
+  const resumed = [...parts].filter(([name]) => plan.get(name) === 'RESUME' && !decided.has(name));
+  // A handler that is kept or goes on still has the failure that it is for.
+  const repeated = steps.filter(({ name = '' }) => parts.has(name) && plan.get(name) === 'WHOLE');
+  const later = reviewLaterSteps(row.id, repeated, (name) => begun.get(name)?.end !== 'SUCCEEDED', current);
+  const unfinished = [...parts].filter(([name]) => begun.get(name)?.end === 'FAILED' && plan.get(name) !== 'RESUME');
+  const aftermath = withFollowers(steps, later.names);
+  return {
+    resumed: new Map(resumed.map(([name, { id }]) => [name, id])),
+    unknown: [...begun].find(
+      ([name, { result }]) =>
+        plan.get(name) === 'RESUME' && !decided.has(name) && !parts.has(name) && result.includes(earlierRunGone),
+    )?.[0],
+    later,
+    unfinished: new Map(unfinished.map(([name, { id }]) => [name, id])),
+    redoesWork:
+      (rerun?.from_steps ?? []).some((name) => begun.get(name)?.end === 'SUCCEEDED' && !aftermath.has(name)) ||
+      [...plan].every(([name, again]) => again === 'WHOLE' || decided.has(name)),
+  };
+}
+
+/** Reviews whether the failed run of a step can go on where it was, at any depth. */
+export async function reviewStep(store: ObstacleStore, id: string, current: CurrentJob): Promise<Review> {
+  const row = await store.status.findInstance({ id });
+  if (row === undefined || (await succeededAlone(store, row))) return reviewOf([]);
+  if (await hasFailedForGap(store, row)) return reviewOf([gapObstacle]);
+  if (row.message.startsWith(unknownEnd) || (row.message.includes(racingStep) && !proxiedStep(jobOf(row))))
+    return reviewOf([row.message]);
+  const alone = await workAlone(store, row);
+  if (alone !== undefined) return reviewOf([alone]);
+  const job = jobOf(row);
+  if (proxiedStep(job)) {
+    const there = await runElsewhere(store, row);
+    return there ? reviewStep(store, there.id, current) : reviewOf([]);
+  }
+  if (!job.workflow)
+    return reviewOf(
+      [
+        compensationIn(row.runState?.checkpoint) ?? [],
+        await runnerObstacles(store, row),
+        (await reviewAdders(store, row)).obstacles,
+      ].flat(),
+    );
+  const { resumed, later, unknown } = await stepsOf(store, row, null, current);
+  const reviews = [reviewOf(unknown ? [gapObstacle] : [])];
+  for (const [name, inner] of resumed)
+    reviews.push(
+      await reviewStep(store, inner, forEachOfRun(job.workflow) ? current : currentStep(current, name)?.job),
+    );
+  return joinReviews([...reviews, later]);
+}
+
+export function reviewOf(obstacles: string[], warnings: string[] = []): Review {
+  return { obstacles, warnings };
+}
+
+/** Joins reviews. The items of a step all have the same warnings, which are kept once. */
+export function joinReviews(reviews: readonly Review[]): Review {
+  return reviewOf(
+    reviews.flatMap(({ obstacles }) => obstacles),
+    [...new Set(reviews.flatMap(({ warnings }) => warnings))],
+  );
+}
+
+/** Returns a text if a step has done work of which its workflow does not know: too late, or in retries by its own id. */
+async function workAlone(store: ObstacleStore, step: InstanceRow): Promise<string | undefined> {
+  const runs = await withRetries(store, [step]);
+  for (const run of runs) {
+    if (run.endedAt === 0 || run.state === 'SUCCEEDED') return `its work runs or has succeeded by itself, as ${run.id}`;
+    const late = await lateSuccess(store, run);
+    if (late !== undefined) return late;
+  }
+  for (const { id } of runs.slice(1))
+    if (await mayHaveDoneWork(store, id))
+      return `it has done part of its work by itself, which "lts job retry ${runs.at(-1)?.id} --only-failed" finishes`;
+  return undefined;
+}
+
+/** Returns a text if a run that is no workflow would begin without its checkpoint. */
+async function lostCheckpoint(store: ObstacleStore, row: InstanceRow): Promise<string | undefined> {
+  const checkpoint = row.state === 'SUCCEEDED' ? '' : row.runState?.checkpoint;
+  if (!checkpoint) return undefined;
+  const survey = new PartSurvey();
+  for await (const parts of partOutlines(store, row.id)) {
+    // Only built-in jobs have hidden values.
+    const builtIn: PartOutline[] = [];
+    for (const part of parts.filter(({ addedBy }) => !addedBy))
+      if (part.type.startsWith('lts.')) builtIn.push(part);
+      else survey.add({ task_id: part.taskId });
+    for await (const { job } of withJobs(store, builtIn)) survey.add(decodeJob(job));
+  }
+  if (survey.count === 0) return undefined;
+  if (jobOf(row).sharding) return `run ${row.id} would begin without its checkpoint, because it has shards`;
+  const wasPolled = leaseMsOf((await store.status.listAttempts(row.id)).at(-1)?.incarnation ?? '') !== undefined;
+  const why = wasPolled ? 'only the Node.js library takes over parts' : survey.obstacle(checkpoint);
+  return why && `run ${row.id} would begin without its checkpoint, because ${why}`;
+}
