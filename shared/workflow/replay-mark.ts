@@ -1,6 +1,6 @@
 /*
  * The stored mark of a run whose runner has used the results of a replayed wait, and has not confirmed the replay yet
- * (`task-tracker/parts/replayed-waits.ts`). It is a line of the checkpoint, like the hook mark, which may follow it.
+ * (`task-tracker/parts/frozen-wait/replayed-waits.ts`). It is a line of the checkpoint, like the hook mark, which may follow it.
  */
 import { withoutHookMark } from '../shards/hook-mark.js';
 

@@ -9,7 +9,7 @@ import { DoNotRetry, Outcome } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
 import { endingOf } from '../run/settle.js';
 import { JournalWriter } from './journal-writer.js';
-import { type ListedPart, StepPhases, unconfirmedStepError } from './step-phases.js';
+import { type ListedPart, StepPhases, unconfirmedStepError } from '../parts/frozen-wait/step-phases.js';
 import { tryStep } from './try-step.js';
 import { type ReceivedSignal, type StepContext, StepFailed } from './types.js';
 import { PromiseUse } from './promise-use.js';

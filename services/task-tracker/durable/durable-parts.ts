@@ -14,8 +14,20 @@ import type { JobContext } from '../run/job-context.js';
 import { DoNotRetry } from '../run/outcome.js';
 import type { EndedParts, PartResult } from '../run/runner.js';
 import type { DurableAttempt } from './durable-attempt.js';
-import { labelOfStep, type ListedPart, noStep, parseOrigin, type StepPhases } from './step-phases.js';
-import { lacksParts, type ReachedParts, type StoredWait, unreached, unreachedNames } from './stored-wait.js';
+import {
+  labelOfStep,
+  type ListedPart,
+  noStep,
+  parseOrigin,
+  type StepPhases,
+} from '../parts/frozen-wait/step-phases.js';
+import {
+  lacksParts,
+  type ReachedParts,
+  type StoredWait,
+  unreached,
+  unreachedNames,
+} from '../parts/frozen-wait/stored-wait.js';
 import type { DurableContext } from './types.js';
 
 export class DurableParts {

@@ -19,9 +19,9 @@ import { oldestFirst, type ReadPage } from './oldest-first.js';
 import type { OwnerCalls } from './owner-calls.js';
 import { PartEncoder, type PartPlace } from './part-encoder.js';
 import type { PartsOwner } from './parts-owner.js';
-import { ReplayedWaits } from './replayed-waits.js';
+import { ReplayedWaits } from './frozen-wait/replayed-waits.js';
 import { type Part, sendParts } from './send-parts.js';
-import { readStoredParts } from './stored-parts.js';
+import { readStoredParts } from './frozen-wait/stored-parts.js';
 import { warnIfFromBeforeSleep } from './before-sleep.js';
 
 /** Limits of one call. Other jobs of the group wait for its commit. */

@@ -14,12 +14,12 @@
  *
  * These rules are frozen. Add no guard: some correct runner makes the same calls as each wrong one (`test/programs/waits/`).
  */
-import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { DoNotRetry } from '../run/outcome.js';
-import type { PartInput } from '../run/runner.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
+import { DoNotRetry } from '../../run/outcome.js';
+import type { PartInput } from '../../run/runner.js';
 import { OwnResults } from './own-results.js';
-import type { PartsOwner } from './parts-owner.js';
-import type { Part } from './send-parts.js';
+import type { PartsOwner } from '../parts-owner.js';
+import type { Part } from '../send-parts.js';
 import { factsOf, type PartFacts, type StoredPart, type StoredParts } from './stored-parts.js';
 
 const allPartsWarning =

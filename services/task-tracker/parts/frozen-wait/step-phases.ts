@@ -4,9 +4,9 @@
  * step's next wait.
  */
 import { createHash } from 'node:crypto';
-import { ReplayedWaits } from '../parts/replayed-waits.js';
-import type { StoredParts } from '../parts/stored-parts.js';
-import type { JournalWriter } from './journal-writer.js';
+import { ReplayedWaits } from './replayed-waits.js';
+import type { StoredParts } from './stored-parts.js';
+import type { JournalWriter } from '../../durable/journal-writer.js';
 
 export interface ListedPart {
   id: string;

@@ -1,9 +1,9 @@
-import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { contentHashOf } from '../../../shared/workflow/part-content.js';
-import { attemptsOf } from './find-instance.js';
-import type { OwnerCalls } from './owner-calls.js';
-import type { PartsOwner } from './parts-owner.js';
+import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import { contentHashOf } from '../../../../shared/workflow/part-content.js';
+import { attemptsOf } from '../find-instance.js';
+import type { OwnerCalls } from '../owner-calls.js';
+import type { PartsOwner } from '../parts-owner.js';
 
 export interface PartFacts {
   name: string;
