@@ -1,0 +1,15 @@
+/* A batch is the parts that a run has given to `runParts` under one name. Each has that name in its `Parent.origin`. */
+
+const prefix = 'batch:';
+
+/** The name of a batch. With its prefix in the journal, it fits the name of a durable step. */
+export const batchNameForm: RegExp = /^[A-Za-z0-9._:/@+=, -]{1,100}$/;
+
+export function originOfBatch(name: string): string {
+  return prefix + name;
+}
+
+/** Returns the batch of a part, from its row, its policy or its `parent`. Undefined if it is in none. */
+export function batchOf(part: { origin?: string | undefined } | null | undefined): string | undefined {
+  return part?.origin?.startsWith(prefix) ? part.origin.slice(prefix.length) : undefined;
+}
