@@ -120,7 +120,8 @@ function shownTo(call: Call, run: Instance): Frame {
 }
 
 /** Returns only the facts that the feedback queue shows, for a caller who has no role in the group of the run. */
-function resultOnly({ instance_id = '', job, state = 0, message = '', attempt = 0, ended_at = 0 }: Instance): Instance {
+function resultOnly(run: Instance): Instance {
+  const { instance_id = '', job, state = 0, message = '', end_cause = 0, attempt = 0, ended_at = 0 } = run;
   const { task_id = '', node_group = '' } = job ?? {};
-  return { instance_id, job: { task_id, node_group }, state, message, attempt, ended_at };
+  return { instance_id, job: { task_id, node_group }, state, message, end_cause, attempt, ended_at };
 }

@@ -12,10 +12,7 @@ export function withoutOutput(message: string): string {
   return outputHeadOf(message) ?? message;
 }
 
-/** The beginning of the message of an attempt that has passed its timeout. Alert rules know a timeout only by it. */
-export const timedOutPrefix = 'timed out after';
+export const timedOut = (limitMs: number | undefined): string => `timed out after ${limitMs} ms`;
 
-export const timedOut = (limitMs: number | undefined): string => `${timedOutPrefix} ${limitMs} ms`;
-
-/** Part of the message of a cancelled run whose data period is done. Trackers know that only by it. */
+/** Part of the message of a cancelled run whose data period is done. */
 export const completedDespiteCancel = 'the runner has completed without seeing the cancel';

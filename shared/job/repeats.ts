@@ -4,10 +4,7 @@
  */
 export const maxRepeats = 100;
 
-/**
- * Error of a retry that comes to work whose outcome only a deleted run knew. A run with this error is retried only by
- * force, so later runs of its chain do not fail for that gap again.
- */
+/** Error of a retry that comes to work whose outcome only a deleted run knew. */
 export const earlierRunGone =
   'the retention has deleted the run whose succeeded work it should keep; finish that work by hand, or run all of it again';
 

@@ -1,4 +1,5 @@
 import type { InstanceState } from '../grpc/generated/lts/v1/InstanceState.js';
+import { endCauseOf, type ReportedEnd } from '../job/ends/older-ends.js';
 import type { Rerun } from '../grpc/generated/lts/v1/Rerun.js';
 import type { Job } from '../grpc/generated/lts/v1/Job.js';
 import type { BegunStep } from './plan-steps.js';
@@ -26,9 +27,6 @@ const hold = `${mark}hold`;
 
 /** Name of the part that records the total timeout. Among the begun steps it is one that has failed. */
 export const timeoutPart = `${mark}timeout`;
-
-/** Message of a wait that its workflow has cancelled. It counts as not begun. */
-export const needlessMessage = 'skipped, because no step depends on this wait any more';
 
 export const lastValidTime = 253_402_300_799_999;
 
@@ -92,6 +90,7 @@ export interface StoredSteps<Part> {
 export interface PartState {
   state: InstanceState;
   message: string;
+  end_cause?: ReportedEnd['end_cause'];
   ended_at: number;
   job: { task_id: string } | null;
 }
@@ -124,7 +123,7 @@ export function readSteps<P extends PartState>(parts: Iterable<P>, before?: Reru
   // A decision replaces a failure. A step that began at the moment of the decision counts as any other.
   const found = [...newest]
     .map(([step, { part }]) => [step, part] as const)
-    .filter(([, part]) => part.state !== 'INSTANCE_STATE_CANCELLED' || part.message !== needlessMessage)
+    .filter(([, part]) => !isSkippedWait(part))
     .filter(([step, part]) => !replaced.has(step) || begunStep(part).end !== 'FAILED');
   return {
     parts: new Map(found),
@@ -138,7 +137,13 @@ export function readSteps<P extends PartState>(parts: Iterable<P>, before?: Reru
 }
 
 /** Returns the state of a step from its run. */
-export function begunStep({ state, message, ended_at: endedAt }: Omit<PartState, 'job'>): BegunStep {
-  if (Number(endedAt) === 0) return { end: undefined, result: '' };
-  return { end: state === 'INSTANCE_STATE_SUCCEEDED' ? 'SUCCEEDED' : 'FAILED', result: message };
+export function begunStep(run: Omit<PartState, 'job'>): BegunStep {
+  if (Number(run.ended_at) === 0) return { end: undefined, result: '' };
+  if (run.state === 'INSTANCE_STATE_SUCCEEDED') return { end: 'SUCCEEDED', result: run.message };
+  return { end: 'FAILED', result: run.message, cause: endCauseOf(run) };
+}
+
+/** Whether a part is a wait that its workflow has cancelled. It counts as not begun. */
+export function isSkippedWait(part: PartState): boolean {
+  return part.state === 'INSTANCE_STATE_CANCELLED' && endCauseOf(part) === 'END_CAUSE_WAIT_NOT_NEEDED';
 }

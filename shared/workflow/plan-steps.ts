@@ -1,4 +1,5 @@
 import type { Edge } from '../grpc/generated/lts/v1/Edge.js';
+import { type EndCause, isUnknownEnd } from '../job/ends/end-cause.js';
 import type { Rerun } from '../grpc/generated/lts/v1/Rerun.js';
 import type { Step } from '../grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../grpc/generated/lts/v1/Workflow.js';
@@ -8,12 +9,12 @@ import { orderSteps } from './order-steps.js';
 import { inputError, resultError } from './step-inputs.js';
 import { timeoutPart } from './changed-steps.js';
 import { readDecision } from './decision.js';
-import { unknownEnd } from './step-elsewhere.js';
 
 /** The state of a step whose job has begun. */
 export interface BegunStep {
   end: 'SUCCEEDED' | 'FAILED' | undefined;
   result: string;
+  cause?: EndCause | undefined;
 }
 
 /**
@@ -271,7 +272,7 @@ class Planner {
     for (const edge of after) {
       const { step: name = '', when } = edge;
       const before = this.#planned.get(name);
-      const verdict = before === undefined ? 'OPEN' : judge(edge, before, this.#ends.get(name)?.result ?? '');
+      const verdict = before === undefined ? 'OPEN' : judge(edge, before, this.#ends.get(name));
       joined.verdicts.push(verdict);
       joined.isSettled &&= before?.isSettled === true;
       if (before === undefined) continue;
@@ -320,16 +321,17 @@ function stateBy({ verdicts, missing, isSettled }: JoinedEdges, handles: Failure
 }
 
 /** Whether the end of a step meets an edge from it. */
-export function meetsEdge(edge: Edge, step: Step, { end, result }: BegunStep): boolean {
-  return judge(edge, { state: end ?? 'READY', step }, result) === 'TAKEN';
+export function meetsEdge(edge: Edge, step: Step, begun: BegunStep): boolean {
+  return judge(edge, { state: begun.end ?? 'READY', step }, begun) === 'TAKEN';
 }
 
-function judge(edge: Edge, { state, step }: Pick<PlannedStep, 'state' | 'step'>, result: string): Verdict {
+function judge(edge: Edge, { state, step }: Pick<PlannedStep, 'state' | 'step'>, end: BegunStep | undefined): Verdict {
+  const { result = '', cause } = end ?? {};
   const { when = 'EDGE_WHEN_UNSPECIFIED', conditions = [] } = edge;
   if (isOpen(state)) return 'OPEN';
   if (state === 'SKIPPED') return when === 'EDGE_WHEN_ALWAYS' ? 'TAKEN' : 'IGNORED';
   // A handler must not make up for work that may be done.
-  if (when === 'EDGE_WHEN_FAILURE' && result.startsWith(unknownEnd)) return 'REFUSED';
+  if (when === 'EDGE_WHEN_FAILURE' && isUnknownEnd(cause)) return 'REFUSED';
   // A plain edge from a wait asks for its signal or approval.
   const isOptional = step.optional === true && state === 'FAILED' && (!endsInWait(step) || conditions.length > 0);
   const takesFailure =

@@ -10,6 +10,7 @@ import time
 from ._client import Client
 from ._errors import LtsError
 from ._jobs import new_id
+from ._older_servers import without_newer_fields
 from ._values import Json
 
 VERSION = "0.24.0"
@@ -42,7 +43,13 @@ class Exchange:
         if poll := request.get("poll"):
             abilities = {"tags": [*poll["tags"], "lts.can:period"], "kept_endings": True}
             request = {**request, "poll": {**poll, **self._origin, **abilities}}
-        reply = self._post("ExchangeTasks", request, timeout)
+        try:
+            reply = self._post("ExchangeTasks", request, timeout)
+        except LtsError as error:
+            ends = [without_newer_fields(end) for end in request.get("ends", ())]
+            if error.reason != "INVALID_ARGUMENT" or ends == request.get("ends", []):
+                raise
+            reply = self._post("ExchangeTasks", {**request, "ends": ends}, timeout)
         if any(len(reply.get(kind, ())) != len(request.get(kind, ())) for kind in ("ends", "extends")):
             raise LtsError("BAD_REPLY", "the reply does not answer each item")
         return reply
@@ -51,7 +58,7 @@ class Exchange:
         answers: list[Json] = [{"error": {"reason": "UNREACHABLE", "retryable": True}}] * len(items)
 
         def send(index: int) -> None:
-            item = {key: value for key, value in items[index].items() if key != "waiting"}
+            item = {key: value for key, value in without_newer_fields(items[index]).items() if key != "waiting"}
             try:
                 answers[index] = self._post(method, item, timeout)
             except LtsError as error:

@@ -51,6 +51,8 @@ class Link:
         self.limit_at = math.inf
         #: Name of an async function that the runner has called without awaiting it.
         self.unawaited = ""
+        #: The cause that the attempt reports if it fails. The runner may have reworded the error.
+        self.end_cause = "END_CAUSE_ORDINARY"
         self._stop = threading.Event()
 
     def send(self, kind: str, value: object) -> None:

@@ -15,6 +15,7 @@ from ._errors import DoNotRetry, LtsError, Stopped
 from ._http import CALL_TIMEOUT, retry_pause
 from ._jobs import batches, written_job
 from ._link import Link, interruption
+from ._older_servers import KEPT_PREFIX, has_kept_outcome
 from ._replay import ReplayedWaits
 from ._values import Json, encode
 
@@ -23,8 +24,6 @@ _LIVE_STATES = ["WAITING", "READY", "EXECUTING", "CANCELLING"]
 _FAILED_STATES = ["FAILED", "LOST", "CANCELLED"]
 # Other jobs of the group wait for the commit of a batch.
 _MAX_BATCH_PARTS = 125
-# Start of the message in which an interrupted attempt keeps its result. The Node.js library writes the same.
-_KEPT_PREFIX = "the worker stopped during the wait for the parts; the runner had returned "
 _OUTCOME_PREFIX = "ATTEMPT_OUTCOME_"
 
 
@@ -77,7 +76,9 @@ class Parts:
         number, self._wait_number = self._wait_number, self._wait_number + 1
         ended = self._wait(number)
         if self._job.get("repeats"):
-            if error := self._get(self._task["instance_id"], ended_wait=number).get("left_out_parts"):
+            reply = self._get(self._task["instance_id"], ended_wait=number)
+            if error := reply.get("left_out_parts"):
+                self._link.end_cause = reply.get("left_out_cause", "END_CAUSE_UNSPECIFIED")
                 raise DoNotRetry(error)
         return ended
 
@@ -115,7 +116,8 @@ class Parts:
                 outcome, delay = _OUTCOME_PREFIX + ending["outcome"], ending.get("delay", 0)
                 retry_at = delay and round(time.time() * 1000) + delay
                 kept = dict(outcome=outcome, retryAt=retry_at, signals=self._signals, failures=seen)
-                end["message"] = f"{_KEPT_PREFIX}{encode(kept).decode()}\n{ending['message']}"
+                end["message"] = f"{KEPT_PREFIX}{encode(kept).decode()}\n{ending['message']}"
+                end["end_cause"] = "END_CAUSE_OUTCOME_KEPT"
             return end
         if unseen > 0:
             raise DoNotRetry(f"{unseen} {'part' if unseen == 1 else 'parts'} did not succeed")
@@ -130,12 +132,12 @@ class Parts:
             outcome, message = attempt.get("outcome"), attempt.get("message", "")
             if outcome not in ("ATTEMPT_OUTCOME_INTERRUPTED", "ATTEMPT_OUTCOME_LOST"):
                 break
-            if message.startswith(_KEPT_PREFIX):
+            if has_kept_outcome(attempt):
                 return self._resume_ending(message)
         return None
 
     def _resume_ending(self, message: str) -> Json:
-        line, _, result = message.removeprefix(_KEPT_PREFIX).partition("\n")
+        line, _, result = message.removeprefix(KEPT_PREFIX).partition("\n")
         kept = json.loads(line)
         self._seen_failures = kept["failures"]
         ending = {"outcome": kept["outcome"].removeprefix(_OUTCOME_PREFIX), "message": result}
@@ -185,6 +187,7 @@ class Parts:
                 elif result.get("reason") == "INSTANCE_ID_CONFLICT":
                     raise LtsError(result["reason"], f"part {job['task_id']} was added before with other content")
                 elif not may_repeat(result):
+                    self._link.end_cause = result.get("end_cause", "END_CAUSE_UNSPECIFIED")
                     raise LtsError(result["reason"], f"part {job['task_id']} was refused: {result.get('message')}")
             jobs = [job for job, result in zip(jobs, results) if is_refused(result)]
             if not jobs:

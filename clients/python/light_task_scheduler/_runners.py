@@ -50,6 +50,8 @@ class Runners:
             end = {"outcome": "EXCEPTION", "message": "the error cannot be printed"}
         # Threads that the runner has left behind must not write to the next run.
         task._link.emit = None
+        if end["outcome"] in ("FAILED", "EXCEPTION", "LATER"):
+            end["end_cause"] = task._link.end_cause
         emit("end", {**end, "message": sendable(end["message"])})
 
     def _end_of(self, task: Task) -> Json:

@@ -1,4 +1,5 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
+import { RefusedWork } from './rerun/refused-work.js';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { rejectedResult } from '../../../shared/grpc/submit-refusal.js';
 import { CommitFailed } from '../store/commit-failed.js';
@@ -11,6 +12,7 @@ export function refusal(id: string, error: LtsError): SubmitResult {
   const shown = error.reason === 'INTERNAL' ? 'internal error; see the log of the tracker' : error.message;
   const mayBeStored = error instanceof CommitFailed ? !error.rolledBack : error.reason === 'INTERNAL';
   const result = rejectedResult(id, { reason: error.reason, message: shown, field: error.field }, mayBeStored);
+  if (error instanceof RefusedWork) result.end_cause = error.endCause;
   return error.reason === 'NOT_OWNER'
     ? { ...result, outcome: 'SUBMIT_OUTCOME_NOT_OWNER', owner: error.owner ?? '' }
     : result;

@@ -1,4 +1,5 @@
 import type { Logger } from '../../../shared/log/logger.js';
+import type { EndCause } from '../../../shared/job/ends/end-cause.js';
 import { isTruncated } from '../../../shared/text/truncated.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { AttemptSettlement } from './settle-attempt.js';
@@ -71,7 +72,7 @@ export class LostAttempts {
   unstarted(execution: Execution): void {
     if (this.#groups.isInDoubt(execution) || this.#workers.find(execution.worker)?.hasStray(execution))
       return this.#end(execution, 'INTERRUPTED', 'the store went back in time; the attempt may have done its work');
-    this.#end(execution, 'INTERRUPTED', `worker ${execution.worker.nodeId} left before it began`, true);
+    this.#end(execution, 'INTERRUPTED', `worker ${execution.worker.nodeId} left before it began`, { neverBegan: true });
   }
 
   /** Ends an attempt with the result that its part had in an earlier run, in place of a worker that polls. */
@@ -106,14 +107,22 @@ export class LostAttempts {
 
   #timedOut(execution: Execution): void {
     const { policy, worker } = execution;
-    this.#end(execution, 'EXCEPTION', `${timedOut(policy.timeoutMs)}; worker ${worker.nodeId} did not report`);
+    this.#end(execution, 'EXCEPTION', `${timedOut(policy.timeoutMs)}; worker ${worker.nodeId} did not report`, {
+      endCause: 'END_CAUSE_TIMED_OUT',
+    });
     this.#workers.cancel(execution);
   }
 
-  #end(execution: Execution, outcome: AttemptOutcome, message: string, neverBegan = false): void {
+  #end(
+    execution: Execution,
+    outcome: AttemptOutcome,
+    message: string,
+    facts: { neverBegan?: true; endCause?: EndCause } = {},
+  ): void {
+    const { neverBegan = false, endCause } = facts;
     this.#settlement.finish(
       execution,
-      { outcome, message, truncated: isTruncated(message), startedAt: 0 },
+      { outcome, message, endCause, truncated: isTruncated(message), startedAt: 0 },
       { neverBegan, wasJoined: this.#workers.find(execution.worker)?.executions.wasJoined(execution) === true },
       (_applied, error) => {
         if (error === undefined) return;
@@ -121,7 +130,7 @@ export class LostAttempts {
           retryMs,
           () => {
             if (this.#groups.executions.get(execution.id) === execution && !execution.finishing)
-              this.#end(execution, outcome, message, neverBegan);
+              this.#end(execution, outcome, message, facts);
           },
           { unref: true },
         );

@@ -1,4 +1,5 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
+import { endCauseOf } from '../../../shared/job/ends/older-ends.js';
 import type { EndTaskRequest__Output } from '../../../shared/grpc/generated/lts/v1/EndTaskRequest.js';
 import type { ExtendTaskRequest__Output } from '../../../shared/grpc/generated/lts/v1/ExtendTaskRequest.js';
 import type { ResultRefusal } from '../../../shared/grpc/generated/lts/v1/ResultRefusal.js';
@@ -122,12 +123,15 @@ function unconfirmed({ node_group: group }: AttemptReport): LtsError {
 
 function resultOf(request: EndTaskRequest__Output, held: HeldAttempt | undefined, now: number): TaskResult__Output {
   const { instance_id, attempt, outcome, message, delay } = request;
-  const result = {
+  const cause = endCauseOf(request);
+  const result: TaskResult__Output = {
     instance_id,
     attempt,
     incarnation: held?.execution.worker.incarnation ?? '',
     outcome,
     message,
+    // Only the tracker times these attempts.
+    end_cause: cause === undefined || cause === 'END_CAUSE_TIMED_OUT' ? 'END_CAUSE_ORDINARY' : cause,
     truncated: false,
     retry_at: delay > 0 ? now + delay : request.retry_at,
     // An interruption without a start would let a job run again that must not run twice.
@@ -137,7 +141,7 @@ function resultOf(request: EndTaskRequest__Output, held: HeldAttempt | undefined
   const isOwnEnd = outcome === 'ATTEMPT_OUTCOME_SUCCESS' || outcome === 'ATTEMPT_OUTCOME_FAILED';
   if (held?.lease.knowsTimeout !== true || held.execution.cancelling || isOwnEnd) return result;
   const text = [timedOut(held.execution.policy.timeoutMs), message].filter(Boolean).join('; ');
-  return { ...result, outcome: 'ATTEMPT_OUTCOME_EXCEPTION', message: text };
+  return { ...result, outcome: 'ATTEMPT_OUTCOME_EXCEPTION', message: text, end_cause: 'END_CAUSE_TIMED_OUT' };
 }
 
 async function storeLogs({ logs, clock }: PolledDeps, report: AttemptReport): Promise<void> {

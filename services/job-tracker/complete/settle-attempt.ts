@@ -1,7 +1,7 @@
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import { isOlder } from '../../../shared/older-releases.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import { finalMessage, keptEndingPrefix } from '../../../shared/workflow/kept-ending.js';
+import { finalMessage } from '../../../shared/workflow/kept-ending.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
@@ -9,7 +9,7 @@ import { onlyWaits } from '../store/only-waits.js';
 import type { AttemptEnd } from '../store/transitions.js';
 import { decide, type EndHints } from './decide.js';
 import type { Followers } from './followers.js';
-import { type LeftOutDeps, leftOutParts } from './rerun/left-out-parts.js';
+import { type Failure, type LeftOutDeps, leftOutParts } from './rerun/left-out-parts.js';
 import { refuseSleep } from './refuse-sleep.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import type { RunParts } from './run-parts.js';
@@ -104,24 +104,25 @@ export class AttemptSettlement {
    * Adds the hint that the outcome of an at-most-once runner is kept. There is none while a tracker may take over that
    * would send the task again without it, or if a rewind may have lost parts or later attempts.
    */
-  #withKeptEnding(execution: Execution, { outcome, message }: AttemptEnd, hints: EndHints): EndHints {
+  #withKeptEnding(execution: Execution, { outcome, endCause }: AttemptEnd, hints: EndHints): EndHints {
     const { view, groups } = this.#deps;
     const isEndingKept =
       execution.policy.failOnLoss &&
-      (onlyWaits(execution.policy) || (outcome === 'INTERRUPTED' && message.startsWith(keptEndingPrefix))) &&
+      (onlyWaits(execution.policy) || (outcome === 'INTERRUPTED' && endCause === 'END_CAUSE_OUTCOME_KEPT')) &&
       !groups.isInDoubt(execution) &&
       !view.older.some(({ version }) => isOlder(version, keptEndingsSince));
     return isEndingKept ? { ...hints, isEndingKept } : hints;
   }
 
   /** Resolves with the reason why the parts of a run contradict its success, if any. Undefined if they cannot. */
-  #checkParts(execution: Execution, { onDelayed }: SettleHints): Promise<string | undefined> | undefined {
+  #checkParts(execution: Execution, { onDelayed }: SettleHints): Promise<Failure | undefined> | undefined {
     const { runParts, clock } = this.#deps;
     const unfinished = runParts.hasUnfinished(execution, this.#barrier);
     const { inherited } = execution.policy;
     if (unfinished === undefined && inherited === undefined) return undefined;
     return Promise.resolve(unfinished).then((isUnfinished) => {
-      if (isUnfinished) return 'the runner reported a success before its parts had ended; wait for them, or sleep';
+      if (isUnfinished)
+        return { message: 'the runner reported a success before its parts had ended; wait for them, or sleep' };
       if (inherited === undefined) return undefined;
       const timer = clock.after(slowCheckMs, () => onDelayed?.());
       return leftOutParts(this.#deps, execution).finally(() => timer.cancel());
@@ -133,15 +134,15 @@ export class AttemptSettlement {
    * got the result again would find no live part.
    */
   #afterCheck(
-    check: Promise<string | undefined>,
+    check: Promise<Failure | undefined>,
     execution: Execution,
     end: AttemptEnd,
     hints: SettleHints,
     settled: Settled,
   ): void {
-    const onRead = (message: string | undefined): void => {
-      if (message === undefined) return this.finish(execution, end, { ...hints, partsChecked: true }, settled);
-      const refused = { ...end, message, truncated: false };
+    const onRead = (failure: Failure | undefined): void => {
+      if (failure === undefined) return this.finish(execution, end, { ...hints, partsChecked: true }, settled);
+      const refused = { ...end, ...failure, truncated: false };
       if (execution.cancelling) this.finish(execution, { ...refused, outcome: 'CANCELLED' }, hints, settled);
       else this.finish(execution, { ...refused, outcome: 'FAILED' }, { ...hints, partsStopped: true }, settled);
     };
@@ -180,7 +181,10 @@ export class AttemptSettlement {
 
 /** Returns the record of the attempt with which a run ends. */
 function lastEnd(end: AttemptEnd, cancelReason: string): AttemptEnd {
-  const message = end.outcome === 'INTERRUPTED' ? finalMessage(end.message) : end.message;
-  if (cancelReason === '') return message === end.message ? end : { ...end, message };
-  return { ...end, message: message === '' ? cancelReason : `${cancelReason}; ${message}` };
+  const last =
+    end.endCause === 'END_CAUSE_OUTCOME_KEPT'
+      ? { ...end, message: finalMessage(end.message), endCause: undefined }
+      : end;
+  if (cancelReason === '') return last;
+  return { ...last, message: last.message === '' ? cancelReason : `${cancelReason}; ${last.message}` };
 }

@@ -1,4 +1,5 @@
 import type { ResultRefusal } from '../../../shared/grpc/generated/lts/v1/ResultRefusal.js';
+import { endCauseOf } from '../../../shared/job/ends/older-ends.js';
 import type { Results__Output } from '../../../shared/grpc/generated/lts/v1/Results.js';
 import type { TaskResult__Output } from '../../../shared/grpc/generated/lts/v1/TaskResult.js';
 import { quoted } from '../../../shared/errors/quoted.js';
@@ -181,6 +182,7 @@ function endOf(result: TaskResult__Output): AttemptEnd {
   return {
     outcome: outcome ?? 'EXCEPTION',
     message: text,
+    endCause: endCauseOf(result),
     truncated,
     startedAt: storableTime(result.started_at),
   };

@@ -1,4 +1,5 @@
 import { flowMember } from '../../../shared/job/job-fields.js';
+import type { AttemptEnd } from '../store/transitions.js';
 import { tagOf } from '../../../shared/job/job-tree.js';
 import type { FinalState } from '../store/instance-state.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
@@ -14,11 +15,17 @@ export function announceStep(
   directory: Pick<WorkerDirectory, 'find' | 'touched'>,
   { id, policy: { parent = '' } }: Pick<Execution, 'id' | 'policy'>,
   state: FinalState,
-  message: string,
+  { message, endCause }: AttemptEnd,
 ): void {
   const session = sessionOf(executions.get(parent), directory);
   if (session === undefined) return;
-  session.stepEnded({ parent, instance_id: id, state: `INSTANCE_STATE_${state}`, message });
+  session.stepEnded({
+    parent,
+    instance_id: id,
+    state: `INSTANCE_STATE_${state}`,
+    message,
+    end_cause: endCause ?? 'END_CAUSE_ORDINARY',
+  });
   directory.touched(session);
 }
 

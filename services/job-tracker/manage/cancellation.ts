@@ -1,4 +1,5 @@
 import { invalidField, LtsError } from '../../../shared/errors/lts-error.js';
+import { endCauseOf } from '../../../shared/job/ends/older-ends.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { CancelJobRequest__Output } from '../../../shared/grpc/generated/lts/v1/CancelJobRequest.js';
 import type { CancelJobResponse } from '../../../shared/grpc/generated/lts/v1/CancelJobResponse.js';
@@ -60,7 +61,9 @@ export class Cancellation {
       nodeGroup,
       ...(id === '' ? { taskId } : { id }),
       at: this.#clock.now(),
-      ...(message !== undefined && { as: { state: 'CANCELLED', message: storable(capResult(message).text) } }),
+      ...(message !== undefined && {
+        as: { state: 'CANCELLED', message: storable(capResult(message).text), endCause: endCauseOf(request) },
+      }),
     };
     const done = await this.apply(cancel);
     if (!hasFound(done)) {

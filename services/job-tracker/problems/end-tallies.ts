@@ -3,7 +3,6 @@
  * minutes without a further end. A solved tally is kept for ten minutes: the sender of notices finds it even if it was
  * solved at once, and a task that fails again continues it.
  */
-import { timedOutPrefix } from '../../../shared/job/failure-output.js';
 import type { InstanceRow } from '../store/status-store.js';
 import {
   causeIn,
@@ -29,7 +28,7 @@ export const quietMs = 600_000;
 /** Returns the kind under which a rule counts an ended run, or undefined if it does not. */
 function kindFor(rule: Rule, run: InstanceRow, now: number): 'FAILED' | 'TIMED_OUT' | 'SUCCEEDED' | undefined {
   if ((run.endedAt < rule.startsAt && rule.startsAt <= now + maxAheadMs) || !covers(rule, run)) return undefined;
-  const isTimeout = run.message.startsWith(timedOutPrefix) && rule.on.includes('TIMED_OUT');
+  const isTimeout = run.endCause === 'END_CAUSE_TIMED_OUT' && rule.on.includes('TIMED_OUT');
   const kind = run.state === 'SUCCEEDED' ? 'SUCCEEDED' : isTimeout ? 'TIMED_OUT' : 'FAILED';
   return rule.on.includes(kind) ? kind : undefined;
 }

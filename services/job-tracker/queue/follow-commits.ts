@@ -38,7 +38,7 @@ export interface CommitListener {
   /** Called when an instance has ended that was not on a worker. */
   queuedEnded(id: string): void;
   /** Called when a step of a workflow has reached its final state. */
-  stepEnded(execution: Execution, state: FinalState, message: string): void;
+  stepEnded(execution: Execution, state: FinalState, end: Finish['end']): void;
   /** Called when an attempt has ended and its slot is free. */
   attemptEnded(execution: Execution, isRetried: boolean): void;
   /** Called when a row of the partition waits until this time. */
@@ -164,7 +164,7 @@ export class FollowCommits {
     const isPart = execution.policy.parent !== undefined;
     const sleeps = runsAgain && end.outcome === 'SLEEPS';
     if (!sleeps) this.#listener.counter.ended(group.name, execution.type, how, at - execution.assignedAt, isPart);
-    if (!runsAgain && execution.policy.step) this.#listener.stepEnded(execution, next.state, end.message);
+    if (!runsAgain && execution.policy.step) this.#listener.stepEnded(execution, next.state, end);
     if (!runsAgain) this.#listener.runs.ended(execution.id);
     else if ((outcome.waitingUntil ?? heldByKeyUntil) !== heldByKeyUntil)
       this.#listener.runs.waiting(execution.id, sleeps);

@@ -11,7 +11,7 @@ export function mayHaveLateSuccess({ state, attempts, lostTimes }: InstanceRow):
 /** Returns a text if a run counts as failed although its work is done. */
 export async function lateSuccess(store: WithStatus<'listAttempts'>, row: InstanceRow): Promise<string | undefined> {
   if (!mayHaveLateSuccess(row)) return undefined;
-  if (row.message.includes(completedDespiteCancel))
+  if (row.endCause === 'END_CAUSE_COMPLETED_DESPITE_CANCEL')
     return `in run ${row.id}, ${completedDespiteCancel}, so its work is done; start any followers with "lts schedule trigger --at"`;
   const late = (await store.status.listAttempts(row.id)).find(({ lateOutcome }) => lateOutcome === 'SUCCESS');
   return (

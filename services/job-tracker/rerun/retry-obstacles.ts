@@ -1,18 +1,16 @@
 /* Finds the reasons for which a retry that keeps work could build on work that was undone, or repeat work that is done. */
 import { forceAdvice } from '../../../shared/errors/force-advice.js';
+import { isCompletedWithoutParts, isForDeletedRun, isUnknownEnd } from '../../../shared/job/ends/end-cause.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
-import { earlierRunGone } from '../../../shared/job/repeats.js';
 import { PartSurvey } from '../../../shared/workflow/part-survey.js';
 import { compensationIn, readJournal } from '../../../shared/workflow/journal.js';
 import { withFollowers } from '../../../shared/workflow/order-steps.js';
 import { planAgain } from '../../../shared/workflow/plan-again.js';
-import { proxiedStep, unknownEnd } from '../../../shared/workflow/step-elsewhere.js';
+import { proxiedStep } from '../../../shared/workflow/step-elsewhere.js';
 import { forEachOfRun, withItemSteps } from '../../../shared/workflow/step-items.js';
-import { racingStep } from '../admit/rerun/racing-step.js';
-import { completedPrefix } from '../complete/rerun/left-out-parts.js';
 import { leaseMsOf } from '../dispatch/poll-incarnation.js';
 import { reviewAdders } from '../queue/rerun/adding-parts.js';
 import { mayHaveCutHook } from '../queue/rerun/cut-hooks.js';
@@ -61,7 +59,7 @@ export async function runnerObstacles(store: ObstacleStore, row: InstanceRow): P
   const isCut = await mayHaveCutHook(store, row, jobOf(row));
   return [
     isCut ? `run ${row.id} may have been cut off in a hook that has done its work` : [],
-    row.message.startsWith(completedPrefix)
+    isCompletedWithoutParts(row.endCause)
       ? `the runner of run ${row.id} has completed, and would repeat its work outside of parts; finish any half-done parts by their ids instead`
       : [],
     unconfirmedReplay(row) ?? [],
@@ -80,7 +78,7 @@ export function unconfirmedReplay({ id, hasReplayMark, runState }: InstanceRow):
 
 /** Whether a retry has failed for a deleted run. In a workflow with steps, `stepsOf` finds the steps that have. */
 export async function hasFailedForGap(store: ObstacleStore, row: InstanceRow): Promise<boolean> {
-  return row.message.includes(earlierRunGone) && !(jobOf(row).workflow && (await hasParts(store, row)));
+  return isForDeletedRun(row.endCause) && !(jobOf(row).workflow && (await hasParts(store, row)));
 }
 
 /** Whether all that is left of a chain of runs are retries that never began. */
@@ -140,8 +138,8 @@ export async function stepsOf(
   return {
     resumed: new Map(resumed.map(([name, { id }]) => [name, id])),
     unknown: [...begun].find(
-      ([name, { result }]) =>
-        plan.get(name) === 'RESUME' && !decided.has(name) && !parts.has(name) && result.includes(earlierRunGone),
+      ([name, { cause }]) =>
+        plan.get(name) === 'RESUME' && !decided.has(name) && !parts.has(name) && isForDeletedRun(cause),
     )?.[0],
     later,
     unfinished: new Map(unfinished.map(([name, { id }]) => [name, id])),
@@ -156,7 +154,7 @@ export async function reviewStep(store: ObstacleStore, id: string, current: Curr
   const row = await store.status.findInstance({ id });
   if (row === undefined || (await succeededAlone(store, row))) return reviewOf([]);
   if (await hasFailedForGap(store, row)) return reviewOf([gapObstacle]);
-  if (row.message.startsWith(unknownEnd) || (row.message.includes(racingStep) && !proxiedStep(jobOf(row))))
+  if (isUnknownEnd(row.endCause) || (row.endCause === 'END_CAUSE_STEP_RETRIED_ALONE' && !proxiedStep(jobOf(row))))
     return reviewOf([row.message]);
   const alone = await workAlone(store, row);
   if (alone !== undefined) return reviewOf([alone]);

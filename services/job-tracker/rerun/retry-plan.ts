@@ -1,9 +1,9 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
+import { isCompletedWithoutParts } from '../../../shared/job/ends/end-cause.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import type { RetryJobsRequest__Output } from '../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
 import { readJournal } from '../../../shared/workflow/journal.js';
-import { completedPrefix } from '../complete/rerun/left-out-parts.js';
 import { enclosingRunOf } from '../status/enclosing-run.js';
 import { storedSteps } from '../status/stored-steps.js';
 import { withRetries } from '../store/find-runs.js';
@@ -121,7 +121,7 @@ async function aloneWarning(store: Store, runId: string): Promise<string> {
   const run = await store.status.findInstance({ id: runId });
   const newest = (await withRetries(store, run ? [run] : [])).at(-1);
   const advice = `; to go on with that: lts job retry ${newest?.id ?? runId} --only-failed`;
-  return `it belongs to run ${runId}, which does not get the new result${newest?.message.startsWith(completedPrefix) ? '' : advice}`;
+  return `it belongs to run ${runId}, which does not get the new result${isCompletedWithoutParts(newest?.endCause) ? '' : advice}`;
 }
 
 /** Finds why a workflow cannot go on from its failed steps. Throws NOT_CHANGEABLE if it has none. */

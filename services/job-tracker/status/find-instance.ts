@@ -62,7 +62,7 @@ export async function getInstance(deps: WaitDeps, request: GetInstanceRequest__O
   const leftOut = execution && (await leftOutAtWait(store, execution, request.ended_wait));
   return {
     instance: { ...instance, ...steps, retried_as: retry?.id ?? '' },
-    ...(leftOut && { left_out_parts: leftOut }),
+    ...(leftOut && { left_out_parts: leftOut.message, left_out_cause: leftOut.endCause ?? 'END_CAUSE_ORDINARY' }),
   };
 }
 

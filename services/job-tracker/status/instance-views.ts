@@ -22,6 +22,7 @@ import { toLimits } from './limits/limit-views.js';
 /** Converts a stored instance to its message. Progress is only known to the owner's memory. */
 export function toInstance(row: InstanceRow, groups: OwnedGroups): Instance {
   const execution = groups.executions.get(row.id);
+  const message = row.endCause === 'END_CAUSE_OUTCOME_KEPT' ? finalMessage(row.message) : row.message;
   return {
     instance_id: row.id,
     job:
@@ -41,7 +42,8 @@ export function toInstance(row: InstanceRow, groups: OwnedGroups): Instance {
     task_tracker: row.worker,
     last_task_tracker: row.lastAttempt?.worker ?? '',
     last_assigned_at: row.lastAttempt?.assignedAt ?? 0,
-    message: row.message === '' ? (execution?.cancelReason ?? '') : finalMessage(row.message),
+    message: message === '' ? (execution?.cancelReason ?? '') : message,
+    end_cause: toEndCause(row),
     progress: execution?.progress ?? 0,
     progress_text: execution?.progressText ?? '',
     scheduled_time: row.scheduledAt,
@@ -61,6 +63,10 @@ export function withoutPayload(instance: Instance): Instance {
   return Object.assign(instance, { job: { ...instance.job, payload: noPayload }, job_incomplete: true });
 }
 
+function toEndCause({ endedAt, endCause }: InstanceRow | AttemptRow): NonNullable<Instance['end_cause']> {
+  return endedAt === 0 ? 'END_CAUSE_UNSPECIFIED' : (endCause ?? 'END_CAUSE_ORDINARY');
+}
+
 function toOutcome(outcome: AttemptOutcome | undefined): NonNullable<Attempt['outcome']> {
   return outcome === undefined ? 'ATTEMPT_OUTCOME_UNSPECIFIED' : `ATTEMPT_OUTCOME_${outcome}`;
 }
@@ -77,6 +83,7 @@ export function toAttempt(row: AttemptRow, maxBytes: number): Attempt {
     ended_at: row.endedAt,
     outcome: toOutcome(row.outcome),
     message,
+    end_cause: toEndCause(row),
     truncated: row.truncated || message !== row.message,
     late_outcome: toOutcome(row.lateOutcome),
     late_message: fitText(row.lateMessage, maxBytes),

@@ -21,7 +21,14 @@ export async function stepParts(
 ): Promise<StepPart[]> {
   const found: StepPart[] = [];
   for await (const rows of partPages(store, run))
-    for (const { id, state, message, endedAt, taskId } of rows)
-      found.push({ id, state: `INSTANCE_STATE_${state}`, message, ended_at: endedAt, job: { task_id: taskId } });
+    for (const { id, state, message, endCause = 'END_CAUSE_ORDINARY', endedAt, taskId } of rows)
+      found.push({
+        id,
+        state: `INSTANCE_STATE_${state}`,
+        message,
+        end_cause: endCause,
+        ended_at: endedAt,
+        job: { task_id: taskId },
+      });
   return found;
 }

@@ -1,4 +1,5 @@
 import type { HookMark } from '../../../shared/shards/hook-mark.js';
+import type { EndCause } from '../../../shared/job/ends/end-cause.js';
 import type { GroupChoice } from './group-choice.js';
 import type { AttemptOutcome, InstanceState } from './instance-state.js';
 import type { KeyQueries } from './key-store.js';
@@ -179,6 +180,8 @@ export interface InstanceRow {
   /** Worker and start of the running attempt, or of the one with which it has ended. */
   lastAttempt?: { worker: string; assignedAt: number } | undefined;
   message: string;
+  /** The cause of its end, or of that of its last attempt. */
+  endCause?: EndCause | undefined;
   /** The job's bytes. Lists do not contain them. */
   job: Buffer | undefined;
   /** Checkpoint and signals. Only `findInstance` returns them. */
@@ -205,6 +208,7 @@ export interface AttemptRow {
   endedAt: number;
   outcome: AttemptOutcome | undefined;
   message: string;
+  endCause?: EndCause | undefined;
   truncated: boolean;
   lateOutcome: AttemptOutcome | undefined;
   lateMessage: string;

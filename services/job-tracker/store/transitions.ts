@@ -1,4 +1,5 @@
 import type { Limit, LimitOutcome } from './group-limits.js';
+import type { EndCause } from '../../../shared/job/ends/end-cause.js';
 import type { AttemptOutcome, FinalState } from './instance-state.js';
 import type { HeldRun, Hurry, HurryOutcome, LimitKey, Rest } from './key-store.js';
 import type { EndedQueued, NewlyReady, RunPolicy, WorkerIdentity } from './queue-rows.js';
@@ -121,6 +122,7 @@ export interface NextAttempt {
 export interface AttemptEnd {
   outcome: AttemptOutcome;
   message: string;
+  endCause?: EndCause | undefined;
   truncated: boolean;
   /** Start of the run by the worker's clock. 0 means unknown. */
   startedAt: number;
@@ -149,7 +151,7 @@ export interface Cancel extends Bounded {
   taskId?: string | undefined;
   at: number;
   /** Ends a waiting or ready instance in this way, and leaves a running one alone. Only for a cancel by id. */
-  as?: { state: 'FAILED' | 'DISCARDED' | 'CANCELLED'; message: string } | undefined;
+  as?: { state: 'FAILED' | 'DISCARDED' | 'CANCELLED'; message: string; endCause?: EndCause | undefined } | undefined;
 }
 
 /** Makes waiting rows ready that are due, then gives a turn to the keys that are noted or due. */

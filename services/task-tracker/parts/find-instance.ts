@@ -1,9 +1,11 @@
 import { toLtsError } from '../../../shared/errors/lts-error.js';
+import { type EndCause, isForDeletedRun } from '../../../shared/job/ends/end-cause.js';
+import { endCauseOf } from '../../../shared/job/ends/older-ends.js';
+import { failForDeletedRun } from '../run/noted-cause.js';
 import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.js';
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { earlierRunGone, maxRepeats } from '../../../shared/job/repeats.js';
-import { DoNotRetry } from '../run/outcome.js';
+import { maxRepeats } from '../../../shared/job/repeats.js';
 import type { OwnerCalls } from './owner-calls.js';
 
 /** Id and group of a job. */
@@ -27,10 +29,13 @@ export async function findInstance(
   return found?.instance?.job?.node_group === place.node_group ? found.instance : undefined;
 }
 
+type ListedAttempt = Attempt__Output & { endCause: EndCause | undefined };
+
 /** Lists the attempts of a run. Trackers before 0.23.0 show none to workers. */
-export async function attemptsOf(calls: OwnerCalls, signal: AbortSignal, id: string): Promise<Attempt__Output[]> {
+export async function attemptsOf(calls: OwnerCalls, signal: AbortSignal, id: string): Promise<ListedAttempt[]> {
   try {
-    return (await calls.call(signal, 'AdminService/ListAttempts', { instance_id: id })).attempts;
+    const { attempts } = await calls.call(signal, 'AdminService/ListAttempts', { instance_id: id });
+    return attempts.map((each) => ({ ...each, endCause: endCauseOf(each) }));
   } catch (error) {
     if (toLtsError(error).reason !== 'NOT_PERMITTED') throw error;
     return [];
@@ -62,6 +67,6 @@ export async function requireEarlierRuns(
 ): Promise<void> {
   if (job.repeats === '') return;
   for await (const run of earlierRuns(context, job))
-    if (!run.job?.repeats || run.state === 'INSTANCE_STATE_SUCCEEDED' || run.message.includes(earlierRunGone)) return;
-  throw new DoNotRetry(earlierRunGone);
+    if (!run.job?.repeats || run.state === 'INSTANCE_STATE_SUCCEEDED' || isForDeletedRun(endCauseOf(run))) return;
+  failForDeletedRun(context.signal);
 }

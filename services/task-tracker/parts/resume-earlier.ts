@@ -1,4 +1,5 @@
-import { earlierRunGone, maxRepeats } from '../../../shared/job/repeats.js';
+import { maxRepeats } from '../../../shared/job/repeats.js';
+import { failForDeletedRun } from '../run/noted-cause.js';
 import { PartSurvey } from '../../../shared/workflow/part-survey.js';
 import { journalPrefix } from '../../../shared/workflow/journal.js';
 import { DoNotRetry } from '../run/outcome.js';
@@ -20,7 +21,7 @@ export async function resumeEarlier(
   depth = 1,
 ): Promise<void> {
   const earlier = await readWhole(context, earlierId);
-  if (!earlier && isWithheld) throw new DoNotRetry(earlierRunGone);
+  if (!earlier && isWithheld) failForDeletedRun(context.signal);
   const checkpoint = earlier?.run_state?.checkpoint;
   if (earlier?.job?.node_group !== context.job.nodeGroup || earlier.state === 'INSTANCE_STATE_SUCCEEDED') return;
   // That run may be a retry too, which has ended before it had the checkpoint.

@@ -164,7 +164,15 @@ describe('RunParts', () => {
     await clock.advance(600_000);
     expect(lists).toBeLessThan(20);
     isLive = false;
-    news.take([{ parent: owner.instanceId, instance_id: '', state: 'INSTANCE_STATE_UNSPECIFIED', message: '' }]);
+    news.take([
+      {
+        parent: owner.instanceId,
+        instance_id: '',
+        state: 'INSTANCE_STATE_UNSPECIFIED',
+        message: '',
+        end_cause: 'END_CAUSE_UNSPECIFIED',
+      },
+    ]);
     await settle();
     expect(hasEnded).toBe(true);
   });

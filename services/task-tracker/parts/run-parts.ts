@@ -1,4 +1,5 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
+import type { EndCause } from '../../../shared/job/ends/end-cause.js';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { InstanceState } from '../../../shared/grpc/generated/lts/v1/InstanceState.js';
@@ -387,13 +388,13 @@ export class RunParts {
   }
 
   /** Cancels one part. With a message, only if it is not running. */
-  async cancel(partId: string, message?: string): Promise<void> {
+  async cancel(partId: string, message?: string, cause?: EndCause): Promise<void> {
     const { nodeGroup, signal } = this.#owner;
     await this.#calls
       .call(signal, 'JobService/CancelJob', {
         instance_id: partId,
         node_group: nodeGroup,
-        ...(message !== undefined && { message }),
+        ...(message !== undefined && { message, end_cause: cause ?? 'END_CAUSE_ORDINARY' }),
       })
       .catch(unlessNotFound);
   }

@@ -1,4 +1,6 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
+import { endCauseOf } from '../../../shared/job/ends/older-ends.js';
+import { noteCause } from '../run/noted-cause.js';
 import type { Reason } from '../../../shared/errors/reasons.js';
 import type { SubmitJobsResponse__Output } from '../../../shared/grpc/generated/lts/v1/SubmitJobsResponse.js';
 import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
@@ -28,6 +30,7 @@ export async function sendParts(
     const { results } = await calls.call(signal, 'JobService/SubmitJobs', request, requireOwner);
     open = open.filter(({ name }, i) => {
       const result = results[i];
+      if (result?.outcome === 'SUBMIT_OUTCOME_REJECTED') noteCause(signal, endCauseOf(result));
       if (!isTaken(name, result)) return true;
       if (result?.outcome === 'SUBMIT_OUTCOME_ACCEPTED' && result.message) warn?.(result.message);
       ids.set(name, result?.instance_id ?? '');

@@ -1,9 +1,11 @@
 import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
+import type { EndCause } from '../../../shared/job/ends/end-cause.js';
 
 /** Outcome of a run, unless it is a SUCCESS without a message. */
 export interface EndDetails {
   outcome: AttemptOutcome__Output;
   message: string;
+  endCause?: EndCause | undefined;
   truncated: boolean;
   /** Time of the retry in milliseconds since 1970 UTC. 0 means by the job's retry policy. */
   retryAt: number;
@@ -32,9 +34,10 @@ export class EndedBatchWriter {
   readonly #numbers: number[] = [];
   readonly #details = new Map<number, EndDetails>();
 
-  add({ handle, startedAt, endedAt, outcome, message, truncated, retryAt }: EndedRun): void {
+  add({ handle, startedAt, endedAt, outcome, message, endCause, truncated, retryAt }: EndedRun): void {
     const isPlain = outcome === plain.outcome && message === '' && !truncated && retryAt === 0;
-    if (!isPlain) this.#details.set(this.#numbers.length / numbersPerRow, { outcome, message, truncated, retryAt });
+    if (!isPlain)
+      this.#details.set(this.#numbers.length / numbersPerRow, { outcome, message, endCause, truncated, retryAt });
     this.#numbers.push(handle, startedAt, endedAt);
   }
 

@@ -50,6 +50,7 @@ export class ReportBuffer {
       endedAt: run.endedAt,
       outcome: run.outcome,
       message: run.message,
+      endCause: run.endCause,
       truncated: run.truncated,
       retryAt: run.retryAt,
     });

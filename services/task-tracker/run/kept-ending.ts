@@ -35,6 +35,7 @@ export function keepEnding(run: Run): void {
   run.settle({
     outcome: 'ATTEMPT_OUTCOME_INTERRUPTED',
     message: `${keptEndingPrefix}${JSON.stringify(ending)}\n${message}`,
+    endCause: 'END_CAUSE_OUTCOME_KEPT',
     truncated: false,
     retryAt: 0,
   });

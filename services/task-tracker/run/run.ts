@@ -1,4 +1,6 @@
 import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
+import type { EndCause } from '../../../shared/job/ends/end-cause.js';
+import { notedCause } from './noted-cause.js';
 import type { RunState__Output } from '../../../shared/grpc/generated/lts/v1/RunState.js';
 import type { HookMark } from '../../../shared/shards/hook-mark.js';
 import type { Checkpoints } from './checkpoints.js';
@@ -11,6 +13,12 @@ import { DecodedJob } from './decoded-job.js';
 import type { RunLog } from './run-log.js';
 import { RunAborted } from './runner.js';
 import { watchAbort } from './watch-abort.js';
+
+const failures = new Set<AttemptOutcome__Output>([
+  'ATTEMPT_OUTCOME_FAILED',
+  'ATTEMPT_OUTCOME_EXCEPTION',
+  'ATTEMPT_OUTCOME_LATER',
+]);
 
 /** Metadata that arrives with a task. */
 export interface TaskFacts {
@@ -58,6 +66,7 @@ export class Run {
   endedAt = 0;
   outcome: AttemptOutcome__Output = 'ATTEMPT_OUTCOME_UNSPECIFIED';
   message = '';
+  endCause: EndCause | undefined;
   truncated = false;
   /** Time of the retry in milliseconds since 1970 UTC. 0 means by the job's retry policy. */
   retryAt = 0;
@@ -110,7 +119,9 @@ export class Run {
     return this.#controller.signal;
   }
 
-  settle({ outcome, message, truncated, retryAt }: EndDetails): void {
+  settle({ outcome, message, endCause, truncated, retryAt }: EndDetails): void {
+    this.endCause =
+      endCause ?? (this.#controller && failures.has(outcome) ? notedCause(this.#controller.signal) : undefined);
     this.outcome = outcome;
     this.message = message;
     this.truncated = truncated;

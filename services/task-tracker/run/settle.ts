@@ -17,10 +17,10 @@ export function settleReturned(run: Run, value: unknown): void {
   if (run.outcome !== 'ATTEMPT_OUTCOME_UNSPECIFIED') return;
   settleValue(run, value);
   if (run.aborted !== 'cancelled' || isCompletedPart(run)) return;
-  const message = [isCompletedPeriod(run) ? completedDespiteCancel : '', messageOfValue(value)]
-    .filter(Boolean)
-    .join(': ');
+  const isCompleted = isCompletedPeriod(run);
+  const message = [isCompleted ? completedDespiteCancel : '', messageOfValue(value)].filter(Boolean).join(': ');
   settle(run, 'ATTEMPT_OUTCOME_CANCELLED', message);
+  if (isCompleted) run.endCause = 'END_CAUSE_COMPLETED_DESPITE_CANCEL';
 }
 
 /** Whether a run has done its data period in spite of a cancel. A backfill must not repeat that. */

@@ -1,4 +1,6 @@
 import type { Clock } from '../../../shared/time/clock.js';
+import type { TaskResult } from '../../../shared/grpc/generated/lts/v1/TaskResult.js';
+import type { EndCause } from '../../../shared/job/ends/end-cause.js';
 import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
 import { timedOut } from '../../../shared/job/failure-output.js';
 import { type EndedBatch, readEnded } from '../report/ended-batch.js';
@@ -40,8 +42,8 @@ export class RunReports {
     this.#deps = deps;
     this.progress = new ProgressBoard(deps.clock, () => node.pump());
     this.#deadlines = new Deadlines(deps.clock, (passed) => this.#outOfTime(passed));
-    this.stopping = new StoppingRuns(deps.clock, deps.stopWaitMs, (attempt, { outcome, message }) => {
-      if (attempt.result === undefined) this.finish(attempt, outcome, message);
+    this.stopping = new StoppingRuns(deps.clock, deps.stopWaitMs, (attempt, { outcome, message, endCause }) => {
+      if (attempt.result === undefined) this.finish(attempt, outcome, message, true, endCause);
       node.pump();
     });
   }
@@ -79,19 +81,30 @@ export class RunReports {
 
   #outOfTime(passed: readonly Attempt[]): void {
     for (const attempt of passed)
-      this.stopping.add(attempt, { outcome: 'ATTEMPT_OUTCOME_EXCEPTION', message: timedOut(attempt.limit?.limitMs) });
+      this.stopping.add(attempt, {
+        outcome: 'ATTEMPT_OUTCOME_EXCEPTION',
+        message: timedOut(attempt.limit?.limitMs),
+        endCause: 'END_CAUSE_TIMED_OUT',
+      });
     this.#deps.post({ kind: 'abort', handles: passed.map(({ handle }) => handle), why: 'timeout' });
     this.#node.pump();
   }
 
   /** Reports an end that does not come from the runner. */
-  finish(attempt: Attempt, outcome: AttemptOutcome__Output, message: string, hasBegun = true): void {
+  finish(
+    attempt: Attempt,
+    outcome: AttemptOutcome__Output,
+    message: string,
+    hasBegun = true,
+    endCause?: EndCause,
+  ): void {
     this.#node.results.add(attempt, {
       instance_id: attempt.instanceId,
       attempt: attempt.attempt,
       incarnation: this.#deps.hello.incarnation,
       outcome,
       message,
+      end_cause: endCause ?? 'END_CAUSE_ORDINARY',
       // 0 means that the run has certainly not started.
       started_at: hasBegun ? (attempt.limit?.startedAt ?? attempt.acceptedAt) : 0,
       ended_at: this.#deps.clock.now(),
@@ -100,7 +113,7 @@ export class RunReports {
 
   #takeEnded(ended: EndedBatch): void {
     const { incarnation } = this.#deps.hello;
-    readEnded(ended, (handle, startedAt, endedAt, { outcome, message, truncated, retryAt }) => {
+    readEnded(ended, (handle, startedAt, endedAt, { outcome, message, endCause, truncated, retryAt }) => {
       const attempt = this.#node.attempts.byHandle(handle);
       if (attempt === undefined) return;
       this.#node.attempts.ended(attempt);
@@ -112,7 +125,7 @@ export class RunReports {
       // The result was reported earlier, because the run did not stop in time.
       if (attempt.result !== undefined) return;
       const { instanceId } = attempt;
-      this.#node.results.add(attempt, {
+      const result: TaskResult = {
         instance_id: instanceId,
         attempt: attempt.attempt,
         incarnation,
@@ -122,7 +135,10 @@ export class RunReports {
         retry_at: stopped === undefined ? retryAt : 0,
         started_at: startedAt,
         ended_at: endedAt,
-      });
+      };
+      if (result.outcome !== 'ATTEMPT_OUTCOME_SUCCESS')
+        result.end_cause = stopped?.endCause ?? endCause ?? 'END_CAUSE_ORDINARY';
+      this.#node.results.add(attempt, result);
     });
   }
 

@@ -14,6 +14,7 @@ const minStopWaitMs = 60_000;
 export interface StopOutcome {
   outcome: 'ATTEMPT_OUTCOME_EXCEPTION' | 'ATTEMPT_OUTCOME_CANCELLED';
   message: string;
+  endCause?: 'END_CAUSE_TIMED_OUT';
 }
 
 interface StopState {

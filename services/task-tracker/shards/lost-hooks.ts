@@ -5,10 +5,9 @@
  * as that of an older worker, the ends of the shards decide.
  */
 import { toLtsError } from '../../../shared/errors/lts-error.js';
+import { noteCause } from '../run/noted-cause.js';
 import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { lostHookPrefix } from '../../../shared/shards/lost-hook.js';
-import { keptEndingPrefix } from '../../../shared/workflow/kept-ending.js';
 import { attemptsOf } from '../parts/find-instance.js';
 import type { JobContext } from '../run/job-context.js';
 import { DoNotRetry } from '../run/outcome.js';
@@ -65,9 +64,9 @@ async function lostInAfter(context: Context, shards: ReadonlySet<string>): Promi
 async function cutAttempts({ attempt, calls, signal, instanceId }: Context): Promise<Attempt__Output[]> {
   const attempts = attempt === 1 ? [] : await attemptsOf(calls, signal, instanceId);
   return attempts.filter(
-    ({ outcome, message }) =>
+    ({ outcome, endCause }) =>
       outcome === 'ATTEMPT_OUTCOME_LOST' ||
-      (outcome === 'ATTEMPT_OUTCOME_INTERRUPTED' && !message.startsWith(keptEndingPrefix)),
+      (outcome === 'ATTEMPT_OUTCOME_INTERRUPTED' && endCause !== 'END_CAUSE_OUTCOME_KEPT'),
   );
 }
 
@@ -81,8 +80,13 @@ function unlessUnsupported(error: unknown): false {
   return false;
 }
 
-function lostHookError({ instanceId }: Context, hook: 'before' | 'after', { attempt }: Attempt__Output): DoNotRetry {
+function lostHookError(
+  { instanceId, signal }: Context,
+  hook: 'before' | 'after',
+  { attempt }: Attempt__Output,
+): DoNotRetry {
+  noteCause(signal, 'END_CAUSE_HOOK_CUT_OFF');
   return new DoNotRetry(
-    `${lostHookPrefix}${hook}, and on_worker_loss is FAIL; if attempt ${attempt} has had no effect, call it with "lts job retry ${instanceId} --only-failed --force"`,
+    `a lost or interrupted attempt may have called the hook ${hook}, and on_worker_loss is FAIL; if attempt ${attempt} has had no effect, call it with "lts job retry ${instanceId} --only-failed --force"`,
   );
 }

@@ -1,4 +1,7 @@
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
+import { isForDeletedRun } from '../../../shared/job/ends/end-cause.js';
+import { endCauseOf } from '../../../shared/job/ends/older-ends.js';
+import { noteCause } from '../run/noted-cause.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { fieldsWhere } from '../../../shared/job/job-fields.js';
 import type { NewPlacement } from '../../../shared/job/new-fields.js';
@@ -72,7 +75,7 @@ export async function runShards(context: ShardedContext, job: Job__Output, steps
   if (steps.after !== undefined && shards.length > 0)
     return steps.after(context, await waitForAfter(context, job, names, wait));
   await wait();
-  return resultOf(parts, shards, hooks);
+  return resultOf(context, shards, hooks);
 }
 
 /** The context of a run with shards. */
@@ -156,7 +159,7 @@ async function broadcastHooks(
     const presentNodes = new Set((await fittingWorkers(context)).map(({ nodeId }) => nodeId));
     for (const { id } of waiting.filter(({ node }) => !presentNodes.has(node))) {
       cancelled.add(id);
-      await parts.cancel(id, awayText);
+      await parts.cancel(id, awayText, 'END_CAUSE_WORKER_AWAY');
     }
     return true;
   };
@@ -165,7 +168,7 @@ async function broadcastHooks(
   const isSkipped = (part: Instance__Output): boolean =>
     part.state === 'INSTANCE_STATE_CANCELLED' &&
     part.attempt === 0 &&
-    (part.message === awayText || cancelled.has(part.instance_id));
+    (endCauseOf(part) === 'END_CAUSE_WORKER_AWAY' || cancelled.has(part.instance_id));
   return { poll, isSkipped, counts: (part) => needsAll || !isSkipped(part) };
 }
 
@@ -192,7 +195,7 @@ function partOf(job: Job__Output, { node, ...shard }: PlannedShard): NewPart & {
 }
 
 async function resultOf(
-  parts: RunParts,
+  { parts, signal }: ShardedContext,
   shards: readonly Shard[],
   { counts = () => true, isSkipped }: ShardHooks,
 ): Promise<Outcome> {
@@ -201,6 +204,7 @@ async function resultOf(
   let failedParts = 0;
   for await (const part of parts.list([])) {
     if (part.state === 'INSTANCE_STATE_SUCCEEDED') continue;
+    if (isForDeletedRun(endCauseOf(part))) noteCause(signal, 'END_CAUSE_EARLIER_RUN_DELETED');
     const name = part.job?.task_id ?? '';
     const shard = shards.find(({ index }) => String(index) === name);
     if (shard === undefined) failedParts++;

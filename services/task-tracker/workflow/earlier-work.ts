@@ -3,13 +3,15 @@
  * have run there, unless it follows a step that has run since.
  */
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
+import { isForDeletedRun } from '../../../shared/job/ends/end-cause.js';
+import { endCauseOf } from '../../../shared/job/ends/older-ends.js';
+import { failForDeletedRun } from '../run/noted-cause.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { earlierRunGone, maxRepeats } from '../../../shared/job/repeats.js';
+import { maxRepeats } from '../../../shared/job/repeats.js';
 import { failurePart, stepOfPart } from '../../../shared/workflow/changed-steps.js';
 import { withFollowers } from '../../../shared/workflow/order-steps.js';
 import { type EarlierSteps, withSteps } from '../../../shared/workflow/steps-again.js';
 import { earlierRuns } from '../parts/find-instance.js';
-import { DoNotRetry } from '../run/outcome.js';
 import type { WorkflowContext } from './run-workflow.js';
 
 export interface EarlierWork {
@@ -31,10 +33,10 @@ export async function readEarlierWork(context: WorkflowContext, job: Job__Output
     steps = withSteps(all, steps, { parts, rerun: run.job?.rerun });
     fresh.push(...(run.job?.rerun?.from_steps ?? []), ...stepsRunIn(parts));
     // Only a forced retry follows such a run.
-    if (parts.length === 0 && run.message.includes(earlierRunGone)) hasGap = false;
+    if (parts.length === 0 && isForDeletedRun(endCauseOf(run))) hasGap = false;
   }
   if (!hasGap) return { steps, unknown: new Set() };
-  if (own.length + steps.size + fresh.length === 0) throw new DoNotRetry(earlierRunGone);
+  if (own.length + steps.size + fresh.length === 0) failForDeletedRun(context.signal);
   const known = withFollowers(all, fresh);
   const unknown = all.filter((step) => !known.has(step.name) && !steps.has(step.name) && !step.on_any_failure);
   return { steps, unknown: new Set(unknown.map(({ name }) => name)) };
@@ -42,9 +44,10 @@ export async function readEarlierWork(context: WorkflowContext, job: Job__Output
 
 /** Returns the steps whose parts have not just taken over an earlier outcome. */
 function stepsRunIn(parts: readonly Instance__Output[]): string[] {
-  return parts.flatMap(({ job, message }) => {
+  return parts.flatMap((part) => {
+    const { job } = part;
     const step = stepOfPart(job?.task_id ?? '');
-    const isKeptFailure = job?.task_id === failurePart(step) && !message.includes(earlierRunGone);
+    const isKeptFailure = job?.task_id === failurePart(step) && !isForDeletedRun(endCauseOf(part));
     return isKeptFailure || typeof job?.known_result === 'string' ? [] : step;
   });
 }

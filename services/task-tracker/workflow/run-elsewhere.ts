@@ -1,4 +1,6 @@
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
+import { endCauseOf } from '../../../shared/job/ends/older-ends.js';
+import { noteCause } from '../run/noted-cause.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
@@ -60,10 +62,11 @@ export async function runElsewhere(context: WorkflowContext, run: Job__Output, s
     context.idleWhen(() => true);
     // A rewind of the store may lose the job. The id of one that the retention has deleted is refused.
     const ended = await endOf(calls, signal, async () => (await find()) ?? submit().then(find));
-    if (ended === undefined) return forgotten(jobRef);
+    if (ended === undefined) return forgotten(signal, jobRef);
+    noteCause(signal, endCauseOf(ended));
     return ended.state === 'INSTANCE_STATE_SUCCEEDED' ? Outcome.success(ended.message) : Outcome.failed(ended.message);
   } catch (error) {
-    if (attempt > 1 && messageOf(error).includes('a repeat could not be recognised')) return forgotten(jobRef);
+    if (attempt > 1 && messageOf(error).includes('a repeat could not be recognised')) return forgotten(signal, jobRef);
     const why = signal.aborted ? (signal.reason as { why?: string }).why : undefined;
     // If only this worker stops, another attempt continues with the job.
     if (why === 'cancelled' || why === 'timeout') await cancelAndWait(calls, jobRef);
@@ -73,7 +76,8 @@ export async function runElsewhere(context: WorkflowContext, run: Job__Output, s
   }
 }
 
-function forgotten({ instance_id: id, node_group: group }: JobRef): Outcome {
+function forgotten(signal: AbortSignal, { instance_id: id, node_group: group }: JobRef): Outcome {
+  noteCause(signal, 'END_CAUSE_STEP_JOB_DELETED');
   return Outcome.failed(`${unknownEnd}: group ${group} does not keep its job ${id} any more, which may have succeeded`);
 }
 

@@ -1,4 +1,6 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
+import { type EndCause, isForDeletedRun } from '../../../shared/job/ends/end-cause.js';
+import { noteCause } from '../run/noted-cause.js';
 import type { Job, Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
@@ -8,7 +10,7 @@ import { namedBy } from '../../../shared/job/job-tree.js';
 import {
   begunStep,
   failurePart,
-  needlessMessage,
+  isSkippedWait,
   readSteps,
   repeatPart,
   stepOfPart,
@@ -36,6 +38,8 @@ import { planAgain } from '../../../shared/workflow/plan-again.js';
 
 /** Pause between polls for each run that waits on this worker, so that its workflows poll ten times a second together. */
 const pollPausePerRunMs = 100;
+
+const needlessMessage = 'skipped, because no step depends on this wait any more';
 
 /** The context of a runner, extended for workflows. */
 export interface WorkflowContext extends RunnerContext {
@@ -106,6 +110,8 @@ async function runSteps(context: WorkflowContext, job: Job__Output): Promise<unk
   const steps = new WorkflowSteps(context, withItems, items);
   try {
     const plan = await steps.run();
+    if (plan.failures.some((name) => isForDeletedRun(plan.ends.get(name)?.cause)))
+      noteCause(context.signal, 'END_CAUSE_EARLIER_RUN_DELETED');
     return items === undefined ? resultOf(plan, job) : resultOfItems(plan);
   } finally {
     steps.close();
@@ -196,11 +202,11 @@ class WorkflowSteps {
   }
 
   /** Stores a fact as a part that never runs, and ends that with the message. */
-  async #record(name: string, message = 'the total_timeout has passed'): Promise<void> {
+  async #record(name: string, message = 'the total_timeout has passed', cause?: EndCause): Promise<void> {
     const { parts } = this.#context;
     const job = { ...waitingPart(name), node_group: this.#job.node_group };
     const ids = await parts.addSteps([{ job, repeats: '', repeatsParts: '' }]);
-    await parts.cancel(ids.get(name) ?? '', message);
+    await parts.cancel(ids.get(name) ?? '', message, cause);
     this.#mustPoll = true;
   }
 
@@ -208,7 +214,7 @@ class WorkflowSteps {
   async #cancel(names: readonly string[], isTimedOut: boolean): Promise<boolean> {
     const open = [...this.#names].filter(([id, name]) => !this.#cancelled.has(id) && names.includes(name));
     for (const [id] of open) {
-      await this.#context.parts.cancel(id, isTimedOut ? undefined : needlessMessage);
+      await this.#context.parts.cancel(id, isTimedOut ? undefined : needlessMessage, 'END_CAUSE_WAIT_NOT_NEEDED');
       this.#cancelled.add(id);
     }
     return open.length > 0;
@@ -227,13 +233,13 @@ class WorkflowSteps {
       const before = again.get(name) === 'WHOLE' ? undefined : earlier.get(name);
       const isKept = again.get(name) === 'KEEP';
       if (isKept && before?.end === 'FAILED') {
-        await this.#record(failurePart(name), before.result);
+        await this.#record(failurePart(name), before.result, before.cause);
         continue;
       }
       const { parent = '', instance_id: id = '' } = before?.part ?? {};
       if (!stored.has(parent)) stored.set(parent, await this.#isStored(parent));
       if (unknown.has(name) || !stored.get(parent)) {
-        await this.#record(failurePart(name), `${unknownEnd}: ${earlierRunGone}`);
+        await this.#record(failurePart(name), `${unknownEnd}: ${earlierRunGone}`, 'END_CAUSE_EARLIER_STEP_DELETED');
         continue;
       }
       const job = jobOfStep(this.#job, step, plan, this.#items?.[Number(name)]);
@@ -277,7 +283,7 @@ class WorkflowSteps {
     const { parts, newest, begun, rerun, isHeld } = readSteps(all, this.#job.rerun);
     this.#beganAt = all.reduce((first, part) => Math.min(first, part.created_at), this.#beganAt);
     // Any other step keeps its name, so that it cannot be added twice.
-    const skipped = [...newest].filter(([, { part }]) => part.message === needlessMessage);
+    const skipped = [...newest].filter(([, { part }]) => isSkippedWait(part));
     this.#starts = new Map(skipped.map(([name, { count }]) => [name, count]));
     this.#decided = rerun;
     this.#isHeld = isHeld;

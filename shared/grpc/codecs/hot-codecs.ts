@@ -1,4 +1,5 @@
 import type { Job, Job__Output } from '../generated/lts/v1/Job.js';
+import { endCauseNames } from '../../job/ends/end-cause.js';
 import type { Results } from '../generated/lts/v1/Results.js';
 import type { SubmitResult, SubmitResult__Output } from '../generated/lts/v1/SubmitResult.js';
 import type { SubmitStreamResponse } from '../generated/lts/v1/SubmitStreamResponse.js';
@@ -114,6 +115,7 @@ const submitOutcomes = [
 ] as const;
 
 function writeSubmitResult(w: WireWriter, result: SubmitResult): void {
+  if (result.end_cause !== undefined) return w.giveUp();
   w.text(1, result.instance_id);
   w.enum(2, result.outcome, submitOutcomes);
   w.text(3, result.reason);
@@ -193,10 +195,11 @@ function writeTaskResult(w: WireWriter, result: TaskResult): void {
   w.int64(7, result.retry_at);
   w.int64(8, result.started_at);
   w.int64(9, result.ended_at);
+  w.enum(10, result.end_cause, endCauseNames);
 }
 
 function readTaskResult(r: WireReader): TaskResult__Output {
-  return {
+  const result: TaskResult__Output = {
     instance_id: r.text(1),
     attempt: r.int32(2),
     incarnation: r.name(3),
@@ -207,6 +210,7 @@ function readTaskResult(r: WireReader): TaskResult__Output {
     started_at: r.int64(8),
     ended_at: r.int64(9),
   };
+  return r.has(10) ? Object.assign(result, { end_cause: r.enum(10, endCauseNames), _end_cause: 'end_cause' }) : result;
 }
 
 /** An empty submit result. */

@@ -18,6 +18,7 @@ import { model } from './model.js';
 import { ownership } from './ownership.js';
 import { purging } from './purge.js';
 import { queries } from './queries.js';
+import { endCauses } from './end-causes.js';
 import { requests } from './requests.js';
 import { results } from './results.js';
 import { runs } from './runs.js';
@@ -66,6 +67,9 @@ export function queueStoreConformance(name: string, make: MakeFixture): void {
     });
     describe('retention', () => {
       purging(current);
+    });
+    describe('causes of ends', () => {
+      endCauses(current);
     });
     describe('request ids', () => {
       requests(current);

@@ -109,7 +109,7 @@ export function cancelIdle<P extends Placement>(
   tables: Tables,
   row: Row,
   at: number,
-  as?: { state: FinalState; message: string },
+  as?: { state: FinalState; message: string; endCause?: Row['endCause'] },
 ): EndedQueued<P> {
   const placement = placementOf(row) as P;
   const { state, message } = as ?? {
@@ -119,6 +119,7 @@ export function cancelIdle<P extends Placement>(
         ? 'cancelled before it ran'
         : `cancelled ${row.kept?.isAsleep ? 'while it slept' : 'before its retry'}`,
   };
+  row.endCause = as?.endCause;
   const owedTo = end(tables, row, state, at, message);
   return {
     id: row.id,

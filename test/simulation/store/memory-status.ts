@@ -381,6 +381,7 @@ function instanceRow(row: Row, job: Buffer | undefined): InstanceRow {
     worker: row.state === 'EXECUTING' || row.state === 'CANCELLING' ? worker.nodeId : '',
     ...(lastWorker !== undefined && { lastAttempt: { worker: lastWorker, assignedAt: attemptOf(row).assignedAt } }),
     message,
+    endCause: row.endCause,
     job,
   };
 }

@@ -1,4 +1,5 @@
 import { timeOfId } from '../../../shared/ids.js';
+import type { EndCause } from '../../../shared/job/ends/end-cause.js';
 import type { RequestRow } from '../../../services/job-tracker/store/request-store.js';
 import type { AttemptOutcome, FinalState } from '../../../services/job-tracker/store/instance-state.js';
 import type { GroupLimits } from '../../../services/job-tracker/store/group-limits.js';
@@ -62,6 +63,7 @@ export interface Row extends Answered {
   /** Ended attempts, oldest first. */
   readonly records: AttemptRow[];
   message: string;
+  endCause?: EndCause | undefined;
   outcome: AttemptOutcome | undefined;
   kept?: KeptState | undefined;
 }

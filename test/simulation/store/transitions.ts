@@ -236,8 +236,9 @@ function finish(tables: Tables, t: Finish): FinishOutcome {
     (suspended ? !t.next.isHandOver && t.end.outcome !== 'SLEEPS' : row.last && !t.next.outlivesSchedule)
   )
     return { kind: 'finish', applied: false, scheduleStopped: true };
-  const { outcome, message, truncated, startedAt } = t.end;
-  row.records.push({ ...attemptOf(row), startedAt, endedAt: t.at, outcome, message, truncated });
+  const { outcome, message, endCause, truncated, startedAt } = t.end;
+  row.records.push({ ...attemptOf(row), startedAt, endedAt: t.at, outcome, message, endCause, truncated });
+  row.endCause = endCause;
   row.message = message;
   if ('dueAt' in t.next) {
     const { dueAt, retryTimes, lostTimes } = t.next;

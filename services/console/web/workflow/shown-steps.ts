@@ -46,6 +46,7 @@ export function knownSteps(parts: readonly Run[], before: Rerun | undefined): Kn
       run,
       state: run.state ?? 'INSTANCE_STATE_UNSPECIFIED',
       message: run.message ?? '',
+      end_cause: run.end_cause,
       ended_at: num(run.ended_at),
       job: { task_id: run.job?.task_id ?? '' },
     })),

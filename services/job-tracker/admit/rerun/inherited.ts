@@ -1,6 +1,6 @@
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import { isForDeletedRun } from '../../../../shared/job/ends/end-cause.js';
 import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
-import { earlierRunGone } from '../../../../shared/job/repeats.js';
 import { findOwedParts, type OwedStore } from '../../queue/rerun/owed-parts.js';
 import { withRepeated } from '../../store/find-runs.js';
 import type { Inherited } from '../../store/queue-rows.js';
@@ -32,10 +32,10 @@ export async function inheritedBy(
 
 /** Whether a chain of runs, newest first, leaves a checkpoint, or left one in a run that is deleted. */
 function hasCheckpoint(runs: readonly InstanceRow[]): boolean {
-  for (const { state, runState, message } of runs) {
+  for (const { state, runState, endCause } of runs) {
     if (state === 'SUCCEEDED') return false;
     if (runState?.checkpoint) return true;
-    if (message.includes(earlierRunGone)) return false;
+    if (isForDeletedRun(endCause)) return false;
   }
   return runs.at(-1)?.inherited?.withheldCheckpoint === true;
 }

@@ -1,4 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
+import { RefusedWork } from './refused-work.js';
+import { isForDeletedRun } from '../../../../shared/job/ends/end-cause.js';
 import { LRUCache } from 'lru-cache';
 import { LtsError, toLtsError } from '../../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
@@ -182,7 +184,7 @@ export class KnownResults {
     if (own === undefined) return;
     for (const run of await withRepeated(this.#store, own)) {
       const checkpoint = run.runState?.checkpoint;
-      if (run !== own && run.message.includes(earlierRunGone)) return;
+      if (run !== own && isForDeletedRun(run.endCause)) return;
       // A run gets the checkpoint of an earlier one only together with its parts.
       if (checkpoint && (checkpoint.startsWith(journalPrefix) || (await hasParts(this.#store, run)))) return;
       if ((await status.listAttempts(run.id)).some(({ outcome }) => outcome === 'SLEEPS')) return;
@@ -193,7 +195,7 @@ export class KnownResults {
   /** Refuses a part for its deleted earlier run, unless it is only added again. */
   async #refuseNew(job: Job__Output, runId: string): Promise<void> {
     if (!(await this.#store.status.findInstance({ id: partIdOf(runId, job.task_id) })))
-      throw new LtsError('INVALID_ARGUMENT', earlierRunGone);
+      throw new RefusedWork('END_CAUSE_EARLIER_RUN_DELETED', earlierRunGone);
   }
 
   async #stateOf(job: Job__Output): Promise<Known> {

@@ -1,5 +1,5 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import { RefusedWork } from './refused-work.js';
 import { isId, timeOfId } from '../../../../shared/ids.js';
 import { runNamedIn } from '../../../../shared/workflow/step-elsewhere.js';
 import { areRetriedAlone, type ObstacleStore } from '../../queue/rerun/done-work.js';
@@ -8,9 +8,6 @@ import { withRetries } from '../../store/find-runs.js';
 
 /** Time within which two trackers may accept retries without seeing each other's. A later one was forced. */
 const concurrentMs = 10_000;
-
-/** Part of the message of a workflow whose step was refused. */
-export const racingStep = 'its work runs or has run by itself, as';
 
 /**
  * Refuses a step from another group, or one inside it, if it was retried here by its own id at the same moment as its
@@ -27,5 +24,5 @@ export async function refuseRacingStep(store: ObstacleStore, job: Job__Output): 
   if (around.every(({ nodeGroup }) => nodeGroup === job.node_group)) return;
   const starts = [timeOfId(job.instance_id), ...around.map(({ createdAt }) => createdAt)];
   if (starts.some((at) => Math.abs(alone.createdAt - at) < concurrentMs))
-    throw new LtsError('INVALID_ARGUMENT', `${racingStep} ${alone.id}`);
+    throw new RefusedWork('END_CAUSE_STEP_RETRIED_ALONE', `its work runs or has run by itself, as ${alone.id}`);
 }

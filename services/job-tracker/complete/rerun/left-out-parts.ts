@@ -1,11 +1,7 @@
 import type { Clock } from '../../../../shared/time/clock.js';
-import {
-  deletedPartsError,
-  findOwedParts,
-  type OwedPart,
-  type OwedParts,
-  type OwedStore,
-} from '../../queue/rerun/owed-parts.js';
+import { earlierRunGone } from '../../../../shared/job/repeats.js';
+import type { AttemptEnd } from '../../store/transitions.js';
+import { findOwedParts, type OwedPart, type OwedParts, type OwedStore } from '../../queue/rerun/owed-parts.js';
 import type { Execution } from '../../queue/owned-groups.js';
 import { withRepeated } from '../../store/find-runs.js';
 import type { LogIntake } from '../take-logs.js';
@@ -15,8 +11,10 @@ const byId = '"lts job retry ID --only-failed" unless another part has done its 
 const atWaitError = `the runner has left out half-done parts; let it add them before this wait, or finish each with ${byId}; then retry this run`;
 const atEndError = `it has left out half-done parts; finish each with ${byId}, and leave this run failed`;
 
-/** Start of the error of a run whose runner has reported a success without its parts. Its retry needs force. */
-export const completedPrefix = 'the runner has completed, but ';
+const deletedPartsError = `${earlierRunGone}; half-done parts: `;
+
+/** The failure that the tracker gives to an attempt. */
+export type Failure = Pick<AttemptEnd, 'message' | 'endCause'>;
 
 export interface LeftOutDeps {
   store: OwedStore;
@@ -25,13 +23,13 @@ export interface LeftOutDeps {
 }
 
 /** The newest check of each attempt after a wait. A worker asks again if its call times out. */
-const waitChecks = new WeakMap<Execution, { endedWait: number; error: Promise<string | undefined> }>();
+const waitChecks = new WeakMap<Execution, { endedWait: number; error: Promise<Failure | undefined> }>();
 
 /** Returns the error of a retry that reports a success without a half-done part. Logs the other parts that it lacks. */
 export async function leftOutParts(
   { store, logs, clock }: LeftOutDeps,
   { id, nodeGroup, attempt }: Execution,
-): Promise<string | undefined> {
+): Promise<Failure | undefined> {
   const owed = await owedBy(store, id);
   if (owed === undefined) return undefined;
   if (owed.others.length > 0) {
@@ -48,7 +46,8 @@ export async function leftOutParts(
     logs.store(nodeGroup, [line]).catch(() => undefined);
   }
   const error = errorOf(owed, atEndError);
-  return error && completedPrefix + error;
+  const endCause = error?.endCause ? 'END_CAUSE_COMPLETED_WITHOUT_DELETED_PARTS' : 'END_CAUSE_COMPLETED_WITHOUT_PARTS';
+  return error && { message: `the runner has completed, but ${error.message}`, endCause };
 }
 
 /** Returns the error of a retry that lacks a half-done part at the end of a wait, so that the code after it does not run. */
@@ -56,7 +55,7 @@ export async function leftOutAtWait(
   store: OwedStore,
   execution: Execution,
   endedWait: number,
-): Promise<string | undefined> {
+): Promise<Failure | undefined> {
   const { inherited } = execution.policy;
   if (!inherited || (inherited.halfDone.length === 0 && !inherited.isPartial)) return undefined;
   const known = waitChecks.get(execution);
@@ -74,12 +73,13 @@ async function owedBy(store: OwedStore, id: string, endedWait?: number): Promise
   return own && findOwedParts(store, (await withRepeated(store, own)).slice(1), own, endedWait);
 }
 
-function errorOf({ halfDone, deleted, isPartial }: OwedParts, halfDoneText: string): string | undefined {
+function errorOf({ halfDone, deleted, isPartial }: OwedParts, halfDoneText: string): Failure | undefined {
   const more = isPartial ? ', and perhaps others' : '';
-  if (halfDone.length > 0) return `${halfDoneText}: ${listOf(halfDone.map(labelOf))}${more}`;
+  if (halfDone.length > 0) return { message: `${halfDoneText}: ${listOf(halfDone.map(labelOf))}${more}` };
   const names = deleted.map((key) => (typeof key === 'string' ? key : `number ${key[1]}`));
-  if (names.length > 0) return deletedPartsError + listOf(names) + more;
-  return isPartial ? `${deletedPartsError}unknown, because that run had too many parts` : undefined;
+  if (names.length === 0 && !isPartial) return undefined;
+  const list = names.length > 0 ? listOf(names) + more : 'unknown, because that run had too many parts';
+  return { message: deletedPartsError + list, endCause: 'END_CAUSE_EARLIER_PARTS_DELETED' };
 }
 
 function labelOf({ name, id }: OwedPart): string {

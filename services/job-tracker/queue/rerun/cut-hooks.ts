@@ -3,17 +3,15 @@
  * that (`task-tracker/shards/lost-hooks.ts`), but none comes after a cancel, or if the schedule is deleted.
  */
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { lostHookPrefix } from '../../../../shared/shards/lost-hook.js';
-import { keptEndingPrefix } from '../../../../shared/workflow/kept-ending.js';
 import { numberForm } from '../../../../shared/workflow/part-id.js';
 import type { AttemptRow, InstanceRow, WithStatus } from '../../store/status-store.js';
 import { partPages } from '../part-pages.js';
 
 /** Whether an attempt may have been stopped inside the code of a user. */
-export function isCut({ outcome, message, startedAt }: AttemptRow): boolean {
+export function isCut({ outcome, endCause, startedAt }: AttemptRow): boolean {
   if (outcome === 'LOST') return true;
   return (
-    startedAt !== 0 && (outcome === 'CANCELLED' || (outcome === 'INTERRUPTED' && !message.startsWith(keptEndingPrefix)))
+    startedAt !== 0 && (outcome === 'CANCELLED' || (outcome === 'INTERRUPTED' && endCause !== 'END_CAUSE_OUTCOME_KEPT'))
   );
 }
 
@@ -22,7 +20,7 @@ export async function mayHaveCutHook(
   row: InstanceRow,
   job: Job__Output,
 ): Promise<boolean> {
-  if (row.message.startsWith(lostHookPrefix)) return true;
+  if (row.endCause === 'END_CAUSE_HOOK_CUT_OFF') return true;
   if (!job.sharding || job.on_worker_loss !== 'ON_WORKER_LOSS_FAIL' || row.state === 'SUCCEEDED') return false;
   const attempts = await store.status.listAttempts(row.id);
   const { attempt: marked = 0, hasBegun = false } = row.hookMark ?? {};

@@ -1,6 +1,5 @@
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { completedDespiteCancel, timedOutPrefix } from '../../../../shared/job/failure-output.js';
-import { earlierRunGone } from '../../../../shared/job/repeats.js';
+import { isForDeletedRun } from '../../../../shared/job/ends/end-cause.js';
 import { elsewhereId } from '../../../../shared/workflow/elsewhere-id.js';
 import { hasSavedSteps } from '../../../../shared/workflow/journal.js';
 import { proxiedStep, taskOfStep } from '../../../../shared/workflow/step-elsewhere.js';
@@ -25,13 +24,13 @@ export async function mayHaveDoneWork(store: ObstacleStore, id: string): Promise
   if (!row?.attempts) return false;
   const job = decodeJob(row.job ?? Buffer.alloc(0));
   if (row.state === 'SUCCEEDED' || row.state === 'LOST') return !job.wait;
-  if ([earlierRunGone, completedDespiteCancel].some((text) => row.message.includes(text))) return true;
+  if (isForDeletedRun(row.endCause) || row.endCause === 'END_CAUSE_COMPLETED_DESPITE_CANCEL') return true;
   if (await mayHaveCutHook(store, row, job)) return true;
   for await (const parts of partPages(store, row, failedStates)) if (await areRetriedAlone(store, parts)) return true;
   // A runner may go on after its timeout.
   const hasOwnWork = async (run: InstanceRow): Promise<boolean> =>
     Boolean(run.runState?.checkpoint) ||
-    (run.message.startsWith(timedOutPrefix) && !job.wait) ||
+    (run.endCause === 'END_CAUSE_TIMED_OUT' && !job.wait) ||
     wasCutInWork(store, run);
   // Any part shows that the code which adds it has run, such as the hook `before`.
   const doneStates = job.on_worker_loss === 'ON_WORKER_LOSS_FAIL' ? [] : (['SUCCEEDED', 'LOST'] as const);
@@ -80,7 +79,7 @@ export async function wasCutInWork(store: WithStatus<'listAttempts'>, row: Insta
   const job = decodeJob(row.job ?? Buffer.alloc(0));
   if (job.on_worker_loss !== 'ON_WORKER_LOSS_FAIL' || job.sharding || job.workflow || job.wait) return false;
   const last = (await store.status.listAttempts(row.id)).at(-1);
-  return last !== undefined && (isCut(last) || last.message.startsWith(timedOutPrefix));
+  return last !== undefined && (isCut(last) || last.endCause === 'END_CAUSE_TIMED_OUT');
 }
 
 /** Returns the run in another group for which a step stands. If it has submitted none, that of the step it repeats. */

@@ -8,7 +8,8 @@
  * it is admitted (`Inherited`), and those stand in for a deleted run.
  */
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { earlierRunGone, lastWaitNumber } from '../../../../shared/job/repeats.js';
+import { lacksDeletedParts } from '../../../../shared/job/ends/end-cause.js';
+import { lastWaitNumber } from '../../../../shared/job/repeats.js';
 import { runStates } from '../../../../shared/job/run-states.js';
 import { hasSavedSteps } from '../../../../shared/workflow/journal.js';
 import { contentHashOf } from '../../../../shared/workflow/part-content.js';
@@ -20,9 +21,6 @@ import { partPages, someHasParts, withJobs } from '../part-pages.js';
 import { PartPositions, placeOf, TooManyParts } from './part-positions.js';
 
 export type OwedStore = WithStatus<'findInstance' | 'listByIds' | 'findJobs' | 'findStates'>;
-
-/** Start of the error that names the half-done parts of deleted runs. Its run is only retried by force, which drops them. */
-export const deletedPartsError: string = `${earlierRunGone}; half-done parts: `;
 
 /** Number of parts of one kind at which a search stops. */
 const maxFound = 1_000;
@@ -113,8 +111,7 @@ async function addOfKeptRuns(
 async function ofDeletedRuns(runs: readonly Run[]): Promise<Pick<OwedParts, 'deleted' | 'isPartial'>> {
   const deleted: PartKey[] = [];
   const [newest] = runs;
-  if (!newest || (newest.endedAt > 0 && newest.message.includes(deletedPartsError)))
-    return { deleted, isPartial: false };
+  if (!newest || (newest.endedAt > 0 && lacksDeletedParts(newest.endCause))) return { deleted, isPartial: false };
   const lists = runs.flatMap(({ inherited }) => (inherited?.isPartial ? [] : new Set(inherited?.halfDone.map(String))));
   for (const key of runs.at(-1)?.inherited?.halfDone ?? [])
     if (lists.every((keys) => keys.has(String(key))) && !(await hasKey(runs, key))) deleted.push(key);

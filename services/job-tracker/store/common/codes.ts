@@ -1,4 +1,5 @@
 import type { AttemptOutcome, FinalState, InstanceState } from '../instance-state.js';
+import { type EndCause, endCauseNames } from '../../../../shared/job/ends/end-cause.js';
 import type { LogRow } from '../log-and-feedback-rows.js';
 import type { LeftRuns } from '../schedule-store.js';
 import type { NextAttempt } from '../transitions.js';
@@ -35,6 +36,11 @@ export const outcomeCodes: Record<AttemptOutcome, number> = {
   INTERRUPTED: 7,
   SLEEPS: 8,
 };
+
+/** Returns the stored number of a cause, which `endCauseOf` reads. It is never 0. */
+export function endCauseCode(cause: EndCause | undefined): number {
+  return endCauseNames.indexOf(cause ?? 'END_CAUSE_ORDINARY');
+}
 
 /** Stored numbers of the log levels. They equal those of the contract's LogLevel. */
 export const levelCodes: Record<LogRow['level'], number> = { DEBUG: 1, INFO: 2, WARN: 3, ERROR: 4 };

@@ -1,7 +1,9 @@
 import { unconfirmedPhaseIn, withoutMarks } from '../../../../shared/workflow/replay-mark.js';
+import { endCauseOf } from '../../../../shared/job/ends/older-ends.js';
+import { outcomeOf } from './codes.js';
 import { hookMarkIn } from '../../../../shared/shards/hook-mark.js';
 import { dueOf } from '../key-store.js';
-import type { InstanceRow } from '../status-store.js';
+import type { AttemptRow, InstanceRow } from '../status-store.js';
 import { namesOf } from '../task-key.js';
 import { onlyWaits } from '../only-waits.js';
 import { policyOf } from './policy-text.js';
@@ -23,6 +25,7 @@ export interface InstanceColumns
   lastWorker: string | null;
   assignedAt: number | null;
   message: string | null;
+  endCause: number | null;
   job: Buffer | null;
 }
 
@@ -53,6 +56,8 @@ export function toInstanceRow(
     message: data.message ?? '',
     job: data.job ?? undefined,
   };
+  const endCause = endCauseOf({ end_cause: data.endCause, message: data.message, state });
+  if (endCause !== undefined) row.endCause = endCause;
   if (policy.occurrence !== undefined) row.occurrence = policy.occurrence;
   if (policy.waitNumber !== undefined) row.waitNumber = policy.waitNumber;
   if (policy.origin !== undefined) row.origin = policy.origin;
@@ -72,4 +77,18 @@ export function toInstanceRow(
     dueOf(data.dueAt, data.scheduledAt),
     runStateOf(data.checkpoint ? { checkpoint: withoutMarks(data.checkpoint), signals: data.signals } : data),
   );
+}
+
+/** The columns of an attempt. */
+export interface AttemptColumns extends Omit<AttemptRow, 'outcome' | 'endCause' | 'truncated' | 'lateOutcome'> {
+  outcome: number | null;
+  endCause: number | null;
+  truncated: number | boolean;
+  lateOutcome: number | null;
+}
+
+export function toAttemptRow(data: AttemptColumns): AttemptRow {
+  const outcome = outcomeOf(data.outcome);
+  const endCause = endCauseOf({ end_cause: data.endCause, message: data.message, outcome });
+  return { ...data, outcome, endCause, truncated: Boolean(data.truncated), lateOutcome: outcomeOf(data.lateOutcome) };
 }

@@ -124,12 +124,13 @@ export const copiedTables: readonly CopiedTable[] = [
       ['owed', 'bigint'],
       ['message', 'text'],
       ['late_message', 'text'],
+      ['end_cause', 'smallint'],
       ['unseen', 'text', 'unseen::jsonb'],
       ['signals', 'text', 'signals::jsonb'],
       ['checkpoint', 'text'],
     ],
     select: `SELECT e.seq, e.ended_at, uuid(i.id), e.state, e.outcome, e.truncated, e.late_outcome, e.attempts, e.retry_times, e.lost_times,
-        e.worker_id, e.fence, e.assigned_at, e.started_at, e.owed, e.message, e.late_message, e.unseen, e.signals, e.checkpoint
+        e.worker_id, e.fence, e.assigned_at, e.started_at, e.owed, e.message, e.late_message, e.end_cause, e.unseen, e.signals, e.checkpoint
       FROM ended e JOIN instance i ON i.seq = e.seq`,
   },
   {
@@ -147,8 +148,9 @@ export const copiedTables: readonly CopiedTable[] = [
       ['ended_at', 'bigint'],
       ['message', 'text'],
       ['late_message', 'text'],
+      ['end_cause', 'smallint'],
     ],
-    select: `SELECT uuid(i.id), a.attempt, a.outcome, a.late_outcome, a.truncated, a.worker_id, a.fence, a.assigned_at, a.started_at, a.ended_at, a.message, a.late_message
+    select: `SELECT uuid(i.id), a.attempt, a.outcome, a.late_outcome, a.truncated, a.worker_id, a.fence, a.assigned_at, a.started_at, a.ended_at, a.message, a.late_message, a.end_cause
       FROM attempt a JOIN instance i ON i.seq = a.seq`,
   },
   {

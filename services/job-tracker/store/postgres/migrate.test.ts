@@ -43,6 +43,7 @@ const frozen: Record<string, string> = {
   '0034_past_periods.sql': 'a9403205214efa0146a62aed0c90da6d4a825a3b7f157ef8bd97209593139dd0',
   '0035_past_runs.sql': '040cbcb91229851e5b626b52f4cae09c9db7b6b01b8fc0aa7b3a1d60bac60ce4',
   '0036_requests.sql': '07f4cefd0cfe12186079f72ff02cedfe2123dc3821528333cbe7734684352c84',
+  '0037_end_cause.sql': 'f01ec97fbec9f68091e770eacc7bfdc7b04ad23cef21a67379d04c5808f913f5',
 };
 
 describe('the migrations of PostgreSQL', () => {

@@ -37,6 +37,7 @@ const frozen: Record<string, string> = {
   '0027_past_periods.sql': '8abcd6e640978c7b9812534e7194c107b0b4779e1870128499d3065c8ddcd5ff',
   '0028_past_runs.sql': '665a100977eb8204bae43cc0a2df227baf50e2f72ee9b18fd5ef48d3e52397ef',
   '0029_requests.sql': '59a9063f430b83653b966856946d50a31da710f049cf899be15a2217a86f1ebd',
+  '0030_end_cause.sql': '3c70b2b125be52e9bb5769dda22224434d10205b9eb367603adca77ddc024021',
 };
 
 describe('the migrations', () => {

@@ -1,9 +1,10 @@
 import type { WorkerIdentity } from '../../queue-rows.js';
+import type { EndCause } from '../../../../../shared/job/ends/end-cause.js';
 import type { CommitBatch } from '../../queue-store.js';
 import type { RunState, Save, See, Signal } from '../../run-state-store.js';
 import { type Alter, type EndRuns, type Enroll, type Fire, heldUntil, type Release } from '../../schedule-store.js';
 import type { Transition } from '../../transitions.js';
-import { leftCodes, nextAttemptCode, outcomeCodes, stateCodes } from '../../common/codes.js';
+import { endCauseCode, leftCodes, nextAttemptCode, outcomeCodes, stateCodes } from '../../common/codes.js';
 import { policyText } from '../../common/policy-text.js';
 import { requestsText } from '../requests.js';
 import { changeCodes, sqlCodes } from '../sql-codes.js';
@@ -135,7 +136,7 @@ export class BatchPacker {
             t.partition,
             this.#group(t.nodeGroup, -1),
             t.at,
-            t.as === undefined ? 0 : stateCodes[t.as.state],
+            t.as === undefined ? 0 : withCause(stateCodes[t.as.state], t.as),
             t.id,
             t.as?.message ?? '',
           );
@@ -294,7 +295,8 @@ export class BatchPacker {
   #end(t: Extract<Transition, { kind: 'finish' }>, ord: number): void {
     this.#meet(t.seq);
     const { outcome, truncated, startedAt, message } = t.end;
-    this.#ends.push(ord, t.partition, t.seq, t.attempt, outcomeCodes[outcome], truncated ? 1 : 0, startedAt, t.at);
+    const flags = withCause(truncated ? 1 : 0, t.end);
+    this.#ends.push(ord, t.partition, t.seq, t.attempt, outcomeCodes[outcome], flags, startedAt, t.at);
     if ('state' in t.next) this.#ends.push(stateCodes[t.next.state], 0, 0, 0);
     else this.#ends.push(nextAttemptCode(t.next), t.next.dueAt, t.next.retryTimes, t.next.lostTimes);
     this.#messages.add(message);
@@ -405,4 +407,9 @@ export class BatchPacker {
       careful,
     ];
   }
+}
+
+/** Packs the cause of an end into another number, as `lts.cause_in` reads it. */
+function withCause(number: number, { endCause }: { endCause?: EndCause | undefined }): number {
+  return number + (endCauseCode(endCause) << 8);
 }

@@ -9,8 +9,13 @@ import type {
   LivePage,
   PartOutline,
 } from '../../status-store.js';
-import { outcomeOf, stateCodes, stateOf } from '../../common/codes.js';
-import { type InstanceColumns, toInstanceRow } from '../../common/instance-columns.js';
+import { stateCodes, stateOf } from '../../common/codes.js';
+import {
+  type AttemptColumns,
+  toAttemptRow,
+  type InstanceColumns,
+  toInstanceRow,
+} from '../../common/instance-columns.js';
 import {
   maxOutlineBytes,
   maxOutlineRows,
@@ -41,17 +46,13 @@ interface InstancePage {
   nextBefore: number | undefined;
 }
 
-interface AttemptData extends Omit<AttemptRow, 'outcome' | 'lateOutcome'> {
-  outcome: number | null;
-  lateOutcome: number | null;
-}
-
 const columns = `i.seq, i.id, g.name AS "nodeGroup", i.task_id AS "taskId", i.type, i.policy, i.priority, i.created_at AS "createdAt",
   coalesce(l.due_at, i.due_at) AS "dueAt", i.due_at AS "scheduledAt", coalesce(e.ended_at, 0) AS "endedAt", coalesce(e.state, l.state, 0) AS state,
   coalesce(e.attempts, l.attempts, 0) AS attempts, coalesce(e.retry_times, l.retry_times, 0) AS "retryTimes",
   coalesce(e.lost_times, l.lost_times, 0) AS "lostTimes", k.node_id AS worker, coalesce(e.assigned_at, l.assigned_at) AS "assignedAt",
   coalesce(k.node_id, (SELECT node_id FROM lts.worker WHERE worker_id = e.worker_id AND e.outcome IS NOT NULL)) AS "lastWorker",
-  coalesce(e.message, (SELECT a.message FROM lts.attempt a WHERE a.id = i.id ORDER BY a.attempt DESC LIMIT 1)) AS message`;
+  coalesce(e.message, (SELECT a.message FROM lts.attempt a WHERE a.id = i.id ORDER BY a.attempt DESC LIMIT 1)) AS message,
+  CASE WHEN l.attempts > 0 THEN (SELECT a.end_cause FROM lts.attempt a WHERE a.id = i.id ORDER BY a.attempt DESC LIMIT 1) ELSE e.end_cause END AS "endCause"`;
 
 /** OFFSET 0 forces the planner to fetch rows by key, whatever the statistics say. */
 const joins = `JOIN lts.node_group g USING (group_id)
@@ -62,7 +63,7 @@ const joins = `JOIN lts.node_group g USING (group_id)
 /** Rows with a higher answer are not instances, but ids of ignored duplicates and of ended schedules. */
 const isInstance = `i.answer < ${sqlCodes.ANSWER_DUPLICATE}`;
 
-const oneSelect = 'SELECT * FROM lts.instances_of(ARRAY[$1::uuid], true) WHERE id IS NOT NULL';
+const oneSelect = 'SELECT * FROM lts.instance_rows(ARRAY[$1::uuid], true) WHERE id IS NOT NULL';
 
 /** Whether an instance belongs to a task: by the name of the task, or as a run of its schedule. */
 const ofTask = (key: string, task: string): string =>
@@ -86,11 +87,11 @@ const pageSelect = (where: string, limit: string, order: 'seq' | 'id' = 'seq'): 
 const attemptColumns = `coalesce(k.node_id, '') AS worker, coalesce(k.incarnation, '') AS incarnation, a.fence, a.assigned_at AS "assignedAt"`;
 const late = `a.late_outcome AS "lateOutcome", coalesce(a.late_message, '') AS "lateMessage"`;
 
-const attemptSelect = `SELECT a.attempt, ${attemptColumns}, a.started_at AS "startedAt", a.ended_at AS "endedAt", a.outcome, a.message, a.truncated, ${late}
+const attemptSelect = `SELECT a.attempt, ${attemptColumns}, a.started_at AS "startedAt", a.ended_at AS "endedAt", a.outcome, a.message, a.end_cause AS "endCause", a.truncated, ${late}
     FROM lts.attempt a LEFT JOIN lts.worker k USING (worker_id) WHERE a.id = $1
-  UNION ALL SELECT a.attempts, ${attemptColumns}, a.started_at, a.ended_at, a.outcome, a.message, a.truncated, ${late}
+  UNION ALL SELECT a.attempts, ${attemptColumns}, a.started_at, a.ended_at, a.outcome, a.message, a.end_cause, a.truncated, ${late}
     FROM lts.ended a LEFT JOIN lts.worker k USING (worker_id) WHERE a.id = $1 AND a.outcome IS NOT NULL
-  UNION ALL SELECT a.attempts, ${attemptColumns}, 0, 0, NULL, '', false, NULL, ''
+  UNION ALL SELECT a.attempts, ${attemptColumns}, 0, 0, NULL, '', NULL, false, NULL, ''
     FROM lts.live a LEFT JOIN lts.worker k USING (worker_id)
     WHERE a.seq = (SELECT seq FROM lts.instance WHERE id = $1) AND a.state >= ${stateCodes.EXECUTING}
   ORDER BY 1`;
@@ -123,7 +124,7 @@ const jobsSelect = byteLimited(
   'place',
 );
 
-const instancesSelect = byteLimited('SELECT * FROM lts.instances_of($1, false)', ['job', 'message'], 'place');
+const instancesSelect = byteLimited('SELECT * FROM lts.instance_rows($1, false)', ['job', 'message'], 'place');
 
 /** The current instance of each task of a group, and the one that is blocked behind it. */
 const liveOfGroup = `WITH now AS MATERIALIZED (
@@ -269,8 +270,8 @@ export class InstanceReads {
   }
 
   async listAttempts(id: string): Promise<AttemptRow[]> {
-    const { rows } = await this.#read<AttemptData>(attemptSelect, [id]);
-    return rows.map((row) => ({ ...row, outcome: outcomeOf(row.outcome), lateOutcome: outcomeOf(row.lateOutcome) }));
+    const { rows } = await this.#read<AttemptColumns>(attemptSelect, [id]);
+    return rows.map(toAttemptRow);
   }
 
   async #one(id: string): Promise<InstanceRow | undefined> {

@@ -1,4 +1,5 @@
 import type { Database, Statement } from 'better-sqlite3';
+import { endCauseCode } from '../../common/codes.js';
 import { RowsStatement } from './rows-statement.js';
 
 type RowsName =
@@ -59,8 +60,8 @@ export function prepareBulkSql(db: Database): BulkSql {
     endRuns: many(
       '(?, ?, ?, ?, ?, ?, ?, ?)',
       (rows) => `WITH v (seq, attempt, state, at, message, owed, started_at, outcome) AS (VALUES ${rows})
-        INSERT OR IGNORE INTO ended (seq, state, ended_at, attempts, retry_times, lost_times, message, owed, fence, worker_id, assigned_at, started_at, outcome, truncated)
-        SELECT seq, state, at, attempt, retry_times, lost_times, message, owed, fence, worker_id, assigned_at, started_at, outcome, 0
+        INSERT OR IGNORE INTO ended (seq, state, ended_at, attempts, retry_times, lost_times, message, owed, fence, worker_id, assigned_at, started_at, outcome, truncated, end_cause)
+        SELECT seq, state, at, attempt, retry_times, lost_times, message, owed, fence, worker_id, assigned_at, started_at, outcome, 0, ${endCauseCode(undefined)}
         FROM v CROSS JOIN executing USING (seq, attempt)`,
     ),
     removeExecuting: many('?', (rows) => `DELETE FROM executing WHERE seq IN (${rows})`),

@@ -31,7 +31,7 @@ export function bulkLength(transitions: readonly Transition[], from: number): nu
 }
 
 function isUsual(t: Transition): boolean {
-  if (t.kind === 'finish') return 'state' in t.next && t.end.outcome !== 'LOST' && !t.end.truncated;
+  if (t.kind === 'finish') return 'state' in t.next && t.end.outcome !== 'LOST' && !t.end.truncated && !t.end.endCause;
   return (t.kind === 'admit' && t.runState === undefined) || t.kind === 'start';
 }
 

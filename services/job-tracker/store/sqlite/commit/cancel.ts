@@ -77,5 +77,5 @@ function cancelCurrent(w: WriterState, t: Cancel, task: Pick<TaskRow, 'seq' | 'd
 }
 
 function endOf({ as, at }: Cancel): QueuedEnd {
-  return { state: as?.state ?? 'CANCELLED', message: as?.message, at };
+  return { state: 'CANCELLED', ...as, at };
 }

@@ -1,4 +1,5 @@
 import type { FinalState } from '../../instance-state.js';
+import type { EndCause } from '../../../../../shared/job/ends/end-cause.js';
 import type { EndedQueued } from '../../queue-rows.js';
 import type { QueuedPlacement } from '../../transitions.js';
 import { stateCodes } from '../../common/codes.js';
@@ -14,6 +15,7 @@ import { noCounts, type WriterState } from './writer-state.js';
 export interface QueuedEnd {
   state: Extract<FinalState, 'CANCELLED' | 'FAILED' | 'DISCARDED'>;
   message?: string | undefined;
+  endCause?: EndCause | undefined;
   at: number;
 }
 
@@ -45,7 +47,7 @@ function record<P>(
 ): EndedQueued<P> {
   const owed = facts.clientId === 0 ? null : w.lastOwed + 1;
   const message = end.message ?? cancelText(w, seq, counts);
-  endWaiting(w, seq, { ...counts, state: stateCodes[end.state], at: end.at, message, owed });
+  endWaiting(w, seq, { ...counts, state: stateCodes[end.state], at: end.at, message, endCause: end.endCause, owed });
   const owedTo = oweResult(w, seq, facts, owed);
   w.facts.delete(seq);
   return {

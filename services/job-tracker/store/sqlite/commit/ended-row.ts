@@ -1,4 +1,6 @@
 import { blockOf } from '../search/blocks.js';
+import type { EndCause } from '../../../../../shared/job/ends/end-cause.js';
+import { endCauseCode } from '../../common/codes.js';
 import type { Counts } from './writer-sql.js';
 import type { WriterState } from './writer-state.js';
 
@@ -8,13 +10,15 @@ interface WaitingEnd extends Counts {
   state: number;
   at: number;
   message: string;
+  endCause?: EndCause | undefined;
   /** Number of the owed result. null means that none is owed. */
   owed: number | null;
 }
 
 /** Ends an instance that was not running. */
 export function endWaiting(w: WriterState, seq: number, end: WaitingEnd): void {
-  w.sql.endWaiting.run(seq, end.state, end.at, end.attempts, end.retryTimes, end.lostTimes, end.message, end.owed);
+  const { state, at, attempts, retryTimes, lostTimes, message, owed, endCause } = end;
+  w.sql.endWaiting.run(seq, state, at, attempts, retryTimes, lostTimes, message, owed, endCauseCode(endCause));
   recordEnd(w, seq, end.at);
 }
 

@@ -13,7 +13,7 @@ import type {
   StartOutcome,
 } from '../../transitions.js';
 import { isManual, isRunKey, taskIdOf } from '../../task-key.js';
-import { outcomeCodes, stateCodes } from '../../common/codes.js';
+import { endCauseCode, outcomeCodes, stateCodes } from '../../common/codes.js';
 import { policyText } from '../../common/policy-text.js';
 import { recordEnd } from './ended-row.js';
 import type { Facts } from './facts-cache.js';
@@ -90,6 +90,7 @@ function end(w: WriterState, t: Finish, facts: Facts, state: keyof typeof stateC
     startedAt,
     outcomeCodes[outcome],
     truncated ? 1 : 0,
+    endCauseCode(t.end.endCause),
     t.seq,
     t.attempt,
   );
@@ -138,6 +139,7 @@ function runAgain(w: WriterState, t: Finish, facts: Facts, next: NextAttempt): F
     outcomeCodes[outcome],
     message,
     truncated ? 1 : 0,
+    endCauseCode(t.end.endCause),
     t.seq,
     t.attempt,
   );

@@ -99,15 +99,15 @@ export function prepareWriterSql(db: Database): WriterSql {
     removeExecuting: run('DELETE FROM executing WHERE seq = ?'),
 
     endAttempt: run(
-      `INSERT INTO attempt (seq, attempt, fence, worker_id, assigned_at, started_at, ended_at, outcome, message, truncated)
-       SELECT seq, attempt, fence, worker_id, assigned_at, ?, ?, ?, ?, ? FROM executing WHERE seq = ? AND attempt = ? AND cancelling = 0`,
+      `INSERT INTO attempt (seq, attempt, fence, worker_id, assigned_at, started_at, ended_at, outcome, message, truncated, end_cause)
+       SELECT seq, attempt, fence, worker_id, assigned_at, ?, ?, ?, ?, ?, ? FROM executing WHERE seq = ? AND attempt = ? AND cancelling = 0`,
     ),
     endRun: run(
-      `INSERT INTO ended (seq, state, ended_at, attempts, retry_times, lost_times, message, owed, fence, worker_id, assigned_at, started_at, outcome, truncated)
-       SELECT seq, ?, ?, attempt, retry_times, lost_times + ?, ?, ?, fence, worker_id, assigned_at, ?, ?, ? FROM executing WHERE seq = ? AND attempt = ?`,
+      `INSERT INTO ended (seq, state, ended_at, attempts, retry_times, lost_times, message, owed, fence, worker_id, assigned_at, started_at, outcome, truncated, end_cause)
+       SELECT seq, ?, ?, attempt, retry_times, lost_times + ?, ?, ?, fence, worker_id, assigned_at, ?, ?, ?, ? FROM executing WHERE seq = ? AND attempt = ?`,
     ),
     endWaiting: run(
-      'INSERT INTO ended (seq, state, ended_at, attempts, retry_times, lost_times, message, owed) VALUES (?, ?, ?, ?, ?, ?, ?, ?)',
+      'INSERT INTO ended (seq, state, ended_at, attempts, retry_times, lost_times, message, owed, end_cause) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)',
     ),
     outlive: run('INSERT INTO outlived (ended_at, seq) VALUES (?, ?)'),
     endLate: run('INSERT INTO ended_late SELECT seq, state, ended_at, worker_id FROM ended WHERE seq = ?'),

@@ -10,8 +10,13 @@ import type {
   LivePage,
   PartOutline,
 } from '../../status-store.js';
-import { outcomeOf, stateCodes, stateOf } from '../../common/codes.js';
-import { type InstanceColumns, toInstanceRow } from '../../common/instance-columns.js';
+import { stateCodes, stateOf } from '../../common/codes.js';
+import {
+  type AttemptColumns,
+  toAttemptRow,
+  type InstanceColumns,
+  toInstanceRow,
+} from '../../common/instance-columns.js';
 import {
   maxOutlineBytes,
   maxOutlineRows,
@@ -37,12 +42,6 @@ interface InstanceData extends InstanceColumns {
   blocked: number;
 }
 
-interface AttemptData extends Omit<AttemptRow, 'outcome' | 'truncated' | 'lateOutcome'> {
-  outcome: number | null;
-  truncated: number;
-  lateOutcome: number | null;
-}
-
 /** The table that names an instance determines its state. See the first migration. */
 const stateColumn = `CASE WHEN e.seq IS NOT NULL THEN e.state WHEN x.seq IS NOT NULL THEN ${stateCodes.EXECUTING} + (x.cancelling = 1)
   WHEN r.seq IS NOT NULL THEN ${stateCodes.READY} ELSE ${stateCodes.WAITING} END`;
@@ -55,7 +54,8 @@ const columns = `i.seq, i.id, g.name AS nodeGroup, i.task_id AS taskId, i.type, 
   coalesce(e.lost_times, x.lost_times, r.lost_times, w.lost_times, 0) AS lostTimes,
   k.node_id AS worker, coalesce(e.assigned_at, x.assigned_at) AS assignedAt,
   coalesce(k.node_id, (SELECT node_id FROM worker WHERE worker_id = e.worker_id)) AS lastWorker,
-  coalesce(e.message, (SELECT a.message FROM attempt a WHERE a.seq = i.seq ORDER BY a.attempt DESC LIMIT 1)) AS message`;
+  coalesce(e.message, (SELECT a.message FROM attempt a WHERE a.seq = i.seq ORDER BY a.attempt DESC LIMIT 1)) AS message,
+  CASE WHEN e.seq IS NULL THEN (SELECT a.end_cause FROM attempt a WHERE a.seq = i.seq ORDER BY a.attempt DESC LIMIT 1) ELSE e.end_cause END AS endCause`;
 
 const joins = `JOIN node_group g ON g.group_id = i.group_id
   LEFT JOIN ended e ON e.seq = i.seq
@@ -104,12 +104,12 @@ const liveSelect = `SELECT ${columns}, NULL AS job, v.task_id AS taskKey
 
 const attemptColumns = `coalesce(k.node_id, '') AS worker, coalesce(k.incarnation, '') AS incarnation, a.fence, a.assigned_at AS assignedAt`;
 
-const attemptSelect = `SELECT a.attempt, ${attemptColumns}, a.started_at AS startedAt, a.ended_at AS endedAt, a.outcome, a.message, a.truncated,
+const attemptSelect = `SELECT a.attempt, ${attemptColumns}, a.started_at AS startedAt, a.ended_at AS endedAt, a.outcome, a.message, a.end_cause AS endCause, a.truncated,
       a.late_outcome AS lateOutcome, coalesce(a.late_message, '') AS lateMessage
     FROM attempt a LEFT JOIN worker k USING (worker_id) WHERE a.seq = @seq
-  UNION ALL SELECT a.attempts, ${attemptColumns}, a.started_at, a.ended_at, a.outcome, a.message, a.truncated, a.late_outcome, coalesce(a.late_message, '')
+  UNION ALL SELECT a.attempts, ${attemptColumns}, a.started_at, a.ended_at, a.outcome, a.message, a.end_cause, a.truncated, a.late_outcome, coalesce(a.late_message, '')
     FROM ended a LEFT JOIN worker k USING (worker_id) WHERE a.seq = @seq AND a.worker_id IS NOT NULL
-  UNION ALL SELECT a.attempt, ${attemptColumns}, 0, 0, NULL, '', 0, NULL, ''
+  UNION ALL SELECT a.attempt, ${attemptColumns}, 0, 0, NULL, '', NULL, 0, NULL, ''
     FROM executing a LEFT JOIN worker k USING (worker_id) WHERE a.seq = @seq
   ORDER BY 1`;
 
@@ -130,7 +130,7 @@ export class InstanceReads {
   readonly #search: RunSearch;
   readonly #groups: ChosenGroups;
   readonly #atOnce: (read: () => unknown) => unknown;
-  readonly #attempts: Statement<[{ seq: number }], AttemptData>;
+  readonly #attempts: Statement<[{ seq: number }], AttemptColumns>;
   readonly #seqById: Statement<[string], number>;
   readonly #knownSince: Statement<[], number>;
   readonly #oldest: Statement<[], number>;
@@ -307,12 +307,7 @@ export class InstanceReads {
   listAttempts(id: string): AttemptRow[] {
     const seq = this.#seqById.get(id);
     if (seq === undefined) return [];
-    return this.#attempts.all({ seq }).map((row) => ({
-      ...row,
-      outcome: outcomeOf(row.outcome),
-      truncated: row.truncated === 1,
-      lateOutcome: outcomeOf(row.lateOutcome),
-    }));
+    return this.#attempts.all({ seq }).map(toAttemptRow);
   }
 }
 

@@ -1,9 +1,11 @@
 import type { GroupLimits } from '../../group-limits.js';
+import { endCauseOf } from '../../../../../shared/job/ends/older-ends.js';
 import type { WorkerIdentity } from '../../queue-rows.js';
 import type { CommitBatch, HeldEpoch } from '../../queue-store.js';
 import type { Bounded } from '../../schedule-store.js';
 import type { NextAttempt, Transition } from '../../transitions.js';
 import {
+  endCauseCode,
   finalStateOf,
   nextAttemptCode,
   outcomeCodes,
@@ -108,6 +110,7 @@ export class BatchPacker {
           t.attempt,
           outcomeCodes[t.end.outcome],
           t.end.truncated ? 1 : 0,
+          endCauseCode(t.end.endCause),
           t.end.startedAt,
           t.at,
         );
@@ -123,7 +126,7 @@ export class BatchPacker {
       case 'cancel':
         this.#strings.push(t.id ?? t.taskId ?? '');
         this.numbers.push(this.name(t.nodeGroup), t.id !== undefined ? 0 : t.taskId !== undefined ? 1 : 2, t.at);
-        this.numbers.push(t.as === undefined ? 0 : stateCodes[t.as.state]);
+        this.numbers.push(t.as === undefined ? 0 : stateCodes[t.as.state], endCauseCode(t.as?.endCause));
         if (t.as !== undefined) this.#strings.push(t.as.message);
         this.bound(t);
         break;
@@ -272,7 +275,7 @@ export class BatchReader {
         return { kind, partition, ...this.#attempt(), worker: this.#worker(), at: this.number() };
       case 'cancel': {
         const [text, nodeGroup, by, at] = [this.text(), this.name(), this.number(), this.number()];
-        const as = this.number();
+        const [as, endCause] = [this.number(), endCauseOf({ end_cause: this.number() })];
         return {
           kind,
           partition,
@@ -281,7 +284,9 @@ export class BatchReader {
           ...(by === 0 ? { id: text } : by === 1 ? { taskId: text } : {}),
           ...(as === 0
             ? {}
-            : { as: { state: finalStateOf(as) as 'FAILED' | 'DISCARDED' | 'CANCELLED', message: this.text() } }),
+            : {
+                as: { state: finalStateOf(as) as 'FAILED' | 'DISCARDED' | 'CANCELLED', message: this.text(), endCause },
+              }),
           ...this.bound(),
         };
       }
@@ -373,7 +378,8 @@ export class BatchReader {
   }
 
   #finish(partition: number): Transition {
-    const [seq, attempt, outcome, truncated, startedAt, at, state] = [
+    const [seq, attempt, outcome, truncated, cause, startedAt, at, state] = [
+      this.number(),
       this.number(),
       this.number(),
       this.number(),
@@ -388,7 +394,13 @@ export class BatchReader {
       seq,
       attempt,
       at,
-      end: { outcome: outcomeOf(outcome) ?? 'EXCEPTION', message: this.text(), truncated: truncated === 1, startedAt },
+      end: {
+        outcome: outcomeOf(outcome) ?? 'EXCEPTION',
+        message: this.text(),
+        endCause: endCauseOf({ end_cause: cause }),
+        truncated: truncated === 1,
+        startedAt,
+      },
       next:
         state <= 0
           ? {

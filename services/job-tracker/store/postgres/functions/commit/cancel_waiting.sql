@@ -7,11 +7,11 @@ BEGIN
   IF p_live.limit_key IS NOT NULL AND p_live.state > ${BLOCKED} THEN
     PERFORM lts.note_keys(ARRAY[lts.key_note(p_live.part, p_live.group_id, p_live.limit_key)]);
   END IF;
-  INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, owed, message, unseen, signals, checkpoint)
-  VALUES (p_live.seq, p_at, p_live.id, CASE p_state WHEN ${NO_STATE} THEN ${CANCELLED} ELSE p_state END, p_live.attempts, p_live.retry_times, p_live.lost_times, v_owed,
+  INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, owed, message, end_cause, unseen, signals, checkpoint)
+  VALUES (p_live.seq, p_at, p_live.id, CASE p_state WHEN ${NO_STATE} THEN ${CANCELLED} ELSE p_state & 255 END, p_live.attempts, p_live.retry_times, p_live.lost_times, v_owed,
     CASE WHEN p_state > ${NO_STATE} THEN p_message WHEN p_live.attempts = 0 THEN 'cancelled before it ran'
       WHEN p_live.is_asleep THEN 'cancelled while it slept' ELSE 'cancelled before its retry' END,
-    p_live.unseen, p_live.signals, p_live.checkpoint);
+    lts.cause_in(p_state), p_live.unseen, p_live.signals, p_live.checkpoint);
   IF v_owed IS NOT NULL THEN
     INSERT INTO lts.feedback (owed, next_at, id, client_id, part, deliveries, dead, last_error)
     VALUES (v_owed, 0, p_live.id, p_live.client_id, p_live.part, 0, false, '');

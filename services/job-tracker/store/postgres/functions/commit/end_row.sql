@@ -5,7 +5,7 @@ CREATE OR REPLACE FUNCTION lts.end_row(p_ends bigint[], p_row int) RETURNS TABLE
   seq bigint,
   attempt bigint,
   outcome bigint,
-  truncated boolean,
+  truncated boolean, -- Its number also has the cause; see lts.cause_in
   started_at bigint,
   ended_at bigint,
   final_state bigint, -- 0: the run continues, -1: it is handed over
@@ -19,7 +19,7 @@ CREATE OR REPLACE FUNCTION lts.end_row(p_ends bigint[], p_row int) RETURNS TABLE
     p_ends[(p_row - 1) * 12 + 3] AS seq,
     p_ends[(p_row - 1) * 12 + 4] AS attempt,
     p_ends[(p_row - 1) * 12 + 5] AS outcome,
-    p_ends[(p_row - 1) * 12 + 6] = 1 AS truncated,
+    p_ends[(p_row - 1) * 12 + 6] & 1 = 1 AS truncated,
     p_ends[(p_row - 1) * 12 + 7] AS started_at,
     p_ends[(p_row - 1) * 12 + 8] AS ended_at,
     p_ends[(p_row - 1) * 12 + 9] AS final_state,

@@ -20,10 +20,10 @@ BEGIN
     -- A join would start a scan for each row, and each scan asks the system for the size of the file.
     DELETE FROM lts.live WHERE ctid = ANY (ARRAY(SELECT at FROM gone))
   ), kept AS (
-    INSERT INTO lts.ended (seq, ended_at, id, state, outcome, truncated, attempts, retry_times, lost_times, worker_id, fence, assigned_at, started_at, owed, message, unseen, signals, checkpoint)
+    INSERT INTO lts.ended (seq, ended_at, id, state, outcome, truncated, attempts, retry_times, lost_times, worker_id, fence, assigned_at, started_at, owed, message, end_cause, unseen, signals, checkpoint)
     SELECT seq, ended_at, id, final_state, outcome, truncated, attempts, retry_times,
       lost_times + CASE WHEN outcome = ${OUTCOME_LOST} THEN 1 ELSE 0 END, worker_id, fence, assigned_at, started_at,
-      CASE WHEN client_id IS NOT NULL THEN p_owed + 2 * ord END, coalesce(p_messages[k], ''),
+      CASE WHEN client_id IS NOT NULL THEN p_owed + 2 * ord END, coalesce(p_messages[k], ''), lts.cause_in(p_ends[(k - 1) * 12 + 6]),
       unseen, signals, CASE WHEN final_state <> ${SUCCEEDED} OR starts_with(checkpoint, '{"lts.durable":') THEN checkpoint ELSE left(checkpoint, 0) END
     FROM gone
   ), owed AS (

@@ -31,8 +31,8 @@ BEGIN
     RETURNING f.k, e.ord, e.outcome, e.truncated, e.started_at, e.ended_at, l.seq, l.id, l.due_at, l.state, l.attempts, l.worker_id, l.fence, l.assigned_at,
       l.part, l.group_id, l.limit_key
   ), kept AS (
-    INSERT INTO lts.attempt (id, attempt, outcome, truncated, worker_id, fence, assigned_at, started_at, ended_at, message)
-    SELECT id, attempts, outcome, truncated, worker_id, fence, assigned_at, started_at, ended_at, coalesce(p_messages[k], '')
+    INSERT INTO lts.attempt (id, attempt, outcome, truncated, worker_id, fence, assigned_at, started_at, ended_at, message, end_cause)
+    SELECT id, attempts, outcome, truncated, worker_id, fence, assigned_at, started_at, ended_at, coalesce(p_messages[k], ''), lts.cause_in(p_ends[(k - 1) * 12 + 6])
     FROM moved
   )
   SELECT array_agg(ord), array_agg(seq), array_agg(due_at), array_agg(state = ${READY}), (SELECT array_agg(ord) FROM found WHERE is_last),

@@ -1,0 +1,19 @@
+"""Servers before 0.24.0 know no causes of ends, and refuse fields that they do not know."""
+
+from __future__ import annotations
+
+from ._values import Json
+
+#: Start of the message in which an interrupted attempt keeps its result. The Node.js library writes the same.
+KEPT_PREFIX = "the worker stopped during the wait for the parts; the runner had returned "
+
+
+def has_kept_outcome(attempt: Json) -> bool:
+    if cause := attempt.get("end_cause"):
+        return bool(cause == "END_CAUSE_OUTCOME_KEPT")
+    return bool(attempt.get("message", "").startswith(KEPT_PREFIX))
+
+
+def without_newer_fields(request: Json) -> Json:
+    """Returns an end or a save as those servers accept it."""
+    return {key: value for key, value in request.items() if key not in ("end_cause", "last_part")}

@@ -1,0 +1,45 @@
+import type { EndCause__Output } from '../../grpc/generated/lts/v1/EndCause.js';
+
+/** Why a run or an attempt has ended. In code, an ordinary end has none. */
+export type EndCause = Exclude<EndCause__Output, 'END_CAUSE_UNSPECIFIED' | 'END_CAUSE_ORDINARY'>;
+
+/** The values of the contract's enum by their numbers, which the stores use too. */
+export const endCauseNames: readonly EndCause__Output[] = [
+  'END_CAUSE_UNSPECIFIED',
+  'END_CAUSE_ORDINARY',
+  'END_CAUSE_TIMED_OUT',
+  'END_CAUSE_COMPLETED_DESPITE_CANCEL',
+  'END_CAUSE_OUTCOME_KEPT',
+  'END_CAUSE_HOOK_CUT_OFF',
+  'END_CAUSE_EARLIER_RUN_DELETED',
+  'END_CAUSE_EARLIER_PARTS_DELETED',
+  'END_CAUSE_EARLIER_STEP_DELETED',
+  'END_CAUSE_COMPLETED_WITHOUT_PARTS',
+  'END_CAUSE_COMPLETED_WITHOUT_DELETED_PARTS',
+  'END_CAUSE_STEP_JOB_DELETED',
+  'END_CAUSE_STEP_RETRIED_ALONE',
+  'END_CAUSE_WAIT_NOT_NEEDED',
+  'END_CAUSE_WORKER_AWAY',
+];
+
+/** Whether a retry has failed for a deleted run. It is retried only by force, so later runs do not fail for that gap again. */
+export function isForDeletedRun(cause: EndCause | undefined): boolean {
+  return (
+    cause === 'END_CAUSE_EARLIER_RUN_DELETED' || cause === 'END_CAUSE_EARLIER_STEP_DELETED' || lacksDeletedParts(cause)
+  );
+}
+
+/** Whether a retry has failed because it left out half-done parts of a deleted run. */
+export function lacksDeletedParts(cause: EndCause | undefined): boolean {
+  return cause === 'END_CAUSE_EARLIER_PARTS_DELETED' || cause === 'END_CAUSE_COMPLETED_WITHOUT_DELETED_PARTS';
+}
+
+/** Whether the tracker has turned the success of a runner into a failure, because it left out parts. */
+export function isCompletedWithoutParts(cause: EndCause | undefined): boolean {
+  return cause === 'END_CAUSE_COMPLETED_WITHOUT_PARTS' || cause === 'END_CAUSE_COMPLETED_WITHOUT_DELETED_PARTS';
+}
+
+/** Whether a step counts as failed, although its work may have succeeded. */
+export function isUnknownEnd(cause: EndCause | undefined): boolean {
+  return cause === 'END_CAUSE_STEP_JOB_DELETED' || cause === 'END_CAUSE_EARLIER_STEP_DELETED';
+}
