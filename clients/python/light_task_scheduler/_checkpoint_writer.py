@@ -8,6 +8,7 @@ from ._client import Client
 from ._errors import LtsError
 from ._http import CALL_TIMEOUT
 from ._link import Link
+from ._older_servers import without_newer_fields
 from ._values import Json
 
 # The Node.js library writes the same, and trackers read it.
@@ -39,12 +40,17 @@ class CheckpointWriter:
             self._sequence += 1
             value = f"{self.text}{_REPLAY_MARK}{self.phase}" if self.phase else self.text
             request = {**self._attempt, "sequence": self._sequence, "value": value}
+        if self._link.last_part:
+            request["last_part"] = self._link.last_part
         # An outage must not fail an attempt that still has its lease.
         while True:
             try:
                 self._client.call("JobService/SaveCheckpoint", request, retry_for=CALL_TIMEOUT)
                 return
             except LtsError as error:
+                if error.reason == "INVALID_ARGUMENT" and "last_part" in request:
+                    request = without_newer_fields(request)
+                    continue
                 if not error.is_transient or error.status == 413 or self._link.emit is None:
                     raise
             self._link.sleep(0.1)

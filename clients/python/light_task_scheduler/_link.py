@@ -53,6 +53,8 @@ class Link:
         self.unawaited = ""
         #: The cause that the attempt reports if it fails. The runner may have reworded the error.
         self.end_cause = "END_CAUSE_ORDINARY"
+        #: Id of the last part that the attempt has added. A restored store loses the newest first.
+        self.last_part = ""
         self._stop = threading.Event()
 
     def send(self, kind: str, value: object) -> None:

@@ -24,6 +24,7 @@ _LIVE_STATES = ["WAITING", "READY", "EXECUTING", "CANCELLING"]
 _FAILED_STATES = ["FAILED", "LOST", "CANCELLED"]
 # Other jobs of the group wait for the commit of a batch.
 _MAX_BATCH_PARTS = 125
+_PARTS_LOST = "the store has lost its parts"
 _OUTCOME_PREFIX = "ATTEMPT_OUTCOME_"
 
 
@@ -58,7 +59,6 @@ class Parts:
         )
         self._wait_number = 1
         self._seen_failures = 0
-        self._newest_id = ""
 
     def add(self, parts: Iterable[Mapping[str, Any]]) -> int:
         if isinstance(parts, (list, tuple)) and self._task["attempt"] > 1:
@@ -94,9 +94,7 @@ class Parts:
         failures = failed.count(False)
         if any(failed):
             self.replay.on_used()
-        # Parts that a restored store has lost would pass for ended ones. The newest is lost first.
-        if self._newest_id:
-            self._get(self._newest_id)
+        self._require_stored()
         # A cancel ends the parts before the worker learns of it.
         if failed and self._get(self._task["instance_id"])["instance"]["state"] == "INSTANCE_STATE_CANCELLING":
             self._link.ask_to_stop("CANCELLED")
@@ -112,7 +110,7 @@ class Parts:
             unseen = self._wait().failed - seen if self._must_wait and not self._is_part else 0
         except Stopped:
             end = interruption(self._link.stop_reason)
-            if end["outcome"] == "INTERRUPTED":
+            if end["outcome"] == "INTERRUPTED" and self._link.stop_reason != _PARTS_LOST:
                 outcome, delay = _OUTCOME_PREFIX + ending["outcome"], ending.get("delay", 0)
                 retry_at = delay and round(time.time() * 1000) + delay
                 kept = dict(outcome=outcome, retryAt=retry_at, signals=self._signals, failures=seen)
@@ -179,9 +177,10 @@ class Parts:
     def _send(self, jobs: list[Json]) -> None:
         for failures in itertools.count():
             results = self._call("JobService/SubmitJobs", {"jobs": jobs, "no_fail_store": True})["results"]
+            self._require_stored()
             for job, result in zip(jobs, results):
                 if not is_refused(result):
-                    self._newest_id = result["instance_id"]
+                    self._link.last_part = result["instance_id"]
                     if result["outcome"] == "SUBMIT_OUTCOME_ACCEPTED" and result.get("message"):
                         self._link.log(result["message"], "WARN")
                 elif result.get("reason") == "INSTANCE_ID_CONFLICT":
@@ -193,6 +192,17 @@ class Parts:
             if not jobs:
                 return
             self._link.sleep(retry_pause(failures))
+
+    def _require_stored(self) -> None:
+        """Interrupts the attempt if a restored store has lost its parts, which would pass for ended ones."""
+        try:
+            if self._link.last_part:
+                self._get(self._link.last_part)
+        except LtsError as error:
+            if error.reason != "INSTANCE_NOT_FOUND":
+                raise
+            self._link.ask_to_stop(_PARTS_LOST)
+            self._link.sleep(0)
 
     def _results(self, later: set[str], allow_truncated: bool = False) -> list[PartResult]:
         self.replay.on_used()

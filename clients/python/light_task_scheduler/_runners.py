@@ -52,6 +52,8 @@ class Runners:
         task._link.emit = None
         if end["outcome"] in ("FAILED", "EXCEPTION", "LATER"):
             end["end_cause"] = task._link.end_cause
+        if task._link.last_part:
+            end["last_part"] = task._link.last_part
         emit("end", {**end, "message": sendable(end["message"])})
 
     def _end_of(self, task: Task) -> Json:

@@ -1,4 +1,6 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
+import type { WithStatus } from '../store/status-store.js';
+import { hasLostPart, lostPartsText } from '../dispatch/require-confirmed.js';
 import { endCauseOf } from '../../../shared/job/ends/older-ends.js';
 import type { EndTaskRequest__Output } from '../../../shared/grpc/generated/lts/v1/EndTaskRequest.js';
 import type { ExtendTaskRequest__Output } from '../../../shared/grpc/generated/lts/v1/ExtendTaskRequest.js';
@@ -23,6 +25,7 @@ export interface PolledDeps {
   groups: OwnedGroups;
   ownership: Pick<Ownership, 'notOwner' | 'checkEpochs'>;
   directory: WorkerDirectory;
+  store: WithStatus<'findInstance'>;
   leases: Leases;
   results: ResultIntake;
   logs: LogIntake;
@@ -63,15 +66,22 @@ export async function extendTask(deps: PolledDeps, request: ExtendTaskRequest__O
   return lease.knowsTimeout ? 'STOP_REASON_TIMEOUT' : 'STOP_REASON_UNSPECIFIED';
 }
 
+const lostParts = {
+  outcome: 'ATTEMPT_OUTCOME_INTERRUPTED',
+  message: lostPartsText,
+  end_cause: 'END_CAUSE_ORDINARY',
+} as const;
+
 /** Stores the result of an attempt of a worker that polls. Returns whether the attempt was over before. */
 export async function endTask(deps: PolledDeps, request: EndTaskRequest__Output): Promise<boolean> {
   const { node_group: group, instance_id: id, attempt } = request;
   const { partition } = partitionOf(deps, request);
+  const lacksParts = request.last_part && (await hasLostPart(deps, id, request.last_part));
   const held = heldAttempt(deps, request);
   const worker = held && deps.directory.find(held.execution.worker);
   // The lease must outlast a store that fails for a while, as long as the caller repeats its result.
   if (held !== undefined) deps.leases.renew(held.lease);
-  const result = resultOf(request, held, deps.clock.now());
+  const result = resultOf(lacksParts ? { ...request, ...lostParts } : request, held, deps.clock.now());
   const [refusal] = await Promise.all([
     new Promise<ResultRefusal['reason']>((settle) =>
       worker === undefined

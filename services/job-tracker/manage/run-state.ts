@@ -12,7 +12,7 @@ import { awaitedSignal } from '../../../shared/job/wait.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import { requireVersion } from '../lead/require-updated.js';
 import { journalPrefix, mayRetryStep } from '../../../shared/workflow/journal.js';
-import { requireConfirmed } from '../dispatch/require-confirmed.js';
+import { hasLostPart, lostPartsText, requireConfirmed } from '../dispatch/require-confirmed.js';
 import { type FindDeps, findBegun } from '../status/find-instance.js';
 import { heldUntil } from '../store/schedule-store.js';
 import type { InstanceRow } from '../store/status-store.js';
@@ -37,6 +37,8 @@ export async function saveCheckpoint(deps: RunStateDeps, request: SaveCheckpoint
   const partition = deps.ownership.require(nodeGroup);
   requireVersion('a checkpoint', runStateSince, deps.view.older);
   requireConfirmed(deps.groups, deps.groups.executions.get(id));
+  if (request.last_part && (await hasLostPart(deps, id, request.last_part)))
+    throw new LtsError('ATTEMPT_OVER', `cannot save a checkpoint: ${lostPartsText}`);
   const { isCurrent } = await commit(deps, { kind: 'save', partition, nodeGroup, id, fence, sequence, value });
   if (!isCurrent)
     throw new LtsError(
