@@ -43,6 +43,12 @@ const violations: Record<string, [path: string, source: string][]> = {
     ['shared/log/a.ts', 'const x = `${process.env.HOME}`;'],
     ['shared/log/a.ts', "import { performance } from 'node:perf_hooks';"],
   ],
+  'code reads the cause of an end, not its message': [
+    ['services/job-tracker/queue/a.ts', 'const x = row.message.startsWith(prefix);'],
+    ['services/task-tracker/a.ts', "const x = part.message === 'skipped';"],
+    ['shared/workflow/a.ts', 'const x = result.includes(text);'],
+    ['shared/workflow/a.ts', 'const x = /^timed out/.test(run.message);'],
+  ],
   'no default exports': [['services/cli/a.ts', 'export default function x() {}']],
   'no export *': [['services/cli/a.ts', "export * from './b.js';"]],
   'functions of services and shared have at most 60 lines': [

@@ -1,3 +1,4 @@
+import { messageRule } from './message-rule.js';
 import type { Module } from './modules.js';
 
 /** A rule of the tree. `broken` returns each place that violates it. */
@@ -242,6 +243,7 @@ export const rules: Rule[] = [
             .filter(({ owners }) => !owners.some((owner) => module.path.startsWith(owner)))
             .flatMap(({ pattern, what }) => linesMatching(module, pattern, what)),
   },
+  messageRule,
   {
     name: 'no default exports',
     broken: (module) => linesMatching(module, /^\s*export default\b|\bas default\b/, 'a default export'),
