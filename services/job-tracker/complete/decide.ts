@@ -27,8 +27,6 @@ export interface EndHints {
   wasJoined?: boolean;
   /** The schedule was deleted or suspended, so the instance gets no further attempt. */
   scheduleStopped?: boolean;
-  /** End time of a run whose followers have been started. */
-  endedAt?: number;
 }
 
 /** Maximum delay of a retry that a runner may request. */

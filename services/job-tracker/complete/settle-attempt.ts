@@ -2,11 +2,11 @@ import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import { isOlder } from '../../../shared/older-releases.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { finalMessage } from '../../../shared/workflow/kept-ending.js';
-import type { CommitPipeline } from '../queue/commit-pipeline.js';
+import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 import { onlyWaits } from '../store/only-waits.js';
-import type { AttemptEnd } from '../store/transitions.js';
+import type { AttemptEnd, Finish } from '../store/transitions.js';
 import { decide, type EndHints } from './decide.js';
 import type { Followers } from './followers.js';
 import { type Failure, type LeftOutDeps, leftOutParts } from './rerun/left-out-parts.js';
@@ -28,8 +28,14 @@ export interface SettleHints extends EndHints {
   onDelayed?: () => void;
   /** Whether the parts of a run that reports a success have been read. */
   partsChecked?: boolean;
-  /** Whether the end need not wait for parts to stop. */
-  partsStopped?: true;
+}
+
+/** The end of an attempt on its way to the store. */
+interface Ending {
+  execution: Execution;
+  end: AttemptEnd;
+  hints: SettleHints;
+  settled: Settled;
 }
 
 interface SettlementDeps extends LeftOutDeps {
@@ -56,48 +62,79 @@ export class AttemptSettlement {
 
   /** Ends the attempt. The caller has made sure that it is the current one and that nothing else is ending it. */
   finish(execution: Execution, end: AttemptEnd, hints: SettleHints, settled: Settled): void {
-    const { pipeline, follow, runParts, clock, view, groups } = this.#deps;
-    // After a rewind, the number of a run that was loaded before can be that of another.
-    if (groups.executions.get(execution.id) !== execution)
-      return settled(
-        false,
-        new LtsError('LOADING', `the partition of run ${execution.id} was released before its end`),
-      );
-    const at = hints.endedAt ?? clock.now();
-    const refusal = end.outcome === 'SLEEPS' && refuseSleep(execution.attempt, (hints.retryAt ?? 0) - at, view.older);
-    if (refusal) return this.finish(execution, { ...end, ...refusal }, { ...hints, retryAt: 0 }, settled);
-    const isOwnEnd = end.outcome === 'SUCCESS' || end.outcome === 'FAILED';
-    const next = decide(execution, end.outcome, this.#withKeptEnding(execution, end, hints), at);
-    const { partition, seq, attempt } = execution;
+    const { clock, view } = this.#deps;
+    const refusal =
+      end.outcome === 'SLEEPS' && refuseSleep(execution.attempt, (hints.retryAt ?? 0) - clock.now(), view.older);
     execution.finishing = true;
-    const isUnchecked =
-      end.outcome === 'SUCCESS' && !hints.partsChecked && !hints.partsStopped && hints.endedAt === undefined;
-    const check = isUnchecked ? this.#checkParts(execution, hints) : undefined;
-    if (check !== undefined) return this.#afterCheck(check, execution, end, hints, settled);
-    const cancelled =
-      'state' in next && !hints.partsStopped ? runParts.cancelBeforeEnd(execution, isOwnEnd) : undefined;
-    if (cancelled !== undefined) return void cancelled.then(() => this.#afterParts(execution, end, hints, settled));
-    if (execution.policy.followers !== undefined && end.outcome === 'SUCCESS' && hints.endedAt === undefined)
-      return this.#afterFollowers(execution, end, hints, settled);
+    this.#settle({ execution, end: refusal ? { ...end, ...refusal } : end, hints, settled }).catch((error: unknown) => {
+      execution.finishing = false;
+      settled(false, toLtsError(error));
+    });
+  }
+
+  /** The effects in their order: check parts, stop parts, start followers, commit. A plain job awaits only the commit. */
+  async #settle(ending: Ending): Promise<void> {
+    const { execution, end } = ending;
+    const { runParts, followers, clock } = this.#deps;
+    const check = end.outcome === 'SUCCESS' && !ending.hints.partsChecked && this.#checkParts(execution, ending.hints);
+    const failure = check && (await check);
+    if (failure)
+      ending.end = { ...end, ...failure, truncated: false, outcome: execution.cancelling ? 'CANCELLED' : 'FAILED' };
+    const { outcome } = ending.end;
+    // Such a failure is stored before the parts are cancelled: a new owner that got the success again would find no live part.
+    const stopsParts = !failure || outcome === 'CANCELLED';
+    // The store refuses a further attempt if a cancel or a stop of the schedule came first. Then the decision is made again.
+    for (;;) {
+      let decision = this.#decide(ending, clock.now());
+      const cancelled =
+        stopsParts &&
+        'state' in decision.next &&
+        runParts.cancelBeforeEnd(execution, outcome === 'SUCCESS' || outcome === 'FAILED');
+      if (cancelled) {
+        await this.#untilPartsStopped(ending, cancelled);
+        decision = this.#decide(ending, clock.now());
+      }
+      // Followers start before the end is stored, so that none is lost.
+      if (outcome === 'SUCCESS' && execution.policy.followers !== undefined)
+        return followers.before(execution, async (at) => void (await this.#commit(ending, this.#decide(ending, at))));
+      const conflict = await this.#commit(ending, decision);
+      if (conflict === undefined) return;
+      if (conflict === 'scheduleStopped') ending.hints = { ...ending.hints, scheduleStopped: true };
+    }
+  }
+
+  /** Returns the transition that the end makes at this moment, and changes nothing. */
+  #decide({ execution, end, hints }: Ending, at: number): Finish {
+    const { id, partition, seq, attempt } = execution;
+    // After a rewind, the number of a run that was loaded before can be that of another.
+    if (this.#deps.groups.executions.get(id) !== execution)
+      throw new LtsError('LOADING', `the partition of run ${id} was released before its end`);
+    const next = decide(execution, end.outcome, this.#withKeptEnding(execution, end, hints), at);
     const stored = 'state' in next ? lastEnd(end, next.state === 'CANCELLED' ? execution.cancelReason : '') : end;
-    pipeline.add(
-      { kind: 'finish', partition, seq, attempt, end: stored, next, at },
-      (finished, error) => {
+    return { kind: 'finish', partition, seq, attempt, end: stored, next, at };
+  }
+
+  /** Stores a decision and settles the end, in the turn of the commit. Resolves with the change that has outdated it, if any. */
+  #commit(
+    { execution, hints, settled }: Ending,
+    decision: Finish,
+  ): Promise<'cancelled' | 'scheduleStopped' | undefined> {
+    const { pipeline, follow } = this.#deps;
+    return new Promise((resolve) => {
+      const onCommit: Settle<Finish> = (finished, error) => {
         if (error !== undefined) {
           execution.finishing = false;
+          resolve(undefined);
           return settled(false, error);
         }
-        // A cancel was stored between the decision and its commit: it does not run again.
-        if (!finished.applied && !('state' in next) && execution.cancelling)
-          return this.finish(execution, end, hints, settled);
-        if (finished.scheduleStopped && hints.scheduleStopped !== true)
-          return this.finish(execution, end, { ...hints, scheduleStopped: true }, settled);
-        if (finished.applied) follow.finished(execution, { next, at, end: stored }, finished);
+        if (!finished.applied && !('state' in decision.next) && execution.cancelling) return resolve('cancelled');
+        if (finished.scheduleStopped && !hints.scheduleStopped) return resolve('scheduleStopped');
+        resolve(undefined);
+        if (finished.applied) follow.finished(execution, decision, finished);
         settled(finished.applied);
-      },
-      undefined,
-      execution.nodeGroup,
-    );
+      };
+      pipeline.add(decision, onCommit, undefined, execution.nodeGroup);
+    });
   }
 
   /**
@@ -129,53 +166,12 @@ export class AttemptSettlement {
     });
   }
 
-  /**
-   * Turns a success over unfinished parts into a failure. That is stored before the parts are cancelled: a new owner that
-   * got the result again would find no live part.
-   */
-  #afterCheck(
-    check: Promise<Failure | undefined>,
-    execution: Execution,
-    end: AttemptEnd,
-    hints: SettleHints,
-    settled: Settled,
-  ): void {
-    const onRead = (failure: Failure | undefined): void => {
-      if (failure === undefined) return this.finish(execution, end, { ...hints, partsChecked: true }, settled);
-      const refused = { ...end, ...failure, truncated: false };
-      if (execution.cancelling) this.finish(execution, { ...refused, outcome: 'CANCELLED' }, hints, settled);
-      else this.finish(execution, { ...refused, outcome: 'FAILED' }, { ...hints, partsStopped: true }, settled);
-    };
-    check.then(onRead, (error: unknown) => {
-      execution.finishing = false;
-      settled(false, toLtsError(error));
-    });
-  }
-
-  /**
-   * Ends the run after its parts have stopped. A new owner starts over, with the result that the worker still keeps.
-   */
-  async #afterParts(execution: Execution, end: AttemptEnd, hints: SettleHints, settled: Settled): Promise<void> {
+  /** Waits until the parts of a run have stopped. A new owner starts over, with the result that the worker still keeps. */
+  async #untilPartsStopped({ execution: { id }, hints }: Ending, cancelled: Promise<void>): Promise<void> {
     const { runningParts } = this.#deps.groups;
-    const { id } = execution;
+    await cancelled;
     if (runningParts.has(id)) hints.onDelayed?.();
     await runningParts.stopped(id);
-    this.finish(execution, end, { ...hints, partsStopped: true }, settled);
-  }
-
-  /** Starts the followers of the run before its end is stored, so that none is lost. */
-  #afterFollowers(execution: Execution, end: AttemptEnd, hints: SettleHints, settled: Settled): void {
-    const finish = (endedAt: number): Promise<void> =>
-      new Promise((resolve) =>
-        this.finish(execution, end, { ...hints, endedAt }, (applied, error) => {
-          settled(applied, error);
-          resolve();
-        }),
-      );
-    this.#deps.followers.before(execution, finish).catch((error: unknown) => {
-      execution.finishing = false;
-      settled(false, toLtsError(error));
-    });
   }
 }
 
