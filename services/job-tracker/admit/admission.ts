@@ -192,10 +192,12 @@ export class Admission {
       if (id !== '') this.#checkId(id, now, fromFailStore);
       const partition = this.#ownership.require(job.node_group, job.parent?.fencing_token);
       if (this.#view.older.length > 0) this.#requireUpdated(job);
-      const completing = this.#polledParts.complete(job, bytes)?.then(
-        (part) => this.#admit(part, fromFailStore, settle),
-        (error: unknown) => settle(refusal(id, toLtsError(error))),
-      );
+      const completing =
+        job.parent &&
+        this.#polledParts.complete(job, bytes)?.then(
+          (part) => this.#admit(part, fromFailStore, settle),
+          (error: unknown) => settle(refusal(id, toLtsError(error))),
+        );
       if (completing) return;
       if (job.parent && job.wait?.signal) return this.#admitWait(job, bytes, settle);
       if (job.parent && (job.parent.repeats || job.repeats)) return void this.#admitKnownPart(job, bytes, settle);

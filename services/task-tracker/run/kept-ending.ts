@@ -42,14 +42,6 @@ export function keepEnding(run: Run): void {
 }
 
 /**
- * Whether the task may be that of an at-most-once run that only waits, although it has no kept ending. A tracker before
- * 0.23.0 starts no such attempt, but sends one again that an earlier owner has started.
- */
-export function mayLackEnding({ facts, job }: Run): boolean {
-  return facts.isAdopted === true && job.fields.on_worker_loss === 'ON_WORKER_LOSS_FAIL';
-}
-
-/**
  * Returns the outcome that an earlier attempt has kept. Undefined if the runner must be called.
  *
  * @param mustKnow whether to give the task back if the tracker shows no attempts

@@ -7,7 +7,7 @@ import { resumeEarlier } from '../parts/resume-earlier.js';
 import { runShards } from '../shards/run-shards.js';
 import type { ReportBuffer } from '../report/report-buffer.js';
 import { JobContext } from './job-context.js';
-import { keepEnding, keptEnding, mayLackEnding, resumeEnding } from './kept-ending.js';
+import { keepEnding, keptEnding, resumeEnding } from './kept-ending.js';
 import { completed, isPromiseLike } from './lazy-result.js';
 import { ownRunners, type Perform, type RunnerTable } from './runner-table.js';
 import type { Run } from './run.js';
@@ -80,7 +80,8 @@ function callRunner(run: Run, context: JobContext, perform: Perform, { runners, 
     return keptEnding(context).then((ending) => ending ?? runShards(context, toShard, steps));
   }
   const mayResume = repeats !== '' && !state?.checkpoint;
-  const mustKnow = mayLackEnding(run);
+  // A tracker before 0.23.0 that has adopted a waiting at-most-once attempt sends it again without its kept ending.
+  const mustKnow = run.facts.isAdopted === true && run.job.fields.on_worker_loss === 'ON_WORKER_LOSS_FAIL';
   if (!(mayResume || hasParts || mustKnow) || !calls || isPart || Object.hasOwn(ownRunners, type))
     return perform(context, run);
   return (async () => {

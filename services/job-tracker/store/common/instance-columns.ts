@@ -66,7 +66,7 @@ export function toInstanceRow(
   if (data.unseen && data.unseen !== '[]') row.unseenSignals = JSON.parse(data.unseen) as string[];
   if (data.signalTimes) row.signalTimes = JSON.parse(data.signalTimes) as Record<string, number>;
   if (data.job !== null) row.limitKey = policy.limitKey;
-  if (onlyWaits(policy)) row.onlyWaits = true;
+  if (policy.placement && onlyWaits(policy)) row.onlyWaits = true;
   if (data.isAsleep) row.isAsleep = true;
   const hookMark = data.checkpoint && hookMarkIn(data.checkpoint);
   if (hookMark) row.hookMark = hookMark;
