@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { notedCause } from '../../services/task-tracker/run/noted-cause.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../shared/ids.js';
@@ -17,6 +18,9 @@ it('says that the end of a step is unknown if its job is deleted, and starts no 
   const { message } = await runElsewhere(context as unknown as WorkflowContext, decodeJob(Buffer.alloc(0)), ship);
   expect(message).toMatch(/^its end is unknown: group depot .* may have succeeded$/);
   const refund = { name: 'refund', after: [{ step: 'ship', when: 'EDGE_WHEN_FAILURE' as const }] };
-  const plan = planSteps({ steps: [ship, refund] }, new Map([['ship', { end: 'FAILED', result: message }]]));
+  const plan = planSteps(
+    { steps: [ship, refund] },
+    new Map([['ship', { end: 'FAILED', result: message, cause: notedCause(context.signal) }]]),
+  );
   expect([plan.states.get('refund'), plan.failures]).toEqual(['SKIPPED', ['ship']]);
 });

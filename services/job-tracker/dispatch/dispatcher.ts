@@ -340,7 +340,7 @@ export class Dispatcher {
       () => this.#clock.sleep(restMs).then(() => false),
     );
     let keptEnding: string | undefined;
-    const kept = onlyWaits(execution.policy)
+    const kept = execution.policy.placement?.onlyWaits
       ? keptEndingFor(this.#store, execution).then(
           (ending) => ((keptEnding = ending), true),
           () => this.#clock.sleep(restMs).then(() => false),

@@ -5,7 +5,6 @@ import { hookMarkIn } from '../../../../shared/shards/hook-mark.js';
 import { dueOf } from '../key-store.js';
 import type { AttemptRow, InstanceRow } from '../status-store.js';
 import { namesOf } from '../task-key.js';
-import { onlyWaits } from '../only-waits.js';
 import { policyOf } from './policy-text.js';
 import { type RunStateColumns, runStateOf } from './run-state-columns.js';
 
@@ -66,7 +65,7 @@ export function toInstanceRow(
   if (data.unseen && data.unseen !== '[]') row.unseenSignals = JSON.parse(data.unseen) as string[];
   if (data.signalTimes) row.signalTimes = JSON.parse(data.signalTimes) as Record<string, number>;
   if (data.job !== null) row.limitKey = policy.limitKey;
-  if (policy.placement && onlyWaits(policy)) row.onlyWaits = true;
+  if (policy.placement?.onlyWaits) row.onlyWaits = true;
   if (data.isAsleep) row.isAsleep = true;
   const hookMark = data.checkpoint && hookMarkIn(data.checkpoint);
   if (hookMark) row.hookMark = hookMark;
