@@ -281,7 +281,7 @@ function wireRuns(deps: TrackerDeps, ports: TrackerPorts, life: TrackerLife): vo
   );
   deps.oldestReady = new OldestReady(groups, store);
   deps.repairLocks = new RepairLocks();
-  deps.logs = new LogIntake(store, clock, log);
+  deps.logs = new LogIntake(store, clock, log, deps.groups.executions);
   const settlement = new AttemptSettlement({ ...deps, followers: wireFollowers(deps, ports) });
   deps.lost = new LostAttempts(groups, settlement, deps.directory, deps.leases, clock, log);
   deps.results = new ResultIntake(groups, pipeline, settlement, deps.directory, deps.lost, log);

@@ -70,7 +70,6 @@ export const problemKinds = {
   BACKLOG_OLD: { ...warning(), flaps },
   PAUSED: { ...longPause, mutes: ['NO_WORKER', 'BACKLOG_OLD'] },
   KEY_PAUSED: longPause,
-  RUN_STALLED: { ...warning(0), mayEndBadly, flaps },
   TASK_BLOCKED: { ...warning(0), mayEndBadly, flaps },
   FOLLOWER_MISSING: { ...warning(0), mayEndBadly },
   KEY_BLOCKED: { ...warning(0), flaps },
@@ -92,6 +91,7 @@ export const problemKinds = {
   SUCCEEDED: { severity: 'info', alarmAfterMs: 0, byRule, countsEnds },
   STARTS_LATE: { ...warning(0), byRule, flaps },
   RUNS_LONG: { ...warning(0), byRule, mayEndBadly, isBreach: true, flaps },
+  RUN_STALLED: { ...warning(0), byRule, mayEndBadly, flaps },
   NOT_SUCCEEDED: { ...critical(0), byRule },
 } satisfies Record<string, ProblemKind>;
 

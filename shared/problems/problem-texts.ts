@@ -102,8 +102,8 @@ const headlines: Record<ProblemKindName, readonly [Headline, Headline]> = {
     (w) => `没有执行节点能执行分组 ${w.group} 的下一个任务；${w.count} 个就绪`,
   ],
   BACKLOG_OLD: [
-    (w) => `Group ${w.group} has ${counted(w.count, 'ready run that waits', 'ready runs that wait')}`,
-    (w) => `分组 ${w.group} 有 ${w.count} 次就绪的运行在等待`,
+    (w) => `${counted(w.count, 'due run')} of group ${w.group} cannot start`,
+    (w) => `分组 ${w.group} 有 ${w.count} 次到期的运行无法开始`,
   ],
   PAUSED: [
     (w) => `Group ${w.group} is paused${w.count > 0 ? `; ${w.count} ready` : ''}`,
@@ -171,7 +171,15 @@ export function headlineOf(problem: WordedProblem, language: Language): string |
   return text.replace(/^at least/, 'At least');
 }
 
-function jobsOf({ node_group: group, subject, values: { of, title } }: WordedProblem, language: Language): string {
+function jobsOf(problem: WordedProblem, language: Language): string {
+  const {
+    kind,
+    node_group: group,
+    values: { task, title },
+  } = problem;
+  // These kinds are about one run. A task id that the scheduler has made says less than the type.
+  const isByTask = task && ['RUN_STALLED', 'RETRIES_FAILING'].includes(kind) && !/^[\da-f-]{36}/.test(task);
+  const [of, subject] = isByTask ? ['task', task] : [problem.values['of'], problem.subject];
   const name = `${subject}${title ? ` (${title})` : ''}`;
   if (language === 'en') return subject === '' ? `group ${group}` : `${of ?? 'task'} ${name} in group ${group}`;
   return subject === '' ? `分组 ${group}` : `分组 ${group} 的${of === 'type' ? '类型' : '任务'} ${name}`;

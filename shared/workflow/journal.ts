@@ -9,6 +9,8 @@ export interface JournalEntry {
   error?: { message: string; code?: string | number };
   /** Number of the failed tries of a step. */
   tries?: number;
+  /** Whether the step has asked for its next try. */
+  isLater?: true;
   /** Time of the next try or the deadline, in milliseconds since 1970 UTC. 0 means none. */
   until?: number;
   /** The signals that end a wait. A sleep has an empty list, and a step none. */

@@ -1,7 +1,15 @@
 /** Work that stands still is reported, and work that waits on purpose is not. Each case has a group of its own. */
 import { expect, it, onTestFinished } from 'vitest';
+import { remedyOf } from '../../shared/problems/remedies.js';
 import type { JobInput } from '../../services/job-client/index.js';
-import { durable, Outcome, Postpone, type RunnerContext, type Runners } from '../../services/task-tracker/index.js';
+import {
+  durable,
+  Outcome,
+  Postpone,
+  RetryLater,
+  type RunnerContext,
+  type Runners,
+} from '../../services/task-tracker/index.js';
 import type { RequestOf } from '../../shared/grpc/methods.js';
 import { sized } from '../kit/sized.js';
 import { Random } from '../simulation/random.js';
@@ -19,6 +27,10 @@ function runnersOf(host: Host): Runners {
     default: () => '',
     hangs: long(() => undefined),
     reports: long(({ progress }, round) => round % 4 === 0 && progress(0, `row ${round}`)),
+    logs: long(({ log }) => log.info('copying')),
+    takes7m: () => host.spend(7 * minuteMs),
+    later: () => Outcome.later('1m', 'no file yet'),
+    stepLater: durable(({ step }) => step('a', () => Promise.reject(new RetryLater('1m')), { retries: 100 })),
     saves: long(({ save }, round) => round % 4 === 0 && save(round)),
     repeats: long(({ progress }) => progress(0.3, 'waiting for the bank')),
     rests: (context) => (
@@ -53,8 +65,9 @@ const queues: [string, Work[]][] = [
   ['TASK_BLOCKED', [{ repeat_interval: '1m', repeat_mode: 'FIXED_DELAY' }]],
   ['TASK_BLOCKED', [{}, {}]],
   ['KEY_BLOCKED', ['a', 'b'].map((task_id) => ({ task_id, limit_key: 'k' }))],
-  ['RUN_STALLED', [{}]],
+  ['', [{}]],
 ];
+const three = ['a', 'b', 'c'].map((task_id) => ({ task_id }));
 const retried = { type: 'throws', max_retry_times: 100 };
 
 /** The expected problem, the jobs and the limits of a group. */
@@ -70,13 +83,20 @@ function casesOf(random: Random): Case[] {
   const behind = (jobs: Work[], work: Work): Work[] => jobs.map((job) => ({ ...work, ...job }));
   return [
     // The step of the second case hangs in the group of the first.
-    ['RUN_STALLED', []],
-    ['', [{ ...often, ...inStep({ type: 'hangs', node_group: 'g0' }) }]],
-    ['RUN_STALLED', [{ repeat_interval: '1d', ...wrapped({ type: 'hangs' }) }]],
+    ['', []],
+    ['TASK_BLOCKED', [{ ...often, ...inStep({ type: 'hangs', node_group: 'g0' }) }]],
+    // A rule names RUN_STALLED for the task `watched`.
+    ['RUN_STALLED', [{ task_id: 'watched', ...wrapped({ type: 'hangs' }) }]],
+    ['', [{ task_id: 'watched', ...wrapped({ type: 'logs' }) }]],
+    ['TASK_BLOCKED', [{ ...often, type: 'logs' }]],
+    ['', ['later', 'stepLater'].map((type) => ({ type, task_id: type, max_retry_times: 60 }))],
+    ['', behind(three, { type: 'takes7m' }), { limits: { max_running: 1 } }],
+    ['BACKLOG_OLD', behind(three, { type: 'hangs' }), { limits: { max_running: 1 } }],
+    ['', [{ repeat_interval: '1d', ...wrapped({ type: 'hangs' }) }]],
     ['TASK_BLOCKED', [{ ...often, type: 'repeats' }]],
     ['RETRIES_FAILING', [{ type: 'stepThrows' }]],
-    ['', ['stepPostpones', 'stepsRecover', 'rests', 'idles'].map((type) => ({ type, task_id: type }))],
-    ['', [{ type: 'hangs', execution_timeout: '1h' }]],
+    ...['stepPostpones', 'stepsRecover', 'rests', 'idles'].map((type): Case => ['', [{ type, task_id: 'watched' }]]),
+    ['', [{ task_id: 'watched', type: 'hangs', execution_timeout: '1h' }]],
     ...queues.map(([kind, jobs]): Case => [kind, behind(jobs, wrapped({ type: 'hangs' }))]),
     ...queues.map(([, jobs]): Case => ['', behind(jobs, intended())]),
     ['TASK_BLOCKED', [{ ...often, type: 'hangs', blocking_policy: { strategy: 'COVER_EARLY' } }]],
@@ -118,6 +138,8 @@ it.each(Array.from({ length: sized(2, 30) }, (_, i) => i + 1))(
     const cases = [...casesOf(new Random(seed)), ['RUNS_LONG', [inStep({ type: 'reports' })]] as Case];
     const alert = { on: ['RUNS_LONG'], node_groups: [`g${cases.length - 1}`], type: 'reports', after: minuteMs };
     await office.call('CatalogService/PutCatalogEntry', { name: 'slow', value: { alert } });
+    const watched = { on: ['RUN_STALLED'], task_id: 'watched' };
+    await office.call('CatalogService/PutCatalogEntry', { name: 'stalled', value: { alert: watched } });
     for (const [at, each] of cases.entries()) await startGroup(office, `g${at}`, each);
     const listed = new Set<string>();
     // The notice follows within a minute.
@@ -126,6 +148,10 @@ it.each(Array.from({ length: sized(2, 30) }, (_, i) => i + 1))(
       await office.stage.advance(minuteMs);
       const { problems } = await office.call('AlertService/ListProblems', {});
       for (const { node_group: group, kind } of problems) if (group !== '') listed.add(`${group} ${kind}`);
+      for (const { kind, subject, values } of problems.filter((each) => each.instance_id !== '')) {
+        expect(values['of'] === 'task' ? subject : values['task'], kind).toMatch(/^(t|a|b|watched|misspelt)$/);
+        expect(remedyOf(kind, 'en'), kind).not.toBe('');
+      }
     }
     expect([...listed].toSorted()).toEqual(cases.flatMap(([kind], at) => (kind ? `g${at} ${kind}` : [])).toSorted());
   },

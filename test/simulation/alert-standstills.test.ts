@@ -17,7 +17,12 @@ it('a hanging run that blocks its schedule is told once, also across a failover'
   fixture.plans.set('sync', { durationMs: 16 * minute });
   await fixture.submit({ task_id: 'sync', cron_expression: '*/20 * * * * ?' });
   const headline = 'Due runs of task sync in group group-1 are blocked';
-  expect(await toldAfter(fixture, 12)).toEqual([headline]);
+  await fixture.pass(12 * minute);
+  expect(fixture.notices[0]?.items[0]?.facts).toContainEqual([
+    'Remedy',
+    expect.stringContaining('cancel it by its id'),
+  ]);
+  expect(fixture.told().flat()).toEqual([headline]);
   fixture.plans.clear();
   fixture.kill(fixture.siteOf(fixture.ownerOf(0).parts.groups.partitionOf('group-1')));
   expect(await toldAfter(fixture, 4)).toEqual([]);
@@ -26,13 +31,12 @@ it('a hanging run that blocks its schedule is told once, also across a failover'
 
 it('a batch is not told while it shrinks, but when it grows', async () => {
   const fixture = await start();
-  const { parts } = fixture.ownerOf(fixture.ownerOf(0).parts.groups.partitionOf('group-1'));
-  await fixture.answer(parts.limits.set('group-1', { maxRunning: 1 }));
+  const job = { placement: { max_per_node: 1 } };
   fixture.plans.set('default', { durationMs: 1.5 * minute });
-  await fixture.submit(...Array.from({ length: 10 }, () => ({})));
+  await fixture.submit(...Array.from({ length: 10 }, () => job));
   expect(await toldAfter(fixture, 7)).toEqual([]);
-  await fixture.submit({}, {}, {});
-  expect(await toldAfter(fixture, 2)).toEqual([expect.stringContaining('ready runs that wait')]);
+  await fixture.submit(job, job, job);
+  expect(await toldAfter(fixture, 2)).toEqual([expect.stringContaining('cannot start')]);
 });
 
 it('a worker that keeps crashing is told', async () => {

@@ -1,5 +1,6 @@
 /** Puts items into words, in the language of their channel. */
 import { createHash } from 'node:crypto';
+import { remedyOf } from '../../../shared/problems/remedies.js';
 import { goneKeptMs, problemKind } from '../../../shared/problems/problem-kinds.js';
 import { formatInstant, headlineOf, type Language, pageOf } from '../../../shared/problems/problem-texts.js';
 import { roughDuration } from '../../../shared/time/duration.js';
@@ -25,7 +26,9 @@ const words = {
     question: 'Question',
     deadline: 'Deadline',
     lastSuccess: 'Last success',
+    task: 'Task',
     run: 'Run',
+    remedy: 'Remedy',
     end: 'End',
     success: 'a later run has succeeded',
     quiet: 'no further run has failed for a while; these stay failed unless they are retried',
@@ -44,7 +47,9 @@ const words = {
     question: '审批事项',
     deadline: '截止时间',
     lastSuccess: '上次成功',
+    task: '任务',
     run: '运行',
+    remedy: '处理建议',
     end: '结束原因',
     success: '之后的运行已成功',
     quiet: '一段时间内没有再失败；这些运行在重试前仍为失败',
@@ -112,7 +117,9 @@ function toNoticeItem(item: Item, language: Language, consoleUrl: string): Notic
     [t.deadline, isApproval && solvedAt === 0 ? (values['deadline'] ?? '') : ''],
     [t.lastSuccess, values['last_success'] ?? ''],
     [t.end, solvedAt > 0 && by !== undefined ? t[by] : ''],
+    [t.task, values['task'] ?? ''],
     [t.run, problem.instance_id],
+    [t.remedy, solvedAt === 0 ? remedyOf(kind, language) : ''],
   ] as const;
   const labels = Object.entries({ kind, node_group, subject, rule, severity });
   return {

@@ -21,6 +21,7 @@ function intakeFixture(): {
     },
     clock,
     silentLogger,
+    new Map(),
   );
   const session = {
     ackLogs: (sequence: number) => acks.push(sequence),

@@ -35,6 +35,7 @@ interface Gathered {
 /** Stores the log lines of runners through the background queue, so that they never delay a transition. */
 export class LogIntake {
   readonly #store: Pick<QueueStore, 'appendLogs'>;
+  readonly #executions: ReadonlyMap<string, Execution>;
   readonly #clock: Clock;
   readonly #log: Logger;
   readonly #groups = new Map<string, Gathered>();
@@ -42,7 +43,13 @@ export class LogIntake {
   /** Number of running calls of `flush`. Nothing gathers meanwhile. */
   #flushes = 0;
 
-  constructor(store: Pick<QueueStore, 'appendLogs'>, clock: Clock, log: Logger) {
+  constructor(
+    store: Pick<QueueStore, 'appendLogs'>,
+    clock: Clock,
+    log: Logger,
+    executions: ReadonlyMap<string, Execution>,
+  ) {
+    this.#executions = executions;
     this.#store = store;
     this.#clock = clock;
     this.#log = log;
@@ -73,7 +80,12 @@ export class LogIntake {
     if (this.#inFlightBytes + bytes > maxInFlightBytes) return false;
     this.#inFlightBytes += bytes;
     const gathered = this.#groups.get(nodeGroup) ?? this.#add(nodeGroup);
-    for (const row of rows) gathered.rows.push(row);
+    const now = this.#clock.monotonic();
+    for (const row of rows) {
+      gathered.rows.push(row);
+      const execution = this.#executions.get(row.id);
+      if (execution?.attempt === row.attempt && execution.nodeGroup === nodeGroup) execution.loggedAt = now;
+    }
     gathered.bytes += bytes;
     gathered.frames.push(written);
     void this.#write(nodeGroup, gathered);

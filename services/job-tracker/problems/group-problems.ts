@@ -22,16 +22,21 @@ const workerReasons: readonly string[] = [
   'WAIT_REASON_NO_NODE_FITS',
 ];
 
+/** @param hasStalled whether all running attempts of the group have */
 export function queueFindings(
   group: GroupQueue,
   workers: GroupWorkers,
   clock: Clock,
   before: readonly Problem[],
+  hasStalled: boolean,
 ): Finding[] {
   const { name, readyCount: count } = group;
   const { isPaused, maxRunning } = splitPause(group.gate.limits);
   const found = waitFindings(group, workers, clock);
-  if (!isPaused && maxRunning !== 0) return found;
+  if (!isPaused && maxRunning !== 0) {
+    const movesAtLimit = !hasStalled && holdingLimit(group, clock)?.reason === 'WAIT_REASON_MAX_RUNNING';
+    return movesAtLimit ? found.filter(({ kind }) => kind !== 'BACKLOG_OLD') : found;
+  }
   // A pause solves nothing, so open problems stay, muted.
   const open = found.filter(({ kind }) => before.some((each) => each.kind === kind && each.node_group === name));
   return [{ kind: 'PAUSED', node_group: name, count }, ...open];

@@ -1,4 +1,5 @@
 import type { Catalog } from '../catalog/catalog.js';
+import { withTasks } from './with-tasks.js';
 import type { FailureHandlers } from '../catalog/failure-handlers.js';
 import { type ApprovalDeps, Approvals } from './approvals.js';
 import { BacklogTrends } from './backlog-trends.js';
@@ -105,7 +106,9 @@ export class PartitionWatch {
     const workers = [...directory.all()].filter(({ coordinator }) => !coordinator);
     const ofQueues = [...groups.groups.values()].flatMap((group) => {
       const { problems } = reportOf(group.partition);
-      return this.#trends.marked(group, queueFindings(group, directory.ofGroup(group.name), clock, problems), problems);
+      const hasStalled = this.#standstills.hasStalled(group.name);
+      const found = queueFindings(group, directory.ofGroup(group.name), clock, problems, hasStalled);
+      return this.#trends.marked(group, found, problems);
     });
     const findings = this.#byPartition(
       [...ofQueues, ...workers.flatMap(workerFindings), ...ofRuns],
@@ -163,7 +166,7 @@ export class PartitionWatch {
         ? await nextServers(this.#deps, before.servers ?? noWorkers, ownedMs >= serversKnownMs, now)
         : undefined;
     const all = [
-      ...found,
+      ...(await withTasks(this.#deps.store, found, before.problems)),
       ...goneFindings(workers, (worker) => directory.find(worker) !== undefined),
       ...crashFindings(crashes, Math.max(stallMs, minCrashQuietMs), now),
       ...(servers ? serverFindings(this.#deps, servers, before.problems) : []),
@@ -180,13 +183,16 @@ export class PartitionWatch {
 
   async #runFindings(before: readonly Problem[]): Promise<Finding[]> {
     const { catalog } = this.#deps;
+    const elsewhere = [...catalog.documents(partitionReports).values()].flatMap(
+      ({ value }) => value.suspects?.workflows ?? [],
+    );
     return [
       ...(await this.#liveRuns.startsLate(rulesOf(catalog, 'STARTS_LATE'))),
       ...(await this.#liveRuns.runsLong(rulesOf(catalog, 'RUNS_LONG'))),
       ...this.#deps.failureHandlers
         .held()
         .map(({ nodeGroup, refusal }): Finding => ({ kind: 'HANDLERS_HELD', node_group: nodeGroup, cause: refusal })),
-      ...(await this.#standstills.find(before)),
+      ...(await this.#standstills.find(before, elsewhere)),
       ...(await this.#approvals.find(before)),
       ...(await this.#liveRuns.heldWorkflows(before, this.#approvals.workflows())),
     ];

@@ -18,6 +18,8 @@ export interface Failures {
   firstAt: number;
   lastAt: number;
   cause: string;
+  /** Whether the runner has asked for the later tries. */
+  isRequested: boolean;
 }
 
 const [maxTypes, maxRunsOfType, maxStored] = [2_000, 10, 100];
@@ -66,7 +68,8 @@ export function attemptFailures(attempts: readonly AttemptRow[]): Failures | und
   const [first, last] = [failed[0], failed.at(-1)];
   if (!first || !last) return undefined;
   const cause = `attempt ${last.attempt} failed: ${causeIn({ ...last, state: 'FAILED' })}`;
-  return { count: failed.length, firstAt: first.endedAt, lastAt: last.endedAt, cause };
+  const isRequested = failed.slice(-2).some(({ outcome }) => outcome === 'LATER');
+  return { isRequested, count: failed.length, firstAt: first.endedAt, lastAt: last.endedAt, cause };
 }
 
 /** Returns the failed tries of a durable step, and notes their times in `retried`. */
@@ -79,5 +82,10 @@ export function stepFailures(run: InstanceRow, retried: RetriedRun, now: number)
   const before = retried.step?.name === name ? retried.step : undefined;
   const times = { firstAt: before?.firstAt ?? now, lastAt: before?.tries === tries ? before.lastAt : now };
   retried.step = { name, tries, ...times };
-  return { count: tries, ...times, cause: `try ${tries} of step ${name} failed: ${toCause(error?.message ?? '')}` };
+  return {
+    isRequested: entry.isLater === true,
+    count: tries,
+    ...times,
+    cause: `try ${tries} of step ${name} failed: ${toCause(error?.message ?? '')}`,
+  };
 }

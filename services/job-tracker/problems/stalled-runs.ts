@@ -11,6 +11,8 @@ export interface QuietAttempt {
   report: string;
   /** Whether it is a stream outside its windows, which says so only once. */
   rests: boolean;
+  /** Whether it has logged lately. */
+  logs?: boolean;
 }
 
 interface Quiet extends Pick<QuietAttempt, 'since' | 'rests'> {
@@ -44,10 +46,12 @@ export class StalledRuns {
 
   /** Goes on with the times of a former owner. */
   resume(stored: readonly QuietAttempt[]): void {
-    for (const { id, attempt, ...quiet } of stored) {
+    for (const { id, attempt, logs, ...quiet } of stored) {
       const execution = this.#groups.executions.get(id);
       const monotonic = this.#clock.monotonic() - Math.max(0, this.#clock.now() - quiet.since);
-      if (execution?.attempt === attempt) this.#quiet.set(execution, { ...quiet, monotonic });
+      if (execution?.attempt !== attempt) continue;
+      this.#quiet.set(execution, { ...quiet, monotonic });
+      if (logs) execution.loggedAt = this.#clock.monotonic();
     }
   }
 
@@ -57,7 +61,7 @@ export class StalledRuns {
       .slice(0, maxStored)
       .map(([execution, { since, rests, report = reportOf(execution) }]) => {
         const { id, attempt } = execution;
-        return { id, attempt, since, rests, report };
+        return { id, attempt, since, rests, report, logs: this.#logs(execution) };
       });
   }
 
@@ -65,8 +69,9 @@ export class StalledRuns {
    * Returns for each stalled run the attempt that hangs: its own, or that of a part.
    *
    * @param known ids of the runs that were reported, perhaps by a former owner
+   * @param elsewhere ids of the workflows whose step has stalled in another group
    */
-  find(known: ReadonlySet<string>): Map<string, Execution> {
+  find(known: ReadonlySet<string>, elsewhere: readonly string[]): Map<string, Execution> {
     const { executions } = this.#groups;
     const [stalled, moving] = [new Map<string, Execution>(), new Set<string>()];
     const now = this.#clock.monotonic();
@@ -81,17 +86,28 @@ export class StalledRuns {
         if (!hangs) moving.add(run.id);
         else if (!stalled.has(run.id) || isKnown) stalled.set(run.id, execution);
     }
+    for (const workflow of elsewhere.flatMap((id) => executions.get(id) ?? []))
+      for (
+        let run: Execution | undefined = workflow;
+        run && !stalled.has(run.id);
+        run = executions.get(run.policy.parent ?? '')
+      )
+        stalled.set(run.id, workflow);
     this.#longQuiet.sort(([, a], [, b]) => a.since - b.since);
     for (const id of moving) stalled.delete(id);
     return stalled;
   }
 
-  /** Returns the attempts that have been stalled for a time, the longest first. */
-  stalledFor(ms: number): Execution[] {
+  /** Returns the attempts that have been stalled for a time and do not log, the longest first. */
+  silentFor(ms: number): Execution[] {
     const until = this.#clock.monotonic() - this.#stallMs - ms;
     return this.#longQuiet.flatMap(([execution, { monotonic, rests }]) =>
-      monotonic <= until && !rests ? execution : [],
+      monotonic <= until && !rests && !this.#logs(execution) ? execution : [],
     );
+  }
+
+  #logs({ loggedAt = -Infinity }: Execution): boolean {
+    return this.#clock.monotonic() - loggedAt < this.#stallMs;
   }
 
   #quietOf(execution: Execution, isKnown: boolean, now: number): Quiet {

@@ -3,6 +3,9 @@
  * Memory tells where to look, so a cluster in which all moves reads nothing.
  */
 import { formatInstant } from '../../../shared/problems/problem-texts.js';
+import { runNamedIn } from '../../../shared/workflow/step-elsewhere.js';
+import type { Catalog } from '../catalog/catalog.js';
+import { covers, fromRule, rulesOf } from './rules.js';
 import { planFromText } from '../../../shared/schedule/schedule-plan.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { formatDuration } from '../../../shared/time/duration.js';
@@ -12,10 +15,10 @@ import { isOncePerPeriod } from '../schedule/periods/periods.js';
 import { explainKey } from '../status/explain/explain-key.js';
 import { newestRuns } from '../store/find-runs.js';
 import { keyTextOf, mainKeyOf, stepKeyOf } from '../store/key-store.js';
-import type { WithStatus } from '../store/status-store.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { JoinStore } from '../complete/join.js';
 import { type FollowerCheckDeps, MissingFollowers } from './missing-followers.js';
-import { type Finding, keyOf, type Problem, type Subject, subjectOf } from './problem.js';
+import { type Finding, keyOf, type Problem, subjectOf } from './problem.js';
 import { type Check, Rechecks } from './rechecks.js';
 import { attemptFailures, type RetriedRun, RetriedRuns, stepFailures } from './retried-runs.js';
 import { type QuietAttempt, StalledRuns } from './stalled-runs.js';
@@ -24,6 +27,7 @@ export interface StandstillDeps extends FollowerCheckDeps {
   store: JoinStore &
     WithStatus<'findInstance' | 'findSchedule' | 'listInstances' | 'listAttempts' | 'findKeys' | 'listKeys'>;
   groups: OwnedGroups;
+  catalog: Pick<Catalog, 'entries'>;
   guarded: Pick<GuardedRuns, 'all'>;
   stallMs: number;
   clock: Clock;
@@ -35,6 +39,8 @@ export interface Suspects {
   retried: RetriedRun[];
   /** Schedules that have had a live run without a break, with the start of that time. */
   busy: [string, number][];
+  /** Ids of workflows in other groups whose steps have stalled here. Their owners know what waits behind them. */
+  workflows?: string[];
 }
 
 /** Maximum number of stalled runs whose tasks are read in one round. */
@@ -53,7 +59,11 @@ export class Standstills {
   readonly #rechecks: Rechecks;
   readonly #recheckMs: number;
   readonly #retried: RetriedRuns;
-  readonly #subjects = new WeakMap<Execution, Subject>();
+  /** The rows of stalled runs, without their jobs. */
+  readonly #rows = new WeakMap<Execution, InstanceRow>();
+  /** The stalled runs of the last round that are no parts. */
+  #outermost: Execution[] = [];
+  #stalledGroups = new Set<string>();
   /** Times since which schedules have had a live run without a break. */
   readonly #busySince = new WeakMap<GuardedTask, number>();
 
@@ -90,14 +100,29 @@ export class Standstills {
       const since = task.partition === partition ? (this.#busySince.get(task) ?? until) : until;
       if (since < until && busy.push([taskName(task.nodeGroup, task.taskId), since]) === maxStoredBusy) break;
     }
-    return quiet.length + retried.length + busy.length > 0 ? { quiet, retried, busy } : undefined;
+    const workflows = this.#outermost
+      .flatMap((run) => (run.partition === partition && runNamedIn(this.#rows.get(run)?.taskId ?? '')) || [])
+      .slice(0, maxStoredBusy);
+    return [quiet, retried, busy, workflows].some(({ length }) => length > 0)
+      ? { quiet, retried, busy, workflows }
+      : undefined;
   }
 
-  async find(before: readonly Problem[]): Promise<Finding[]> {
+  /** Whether a group has running attempts, and all of them had stalled in the last round. */
+  hasStalled(nodeGroup: string): boolean {
+    return this.#stalledGroups.has(nodeGroup);
+  }
+
+  /** @param elsewhere the `workflows` among the suspects of all partitions */
+  async find(before: readonly Problem[], elsewhere: readonly string[]): Promise<Finding[]> {
     const { groups, guarded, clock, stallMs } = this.#deps;
     const now = clock.now();
     const own = before.filter(({ check, kind }) => check !== undefined || kind === 'RUN_STALLED');
-    const stalled = this.#stalled.find(new Set(own.flatMap((each) => (isOfRetries(each) ? [] : each.instance_id))));
+    const stalled = this.#stalled.find(
+      new Set(own.flatMap((each) => (isOfRetries(each) ? [] : each.instance_id))),
+      elsewhere,
+    );
+    await this.#noteStalled(stalled);
     const checks = this.#runChecks(stalled);
     const open = new Set(own.map(({ check }) => check));
     for (const task of guarded.all()) {
@@ -111,7 +136,7 @@ export class Standstills {
     for (const { name, heldByKey } of groups.groups.values())
       if (heldByKey > 0) checks.set(`pauses ${name}`, () => this.#pausedKeys(name));
     const found = await this.#rechecks.run(checks, own);
-    return [...found, ...(await this.#stalledRuns(found, own))];
+    return [...found, ...this.#stalledRuns(found, own)];
   }
 
   #retryChecks(open: readonly Problem[]): [string, Check][] {
@@ -125,27 +150,46 @@ export class Standstills {
     ]);
   }
 
-  /** Finds the stalled runs that no timeout will end, and that no other problem has named first. */
-  async #stalledRuns(others: readonly Finding[], before: readonly Problem[]): Promise<Finding[]> {
+  async #noteStalled(stalled: ReadonlyMap<string, Execution>): Promise<void> {
     const { store, groups } = this.#deps;
-    const outermost = (run: Execution): Execution => {
-      const parent = groups.executions.get(run.policy.parent ?? '');
-      return parent ? outermost(parent) : run;
-    };
-    const named = new Set(others.flatMap(({ instance_id: id = '' }) => groups.executions.get(id) ?? []).map(outermost));
+    const all = stalled.size === 0 ? [] : [...groups.executions.values()];
+    const working = all.filter(({ waitsForParts }) => !waitsForParts);
+    this.#stalledGroups = new Set(working.map(({ nodeGroup }) => nodeGroup));
+    for (const { id, nodeGroup } of working) if (!stalled.has(id)) this.#stalledGroups.delete(nodeGroup);
+    const runs = new Set(Array.from(stalled.values(), (each) => this.#outermostOf(each)));
+    this.#outermost = [...runs].filter(({ id }) => stalled.has(id));
+    for (const run of [...runs].filter((each) => !this.#rows.has(each)).slice(0, maxSubjectReads)) {
+      const row = await store.status.findInstance({ id: run.id });
+      if (row) this.#rows.set(run, { ...row, job: undefined });
+    }
+  }
+
+  #outermostOf(run: Execution): Execution {
+    const parent = this.#deps.groups.executions.get(run.policy.parent ?? '');
+    return parent ? this.#outermostOf(parent) : run;
+  }
+
+  /** Finds the stalled runs that a rule asks for, that no timeout will end, and that no other problem has named first. */
+  #stalledRuns(others: readonly Finding[], before: readonly Problem[]): Finding[] {
+    const { catalog, groups } = this.#deps;
+    const rules = rulesOf(catalog, 'RUN_STALLED');
+    const named = new Set(
+      others
+        .flatMap(({ instance_id: id = '' }) => groups.executions.get(id) ?? [])
+        .map((run) => this.#outermostOf(run)),
+    );
     const open = new Set(before.flatMap(({ kind, instance_id: id }) => (kind === 'RUN_STALLED' ? id : [])));
     const found = new Map<string, Finding>();
-    let reads = 0;
     // The checks for blocked work get their turn first.
-    for (const hanging of this.#stalled.stalledFor(2 * this.#recheckMs)) {
-      const run = outermost(hanging);
+    for (const hanging of this.#stalled.silentFor(2 * this.#recheckMs)) {
+      const run = this.#outermostOf(hanging);
       if (hanging.policy.timeoutMs > 0 || (named.has(run) && !open.has(hanging.id))) continue;
-      const row =
-        !this.#subjects.has(run) && reads++ < maxSubjectReads && (await store.status.findInstance({ id: run.id }));
-      if (row) this.#subjects.set(run, subjectOf(row));
-      const about = { kind: 'RUN_STALLED', ...this.#subjects.get(run) } as const;
-      if (this.#subjects.has(run) && !found.has(keyOf(about)))
-        found.set(keyOf(about), { ...about, ...this.#hangs(hanging) });
+      const row = this.#rows.get(run);
+      if (row === undefined) continue;
+      for (const rule of rules.filter((each) => covers(each, { ...row, parent: undefined }))) {
+        const about = { kind: 'RUN_STALLED', ...subjectOf(row, rule.task_id !== ''), ...fromRule(rule) } as const;
+        if (!found.has(keyOf(about))) found.set(keyOf(about), { ...about, ...this.#hangs(hanging) });
+      }
     }
     return [...found.values()];
   }
@@ -190,13 +234,13 @@ export class Standstills {
     const { times, blocking } = planFromText(schedule.plan);
     const blockers = runs.filter(({ phase }) => phase !== 'held').map(({ id }) => stalled.get(id));
     const hanging = blockers.every(Boolean) ? blockers[0] : undefined;
-    const covers = blocking.strategy === 'COVER_EARLY';
+    const isCovering = blocking.strategy === 'COVER_EARLY';
     const rows = await newestRuns(store, { nodeGroup, taskId, states: [] }, 5, 3);
     const [newest] = rows;
     if (newest === undefined) return [];
     const about = { kind: 'TASK_BLOCKED', ...subjectOf(newest, true) } as const;
     const ends = rows.filter(({ endedAt }) => endedAt > 0).map(({ state }) => state);
-    if (covers && (hanging ? [0] : [0, 1, 2]).every((at) => ends[at] === 'CANCELLED'))
+    if (isCovering && (hanging ? [0] : [0, 1, 2]).every((at) => ends[at] === 'CANCELLED'))
       return [{ ...about, cause: 'its runs do not end in time, so the next one cancels each (COVER_EARLY)' }];
     if (hanging === undefined) {
       const { nextAt = 0 } = schedule;
@@ -239,7 +283,7 @@ export class Standstills {
       const why = { cause: failed.cause, instance_id: id };
       const blocked = run.limitKey ? await this.#blockedKey(run.nodeGroup, run.limitKey, why, true) : [];
       found.push(...blocked);
-      if (failed.count > 1) found.push({ kind: 'RETRIES_FAILING', ...subjectOf(run), ...why });
+      if (failed.count > 1 && !failed.isRequested) found.push({ kind: 'RETRIES_FAILING', ...subjectOf(run), ...why });
       else if (!run.limitKey) runs.delete(id);
     }
     return found;

@@ -84,6 +84,8 @@ export interface Execution extends Omit<ExecutingRow, 'taskId'> {
   progressText: string;
   /** Whether it has saved a checkpoint, or fetched for a stream, since the last search for standstills. */
   hasProgressed?: boolean;
+  /** Monotonic time at which its last log line arrived. */
+  loggedAt?: number;
   /** In a retry: the last wait of the earlier runs from which it has added a part, as far as this owner has seen. */
   reachedWait?: number;
   /** Whether its progress or its text has changed since then. */

@@ -64,5 +64,6 @@ function entryOfFailure({ now, log }: RunnerContext, step: StepTry, ending: unkn
     return { name, error, tries };
   const at = ending instanceof Postpone || ending instanceof RetryLater ? ending.at : outcome?.retryAt;
   const afterMs = at ? (delayOf(ending as object, at) ?? at - now()) : delayMs;
-  return { name, error, tries, until: now() + afterMs };
+  const isLater = ending instanceof RetryLater || outcome?.outcome === 'ATTEMPT_OUTCOME_LATER';
+  return { name, error, tries, until: now() + afterMs, ...(isLater && { isLater }) };
 }

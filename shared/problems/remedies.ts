@@ -1,0 +1,69 @@
+/** What a person can do about the problems of jobs and workers. Those of servers have their remedy in the cause. */
+import type { ProblemKindName } from './problem-kinds.js';
+import { type Language, languages } from './problem-texts.js';
+
+type Remedy = readonly [english: string, chinese: string];
+
+const hung: Remedy = [
+  'Read the log of the run, and cancel it by its id if it hangs. If it is only slow, let it report progress',
+  '查看该运行的日志；若已卡住，请按 ID 取消。若只是较慢，请让它报告进度',
+];
+const failed: Remedy = ['Fix the cause, then retry the failed runs', '排除原因后重试失败的运行'];
+const late: Remedy = [
+  'Ask a waiting run why it waits. Add workers, raise the limit, or cancel a run that hangs',
+  '查看运行等待的原因，然后增加执行节点、提高限制，或取消卡住的运行',
+];
+const crashed: Remedy = [
+  'Look for the cause in the log of the worker, and restart it',
+  '在执行节点的日志中查找原因，然后重新启动它',
+];
+
+const remedies: Partial<Record<ProblemKindName, Remedy>> = {
+  RUN_STALLED: hung,
+  TASK_BLOCKED: hung,
+  KEY_BLOCKED: [
+    'Let the run that holds the key end: fix its error, or cancel it by its id',
+    '让占用该键的运行结束：排除其错误，或按 ID 取消它',
+  ],
+  RUNS_LONG: [
+    'Read the log of the run, and cancel it by its id if it hangs',
+    '查看该运行的日志；若已卡住，请按 ID 取消',
+  ],
+  RETRIES_FAILING: [
+    'Fix the cause before the retries run out, or cancel the run by its id',
+    '在重试用尽前排除原因，或按 ID 取消该运行',
+  ],
+  NO_WORKER: ['Start a worker of the group that can run this job', '启动该分组中能执行此任务的执行节点'],
+  BACKLOG_OLD: late,
+  STARTS_LATE: late,
+  PAUSED: ['Resume the group', '恢复该分组'],
+  KEY_PAUSED: ['Resume the key', '恢复该键'],
+  FOLLOWER_MISSING: [
+    'Create its schedule or correct its name, then run what it has missed',
+    '创建该定时计划或更正其名称，然后补跑错过的部分',
+  ],
+  WORKFLOW_HELD: [
+    'Open the run, and release it or decide about its failed step',
+    '打开该运行，解除暂停或处理失败的步骤',
+  ],
+  NOT_SUCCEEDED: [
+    'Check whether its last run has failed, still runs or never began',
+    '检查最近的运行是已失败、仍在运行还是从未开始',
+  ],
+  TIMED_OUT: [
+    'Check what the runs have done before you retry them. If they are only slow, raise execution_timeout',
+    '重试前先确认这些运行已完成的工作。若只是较慢，请提高 execution_timeout',
+  ],
+  FAILED: failed,
+  SCHEDULE_FAILING: failed,
+  FAILURE_RATE: failed,
+  RUNS_LOST: crashed,
+  CRASH_LOOP: crashed,
+  NODE_SICK: crashed,
+  WORKER_GONE: crashed,
+};
+
+/** Returns the remedy for a kind of problem, or the empty text. */
+export function remedyOf(kind: string, language: Language): string {
+  return remedies[kind as ProblemKindName]?.[languages.indexOf(language)] ?? '';
+}
