@@ -68,7 +68,7 @@ export class Cancellation {
     const done = await this.apply(cancel);
     if (!hasFound(done)) {
       const named = id === '' ? `task ${taskId}` : `instance ${id}`;
-      const advice = id === '' ? '' : '. A schedule is cancelled by its task_id';
+      const advice = id === '' ? '' : '. A schedule is cancelled by its task_id, which deletes it';
       throw new LtsError(
         'INSTANCE_NOT_FOUND',
         `group ${nodeGroup} has no ${named}; check the id and the group${advice}`,

@@ -33,7 +33,10 @@ export const cancelJob: ClientHandler<ValuesOf<typeof cancelOptions>> = async (c
   if (further > 0) output.message(`and ${further} further instances`);
   if (answer.more)
     output.message('very many runs were waiting: the others are being cancelled now, and none of them will start');
-  if (answer.schedule_id !== '') output.message(`task ${name.task_id} was a schedule; it no longer fires`);
+  if (answer.schedule_id !== '')
+    output.message(
+      `task ${name.task_id} was a schedule; it no longer fires, and is deleted. With --all or --state, a cancel keeps the schedule`,
+    );
   if (answer.instance_ids.length === 0) output.message(outcome);
   return 'ok';
 };

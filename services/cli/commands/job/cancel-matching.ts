@@ -1,4 +1,5 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
+import { cancelRunsOfTask } from './cancel-runs.js';
 import type { CancelJobsRequest } from '../../../../shared/grpc/generated/lts/v1/CancelJobsRequest.js';
 import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { InstanceState } from '../../../../shared/grpc/generated/lts/v1/InstanceState.js';
@@ -38,13 +39,14 @@ export async function cancelMatching({
   target,
   output,
 }: ClientCall<CancelOptions>): Promise<ExitName> {
-  const { group, type, state, dueFrom, dueBefore, all, limit = Infinity, dryRun } = options;
-  if (args[0] !== undefined || options.taskId !== undefined)
-    throw new UsageError('an instance id or --task-id selects the job already; leave out the filters');
+  const { group, taskId, type, state, dueFrom, dueBefore, all, limit = Infinity, dryRun } = options;
+  if (args[0] !== undefined) throw new UsageError('an instance id selects the job already; leave out the filters');
   if (options.requestId !== undefined)
     throw new UsageError('--request-id selects the job already; leave out the filters');
   if (group === undefined) throw new UsageError('name the group of the jobs: --group');
-  if (!all && [type, state, dueFrom, dueBefore].every((value) => value === undefined))
+  const isUnfiltered = !all && [type, state, dueFrom, dueBefore].every((value) => value === undefined);
+  if (taskId === '') throw new UsageError('--task-id is empty; name the task');
+  if (isUnfiltered && taskId === undefined)
     throw new UsageError('say which jobs: --type, --state, --due-from, --due-before, or --all');
   refuseEmptyState(options);
   refuseRepeats(repeated);
@@ -59,6 +61,7 @@ export async function cancelMatching({
   };
   if (!dryRun) output.surviveClosedOutput();
   const count = await printPages(output, { columns, limit, toData: withJobIdentityOnly }, async (place) => {
+    if (taskId !== undefined) return cancelRunsOfTask(target, taskId, { ...request, ...place });
     const page = await target.call('JobService/CancelJobs', { ...request, ...place });
     return { items: page.instances, next_page_token: page.next_page_token };
   });
@@ -71,5 +74,7 @@ export async function cancelMatching({
           'jobs were cancelled, or their workers were asked to stop them',
         ),
   );
+  if (isUnfiltered && options.limit === undefined)
+    output.message('to cancel these runs, use --all in place of --dry-run; --task-id alone also deletes a schedule');
   return 'ok';
 }

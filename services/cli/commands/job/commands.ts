@@ -51,11 +51,12 @@ export const jobCommands: CommandSet = {
     command({
       path: ['job', 'cancel'],
       description:
-        'Cancels a waiting job, or asks the worker of a running job to stop it. With filters, cancels all matching jobs of a group.',
-      arguments: [instanceId],
+        'Cancels a waiting job, or asks the worker of a running job to stop it. With filters, cancels all matching jobs of a group or a task. --task-id alone also deletes a schedule.',
+      arguments: [{ ...instanceId, description: 'Id of the one run to cancel. Its schedule stays.' }],
       options: cancelOptions,
       examples: [
         'lts job cancel --task-id hello --group demo',
+        'lts job cancel --task-id nightly --group demo --state EXECUTING',
         'lts job cancel --group demo --type report --state WAITING,READY --dry-run',
       ],
       exits: ['notFound'],

@@ -29,6 +29,10 @@ export const listJobsOptions = {
 
 export const cancelOptions = {
   ...runOptions,
+  taskId: {
+    ...runOptions.taskId,
+    description: 'Task whose live runs are cancelled. Without a filter or --all, its schedule is deleted too.',
+  },
   type: { schema: text({ max: 255 }), description: 'Cancels only jobs of the group with this type.' },
   state: {
     schema: list(choice(['WAITING', 'READY', 'EXECUTING'])),
@@ -40,7 +44,11 @@ export const cancelOptions = {
       'Cancels only jobs that are due at this time or later: 2026-12-31T23:00:00Z, +1h, now, or milliseconds since 1970.',
   },
   dueBefore: { ...time, description: 'Cancels only jobs that are due before this time.' },
-  all: { schema: bool(), default: false, description: 'Cancels all jobs of the group that wait or run.' },
+  all: {
+    schema: bool(),
+    default: false,
+    description: 'Cancels all jobs of the group, or of --task-id, that wait or run. Schedules stay.',
+  },
   limit: {
     schema: int({ min: 1 }),
     description:
