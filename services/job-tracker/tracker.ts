@@ -249,6 +249,7 @@ export class Tracker {
     this.deps.coordinators.sweep();
     this.deps.workerStarts.tick();
     this.deps.logs.sweep();
+    this.deps.limits.sweep();
     this.deps.admission.knownResults.sweep();
     this.deps.runEnds.sweep();
     delivery.sweep();

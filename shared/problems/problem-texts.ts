@@ -106,8 +106,10 @@ const headlines: Record<ProblemKindName, readonly [Headline, Headline]> = {
     (w) => `分组 ${w.group} 有 ${w.count} 次到期的运行无法开始`,
   ],
   PAUSED: [
-    (w) => `Group ${w.group} is paused${w.count > 0 ? `; ${w.count} ready` : ''}`,
-    (w) => `分组 ${w.group} 已暂停${w.count > 0 ? `；${w.count} 个就绪` : ''}`,
+    (w) =>
+      `Group ${w.group} is paused${w.values['paused_until'] ? ` until ${w.values['paused_until']}` : ''}${w.count > 0 ? `; ${w.count} ready` : ''}`,
+    (w) =>
+      `分组 ${w.group} 已暂停${w.values['paused_until'] ? `至 ${w.values['paused_until']}` : ''}${w.count > 0 ? `；${w.count} 个就绪` : ''}`,
   ],
   NODE_SICK: [
     (w) => `Worker ${w.subject} of group ${w.group} does not respond`,

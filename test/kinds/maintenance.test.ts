@@ -29,3 +29,22 @@ it('a cancel by task touches only runs if it has a filter, and says what the bar
   expect(await cancel('')).toContain('is deleted');
   expect(await lts('schedule list --group etl')).not.toContain('sync');
 });
+
+it('a pause of all groups covers idle schedules, and gives the former state back', async () => {
+  await suite.client.submit({ task_id: 'night', node_group: 'idle', ...rare });
+  expect(await lts('queue pause far')).not.toContain('warning');
+  await lts('queue limit near --max-running 3');
+  const limits = async (): Promise<unknown[]> =>
+    Promise.all(
+      ['near', 'far', 'idle'].map(async (group): Promise<unknown> =>
+        JSON.parse(await lts(`queue limit ${group} -o json`)),
+      ),
+    );
+  expect(await lts('queue pause --all')).toContain('needs a duration');
+  expect(await lts('queue pause --all --for 1h')).toContain('group far was paused without an end');
+  expect(await limits()).toEqual([{ max_running: 3, paused: true }, { paused: true }, { paused: true }]);
+  await lts('queue resume --all');
+  expect(await limits()).toEqual([{ max_running: 3 }, { paused: true }, {}]);
+  expect(await lts('queue pause idle --for 1h')).not.toContain('warning');
+  expect(await lts('queue pause idel')).toContain('warning: group idel has no jobs');
+});

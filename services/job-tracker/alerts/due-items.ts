@@ -62,7 +62,8 @@ export function isAlarming(problem: ShownProblem, now: number): boolean {
   const afterMs = problemKind(kind).alarmAfterMs ?? Infinity;
   // Times in the future are left by a clock that was set back.
   const isOld = Math.abs(now - since) >= afterMs && Math.abs(now - seenAt) >= (kind === 'DISK_LOW' ? 0 : gatherMs);
-  const isHarmless = (kind === 'PAUSED' && problem.count === 0) || problem.values['shrinks'] !== undefined;
+  const isHarmless =
+    (kind === 'PAUSED' && problem.count === 0) || ['shrinks', 'paused_until'].some((name) => name in problem.values);
   return isOld && !isHarmless && (!isStale || countsEnds(problem));
 }
 

@@ -1,4 +1,5 @@
 import type { GroupLimits as GroupLimitsView } from '../../../shared/grpc/generated/lts/v1/GroupLimits.js';
+import type { Clock } from '../../../shared/time/clock.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { toKeyLimits, toLimits } from '../status/limits/limit-views.js';
 import type { ClusterView } from '../lead/cluster-view.js';
@@ -20,7 +21,10 @@ export interface LimitSettingDeps {
   dispatcher: Pick<Dispatcher, 'dispatch'>;
   store: WithStatus<'findKeys'>;
   view: Pick<ClusterView, 'older'>;
+  clock: Pick<Clock, 'now'>;
 }
+
+const timedPausesSince = '0.24.0';
 
 /**
  * Changes the limits of groups and keys: first in the store, then in memory. Changes run one at a time, each on top of
@@ -29,6 +33,7 @@ export interface LimitSettingDeps {
 export class LimitSetting {
   readonly #deps: LimitSettingDeps;
   #last: Promise<unknown> = Promise.resolve();
+  readonly #resuming = new WeakSet<GroupQueue>();
 
   constructor(deps: LimitSettingDeps) {
     this.#deps = deps;
@@ -41,6 +46,22 @@ export class LimitSetting {
       requireExpected(expected, toLimits(group));
       return this.#set(group, change);
     });
+  }
+
+  /** Ends the timed pauses that are over. Call this about every second; it also repeats a failed try. */
+  sweep(): void {
+    const { groups, clock } = this.#deps;
+    const now = clock.now();
+    const isOver = ({ gate }: GroupQueue): boolean => (gate.limits.pausedUntil ?? Infinity) <= now;
+    for (const due of groups.groups.values()) {
+      if (!isOver(due) || this.#resuming.has(due)) continue;
+      this.#resuming.add(due);
+      const done = (): boolean => this.#resuming.delete(due);
+      this.#inTurn(async () => {
+        const group = this.#groupOf(due.name);
+        if (isOver(group)) await this.#set(group, { isPaused: false });
+      }).then(done, done);
+    }
   }
 
   /** Returns the own limits of the key afterwards. */
@@ -76,6 +97,7 @@ export class LimitSetting {
     const { groups, pipeline, dispatcher } = this.#deps;
     const { name: nodeGroup, partition } = before;
     if (change.burstMs) requireVersion('even_starts', widerKeysSince, this.#deps.view.older);
+    if (change.pausedUntil) requireVersion('a pause with a duration', timedPausesSince, this.#deps.view.older);
     const limit: Limit = { kind: 'limit', partition, nodeGroup, limits: changed(before.gate.limits, change) };
     const ofKeys = change.keys && this.#limitKey(before, allKeys, before.keyLimits ?? {}, change.keys);
     return new Promise((resolve, reject) => {
@@ -130,10 +152,13 @@ function changed(before: GroupLimits, change: LimitChange): GroupLimits {
     change[name] === undefined ? before[name] : (change[name] ?? undefined);
   const known = splitPause(before);
   const maxRunning = change.maxRunning === undefined ? known.maxRunning : (change.maxRunning ?? undefined);
+  const isEndless = known.isPaused && before.pausedUntil === undefined;
+  const newEnd = isEndless ? undefined : (change.pausedUntil ?? undefined);
   return {
     backlog: pick('backlog'),
     maxRunning: (change.isPaused ?? known.isPaused) ? pausedLimit(maxRunning) : maxRunning,
     startsPerSecond: pick('startsPerSecond'),
     burstMs: pick('burstMs'),
+    pausedUntil: change.isPaused === undefined ? before.pausedUntil : newEnd,
   };
 }

@@ -1,5 +1,6 @@
 /** Problems of a group that its owner sees in memory. */
 import type { Clock } from '../../../shared/time/clock.js';
+import { formatInstant } from '../../../shared/problems/problem-texts.js';
 import { roughDuration } from '../../../shared/time/duration.js';
 import type { GroupWorkers } from '../dispatch/group-workers.js';
 import type { Worker } from '../dispatch/worker.js';
@@ -39,7 +40,9 @@ export function queueFindings(
   }
   // A pause solves nothing, so open problems stay, muted.
   const open = found.filter(({ kind }) => before.some((each) => each.kind === kind && each.node_group === name));
-  return [{ kind: 'PAUSED', node_group: name, count }, ...open];
+  const { pausedUntil } = group.gate.limits;
+  const values = pausedUntil ? { paused_until: formatInstant(pausedUntil, '') } : {};
+  return [{ kind: 'PAUSED', node_group: name, count, values }, ...open];
 }
 
 function waitFindings(group: GroupQueue, workers: GroupWorkers, clock: Clock): Finding[] {

@@ -29,7 +29,7 @@ import { textLimit } from '../status/fit-texts.js';
 import { fittingWorkers } from '../status/fitting-workers.js';
 import type { GatewayList } from '../status/nodes/gateway-list.js';
 import { toAttempt } from '../status/instance-views.js';
-import { toKeyLimitChange, toKeyLimits, toLimitChange } from '../status/limits/limit-views.js';
+import { pauseEndOf, toKeyLimitChange, toKeyLimits, toLimitChange } from '../status/limits/limit-views.js';
 import { listFeedback } from '../status/list-feedback.js';
 import { listInstances } from '../status/list-instances.js';
 import { listKeys } from '../status/limits/list-keys.js';
@@ -77,7 +77,8 @@ export function adminService(handlers: Handlers, deps: AdminDeps): Record<string
       missing: missing(),
     }),
     SetGroupLimits: async (request) => ({
-      limits: await limits.set(request.node_group, toLimitChange(request), request.expected_limits),
+      limits: await limits.set(request.node_group, toLimitChange(request, deps.clock.now()), request.expected_limits),
+      ...pauseEndOf(deps.groups.groups.get(request.node_group)),
     }),
     SetKeyLimits: async (request) => {
       const own = await limits.setKey(

@@ -17,7 +17,7 @@ import type { FeedbackRow, LogRow } from '../store/log-and-feedback-rows.js';
 import { heldUntil } from '../store/schedule-store.js';
 import type { AttemptRow, InstanceRow } from '../store/status-store.js';
 import { fitText } from './fit-texts.js';
-import { toLimits } from './limits/limit-views.js';
+import { pauseEndOf, toLimits } from './limits/limit-views.js';
 
 /** Converts a stored instance to its message. Progress is only known to the owner's memory. */
 export function toInstance(row: InstanceRow, groups: OwnedGroups): Instance {
@@ -128,6 +128,7 @@ export function toQueue(
     feedback_dead: feedback?.dead ?? 0,
     feedback_unclaimed_since: unclaimedSince,
     ...(limits === undefined ? {} : { limits }),
+    ...pauseEndOf(group),
   };
 }
 

@@ -10,6 +10,8 @@ export interface GroupLimits {
   startsPerSecond?: number | undefined;
   /** Time for which the rates of the group and of its keys save unused starts. Default: a second. */
   burstMs?: number | undefined;
+  /** Time at which the owner ends the pause. Undefined for a pause without an end. */
+  pausedUntil?: number | undefined;
 }
 
 /** The `burstMs` of evenly spaced starts. Starts are committed every 10 ms at most, and a shorter one would lower high rates. */
@@ -29,11 +31,12 @@ export function pausedLimit(maxRunning: number | undefined): number {
 }
 
 /** The rest of an UPDATE of either store that pauses all groups like `pausedLimit`, and returns those that it has changed. */
-export const pauseAllSql = `SET max_running = coalesce(${pausedLimit(0)} - max_running, ${pausedWithoutLimit})
-  WHERE coalesce(max_running, 0) >= 0 RETURNING name`;
+export const pauseAllSql = `SET paused_until = NULL,
+  max_running = CASE WHEN max_running < 0 THEN max_running ELSE coalesce(${pausedLimit(0)} - max_running, ${pausedWithoutLimit}) END
+  WHERE coalesce(max_running, 0) >= 0 OR paused_until IS NOT NULL RETURNING name`;
 
-/** The condition of either store for a paused group. */
-export const isPausedSql = 'max_running < 0';
+/** The condition of either store for a group that is paused without an end. */
+export const isPausedSql = 'max_running < 0 AND paused_until IS NULL';
 
 /** The reverse of `pausedLimit`, also for groups that are not paused. */
 export function splitPause({ maxRunning }: GroupLimits): { isPaused: boolean; maxRunning: number | undefined } {

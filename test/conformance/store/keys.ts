@@ -131,8 +131,8 @@ export function keys(fixture: () => StoreFixture): void {
   });
 
   it('saves starts only for the time that the group says', async () => {
-    await open.one(limit({ burstMs: 20 }));
-    expect((await open.load(0)).groups).toMatchObject([{ limits: { burstMs: 20 } }]);
+    await open.one(limit({ burstMs: 20, maxRunning: -2, pausedUntil: t0 }));
+    expect((await open.load(0)).groups).toMatchObject([{ limits: { burstMs: 20, maxRunning: -2, pausedUntil: t0 } }]);
     await limited({ startsPerSecond: 10 }, many('a', 5));
     expect(await ready()).toEqual(['a0']);
     expect(await turn(await startAll(t0))).toMatchObject({ ready: [], nextDueAt: t0 + 100 });

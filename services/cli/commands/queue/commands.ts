@@ -1,5 +1,12 @@
 import { command, type CommandSet } from '../../command.js';
-import { keyLimitOptions, keyListOptions, queueLimitOptions, queueOptions } from './options.js';
+import {
+  keyLimitOptions,
+  keyListOptions,
+  queueLimitOptions,
+  pauseOptions,
+  queueOptions,
+  resumeOptions,
+} from './options.js';
 
 const groupArgument = { name: 'group', required: true, description: 'Group that has the key.' };
 const keyArguments = [groupArgument, { name: 'key', required: true, description: 'limit_key of its jobs.' }];
@@ -37,20 +44,20 @@ export const queueCommands: CommandSet = {
     command({
       path: ['queue', 'pause'],
       description: 'Starts no more jobs of a group. Running ones continue, new ones are accepted, and all limits stay.',
-      arguments: [{ name: 'group', required: true, description: 'node_group to pause.' }],
-      options: {},
-      examples: ['lts queue pause demo'],
+      arguments: [{ name: 'group', required: false, description: 'node_group to pause. Or give --all.' }],
+      options: pauseOptions,
+      examples: ['lts queue pause demo', 'lts queue pause --all --for 30m'],
       exits: [],
-      handler: async () => (await import('./limit-queue.js')).pauseQueue(true),
+      handler: async () => (await import('./pause-queue.js')).pauseQueue,
     }),
     command({
       path: ['queue', 'resume'],
       description: 'Starts the jobs of a paused group again, within its limits.',
-      arguments: [{ name: 'group', required: true, description: 'node_group to resume.' }],
-      options: {},
+      arguments: [{ name: 'group', required: false, description: 'node_group to resume. Or give --all.' }],
+      options: resumeOptions,
       examples: ['lts queue resume demo'],
       exits: [],
-      handler: async () => (await import('./limit-queue.js')).pauseQueue(false),
+      handler: async () => (await import('./pause-queue.js')).resumeQueue,
     }),
     command({
       path: ['key', 'list'],

@@ -32,16 +32,7 @@ export const limitQueue: ClientHandler<ValuesOf<typeof queueLimitOptions>> = asy
   return 'ok';
 };
 
-/** lts queue pause and lts queue resume. Both keep the limits of the group. */
-export function pauseQueue(paused: boolean): ClientHandler<object> {
-  return async ({ args, target, output }) => {
-    const group = inNamespace(target.namespace, args[0] ?? '');
-    printLimits(output, group, await setLimits(target, group, { paused }));
-    return 'ok';
-  };
-}
-
-function printLimits(output: Output, group: string, held: GroupLimits__Output | null): void {
+export function printLimits(output: Output, group: string, held: GroupLimits__Output | null): void {
   output.data(held ?? {}, () =>
     formatRecord([
       ['group', group],

@@ -10,6 +10,7 @@ export const listQueues: ClientHandler<ValuesOf<typeof queueOptions>> = async ({
   const request = { node_group: options.group ?? '' };
   const { queues, missing } = await target.call('AdminService/ListQueues', request);
   const limited = queues.some(({ limits }) => limits !== null);
+  const timed = queues.some((queue) => queue.paused_until);
   const keyed = queues.some((queue) => queue.has_keys);
   output.data(queues, () => ({
     head: [
@@ -25,6 +26,7 @@ export const listQueues: ClientHandler<ValuesOf<typeof queueOptions>> = async ({
       'unclaimed since',
       ...(keyed ? ['held by key'] : []),
       ...(limited ? ['limits'] : []),
+      ...(timed ? ['paused until'] : []),
     ],
     rows: queues.map((queue) => [
       queue.node_group,
@@ -39,6 +41,7 @@ export const listQueues: ClientHandler<ValuesOf<typeof queueOptions>> = async ({
       formatTime(queue.feedback_unclaimed_since),
       ...(keyed ? [queue.held_by_key] : []),
       ...(limited ? [formatLimits(queue.limits)] : []),
+      ...(timed ? [formatTime(queue.paused_until ?? 0)] : []),
     ]),
   }));
   reportMissing(missing, output);

@@ -1,4 +1,4 @@
-import { bool, decimal, int, negatable, orNone, text } from '../../../../shared/config/kinds.js';
+import { bool, decimal, duration, int, negatable, orNone, text } from '../../../../shared/config/kinds.js';
 import { maxGroupRate, maxKeyRate, maxRunningLimit, minRate } from '../../../../shared/job/limit-fields.js';
 import { group } from '../../options/common-options.js';
 
@@ -30,6 +30,22 @@ export const queueLimitOptions = {
     description: 'Spaces the starts of the group and of each key evenly, without a burst.',
   },
   keyInOrder: { schema: negatable(), description: 'Runs the jobs of each key one after the other.' },
+} as const;
+
+export const pauseOptions = {
+  all: {
+    schema: bool(),
+    default: false,
+    description: 'Pauses all groups that have jobs, workers or schedules. Needs --for.',
+  },
+  for: {
+    schema: duration({ min: 1_000 }),
+    description: 'Duration of the pause. A group that is paused without an end stays so.',
+  },
+} as const;
+
+export const resumeOptions = {
+  all: { schema: bool(), default: false, description: 'Ends all pauses that have a duration. The others stay.' },
 } as const;
 
 export const keyLimitOptions = {

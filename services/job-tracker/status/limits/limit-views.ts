@@ -5,7 +5,7 @@ import type { KeyLimits as KeyLimitsView } from '../../../../shared/grpc/generat
 import type { SetGroupLimitsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/SetGroupLimitsRequest.js';
 import type { SetKeyLimitsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/SetKeyLimitsRequest.js';
 import { groupCheck, groupForm, requiredKeyCheck } from '../../../../shared/job/job-names.js';
-import type { FieldCheck } from '../../../../shared/job/field-checks.js';
+import { type FieldCheck, whole } from '../../../../shared/job/field-checks.js';
 import { groupLimitChecks, keyLimitChecks, noLimit } from '../../../../shared/job/limit-fields.js';
 import type { GroupQueue } from '../../queue/owned-groups.js';
 import { evenBurstMs, type LimitChange, splitPause } from '../../store/group-limits.js';
@@ -33,21 +33,33 @@ export function toLimits(group: Pick<GroupQueue, 'gate' | 'keyLimits'> | undefin
   });
 }
 
+/** Returns the end of a timed pause as a field of a reply. */
+export function pauseEndOf(group: Pick<GroupQueue, 'gate'> | undefined): { paused_until?: number } {
+  return given({ paused_until: group?.gate.limits.pausedUntil }) ?? {};
+}
+
 /** Converts the limits of a key to their message. Returns undefined if there is none. */
 export function toKeyLimits({ maxRunning, startsPerSecond, inOrder, isPaused }: KeyLimits): KeyLimitsView | undefined {
   return given({ max_running: maxRunning, starts_per_second: startsPerSecond, in_order: inOrder, paused: isPaused });
 }
 
 /** Converts a request to a change of limits. Throws INVALID_ARGUMENT. */
-export function toLimitChange({ node_group: group, limits }: SetGroupLimitsRequest__Output): LimitChange {
+export function toLimitChange(
+  { node_group: group, limits, pause_for: pauseMs }: SetGroupLimitsRequest__Output,
+  now: number,
+): LimitChange {
   if (!groupForm.test(group))
     throw invalidField('node_group', `node_group is ${quoted(group)}; name the group whose limits to set`);
+  if (pauseMs !== undefined) whole(1, 366 * 86_400_000, ' ms')(pauseMs, 'pause_for');
+  if (pauseMs && limits?.paused === false)
+    throw invalidField('pause_for', 'pause_for contradicts paused: false; leave out one');
   const change = given({
     backlog: checked(groupLimitChecks, limits, 'backlog'),
     maxRunning: checked(groupLimitChecks, limits, 'max_running'),
     startsPerSecond: checked(groupLimitChecks, limits, 'starts_per_second'),
     burstMs: trueOrRemoved(limits?.even_starts) && evenBurstMs,
-    isPaused: limits?.paused,
+    isPaused: pauseMs ? true : limits?.paused,
+    pausedUntil: pauseMs && now + pauseMs,
     keys: given({
       maxRunning: checked(groupLimitChecks, limits, 'key_max_running'),
       startsPerSecond: checked(groupLimitChecks, limits, 'key_starts_per_second'),

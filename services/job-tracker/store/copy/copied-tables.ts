@@ -63,8 +63,10 @@ export const copiedTables: readonly CopiedTable[] = [
       ['max_running', 'bigint'],
       ['starts_per_second', 'double precision'],
       ['burst_ms', 'int'],
+      ['paused_until', 'bigint'],
     ],
-    select: 'SELECT group_id, name, part_of(name), backlog, max_running, starts_per_second, burst_ms FROM node_group',
+    select:
+      'SELECT group_id, name, part_of(name), backlog, max_running, starts_per_second, burst_ms, paused_until FROM node_group',
   },
   {
     name: 'client_group',

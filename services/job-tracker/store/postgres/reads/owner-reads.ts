@@ -157,7 +157,7 @@ export async function recount(query: RunStatement, nodeGroup: string, max: numbe
 }
 
 const groupsText = `SELECT p.part AS partition, g.name AS "nodeGroup", coalesce(w.rows, 0) + coalesce(b.rows, 0) AS waiting, coalesce(r.rows, 0) AS ready,
-    g.backlog, g.max_running AS "maxRunning", g.starts_per_second AS "startsPerSecond", g.burst_ms AS "burstMs", d.due_at AS "nextDueAt", coalesce(w.held, 0) AS held,
+    g.backlog, g.max_running AS "maxRunning", g.starts_per_second AS "startsPerSecond", g.burst_ms AS "burstMs", g.paused_until AS "pausedUntil", d.due_at AS "nextDueAt", coalesce(w.held, 0) AS held,
     coalesce((SELECT name FROM lts.limit_key WHERE group_id = g.group_id ORDER BY name LIMIT 1),
       (SELECT limit_key FROM lts.live WHERE group_id = g.group_id AND limit_key IS NOT NULL ORDER BY limit_key LIMIT 1)) IS NOT NULL AS "hasKeys",
     (SELECT to_json(l) FROM (SELECT ${keyLimitColumns} FROM lts.limit_key k WHERE group_id = g.group_id AND name = '${allKeys}') l) AS "keyLimits"
@@ -219,12 +219,19 @@ async function loadTogether(query: RunStatement, partitions: readonly number[]):
   return [...loaded.values()];
 }
 
-function limitsOf({ backlog, maxRunning, startsPerSecond, burstMs }: LimitColumns): GroupLimits | undefined {
+function limitsOf({
+  backlog,
+  maxRunning,
+  startsPerSecond,
+  burstMs,
+  pausedUntil,
+}: LimitColumns): GroupLimits | undefined {
   if (backlog === null && maxRunning === null && startsPerSecond === null && burstMs === null) return undefined;
   return {
     backlog: backlog ?? undefined,
     maxRunning: maxRunning ?? undefined,
     startsPerSecond: startsPerSecond ?? undefined,
     burstMs: burstMs ?? undefined,
+    pausedUntil: pausedUntil ?? undefined,
   };
 }

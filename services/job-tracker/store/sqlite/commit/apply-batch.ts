@@ -164,6 +164,7 @@ function limit(w: WriterState, { nodeGroup, partition, limits }: Limit): LimitOu
     limits.maxRunning ?? null,
     limits.startsPerSecond ?? null,
     limits.burstMs ?? null,
+    limits.pausedUntil ?? null,
     groupId,
   );
   return { kind: 'limit' };

@@ -117,7 +117,7 @@ export function prepareWriterSql(db: Database): WriterSql {
     ),
 
     setLimits: run(
-      'UPDATE node_group SET backlog = ?, max_running = ?, starts_per_second = ?, burst_ms = ? WHERE group_id = ?',
+      'UPDATE node_group SET backlog = ?, max_running = ?, starts_per_second = ?, burst_ms = ?, paused_until = ? WHERE group_id = ?',
     ),
 
     lateOnAttempt: run(

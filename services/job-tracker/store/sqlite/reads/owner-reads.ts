@@ -109,7 +109,7 @@ export class OwnerReads {
       .pluck();
     this.#part = db.prepare<[number], number>('SELECT part FROM node_group WHERE group_id = ?').pluck();
     this.#groups = db.prepare(
-      `SELECT group_id AS groupId, name, backlog, max_running AS maxRunning, starts_per_second AS startsPerSecond, burst_ms AS burstMs
+      `SELECT group_id AS groupId, name, backlog, max_running AS maxRunning, starts_per_second AS startsPerSecond, burst_ms AS burstMs, paused_until AS pausedUntil
        FROM node_group WHERE part = ? ORDER BY name`,
     );
     this.#counts = {
@@ -210,13 +210,20 @@ export class OwnerReads {
   }
 }
 
-function limitsOf({ backlog, maxRunning, startsPerSecond, burstMs }: LimitColumns): GroupLimits | undefined {
+function limitsOf({
+  backlog,
+  maxRunning,
+  startsPerSecond,
+  burstMs,
+  pausedUntil,
+}: LimitColumns): GroupLimits | undefined {
   if (backlog === null && maxRunning === null && startsPerSecond === null && burstMs === null) return undefined;
   return {
     backlog: backlog ?? undefined,
     maxRunning: maxRunning ?? undefined,
     startsPerSecond: startsPerSecond ?? undefined,
     burstMs: burstMs ?? undefined,
+    pausedUntil: pausedUntil ?? undefined,
   };
 }
 

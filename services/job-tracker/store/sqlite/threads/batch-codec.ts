@@ -55,7 +55,7 @@ const kinds = [
 ] as const;
 const kindCodes = Object.fromEntries(kinds.map((kind, code) => [kind, code])) as Record<Transition['kind'], number>;
 
-const limitNames = ['backlog', 'maxRunning', 'startsPerSecond', 'burstMs'] as const;
+const limitNames = ['backlog', 'maxRunning', 'startsPerSecond', 'burstMs', 'pausedUntil'] as const;
 const noLimit = -1;
 
 /** Packs the batch with copies of the jobs. */
