@@ -43,6 +43,13 @@ export function failedPartOf(message: string): string | undefined {
   return partsHeadPattern.exec(message)?.[1];
 }
 
+/** Returns a message for one line of a table. A run that has failed by its steps or shards shows the first with its error. */
+export function withPartError(message: string): string {
+  return isFailureOfParts(message)
+    ? `${failedPartOf(message)}: ${errorOf(message)} (${message.split('\n', 1)[0]})`
+    : message;
+}
+
 /** Whether a failure has only an exit code or a status, which many causes share. */
 export function isBareCode(message: string): boolean {
   const error = errorOf(message);

@@ -47,7 +47,10 @@ export async function commandFacts(lts: Release, path: readonly string[] = []): 
   );
   const facts: Facts = {
     [name]: [
-      ...usage.filter((word) => word !== '[options]' && word !== '[command]'),
+      // An optional argument also serves each call that had to give it.
+      ...usage
+        .filter((word) => word !== '[options]' && word !== '[command]')
+        .flatMap((word) => [...new Set([word, word.replace(/^\[(.*)\]$/, '<$1>')])]),
       ...entriesOf(out)
         .filter((entry) => entry.startsWith('-'))
         .flatMap(namesOfOption),

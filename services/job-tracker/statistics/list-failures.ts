@@ -1,4 +1,5 @@
 import type { FailureCause } from '../../../shared/grpc/generated/lts/v1/FailureCause.js';
+import { RepairedRuns, type RepairStore } from '../status/repairs/repaired-runs.js';
 import type { ListFailuresRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListFailuresRequest.js';
 import type { ListFailuresResponse } from '../../../shared/grpc/generated/lts/v1/ListFailuresResponse.js';
 import { commonText, isFailureOfParts } from '../../../shared/problems/common-text.js';
@@ -16,7 +17,7 @@ import { partSchedules } from '../status/part-schedules.js';
 import { pageOf, pageSize } from '../../../shared/grpc/pages.js';
 
 export interface FailureDeps {
-  store: WithStatus<'listInstances' | 'findJobs' | 'findInstance'> & { statistics: StatisticsStore };
+  store: RepairStore & WithStatus<'listInstances' | 'findJobs' | 'findInstance'> & { statistics: StatisticsStore };
   searches: Searches;
 }
 
@@ -33,6 +34,8 @@ const maxCausesWithEvidence = 50;
 interface Cause {
   newest: InstanceRow;
   count: number;
+  /** Number of the runs that are repaired. */
+  repaired: number;
   /** Groups and types of which whole runs failed, not only parts. */
   ofWholeRuns: Set<string>;
   firstAt: number;
@@ -62,12 +65,14 @@ export async function listFailures(
     ...range,
     limit: Math.min(max, pageRows),
   };
-  const tally = new CauseTally(range);
+  const repaired = new RepairedRuns(store);
+  const tally = new CauseTally(range, repaired);
   const scheduleOf = partSchedules(store);
   let before: number | undefined;
   let searchedAfter = 0;
   for (let pages = 1; ; pages++) {
     const page = await searches.run(() => store.status.listInstances({ ...filter, before }));
+    await repaired.add(page.rows);
     for (const row of page.rows) {
       const parent = await enclosingRunOf(store, row);
       tally.add({
@@ -83,9 +88,7 @@ export async function listFailures(
     if (pages * pageRows >= max) break;
   }
   const releases = await store.statistics.listReleases(nodeGroup, range.until, maxReleases);
-  const sorted = [...tally.causes()].toSorted(
-    ([, a], [, b]) => (request.by_count ? b.count - a.count : 0) || b.newest.endedAt - a.newest.endedAt,
-  );
+  const sorted = [...tally.causes()].toSorted(([, a], [, b]) => compareCauses(request, a, b));
   // Failures that were not read may have been of any cause.
   const knownFrom = before === undefined && request.task_tracker === '' ? range.from : Infinity;
   const evidence = async (cause: Cause): Promise<Evidence | undefined> => {
@@ -99,6 +102,15 @@ export async function listFailures(
   const known = await Promise.all(shown.slice(0, maxCausesWithEvidence).map(([, cause]) => evidence(cause)));
   const causes = shown.map(([id, cause], i) => toCause(id, cause, known[i]));
   return { causes, more, next_page_token: nextToken, searched_after: before === undefined ? 0 : searchedAfter };
+}
+
+function compareCauses(
+  { open_first: openFirst, by_count: byCount }: ListFailuresRequest__Output,
+  a: Cause,
+  b: Cause,
+): number {
+  const rank = ({ count, repaired }: Cause): number => Number(openFirst && repaired === count);
+  return rank(a) - rank(b) || (byCount ? b.count - a.count : 0) || b.newest.endedAt - a.newest.endedAt;
 }
 
 /** A failed run or part with the task of its schedule, if it has one. */
@@ -115,35 +127,45 @@ class CauseTally {
   /** The runs that have failed by their parts, by id, each with the common text of its error. */
   readonly #errors = new Map<string, string>();
   readonly #range: TimeRange;
+  readonly #repaired: RepairedRuns;
 
-  constructor(range: TimeRange) {
+  constructor(range: TimeRange, repaired: RepairedRuns) {
+    this.#repaired = repaired;
     this.#range = range;
   }
 
   add(row: FailedRow): void {
     if (isFailureOfParts(row.message)) this.#errors.set(row.id, commonText(row.message));
-    if (row.parent === undefined) add(this.#causes, { ...row, cause: causeOf(row) }, this.#range);
+    if (row.parent === undefined)
+      add(this.#causes, { ...row, cause: causeOf(row) }, this.#range, this.#repaired.has(row.id));
     else this.#parts.push({ ...row, cause: causeOf(row), message: fitText(row.message, maxMessage) });
   }
 
   causes(): Map<string, Cause> {
+    const parents = new Map(this.#parts.map(({ id, parent }) => [id, parent]));
+    const isRepaired = (id: string): boolean => {
+      const chain = new Set([id]);
+      for (const each of chain) chain.add(parents.get(each) ?? each);
+      return [...chain].some((each) => this.#repaired.has(each));
+    };
     for (const part of this.#parts.splice(0)) {
       const error = this.#errors.get(part.parent ?? '');
       // The run has only the beginning of the part's error.
       if (error === undefined || !commonText(part.message).startsWith(error.slice(0, comparedLength)))
-        add(this.#causes, part, this.#range);
+        add(this.#causes, part, this.#range, isRepaired(part.id));
     }
     return this.#causes;
   }
 }
 
-function add(causes: Map<string, Cause>, row: CausedRow, range: TimeRange): void {
+function add(causes: Map<string, Cause>, row: CausedRow, range: TimeRange, isRepaired: boolean): void {
   const id = row.cause;
   const known = causes.get(id);
   const counts = known?.counts ?? Array.from({ length: partsOfRange }, () => 0);
   const cause = known ?? {
     newest: row,
     count: 0,
+    repaired: 0,
     ofWholeRuns: new Set<string>(),
     firstAt: row.endedAt,
     types: new Map<string, number>(),
@@ -152,6 +174,7 @@ function add(causes: Map<string, Cause>, row: CausedRow, range: TimeRange): void
   };
   causes.set(id, cause);
   cause.count++;
+  if (isRepaired) cause.repaired++;
   if (row.endedAt > cause.newest.endedAt) cause.newest = row;
   cause.firstAt = Math.min(cause.firstAt, row.endedAt);
   const type = `${row.nodeGroup}\n${row.type}`;
@@ -178,6 +201,7 @@ function toCause(id: string, cause: Cause, evidence: Evidence | undefined): Fail
     message: fitText(newest.message, maxMessage),
     state: newest.state,
     count,
+    repaired: cause.repaired,
     first_at: firstAt,
     last_at: newest.endedAt,
     instance_id: newest.id,

@@ -1,4 +1,5 @@
 import { invalidField, LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
+import { RepairedRuns } from './repairs/repaired-runs.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { GetInstanceRequest__Output } from '../../../shared/grpc/generated/lts/v1/GetInstanceRequest.js';
 import type { GetInstanceResponse } from '../../../shared/grpc/generated/lts/v1/GetInstanceResponse.js';
@@ -24,7 +25,9 @@ import { pageSize } from '../../../shared/grpc/pages.js';
 export type Target = Pick<GetInstanceRequest__Output, 'instance_id' | 'task_id' | 'node_group'>;
 
 export interface FindDeps {
-  store: WithStatus<'findInstance' | 'findSchedule' | 'listInstances' | 'findJobs' | 'listByIds' | 'isIgnored'>;
+  store: WithStatus<
+    'findInstance' | 'findSchedule' | 'listInstances' | 'findJobs' | 'listByIds' | 'isIgnored' | 'findStates'
+  >;
   searches: Searches;
   ownership: Ownership;
   groups: OwnedGroups;
@@ -50,6 +53,7 @@ export async function getInstance(deps: WaitDeps, request: GetInstanceRequest__O
   });
   const retry = row.endedAt > 0 ? await store.status.findInstance({ id: retryIdOf(row) }) : undefined;
   const instance = toInstance(row, groups);
+  instance.repaired = (await new RepairedRuns(store).add([row])).has(row.id);
   if (request.without_payload) withoutPayload(instance);
   else if (row.runState !== undefined && (row.state !== 'SUCCEEDED' || row.unseenSignals || row.runState.checkpoint))
     instance.run_state = {

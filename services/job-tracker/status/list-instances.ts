@@ -1,4 +1,5 @@
 import { invalidField } from '../../../shared/errors/lts-error.js';
+import { RepairedRuns, type RepairStore } from './repairs/repaired-runs.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { Instance } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { ListInstancesRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
@@ -26,7 +27,7 @@ import { listed, withJobs } from './with-jobs.js';
 import { pageSize, pageToken } from '../../../shared/grpc/pages.js';
 
 export interface ListDeps {
-  store: WithStatus<'findInstance' | 'listInstances' | 'listByIds' | 'listLive' | 'findJobs'>;
+  store: RepairStore & WithStatus<'listInstances' | 'listByIds' | 'listLive' | 'findJobs'>;
   ownership: Pick<Ownership, 'requireAccepting'>;
   groups: OwnedGroups;
   clock: SearchClock;
@@ -51,10 +52,12 @@ export async function listInstances(
   const isCut = rows.length < found.rows.length && last !== undefined;
   const next = isCut ? found.tokenOf(last) : found.next;
   const isSearch = /^\d+$/.test(next);
+  const repaired = await new RepairedRuns(store).add(rows);
   const instances: Instance[] = [];
   for (const row of rows)
     instances.push({
       ...listed(toInstance(row, groups), row),
+      repaired: repaired.has(row.id),
       ...(request.with_steps && (await stepCountsOf(store, row))),
     });
   return {

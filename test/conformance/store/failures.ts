@@ -26,6 +26,7 @@ const failuresRequest = {
     page_token: '',
     max_runs: 0,
     by_count: false,
+    open_first: false,
   },
 };
 

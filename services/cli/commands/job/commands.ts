@@ -99,7 +99,8 @@ export const jobCommands: CommandSet = {
     }),
     command({
       path: ['job', 'logs'],
-      description: 'Prints the lines that the runner of a job logged.',
+      description:
+        'Prints the lines that the runner of a job logged. For a workflow, also those of each step, unless --attempt is given.',
       arguments: [instanceId],
       options: logsOptions,
       examples: ['lts job logs --task-id hello --group demo --follow'],

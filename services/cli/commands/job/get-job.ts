@@ -67,6 +67,7 @@ function describe(instance: Instance__Output): string {
     ['type', job?.type ?? ''],
     ['does', job === null ? '' : describeWork(job)],
     ['state', stateOf(instance)],
+    ['repaired', instance.repaired ? 'yes' : ''],
     ['message', job?.wait?.approval && decisionText(instance.message) ? '' : instance.message],
     ...waitEntries(instance),
     ...stateEntries(instance),

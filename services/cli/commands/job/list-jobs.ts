@@ -1,4 +1,5 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
+import { withPartError } from '../../../../shared/problems/common-text.js';
 import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { InstanceState } from '../../../../shared/grpc/generated/lts/v1/InstanceState.js';
 import type { ListInstancesRequest } from '../../../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
@@ -16,16 +17,17 @@ import { UsageError } from '../../usage-error.js';
 
 const maxMessageLength = 60;
 
-const columns: readonly Column<Instance__Output>[] = [
+const columnsFor = (isCsv: boolean): readonly Column<Instance__Output>[] => [
   ['instance id', ({ instance_id: id }) => id],
   ['task id', ({ job }) => job?.task_id ?? ''],
   ['group', ({ job }) => job?.node_group ?? ''],
   ['type', ({ job }) => job?.type ?? ''],
   ['state', stateOf],
+  ['repaired', ({ repaired }) => (repaired ? 'yes' : ''), 'rareText'],
   ['attempts', ({ attempt }) => attempt],
   ['scheduled', ({ scheduled_time: at }) => formatTime(at), 'rare'],
   ['created', ({ created_at: at }) => formatTime(at)],
-  ['message', ({ message }) => shortened(message)],
+  ['message', ({ message }) => shortened(isCsv ? message : withPartError(message))],
   ['title', ({ job }) => job?.title ?? '', 'rareText'],
 ];
 
@@ -51,11 +53,15 @@ export const listJobs: ClientHandler<ValuesOf<typeof listJobsOptions>> = async (
   };
   let searchedAfter = 0;
   try {
-    const count = await printPages(output, { columns, limit: options.limit }, async (place) => {
-      const page = await target.call('AdminService/ListInstances', { ...filter, ...place });
-      searchedAfter = page.searched_after;
-      return { items: requireFiltered(filter, page).instances, next_page_token: page.next_page_token };
-    });
+    const count = await printPages(
+      output,
+      { columns: columnsFor(output.isCsv), limit: options.limit },
+      async (place) => {
+        const page = await target.call('AdminService/ListInstances', { ...filter, ...place });
+        searchedAfter = page.searched_after;
+        return { items: requireFiltered(filter, page).instances, next_page_token: page.next_page_token };
+      },
+    );
     if (count === 0 && options.text !== undefined)
       output.message(
         `no job has this text in its task id, title, description, type or message${options.payloads ? ', payload or parameters' : '; --payloads looks further'}. Quotes and * are searched for as they are`,

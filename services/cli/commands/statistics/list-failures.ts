@@ -1,4 +1,5 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
+import { withPartError } from '../../../../shared/problems/common-text.js';
 import { systemClock } from '../../../../shared/time/clock.js';
 import type { ClientHandler } from '../../command.js';
 import { groupFilter } from '../../options/group-filter.js';
@@ -13,25 +14,29 @@ export const listFailures: ClientHandler<ValuesOf<typeof listFailuresOptions>> =
   output,
 }) => {
   const now = systemClock.now();
+  // Programs rely on the columns and the order of the other formats.
+  const isTable = !output.isJson && !output.isCsv;
   const request = {
     ...groupFilter(group),
     type: type ?? '',
     task_tracker: worker ?? '',
     ...parsePeriod(from, before, now),
     page_size: limit,
+    open_first: isTable,
   };
   const found = await target.call('StatisticsService/ListFailures', request);
   output.data(found.causes, () => ({
-    head: ['cause', 'jobs', 'first', 'last', 'group', 'type', 'release', 'message'],
-    rows: found.causes.map(({ cause, count, first_at: first, last_at: last, types, release, message }) => [
+    head: ['cause', 'jobs', ...(isTable ? ['open'] : []), 'first', 'last', 'group', 'type', 'release', 'message'],
+    rows: found.causes.map(({ cause, count, repaired, first_at: first, last_at: last, types, release, message }) => [
       cause,
       count,
+      ...(isTable ? [count - repaired] : []),
       formatTime(first),
       formatTime(last),
       firstAndCount([...new Set(types.map(({ node_group: nodeGroup }) => nodeGroup))]),
       firstAndCount([...new Set(types.map((each) => each.type))]),
       release?.name ?? '',
-      message,
+      isTable ? withPartError(message) : message,
     ]),
   }));
   if (found.more > 0) output.message(`${found.more} more causes; raise --limit, or choose a shorter time`);

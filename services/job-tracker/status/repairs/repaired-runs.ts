@@ -1,0 +1,47 @@
+import { maxRepeats } from '../../../../shared/job/repeats.js';
+import { isFinal } from '../../store/instance-state.js';
+import { retryIdOf } from '../../store/retry-id.js';
+import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import { failedStates } from '../failure-cause.js';
+
+export type RepairStore = WithStatus<'findStates' | 'findInstance'>;
+
+/** Finds the failed runs whose work a later run has done. Make one for each request, and give it the newest runs first. */
+export class RepairedRuns {
+  readonly #store: RepairStore;
+  readonly #verdicts = new Map<string, boolean>();
+
+  constructor(store: RepairStore) {
+    this.#store = store;
+  }
+
+  /** Whether a run that was added is repaired. */
+  has(id: string): boolean {
+    return this.#verdicts.get(id) === true;
+  }
+
+  /** Judges a page of runs, usually with one read. */
+  async add(rows: readonly InstanceRow[]): Promise<this> {
+    await this.#judge(
+      rows.filter(({ parent, state }) => parent === undefined && failedStates.some((each) => each === state)),
+      0,
+    );
+    return this;
+  }
+
+  async #judge(runs: readonly InstanceRow[], depth: number): Promise<void> {
+    if (runs.length === 0 || depth === maxRepeats) return;
+    const { status } = this.#store;
+    const retryIds = runs.map(retryIdOf);
+    const states = new Map((await status.findStates(retryIds)).map(({ id, state }) => [id, state]));
+    for (const [at, run] of runs.entries()) {
+      const id = retryIds[at] ?? '';
+      const state = states.get(id);
+      // A retry that has ended without success may have been retried too.
+      const mayGoOn = state !== undefined && state !== 'SUCCEEDED' && isFinal(state) && !this.#verdicts.has(id);
+      const retry = mayGoOn ? await status.findInstance({ id }) : undefined;
+      if (retry) await this.#judge([retry], depth + 1);
+      this.#verdicts.set(run.id, state === 'SUCCEEDED' || this.has(id));
+    }
+  }
+}
