@@ -76,6 +76,7 @@ import { GatewayList } from './status/nodes/gateway-list.js';
 import { ShardLoads } from './catalog/shard-loads.js';
 import { WorkerStarts } from './manage/schedules/worker-starts.js';
 import { ResultStreams, type WatchGroup } from '../../shared/grpc/result-streams.js';
+import { batchOf } from '../../shared/workflow/batches.js';
 import { ResultWatches } from './status/watches/result-watches.js';
 import { runSource } from './status/find-instance.js';
 
@@ -314,9 +315,10 @@ function commitListener(deps: TrackerDeps): CommitListener {
       if (isRetried) directory.ofGroup(execution.nodeGroup).failed(execution);
       directory.ended(execution);
       deps.problems.attemptEnded(execution, isRetried);
-      const { parent, step } = execution.policy;
+      const { parent, step, origin } = execution.policy;
       if (parent === undefined || step) return;
-      if (!groups.runningParts.has(parent) || addsShardsInTurns(groups.executions.get(parent))) wake(parent);
+      const isBusy = groups.runningParts.has(parent, batchOf({ origin }) && origin);
+      if (!isBusy || addsShardsInTurns(groups.executions.get(parent))) wake(parent);
     },
     waitsUntil: (partition, at) => deps.dueTimer.dueAt(partition, at),
     resultOwed: (group, id, execution, finish) => {

@@ -3,6 +3,7 @@ export { TaskTracker } from './task-tracker.js';
 export type { TaskTrackerOptions } from './options.js';
 export {
   type EndedParts,
+  type NamedPart,
   type NewPart,
   type PartInput,
   type PartResult,

@@ -4,6 +4,7 @@ import { LtsError } from '../../shared/errors/lts-error.js';
 import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import type { AttemptOutcome__Output } from '../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
 import type { ListInstancesRequest } from '../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
+import type { ReadBatchRequest } from '../../shared/grpc/generated/lts/v1/ReadBatchRequest.js';
 import type { ResponseOf, UnaryName } from '../../shared/grpc/methods.js';
 import { newId } from '../../shared/ids.js';
 import { checkJob } from '../../shared/job/check-job.js';
@@ -13,6 +14,7 @@ import { withShorthands } from '../../shared/job/library/shorthands.js';
 import type { JobInput } from '../../shared/job/new-job.js';
 import { plainJson } from '../../shared/text/plain-json.js';
 import { systemClock, type Timer } from '../../shared/time/clock.js';
+import { batchOf, takenBy } from '../../shared/workflow/batches.js';
 import { OwnerCalls, type OwnerRequest } from './parts/owner-calls.js';
 import { ReportBuffer } from './report/report-buffer.js';
 import { DecodedJob } from './run/decoded-job.js';
@@ -157,6 +159,10 @@ class Reports {
   }
 }
 
+type ListedPart = Record<'instance_id' | 'state' | 'message', string> & {
+  job: Pick<DecodedJob['fields'], 'task_id' | 'parent'>;
+};
+
 /** Answers the calls of a run in the place of a tracker. Each part has ended as soon as it is added. */
 class RecordedCalls extends OwnerCalls {
   checkpoint: string;
@@ -185,6 +191,7 @@ class RecordedCalls extends OwnerCalls {
       (request as { instance_id?: string }).instance_id === this.#run.facts.instanceId
     )
       return { instance: this.#ownInstance() } as ResponseOf<Name>;
+    if (name === 'JobService/ReadBatch') return this.#batch(request as ReadBatchRequest) as ResponseOf<Name>;
     const instances = name === 'AdminService/ListInstances' ? this.#list(request as ListInstancesRequest) : [];
     return { results: jobs.map((bytes) => this.#add(bytes)), instances, next_page_token: '' } as ResponseOf<Name>;
   }
@@ -198,19 +205,42 @@ class RecordedCalls extends OwnerCalls {
   #add(bytes: Buffer): object {
     const part = new DecodedJob(bytes);
     const first = this.parts.get(part.taskId);
+    const batch = batchOf(first?.fields.parent);
     if (first === undefined) this.parts.set(part.taskId, part);
-    else if (!isDeepStrictEqual(first.fields, part.fields))
+    else if (batch && batch !== batchOf(part.fields.parent))
+      return { outcome: 'SUBMIT_OUTCOME_REJECTED', reason: 'INVALID_ARGUMENT', message: takenBy(batch) };
+    else if (!batch && !isDeepStrictEqual(first.fields, part.fields))
       return { outcome: 'SUBMIT_OUTCOME_REJECTED', reason: 'INSTANCE_ID_CONFLICT' };
     return { outcome: 'SUBMIT_OUTCOME_ACCEPTED', instance_id: '' };
   }
 
+  #batch({ batch, page_token: token }: ReadBatchRequest): object {
+    const results = this.#list({})
+      .filter(({ job }) => batchOf(job.parent) === batch)
+      .map(({ instance_id, job, state, message: result }) => ({
+        name: job.task_id,
+        instance_id,
+        succeeded: state === 'INSTANCE_STATE_SUCCEEDED',
+        result,
+        truncated: false,
+      }))
+      .toReversed();
+    const failed = results.filter(({ succeeded }) => !succeeded).length;
+    return { ended: true, failed, results, next_page_token: token ? '' : 'results' };
+  }
+
   /** Lists all parts in these states on one page, newest first. */
-  #list({ states = [] }: ListInstancesRequest): object[] {
-    const parts = [...this.parts.keys()].map((name, index) => {
+  #list({ states = [] }: ListInstancesRequest): ListedPart[] {
+    const parts = [...this.parts].map(([name, { fields }], index) => {
       const result = this.#results[index];
       const state = result instanceof Error ? 'INSTANCE_STATE_FAILED' : 'INSTANCE_STATE_SUCCEEDED';
       const message = result instanceof Error ? result.message : messageOfValue(result);
-      return { instance_id: newId(), job: { task_id: name }, state, message } as const;
+      return {
+        instance_id: newId(),
+        job: { task_id: name, parent: batchOf(fields.parent) ? fields.parent : null },
+        state,
+        message,
+      } as const;
     });
     return parts.filter(({ state }) => states.length === 0 || states.includes(state)).toReversed();
   }

@@ -69,6 +69,7 @@ const rows: RpcRows = {
   'JobService/SaveCheckpoint': workRow,
   'JobService/RestKey': workRow,
   'JobService/PlaceShards': workRow,
+  'JobService/ReadBatch': workRow,
   'JobService/SignalJob': {
     ...operateRow,
     roles: ['submit', 'operate'],

@@ -1,5 +1,6 @@
 import { isId } from '../ids.js';
 import { flag, matching, message, refuse, time, whole } from './field-checks.js';
+import { batchNameForm, batchOf } from '../workflow/batches.js';
 
 /*
  * Checks of the values that name tasks, groups and runs, in jobs and in requests.
@@ -39,6 +40,10 @@ export function requestIdCheck(value: unknown, field: string): unknown {
     : refuse(field, value, 'give a text of at most 256 bytes of UTF-8');
 }
 
+const batchRule = 'give 1 to 100 of the characters A-Z a-z 0-9 . _ : / @ + = , - and space';
+export const batchNameCheck = matching(batchNameForm, batchRule, false);
+const labelCheck = matching(/^[0-9a-f.]{1,32}$/, 'give 1 to 32 of the characters 0-9 a-f .', true);
+
 export const parentCheck = message({
   instance_id: instanceIdCheck,
   fencing_token: whole(0, Number.MAX_SAFE_INTEGER, ''),
@@ -47,7 +52,8 @@ export const parentCheck = message({
   added_by: instanceIdCheck,
   occurrence: whole(0, 2 ** 31 - 1, ''),
   wait_number: whole(0, 2 ** 31 - 1, ''),
-  origin: matching(/^[0-9a-f.]{1,32}$/, 'give 1 to 32 of the characters 0-9 a-f .', true),
+  origin: (origin, field) =>
+    typeof origin === 'string' && batchNameForm.test(batchOf({ origin }) ?? '') ? origin : labelCheck(origin, field),
 });
 
 export const rootRunCheck = message({ task_id: taskIdCheck, scheduled_time: time, scheduled: flag });

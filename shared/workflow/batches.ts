@@ -13,3 +13,13 @@ export function originOfBatch(name: string): string {
 export function batchOf(part: { origin?: string | undefined } | null | undefined): string | undefined {
   return part?.origin?.startsWith(prefix) ? part.origin.slice(prefix.length) : undefined;
 }
+
+export const batchesSince = '0.24.0';
+
+/** The origin with which a part adds a part that has no name. The tracker replaces it by that of the adder. */
+export const unnamedOrigin = '0';
+
+/** Returns the error of a part whose name another batch has. */
+export function takenBy(batch: string): string {
+  return `its name belongs to batch ${batch}; give the same work to the same batch, and other work another name`;
+}

@@ -68,9 +68,12 @@ export type EntryState = 'SUCCEEDED' | 'FAILED' | 'TIMED_OUT' | 'RETRYING' | 'SL
 
 /** Start of the names under which waits for parts are stored, with the numbers `parts`, `failed` and `phase` as value. */
 export const partsWaitPrefix = 'waitForParts #';
+/** The same for the wait of a batch, whose value has only `failed`. */
+export const batchWaitPrefix = 'runParts #';
 
 export function hasFailedParts({ name, value }: JournalEntry): boolean {
-  return name.startsWith(partsWaitPrefix) && Number((value as { failed?: number } | undefined)?.failed) > 0;
+  const isWait = name.startsWith(partsWaitPrefix) || name.startsWith(batchWaitPrefix);
+  return isWait && Number((value as { failed?: number } | undefined)?.failed) > 0;
 }
 
 export function stateOfEntry(entry: JournalEntry): EntryState {

@@ -19,6 +19,7 @@ import { pollers } from './scenarios/pollers.js';
 import { python } from './scenarios/python.js';
 import { retention } from './scenarios/retention.js';
 import { rules } from './scenarios/rules.js';
+import { batches } from './scenarios/batches.js';
 import { subtasks } from './scenarios/subtasks.js';
 import { throughput } from './scenarios/throughput.js';
 import { timers } from './scenarios/timers.js';
@@ -39,6 +40,7 @@ const scenarios: Record<ScenarioName, (options: Options) => Promise<Report>> = {
   growth,
   retention,
   subtasks,
+  batches,
   workflows,
   access,
   console: consoleCosts,

@@ -18,6 +18,7 @@ export const usage = `npm run bench -- --scenario NAME [options]
                     python: the Python library against Celery on a synced Redis, with 8 processes each;
                     growth: what each operation costs with a history, and with one ten times as long (--jobs);
                     subtasks: a run with very many parts against as many plain jobs, and how soon shards begin;
+                    batches: the time of runParts against that of addParts;
                     workflows: how soon a step begins after the one before, against the submit of a plain job;
                     access: whether jobs pause while certificates change and tokens are revoked;
                     console: how soon its pages show a long history (--jobs), and what open pages cost a busy tracker;
@@ -70,6 +71,7 @@ export const scenarioNames = [
   'growth',
   'retention',
   'subtasks',
+  'batches',
   'workflows',
   'access',
   'console',
@@ -175,6 +177,7 @@ const usualJobs = {
   growth: 10_000_000,
   retention: 0,
   subtasks: 1_000_000,
+  batches: 100_000,
   workflows: 1_000,
   access: 0,
   console: 10_000_000,
@@ -238,6 +241,7 @@ export function readOptions(args: string[]): Options | undefined {
       'growth',
       'retention',
       'subtasks',
+      'batches',
       'console',
       'rules',
       'sleepers',

@@ -124,6 +124,12 @@ test('pollers: their rate and latency beside the stream, and submits beside idle
   });
 });
 
+test('batches: runParts against addParts', async () => {
+  const { code, stdout, stderr } = await bench(['--scenario', 'batches', '--jobs', '2000', '--rounds', '1', '--json']);
+  expect({ code, stderr }).toMatchObject({ code: 0 });
+  expect(lastLine(stdout)).toMatchObject({ scenario: 'batches', parts: 2_000, time_ratio: positive });
+});
+
 test('subtasks: parts of a run against as many plain jobs, and how soon jobs begin', async () => {
   const { code, stdout, stderr } = await bench(['--scenario', 'subtasks', '--jobs', '5000', '--rounds', '1', '--json']);
   expect({ code, stderr }).toMatchObject({ code: 0 });

@@ -28,10 +28,12 @@ export interface TimedResult {
 }
 
 /** Maps: one part for each file, on any worker. Reduces: their results become the totals. */
-async function countAll({ job, addParts, waitForParts }: RunnerContext): Promise<Totals> {
+async function countAll({ job, runParts }: RunnerContext): Promise<Totals> {
   const { root, paths, pauseMs } = job.json<CountTask>();
-  await addParts(paths.map((path) => ({ type: 'file', payload: JSON.stringify({ root, path, pauseMs }) })));
-  const parts = await waitForParts();
+  const parts = await runParts(
+    'files',
+    paths.map((path) => ({ name: path, type: 'file', payload: JSON.stringify({ root, path, pauseMs }) })),
+  );
   if (parts.failed > 0) throw new Error(`${parts.failed} parts did not succeed`);
   const counted = new Map<string, FileCount>();
   for await (const { result } of parts.results()) {

@@ -19,6 +19,7 @@ export const uses: Record<keyof RunnerContext, Runner> = {
   inputs: ({ inputs }) => inputs,
   truncatedInputs: ({ truncatedInputs }) => truncatedInputs,
   shard: ({ shard }) => shard,
+  runParts: async ({ runParts }) => (await runParts('none', [])).failed,
   addParts: ({ addParts }) => addParts([{ type: 'part' }]),
   waitForParts: async ({ waitForParts }) => (await waitForParts()).failed,
   save: ({ save }) => save({ at: new Date(0) }),

@@ -46,6 +46,7 @@ export function contextOf(job: Job): TestContext {
     save: unused,
     restKey: unused,
     signals: {},
+    runParts: unused,
     addParts: unused,
     waitForParts: unused,
     namespace: '',

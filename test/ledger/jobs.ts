@@ -8,7 +8,7 @@ import {
   type DurableContext,
   Outcome,
   Postpone,
-  type PartInput,
+  type NamedPart,
   type RunnerContext,
   type Runners,
   withHooks,
@@ -125,7 +125,7 @@ async function runLines(context: RunnerContext, ledger: Ledger, host: Host): Pro
     if (line === 'signal' && signals[name] === undefined) return Outcome.sleep();
     if (line === 'broken' && !ledger.isRepaired) throw new DoNotRetry('broken');
     if (line === 'effect') await ledger.perform(`${place}/${i}`, host);
-    if (addsParts(line)) await context.addParts(partsOf(place, i, line));
+    if (addsParts(line)) await giveParts(context, i, partsOf(place, i, line));
     done[i] = true;
     if (progress === 'database') ledger.database.set(instanceId, done);
     else await context.save(progress === 'copy' ? done : { ...(context.checkpoint as Progress), [i]: true });
@@ -154,13 +154,20 @@ async function runSteps(context: DurableContext, ledger: Ledger, host: Host): Pr
           if (isFirst && line === 'flaky') throw new Error('flaky');
           if (isFirst && line === 'postpone') throw new Postpone(minuteMs);
           if (line === 'effect') await ledger.perform(`${place}/${i}`, host);
-          if (addsParts(line)) await context.addParts(partsOf(place, i, line));
+          if (addsParts(line)) await giveParts(context, i, partsOf(place, i, line));
         },
         { delay: minuteMs },
       );
 }
 
-function partsOf(place: string, i: number, line: Line): PartInput[] {
+/** A third of the works use `addParts`. That follows from another choice, so that each seed keeps its application. */
+async function giveParts(context: DurableContext | RunnerContext, i: number, parts: NamedPart[]): Promise<void> {
+  const { onAbort } = JSON.parse(context.job.extParams['work'] ?? '') as Work;
+  if (onAbort === 'ignore') await context.addParts(parts);
+  else if ((await context.runParts(`line ${i}`, parts)).failed > 0) throw new DoNotRetry('broken parts');
+}
+
+function partsOf(place: string, i: number, line: Line): NamedPart[] {
   return indexes.map((n) => ({
     name: `${i}-${n}`,
     type: 'part',

@@ -29,6 +29,8 @@ export interface Site {
   /** Calls of the store that have not ended. */
   pending: Set<Promise<unknown>>;
   commits: number;
+  /** Rows that the store has returned. A filtered list of parts counts as a scan of 1,000. */
+  rowsRead: number;
 }
 
 export interface PlayedTracker {
@@ -102,6 +104,12 @@ async function storeOf(site: Site, cluster: string): Promise<QueueStore> {
   return watched(store, site);
 }
 
+function rowsOf(call: string | symbol, read: unknown): number {
+  if (call === 'listByIds') return 1_000;
+  if (!/^(find|list)/.test(String(call))) return 0;
+  return [(read as { rows?: unknown[] } | undefined)?.rows ?? read].flat().length;
+}
+
 /** Returns a store, or one of its facets, that records its calls. */
 function watched<T extends object>(store: T, site: Site): T {
   return new Proxy(store, {
@@ -112,6 +120,10 @@ function watched<T extends object>(store: T, site: Site): T {
         const result: unknown = member.apply(target, args);
         if (name === 'commit' || name === 'settleFeedback') site.commits++;
         if (!(result instanceof Promise)) return result;
+        result.then(
+          (read) => (site.rowsRead += rowsOf(name, read)),
+          () => undefined,
+        );
         const ended: Promise<unknown> = Promise.allSettled([result]).then(() => site.pending.delete(ended));
         site.pending.add(ended);
         return result;

@@ -55,8 +55,12 @@ export class Stage {
   static async start(postgresUrl?: string): Promise<Stage> {
     const [clock, dataDir] = [new TestClock(startTime), mkdtempSync(join(tmpdir(), 'lts-ledger-'))];
     const { address } = new InProcessServer(clock);
-    const site: Site = { clock, address, dataDir, postgresUrl, pending: new Set(), commits: 0 };
+    const site: Site = { clock, address, dataDir, postgresUrl, pending: new Set(), commits: 0, rowsRead: 0 };
     return new Stage(site, await startPlayedTracker(site));
+  }
+
+  get rowsRead(): number {
+    return this.#site.rowsRead;
   }
 
   get address(): string {

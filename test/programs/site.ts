@@ -28,10 +28,13 @@ export class Site {
     this.release = new Release(root, { TEST_RELEASE: root, TEST_RECORDS: this.folder });
   }
 
-  async start(): Promise<void> {
+  async start(store?: string): Promise<void> {
     const [tracker, web] = [`127.0.0.1:${await lastingPort()}`, `127.0.0.1:${await lastingPort()}`];
     [this.#tracker, this.consoleUrl] = [tracker, `http://${web}`];
-    const server = this.#start(`standalone --listen 127.0.0.1:0 --tracker-listen ${tracker} --console-listen ${web}`);
+    const server = this.#start(
+      `standalone --listen 127.0.0.1:0 --tracker-listen ${tracker} --console-listen ${web}`,
+      ...(store ? ['--store', 'postgres', '--postgres-url', store] : []),
+    );
     const { JobClient } = await importFrom<typeof ClientLibrary>(this.release.root, 'job-client/index.js');
     this.client = new JobClient({ gateway: await server.address() });
   }

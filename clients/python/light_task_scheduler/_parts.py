@@ -25,6 +25,7 @@ _FAILED_STATES = ["FAILED", "LOST", "CANCELLED"]
 # Other jobs of the group wait for the commit of a batch.
 _MAX_BATCH_PARTS = 125
 _PARTS_LOST = "the store has lost its parts"
+_BATCH_PREFIX = "batch:"
 _OUTCOME_PREFIX = "ATTEMPT_OUTCOME_"
 
 
@@ -50,7 +51,7 @@ class Parts:
 
     def __init__(self, client: Client, link: Link, task: Json, checkpoints: CheckpointWriter) -> None:
         self._client, self._link, self._task, self._job = client, link, task, task["job"]
-        self._is_part = "parent" in self._job and not self._job["parent"].get("step")
+        self.is_part = "parent" in self._job and not self._job["parent"].get("step")
         self._signals = len(task.get("run_state", {}).get("signals", {}))
         self._must_wait = bool(task.get("has_parts") or task.get("kept_ending"))
         self._warns_of_loss = self._job.get("on_worker_loss") == "ON_WORKER_LOSS_FAIL"
@@ -59,6 +60,8 @@ class Parts:
         )
         self._wait_number = 1
         self._seen_failures = 0
+        #: For each batch, the ids of the given parts that `add` had stored.
+        self.joined: dict[str, set[str]] = {}
 
     def add(self, parts: Iterable[Mapping[str, Any]]) -> int:
         if isinstance(parts, (list, tuple)) and self._task["attempt"] > 1:
@@ -70,6 +73,28 @@ class Parts:
             count += len(batch)
         self.replay.store_mark()
         return count
+
+    def add_to_batch(self, name: str, parts: Iterable[Mapping[str, Any]]) -> None:
+        joined = self.joined.setdefault(name, set())
+        for jobs in batches((self._job_of(part, name) for part in parts), _MAX_BATCH_PARTS):
+            self._send(jobs, joined)
+
+    def pause(self, awaited_type: str | None, began_at: float) -> None:
+        """Frees the slot, and sleeps until the next poll of a wait."""
+        self._link.send("waiting", awaited_type or "default")
+        self._link.sleep(min(max(0.1, (time.monotonic() - began_at) / 10), 2.0))
+
+    def read_batch(self, request: Json) -> Json:
+        attempt = {key: self._task[key] for key in ("instance_id", "fencing_token")}
+        reply = self._call("JobService/ReadBatch", {**request, **attempt, "node_group": self._job["node_group"]})
+        if reply.get("refusal"):
+            self._link.end_cause = reply["end_cause"]
+            raise DoNotRetry(reply["refusal"])
+        return reply
+
+    def _is_in_batch(self, part: Json) -> bool:
+        origin: str = part["job"].get("parent", {}).get("origin", "")
+        return origin.startswith(_BATCH_PREFIX) or any(part["instance_id"] in ids for ids in self.joined.values())
 
     def wait(self) -> EndedParts:
         """Waits for the runner, whose next code must not run in a retry that has left out a half-done part."""
@@ -83,18 +108,19 @@ class Parts:
         return ended
 
     def _wait(self, number: int = 0) -> EndedParts:
-        if self._is_part:
+        if self.is_part:
             raise DoNotRetry("a part cannot wait for parts; the run that it belongs to waits for all")
         self._must_wait, began_at = True, time.monotonic()
         while live := next(self._list(states=_LIVE_STATES, page_size=1), None):
-            self._link.send("waiting", live["job"].get("type") or "default")
-            self._link.sleep(min(max(0.1, (time.monotonic() - began_at) / 10), 2.0))
+            self.pause(live["job"].get("type"), began_at)
         later = self.replay.later_than(number) if number and self._task["attempt"] > 1 else set()
-        failed = [part["job"]["task_id"] in later for part in self._list(states=_FAILED_STATES, page_size=1_000)]
+        listed = self._list(states=_FAILED_STATES, page_size=1_000)
+        # Only the runner decides what a failure in a batch means.
+        failed = [part["job"]["task_id"] in later for part in listed if number or not self._is_in_batch(part)]
         failures = failed.count(False)
         if any(failed):
             self.replay.on_used()
-        self._require_stored()
+        self.require_stored()
         # A cancel ends the parts before the worker learns of it.
         if failed and self._get(self._task["instance_id"])["instance"]["state"] == "INSTANCE_STATE_CANCELLING":
             self._link.ask_to_stop("CANCELLED")
@@ -107,7 +133,7 @@ class Parts:
         self.replay.check_end()
         seen = self._seen_failures
         try:
-            unseen = self._wait().failed - seen if self._must_wait and not self._is_part else 0
+            unseen = self._wait().failed - seen if self._must_wait and not self.is_part else 0
         except Stopped:
             end = interruption(self._link.stop_reason)
             if end["outcome"] == "INTERRUPTED" and self._link.stop_reason != _PARTS_LOST:
@@ -156,7 +182,7 @@ class Parts:
             raise
         return [each for each in reply.get("attempts", []) if each["attempt"] < self._task["attempt"]]
 
-    def _job_of(self, part: Mapping[str, Any]) -> Json:
+    def _job_of(self, part: Mapping[str, Any], batch: str = "") -> Json:
         job = written_job(part)
         if job.get("name") in (None, ""):
             raise DoNotRetry("a part has no name; give each one that is unique in its run and the same in each attempt")
@@ -170,17 +196,21 @@ class Parts:
         job["parent"] = {key: self._task[key] for key in ("instance_id", "fencing_token")}
         job["parent"]["wait_number"] = self._wait_number
         job["task_id"] = str(job.pop("name"))
-        if self._task["attempt"] > 1:
+        if batch:
+            job["parent"]["origin"] = _BATCH_PREFIX + batch
+        elif self._task["attempt"] > 1:
             self.replay.check_part(job)
         return job
 
-    def _send(self, jobs: list[Json]) -> None:
+    def _send(self, jobs: list[Json], joined: set[str] | None = None) -> None:
         for failures in itertools.count():
             results = self._call("JobService/SubmitJobs", {"jobs": jobs, "no_fail_store": True})["results"]
-            self._require_stored()
+            self.require_stored()
             for job, result in zip(jobs, results):
                 if not is_refused(result):
                     self._link.last_part = result["instance_id"]
+                    if joined is not None and result["outcome"] == "SUBMIT_OUTCOME_DUPLICATE_IGNORED":
+                        joined.add(result["instance_id"])
                     if result["outcome"] == "SUBMIT_OUTCOME_ACCEPTED" and result.get("message"):
                         self._link.log(result["message"], "WARN")
                 elif result.get("reason") == "INSTANCE_ID_CONFLICT":
@@ -193,7 +223,7 @@ class Parts:
                 return
             self._link.sleep(retry_pause(failures))
 
-    def _require_stored(self) -> None:
+    def require_stored(self) -> None:
         """Interrupts the attempt if a restored store has lost its parts, which would pass for ended ones."""
         try:
             if self._link.last_part:

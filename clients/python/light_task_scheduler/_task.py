@@ -11,6 +11,7 @@ from datetime import datetime, timezone
 from typing import Any, Dict, NamedTuple
 
 from ._awaiting import is_on_event_loop
+from ._batches import run_batch
 from ._checkpoint_writer import CheckpointWriter
 from ._checkpoints import read_checkpoint, written_checkpoint
 from ._client import Client
@@ -165,6 +166,15 @@ class Task:
     def sleep(self, seconds: float) -> None:
         """Like time.sleep, but raises Stopped as soon as the attempt must stop."""
         self._link.sleep(seconds)
+
+    def run_parts(self, name: str, parts: Iterable[Mapping[str, Any]]) -> EndedParts:
+        """Runs parts, each with a `name` and the fields of a job, and waits for them without a slot.
+
+        Reports every part that was ever given under this name. Failed parts do not fail the run: check `failed`.
+        """
+        if is_on_event_loop():
+            raise DoNotRetry("the wait would block the event loop; use await asyncio.to_thread(task.run_parts, ...)")
+        return run_batch(self._parts, name, parts)
 
     def add_parts(self, parts: Iterable[Mapping[str, Any]]) -> int:
         """Stores parts, each with a `name` and the fields of a job, and returns their number."""

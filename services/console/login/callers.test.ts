@@ -25,6 +25,7 @@ describe('the limits of a caller', () => {
       'JobService/SaveCheckpoint',
       'JobService/RestKey',
       'JobService/PlaceShards',
+      'JobService/ReadBatch',
       'WorkerService/Work',
       'TaskService/TakeTasks',
       'TaskService/ExtendTask',

@@ -15,6 +15,7 @@ import type { Dispatcher } from '../dispatch/dispatcher.js';
 import type { Reservation } from '../dispatch/reservation.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import { isOlder } from '../../../shared/older-releases.js';
+import { batchOf } from '../../../shared/workflow/batches.js';
 import type { Ownership } from '../lead/ownership.js';
 import type { Backlog } from '../queue/backlog.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
@@ -39,6 +40,8 @@ import { countLateArrival, toAdmit } from './to-admit.js';
 import { type Adder, toPart, toPartOf } from './to-part.js';
 import { withTypeWarning } from './type-warning.js';
 import { TypedSchedules } from './typed-schedules.js';
+import { enterCommitted } from './batches/batch-index.js';
+import { answerByName, inheritOrigin } from './batches/batch-parts.js';
 
 /** Maximum transitions that may wait for a commit before callers are asked to back off. */
 const maxPipelineDepth = 50_000;
@@ -60,7 +63,7 @@ export class Admission {
   readonly #enrollment: Enrollment;
   readonly #calendars: Calendars;
   readonly #backlog: Backlog;
-  readonly #instances: WithStatus<'findInstance' | 'findSchedule'>;
+  readonly #instances: KnownResultStore & WithStatus<'findSchedule'>;
   readonly knownResults: KnownResults;
   readonly #typed: TypedSchedules;
   readonly #smallKeys: SmallKeys;
@@ -199,6 +202,7 @@ export class Admission {
           (error: unknown) => settle(refusal(id, toLtsError(error))),
         );
       if (completing) return;
+      if (job.parent) inheritOrigin(job.parent, this.#groups.executions.get(job.parent.instance_id));
       if (job.parent && job.wait?.signal) return this.#admitWait(job, bytes, settle);
       if (job.parent && (job.parent.repeats || job.repeats)) return void this.#admitKnownPart(job, bytes, settle);
       if (job.parent) return this.#admitPart(toPart(job, bytes, partition, now, this.#groups), now, settle);
@@ -254,7 +258,13 @@ export class Admission {
   }
 
   /** Parts do not count against the backlog: their run would wait for itself. */
-  #admitPart(part: Admit, now: number, settle: (result: SubmitResult) => void): void {
+  #admitPart(part: Admit, now: number, reply: (result: SubmitResult) => void): void {
+    const byName = (answer: SubmitResult): void =>
+      void answerByName(this.#instances, this.#groups.executions.get(part.policy.parent ?? ''), part, answer).then(
+        reply,
+        (error: unknown) => reply(refusal(part.id, toLtsError(error))),
+      );
+    const settle = batchOf(part.policy) ? byName : reply;
     // The id of a part is as old as its run, which keeps its parts. Only older trackers delete them earlier.
     if (this.#view.older.some(({ version }) => isOlder(version, keepsPartsSince))) this.#checkId(part.id, now);
     const hasRoom = this.#runParts.hasRoom(part);
@@ -402,6 +412,7 @@ export class Admission {
       if (reservation === undefined) group.admitting--;
       else reservation.release(started);
       if (error !== undefined || !('placement' in admitted)) this.#runParts.notStored(admit);
+      else if (admit.policy.parent) enterCommitted(this.#groups.executions.get(admit.policy.parent), admit);
       if (error !== undefined) return settle(refusal(admit.id, error));
       this.#follow.admitted(group, admit, admitted, reservation);
       if (reservation !== undefined && !started) this.#dispatcher.dispatch(group);

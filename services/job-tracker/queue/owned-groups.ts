@@ -211,7 +211,7 @@ export class OwnedGroups {
       refused: '',
       resultTask: undefined,
     };
-    if (!this.executions.has(row.id)) this.runningParts.add(row.policy.parent);
+    if (!this.executions.has(row.id)) this.runningParts.add(row.policy.parent, row.policy.origin);
     this.executions.set(row.id, execution);
     const group = this.group(row.nodeGroup, partition);
     group.executing++;
@@ -222,7 +222,7 @@ export class OwnedGroups {
   /** Removes an attempt that is over or that the store does not have. */
   end({ id, nodeGroup, partition, waitsForParts, policy }: Execution): void {
     if (!this.executions.delete(id)) return;
-    this.runningParts.remove(policy.parent);
+    this.runningParts.remove(policy.parent, policy.origin);
     const group = this.group(nodeGroup, partition);
     group.executing--;
     if (waitsForParts) group.waitingForParts--;
@@ -246,7 +246,7 @@ export class OwnedGroups {
     for (const [id, execution] of this.executions) {
       if (execution.partition !== partition) continue;
       this.executions.delete(id);
-      this.runningParts.remove(execution.policy.parent);
+      this.runningParts.remove(execution.policy.parent, execution.policy.origin);
     }
   }
 

@@ -1,20 +1,22 @@
 import type { Execution } from './owned-groups.js';
 
-/** Counts the parts of each run that are on workers. */
+/** Counts the parts of each run that are on workers, and those of each origin in it. */
 export class RunningParts {
   readonly #counts = new Map<string, number>();
   readonly #waiting = new Map<string, (() => void)[]>();
 
-  has(runId: string): boolean {
-    return this.#counts.size > 0 && this.#counts.has(runId);
+  has(runId: string, origin = ''): boolean {
+    return this.#counts.size > 0 && this.#counts.has(runId + origin);
   }
 
-  add(runId: string | undefined): void {
+  add(runId: string | undefined, origin?: string): void {
+    if (origin) this.add(runId + origin);
     if (runId !== undefined) this.#counts.set(runId, (this.#counts.get(runId) ?? 0) + 1);
   }
 
-  remove(runId: string | undefined): void {
+  remove(runId: string | undefined, origin?: string): void {
     if (runId === undefined) return;
+    if (origin) this.remove(runId + origin);
     const count = (this.#counts.get(runId) ?? 0) - 1;
     if (count > 0) return void this.#counts.set(runId, count);
     this.#counts.delete(runId);

@@ -18,11 +18,13 @@ import { choosesSteps } from '../rerun/rerun-of.js';
 import { toInstance } from '../status/instance-views.js';
 import { restKey } from '../manage/rest-key.js';
 import type { ShardLoads } from '../catalog/shard-loads.js';
+import { type BatchDeps, readBatch } from '../admit/batches/read-batch.js';
 
 export type JobDeps = RetryDeps &
   CancelManyDeps &
   ChangeDeps &
   RunStateDeps &
+  BatchDeps &
   RunNowDeps & {
     admission: Admission;
     requestIds: RequestIds;
@@ -59,6 +61,7 @@ export function jobService(handlers: Handlers, deps: JobDeps): Record<string, Un
     SaveCheckpoint: (request) => saveCheckpoint(deps, request).then(() => ({})),
     RestKey: (request) => restKey(deps, request).then(() => ({})),
     PlaceShards: async (request) => ({ shards: await deps.shardLoads.place(request) }),
+    ReadBatch: (request) => readBatch(deps, request),
     SignalJob: async (request, call) => ({
       instance_id: await signalJob({ ...deps, checkStart: startCheckOf(call) }, request),
     }),

@@ -12,6 +12,7 @@ import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { AttemptOutcome } from '../store/instance-state.js';
 import { oldestReadyAt } from '../queue/oldest-ready.js';
 import { finalMessage } from '../../../shared/workflow/kept-ending.js';
+import { batchOf } from '../../../shared/workflow/batches.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import type { FeedbackRow, LogRow } from '../store/log-and-feedback-rows.js';
 import { heldUntil } from '../store/schedule-store.js';
@@ -28,7 +29,13 @@ export function toInstance(row: InstanceRow, groups: OwnedGroups): Instance {
     job:
       // Scheduled times that never ran keep no job.
       row.job === undefined || row.job.length === 0
-        ? { task_id: row.taskId, node_group: row.nodeGroup, type: row.type, priority: row.priority }
+        ? {
+            task_id: row.taskId,
+            node_group: row.nodeGroup,
+            type: row.type,
+            priority: row.priority,
+            ...(row.origin && batchOf(row) && { parent: { origin: row.origin } }),
+          }
         : withWaitNumber(withoutSecrets(decodeJob(row.job)), row),
     job_incomplete: row.job === undefined || row.job.length === 0,
     state: `INSTANCE_STATE_${row.state}`,

@@ -104,8 +104,8 @@ export interface IdPage {
   nextBefore: string | undefined;
 }
 
-/** The facts of a part that the review of a retry needs. */
-export interface PartOutline extends Pick<InstanceRow, 'id' | 'taskId' | 'parent' | 'type'> {
+/** The facts of a part that batches and the review of a retry need. */
+export interface PartOutline extends Pick<InstanceRow, 'seq' | 'id' | 'taskId' | 'parent' | 'type' | 'origin'> {
   /** Undefined if it has not ended. */
   finalState: InstanceState | undefined;
   isAtMostOnce: boolean;

@@ -141,9 +141,9 @@ export class DurableAttempt {
   }
 
   /** Adds parts outside of steps. Like a step, they may make up for the failed parts that the runner has seen. */
-  addParts<T>(add: () => Promise<T>): Promise<T> {
+  addParts<T>(add: () => Promise<T>, name = 'addParts'): Promise<T> {
     const failures = this.#seen.filter(hasFailedParts);
-    return this.hold(failures.length === 0 ? add() : this.#journal.beforeStep('addParts', failures).then(add));
+    return this.hold(failures.length === 0 ? add() : this.#journal.beforeStep(name, failures).then(add));
   }
 
   /** Returns the phases of the running step, if there is one. Its entry then keeps the phase of the run. */

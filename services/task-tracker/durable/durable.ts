@@ -13,6 +13,7 @@ import type { RunnerContext } from '../run/runner.js';
 import { DurableAttempt, type Order } from './durable-attempt.js';
 import { DurableParts, keepSeenFailures } from './durable-parts.js';
 import type { DurableContext, StepContext, StepOptions } from './types.js';
+import { durableBatches } from './durable-batches.js';
 
 const optionsCheck = message({
   retries: whole(0, 1_000, ''),
@@ -96,7 +97,8 @@ function contextOf(context: RunnerContext, attempt: DurableAttempt): DurableCont
     attempt,
     own['step'] as DurableContext['step'],
   );
-  Object.assign(own, { addParts, waitForParts });
+  const runParts = durableBatches(context as JobContext, attempt, own['step'] as DurableContext['step']);
+  Object.assign(own, { addParts, waitForParts, runParts });
   const get = (target: RunnerContext, name: PropertyKey): unknown =>
     Reflect.get(Object.hasOwn(own, name) ? own : target, name);
   return new Proxy(context, { get }) as unknown as DurableContext;

@@ -103,7 +103,7 @@ export class OwnerCalls {
       signal.throwIfAborted();
       try {
         const send = (): Promise<unknown> => this.#send({ name, request });
-        const isRead = name.startsWith('AdminService/');
+        const isRead = name.startsWith('AdminService/') || name === 'JobService/ReadBatch';
         const response = (await (isRead ? this.#reads.run(send, signal) : send())) as ResponseOf<Name>;
         check?.(response);
         return response;

@@ -3,6 +3,7 @@ import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { checkJob } from '../../../shared/job/check-job.js';
 import { traceFields } from '../../../shared/trace/trace-context.js';
 import { contentHashOf } from '../../../shared/workflow/part-content.js';
+import { unnamedOrigin } from '../../../shared/workflow/batches.js';
 import { DoNotRetry } from '../run/outcome.js';
 import type { PartInput } from '../run/runner.js';
 import type { PartsOwner } from './parts-owner.js';
@@ -65,7 +66,8 @@ export class PartEncoder {
     if (name === undefined) this.firstNumbered ??= unique;
     const bytes = encodeJob(checkJob({ ...part, task_id: unique, node_group: nodeGroup }));
     const occurrence = name === undefined && repeats !== '' ? this.#countContent(bytes) : 0;
-    return { name: unique, bytes: Buffer.concat([bytes, this.#parentFields(occurrence, place)]) };
+    const at = isPart && name === undefined ? { waitNumber: this.waitNumber, origin: unnamedOrigin } : place;
+    return { name: unique, bytes: Buffer.concat([bytes, this.#parentFields(occurrence, at)]) };
   }
 
   #countContent(job: Buffer): number {

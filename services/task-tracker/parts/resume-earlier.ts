@@ -2,6 +2,7 @@ import { maxRepeats } from '../../../shared/job/repeats.js';
 import { failForDeletedRun } from '../run/noted-cause.js';
 import { PartSurvey } from '../../../shared/workflow/part-survey.js';
 import { journalPrefix } from '../../../shared/workflow/journal.js';
+import { batchOf } from '../../../shared/workflow/batches.js';
 import { DoNotRetry } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
 import { copiedPartOf, type CopyContext, PartCopies, readWhole } from './copy-parts.js';
@@ -34,6 +35,7 @@ export async function resumeEarlier(
   if (!isDurable && !context.job.payload.equals(earlier.job.payload)) return;
   const [copies, survey] = [new PartCopies(), new PartSurvey()];
   for await (const part of context.parts.list([], { instanceId: earlierId, withJobs: true, byArrival: true })) {
+    if (batchOf(part.job?.parent)) continue;
     copies.take(copiedPartOf(part));
     if (part.job && !part.job.parent?.added_by) survey.add(part.job);
   }

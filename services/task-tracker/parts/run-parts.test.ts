@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
+import { LtsError } from '../../../shared/errors/lts-error.js';
 import { settle, VirtualClock } from '../../../test/kit/virtual-clock.js';
 import { Outcome } from '../run/outcome.js';
 import { fittingWorkers } from '../shards/shard-nodes.js';
@@ -193,4 +194,13 @@ describe('RunParts', () => {
     await bad.parts.add([{}]);
     expect(await bad.parts.finish('done')).toEqual(Outcome.failed('1 part did not succeed'));
   });
+});
+
+it('gives no part of a batch to a tracker that knows no batches', async () => {
+  const { parts, calls, sent } = open();
+  const call = calls.call.bind(calls);
+  calls.call = (signal, name, request) =>
+    name === 'JobService/ReadBatch' ? Promise.reject(new LtsError('UNSUPPORTED', 'no')) : call(signal, name, request);
+  await expect(parts.batches.run('pay', [{ name: 'a' }])).rejects.toThrow('runParts needs JobTrackers');
+  expect(sent).toEqual([]);
 });

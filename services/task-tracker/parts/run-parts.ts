@@ -10,7 +10,8 @@ import { checkJob } from '../../../shared/job/check-job.js';
 import { lastWaitNumber } from '../../../shared/job/repeats.js';
 import { isTruncated, truncationOf } from '../../../shared/text/truncated.js';
 import { traceFields } from '../../../shared/trace/trace-context.js';
-import { Outcome } from '../run/outcome.js';
+import { batchOf, originOfBatch } from '../../../shared/workflow/batches.js';
+import { DoNotRetry, Outcome } from '../run/outcome.js';
 import { succeedsOrSleeps } from '../run/settle.js';
 import type { EndedParts, PartInput, PartResult } from '../run/runner.js';
 import { requireCurrent, requireStored } from './confirm-wait.js';
@@ -24,6 +25,7 @@ import { ReplayedWaits } from './frozen-wait/replayed-waits.js';
 import { type Part, sendParts } from './send-parts.js';
 import { readStoredParts } from './frozen-wait/stored-parts.js';
 import { warnIfFromBeforeSleep } from './before-sleep.js';
+import { Batches } from './batches.js';
 
 /** Limits of one call. Other jobs of the group wait for its commit. */
 const maxBatchParts = 125;
@@ -81,7 +83,10 @@ export class RunParts {
   readonly #encoder: PartEncoder;
   /** Set if the run may have parts from before the call of its runner. */
   #replay: ReplayedWaits | undefined;
+  #batches: Batches | undefined;
   #hasAdded = false;
+  /** Whether the runner has returned before the end of a batch, which only its code can wait for. */
+  #hasLeftBatch = false;
   #openWaits = 0;
   /** Whether the run has begun with all parts of the run that it repeats, so that each wait owes all of them. */
   #hasAllEarlier = false;
@@ -154,6 +159,43 @@ export class RunParts {
     return adding;
   }
 
+  get batches(): Batches {
+    return (this.#batches ??= new Batches(this.#owner, this.#calls, this));
+  }
+
+  /** @param onJoined called for each part that was stored without a batch */
+  async addToBatch(
+    batch: string,
+    parts: Iterable<PartInput> | AsyncIterable<PartInput>,
+    onJoined: (id: string) => void,
+  ): Promise<void> {
+    if (!this.#hasAdded) this.#owner.onFirstAdd?.();
+    this.#hasAdded = true;
+    const place = { waitNumber: this.#encoder.waitNumber++, origin: originOfBatch(batch) };
+    const partOf = (part: PartInput): Part => {
+      if (!part.name) throw new DoNotRetry(`a part of batch ${batch} has no name; build one from your own ids`);
+      return this.#encoder.encode(part, false, place);
+    };
+    await this.#sendAll(parts, partOf, (_name, id) => (this.#newestId = id), onJoined);
+  }
+
+  /** Waits without a slot for some of the parts. Code of the runner follows. */
+  async waitWhile(isLive: () => Promise<boolean>): Promise<void> {
+    this.needsNoSlot(!this.#owner.isAtMostOnce);
+    this.#openWaits++;
+    try {
+      await this.#untilEnded(undefined, isLive);
+    } finally {
+      if (--this.#openWaits === 0) this.#owner.onWaited?.();
+    }
+    await requireStored(this.#calls, this.#owner, this.#newestId);
+  }
+
+  /** Whether a part is in a batch, so that only the runner decides what its failure means. */
+  isInBatch({ instance_id: id, job }: Instance__Output): boolean {
+    return batchOf(job?.parent) !== undefined || this.#batches?.joined.has(id) === true;
+  }
+
   /** Adds parts of an earlier run before the runner begins. They do not shift the numbers of its own. */
   async addCopies(parts: AsyncIterable<PartInput>, place: PartPlace): Promise<void> {
     // The runner has not seen the failures of a wait between copies.
@@ -208,7 +250,7 @@ export class RunParts {
 
   /** Whether all parts that the runner has added are stored. */
   get areStored(): boolean {
-    return this.#unstored === 0;
+    return this.#unstored === 0 && !this.#hasLeftBatch;
   }
 
   /** Adds steps of a workflow. Returns the ids of their runs by name. */
@@ -240,6 +282,7 @@ export class RunParts {
     parts: Iterable<T> | AsyncIterable<T>,
     partOf: (part: T) => Part,
     onStored: (name: string, id: string) => void,
+    onJoined?: (id: string) => void,
   ): Promise<number> {
     const { signal } = this.#owner;
     const { clock } = this.#calls;
@@ -251,7 +294,7 @@ export class RunParts {
       if (sending.length === maxCallsInFlight) await sending.shift();
       const sent = batch;
       [batch, bytes, sentAt] = [[], 0, clock.monotonic()];
-      const call = sendParts(this.#calls, signal, sent, (text) => this.#owner.warn(text)).then((stored) =>
+      const call = sendParts(this.#calls, signal, sent, (text) => this.#owner.warn(text), onJoined).then((stored) =>
         stored.forEach((id, i) => onStored(sent[i]?.name ?? '', id)),
       );
       // The call may reject before it is awaited.
@@ -298,28 +341,29 @@ export class RunParts {
     const counts: WaitHooks['counts'] = later?.size
       ? (part) => !later.has(part.job?.task_id ?? '') && (hooks?.counts?.(part) ?? true)
       : hooks?.counts;
+    const isReported = (part: Instance__Output): boolean => hooks === undefined || !this.isInBatch(part);
     let failures = 0;
     for await (const part of this.list(failedStates))
       if (later?.has(part.job?.task_id ?? '')) await this.#replay?.onUsed();
-      else if (counts?.(part) ?? true) failures++;
+      else if (isReported(part) && (counts?.(part) ?? true)) failures++;
     await requireStored(this.#calls, this.#owner, this.#newestId);
     // Any retry of a durable run has begun with all earlier parts.
     const endedWait = this.#hasAllEarlier || this.isDurable ? lastWaitNumber : waitNumber;
     await requireCurrent(this.#calls, this.#owner, isBeforeCode ? endedWait : 0);
     // The later parts count as added since this wait.
     this.#waited = { adds: later?.size ? adds - 1 : adds, failures };
-    return { failed: failures, results: () => this.#results(counts) };
+    return { failed: failures, results: () => this.#results(counts, isReported) };
   }
 
   /**
    * Waits for the tracker's report that no part is on a worker any more, or that one is cancelled. Only then does it
    * list the parts.
    */
-  async #untilEnded(poll: WaitHooks['poll']): Promise<void> {
+  async #untilEnded(poll: WaitHooks['poll'], isLive = () => this.#hasAny(liveStates)): Promise<void> {
     const { clock } = this.#calls;
     const watch = new NewsWatch(this.#calls, this.#owner);
     try {
-      for (const beganAt = clock.monotonic(); await this.#hasAny(liveStates);) {
+      for (const beganAt = clock.monotonic(); await isLive();) {
         const listedAt = clock.monotonic();
         await watch.next((await poll?.()) === true ? busyPauseMs : undefined);
         // With one slot each end is reported. The pause delays the last one by at most a twentieth of the elapsed time.
@@ -336,17 +380,21 @@ export class RunParts {
    * Returns undefined if there are none.
    */
   finish(returned: unknown): Promise<unknown> | undefined {
+    if (this.#batches?.open.size) {
+      this.#hasLeftBatch = true;
+      return Promise.all(this.#batches.open).then((ends) =>
+        unlessFailed(
+          returned,
+          ends.reduce((sum, { failed }) => sum + failed, 0),
+        ),
+      );
+    }
     if (this.#adding.size > 0) return Promise.all(this.#adding).then(() => this.finish(returned) ?? returned);
     const refusal = this.#replay && succeedsOrSleeps(returned) ? this.#replay.refusalOfEnd() : undefined;
     if (refusal) return Promise.resolve(Outcome.failed(refusal));
     const { adds, failures: seen } = this.#waited;
     if (this.#adds === adds || this.#owner.isPart) return undefined;
-    return this.wait({}).then(({ failed: all }) => {
-      const failures = all - seen;
-      return failures <= 0
-        ? returned
-        : Outcome.failed(`${failures} ${failures === 1 ? 'part' : 'parts'} did not succeed`);
-    });
+    return this.wait({}).then(({ failed }) => unlessFailed(returned, failed - seen));
   }
 
   #page(request: ListInstancesRequest): Promise<ListInstancesResponse__Output> {
@@ -364,7 +412,10 @@ export class RunParts {
     return false;
   }
 
-  async *#results(counts: WaitHooks['counts']): AsyncIterable<PartResult> {
+  async *#results(
+    counts: WaitHooks['counts'],
+    isReported: (part: Instance__Output) => boolean,
+  ): AsyncIterable<PartResult> {
     await this.#replay?.onUsed();
     const { nodeGroup, instanceId: parent } = this.#owner;
     const request: ListInstancesRequest = { node_group: nodeGroup, parent, page_size: resultsPerPage };
@@ -374,7 +425,7 @@ export class RunParts {
     request.by_arrival = this.#encoder.hasNames || this.isDurable || !/^\d*$/.test(first?.job?.task_id ?? '');
     const read: ReadPage = async (token) => {
       const { instances, next_page_token: next } = await this.#page({ ...request, page_token: token });
-      return { results: instances.filter((part) => counts?.(part) ?? true).map(toResult), next };
+      return { results: instances.filter((part) => isReported(part) && (counts?.(part) ?? true)).map(toResult), next };
     };
     // A part that does not count cannot mark the end of a page.
     const cursors = request.by_arrival || counts !== undefined ? [] : this.#cursors.filter(Boolean);
@@ -424,6 +475,10 @@ export class RunParts {
       yield* instances;
     }
   }
+}
+
+function unlessFailed(returned: unknown, failures: number): unknown {
+  return failures <= 0 ? returned : Outcome.failed(`${failures} ${failures === 1 ? 'part' : 'parts'} did not succeed`);
 }
 
 function toResult({ instance_id: instanceId, job, state, message }: Instance__Output): PartResult {

@@ -21,6 +21,7 @@ export async function sendParts(
   signal: AbortSignal,
   parts: readonly Part[],
   warn?: (text: string) => void,
+  onJoined?: (id: string) => void,
 ): Promise<string[]> {
   const ids = new Map<string, string>();
   let open = parts;
@@ -33,6 +34,7 @@ export async function sendParts(
       if (result?.outcome === 'SUBMIT_OUTCOME_REJECTED') noteCause(signal, endCauseOf(result));
       if (!isTaken(name, result)) return true;
       if (result?.outcome === 'SUBMIT_OUTCOME_ACCEPTED' && result.message) warn?.(result.message);
+      if (result?.outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED') onJoined?.(result.instance_id);
       ids.set(name, result?.instance_id ?? '');
       return false;
     });

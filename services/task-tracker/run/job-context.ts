@@ -123,6 +123,10 @@ export class JobContext implements RunnerContext {
     return this.#run.trace;
   }
 
+  get runParts(): RunnerContext['runParts'] {
+    return (name, parts) => this.parts.batches.run(name, parts);
+  }
+
   get addParts(): RunnerContext['addParts'] {
     return (parts) => this.parts.add(parts);
   }

@@ -73,18 +73,21 @@ export type NewPart = OrUndefined<PartMembers>;
 /** A part as `addParts` takes it: it may have `payload_json`, and durations such as "30s". */
 export type PartInput = AsInput<NewPart>;
 
+/** A part as `runParts` takes it. */
+export type NamedPart = PartInput & { name: string };
+
 /** Result of one part. */
 export interface PartResult {
   name: string;
   instanceId: string;
   succeeded: boolean;
-  /** Return value of its runner, or the error. */
+  /** Return value of its runner, or the error. After `runParts`, reading a truncated return value throws. */
   result: string;
   /** Whether `result` was truncated at 64 KiB. */
   truncated: boolean;
 }
 
-/** The parts of a run, after all of them have ended. */
+/** The parts of a batch or a run, after all of them have ended. */
 export interface EndedParts {
   /** Number of parts that did not succeed. */
   failed: number;
@@ -152,6 +155,12 @@ export interface RunnerContext {
   readonly truncatedInputs: readonly string[];
   /** Shard to process. A job without shards is shard 0 of 1. */
   readonly shard: Shard;
+  /**
+   * Runs parts, which are jobs in this group, and waits for them without a slot. Reports every part that was ever given
+   * under this `name`, also by earlier attempts. A part whose name has succeeded does not run again. Failed parts do not
+   * fail the run: check `failed`. Not available in a part or shard, or with `thread: true`.
+   */
+  readonly runParts: (name: string, parts: Iterable<NamedPart> | AsyncIterable<NamedPart>) => Promise<EndedParts>;
   /**
    * Adds parts: jobs in this group that run on any of its workers. Resolves with their number when they are stored. A
    * later attempt that adds them again reuses the existing ones. Not available with `thread: true`.

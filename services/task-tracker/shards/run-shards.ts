@@ -203,7 +203,7 @@ async function resultOf(
   const absent: string[] = [];
   let failedParts = 0;
   for await (const part of parts.list([])) {
-    if (part.state === 'INSTANCE_STATE_SUCCEEDED') continue;
+    if (part.state === 'INSTANCE_STATE_SUCCEEDED' || parts.isInBatch(part)) continue;
     if (isForDeletedRun(endCauseOf(part))) noteCause(signal, 'END_CAUSE_EARLIER_RUN_DELETED');
     const name = part.job?.task_id ?? '';
     const shard = shards.find(({ index }) => String(index) === name);

@@ -32,6 +32,18 @@ async function map({ job, addParts, waitForParts }: RunnerContext): Promise<MapT
   return { added, ended, read: since() - ended, failed, results: count };
 }
 
+/** Runs named parts by the call that the job's type names. Returns the milliseconds up to the last result. */
+async function mapNamed({ job, runParts, addParts, waitForParts }: RunnerContext): Promise<number> {
+  const { parts: length, text: payload } = job.json<MapOrder>();
+  const parts = Array.from({ length }, (_, at) => ({ name: `row-${at}`, type: 'work', payload }));
+  const from = systemClock.monotonic();
+  const { results } = await (job.type === 'runParts' ? runParts('rows', parts) : addParts(parts).then(waitForParts));
+  let count = 0;
+  for await (const { succeeded } of results()) if (succeeded) count++;
+  if (count !== length) throw new Error(`${count} of ${length} parts succeeded`);
+  return systemClock.monotonic() - from;
+}
+
 function* partsOf(count: number, payload: string): Generator<{ type: string; payload: string }> {
   for (let number = 0; number < count; number++) yield { type: 'work', payload };
 }
@@ -41,7 +53,7 @@ const startedAfter = ({ job }: RunnerContext): number => systemClock.now() - Num
 
 /** By the role of a worker process: what it runs. */
 const roles: Record<string, Runners> = {
-  mapper: { map },
+  mapper: { map, addParts: mapNamed, runParts: mapNamed },
   worker: {
     work: () => undefined,
     start: startedAfter,

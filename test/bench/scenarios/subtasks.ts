@@ -39,7 +39,7 @@ export function subtasks(options: Options): Promise<Report> {
   return onStage(options, (stage) => onStage(options, (quiet) => compare(options, stage, quiet)));
 }
 
-async function onStage(options: Options, work: (stage: Stage) => Promise<Report>): Promise<Report> {
+export async function onStage(options: Options, work: (stage: Stage) => Promise<Report>): Promise<Report> {
   const trackers = await startTrackers({ ...options, parent: storeParent() });
   const stage = new Stage(trackers, options);
   try {
@@ -191,6 +191,11 @@ class Stage {
     const { ended, read, results } = JSON.parse((await run).message) as MapTimes;
     if (results !== jobs) throw new Error(`${results} of ${jobs} parts succeeded`);
     return { partsPerS: (jobs / ended) * 1_000, readPerS: (jobs / read) * 1_000, starts };
+  }
+
+  async timeOfNamed(call: 'addParts' | 'runParts', parts: number): Promise<number> {
+    const order: MapOrder = { parts, text: 'x'.repeat(this.#options.payload) };
+    return Number((await this.#client.run(this.#job(call, JSON.stringify(order)))).message);
   }
 
   async startsDuring(work: Promise<unknown>): Promise<number[]> {

@@ -27,6 +27,7 @@ const effective: Partial<Record<MethodName, object>> = {
   'JobService/ChangeWorkflow': { change: 'WORKFLOW_CHANGE_STEP_SUCCEEDED', step: 'first' },
   'JobService/SignalJob': { name: 'paid', value: 'chosen' },
   'JobService/RestKey': { fencing_token: 1, delay: 1 },
+  'JobService/ReadBatch': { fencing_token: 1, batch: 'chosen' },
   'JobService/PlaceShards': { fencing_token: 1 },
   'ScheduleService/TriggerOnNode': { node_id: `${marker}-node` },
   'JobService/SaveCheckpoint': { fencing_token: 1, sequence: 1, value: 'chosen' },

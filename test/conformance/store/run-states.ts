@@ -82,6 +82,7 @@ export function runStates(fixture: () => StoreFixture): void {
       outline('2', { finalState: 'FAILED', addedBy: idOf('1'), hadCheckpoint: true }),
       outline('1', { finalState: 'SUCCEEDED', hadCheckpoint: true }),
     ];
+    for (const each of expected) each.seq = (await row(each.id ?? ''))?.seq ?? 0;
     const { status } = open.store;
     expect(await status.listPartOutlines(runId)).toEqual(expected);
     expect(await status.listPartOutlines(runId, idOf('3'))).toEqual(expected.slice(2));

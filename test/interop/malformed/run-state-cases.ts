@@ -34,6 +34,16 @@ export const runStateRpcs: Record<string, RequestRpc> = {
       { name: 'an unknown instance', request: rest, code: status.FAILED_PRECONDITION, reason: 'ATTEMPT_OVER' },
     ],
   },
+  'JobService/ReadBatch': {
+    type: 'ReadBatchRequest',
+    valid: () => rest,
+    code: status.FAILED_PRECONDITION,
+    cases: [
+      refused('nothing', {}, /node_group is ""/),
+      refused('a name with a quote', { ...rest, batch: 'a"b' }, /batch is/),
+      refused('a token of no reply', { ...rest, batch: 'a', page_token: '-1' }, /page_token is/),
+    ],
+  },
   'JobService/PlaceShards': {
     type: 'PlaceShardsRequest',
     valid: () => rest,

@@ -1,6 +1,6 @@
 /** Runners and steps that pay, for retries that must keep their work. */
 import type { JobInput } from '../../../services/job-client/index.js';
-import { durable, type NewPart } from '../../../services/task-tracker/index.js';
+import { durable, type NamedPart } from '../../../services/task-tracker/index.js';
 import { Payouts, type RunnersOf, task } from '../payouts.js';
 import { minuteMs } from '../stage.js';
 
@@ -21,7 +21,7 @@ export function step(name: string, after: string[] = [], job: Job = { type: 'pay
 export const items = (job: Job = { type: 'pay' }): Job =>
   flow(step('list', [], { type: 'list' }), { ...step('each', ['list'], job), for_each: { step: 'list' } });
 
-const partsFor = (names: string[], type = 'pay'): NewPart[] => names.map((name) => ({ name, type, payload: name }));
+const partsFor = (names: string[], type = 'pay'): NamedPart[] => names.map((name) => ({ name, type, payload: name }));
 
 /** The runners that add parts fail before that while `database` is broken. */
 function runnersOf(bank: () => Payouts): RunnersOf {
@@ -39,6 +39,10 @@ function runnersOf(bank: () => Payouts): RunnersOf {
       await addParts(partsFor(['first']));
       await waitForParts();
       await addParts(partsFor(query('a', 'z')));
+    },
+    named: async ({ runParts, save }) => {
+      await save('begun');
+      if ((await runParts('pay', partsFor(query('a', 'z')))).failed > 0) throw new Error('a part has failed');
     },
     saving: async ({ checkpoint, save }) => {
       if (!checkpoint) await pay('a').then(() => save('paid'));

@@ -187,3 +187,26 @@ describe.each([false, true])('a retry that waits for an approval, with a deploym
     expect([await bank.stateOf(second.id), bank.paid]).toEqual([state, paid]);
   });
 });
+
+describe('runParts', () => {
+  it('fails a retry whose earlier run is deleted before it comes to the batch', async () => {
+    const [bank, first] = await failedRun({ type: 'named' });
+    const second = await retryAfterDeletion(bank, first);
+    expect([await bank.stateOf(second), bank.paid]).toEqual(['FAILED', ['a']]);
+    expect(await forcedPayments(bank, second)).toEqual(['a', 'z']);
+  });
+
+  it('goes on in a retry that outlives its earlier run in a sleep', async () => {
+    const main = durable(async ({ runParts, sleep }) => {
+      for (const name of ['a', 'z', 'reminder']) {
+        if (name === 'reminder') await sleep('grace', '5h');
+        if ((await runParts(name, [{ name, type: 'pay', payload: name }])).failed > 0) throw new Error('unpaid');
+      }
+    });
+    const [bank, first] = await failedRun({ type: 'main' }, ['z'], { main });
+    const second = await bank.retry(first, onlyFailed);
+    await outlive(bank, first);
+    await bank.stage.advance(300 * minuteMs);
+    expect([await bank.stateOf(second.id), bank.paid]).toEqual(['SUCCEEDED', ['a', 'z', 'reminder']]);
+  });
+});

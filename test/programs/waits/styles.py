@@ -155,6 +155,13 @@ runners = dict(
     charge=book,
     receipt=book,
 )
-for job_type, style in runners.items():
-    worker.runner(job_type)(lambda task, style=style: style(Billing(task)))
-worker.run()
+
+
+def serve(styles):
+    for job_type, style in styles.items():
+        worker.runner(job_type)(lambda task, style=style: style(Billing(task)))
+    worker.run()
+
+
+if __name__ == "__main__":
+    serve(runners)

@@ -3,7 +3,8 @@ import { once } from 'node:events';
 import {
   DoNotRetry,
   type EndedParts,
-  type NewPart,
+  type NamedPart,
+  type PartInput,
   Outcome,
   type Runner,
   type RunnerContext,
@@ -12,21 +13,22 @@ import {
 import { Records } from '../records.js';
 import type { table } from './table.js';
 
-type Item = { name: string; result: string };
+export type Item = { name: string; result: string };
 
-const recordsOf = (task: string): Records => new Records(process.env['TEST_RECORDS'] ?? '', task);
+export const recordsOf = (task: string): Records => new Records(process.env['TEST_RECORDS'] ?? '', task);
 const itemsOf = (...names: string[]): Item[] => names.map((name) => ({ name, result: name }));
-const customers = itemsOf('ann', 'bob', 'cy');
-const parts = (type: string, items: Item[]): NewPart[] =>
+export const customers = itemsOf('ann', 'bob', 'cy');
+export const parts = (type: string, items: Item[]): NamedPart[] =>
   items.map(({ name, result }) => ({ name: `${type}-${name}`, type, payload: result }));
-const charges = (items: Item[]): NewPart[] => parts('charge', items);
-const numbered = (items: Item[]): NewPart[] => charges(items.map((item, at) => ({ ...item, name: String(at) })));
-const unnamed = (named: NewPart[]): NewPart[] => named.map(({ name: _name, ...part }) => part);
+export const charges = (items: Item[]): NamedPart[] => parts('charge', items);
+export const numbered = (items: Item[]): NamedPart[] =>
+  charges(items.map((item, at) => ({ ...item, name: String(at) })));
+const unnamed = (named: PartInput[]): PartInput[] => named.map(({ name: _name, ...part }) => part);
 const only = (type: string, items: Item[]): Item[] => items.filter(({ name }) => name.startsWith(type));
-const meters = parts('meter', customers);
+export const meters = parts('meter', customers);
 
 /** The building blocks of the styles. */
-class Billing {
+export class Billing {
   readonly context: RunnerContext;
   readonly records: Records;
   #hasSecondCharge = false;
@@ -35,13 +37,13 @@ class Billing {
     [this.context, this.records] = [context, recordsOf(context.rootTaskId)];
   }
 
-  async add(added: NewPart[], flag?: string): Promise<void> {
+  async add(added: PartInput[], flag?: string): Promise<void> {
     await this.context.addParts(added);
     this.#hasSecondCharge ||= added.some(({ type, payload }) => type === 'charge' && payload === 'bob');
     if (flag) this.records.set(flag);
   }
 
-  async wait(added?: NewPart[], flag?: string): Promise<EndedParts> {
+  async wait(added?: PartInput[], flag?: string): Promise<EndedParts> {
     if (added) await this.add(added, flag);
     if (this.#hasSecondCharge) this.records.set('waiting');
     const ended = await this.context.waitForParts();
@@ -49,7 +51,7 @@ class Billing {
     return ended;
   }
 
-  async read(added?: NewPart[], flag?: string): Promise<Item[]> {
+  async read(added?: PartInput[], flag?: string): Promise<Item[]> {
     const items: Item[] = [];
     for await (const item of (await this.wait(added, flag)).results()) items.push(item);
     return items;
@@ -66,7 +68,7 @@ class Billing {
     return only('charge', this.records.has('added') ? items : await this.read(charges(items), 'added'));
   }
 
-  async page(all: NewPart[]): Promise<void> {
+  async page(all: PartInput[]): Promise<void> {
     for (let at = Number(this.context.checkpoint ?? 0); at < all.length; at++) {
       await this.wait(all.slice(at, at + 1));
       await this.context.save(at + 1);
@@ -146,11 +148,11 @@ const book: Runner = async ({ job, rootTaskId, signal }) => {
   return `${customer} 4711`;
 };
 
+export const workRunners: Record<string, Runner> = { meter: ({ job }) => job.text(), charge: book, receipt: book };
+
 export const runners: Runners = {
   ...Object.fromEntries(
     Object.entries(styles).map(([type, style]): [string, Runner] => [type, (context) => style(new Billing(context))]),
   ),
-  meter: ({ job }) => job.text(),
-  charge: book,
-  receipt: book,
+  ...workRunners,
 };

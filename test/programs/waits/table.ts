@@ -54,12 +54,24 @@ export interface Subject {
   start: (site: Site) => (fault: Fault) => Promise<unknown>;
   /** Whether the retry of a style needs force. */
   needsForce?: (style: string) => boolean;
+  /** Address of an empty database. Default: SQLite. */
+  store?: string;
+}
+
+export function nodeWorker(runners: URL): Subject['start'] {
+  return (site) => {
+    const worker = site.startWorker(runners);
+    return (fault) => {
+      if (fault === 'kill') worker.kill();
+      return worker.stop();
+    };
+  };
 }
 
 /** Plays one column of the table, with all styles side by side. */
-export async function expectColumn(fault: Fault, { rows, start, needsForce }: Subject): Promise<void> {
+export async function expectColumn(fault: Fault, { rows, start, needsForce, store }: Subject): Promise<void> {
   const site = new Site(packageRoot);
-  await site.start();
+  await site.start(store);
   onTestFinished(() => site.close());
   const [styles, bank, stop] = [Object.keys(rows), site.recordsOf('bank'), start(site)];
   bank.set({ none: 'open', retry: 'declines', deployment: 'slow', kill: 'slow' }[fault]);
@@ -93,6 +105,8 @@ export async function expectColumn(fault: Fault, { rows, start, needsForce }: Su
 async function isAtRest(site: Site, style: string): Promise<boolean> {
   const records = site.recordsOf(style);
   if (!records.has('charging') || !(records.has('waiting') || style === 'returnsParts')) return false;
+  // Concurrent branches have no live part between two batches.
+  if (style === 'branches' && records.effects.length < 2) return false;
   const { instance_id: parent } = await site.client.get({ task_id: style, node_group: 'shop' });
   const { instances } = await site.client.list({ node_group: 'shop', parent, states: ['READY', 'EXECUTING'] });
   return instances.length === 1;

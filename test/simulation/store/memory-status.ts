@@ -127,8 +127,10 @@ export class MemoryStatus implements StatusStore {
         .filter(({ id, state }) => id >= from && id < (beforeId ?? before) && state !== 'IGNORED')
         .toSorted((a, b) => (a.id < b.id ? 1 : -1))
         .map((row) => {
-          const { id, taskId, parent, type, state, endedAt } = instanceRow(row, undefined);
+          const { seq, id, taskId, parent, type, state, endedAt } = instanceRow(row, undefined);
           return {
+            seq,
+            origin: row.policy.origin,
             id,
             taskId,
             parent,

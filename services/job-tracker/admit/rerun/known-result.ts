@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
 import { RefusedWork } from './refused-work.js';
-import { isForDeletedRun } from '../../../../shared/job/ends/end-cause.js';
 import { LRUCache } from 'lru-cache';
 import { LtsError, toLtsError } from '../../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
@@ -22,6 +21,9 @@ import type { InstanceRow } from '../../store/status-store.js';
 import type { RunState } from '../../store/run-state-store.js';
 import { repeatedState, stateLeftBy } from './repeated-state.js';
 import { onlyStepElsewhere } from '../../../../shared/workflow/step-elsewhere.js';
+import { batchOf } from '../../../../shared/workflow/batches.js';
+import { requireSameBatch } from '../batches/batch-parts.js';
+import { isBeyondDeleted } from './deleted-runs.js';
 
 /** Time after which an earlier run that no retry has asked for is forgotten. It holds an entry for each numbered part. */
 const idleRunMs = 10 * 60_000;
@@ -126,7 +128,10 @@ export class KnownResults {
     if (earlier !== undefined && earlier.nodeGroup !== job.node_group) return undefined;
     const stored = decodeJob(earlier?.job ?? Buffer.alloc(0));
     const hasSucceeded = earlier?.state === 'SUCCEEDED';
-    const isSame = earlier !== undefined && isSamePart(stored, job);
+    const batch = batchOf(job.parent);
+    if (batch) requireSameBatch(earlier, batch);
+    const isByName = batch !== undefined && (await positions.keyOf(job.task_id)) === name;
+    const isSame = earlier !== undefined && (isByName || isSamePart(stored, job));
     const [isChanged, isNamed] = [!isSame && !job.shard, !job.parent?.occurrence];
     // A position says nothing about the work.
     const isAbsent = earlier === undefined || (isChanged && (await positions.keyOf(earlier.taskId)) !== name);
@@ -182,12 +187,12 @@ export class KnownResults {
     const isStep = readGivenFields(adder?.job ?? Buffer.alloc(0)).parent?.step;
     const own = adder?.parent !== undefined && !isStep ? await status.findInstance({ id: adder.parent }) : adder;
     if (own === undefined) return;
-    for (const run of await withRepeated(this.#store, own)) {
+    const runs = await withRepeated(this.#store, own);
+    if (await isBeyondDeleted(this.#store, runs)) return;
+    for (const run of batchOf(job.parent) ? [] : runs) {
       const checkpoint = run.runState?.checkpoint;
-      if (run !== own && isForDeletedRun(run.endCause)) return;
-      // A run gets the checkpoint of an earlier one only together with its parts.
+      // A run gets the checkpoint of an earlier one only together with its parts, except those of batches.
       if (checkpoint && (checkpoint.startsWith(journalPrefix) || (await hasParts(this.#store, run)))) return;
-      if ((await status.listAttempts(run.id)).some(({ outcome }) => outcome === 'SLEEPS')) return;
     }
     await this.#refuseNew(job, own.id);
   }

@@ -1,7 +1,8 @@
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
-import { hasParts } from '../../queue/part-pages.js';
+import { batchOf } from '../../../../shared/workflow/batches.js';
+import { hasParts, partPages } from '../../queue/part-pages.js';
 import type { RunState } from '../../store/run-state-store.js';
 import type { InstanceRow, WithStatus } from '../../store/status-store.js';
 
@@ -16,9 +17,14 @@ export async function repeatedState(
   if (id === '') return undefined;
   const earlier = await store.status.findInstance({ id });
   if (earlier?.nodeGroup !== group) return undefined;
-  const hasOtherData = (): boolean =>
-    Boolean(root) && !decodeJob(earlier.job ?? Buffer.alloc(0)).payload.equals(payload);
-  const state = await stateLeftBy(earlier, async () => hasOtherData() || hasParts(store, earlier));
+  const losesCheckpoint = async (): Promise<boolean> => {
+    if (!decodeJob(earlier.job ?? Buffer.alloc(0)).payload.equals(payload))
+      return Boolean(root) || hasParts(store, earlier);
+    // A batch finds its earlier parts by itself.
+    for await (const parts of partPages(store, earlier)) if (!parts.every(batchOf)) return true;
+    return false;
+  };
+  const state = await stateLeftBy(earlier, losesCheckpoint);
   if (!rerun?.from_steps.length || earlier.type !== builtInTypes.workflow) return state;
   const unseen = Object.entries(state?.signals ?? {}).filter(([name]) => earlier.unseenSignals?.includes(name));
   return unseen.length > 0 ? { checkpoint: '', signals: Object.fromEntries(unseen) } : undefined;

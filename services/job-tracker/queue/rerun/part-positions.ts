@@ -9,6 +9,7 @@
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import { contentHashOf } from '../../../../shared/workflow/part-content.js';
 import { partIdOf } from '../../../../shared/workflow/part-id.js';
+import { batchOf } from '../../../../shared/workflow/batches.js';
 import type { PartKey } from '../../store/queue-rows.js';
 import type { InstanceRow, WithStatus } from '../../store/status-store.js';
 import { partsWithJobs } from '../part-pages.js';
@@ -110,7 +111,7 @@ export class PartPositions {
       const [job, place] = [decodeJob(bytes), placeOf(row.taskId)];
       const adderId = job.parent?.added_by ?? '';
       counts.set(adderId, (counts.get(adderId) ?? 0) + 1);
-      if (!place || job.shard || adderId !== idOf(place.adder)) continue;
+      if (!place || job.shard || batchOf(row) || adderId !== idOf(place.adder)) continue;
       const { adder, position } = place;
       const siblings: Siblings = byAdder.get(adder) ?? {
         contents: new Map(),

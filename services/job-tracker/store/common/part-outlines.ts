@@ -11,6 +11,7 @@ export const maxOutlineBytes = 32 * 1024 * 1024;
 
 /** The columns of an outline that both stores have in the same form. */
 export interface OutlineColumns {
+  seq: number;
   taskId: string;
   type: string;
   policy: string | null;
@@ -32,10 +33,12 @@ export function outlineSearch(runId: string, beforeId?: string): IdRange & { add
 export function toOutline(id: string, data: OutlineColumns): PartOutline {
   const { taskId, parent } = namesOf(data.taskId, 0);
   return {
+    seq: data.seq,
     id,
     taskId,
     parent,
     type: data.type,
+    origin: policyOf(data.policy).origin,
     finalState: data.state === null ? undefined : stateOf(data.state),
     isAtMostOnce: policyOf(data.policy).failOnLoss,
     hadCheckpoint: Boolean(data.hadCheckpoint),

@@ -107,10 +107,10 @@ const pageOfFitting = pageSelect(`i.seq = ANY ($1::bigint[]) AND ${isFitting}`, 
 const pageByIds = pageSelect(`i.id >= $1 AND i.id < $10 AND ${isFitting}`, '$9', 'id');
 const pageOfIds = pageSelect(`i.id = ANY ($1::uuid[]) AND ${isFitting}`, '$9', 'id');
 
-const outlinesSelect = `SELECT i.id, i.task_id AS "taskId", i.type, i.policy, e.state, e.checkpoint IS NOT NULL AS "hadCheckpoint",
+const outlinesSelect = `SELECT i.seq, i.id, i.task_id AS "taskId", i.type, i.policy, e.state, e.checkpoint IS NOT NULL AS "hadCheckpoint",
     encode(substr(i.job, nullif(position($3::bytea IN i.job), 0) + 2, 36), 'escape') AS "addedBy"
   FROM (SELECT *, sum(octet_length(job)) OVER (ORDER BY id DESC) - octet_length(job) AS bytes FROM (
-    SELECT id, task_id, type, policy, job FROM lts.instance i WHERE id >= $1 AND id < $2 AND ${isInstance} ORDER BY id DESC LIMIT ${maxOutlineRows}) q) i
+    SELECT seq, id, task_id, type, policy, job FROM lts.instance i WHERE id >= $1 AND id < $2 AND ${isInstance} ORDER BY id DESC LIMIT ${maxOutlineRows}) q) i
   LEFT JOIN LATERAL (SELECT state, checkpoint FROM lts.ended WHERE id = i.id AND id >= $1 AND id < $2 OFFSET 0) e ON true
   WHERE i.bytes < ${maxOutlineBytes} ORDER BY i.id DESC`;
 

@@ -87,7 +87,7 @@ const fittingSelect = `SELECT ${columns}, NULL AS job FROM json_each(@seqs) v CR
 const byIdsSelect = `SELECT ${columns}, NULL AS job FROM (SELECT seq FROM instance WHERE id >= @first AND id < @last ORDER BY id DESC) v
   CROSS JOIN instance i ON i.seq = v.seq ${joins} WHERE ${isFitting} ORDER BY i.id DESC LIMIT @limit`;
 
-const outlinesSelect = `SELECT i.id, i.task_id AS taskId, i.type, i.policy, e.state, e.checkpoint IS NOT NULL AS hadCheckpoint,
+const outlinesSelect = `SELECT i.seq, i.id, i.task_id AS taskId, i.type, i.policy, e.state, e.checkpoint IS NOT NULL AS hadCheckpoint,
     CAST(substr(i.job, nullif(instr(i.job, @addedBy), 0) + 2, 36) AS TEXT) AS addedBy, length(i.job) AS bytes
   FROM instance i LEFT JOIN ended e ON e.seq = i.seq
   WHERE i.id >= unhex(@from, '-') AND i.id < unhex(@before, '-') AND ${isInstance} ORDER BY i.id DESC LIMIT ${maxOutlineRows}`;

@@ -1,0 +1,126 @@
+/*
+ * The batches of a run, in the owner's memory. The store has no index of them, so the parts of the run and of the runs
+ * that it repeats are read once for each attempt. Later parts are entered as they are committed.
+ */
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
+import { batchOf } from '../../../../shared/workflow/batches.js';
+import { partIdOf } from '../../../../shared/workflow/part-id.js';
+import type { Execution } from '../../queue/owned-groups.js';
+import { partOutlines } from '../../queue/part-pages.js';
+import type { ObstacleStore } from '../../queue/rerun/done-work.js';
+import { withRepeated } from '../../store/find-runs.js';
+import type { PartOutline } from '../../store/status-store.js';
+import type { Admit } from '../../store/transitions.js';
+import { requireKeptChain } from '../rerun/deleted-runs.js';
+
+/** A name within a run. */
+export interface Member {
+  /** Its id in this run. */
+  id: string;
+  type: string;
+  /** Position in the order in which the names were first stored. */
+  rank: number;
+  batch?: Batch;
+  /** For a part without a batch: the parts that it has added. */
+  added?: Member[];
+}
+
+export class Batch {
+  readonly members: Member[] = [];
+  /** Stored members whose end has not been read. */
+  readonly open = new Set<Member>();
+  /** Members that only an earlier run has: their id there, and the number of parts through which they were added. */
+  readonly owed = new Map<Member, { id: string; depth: number }>();
+  /** Members that `addParts` has stored. The store does not know their batch. */
+  readonly joined = new Set<Member>();
+  failed = 0;
+  /** The newest check of its end. Checks run one after the other. */
+  checking: Promise<unknown> = Promise.resolve();
+}
+
+export class BatchIndex {
+  readonly members = new Map<string, Member>();
+  /** Ids of the runs that it repeats, newest first. */
+  earlierIds: string[] = [];
+  /** Rank of the first name that is new in this attempt. */
+  firstNewRank = 0;
+  readonly #batches = new Map<string, Batch>();
+
+  batch(name: string): Batch {
+    if (!this.#batches.has(name)) this.#batches.set(name, new Batch());
+    return this.#batches.get(name) as Batch;
+  }
+
+  /** Enters a part that this run has stored. */
+  enter(part: Pick<PartOutline, 'id' | 'type' | 'origin' | 'addedBy'>): void {
+    const [member, name] = [this.#member(part.id, part.type), batchOf(part)];
+    const adder = this.members.get(part.addedBy ?? '');
+    const batch = member.batch ?? (name === undefined ? adder?.batch : this.batch(name));
+    if (batch) this.join(member, batch);
+    else if (adder) (adder.added ??= []).push(member);
+  }
+
+  /** Makes a stored part a member of a batch, with the parts that it has added. */
+  join(member: Member, batch: Batch): void {
+    if (member.batch && !batch.owed.delete(member)) return;
+    if (!member.batch) (member.batch = batch).members.push(member);
+    batch.open.add(member);
+    for (const each of member.added ?? []) this.join(each, batch);
+  }
+
+  enterEarlier(runId: string, parts: readonly PartOutline[]): void {
+    const depths = new Map<string, number>();
+    for (const part of parts) {
+      const [member, name] = [this.#member(partIdOf(runId, part.taskId), part.type), batchOf(part)];
+      const depth = (depths.get(part.addedBy ?? '') ?? -1) + 1;
+      depths.set(part.id, depth);
+      if (name !== undefined && !member.batch) (member.batch = this.batch(name)).members.push(member);
+      member.batch?.owed.set(member, { id: part.id, depth });
+    }
+  }
+
+  #member(id: string, type: string): Member {
+    const member = this.members.get(id) ?? { id, type, rank: this.members.size };
+    this.members.set(id, Object.assign(member, { type }));
+    return member;
+  }
+}
+
+const indexes = new WeakMap<Execution, Promise<BatchIndex>>();
+
+export function batchIndexOf(store: ObstacleStore, run: Execution): Promise<BatchIndex> {
+  const known = indexes.get(run);
+  if (known) return known;
+  const index = readIndex(store, run.id);
+  indexes.set(run, index);
+  index.catch(() => indexes.delete(run));
+  return index;
+}
+
+/** Enters a committed part if its run has an index, ahead of all later uses of that. */
+export function enterCommitted(run: Execution | undefined, { id, type, policy, job }: Admit): void {
+  (run && indexes.get(run))?.then(
+    (index) => {
+      const addedBy = batchOf(policy) ? undefined : decodeJob(job).parent?.added_by;
+      index.enter({ id, type, origin: policy.origin, addedBy });
+    },
+    () => undefined,
+  );
+}
+
+async function readIndex(store: ObstacleStore, runId: string): Promise<BatchIndex> {
+  const [index, own] = [new BatchIndex(), await store.status.findInstance({ id: runId })];
+  index.earlierIds = own ? (await withRepeated(store, own)).slice(1).map(({ id }) => id) : [];
+  for (const id of index.earlierIds.toReversed()) index.enterEarlier(runId, await partsInOrder(store, id));
+  for (const part of await partsInOrder(store, runId)) index.enter(part);
+  index.firstNewRank = index.members.size;
+  // The retention deletes parts only after their run, so the lists of runs that are still kept were complete.
+  if (own) await requireKeptChain(store, own);
+  return index;
+}
+
+async function partsInOrder(store: ObstacleStore, runId: string): Promise<PartOutline[]> {
+  const parts: PartOutline[] = [];
+  for await (const page of partOutlines(store, runId)) parts.push(...page);
+  return parts.sort((a, b) => a.seq - b.seq);
+}

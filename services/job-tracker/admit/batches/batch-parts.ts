@@ -1,0 +1,60 @@
+/* The admission of parts of a batch, which their name alone identifies. */
+import { LtsError } from '../../../../shared/errors/lts-error.js';
+import type { Parent__Output } from '../../../../shared/grpc/generated/lts/v1/Parent.js';
+import type { SubmitResult } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.js';
+import { batchOf, takenBy, unnamedOrigin } from '../../../../shared/workflow/batches.js';
+import type { Execution } from '../../queue/owned-groups.js';
+import type { ObstacleStore } from '../../queue/rerun/done-work.js';
+import { placeOf } from '../../queue/rerun/part-positions.js';
+import { ownsParts } from '../../queue/running-parts.js';
+import type { InstanceRow } from '../../store/status-store.js';
+import { namesOf } from '../../store/task-key.js';
+import type { Admit } from '../../store/transitions.js';
+import { batchIndexOf } from './batch-index.js';
+
+/** Gives a part of a part the origin of its adder. Throws INVALID_ARGUMENT if it would be in a batch without a name. */
+export function inheritOrigin(parent: Parent__Output, adder: Execution | undefined): void {
+  if (adder === undefined || ownsParts(adder)) return;
+  const batch = batchOf(adder.policy);
+  if (batch && parent.origin === unnamedOrigin)
+    throw new LtsError('INVALID_ARGUMENT', `it needs a name, because its adder is in batch ${batch}`);
+  parent.origin = adder.policy.origin ?? '';
+}
+
+/** Throws INVALID_ARGUMENT if another batch has the name. Its result would pass for that of work which never ran. */
+export function requireSameBatch(stored: InstanceRow | undefined, batch: string): void {
+  const other = batchOf(stored) ?? batch;
+  if (other !== batch) throw new LtsError('INVALID_ARGUMENT', takenBy(other));
+}
+
+/**
+ * Corrects the store's answer for a part of a batch: other content is no conflict. A part that `addParts` has stored
+ * joins the batch, which DUPLICATE_IGNORED tells the worker.
+ *
+ * @param run the current attempt of its run, if there is one
+ */
+export async function answerByName(
+  store: ObstacleStore,
+  run: Execution | undefined,
+  { id, taskId, policy }: Admit,
+  answer: SubmitResult,
+): Promise<SubmitResult> {
+  const hasChanged = answer.reason === 'INSTANCE_ID_CONFLICT';
+  if (answer.reason && !hasChanged) return answer;
+  const [name, index] = [batchOf(policy) ?? '', run && (await batchIndexOf(store, run))];
+  const [member, batch] = [index?.members.get(id), index?.batch(name)];
+  if (!batch || member?.batch !== batch) {
+    const stored = await store.status.findInstance({ id });
+    requireSameBatch(stored, name);
+    // A position says nothing about the work.
+    if (hasChanged && !batchOf(stored) && placeOf(stored?.taskId ?? '')) return answer;
+    if (member?.batch && member.batch !== batch)
+      throw new LtsError('INVALID_ARGUMENT', 'its name belongs to another batch');
+    if (member && batch?.joined.add(member)) index?.join(member, batch);
+  }
+  if (member && batch?.joined.has(member)) return { instance_id: id, outcome: 'SUBMIT_OUTCOME_DUPLICATE_IGNORED' };
+  if (!hasChanged) return answer;
+  const isTwice = index && member && member.rank >= index.firstNewRank;
+  const message = isTwice ? `two different parts are named ${namesOf(taskId, 0).taskId}; only the first runs` : '';
+  return { instance_id: id, outcome: 'SUBMIT_OUTCOME_ACCEPTED', message };
+}

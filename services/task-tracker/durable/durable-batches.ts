@@ -1,0 +1,38 @@
+/*
+ * `runParts` in a durable run. Outside of steps, its wait is a step: so other branches go on meanwhile, races end as they did
+ * the first time, and a retry knows which steps have followed failed parts. The results always come from the JobTracker.
+ */
+import { batchWaitPrefix } from '../../../shared/workflow/journal.js';
+import type { JobContext } from '../run/job-context.js';
+import type { EndedParts } from '../run/runner.js';
+import type { DurableAttempt } from './durable-attempt.js';
+import type { DurableContext } from './types.js';
+
+export function durableBatches(
+  context: JobContext,
+  attempt: DurableAttempt,
+  step: DurableContext['step'],
+): DurableContext['runParts'] {
+  const calls = new Map<string, number>();
+  return async (name, parts) => {
+    const { batches } = context.parts;
+    if (attempt.isInStep) {
+      const ended = await batches.run(name, parts);
+      return ended.failed > 0 ? attempt.waitInStep(Promise.resolve(ended)) : ended;
+    }
+    const count = (calls.get(name) ?? 0) + 1;
+    calls.set(name, count);
+    const entry = batchWaitPrefix + name + (count > 1 ? ` (${count})` : '');
+    await attempt.addParts(() => batches.give(name, parts), entry);
+    let ended: EndedParts | undefined;
+    const wait = async (): Promise<{ failed: number }> => {
+      ended ??= await batches.wait(name, (page) => attempt.hold(page));
+      return { failed: ended.failed };
+    };
+    // It repeats no work, so it is tried again even in a run that works at most once.
+    const stored = await step(entry, wait, { retries: 3 });
+    // A replay may have given further parts.
+    if ((await attempt.hold(wait())).failed > 0 && stored.failed === 0) await step(`${entry} (later)`, wait);
+    return ended as EndedParts;
+  };
+}

@@ -1,0 +1,94 @@
+/* `runParts`. The JobTracker knows the parts of each batch, so the worker only gives parts, waits and reads. */
+import { toLtsError } from '../../../shared/errors/lts-error.js';
+import type { BatchResult__Output } from '../../../shared/grpc/generated/lts/v1/BatchResult.js';
+import type { ReadBatchResponse__Output } from '../../../shared/grpc/generated/lts/v1/ReadBatchResponse.js';
+import { batchNameCheck } from '../../../shared/job/job-names.js';
+import { isTruncatedResult, truncationOf } from '../../../shared/text/truncated.js';
+import { batchesSince } from '../../../shared/workflow/batches.js';
+import { failForDeletedRun } from '../run/noted-cause.js';
+import { DoNotRetry } from '../run/outcome.js';
+import type { EndedParts, PartResult, RunnerContext } from '../run/runner.js';
+import type { OwnerCalls } from './owner-calls.js';
+import type { PartsOwner } from './parts-owner.js';
+import type { RunParts } from './run-parts.js';
+
+type Page = Promise<ReadBatchResponse__Output>;
+type GivenParts = Parameters<RunnerContext['runParts']>[1];
+
+/** The batches of one attempt. */
+export class Batches {
+  /** The calls of `run` that have not ended. */
+  readonly open = new Set<Promise<EndedParts>>();
+  /** Ids of the given parts that `addParts` had stored. */
+  readonly joined = new Set<string>();
+  readonly #joinedCounts = new Map<string, number>();
+  readonly #owner: PartsOwner;
+  readonly #calls: OwnerCalls;
+  readonly #parts: RunParts;
+  #supported: Page | undefined;
+
+  constructor(owner: PartsOwner, calls: OwnerCalls, parts: RunParts) {
+    [this.#owner, this.#calls, this.#parts] = [owner, calls, parts];
+  }
+
+  run(name: string, parts: GivenParts): Promise<EndedParts> {
+    const ended: Promise<EndedParts> = this.give(name, parts)
+      .then(() => this.wait(name))
+      .finally(() => this.open.delete(ended));
+    this.open.add(ended);
+    return ended;
+  }
+
+  async give(name: string, parts: GivenParts): Promise<void> {
+    batchNameCheck(name, 'the name of a batch');
+    if (this.#owner.isPart)
+      throw new DoNotRetry('a part or shard cannot wait for parts; let it return addParts(…), and its run waits');
+    // An older tracker might run the parts without their batch.
+    await (this.#supported ??= this.#read(''));
+    await this.#parts.addToBatch(name, parts, (id) => {
+      if (!this.joined.has(id)) this.#joinedCounts.set(name, (this.#joinedCounts.get(name) ?? 0) + 1);
+      this.joined.add(id);
+    });
+  }
+
+  /** @param hold is put around each read of results */
+  async wait(name: string, hold: (page: Page) => Page = (page) => page): Promise<EndedParts> {
+    let end!: ReadBatchResponse__Output;
+    await this.#parts.waitWhile(async () => !(end = await this.#read(name)).ended);
+    return { failed: end.failed, results: () => this.#results(name, end.next_page_token, hold) };
+  }
+
+  async *#results(name: string, token: string, hold: (page: Page) => Page): AsyncIterable<PartResult> {
+    for (let page: Page | undefined = this.#read(name, token); page;) {
+      const { results, next_page_token: next }: ReadBatchResponse__Output = await hold(page);
+      page = next === '' ? undefined : this.#read(name, next);
+      page?.catch(() => undefined);
+      yield* results.map(toResult);
+    }
+  }
+
+  async #read(batch: string, page_token = ''): Page {
+    const { signal, instanceId: instance_id, nodeGroup: node_group, fencingToken: fencing_token } = this.#owner;
+    const joined = this.#joinedCounts.get(batch) ?? 0;
+    const request = { instance_id, node_group, fencing_token, batch, joined, page_token };
+    try {
+      const reply = await this.#calls.call(signal, 'JobService/ReadBatch', request);
+      return reply.refusal ? failForDeletedRun(signal) : reply;
+    } catch (error) {
+      if (toLtsError(error).reason !== 'UNSUPPORTED') throw error;
+      throw new Error(`runParts needs JobTrackers and gateways of ${batchesSince} or newer; update them`, {
+        cause: error,
+      });
+    }
+  }
+}
+
+/** A truncated result throws when it is read, since work on a part of a list would succeed. */
+function toResult({ name, instance_id: instanceId, succeeded, result, truncated }: BatchResult__Output): PartResult {
+  const part = { name, instanceId, succeeded, result, truncated };
+  if (!succeeded || !isTruncatedResult(result)) return part;
+  const get = (): never => {
+    throw new DoNotRetry(`the result of part ${name} ${truncationOf(result)}; store large data elsewhere`);
+  };
+  return Object.defineProperty(part, 'result', { get });
+}

@@ -1,0 +1,26 @@
+import { median } from '../frame/statistics.js';
+import type { Options } from '../options.js';
+import { type Report, table } from '../report.js';
+import { ratio, whole } from './numbers.js';
+import { onStage } from './subtasks.js';
+
+/** Compares the times of `runParts` and `addParts` for the same named parts, up to the last result, in turns. */
+export function batches(options: Options): Promise<Report> {
+  return onStage(options, async (stage) => {
+    const times = { addParts: [] as number[], runParts: [] as number[] };
+    const calls = ['addParts', 'runParts'] as const;
+    for (const call of calls) await stage.timeOfNamed(call, Math.ceil(options.jobs / 10));
+    for (let round = 0; round < options.rounds; round++)
+      for (const call of round % 2 === 0 ? calls : calls.toReversed())
+        times[call].push(await stage.timeOfNamed(call, options.jobs));
+    const [added, run] = [median(times.addParts), median(times.runParts)];
+    return {
+      text: [
+        `batches: ${options.store}; ${whole(options.jobs)} parts; medians of ${options.rounds}`,
+        table(['addParts ms', 'runParts ms', 'ratio'], [[whole(added), whole(run), ratio(run, added)]]),
+      ].join('\n'),
+      json: { scenario: 'batches', store: options.store, parts: options.jobs, time_ratio: run / added },
+      fault: undefined,
+    };
+  });
+}
