@@ -22,21 +22,12 @@ import type { OwnerCalls } from './owner-calls.js';
 import { PartEncoder, type PartPlace } from './part-encoder.js';
 import type { PartsOwner } from './parts-owner.js';
 import { ReplayedWaits } from './frozen-wait/replayed-waits.js';
-import { type Part, sendParts } from './send-parts.js';
+import { sendAll } from './send-all.js';
+import type { Part } from './send-parts.js';
 import { readStoredParts } from './frozen-wait/stored-parts.js';
 import { warnIfFromBeforeSleep } from './before-sleep.js';
 import { Batches } from './batches.js';
 
-/** Limits of one call. Other jobs of the group wait for its commit. */
-const maxBatchParts = 125;
-const maxBatchBytes = 2 * 1024 * 1024;
-/**
- * Batching window: the first part after this time is sent at once, so that a slow source does not wait for a full
- * batch.
- */
-const batchWindowMs = 200;
-/** Maximum concurrent calls. The tracker checks one while it stores the other. */
-const maxCallsInFlight = 2;
 /** Results on one page. The tracker starts no job while it encodes a page. */
 const resultsPerPage = 100;
 /** Maximum pause between two listings of the unfinished parts, while they need polling. */
@@ -144,7 +135,7 @@ export class RunParts {
     };
     const send = async (): Promise<number> => {
       if (Array.isArray(parts)) replay?.previewParts(parts as PartInput[]);
-      return this.#sendAll(parts, partOf, onStored);
+      return sendAll(this.#calls, this.#owner, parts, partOf, onStored);
     };
     const preparing = [this.#recount?.(), replay?.prepare()].filter((promise) => promise !== undefined);
     const adding: Promise<number> = (preparing.length > 0 ? Promise.all(preparing).then(send) : send())
@@ -176,7 +167,7 @@ export class RunParts {
       if (!part.name) throw new DoNotRetry(`a part of batch ${batch} has no name; build one from your own ids`);
       return this.#encoder.encode(part, false, place);
     };
-    await this.#sendAll(parts, partOf, (_name, id) => (this.#newestId = id), onJoined);
+    await sendAll(this.#calls, this.#owner, parts, partOf, (_name, id) => (this.#newestId = id), onJoined);
   }
 
   /** Waits without a slot for some of the parts. Code of the runner follows. */
@@ -269,51 +260,13 @@ export class RunParts {
       });
       return { name: job.task_id ?? '', bytes };
     };
-    await this.#sendAll(steps, partOf, (name, id) => ids.set(name, id));
+    await sendAll(this.#calls, this.#owner, steps, partOf, (name, id) => ids.set(name, id));
     return ids;
   }
 
   /** Releases the slot of the run. */
   needsNoSlot(canHandOver = true): void {
     this.#owner.onWaiting(canHandOver);
-  }
-
-  async #sendAll<T>(
-    parts: Iterable<T> | AsyncIterable<T>,
-    partOf: (part: T) => Part,
-    onStored: (name: string, id: string) => void,
-    onJoined?: (id: string) => void,
-  ): Promise<number> {
-    const { signal } = this.#owner;
-    const { clock } = this.#calls;
-    const sending: Promise<void>[] = [];
-    let batch: Part[] = [];
-    let bytes = 0;
-    let sentAt = clock.monotonic();
-    const send = async (): Promise<void> => {
-      if (sending.length === maxCallsInFlight) await sending.shift();
-      const sent = batch;
-      [batch, bytes, sentAt] = [[], 0, clock.monotonic()];
-      const call = sendParts(this.#calls, signal, sent, (text) => this.#owner.warn(text), onJoined).then((stored) =>
-        stored.forEach((id, i) => onStored(sent[i]?.name ?? '', id)),
-      );
-      // The call may reject before it is awaited.
-      call.catch(() => undefined);
-      sending.push(call);
-    };
-    let count = 0;
-    for await (const part of parts) {
-      signal.throwIfAborted();
-      const added = partOf(part);
-      if (batch.length > 0 && bytes + added.bytes.length > maxBatchBytes) await send();
-      batch.push(added);
-      bytes += added.bytes.length;
-      count++;
-      if (batch.length === maxBatchParts || clock.monotonic() - sentAt >= batchWindowMs) await send();
-    }
-    if (batch.length > 0) await send();
-    await Promise.all(sending);
-    return count;
   }
 
   /**
