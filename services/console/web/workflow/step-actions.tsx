@@ -7,7 +7,7 @@ import { call } from '../state/call.js';
 import type { Request, Run } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 import type { KnownSteps } from './shown-steps.js';
-import { stepsOfRetry, remainingSteps } from './predict-steps.js';
+import { stepsOfRetry, remainingSteps } from '../../../../shared/workflow/predict-steps.js';
 
 /** Actions on a step: the RetryJobs field for an ended run, and the ChangeWorkflow value for a live one. */
 const choices = {

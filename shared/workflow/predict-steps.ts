@@ -1,7 +1,7 @@
-import type { Rerun } from '../../../../shared/grpc/generated/lts/v1/Rerun.js';
-import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
-import { planAgain } from '../../../../shared/workflow/plan-again.js';
-import { type BegunStep, planSteps } from '../../../../shared/workflow/plan-steps.js';
+import type { Rerun } from '../grpc/generated/lts/v1/Rerun.js';
+import type { Workflow } from '../grpc/generated/lts/v1/Workflow.js';
+import { planAgain } from './plan-again.js';
+import { type BegunStep, planSteps } from './plan-steps.js';
 
 type Begun = ReadonlyMap<string, BegunStep>;
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { BegunStep } from '../../../../shared/workflow/plan-steps.js';
+import type { BegunStep } from './plan-steps.js';
 import { stepsOfRetry, remainingSteps } from './predict-steps.js';
 
 const step = (name: string, ...after: object[]): object => ({ name, after });
