@@ -2,6 +2,7 @@
  * The client library: everything that an application uses.
  */
 export { LtsError } from '../../shared/errors/lts-error.js';
+export type { ForceReason } from '../../shared/errors/force-advice.js';
 export type { Reason } from '../../shared/errors/reasons.js';
 export type { CancelJobRequest } from '../../shared/grpc/generated/lts/v1/CancelJobRequest.js';
 export type { CancelJobResponse } from '../../shared/grpc/generated/lts/v1/CancelJobResponse.js';
@@ -20,7 +21,7 @@ export { JobFailed, type RunOptions } from './jobs/run-job.js';
 export type { JobResult, ResultHandler, ResultSubscription } from './results/result-receiver.js';
 export type { AppliedDefinitions, Definitions } from './schedules/apply.js';
 export type { NewCalendar } from './schedules/calendars.js';
-export type { NewPreview, NewTrigger, ScheduleChange, ScheduleFilter } from './schedules/schedules.js';
+export type { NewBackfill, NewPreview, NewTrigger, ScheduleChange, ScheduleFilter } from './schedules/schedules.js';
 export { sqlOutbox } from './transactional/sql-outbox.js';
 export type {
   DuplicateRow,
@@ -45,7 +46,7 @@ export type {
   NewWorkflow,
 } from '../../shared/job/new-fields.js';
 export type { ListedStep } from '../../shared/workflow/list-steps.js';
-export type { DecisionOptions, HoldOptions } from './workflows/workflows.js';
+export type { DecisionOptions, HoldOptions, StepRetry } from './workflows/workflows.js';
 export type {
   CronReading,
   NewBlockingPolicy,

@@ -4,6 +4,7 @@ import { LtsError, messageOf, toLtsError } from './lts-error.js';
 import { httpAnswer } from './proxy-answer.js';
 import { type Reason, reasons } from './reasons.js';
 import { addDetails, violatedField } from './status-details.js';
+import type { ForceReason } from './force-advice.js';
 
 /** Trailing metadata with the stable reason. */
 export const reasonKey = 'lts-reason';
@@ -13,6 +14,8 @@ export const ownerKey = 'lts-owner';
 export const mayBeStoredKey = 'lts-may-be-stored';
 /** Trailing metadata with the id of a job whose outcome is unknown. */
 const instanceIdKey = 'lts-instance-id';
+/** Trailing metadata with the reasons for which a repair needs force, separated by spaces. */
+const forceKey = 'lts-force-reasons';
 
 /** Trailing metadata with the time to wait before the next try. gRPC clients that retry by themselves follow it. */
 const waitKey = 'grpc-retry-pushback-ms';
@@ -35,6 +38,7 @@ export function toGrpcStatus(
   if (known.retryAfterMs !== undefined) metadata.set(waitKey, String(known.retryAfterMs));
   if (known.mayBeStored) metadata.set(mayBeStoredKey, 'true');
   if (known.mayBeStored && known.instanceId !== undefined) metadata.set(instanceIdKey, known.instanceId);
+  if (known.forceReasons) metadata.set(forceKey, known.forceReasons.join(' '));
   let details = known.message;
   if (known.reason === 'INTERNAL') {
     const correlationId = randomUUID();
@@ -83,6 +87,7 @@ export function fromGrpcError(error: unknown): LtsError {
       : `the server does not know ${unknownCall}: its version is older than that of the caller, or it is another service; update it, or check the address`;
   return new LtsError(reason, message, {
     cause: error,
+    forceReasons: call.metadata?.get(forceKey)[0]?.toString().split(' ') as ForceReason[] | undefined,
     field: violatedField(call.metadata),
     mayBeStored: (call.metadata?.get(mayBeStoredKey).length ?? 0) > 0,
     ...(instanceId === undefined ? {} : { instanceId }),

@@ -1,5 +1,6 @@
 import type { Reason } from './reasons.js';
 import { shareClass } from './share-class.js';
+import type { ForceReason } from './force-advice.js';
 
 /** Options of an LtsError. */
 export interface LtsErrorOptions {
@@ -15,6 +16,8 @@ export interface LtsErrorOptions {
   instanceId?: string;
   /** Path of the wrong field. */
   field?: string | undefined;
+  /** Reasons for which a repair needs `force`. */
+  forceReasons?: readonly ForceReason[] | undefined;
 }
 
 /** The error class of LTS. The message has the problem, the offending value and the remedy. */
@@ -34,6 +37,8 @@ export class LtsError extends Error {
   readonly instanceId: string | undefined;
   /** Path of the wrong field, if the error is about one. */
   readonly field: string | undefined;
+  /** NOT_CHANGEABLE: the reasons for which a repair needs `force`, if it does. */
+  readonly forceReasons: readonly ForceReason[] | undefined;
 
   constructor(reason: Reason, message: string, options: LtsErrorOptions = {}) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
@@ -44,6 +49,7 @@ export class LtsError extends Error {
     this.mayBeStored = options.mayBeStored ?? false;
     this.instanceId = options.instanceId;
     this.field = options.field;
+    this.forceReasons = options.forceReasons;
   }
 }
 shareClass(LtsError, 'LtsError', () => false);

@@ -113,7 +113,7 @@ export const reasons = {
   },
   NOT_CHANGEABLE: {
     code: status.FAILED_PRECONDITION,
-    action: 'The run has ended, or the step is in another state: look at it first.',
+    action: 'The run has ended, the step is in another state, or a repair needs force: look at it first.',
   },
   LAST_TRACKER: {
     code: status.FAILED_PRECONDITION,

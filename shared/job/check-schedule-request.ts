@@ -18,6 +18,7 @@ import {
   shortText,
   texts,
 } from './field-checks.js';
+import type { BackfillScheduleRequest } from '../grpc/generated/lts/v1/BackfillScheduleRequest.js';
 
 /** Identifies a schedule by its group and task. */
 export interface ScheduleName {
@@ -77,8 +78,13 @@ export function checkScheduleName(request: unknown): ScheduleName {
   return named(checked(request, nameFields));
 }
 
-export function checkTrigger(request: unknown): ScheduleName & TriggerOnNodeRequest {
-  return named(checked(request, triggerFields));
+export function checkTrigger(request: unknown): ScheduleName & TriggerOnNodeRequest & { dry_run?: boolean } {
+  return named(checked(request, { ...triggerFields, dry_run: flag }));
+}
+
+export function checkBackfill(request: unknown): ScheduleName & BackfillScheduleRequest {
+  const range = { time_from: requestTime, time_before: requestTime, at_once: whole(0, 1_000, ' (0 is 1)') };
+  return named(checked(request, { ...nameFields, ...range, instance_id: instanceIdCheck, again: flag, dry_run: flag }));
 }
 
 export function checkPreview(request: unknown): PreviewScheduleRequest {

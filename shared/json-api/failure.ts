@@ -12,6 +12,8 @@ export interface Failure {
   message: string;
   /** NOT_OWNER: host:port of the owner. */
   owner?: string;
+  /** NOT_CHANGEABLE: the reasons for which a repair needs force. */
+  force_reasons?: readonly string[];
 }
 
 /** HTTP status for each code, as the Connect protocol defines it. */
@@ -37,12 +39,18 @@ const httpStatus: Readonly<Record<status, ContentfulStatusCode>> = {
 
 /** Converts an error to the HTTP status and body of the answer. */
 export function toFailure(error: unknown): { failure: Failure; http: ContentfulStatusCode } {
-  const { reason, message, owner } = toLtsError(error);
+  const { reason, message, owner, forceReasons } = toLtsError(error);
   const { code } = reasons[reason];
   // The only name that Connect spells differently.
   const name = code === status.CANCELLED ? 'canceled' : status[code].toLowerCase();
   return {
-    failure: { code: name, reason, message, ...(owner === undefined || owner === '' ? {} : { owner }) },
+    failure: {
+      code: name,
+      reason,
+      message,
+      ...(owner === undefined || owner === '' ? {} : { owner }),
+      ...(forceReasons && { force_reasons: forceReasons }),
+    },
     http: httpStatus[code],
   };
 }

@@ -114,12 +114,6 @@ export function partsObstacle({ entries }: Journal): string | undefined {
   return undefined;
 }
 
-/** Returns why a retry cannot go on at the failed step. Undefined if it can. */
-export function compensationIn(checkpoint: string | undefined): string | undefined {
-  const journal = readJournal(checkpoint);
-  return journal && (obstacleAt(journal, blockedStepOf(journal)) ?? partsObstacle(journal));
-}
-
 /** Whether a checkpoint shows work that is done. A journal does only if one of its entries has no error. */
 export function hasSavedSteps(checkpoint: string | undefined): boolean {
   return readJournal(checkpoint)?.entries.some(({ error }) => !error) ?? Boolean(checkpoint);

@@ -39,7 +39,8 @@ beforeAll(async () => {
 afterAll(() => scene.stop());
 
 /** Calls that end what later ones need come last. */
-const ends = ({ method }: Rpc): number => ['Delete', 'Cancel'].findIndex((verb) => method.startsWith(verb));
+const ends = ({ method }: Rpc): number =>
+  ['ChangeWorkflow', 'Delete', 'Cancel'].findIndex((verb) => method.startsWith(verb));
 const unary = rpcs
   .filter(({ name, scope }) => !methodNamed(name).responseStream && scope !== 'jobs')
   // A login takes long on purpose, and is about no group.
@@ -534,4 +535,20 @@ it('reaches the foreign group with these requests if the token allows it, so tha
   }
   // No job lies in the FailStore of the gateway. catalog-borders.test.ts has the warning that GetCluster has for a group.
   expect(missing).toEqual(['GetCluster', 'ListEntries']);
+});
+
+it('the plan of a retry names work in another group only to callers with a role there', async () => {
+  const steps = [
+    { name: 'first', job: { type: 'fail' } },
+    { name: 'refund', job: { type: 'echo' }, on_any_failure: true, undoes: true },
+  ];
+  const there = { name: 'there', job: { node_group: linked, workflow: { steps } } };
+  const id = await scene.run(own, 'planned', { workflow: { steps: [there] } });
+  const planFor = async (...grants: string[]): Promise<string> => {
+    const request = { node_group: own, instance_id: id, only_failed: true, dry_run: true, force: true };
+    return answerText(scene.addresses.gateway, await scene.token(...grants), 'JobService/RetryJobs', request);
+  };
+  const hidden = await planFor(`operate:${granted}`);
+  expect([hidden.includes('CHANGED'), hidden.includes('refund')]).toEqual([true, false]);
+  expect(await planFor(`operate:${granted}`, `operate:${linked}`)).toContain('step refund of run');
 });

@@ -26,7 +26,7 @@ describe('an order is not shipped after its refund', () => {
     await made.lts.client.apply({ owner: 'o', revision: 1, jobs: [], failure_handlers: [handler] });
     made.broken.add('ship');
     const run = await made.submit({ workflow: { steps: order } });
-    expect(await forced(made, run, 'failure handler')).toEqual(['ship']);
+    expect(await forced(made, run, '^CHANGED: .*failure handler')).toEqual(['ship']);
   });
 
   it('by a step for any end', async () => {
@@ -99,7 +99,7 @@ it.each<[string, Partial<JobInput>]>([
     return { bill, billAndFail: async (context) => (await bill(context), Outcome.failed('no stock')) };
   });
   made.broken.add('mail');
-  expect(await forced(made, await made.submit(job), 'without its checkpoint')).toEqual(['charge', 'mail']);
+  expect(await forced(made, await made.submit(job), '^REPEATS: .*without its checkpoint')).toEqual(['charge', 'mail']);
 });
 
 it('a retried job with a trigger time keeps its place in an ordered key', async () => {

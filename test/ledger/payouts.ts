@@ -91,8 +91,9 @@ export class Payouts {
     const answer = await this.retry(id, how).catch((error: unknown) => error);
     await this.stage.advance(minuteMs);
     assert.deepEqual(this.paid.slice(before), []);
-    const { reason, message } = answer as LtsError;
+    const { reason, message, forceReasons } = answer as LtsError;
     assert.equal(reason, 'NOT_CHANGEABLE');
+    assert.ok(message.startsWith(`${forceReasons?.join(', ')}: `), message);
     assert.ok(message.endsWith(forceAdvice), message);
     return message;
   }

@@ -129,7 +129,7 @@ describe('the client library', () => {
       if (++calls < 3) throw new LtsError('LOADING', 'in a moment');
       return { instance_id: 'x', waits: true };
     };
-    expect(await client.schedules.trigger(name)).toEqual({ instance_id: 'x', waits: true, warnings: [] });
+    expect(await client.schedules.trigger(name)).toEqual({ instance_id: 'x', waits: true, warnings: [], plan: [] });
     const ids = tracker.scheduleCalls.map(({ request }) => (request as { instance_id: string }).instance_id);
     expect(ids).toEqual([expect.stringMatching(/^[0-9a-f-]{36}$/), ids[0], ids[0]]);
   });

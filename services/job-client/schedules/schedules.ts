@@ -13,15 +13,20 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import { newId } from '../../../shared/ids.js';
 import { checkJobFields } from '../../../shared/job/check-job.js';
 import {
+  checkBackfill,
   checkPreview,
   checkScheduleList,
   checkScheduleName,
   checkTrigger,
   type ScheduleName,
 } from '../../../shared/job/check-schedule-request.js';
-import { triggerFailure } from '../../../shared/errors/trigger-failure.js';
+import { backfillFailure, triggerFailure } from '../../../shared/errors/trigger-failure.js';
 import { type CallDeps, callOwner } from '../discover/call-owner.js';
 import type { CronReading, EnumName, JobInput } from '../../../shared/job/new-job.js';
+import type { BackfillScheduleRequest } from '../../../shared/grpc/generated/lts/v1/BackfillScheduleRequest.js';
+import type { BackfillScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/BackfillScheduleResponse.js';
+import { dryTrigger } from '../../../shared/rerun/dry-trigger.js';
+import { stepTimeoutMs } from '../../../shared/access/rpc-table.js';
 
 /** Filter and page of `schedules.list`. */
 export interface ScheduleFilter extends Omit<ListSchedulesRequest, 'state'> {
@@ -42,6 +47,17 @@ export interface NewTrigger extends ScheduleName {
   scheduled_time?: number | Date;
   /** Rejects with VERSION_CONFLICT if the schedule has a run that was created after this time. */
   unless_run_after?: number | Date;
+  /** Returns the plan, and starts no run. */
+  dry_run?: boolean;
+}
+
+/** A range of past scheduled times to run. */
+export interface NewBackfill
+  extends ScheduleName, Pick<BackfillScheduleRequest, 'instance_id' | 'at_once' | 'again' | 'dry_run'> {
+  /** Start of the range, inclusive: milliseconds since 1970 UTC, or a Date. */
+  time_from: number | Date;
+  /** End of the range, exclusive. Default: now. */
+  time_before?: number | Date;
 }
 
 type Fixed =
@@ -165,11 +181,22 @@ export class Schedules {
    * the call only with its `instanceId`.
    */
   async trigger(trigger: NewTrigger): Promise<TriggerScheduleResponse__Output> {
-    const checked = checkTrigger(trigger);
+    const { dry_run: isDryRun, ...checked } = checkTrigger(trigger);
+    if (isDryRun) return dryTrigger(checked, (name, request) => this.#call(name, request));
     const request = { ...checked, instance_id: checked.instance_id || newId(this.#deps.clock.now()) };
     const name = request.node_id ? 'ScheduleService/TriggerOnNode' : 'ScheduleService/TriggerSchedule';
     return this.#call(name, request).catch((error: unknown) => {
       throw triggerFailure(error, request.instance_id, `instance_id ${request.instance_id}`);
+    });
+  }
+
+  /** Runs the past scheduled times in which nothing was done, and returns them with the plan. */
+  async backfill(range: NewBackfill): Promise<BackfillScheduleResponse__Output> {
+    this.#requireOpen();
+    const request = checkBackfill(range);
+    request.instance_id ||= newId(this.#deps.clock.now());
+    return callOwner(this.#deps, 'ScheduleService/BackfillSchedule', request, stepTimeoutMs).catch((error: unknown) => {
+      throw request.dry_run ? error : backfillFailure(error);
     });
   }
 

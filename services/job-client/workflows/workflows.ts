@@ -5,6 +5,7 @@ import { flag, requestTime, text } from '../../../shared/job/field-checks.js';
 import { type ListedStep, listSteps } from '../../../shared/workflow/list-steps.js';
 import { throwChangeError } from '../../../shared/workflow/older-tracker.js';
 import { stepNameCheck } from '../../../shared/workflow/workflow-fields.js';
+import type { PlanRow__Output } from '../../../shared/grpc/generated/lts/v1/PlanRow.js';
 import { type CallDeps, callOwner } from '../discover/call-owner.js';
 import { checkJobName, checkRequest, type JobName } from '../jobs/check-requests.js';
 import { readInstance } from '../jobs/wait-for-end.js';
@@ -25,6 +26,9 @@ export interface DecisionOptions {
   /** Reason for the decision, for the result and the audit. Maximum 4,000 characters. */
   comment?: string | undefined;
 }
+
+/** Result of `workflows.retryStep`. It also fits code that expects no result. */
+export type StepRetry = { plan: PlanRow__Output[] } & void;
 
 /**
  * Reads the steps of workflow runs, and changes runs that have begun and not ended. Changes need the role `operate`. To
@@ -63,9 +67,22 @@ export class Workflows {
     return this.#change(run, { change: 'WORKFLOW_CHANGE_RELEASE' });
   }
 
-  /** Runs a failed step again, and revokes an earlier decision about it. `force` is that of `lts step retry`. */
-  retryStep(run: JobName, step: string, options: { force?: boolean } = {}): Promise<void> {
-    return this.#changeStep(run, 'WORKFLOW_CHANGE_RUN_STEP', step, options);
+  /**
+   * Runs a failed step again, revokes an earlier decision about it, and returns the plan. `force` and `dry_run` are those
+   * of `lts step retry`.
+   */
+  async retryStep(
+    run: JobName,
+    step: string,
+    options: { force?: boolean; dry_run?: boolean } = {},
+  ): Promise<StepRetry> {
+    stepNameCheck(step, 'step');
+    const { dry_run: isDryRun, ...checked }: typeof options = checkRequest(options, { force: flag, dry_run: flag });
+    const request = { ...checked, step, ...(await this.#find(run)) };
+    const { plan } = await (isDryRun
+      ? callOwner(this.#deps, 'JobService/PreviewStepRetry', request, callTimeoutMs)
+      : this.#send({ ...request, change: 'WORKFLOW_CHANGE_RUN_STEP' }));
+    return { plan } as StepRetry;
   }
 
   /** Marks a step that has failed or not begun as succeeded, without a result. */
@@ -99,16 +116,24 @@ export class Workflows {
   }
 
   async #change(run: JobName, change: ChangeWorkflowRequest): Promise<void> {
+    await this.#send({ ...change, ...(await this.#find(run)) });
+  }
+
+  async #find(run: JobName): Promise<{ instance_id: string; node_group: string }> {
     this.#requireOpen();
     const { instance_id: id, job } = await readInstance(this.#deps, {
       ...checkJobName(run),
       without_payload: true,
       prefer_begun: true,
     });
-    const request = { ...change, instance_id: id, node_group: job?.node_group ?? '' };
-    const { warnings } = await callOwner(this.#deps, 'JobService/ChangeWorkflow', request, callTimeoutMs).catch(
+    return { instance_id: id, node_group: job?.node_group ?? '' };
+  }
+
+  async #send(request: ChangeWorkflowRequest): Promise<{ plan: PlanRow__Output[] }> {
+    const reply = await callOwner(this.#deps, 'JobService/ChangeWorkflow', request, callTimeoutMs).catch(
       throwChangeError,
     );
-    for (const warning of warnings) this.#deps.warn?.(warning);
+    for (const warning of reply.warnings) this.#deps.warn?.(warning);
+    return reply;
   }
 }

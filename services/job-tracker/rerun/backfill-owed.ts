@@ -1,6 +1,7 @@
 import { formatInstant } from '../../../shared/schedule/instant.js';
 import { counted } from '../../../shared/text/counted.js';
 import type { Clock } from '../../../shared/time/clock.js';
+import type { Fate, PlanRow } from '../../../shared/rerun/plan.js';
 import type { Ledger } from '../schedule/periods/ledger.js';
 import { mayBeOpen } from '../schedule/periods/open-slots.js';
 import type { Occurrence } from '../schedule/periods/period-times.js';
@@ -19,6 +20,9 @@ export interface OwedDeps {
   clock: Clock;
 }
 
+/** Makes the row for some times of a backfill, or none without times. */
+export type ListTimes = (fate: Fate, times: readonly Occurrence[], text?: string) => PlanRow[];
+
 type StoredRun = LastRun & Pick<InstanceRow, 'manual'>;
 
 const pageRows = 1_000;
@@ -35,7 +39,8 @@ export async function owedAmong(
   row: ScheduleRow,
   times: readonly Occurrence[],
   ledger: Ledger | undefined,
-): Promise<{ owed: Occurrence[]; unknown: Occurrence[]; warnings: string[]; storedIds: string[] }> {
+  list: ListTimes,
+): Promise<{ owed: Occurrence[]; done: Occurrence[]; unknown: Occurrence[]; rows: PlanRow[]; storedIds: string[] }> {
   const { store, lastRuns, clock } = deps;
   const stored = await storedRuns(deps, row, ledger ? 0 : (times[0]?.at ?? Infinity), ledger);
   // A kept failure proves nothing, because the success of its retry may not have been kept.
@@ -75,9 +80,17 @@ export async function owedAmong(
   const halfDone = [...deleted, ...owed].filter(isHalfDone).toSorted((a, b) => a.at - b.at);
   const gone = deleted.filter((time) => !isHalfDone(time));
   const [unseen, unfinished] = [gone.filter((time) => !wasHalfDone(time)), gone.filter(wasHalfDone)];
-  const warnings = skipWarnings({ unseen, unfinished, halfDone });
-  if (unknown.length > 0) warnings.push(unknownWarning(times, new Set(unknown)));
-  return { owed: owed.filter((time) => !isHalfDone(time)), unknown, warnings, storedIds: stored.map(({ id }) => id) };
+  const rows = [
+    skippedRows(list, { unseen, unfinished, halfDone }),
+    list('UNCERTAIN', unknown, unknownWarning(times, new Set(unknown))),
+  ].flat();
+  return {
+    owed: owed.filter((time) => !isHalfDone(time)),
+    done: times.filter(isDone),
+    unknown,
+    rows,
+    storedIds: stored.map(({ id }) => id),
+  };
 }
 
 /** Names the unknown times as ranges that contain no other time. */
@@ -91,25 +104,24 @@ function unknownWarning(times: readonly Occurrence[], unknown: ReadonlySet<Occur
   return `skipped ${names}${ranges.length > maxNamedRanges ? ' and later ones' : ''} whose outcome is not known, because the retention has passed; check their work, and run each missing one with lts schedule trigger --at`;
 }
 
-function skipWarnings({
-  unseen,
-  unfinished,
-  halfDone,
-}: Record<'unseen' | 'unfinished' | 'halfDone', Occurrence[]>): string[] {
-  const warnings: string[] = [];
-  if (unseen.length > 0)
-    warnings.push(
-      `the runs for ${named(unseen)} are not kept any more; if one has failed, repeat its time with --again`,
-    );
-  if (unfinished.length > 0)
-    warnings.push(
-      `skipped ${named(unfinished)} whose runs may have done part of their work, and are past the retention; do the rest by hand, or repeat all of it with --again`,
-    );
-  if (halfDone.length > 0)
-    warnings.push(
-      `skipped ${named(halfDone)} whose runs were cut off or have done part of their work; check what they have done, then finish them with lts job retry --only-failed, or repeat all of it with --again`,
-    );
-  return warnings;
+/** The advice does not name --again, which would also repeat the succeeded times of the range. */
+function skippedRows(list: ListTimes, skipped: Record<'unseen' | 'unfinished' | 'halfDone', Occurrence[]>): PlanRow[] {
+  const { unseen, unfinished, halfDone } = skipped;
+  const texts = new Map([
+    [
+      unseen,
+      `the runs for ${named(unseen)} are not kept any more; if one has failed, repeat its time with lts schedule trigger --at`,
+    ],
+    [
+      unfinished,
+      `skipped ${named(unfinished)} whose runs may have done part of their work, and are past the retention; do the rest by hand`,
+    ],
+    [
+      halfDone,
+      `skipped ${named(halfDone)} whose runs were cut off or have done part of their work; check what they have done, then finish them with lts job retry --only-failed`,
+    ],
+  ]);
+  return [...texts].flatMap(([times, text]) => list('UNCERTAIN', times, text));
 }
 
 /** Returns the unsuccessful runs that were lost or have saved work, and may be for one of these times. */

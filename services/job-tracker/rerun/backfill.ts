@@ -8,13 +8,16 @@ import { neverAt } from '../../../shared/schedule/never.js';
 import { counted } from '../../../shared/text/counted.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { timeSlices } from '../../../shared/time/time-slices.js';
+import { bounded, listed, maxNames, remark, textsOf } from '../../../shared/rerun/plan.js';
+import { nameOfPeriod, type PeriodRule } from '../../../shared/calendar/data-period.js';
+import { formatInstant } from '../../../shared/schedule/instant.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import type { Calendars } from '../schedule/calendars.js';
 import type { RepairLocks } from '../queue/rerun/repair-locks.js';
 import type { Occurrence, PeriodTimes } from '../schedule/periods/period-times.js';
-import { ledgerOf } from '../schedule/periods/periods.js';
+import { ledgerOf, ranSlotsOf } from '../schedule/periods/periods.js';
 import type { Scheduler } from '../schedule/scheduler.js';
-import { type OwedDeps, owedAmong } from './backfill-owed.js';
+import { type ListTimes, type OwedDeps, owedAmong } from './backfill-owed.js';
 import type { WithStatus } from '../store/status-store.js';
 import type { ScheduleControl } from '../manage/schedules/schedule-control.js';
 import type { TriggerOrder } from '../manage/schedules/trigger-order.js';
@@ -36,6 +39,9 @@ const maxRuns = 1_000;
 const runsPerChunk = 50;
 /** Part of the period that is searched without a pause: 30 days. */
 const searchStepMs = 30 * 86_400_000;
+const tooManyText = `the period has more than ${maxRuns} times that have not run; choose a shorter one, and the next one after it`;
+const noTimesText = 'has no times of its own; run a past period with "lts schedule trigger --at"';
+const againText = 'all work that these times have had, also if it has succeeded';
 
 /**
  * Creates runs for the scheduled times of a period. Their ids are derived from the call's id and their time, so a
@@ -60,23 +66,26 @@ async function fill(deps: BackfillDeps, request: BackfillScheduleRequest__Output
   const facts = await deps.scheduler.periods.read(row);
   const ledger = ledgerOf(row, facts, now);
   const times = await timesOf(deps, row, facts.times, from, until);
-  const all = { owed: times, unknown: [], warnings: [] as string[], storedIds: [] };
-  const { owed: open, unknown, warnings, storedIds } = again ? all : await owedAmong(deps, row, times, ledger);
-  if (facts.times.next(now)?.at === neverAt)
-    warnings.push(`schedule ${taskId} has no times of its own; run a past period with "lts schedule trigger --at"`);
-  if (open.length > maxRuns)
-    throw new LtsError(
-      'INVALID_ARGUMENT',
-      `the period has more than ${maxRuns} times that have not run; choose a shorter one, and the next one after it`,
-    );
-  if (request.dry_run)
-    return {
-      scheduled_times: open.map(({ at }) => at),
-      instance_ids: [],
-      skipped: times.length - open.length - unknown.length,
-      unknown_times: unknown.map(({ at }) => at),
-      warnings,
-    };
+  const list = listerOf(ranSlotsOf(row, facts, now)?.rule);
+  const all = { owed: times, done: [], unknown: [], rows: [], storedIds: [] };
+  const { owed: open, done, unknown, rows, storedIds } = again ? all : await owedAmong(deps, row, times, ledger, list);
+  const hasNoTimes = facts.times.next(now)?.at === neverAt;
+  const found = [...rows, ...remark('NOTE', hasNoTimes && `schedule ${taskId} ${noTimesText}`)];
+  const reply = (runs: readonly Occurrence[], ids: string[]): BackfillScheduleResponse => ({
+    scheduled_times: runs.map(({ at }) => at),
+    instance_ids: ids,
+    skipped: times.length - runs.length - unknown.length,
+    unknown_times: unknown.map(({ at }) => at),
+    warnings: textsOf(found),
+    plan: bounded([
+      ...found,
+      ...list('KEPT', without(done, new Set(runs))),
+      ...list('RUNS', runs),
+      ...remark('RUNS', again && runs.length > 0 && againText),
+    ]),
+  });
+  if (open.length > maxRuns) throw new LtsError('INVALID_ARGUMENT', tooManyText);
+  if (request.dry_run) return reply(open, []);
   const callId = request.instance_id || newId(now);
   const idOf = ({ nominal }: Occurrence): string => derivedId(`backfill ${callId} ${nominal}`, timeOfId(callId));
   const ids = await triggerAll(
@@ -100,13 +109,19 @@ async function fill(deps: BackfillDeps, request: BackfillScheduleRequest__Output
   const earlier = storedIds.filter((id) => timeOfId(id) === timeOfId(callId));
   const own = new Set([...earlier, ...ids]);
   const started = (earlier.length > 0 ? times : open).filter((time) => own.has(idOf(time)));
-  return {
-    scheduled_times: started.map(({ at }) => at),
-    instance_ids: started.map(idOf),
-    skipped: times.length - started.length - unknown.length,
-    unknown_times: unknown.map(({ at }) => at),
-    warnings,
-  };
+  return reply(started, started.map(idOf));
+}
+
+function without(times: readonly Occurrence[], others: ReadonlySet<Occurrence>): Occurrence[] {
+  return times.filter((time) => !others.has(time));
+}
+
+/** @param rule the periods of a schedule that runs each once */
+function listerOf(rule: PeriodRule | undefined): ListTimes {
+  const nameOf = ({ at, nominal }: Occurrence): string =>
+    rule ? nameOfPeriod(rule, nominal) : (formatInstant(at) ?? '');
+  return (fate, times, text = '') =>
+    listed(fate, rule ? 'period' : 'time', times.slice(0, maxNames).map(nameOf), { count: times.length, text });
 }
 
 async function triggerAll({ schedules }: BackfillDeps, orders: readonly TriggerOrder[]): Promise<string[]> {

@@ -22,6 +22,8 @@ import { withFollowers } from '../../../shared/workflow/order-steps.js';
 import { planSteps } from '../../../shared/workflow/plan-steps.js';
 import { proxiedStep } from '../../../shared/workflow/step-elsewhere.js';
 import { withItemSteps } from '../../../shared/workflow/step-items.js';
+import { forceReasonsOf, listed, type PlanRow } from '../../../shared/rerun/plan.js';
+import type { ChangeWorkflowResponse } from '../../../shared/grpc/generated/lts/v1/ChangeWorkflowResponse.js';
 import type { Admission } from '../admit/admission.js';
 import { announceChange } from '../dispatch/announce-step.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
@@ -38,8 +40,10 @@ import type { Cancellation } from '../manage/cancellation.js';
 import { type StepPart, storedSteps } from '../status/stored-steps.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { ObstacleStore } from '../queue/rerun/done-work.js';
-import { joinReviews, listObstacles, refuseUnforced, reviewStep, withoutAdvice } from './retry-obstacles.js';
+import { ofStep, reviewStep } from './retry-obstacles.js';
 import { currentJobOf, currentStep, reviewLaterSteps } from './undone-work.js';
+import { judgePlan } from './judge-plan.js';
+import { maxParts, WorkRows } from './work-rows.js';
 
 export interface ChangeDeps {
   ownership: Pick<Ownership, 'require'>;
@@ -53,29 +57,28 @@ export interface ChangeDeps {
   checkStart?: StartCheck | undefined;
 }
 
+/** A change. `isDryRun` goes only with RUN_STEP. */
+type Change = ChangeWorkflowRequest__Output & { isDryRun?: true };
+
 /**
  * Changes a live run of a workflow. Each change is stored as a part of the run, so the worker that runs the workflow,
- * or its successor, reads it with the steps. Returns the warnings.
+ * or its successor, reads it with the steps.
  */
 export async function changeWorkflow(
   deps: ChangeDeps & RunStateDeps,
-  request: ChangeWorkflowRequest__Output,
+  request: Change,
   caller: string,
-): Promise<string[]> {
+): Promise<ChangeWorkflowResponse> {
   check(request);
   const { instance_id: id, node_group: group } = request;
   const row = await requireRun(deps, group, id);
-  if (isDecision(request.change)) return decideApproval(deps, row, request, caller).then(() => []);
+  if (isDecision(request.change)) return decideApproval(deps, row, request, caller).then(() => ({}));
   if (request.change !== 'WORKFLOW_CHANGE_RUN_STEP') return changeSteps(deps, row, request);
   const outermost = await outermostRunOf(deps.store, row);
   return deps.repairLocks.run(outermost, async () => changeSteps(deps, await requireRun(deps, group, id), request));
 }
 
-async function changeSteps(
-  deps: ChangeDeps,
-  row: InstanceRow,
-  request: ChangeWorkflowRequest__Output,
-): Promise<string[]> {
+async function changeSteps(deps: ChangeDeps, row: InstanceRow, request: Change): Promise<ChangeWorkflowResponse> {
   const { id, nodeGroup: group } = row;
   const job = jobOf(row);
   if (!job.workflow) throw new LtsError('INVALID_ARGUMENT', `run ${id} is no workflow; it has no steps`);
@@ -102,7 +105,7 @@ async function changeSteps(
       'NOT_CHANGEABLE',
       `run ${id} has passed its total_timeout; retry it with --only-failed when it has ended`,
     );
-  let warnings: string[] = [];
+  let reply: ChangeWorkflowResponse = {};
   if (request.change === 'WORKFLOW_CHANGE_RELEASE')
     for (const hold of steps.holds.filter(({ ended_at: endedAt }) => endedAt === 0))
       await deps.cancellation.cancel({ instance_id: hold.id, node_group: group, task_id: '' });
@@ -116,12 +119,16 @@ async function changeSteps(
       request.change === 'WORKFLOW_CHANGE_RUN_STEP'
         ? await partsToRun(deps, workflow, request, steps)
         : partsToDecide(request, steps);
-    if (added.length > 0) warnings = await reviewChange(deps, row, workflow, request, steps);
+    const rows = added.length > 0 ? await reviewChange(deps, row, workflow, request, steps) : [];
+    const { plan, warnings, refusal } = judgePlan(rows, request.force);
+    if (refusal) throw refusal;
+    if (request.isDryRun) return { plan };
+    reply = { plan, warnings };
     for (const part of added) await add(deps, row, part);
   }
   announceChange(deps.directory, deps.groups.executions.get(id));
   deps.directory.flush();
-  return warnings;
+  return reply;
 }
 
 /** Returns the option of a retry that makes the same change to an ended run. */
@@ -161,29 +168,30 @@ async function partsToRun(
   );
 }
 
-/** Returns the warnings about going on from a failed step. Throws NOT_CHANGEABLE if that needs force. */
+/** Returns the plan for going on from a failed step. */
 async function reviewChange(
   { store }: ChangeDeps,
   row: InstanceRow,
   { steps = [] }: Workflow,
-  { change, step, force }: ChangeWorkflowRequest__Output,
+  { change, step }: ChangeWorkflowRequest__Output,
   { parts, newest }: StoredSteps<StepPart>,
-): Promise<string[]> {
+): Promise<PlanRow[]> {
   const runs = change === 'WORKFLOW_CHANGE_RUN_STEP';
   const part = runs ? newest.get(step)?.part : parts.get(step);
-  if (part === undefined || !hasFailed(part)) return [];
+  const done = steps.flatMap(({ name = '' }) => (parts.get(name)?.state === 'INSTANCE_STATE_SUCCEEDED' ? name : []));
+  const lists = runs ? [...listed('KEPT', 'step', done), ...listed('RUNS', 'step', [step])] : [];
+  if (part === undefined || !hasFailed(part)) return lists;
   const current = await currentJobOf(store, row);
   const affected = withFollowers(steps, [step]);
   const begun = steps.filter(
     ({ name = '', on_any_failure: isForAny }) => name !== step && newest.has(name) && (isForAny || affected.has(name)),
   );
   const later = reviewLaterSteps(row.id, begun, (name) => affected.has(name), current);
-  const own = runs ? [await reviewStep(store, part.id, currentStep(current, step)?.job)] : [];
-  const { obstacles, warnings } = joinReviews([...own, later]);
-  if (obstacles.length === 0) return warnings;
-  const advice = later.obstacles.length === 0 ? '; if all of its work is done, use lts step succeed' : '';
-  if (!force) refuseUnforced(`step ${step} cannot go on: ${listObstacles(obstacles)}${advice}`);
-  return [`forced in spite of: ${listObstacles(obstacles.map(withoutAdvice))}`, ...warnings];
+  const run = runs ? await store.status.findInstance({ id: part.id }) : undefined;
+  const own = run ? await reviewStep(store, run.id, currentStep(current, step)?.job) : [];
+  const advice = forceReasonsOf(later.rows).length === 0 ? '; if all of its work is done, use lts step succeed' : '';
+  const work = run ? await new WorkRows(store, own, false, maxParts.named).of(run, step) : [];
+  return [...lists, ...work, ...ofStep(step, own, advice), ...later.rows];
 }
 
 /** Returns the part that stores a decision about a step. The last decision counts. None if it was made before. */

@@ -10,7 +10,9 @@ import {
   obstacleAt,
   partsObstacle,
   partsWaitPrefix,
+  readJournal,
 } from '../../../shared/workflow/journal.js';
+import { obstacle, type PlanRow } from '../../../shared/rerun/plan.js';
 import type { InstanceRow } from '../store/status-store.js';
 
 const succeededText = 'the run has succeeded, so its durable steps would all run again';
@@ -34,7 +36,7 @@ export function durableRerunOf(
   { state }: InstanceRow,
   journal: Journal,
   request: RetryJobsRequest__Output,
-): { rerun: Rerun__Output | null; obstacles: string[] } {
+): { rerun: Rerun__Output | null; obstacles: PlanRow[] } {
   const { from_steps: named, succeeded_steps, skipped_steps } = request;
   if (succeeded_steps.length + skipped_steps.length > 0)
     throw new LtsError('INVALID_ARGUMENT', 'only the steps of a workflow can be skipped or marked as succeeded');
@@ -46,12 +48,19 @@ export function durableRerunOf(
   const steps = named.length > 0 ? named : [blockedStepOf(journal) ?? []].flat();
   for (const name of steps) if (!failed.has(name)) refuse('from_steps', name, 'the run has no such failed step');
   const obstacles = steps
-    .flatMap((name) => obstacleAt(journal, name) ?? [])
-    .concat(state === 'SUCCEEDED' && journal.entries.length > 0 ? succeededText : (partsObstacle(journal) ?? []));
+    .flatMap((name) => stepObstacle(journal, name))
+    .concat(
+      state === 'SUCCEEDED' && journal.entries.length > 0
+        ? obstacle('REPEATS', succeededText)
+        : obstacle('CHANGED', partsObstacle(journal)),
+    );
   const kept = stale.filter((name) => !steps.includes(name));
   if (kept.length > 0 && state !== 'SUCCEEDED')
     obstacles.push(
-      `work may stay undone, since steps keep stored results that may lack the failed parts: ${kept.slice(0, maxNames).join(', ')}${kept.length > maxNames ? ' and later ones' : ''}; check their work`,
+      ...obstacle(
+        'CHANGED',
+        `work may stay undone, since steps keep stored results that may lack the failed parts: ${kept.slice(0, maxNames).join(', ')}${kept.length > maxNames ? ' and later ones' : ''}; check their work`,
+      ),
     );
   // Failed parts run again, so the waits that have counted them must too.
   const waits = journal.entries.filter((each) => hasFailedParts(each) && each.followedBy !== undefined);
@@ -60,4 +69,16 @@ export function durableRerunOf(
     rerun: reopened.length === 0 ? null : { from_steps: reopened, succeeded_steps, skipped_steps, resumed_steps: [] },
     obstacles,
   };
+}
+
+/** Returns why the durable runner of a workflow's step cannot go on where it has failed. */
+export function durableObstacles({ runState }: InstanceRow): PlanRow[] {
+  const journal = readJournal(runState?.checkpoint);
+  return journal
+    ? [...stepObstacle(journal, blockedStepOf(journal)), ...obstacle('CHANGED', partsObstacle(journal))]
+    : [];
+}
+
+function stepObstacle(journal: Journal, name: string | undefined): PlanRow[] {
+  return obstacle(name === journal.unsaved ? 'REPEATS' : 'CHANGED', obstacleAt(journal, name));
 }

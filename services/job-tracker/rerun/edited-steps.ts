@@ -14,6 +14,7 @@ import { type Again, planAgain } from '../../../shared/workflow/plan-again.js';
 import { planSteps } from '../../../shared/workflow/plan-steps.js';
 import { withItemSteps } from '../../../shared/workflow/step-items.js';
 import { type EarlierSteps, withSteps } from '../../../shared/workflow/steps-again.js';
+import { obstacle, type PlanRow, remark } from '../../../shared/rerun/plan.js';
 import { hasSavedWork, type ObstacleStore, runElsewhere } from '../queue/rerun/done-work.js';
 import { hasParts } from '../queue/part-pages.js';
 import { type StepPart, stepParts } from '../status/stored-steps.js';
@@ -21,7 +22,6 @@ import { withRepeated } from '../store/find-runs.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { shardedWorkOf } from './edited-shards.js';
 import { jobOf } from '../manage/run-state.js';
-import type { Review } from './undone-work.js';
 
 /** One workflow, which may be nested, with its current steps. */
 interface Level {
@@ -56,20 +56,33 @@ export async function editedSteps(
   store: ObstacleStore & WithStatus<'findSchedule'>,
   row: InstanceRow,
   rerun: Rerun | null,
-): Promise<Review> {
+): Promise<PlanRow[]> {
   const bytes = row.scheduledAt > 0 ? (await store.status.findSchedule(row.nodeGroup, row.taskId))?.job : undefined;
-  if (!bytes) return { obstacles: [], warnings: [] };
+  if (!bytes) return [];
   const [job, current] = [jobOf(row), decodeJob(bytes)];
   if (kindOf(job) !== kindOf(current) && (await hasSavedWork(store, row.id)))
-    return { obstacles: [`its saved work would run again after an edit of the schedule; ${undoAdvice}`], warnings: [] };
+    return obstacle('CHANGED', `its saved work would run again after an edit of the schedule; ${undoAdvice}`);
   const review = new EditReview(store, hasOtherSteps(current, job));
   await review.add({ run: row, steps: stepsIn(current), rerun, path: [] });
-  return { obstacles: review.obstacles, warnings: [...review.warnings] };
+  return review.rows;
+}
+
+/** Returns the steps of a retry with this job, their earlier ends, and their treatment. */
+export async function plannedSteps(
+  store: ObstacleStore,
+  run: InstanceRow,
+  job: Job,
+  rerun: Rerun | null,
+): Promise<{ steps: Step[]; earlier: Earlier; plan: ReadonlyMap<string, Again> }> {
+  const steps = stepsIn(job);
+  const { earlier } = await readChain(store, { run, steps, rerun, path: [] });
+  const edited = steps.filter((step) => differ(inputOf, earlier.get(step.name)?.part?.step ?? step, step));
+  const repeated = [...(rerun?.from_steps ?? []), ...edited.map(({ name }) => name)];
+  return { steps, earlier, plan: planOf(steps, earlier, { ...rerun, from_steps: repeated }) };
 }
 
 class EditReview {
-  readonly obstacles: string[] = [];
-  readonly warnings = new Set<string>();
+  readonly rows: PlanRow[] = [];
   readonly #store: ObstacleStore;
   /** Whether the edit has added a step at any depth, which may be a removed one under another name. */
   readonly #hasNewSteps: boolean;
@@ -95,8 +108,8 @@ class EditReview {
     for (const each of ran) {
       const { name } = each.step;
       const cause = outdated.has(name) ? repeated.find((one) => withFollowers(steps, [one]).has(name)) : undefined;
-      const obstacle = await this.#obstacleAt(level, each, { now: current.get(name), again: plan.get(name), cause });
-      if (obstacle !== undefined) this.obstacles.push(obstacle);
+      const text = await this.#obstacleAt(level, each, { now: current.get(name), again: plan.get(name), cause });
+      this.rows.push(...obstacle('CHANGED', text));
     }
   }
 
@@ -115,7 +128,7 @@ class EditReview {
     if (hasWork && again === 'WHOLE')
       return `${said}, and would start over after an edit of the steps before it; ${undoAdvice}`;
     const startsOver = hasWork && differ(inputOf, step, now) && (isDone || (await this.#hasOnlyCheckpoint(id)));
-    if (startsOver) this.warnings.add(`step ${name} has another payload, so all of it runs again`);
+    if (startsOver) this.rows.push(...remark('RUNS', `step ${name} has another payload, so all of it runs again`));
     if (startsOver || again !== 'RESUME') return undefined;
     if (hasWork && differ((each) => basisOf(each, run.nodeGroup), step, now))
       return `${said}, such as shards or durable steps, that does not fit an edit of it; ${undoAdvice}`;
@@ -161,7 +174,9 @@ class EditReview {
       for (const [each, { part }] of earlier)
         if (part && covered.has(each)) repeatsWork ||= await hasSavedWork(this.#store, part.id);
       const advice = repeatsWork ? undoAdvice : `ask again with --from-step ${name}`;
-      this.obstacles.push(`step ${edited.name} of the schedule was edited after the approval ${name}; ${advice}`);
+      this.rows.push(
+        ...obstacle('CHANGED', `step ${edited.name} of the schedule was edited after the approval ${name}; ${advice}`),
+      );
     }
   }
 }

@@ -4,7 +4,7 @@ import { partPages } from '../queue/part-pages.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
 /** Whether a run without success may have lost an attempt. Only such a run is worth a read of its attempts. */
-export function mayHaveLateSuccess({ state, attempts, lostTimes }: InstanceRow): boolean {
+function mayHaveLateSuccess({ state, attempts, lostTimes }: InstanceRow): boolean {
   return state !== 'SUCCEEDED' && attempts > 0 && (state === 'LOST' || state === 'CANCELLED' || lostTimes > 0);
 }
 

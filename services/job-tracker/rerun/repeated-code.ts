@@ -4,6 +4,7 @@ import { isCut } from '../queue/rerun/cut-hooks.js';
 import { type ObstacleStore, runElsewhere, wasCutInWork } from '../queue/rerun/done-work.js';
 import { hasParts, partPages } from '../queue/part-pages.js';
 import { numberForm } from '../../../shared/workflow/part-id.js';
+import { type PlanRow, remark } from '../../../shared/rerun/plan.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
 const maxReadParts = 50;
@@ -14,22 +15,20 @@ export async function repeatedCode(
   row: InstanceRow,
   job: Job__Output,
   isDurable: boolean,
-): Promise<string | undefined> {
-  if (job.on_worker_loss !== 'ON_WORKER_LOSS_FAIL' || job.workflow) return undefined;
+): Promise<PlanRow[]> {
+  if (job.on_worker_loss !== 'ON_WORKER_LOSS_FAIL' || job.workflow) return [];
   if (isDurable) {
     const last = (await store.status.listAttempts(row.id)).at(-1);
-    return last && isCut(last) ? 'a durable step that was cut off runs again, with the same key' : undefined;
+    return remark('UNCERTAIN', last && isCut(last) && 'a durable step that was cut off runs again, with the same key');
   }
-  if (await wasCutInWork(store, row)) return 'its runner was cut off and may have done its work, but is called again';
-  if (!job.sharding)
-    return (await hasParts(store, row))
-      ? 'its runner is called again, and repeats its work outside of parts'
-      : undefined;
-  if (!row.hookMark?.hasBegun) return undefined;
-  for await (const parts of partPages(store, row))
-    if (parts.some(({ taskId }) => !numberForm.test(taskId)))
-      return 'its hook after is called again, and repeats its work outside of parts';
-  return undefined;
+  if (await wasCutInWork(store, row))
+    return remark('UNCERTAIN', 'its runner was cut off and may have done its work, but is called again');
+  const calledAgain = (code: string): PlanRow[] =>
+    remark('RUNS', `its ${code} is called again, and repeats its work outside of parts`, { subject: 'code', count: 1 });
+  if (!job.sharding) return (await hasParts(store, row)) ? calledAgain('runner') : [];
+  for await (const parts of row.hookMark?.hasBegun ? partPages(store, row) : [])
+    if (parts.some(({ taskId }) => !numberForm.test(taskId))) return calledAgain('hook after');
+  return [];
 }
 
 /** Returns a warning if a step, shard or part at any depth is at-most-once, and was cut off. */

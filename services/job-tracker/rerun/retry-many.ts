@@ -29,8 +29,7 @@ import type { TriggerOrder } from '../manage/schedules/trigger-order.js';
 import type { Admission } from '../admit/admission.js';
 import { causeOf } from '../status/failure-cause.js';
 import { endedFilter } from '../status/ended-filter.js';
-import { refuseUnforced } from './retry-obstacles.js';
-import { mayHaveLateSuccess } from './late-success.js';
+import { judgePlan } from './judge-plan.js';
 import { LaterRuns } from './later-runs.js';
 import { rivalObstacle, RivalRuns } from './rival-runs.js';
 import type { PastRetries } from './past-retries.js';
@@ -40,9 +39,11 @@ import { taskOfStep } from '../../../shared/workflow/step-elsewhere.js';
 import { enclosingRunOf, outermostRunOf } from '../status/enclosing-run.js';
 import { RetryOrder, tokenForm } from './retry-order.js';
 import { planRetry, type RetryPlan } from './retry-plan.js';
-import type { HandlerEntries } from './undone-work.js';
+import { currentJobOf, type HandlerEntries } from './undone-work.js';
 import { hasDroppedWork } from '../queue/rerun/withdrawn-retry.js';
 import { pageSize } from '../../../shared/grpc/pages.js';
+import { forceReasonsOf, obstacle, type PlanRow } from '../../../shared/rerun/plan.js';
+import { jobOf } from '../manage/run-state.js';
 
 const failedStates: readonly FinalState[] = ['FAILED', 'LOST', 'CANCELLED'];
 
@@ -77,6 +78,8 @@ const maxRows = 1_000;
 const chunkRows = 50;
 /** Approximate maximum duration of a step. Its caller waits for ten seconds. */
 const stepMs = 2_000;
+/** Size of the plans at which a page ends, in characters. A reply has room for 4 MiB. */
+const maxPlansLength = 500_000;
 
 /**
  * Runs one step of a retry. Only the token holds the position, and the id of a new run depends on the ended one. So a
@@ -112,6 +115,7 @@ async function retryByFilter(
     (before) => searches.run(() => store.status.listInstances({ ...filter, before })),
     request.page_token,
   );
+  let plansLength = 0;
   do {
     const found = await order.next(Math.min(chunkRows, max - done.retried.length));
     const matching = found.filter((row) => request.cause === '' || causeOf(row) === request.cause);
@@ -120,8 +124,10 @@ async function retryByFilter(
     await Promise.all(outermost.map(({ taskId }) => lock(taskId)));
     const rows = await where(outermost, isStillOwed);
     done.skipped += outermost.length - rows.length;
-    done.retried.push(...(await retryAll(deps, rows, request)));
+    const retried = await retryAll(deps, rows, request);
+    done.retried.push(...retried);
     done.nextToken = order.token;
+    if ((plansLength += JSON.stringify(retried.map(({ plan }) => plan)).length) > maxPlansLength) break;
   } while (done.nextToken !== '' && done.retried.length < max && clock.monotonic() < until && !isExhausted(done));
   return done;
 }
@@ -161,8 +167,10 @@ async function retryOne(deps: RetryDeps, request: RetryJobsRequest__Output): Pro
     );
   const outermost = await outermostRunOf(deps.store, row);
   const retried = await deps.repairLocks.run(outermost, () => retryEnded(deps, row, outermost, request));
-  if (retried?.outcome === 'RETRY_OUTCOME_REJECTED')
-    throw new LtsError((retried.reason ?? 'INTERNAL') as Reason, retried.message ?? '');
+  if (retried?.outcome === 'RETRY_OUTCOME_REJECTED') {
+    const options = retried.plan && { forceReasons: forceReasonsOf(retried.plan) };
+    throw new LtsError((retried.reason ?? 'INTERNAL') as Reason, retried.message ?? '', options);
+  }
   return { retried: retried === undefined ? [] : [retried], nextToken: '', skipped: 0 };
 }
 
@@ -178,46 +186,58 @@ async function retryEnded(
   const known = isDropped ? await store.status.findInstance({ id: retryIdOf(retry) }) : retry;
   if (known !== undefined) return { row, ...alreadyRetried(known.id) };
   const isRepeat = row.state === 'SUCCEEDED' && (!request.only_failed || choosesSteps(request));
-  if (!request.force && !isRepeat) await refuseRivals(new RivalRuns(store), row, outermost);
-  const [retried] = await retryAll(deps, [retry ?? row], request, row);
+  const rivals = isRepeat ? [] : await reviewRivals(new RivalRuns(store), row, outermost);
+  const [retried] = await retryAll(deps, [retry ?? row], request, { row, outermost, rivals });
   return retried && { ...retried, row };
 }
 
-async function refuseRivals(rivals: RivalRuns, row: InstanceRow, outermost: InstanceRow): Promise<void> {
+async function reviewRivals(rivals: RivalRuns, row: InstanceRow, outermost: InstanceRow): Promise<PlanRow[]> {
   const rival = await rivals.of(outermost);
-  if (rival !== undefined) refuseUnforced(rivalObstacle(rival));
+  if (rival !== undefined) return obstacle('REPEATS', rivalObstacle(rival));
   // The other group may have another owner, which the lock does not hold up.
-  if (row.nodeGroup !== outermost.nodeGroup && (await rivals.isOpen(outermost)))
-    refuseUnforced(
+  const isOpen = row.nodeGroup !== outermost.nodeGroup && (await rivals.isOpen(outermost));
+  return obstacle(
+    'UNKNOWN',
+    isOpen &&
       `a backfill or trigger could run its period at the same time; retry its workflow ${outermost.id}, which has done no work yet`,
-    );
+  );
 }
 
 /**
  * Plans all retries, then starts them in the order of the rows.
  *
- * @param base the run whose work a single retry keeps
+ * @param named the run whose work a single retry keeps, with the run around it and the rows about its period
  */
 async function retryAll(
   deps: RetryDeps,
   rows: readonly InstanceRow[],
   request: RetryJobsRequest__Output,
-  base?: InstanceRow,
+  named?: { row: InstanceRow; outermost: InstanceRow; rivals: PlanRow[] },
 ): Promise<Retried[]> {
-  const isOnlyList = request.dry_run && !request.only_failed && request.instance_id === '';
-  if (isOnlyList && !rows.some(mayHaveLateSuccess)) return rows.map((row) => ({ row }));
+  const planOf = async (row: InstanceRow): Promise<RetryPlan> => {
+    if (request.dry_run && !named) deps.checkStart?.((await currentJobOf(deps.store, row)) ?? jobOf(row));
+    const { again, rows: found } = await planRetry(deps, row, request);
+    return {
+      again,
+      rows: readable(deps, row, [...(named ? readable(deps, named.outermost, named.rivals) : []), ...found]),
+    };
+  };
   const planned = await Promise.all(
     rows.map(async (row) => {
       const stored = (await deps.store.status.findInstance({ id: row.id })) ?? row;
-      const plan = await planRetry(deps, base ?? stored, request).catch((error: unknown) => toLtsError(error));
+      const plan = await planOf(named?.row ?? stored).catch((error: unknown) => toLtsError(error));
       const job = stored.job ?? Buffer.alloc(0);
       return { row, job, plan, hasLedger: await deps.pastRetries.concerns(row, job) };
     }),
   );
   const start = async ({ row, job, plan, hasLedger }: (typeof planned)[number]): Promise<Retried> => {
     if (plan instanceof LtsError) return { row, ...refused(plan, retryIdOf(row)) };
+    const verdict = judgePlan(plan.rows, request.force);
+    if (verdict.refusal) return { row, plan: verdict.plan, ...refused(verdict.refusal, retryIdOf(row)) };
     const outcome = request.dry_run ? {} : await runAgain(deps, { row, job, hasLedger }, request.payload, plan.again);
-    return { row, ...(plan.warning && { message: plan.warning }), ...outcome };
+    const runs = request.dry_run || outcome.outcome === 'RETRY_OUTCOME_ACCEPTED';
+    const message = verdict.warnings.join('; ');
+    return { row, ...(message && { message }), ...(runs && { plan: verdict.plan }), ...outcome };
   };
   const retried: Promise<Retried>[] = [];
   for (const each of planned) {
@@ -226,6 +246,17 @@ async function retryAll(
     if (each.row.scheduledAt > 0 || each.hasLedger) await Promise.all(retried);
   }
   return Promise.all(retried);
+}
+
+/** Hides the texts about a workflow from a caller without a role in all of its groups, since they name work there. */
+function readable({ checkStart }: RetryDeps, run: InstanceRow, rows: PlanRow[]): PlanRow[] {
+  try {
+    checkStart?.({ workflow: { steps: [{ job: { node_group: run.nodeGroup, workflow: jobOf(run).workflow } }] } });
+    return rows;
+  } catch {
+    const text = 'the details need a role in all groups of the workflow';
+    return rows.map((row) => (row.text && !row.subject ? { ...row, text } : row));
+  }
 }
 
 type Outcome = Omit<RetriedJob, 'instance'>;

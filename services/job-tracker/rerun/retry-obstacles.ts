@@ -1,16 +1,15 @@
 /* Finds the reasons for which a retry that keeps work could build on work that was undone, or repeat work that is done. */
-import { forceAdvice } from '../../../shared/errors/force-advice.js';
-import { isCompletedWithoutParts, isForDeletedRun, isUnknownEnd } from '../../../shared/job/ends/end-cause.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
 import { PartSurvey } from '../../../shared/workflow/part-survey.js';
-import { compensationIn, readJournal } from '../../../shared/workflow/journal.js';
+import { readJournal } from '../../../shared/workflow/journal.js';
 import { withFollowers } from '../../../shared/workflow/order-steps.js';
 import { planAgain } from '../../../shared/workflow/plan-again.js';
 import { proxiedStep } from '../../../shared/workflow/step-elsewhere.js';
 import { forEachOfRun, withItemSteps } from '../../../shared/workflow/step-items.js';
+import { obstacle, type PlanRow } from '../../../shared/rerun/plan.js';
+import { isCompletedWithoutParts, isForDeletedRun, isUnknownEnd } from '../../../shared/job/ends/end-cause.js';
 import { leaseMsOf } from '../dispatch/poll-incarnation.js';
 import { reviewAdders } from '../queue/rerun/adding-parts.js';
 import { mayHaveCutHook } from '../queue/rerun/cut-hooks.js';
@@ -27,44 +26,28 @@ import { withRepeated, withRetries } from '../store/find-runs.js';
 import type { InstanceRow, PartOutline } from '../store/status-store.js';
 import { lateSuccess, lateSuccessOfParts } from './late-success.js';
 import { jobOf } from '../manage/run-state.js';
-import { type CurrentJob, currentStep, type Review, reviewLaterSteps } from './undone-work.js';
+import { type CurrentJob, currentStep, reviewLaterSteps } from './undone-work.js';
+import { durableObstacles } from './durable-rerun.js';
 
-/** Room for a list of reasons. A gRPC status keeps 1,024 characters, and must end with the advice. */
-const maxListLength = 750;
-export const gapObstacle =
-  'the retention has deleted the run whose succeeded work it should keep; finish that work by hand (a forced retry keeps the work that the remaining runs know, and does the rest)';
-
-export function refuseUnforced(obstacle: string): never {
-  throw new LtsError('NOT_CHANGEABLE', obstacle + forceAdvice);
-}
-
-/** Joins the reasons against a retry. Since `force` overrides all at once, a harmless one must not hide another. */
-export function listObstacles(obstacles: readonly string[]): string {
-  const all = [...new Set(obstacles)];
-  if (all.length <= 1) return all.join();
-  const numbered = all.map((text, at) => `(${at + 1}) ${text}`);
-  const texts = numbered.join('; ').length > maxListLength ? numbered.map(withoutAdvice) : numbered;
-  let length = 0;
-  const shown = texts.filter((text, at) => (length += text.length + 2) <= maxListLength + 2 || at === 0);
-  return `${all.length} reasons${all.length > shown.length ? ', among them' : ''}: ${shown.join('; ')}`;
-}
-
-/** Returns a reason without its advice, which follows the first semicolon. */
-export function withoutAdvice(obstacle: string): string {
-  return obstacle.split('; ')[0] ?? '';
-}
+export const gapObstacle: PlanRow[] = obstacle(
+  'UNKNOWN',
+  'the retention has deleted the run whose succeeded work it should keep; finish that work by hand (a forced retry keeps the work that the remaining runs know, and does the rest)',
+);
 
 /** Returns why a run that is no workflow cannot go on where it was, apart from its durable steps. */
-export async function runnerObstacles(store: ObstacleStore, row: InstanceRow): Promise<string[]> {
+export async function runnerObstacles(store: ObstacleStore, row: InstanceRow): Promise<PlanRow[]> {
   const isCut = await mayHaveCutHook(store, row, jobOf(row));
   return [
-    isCut ? `run ${row.id} may have been cut off in a hook that has done its work` : [],
-    isCompletedWithoutParts(row.endCause)
-      ? `the runner of run ${row.id} has completed, and would repeat its work outside of parts; finish any half-done parts by their ids instead`
-      : [],
-    unconfirmedReplay(row) ?? [],
-    (await lateSuccessOfParts(store, row)) ?? [],
-    (await lostCheckpoint(store, row)) ?? [],
+    obstacle('UNKNOWN', isCut && `run ${row.id} may have been cut off in a hook that has done its work`),
+    obstacle(
+      'REPEATS',
+      isCompletedWithoutParts(row.endCause) &&
+        `the runner of run ${row.id} has completed, and would repeat its work outside of parts; finish any half-done parts by their ids instead`,
+    ),
+    obstacle('UNKNOWN', unconfirmedReplay(row)),
+    obstacle('REPEATS', await lateSuccessOfParts(store, row)),
+    obstacle('REPEATS', await lostCheckpoint(store, row)),
+    await reviewAdders(store, row),
   ].flat();
 }
 
@@ -111,7 +94,7 @@ export interface RetriedSteps {
   /** A step that would run, although only a deleted run knew its outcome. */
   unknown: string | undefined;
   /** The review of the steps that have followed the failures. */
-  later: Review;
+  later: PlanRow[];
   /** The runs of the failed steps that do not go on, by name. They stay failed, or start over. */
   unfinished: Map<string, string>;
   /** Whether the caller has said which work no longer counts: a step before the handlers is named, or nothing is kept. */
@@ -141,7 +124,7 @@ export async function stepsOf(
       ([name, { cause }]) =>
         plan.get(name) === 'RESUME' && !decided.has(name) && !parts.has(name) && isForDeletedRun(cause),
     )?.[0],
-    later,
+    later: later.rows,
     unfinished: new Map(unfinished.map(([name, { id }]) => [name, id])),
     redoesWork:
       (rerun?.from_steps ?? []).some((name) => begun.get(name)?.end === 'SUCCEEDED' && !aftermath.has(name)) ||
@@ -150,45 +133,34 @@ export async function stepsOf(
 }
 
 /** Reviews whether the failed run of a step can go on where it was, at any depth. */
-export async function reviewStep(store: ObstacleStore, id: string, current: CurrentJob): Promise<Review> {
+export async function reviewStep(store: ObstacleStore, id: string, current: CurrentJob): Promise<PlanRow[]> {
   const row = await store.status.findInstance({ id });
-  if (row === undefined || (await succeededAlone(store, row))) return reviewOf([]);
-  if (await hasFailedForGap(store, row)) return reviewOf([gapObstacle]);
-  if (isUnknownEnd(row.endCause) || (row.endCause === 'END_CAUSE_STEP_RETRIED_ALONE' && !proxiedStep(jobOf(row))))
-    return reviewOf([row.message]);
+  if (row === undefined || (await succeededAlone(store, row))) return [];
+  if (await hasFailedForGap(store, row)) return gapObstacle;
+  if (isUnknownEnd(row.endCause)) return obstacle('UNKNOWN', row.message || row.endCause);
+  if (row.endCause === 'END_CAUSE_STEP_RETRIED_ALONE' && !proxiedStep(jobOf(row)))
+    return obstacle('REPEATS', row.message || row.endCause);
   const alone = await workAlone(store, row);
-  if (alone !== undefined) return reviewOf([alone]);
+  if (alone !== undefined) return obstacle('REPEATS', alone);
   const job = jobOf(row);
   if (proxiedStep(job)) {
     const there = await runElsewhere(store, row);
-    return there ? reviewStep(store, there.id, current) : reviewOf([]);
+    return there ? reviewStep(store, there.id, current) : [];
   }
-  if (!job.workflow)
-    return reviewOf(
-      [
-        compensationIn(row.runState?.checkpoint) ?? [],
-        await runnerObstacles(store, row),
-        (await reviewAdders(store, row)).obstacles,
-      ].flat(),
-    );
+  if (!job.workflow) return [...durableObstacles(row), ...(await runnerObstacles(store, row))];
   const { resumed, later, unknown } = await stepsOf(store, row, null, current);
-  const reviews = [reviewOf(unknown ? [gapObstacle] : [])];
+  const reviews = [unknown ? gapObstacle : []];
   for (const [name, inner] of resumed)
     reviews.push(
       await reviewStep(store, inner, forEachOfRun(job.workflow) ? current : currentStep(current, name)?.job),
     );
-  return joinReviews([...reviews, later]);
+  return [...reviews, later].flat();
 }
 
-export function reviewOf(obstacles: string[], warnings: string[] = []): Review {
-  return { obstacles, warnings };
-}
-
-/** Joins reviews. The items of a step all have the same warnings, which are kept once. */
-export function joinReviews(reviews: readonly Review[]): Review {
-  return reviewOf(
-    reviews.flatMap(({ obstacles }) => obstacles),
-    [...new Set(reviews.flatMap(({ warnings }) => warnings))],
+/** Names a step in the obstacles that it has, and adds advice to them. */
+export function ofStep(name: string, rows: readonly PlanRow[], advice: string): PlanRow[] {
+  return rows.map((row) =>
+    row.force_reason ? { ...row, text: `step ${name} cannot go on: ${row.text}${advice}` } : row,
   );
 }
 

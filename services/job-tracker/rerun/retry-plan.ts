@@ -4,6 +4,7 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import type { RetryJobsRequest__Output } from '../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
 import { readJournal } from '../../../shared/workflow/journal.js';
+import { forceReasonsOf, listed, obstacle, type PlanRow, remark, withoutAdvice } from '../../../shared/rerun/plan.js';
 import { enclosingRunOf } from '../status/enclosing-run.js';
 import { storedSteps } from '../status/stored-steps.js';
 import { withRetries } from '../store/find-runs.js';
@@ -16,39 +17,34 @@ import { supersededPart } from './later-parts.js';
 import { type OptionalRetry, optionalRetryOf } from './optional-steps.js';
 import { cutPart, repeatedCode } from './repeated-code.js';
 import { choosesSteps, rerunOf } from './rerun-of.js';
-import { addedPartsObstacle, addersIn, reviewAdders } from '../queue/rerun/adding-parts.js';
+import { addedPartsObstacle, addersIn } from '../queue/rerun/adding-parts.js';
 import { hasSavedWork, type ObstacleStore } from '../queue/rerun/done-work.js';
 import {
   gapObstacle,
   hasFailedForGap,
   isWorkDeleted,
-  joinReviews,
-  listObstacles,
+  ofStep,
   proxyObstacle,
-  refuseUnforced,
-  reviewOf,
   reviewStep,
   runnerObstacles,
   stepsOf,
   unconfirmedReplay,
-  withoutAdvice,
 } from './retry-obstacles.js';
 import { jobOf } from '../manage/run-state.js';
-import { currentJobOf, currentStep, type HandlerEntries, type Review, reviewHandler } from './undone-work.js';
+import { currentJobOf, currentStep, type HandlerEntries, reviewHandler } from './undone-work.js';
 import { withdrawnRetry } from '../queue/rerun/withdrawn-retry.js';
+import { cutOff, maxParts, WorkRows } from './work-rows.js';
+import { hasParts } from '../queue/part-pages.js';
 
 type Store = ObstacleStore & WithStatus<'findSchedule' | 'listInstances'>;
 
-/** The fields that tie a new run to the ended one, and a warning for the caller, which may be empty. */
+/** The fields that tie a new run to the ended one, and the rows of its plan. */
 export interface RetryPlan {
   again: Pick<Job__Output, 'repeats' | 'rerun'> & Pick<EditedShards, 'sharding'>;
-  warning: string;
+  rows: PlanRow[];
 }
 
-/**
- * Decides what the retry of an ended run keeps. Throws NOT_CHANGEABLE if it would build on work that was undone, or repeat
- * work that may be done.
- */
+/** Decides what the retry of an ended run keeps, and finds what needs force. */
 export async function planRetry(
   { store, catalog }: { store: Store; catalog: HandlerEntries },
   row: InstanceRow,
@@ -56,19 +52,15 @@ export async function planRetry(
 ): Promise<RetryPlan> {
   const job = jobOf(row);
   const around = await enclosingRunOf(store, row);
-  const done = request.force ? undefined : await repeatedWork(store, row, request.only_failed);
-  if (done) refuseUnforced(done);
-  const warnings = around === undefined ? [] : [await aloneWarning(store, around)];
+  const rows = await repeatedWork(store, row, request.only_failed);
+  rows.push(...remark('NOTE', around && (await aloneWarning(store, around))));
   const journal = readJournal(row.runState?.checkpoint);
   const hasSteps = journal !== undefined;
   const keeps = (request.only_failed || choosesSteps(request)) && (hasSteps || (await canGoOn(store, row, job)));
-  if (!keeps && hasSteps) warnings.push('its durable steps all run again, with new keys; --only-failed keeps them');
-  else if (!keeps && (await dropsWork(store, row, request)))
-    warnings.push('the work that it has saved runs again too; --only-failed keeps that');
-  if (!keeps) return { again: { repeats: '', rerun: null }, warning: warnings.join('; ') };
+  if (!keeps) return { again: { repeats: '', rerun: null }, rows: rows.concat(await wholeRun(store, row, request)) };
   const isDeleted = await isWorkDeleted(store, row);
   if (row.state === 'SUCCEEDED' && job.followers.length > 0 && request.from_steps.length === 0)
-    warnings.push('its followers start again, except those that run once for each data period');
+    rows.push(...remark('RUNS', 'its followers start again, except those that run once for each data period'));
   const isChosen = choosesSteps(request);
   const decided = job.workflow ? (await storedSteps(store, row, job.rerun)).rerun : {};
   const durable = journal && durableRerunOf(row, journal, request);
@@ -76,39 +68,55 @@ export async function planRetry(
   const optional = job.workflow && isNamedSuccess ? await optionalRetryOf(store, row) : undefined;
   const rerun = durable ? durable.rerun : (optional?.rerun ?? rerunOf(job, decided, request));
   const { sharding, obstacle: ofShards } = await editedShards(store, row, job);
-  const edits = await editedSteps(store, row, rerun);
+  const edits = [...obstacle('CHANGED', ofShards), ...(await editedSteps(store, row, rerun))];
   const handler = await reviewHandler(store, catalog, row);
   const own = job.workflow
     ? await reviewSteps(store, row, { rerun, isChosen, optional }, handler)
-    : joinReviews([reviewOf(await runnerObstacles(store, row)), handler, await reviewAdders(store, row)]);
-  const gap = isDeleted || (await hasFailedForGap(store, row)) ? [gapObstacle] : [];
-  const obstacles = gap.concat(ofShards ?? [], edits.obstacles, durable?.obstacles ?? [], own.obstacles);
-  if (obstacles.length > 0 && !request.force) refuseUnforced(listObstacles(obstacles));
-  if (obstacles.length > 0) warnings.push(`forced in spite of: ${listObstacles(obstacles.map(withoutAdvice))}`);
-  if (sharding) warnings.push('it keeps the shards of the ended run, which the schedule has no longer');
-  const cut = isChosen || row.state === 'SUCCEEDED' ? undefined : await cutPart(store, row);
-  const repeated = await repeatedCode(store, row, job, hasSteps);
+    : [...(await runnerObstacles(store, row)), ...handler];
+  const found = rows.concat(
+    isDeleted || (await hasFailedForGap(store, row)) ? gapObstacle : [],
+    remark('NOTE', sharding && 'it keeps the shards of the ended run, which the schedule has no longer'),
+    edits,
+    durable?.obstacles ?? [],
+    own,
+    await repeatedCode(store, row, job, hasSteps),
+    remark('UNCERTAIN', !isChosen && row.state !== 'SUCCEEDED' && (await cutPart(store, row))),
+  );
+  const work = new WorkRows(
+    store,
+    found,
+    forceReasonsOf(edits).length > 0,
+    maxParts[request.instance_id ? 'named' : 'inBulk'],
+  );
   return {
     again: { repeats: isDeleted ? '' : row.id, rerun, ...(sharding && { sharding }) },
-    warning: warnings.concat(edits.warnings, own.warnings, repeated ?? [], cut ?? []).join('; '),
+    rows: [...(await work.of(row, '', rerun, await currentJobOf(store, row))), ...found],
   };
 }
 
-/** Whether a full retry repeats work that has not failed. A filter spares plain jobs the reads, since it may have very many. */
-async function dropsWork(store: Store, row: InstanceRow, request: RetryJobsRequest__Output): Promise<boolean> {
-  const { workflow, sharding } = jobOf(row);
-  const isChecked = request.instance_id !== '' || row.scheduledAt > 0 || Boolean(workflow ?? sharding);
-  return isChecked && !request.only_failed && row.state !== 'SUCCEEDED' && hasSavedWork(store, row.id);
+/** Returns the rows of a retry that keeps nothing. */
+async function wholeRun(store: Store, row: InstanceRow, request: RetryJobsRequest__Output): Promise<PlanRow[]> {
+  const rows = [...listed('RUNS', 'run', [row.taskId]), ...cutOff([row], '')];
+  const withSaved = (text: string): PlanRow[] => rows.concat(listed('RUNS', 'saved_work', [row.taskId], { text }));
+  const checkpoint = row.runState?.checkpoint;
+  if (readJournal(checkpoint))
+    return withSaved('its durable steps all run again, with new keys; --only-failed keeps them');
+  if (request.only_failed || row.state === 'SUCCEEDED') return rows;
+  // A filter may have very many plain jobs, which cost one read each.
+  const isPlain = !checkpoint && !jobOf(row).repeats && !jobOf(row).workflow && !(await hasParts(store, row));
+  if (isPlain || !(await hasSavedWork(store, row.id))) return rows;
+  return withSaved('the work that it has saved runs again too; --only-failed keeps that');
 }
 
-/** Returns a text if the retry would repeat work of which the run itself shows nothing. */
-async function repeatedWork(store: Store, row: InstanceRow, keepsWork: boolean): Promise<string | undefined> {
+/** Finds work that the retry would repeat or miss, and of which the run itself shows nothing. */
+async function repeatedWork(store: Store, row: InstanceRow, keepsWork: boolean): Promise<PlanRow[]> {
   const done =
     (await lateSuccess(store, row)) ??
     (await supersededPart(store, row)) ??
     (await addedPartsObstacle(store, row)) ??
-    (await proxyObstacle(store, row, keepsWork));
-  return done ?? (keepsWork ? withdrawnRetry(store, row) : unconfirmedReplay(row));
+    (await proxyObstacle(store, row, keepsWork)) ??
+    (keepsWork && (await withdrawnRetry(store, row)));
+  return [...obstacle('REPEATS', done), ...obstacle('UNKNOWN', !keepsWork && unconfirmedReplay(row))];
 }
 
 /** A shard or part can go on alone only from a checkpoint, and not if it has added parts, since they belong to its run. */
@@ -129,8 +137,8 @@ async function reviewSteps(
   store: Store,
   row: InstanceRow,
   { rerun, isChosen, optional }: { rerun: Rerun | null; isChosen: boolean; optional: OptionalRetry | undefined },
-  handler: Review,
-): Promise<Review> {
+  handler: PlanRow[],
+): Promise<PlanRow[]> {
   const current = await currentJobOf(store, row);
   const { resumed, unknown, unfinished, later, redoesWork } = await stepsOf(store, row, rerun, current);
   for (const [name, id] of optional?.runs ?? []) resumed.set(name, id);
@@ -142,26 +150,17 @@ async function reviewSteps(
     throw new LtsError('NOT_CHANGEABLE', `run ${row.id} succeeded, and has gone on from its failures${alone}`);
   }
   const lost = unknown ?? rerun?.resumed_steps?.find((name) => !resumed.has(name));
-  const reviews = [reviewOf(lost ? [stepObstacle(lost, gapObstacle)] : [], optional ? [optional.warning] : [])];
-  for (const [name, id] of resumed) {
-    const { obstacles, warnings } = await reviewStep(store, id, currentStep(current, name)?.job);
-    reviews.push(
-      reviewOf(
-        obstacles.map((reason) => stepObstacle(name, reason)),
-        warnings,
-      ),
-    );
-  }
-  const after = joinReviews([later, handler]);
-  reviews.push(
-    isChosen && redoesWork ? reviewOf([], after.obstacles.map(withoutAdvice).concat(after.warnings)) : after,
+  const after = [...later, ...handler].flatMap((each) =>
+    each.force_reason && isChosen && redoesWork ? remark('NOTE', withoutAdvice(each.text)) : each,
   );
+  const advice = (name: string): string =>
+    forceReasonsOf(after).length > 0 ? '' : `; if all of its work is done, use --succeeded-step ${name}`;
+  const rows = [lost ? ofStep(lost, gapObstacle, advice(lost)) : [], remark('RUNS', optional?.warning)];
+  for (const [name, id] of resumed)
+    rows.push(ofStep(name, await reviewStep(store, id, currentStep(current, name)?.job), advice(name)));
+  rows.push(after);
   for (const [name, id] of unfinished)
     if (rerun?.from_steps?.includes(name) && (await hasSavedWork(store, id)))
-      reviews.push(reviewOf([], [`step ${name} starts over, and repeats the work that it has saved`]));
-  return joinReviews(reviews);
-}
-
-function stepObstacle(name: string, reason: string): string {
-  return `step ${name} cannot go on: ${reason}; if all of its work is done, use --succeeded-step ${name}`;
+      rows.push(remark('RUNS', `step ${name} starts over, and repeats the work that it has saved`));
+  return rows.flat();
 }

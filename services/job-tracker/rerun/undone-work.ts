@@ -6,19 +6,14 @@
 import { type Failure, failureInput } from '../../../shared/definitions/failure.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { FailureHandler } from '../../../shared/grpc/generated/lts/v1/FailureHandler.js';
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import type { Job, Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import { declaredUndoes, followsFailure } from '../../../shared/workflow/undoes.js';
+import { obstacle, type PlanRow, remark } from '../../../shared/rerun/plan.js';
 import type { ObstacleStore } from '../queue/rerun/done-work.js';
 import { hasParts } from '../queue/part-pages.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { jobOf } from '../manage/run-state.js';
-
-/** The reasons for which a retry needs force, and the warnings of its reply. */
-export interface Review {
-  obstacles: string[];
-  warnings: string[];
-}
 
 /** A job or the job of a step, as its schedule has it now. Missing without a schedule. */
 export type CurrentJob = Job | null | undefined;
@@ -31,7 +26,10 @@ export interface HandlerEntries {
 const undoneText = 'may have undone earlier work; check what it has done';
 const noteText = 'is assumed to undo nothing (if it does, give it undoes: true)';
 
-export async function currentJobOf(store: WithStatus<'findSchedule'>, row: InstanceRow): Promise<CurrentJob> {
+export async function currentJobOf(
+  store: WithStatus<'findSchedule'>,
+  row: InstanceRow,
+): Promise<Job__Output | undefined> {
   const bytes = row.scheduledAt > 0 ? (await store.status.findSchedule(row.nodeGroup, row.taskId))?.job : undefined;
   return bytes && decodeJob(bytes);
 }
@@ -50,29 +48,37 @@ export function reviewLaterSteps(
   steps: readonly Step[],
   hasFailed: (name: string) => boolean,
   current: CurrentJob,
-): Review & { names: string[] } {
-  const [obstacles, warnings, names]: [string[], string[], string[]] = [[], [], []];
+): { rows: PlanRow[]; names: string[] } {
+  const [rows, names]: [PlanRow[], string[]] = [[], []];
   for (const step of steps) {
     const { name = '', after = [] } = step;
     const declared = [step, currentStep(current, name) ?? {}].map(declaredUndoes);
     const isHandler = after.some((edge) => edge.when === 'EDGE_WHEN_FAILURE' && hasFailed(edge.step ?? ''));
     const undone = `step ${name} of run ${runId} has run, and ${undoneText}`;
-    if (declared.includes(true)) obstacles.push(undone);
+    if (declared.includes(true)) rows.push(...obstacle('CHANGED', undone));
     else if (isHandler && !declared.includes(false))
-      obstacles.push(`${undone}, and give it undoes: false if it only notifies`);
+      rows.push(...obstacle('CHANGED', `${undone}, and give it undoes: false if it only notifies`));
     else if (followsFailure(step, hasFailed))
-      warnings.push(`step ${name} has run after the failure${declared.includes(false) ? '' : `, and ${noteText}`}`);
+      rows.push(
+        ...remark(
+          'NOTE',
+          `step ${name} has run after the failure${declared.includes(false) ? '' : `, and ${noteText}`}`,
+        ),
+      );
     else continue;
     names.push(name);
   }
-  return { obstacles, warnings, names };
+  return { rows, names };
 }
 
 /** Reviews the failure handler of a run, if the run has work that a retry would keep. */
-export async function reviewHandler(store: ObstacleStore, catalog: HandlerEntries, row: InstanceRow): Promise<Review> {
+export async function reviewHandler(
+  store: ObstacleStore,
+  catalog: HandlerEntries,
+  row: InstanceRow,
+): Promise<PlanRow[]> {
   const handler = await store.status.findInstance({ nodeGroup: row.nodeGroup, taskId: `failure:${row.id}` });
-  if (!handler || !(row.runState?.checkpoint || (await hasParts(store, row, ['SUCCEEDED']))))
-    return { obstacles: [], warnings: [] };
+  if (!handler || !(row.runState?.checkpoint || (await hasParts(store, row, ['SUCCEEDED'])))) return [];
   const entries = [...catalog.entries('handler').values()]
     .map(({ value }) => value)
     .filter((each) => each.node_group === row.nodeGroup && each.handler_type === handler.type);
@@ -80,6 +86,6 @@ export async function reviewHandler(store: ObstacleStore, catalog: HandlerEntrie
   const failure = JSON.parse(jobOf(handler).inputs[failureInput] ?? '{}') as Partial<Failure>;
   const subject = `its failure handler ${handler.type} (${handler.id})`;
   return failure.undoes || entry?.undoes
-    ? { obstacles: [`${subject} ${undoneText}`], warnings: [] }
-    : { obstacles: [], warnings: [`${subject} ${noteText}`] };
+    ? obstacle('CHANGED', `${subject} ${undoneText}`)
+    : remark('NOTE', `${subject} ${noteText}`);
 }

@@ -55,9 +55,12 @@ export function jobService(handlers: Handlers, deps: JobDeps): Record<string, Un
       const { rows, nextToken } = await cancelMany(deps, request);
       return { instances: rows.map((row) => toInstance(row, groups)), next_page_token: nextToken };
     },
-    ChangeWorkflow: async (request, call) => ({
-      warnings: await changeWorkflow({ ...deps, checkStart: startCheckOf(call) }, request, originOf(call).caller),
-    }),
+    ChangeWorkflow: (request, call) =>
+      changeWorkflow({ ...deps, checkStart: startCheckOf(call) }, request, originOf(call).caller),
+    PreviewStepRetry: (request, call) => {
+      const change = { ...request, change: 'WORKFLOW_CHANGE_RUN_STEP', until: 0, comment: '', isDryRun: true } as const;
+      return changeWorkflow({ ...deps, checkStart: startCheckOf(call) }, change, '');
+    },
     SaveCheckpoint: (request) => saveCheckpoint(deps, request).then(() => ({})),
     RestKey: (request) => restKey(deps, request).then(() => ({})),
     PlaceShards: async (request) => ({ shards: await deps.shardLoads.place(request) }),

@@ -22,6 +22,7 @@ import {
 } from '../../../shared/job/check-schedule-request.js';
 import { refuseUnknown } from '../../../shared/job/unknown-field.js';
 import type { Clock } from '../../../shared/time/clock.js';
+import { textsOf } from '../../../shared/rerun/plan.js';
 import type { AuditTrail } from '../audit/audit-trail.js';
 import { scheduleOwners } from '../catalog/applied.js';
 import type { Definitions } from '../catalog/apply-definitions.js';
@@ -90,7 +91,10 @@ export function scheduleService(handlers: Handlers, deps: ScheduleDeps): Record<
     DeleteSchedule: async (request) => toRuns(await schedules.remove(nameIn(request))),
     TriggerSchedule: (request, call) => trigger(schedules, request, call),
     TriggerOnNode: (request, call) => trigger(schedules, request, call),
-    PreviewTrigger: async (request) => (await schedules.previewTrigger(nameIn(request), request.own_data)) ?? {},
+    PreviewTrigger: ({ own_data: hasOwnData, ...request }) => {
+      checkTrigger(request);
+      return schedules.previewTrigger(nameIn(request), request.scheduled_time, hasOwnData);
+    },
     UpdateSchedule: (request, call) => updateSchedule(deps, request, call),
     CompareSchedule: (request) => compareSchedule(schedules, request),
     BackfillSchedule: (request, call) => {
@@ -207,5 +211,5 @@ async function trigger(
     unlessRunAfter: request.unless_run_after,
     pin: node_id === undefined ? null : { node_id, process_id: '' },
   });
-  return { instance_id: run.instanceId, waits: run.waits, warnings: run.warnings ?? [] };
+  return { instance_id: run.instanceId, waits: run.waits, warnings: textsOf(run.plan ?? []), plan: run.plan ?? [] };
 }

@@ -25,6 +25,7 @@ const effective: Partial<Record<MethodName, object>> = {
   'JobService/CancelJobs': { states: ['INSTANCE_STATE_WAITING'] },
   'JobService/RetryJobs': { payload: Buffer.from('chosen') },
   'JobService/ChangeWorkflow': { change: 'WORKFLOW_CHANGE_STEP_SUCCEEDED', step: 'first' },
+  'JobService/PreviewStepRetry': { step: 'first', force: true },
   'JobService/SignalJob': { name: 'paid', value: 'chosen' },
   'JobService/RestKey': { fencing_token: 1, delay: 1 },
   'JobService/ReadBatch': { fencing_token: 1, batch: 'chosen' },

@@ -304,6 +304,16 @@ export const requestRpcs: Record<string, RequestRpc> = {
       taken('an unknown group', { node_group: 'nobody', type: 'none' }),
     ],
   },
+  'JobService/PreviewStepRetry': {
+    type: 'PreviewStepRetryRequest',
+    valid: (id) => ({ instance_id: id, node_group: 'hostile', step: 'a' }),
+    // The instance is no workflow.
+    code: status.INVALID_ARGUMENT,
+    cases: [
+      refused('nothing', {}, /node_group is ""/),
+      missing('an unknown instance', { instance_id: unknownId, node_group: 'hostile', step: 'a' }),
+    ],
+  },
   'JobService/ChangeWorkflow': {
     type: 'ChangeWorkflowRequest',
     valid: (id) => ({ instance_id: id, node_group: 'hostile', change: 'WORKFLOW_CHANGE_HOLD' }),

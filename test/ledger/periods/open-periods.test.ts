@@ -92,7 +92,10 @@ describe('a backfill after the retention', () => {
     await failing(() => trigger('01-01T09:00'));
     const said = await backfill({ time_from: time, time_before: time + 1 });
     const bills = office.bills.filter(({ scheduledAt }) => scheduledAt === time);
-    expect([said, bills.length]).toEqual([expect.stringContaining(fields.data_period ? '--again' : 'is not known'), 1]);
+    expect([said, bills.length]).toEqual([
+      expect.stringContaining(fields.data_period ? 'not kept any more' : 'is not known'),
+      1,
+    ]);
   });
 
   it('does not repeat a success whose period has got a recent time, for which a trigger has failed', async () => {
@@ -102,7 +105,7 @@ describe('a backfill after the retention', () => {
     await office.submit(monthly(20));
     await office.until('01-20T09:10');
     await failing(() => trigger('01-20T09:00'));
-    expect([await backfill(), office.billed()]).toEqual([expect.stringContaining('--again'), months(1)]);
+    expect([await backfill(), office.billed()]).toEqual([expect.stringContaining('not kept any more'), months(1)]);
   });
 
   it('does not repeat saved work whose retry has failed', async () => {
@@ -111,7 +114,7 @@ describe('a backfill after the retention', () => {
     await office.until('01-01T10:50');
     await failing(() => office.call('JobService/RetryJobs', { ...name, states: ['INSTANCE_STATE_FAILED'] }));
     await purgeOn('01-01T12:30');
-    expect([await backfill(), office.billed()]).toEqual([expect.stringContaining('--again'), months(1)]);
+    expect([await backfill(), office.billed()]).toEqual([expect.stringContaining('do the rest by hand'), months(1)]);
   });
 
   it('does not repeat saved work whose retry has failed, after many later runs', async () => {

@@ -102,7 +102,7 @@ export async function edit({ stage }: Payouts, job: Job): Promise<void> {
 /** Retries a run, by force if the only reason against that is a runner that has completed without a half-done part. */
 export function retryEvenIfCompleted(bank: Payouts, id: string): ReturnType<Payouts['retry']> {
   return bank.retry(id, onlyFailed).catch((error: Error) => {
-    if (!error.message.startsWith(`the runner of run ${id} has completed`)) throw error;
+    if (!error.message.startsWith(`REPEATS: the runner of run ${id} has completed`)) throw error;
     return bank.retry(id, { ...onlyFailed, force: true });
   });
 }

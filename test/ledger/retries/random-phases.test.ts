@@ -20,7 +20,7 @@ async function retryFailed(stage: Stage, id: string, message: string): Promise<v
   try {
     await stage.during(stage.client.retry(request));
   } catch (error) {
-    const isUnconfirmed = /^the runner of run \S+ may have worked with incomplete results/.test(
+    const isUnconfirmed = /^UNKNOWN: the runner of run \S+ may have worked with incomplete results/.test(
       (error as Error).message,
     );
     if (!isUnconfirmed || !message.includes('the database is down')) throw error;

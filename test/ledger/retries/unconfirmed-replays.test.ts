@@ -66,7 +66,7 @@ describe.each(faults)('after the fault %s', (fault) => {
     const records = new Set<string>();
     const [bank, id] = await play(fault, skipping(records));
     expect([await bank.stateOf(id), bank.paid]).toEqual(['FAILED', ['charge', 'fault']]);
-    for (const how of [onlyFailed, {}]) expect(await bank.refusalOf(id, how)).toContain('incomplete results');
+    for (const how of [onlyFailed, {}]) expect(await bank.refusalOf(id, how)).toMatch(/UNKNOWN: .*incomplete results/);
 
     records.clear();
     records.add('repaired');

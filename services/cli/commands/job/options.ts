@@ -85,8 +85,7 @@ export const retryOptions = {
   force: {
     schema: bool(),
     default: false,
-    description:
-      'Goes on although work may be repeated, or kept work may have been undone. Only needed after a refusal that names it.',
+    description: 'Goes on although the plan has a row with REPEATS, UNKNOWN or CHANGED.',
   },
   fromStep: {
     schema: list(text({ max: 128, word: 'step' })),
@@ -101,7 +100,7 @@ export const retryOptions = {
     schema: list(text({ max: 64, word: 'step' })),
     description: 'Skips these steps of a workflow, and those that need their success.',
   },
-  dryRun: { schema: bool(), default: false, description: 'Shows which jobs would run again, and changes nothing.' },
+  dryRun: { schema: bool(), default: false, description: 'Prints the jobs and the plan, and changes nothing.' },
   wait: { schema: bool(), default: false, description: 'Waits until the new run has ended. Only with an instance id.' },
   waitTimeout: { schema: duration(), default: '10m', description: 'Timeout of --wait.' },
 } as const;

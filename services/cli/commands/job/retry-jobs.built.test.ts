@@ -14,12 +14,14 @@ let server: Server;
 let target: string;
 let skipped = 0;
 let instances: Instance[] = [];
-let requests: (RetryJobsRequest__Output | CancelJobsRequest__Output)[] = [];
+let requests: object[] = [];
 
 beforeAll(async () => {
   const handlers = createHandlers(silentLogger);
+  const record = handlers.unary((request: object) => (requests.push(request), {}));
   server = createServer();
   server.addService(contract.JobService.service, {
+    ChangeWorkflow: record,
     RetryJobs: handlers.unary((request: RetryJobsRequest__Output) => {
       requests.push(request);
       return { jobs: instances.map((instance) => ({ instance })), skipped };
@@ -28,6 +30,10 @@ beforeAll(async () => {
       requests.push(request);
       return { instances };
     }),
+  });
+  server.addService(contract.ScheduleService.service, { TriggerSchedule: record, TriggerOnNode: record });
+  server.addService(contract.AdminService.service, {
+    GetInstance: handlers.unary(() => ({ instance: { job: { node_group: 'g' } } })),
   });
   target = `127.0.0.1:${await listen(server, '127.0.0.1', 0)}`;
 });
@@ -108,3 +114,13 @@ describe('lts job retry and cancel', () => {
     expect(await run(...words)).toMatchObject({ code: 0, err: expect.stringContaining('1 was skipped') });
   });
 });
+
+it.each(['schedule trigger --group g --task-id t', 'step retry 01a22c97-41e6-7000-9f81-ecd9429bf152 ship'])(
+  'a server that knows no dry run gets no change from lts %s',
+  async (line) => {
+    const [words, env] = [line.split(' '), { LTS_TARGET: target }];
+    expect((await lts([...words, '--dry-run'], { env })).err).toContain('UNSUPPORTED');
+    expect(requests).toEqual([]);
+    expect([(await lts(words, { env })).code, requests.length]).toEqual([0, 1]);
+  },
+);

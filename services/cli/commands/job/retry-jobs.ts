@@ -9,16 +9,18 @@ import type { Column } from '../../output/columns.js';
 import type { ClientCall, ClientHandler } from '../../command.js';
 import type { retryOptions } from './options.js';
 import { counted } from '../../../../shared/text/counted.js';
+import { forceReasonsOf, obstacle, type PlanRow, withPlanOf } from '../../../../shared/rerun/plan.js';
 import type { ExitName } from '../../exit-codes.js';
 import { readInstance, refuseEmptyState, stateOf, withJobIdentityOnly } from '../../runs/instances.js';
 import { readPayload } from '../../options/read-input.js';
-import { shortName } from '../../output/output.js';
+import { type Output, shortName } from '../../output/output.js';
 import { parsePeriod } from '../../options/parse-time.js';
 import { printPages } from '../../output/print-pages.js';
 import { refuseRepeats } from '../../options/repeated-flags.js';
 import type { Target } from '../../target.js';
 import { UsageError } from '../../usage-error.js';
 import { waitForRuns } from '../../runs/wait-for-results.js';
+import { printPlan, throwWithPlan } from '../../output/print-plan.js';
 
 type RetryOptions = ValuesOf<typeof retryOptions>;
 
@@ -28,7 +30,7 @@ const columns: readonly Column<RetriedJob__Output>[] = [
   ['state', ({ instance }) => (instance === null ? '' : stateOf(instance))],
   ['outcome', (job) => (job.outcome === 'RETRY_OUTCOME_UNSPECIFIED' ? '' : outcomeOf(job)), 'rare'],
   ['new run', ({ new_instance_id: id }) => id, 'rare'],
-  ['message', messageOf, 'rare'],
+  ['message', messageOf],
 ];
 
 function toData(job: RetriedJob__Output): object {
@@ -51,7 +53,7 @@ async function retryOne(id: string, { options, target, output }: ClientCall<Retr
     options.group ??
     (await readInstance(target, { instance_id: id, task_id: '', node_group: '' })).job?.node_group ??
     '';
-  const { jobs } = await callRetryJobs(target, {
+  const request: RetryJobsRequest = {
     node_group: group,
     instance_id: id,
     dry_run: options.dryRun,
@@ -61,17 +63,19 @@ async function retryOne(id: string, { options, target, output }: ClientCall<Retr
     succeeded_steps: options.succeededStep ?? [],
     skipped_steps: options.skipStep ?? [],
     ...payloadOf(options),
-  });
+  };
+  const readPlan = async (): Promise<PlanRow[]> =>
+    (await callRetryJobs(target, { ...request, dry_run: true, force: true })).jobs[0]?.plan ?? [];
+  const { jobs } = await callRetryJobs(target, request).catch((error: unknown) =>
+    throwWithPlan(output, error, readPlan),
+  );
   const [retried] = jobs;
   if (retried === undefined) throw new LtsError('INTERNAL', 'the answer holds no job');
   const isDuplicate = retried.outcome === 'RETRY_OUTCOME_DUPLICATE_IGNORED';
   const waits = options.wait && !options.dryRun && !isDuplicate;
-  if (!waits)
-    output.data(toData(retried), () => ({
-      head: columns.map(([heading]) => heading),
-      rows: [columns.map(([, cell]) => cell(retried))],
-    }));
-  if (waits && retried.message !== '') output.message(retried.message);
+  if (waits)
+    printPlan(output, { plan: output.isJson ? [] : retried.plan, warnings: [retried.message].filter(Boolean) });
+  else printRetried(output, retried);
   if (options.dryRun) output.message('nothing was changed');
   const keepsWork = options.onlyFailed || Boolean(options.fromStep ?? options.succeededStep ?? options.skipStep);
   const next = `lts job retry ${retried.new_instance_id}${keepsWork ? ' --only-failed' : ''}`;
@@ -85,14 +89,28 @@ async function retryOne(id: string, { options, target, output }: ClientCall<Retr
   return isDuplicate ? 'refused' : 'ok';
 }
 
+/** Prints each text once: in the plan on a terminal, and in the table for a script that reads it. */
+function printRetried(output: Output, retried: RetriedJob__Output): void {
+  const message = process.stdout.isTTY && !output.isCsv && retried.plan.length > 0 ? '' : retried.message;
+  output.data(toData(retried), () => ({
+    head: columns.map(([heading]) => heading),
+    rows: [columns.map(([, cell]) => cell({ ...retried, message }))],
+  }));
+  const reasons = forceReasonsOf(retried.plan).flatMap((reason) => obstacle(reason, 'see the message'));
+  const plan = message
+    ? [...retried.plan.filter(({ text, subject }) => !text && subject !== 'more'), ...reasons]
+    : retried.plan;
+  if (!output.isJson) printPlan(output, { plan });
+}
+
 function hasFilter({ taskId, type, state, cause, worker, endedFrom, endedBefore, limit, all }: RetryOptions): boolean {
   return (
     all || [taskId, type, state, cause, worker, endedFrom, endedBefore, limit].some((value) => value !== undefined)
   );
 }
 
-async function retryMatching({ options, repeated, target, output }: ClientCall<RetryOptions>): Promise<ExitName> {
-  const { group, taskId, type, state, worker, endedFrom, endedBefore, limit = Infinity, dryRun, wait } = options;
+function filterRequest({ options, repeated }: ClientCall<RetryOptions>): RetryJobsRequest {
+  const { group, taskId, type, state, worker, endedFrom, endedBefore, dryRun, wait } = options;
   if (group === undefined) throw new UsageError('name the job by its instance id, or the group of the jobs: --group');
   if (wait) throw new UsageError('--wait goes with an instance id');
   if (options.fromStep ?? options.succeededStep ?? options.skipStep)
@@ -104,7 +122,7 @@ async function retryMatching({ options, repeated, target, output }: ClientCall<R
   refuseEmptyState(options);
   refuseRepeats(repeated);
   const period = parsePeriod(endedFrom, endedBefore, systemClock.now(), '--ended-');
-  const request: RetryJobsRequest = {
+  return {
     node_group: group,
     task_id: taskId ?? '',
     type: type ?? '',
@@ -118,23 +136,38 @@ async function retryMatching({ options, repeated, target, output }: ClientCall<R
     force: options.force,
     ...payloadOf(options),
   };
-  let [skipped, accepted, undecided] = [0, 0, 0];
+}
+
+async function retryMatching(call: ClientCall<RetryOptions>): Promise<ExitName> {
+  const { options, target, output } = call;
+  const { group, taskId, state, limit = Infinity, dryRun } = options;
+  const request = filterRequest(call);
+  let [skipped, accepted, rejected, undecided] = [0, 0, 0, 0];
+  let sum: PlanRow[] = [];
   if (!dryRun) output.surviveClosedOutput();
   const count = await printPages(output, { columns, limit, toData }, async (place) => {
     const page = await callRetryJobs(target, { ...request, ...place });
     skipped += page.skipped;
     accepted += page.jobs.filter(({ outcome }) => outcome === 'RETRY_OUTCOME_ACCEPTED').length;
     const refused = page.jobs.filter(({ outcome }) => outcome === 'RETRY_OUTCOME_REJECTED');
+    for (const { instance, plan, outcome } of page.jobs) {
+      // The table has the texts.
+      const work = plan.filter(({ subject }) => subject && subject !== 'more');
+      if (outcome !== 'RETRY_OUTCOME_REJECTED') sum = withPlanOf(sum, instance?.job?.task_id ?? '', work);
+    }
+    rejected += refused.length;
     undecided += refused.filter(({ reason }) => reason === 'NOT_CHANGEABLE').length;
     // Stop paging: further jobs would be refused as well.
     const isFull = refused.some(({ reason }) => ['BACKLOG_FULL', 'DISK_LOW', 'TOO_MANY_CALLS'].includes(reason));
     return { items: page.jobs, next_page_token: isFull ? '' : page.next_page_token };
   });
+  if (!output.isJson) printPlan(output, { plan: sum });
   output.message(
     dryRun
-      ? `${counted(count - undecided, 'job')} would run again, none was changed`
+      ? `${counted(count - rejected, 'job')} would run again, none was changed`
       : `${counted(accepted, 'job runs', 'jobs run')} again`,
   );
+  if (dryRun && rejected > 0) output.message(`${rejected} would be refused; see their messages`);
   if (skipped > 0) output.message(`${counted(skipped, 'was skipped: its', 'were skipped: their')} task has run since`);
   if (!dryRun && count > accepted) {
     const advice = undecided > 0 ? 'see their messages' : 'repeat the command later: it runs no job twice';

@@ -165,6 +165,7 @@ export const triggerOptions = {
     description:
       'UUIDv7 of the run. Use the one that an error has named to repeat the trigger safely. Default: a new one.',
   },
+  dryRun: { schema: bool(), default: false, description: 'Prints the plan, and changes nothing.' },
   wait: { schema: bool(), default: false, description: 'Waits until the run has ended.' },
   waitTimeout: { schema: duration(), default: '10m', description: 'Timeout of --wait.' },
 } as const;
@@ -180,7 +181,7 @@ export const backfillOptions = {
     description: 'Maximum number of these runs at the same time, if the schedule lets its runs overlap.',
   },
   again: { schema: bool(), default: false, description: 'Also repeats the times that have succeeded.' },
-  dryRun: { schema: bool(), default: false, description: 'Shows which times would run, and changes nothing.' },
+  dryRun: { schema: bool(), default: false, description: 'Prints the times and the plan, and changes nothing.' },
 } as const;
 
 export const forecastOptions = {

@@ -13,6 +13,7 @@ import { scheduleName } from './schedule-call.js';
 import type { backfillOptions, forecastOptions } from './options.js';
 import type { selectorOptions } from '../../options/common-options.js';
 import { UsageError } from '../../usage-error.js';
+import { printPlan } from '../../output/print-plan.js';
 
 /** lts schedule backfill: runs the scheduled times of a past period. */
 export const backfillSchedule: ClientHandler<ValuesOf<typeof backfillOptions>> = async ({
@@ -40,6 +41,7 @@ export const backfillSchedule: ClientHandler<ValuesOf<typeof backfillOptions>> =
     skipped,
     unknown_times: unknown,
     warnings,
+    plan,
   } = await target.call('ScheduleService/BackfillSchedule', request).catch((error: unknown) => {
     throw dryRun ? error : backfillFailure(error);
   });
@@ -47,13 +49,13 @@ export const backfillSchedule: ClientHandler<ValuesOf<typeof backfillOptions>> =
     times.map((time, i) => ({ scheduled_time: time, instance_id: ids[i] ?? '' })),
     () => ({ head: ['scheduled', 'instance id'], rows: times.map((time, i) => [formatTime(time), ids[i] ?? '']) }),
   );
+  printPlan(output, { plan, warnings });
   output.message(
     dryRun
       ? `${counted(times.length, 'time')} would run, nothing was changed`
       : `${counted(times.length, 'time runs', 'times run')} now`,
   );
-  if (skipped > 0) output.message(`${skipped} have run already; --again runs them once more`);
-  for (const warning of warnings) output.message(`warning: ${warning}`);
+  if (skipped > 0 && plan.length === 0) output.message(`${skipped} have run already`);
   return unknown.length > 0 ? 'refused' : 'ok';
 };
 

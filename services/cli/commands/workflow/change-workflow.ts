@@ -3,12 +3,14 @@ import type { ChangeWorkflowRequest } from '../../../../shared/grpc/generated/lt
 import type { WorkflowChange } from '../../../../shared/grpc/generated/lts/v1/WorkflowChange.js';
 import { systemClock } from '../../../../shared/time/clock.js';
 import { throwChangeError } from '../../../../shared/workflow/older-tracker.js';
+import type { PlanRow } from '../../../../shared/rerun/plan.js';
 import type { ClientCall, ClientHandler } from '../../command.js';
 import type { ExitName } from '../../exit-codes.js';
 import { readInstance } from '../../runs/instances.js';
 import { shortName } from '../../output/output.js';
 import { parseTime } from '../../options/parse-time.js';
 import type { decisionOptions, holdOptions } from './options.js';
+import { printPlan, throwWithPlan } from '../../output/print-plan.js';
 
 /** lts workflow hold: keeps further steps from starting. */
 export const holdWorkflow: ClientHandler<ValuesOf<typeof holdOptions>> = (call) => {
@@ -18,8 +20,13 @@ export const holdWorkflow: ClientHandler<ValuesOf<typeof holdOptions>> = (call) 
 };
 
 /** Returns the handler of `lts workflow release` or an `lts step` command. */
-export function changeWorkflow(what: WorkflowChange): ClientHandler<{ force?: unknown }> {
-  return (call) => change(call, { change: what, step: call.args[1] ?? '', force: call.options.force === true });
+export function changeWorkflow(what: WorkflowChange): ClientHandler<{ force?: unknown; dryRun?: unknown }> {
+  return (call) =>
+    change(
+      call,
+      { change: what, step: call.args[1] ?? '', force: call.options.force === true },
+      call.options.dryRun === true,
+    );
 }
 
 /** Returns the handler of `lts step approve` or `lts step reject`. */
@@ -30,16 +37,25 @@ export function decideApproval(what: WorkflowChange): ClientHandler<ValuesOf<typ
 async function change(
   { args: [id = ''], target, output }: ClientCall<unknown>,
   request: ChangeWorkflowRequest,
+  isDryRun = false,
 ): Promise<ExitName> {
   // Requests are routed by group.
   const { job } = await readInstance(target, { instance_id: id, task_id: '', node_group: '' });
-  const whole = { ...request, instance_id: id, node_group: job?.node_group ?? '' };
-  const { warnings } = await target.call('JobService/ChangeWorkflow', whole).catch(throwChangeError);
-  for (const warning of warnings) output.message(`warning: ${warning}`);
+  const run = { instance_id: id, node_group: job?.node_group ?? '' };
+  const preview = (force = false): Promise<{ plan: PlanRow[] }> =>
+    target.call('JobService/PreviewStepRetry', { ...run, step: request.step ?? '', force });
+  const sent = isDryRun ? preview(request.force) : target.call('JobService/ChangeWorkflow', { ...request, ...run });
+  const reply = await sent.catch((error: unknown) =>
+    request.change === 'WORKFLOW_CHANGE_RUN_STEP'
+      ? throwWithPlan(output, error, async () => (await preview(true)).plan)
+      : throwChangeError(error),
+  );
+  printPlan(output, output.isJson ? { ...reply, plan: [] } : reply);
   const outcome = shortName(String(request.change), 'WORKFLOW_CHANGE');
-  output.data({ instance_id: id, change: request.change, step: request.step ?? '' }, () => ({
+  output.data({ instance_id: id, change: request.change, step: request.step ?? '', plan: reply.plan }, () => ({
     head: ['instance id', 'step', 'change'],
     rows: [[id, request.step ?? '', outcome]],
   }));
+  if (isDryRun) output.message('nothing was changed');
   return 'ok';
 }

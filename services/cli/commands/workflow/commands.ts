@@ -1,6 +1,6 @@
 import type { WorkflowChange } from '../../../../shared/grpc/generated/lts/v1/WorkflowChange.js';
 import { type ArgumentSpec, command, type CommandSet } from '../../command.js';
-import { decisionOptions, holdOptions, stepOptions } from './options.js';
+import { decisionOptions, holdOptions, stepOptions, stepRetryOptions } from './options.js';
 
 const run: ArgumentSpec = { name: 'instance-id', description: 'Id of the run of the workflow.', required: true };
 const step: ArgumentSpec = { name: 'step', description: 'Name of the step.', required: true };
@@ -51,7 +51,7 @@ export const workflowCommands: CommandSet = {
         path: ['step', word],
         description,
         arguments: [run, step],
-        options: stepOptions,
+        options: word === 'retry' ? stepRetryOptions : stepOptions,
         examples: [`lts step ${word} ${id} check`],
         exits: ['notFound'],
         handler: async () => (await import('./change-workflow.js')).changeWorkflow(change),

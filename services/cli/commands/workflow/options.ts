@@ -11,8 +11,13 @@ export const stepOptions = {
   force: {
     schema: bool(),
     default: false,
-    description: 'Goes on although earlier work may have been undone, or the step may repeat some of its own.',
+    description: 'Goes on although the plan has a row with REPEATS, UNKNOWN or CHANGED.',
   },
+} as const;
+
+export const stepRetryOptions = {
+  ...stepOptions,
+  dryRun: { schema: bool(), default: false, description: 'Prints the plan, and changes nothing.' },
 } as const;
 
 export const decisionOptions = {

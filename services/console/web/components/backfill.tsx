@@ -7,6 +7,8 @@ import { t } from '../texts/texts.js';
 import { ask, errorText } from './dialog.js';
 import { TextField } from './field.js';
 import { parseWallTime, wallTime } from '../zones.js';
+import { Plan } from '../plan/plan.js';
+import { type PlanRow, remark } from '../../../../shared/rerun/plan.js';
 
 interface Period {
   zone: string;
@@ -60,30 +62,10 @@ function Fields(props: {
 }): JSX.Element {
   const { which, period, overlaps } = props;
   const [shown, show] = useState(period);
-  const [found, setFound] = useState('');
   const change = (part: Partial<Period>): void => {
     Object.assign(period, part);
     show({ ...period });
   };
-  useEffect(() => {
-    if (shown.to !== '' && shown.from >= shown.to) return setFound(t.search.swapped);
-    let isOld = false;
-    call('ScheduleService/BackfillSchedule', { ...requestOf(which, shown), dry_run: true }).then(
-      ({ scheduled_times: times = [], skipped, warnings = [] }) => {
-        if (isOld) return;
-        const [first, last] = [times[0], times.at(-1)].map((at) =>
-          at === undefined ? '' : formatFullTime(num(at), shown.zone),
-        );
-        setFound(
-          [t.wouldRun(times.length, first ?? '', last ?? '', formatCount(num(skipped))), ...warnings].join(' · '),
-        );
-      },
-      (error: unknown) => !isOld && setFound(errorText(error)),
-    );
-    return () => {
-      isOld = true;
-    };
-  }, [shown]);
   return (
     <div class="job-form">
       <TextField
@@ -112,7 +94,37 @@ function Fields(props: {
         />
         <span>{t.alsoSucceeded}</span>
       </label>
-      <p role="status">{found}</p>
+      <Preview which={which} shown={shown} />
     </div>
+  );
+}
+
+function Preview({ which, shown }: { which: { node_group: string; task_id: string }; shown: Period }): JSX.Element {
+  const [found, setFound] = useState('');
+  const [rows, setRows] = useState<PlanRow[]>([]);
+  useEffect(() => {
+    setRows([]);
+    if (shown.to !== '' && shown.from >= shown.to) return setFound(t.search.swapped);
+    let isOld = false;
+    call('ScheduleService/BackfillSchedule', { ...requestOf(which, shown), dry_run: true }).then(
+      ({ scheduled_times: times = [], skipped, warnings = [], plan = [] }) => {
+        if (isOld) return;
+        const [first, last] = [times[0], times.at(-1)].map((at) =>
+          at === undefined ? '' : formatFullTime(num(at), shown.zone),
+        );
+        setFound(t.wouldRun(times.length, first ?? '', last ?? '', formatCount(num(skipped))));
+        setRows(plan.length > 0 ? (plan as PlanRow[]) : warnings.flatMap((text) => remark('NOTE', text)));
+      },
+      (error: unknown) => !isOld && setFound(errorText(error)),
+    );
+    return () => {
+      isOld = true;
+    };
+  }, [shown]);
+  return (
+    <>
+      <p role="status">{found}</p>
+      <Plan rows={rows} />
+    </>
   );
 }

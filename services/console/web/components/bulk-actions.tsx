@@ -14,6 +14,8 @@ import { AgainChoice, cancelEach, runSeveralAgain } from './run-actions.js';
 import { minuteText } from './run-filters.js';
 import { type StateName, stateOf } from './state.js';
 import { prefixChoice } from './text-choice.js';
+import { BulkPlan, type ReadPlans } from '../plan/bulk-plan.js';
+import { type PlanRow, remark } from '../../../../shared/rerun/plan.js';
 
 /** Returns the chosen groups, or all groups if none is chosen. */
 async function groupsFor(chosen: readonly string[]): Promise<readonly string[]> {
@@ -95,7 +97,16 @@ export async function retryAll(chosen: readonly string[], which: FailedRunsFilte
   const groups = groupsOf(found);
   // Retry only the counted runs. The user has not confirmed runs that fail meanwhile.
   const endedBefore = justAfterLatest(found, 'ended_at');
-  const isFromStart = signal(false);
+  const [isFromStart, force] = [signal(false), signal(false)];
+  const read: ReadPlans = async (take) => {
+    const asked = { ...which, endedBefore, isFromStart: isFromStart.value };
+    for (const group of groups)
+      await eachPage({ ...requestOf(asked, group), dry_run: true }, ({ jobs = [] }) =>
+        jobs.every(({ instance = {}, plan = [], message }) =>
+          take(instance, plan.length > 0 ? (plan as PlanRow[]) : remark('NOTE', message)),
+        ),
+      );
+  };
   ask({
     title: t.againTitle(found.length),
     body: (
@@ -103,12 +114,13 @@ export async function retryAll(chosen: readonly string[], which: FailedRunsFilte
         <Names of={found} />
         <p>{t.inGroups(groups)}</p>
         <AgainChoice isFromStart={isFromStart} />
+        <BulkPlan {...{ read, isFromStart, force }} />
       </>
     ),
     button: t.runAgain,
     run: async () => {
       const rerun = { ...which, groups, endedBefore, since, count: found.length, isFromStart: isFromStart.value };
-      startRuns(rerun).catch((error: unknown) => notify({ text: errorText(error), isBad: true }));
+      startRuns(rerun, {}, force.value).catch((error: unknown) => notify({ text: errorText(error), isBad: true }));
       navigate(rerunAddress(rerun));
       return undefined;
     },

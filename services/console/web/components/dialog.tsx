@@ -1,5 +1,5 @@
 import { type ReadonlySignal, signal } from '@preact/signals';
-import type { ComponentChildren, JSX } from 'preact';
+import { type ComponentChildren, createContext, type JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { forceAdvice } from '../../../../shared/errors/force-advice.js';
 import { route } from '../state/address.js';
@@ -25,6 +25,9 @@ export interface Confirmation {
   /** Performs the action. A returned notice is shown; an error stays in the dialog, which may then offer to force it. */
   run: (force: boolean) => Promise<Notice | undefined>;
 }
+
+/** The error that the surrounding dialog shows, or an empty text. */
+export const DialogFailure = createContext('');
 
 const currentConfirmation = signal<Confirmation | undefined>(undefined);
 
@@ -114,7 +117,7 @@ function ConfirmDialog({ question }: { question: Confirmation }): JSX.Element {
         }}
       >
         <h2>{question.title}</h2>
-        {question.body}
+        <DialogFailure.Provider value={state.failure}>{question.body}</DialogFailure.Provider>
         {state.failure !== '' && (
           <p class="failure" role="alert">
             {state.failure.replace(forceAdvice, '')}

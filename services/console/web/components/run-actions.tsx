@@ -9,6 +9,9 @@ import { Names } from './names.js';
 import type { Notice } from './notice.js';
 import { reasonText } from './wait-causes.js';
 import { runNamedIn } from '../../../../shared/workflow/step-elsewhere.js';
+import { remark } from '../../../../shared/rerun/plan.js';
+import { BulkPlan, type ReadPlans } from '../plan/bulk-plan.js';
+import { readRetryPlan } from '../plan/plan.js';
 
 /** Cancels runs one after the other. */
 export async function cancelEach(runs: readonly Run[]): Promise<Notice> {
@@ -103,6 +106,18 @@ export function runSeveralAgain(
     .filter(({ parent, job }) => !ids.has(parent ?? runNamedIn(job?.task_id ?? '')))
     .toSorted((a, b) => num(a.created_at) - num(b.created_at));
   const hasFailed = ({ state }: Run): boolean => state !== 'INSTANCE_STATE_SUCCEEDED';
+  const extentOf = (run: Run): { only_failed: boolean } => ({ only_failed: hasFailed(run) && !isFromStart.value });
+  const force = signal(false);
+  // Only these are forced. Another run may get a reason from the retry before it, such as one of the same period.
+  const refused = new Set<Run>();
+  const read: ReadPlans = async (take) => {
+    refused.clear();
+    for (const run of runs) {
+      const plan = await readRetryPlan(run, extentOf(run)).catch((error: unknown) => remark('NOTE', errorText(error)));
+      if (!take(run, plan)) return;
+      if (plan.some((row) => row.force_reason)) refused.add(run);
+    }
+  };
   ask({
     key: 'again',
     title: t.againTitle(runs.length),
@@ -113,13 +128,14 @@ export function runSeveralAgain(
           <p class="warn">{t.repeatsSucceeded(runs.filter((run) => !hasFailed(run)).length)}</p>
         )}
         {runs.some(hasFailed) && <AgainChoice isFromStart={isFromStart} />}
+        <BulkPlan {...{ read, isFromStart, force }} />
       </>
     ),
     button: t.runAgain,
     run: async () => {
       const notices: Notice[] = [];
       for (const run of runs) {
-        const retried = runAgain(run, { only_failed: hasFailed(run) && !isFromStart.value });
+        const retried = runAgain(run, { ...extentOf(run), force: force.value && refused.has(run) });
         notices.push(await retried.catch((error: unknown) => ({ text: errorText(error), isBad: true })));
       }
       done();

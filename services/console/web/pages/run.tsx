@@ -26,6 +26,7 @@ import { decisionOf, RunState, WaitCard } from '../workflow/waits.js';
 import { changeTexts } from '../texts/change-texts.js';
 import { OuterName } from '../workflow/outer-run.js';
 import { DuplicateLink } from '../components/duplicate-link.js';
+import { PlanOf, readRetryPlan } from '../plan/plan.js';
 
 /** Page of one run: wait causes, attempts, log and actions. */
 export function Run({ id }: { id: string }): JSX.Element {
@@ -162,7 +163,12 @@ function RepeatWarning({ run }: { run: RunData }): JSX.Element {
 function askAgain(run: RunData, isOnlyFailed: boolean): void {
   ask({
     title: changeTexts.againTitle(run.job?.task_id ?? ''),
-    body: isOnlyFailed ? <p>{t.rerun.onlyFailed}</p> : <RepeatWarning run={run} />,
+    body: (
+      <>
+        {isOnlyFailed ? <p>{t.rerun.onlyFailed}</p> : <RepeatWarning run={run} />}
+        <PlanOf read={() => readRetryPlan(run, { only_failed: isOnlyFailed })} />
+      </>
+    ),
     button: t.runAgain,
     isDangerous: !isOnlyFailed,
     run: (force) => runAgain(run, { only_failed: isOnlyFailed, force }),
@@ -228,10 +234,11 @@ function askPayload(run: RunData): void {
       <>
         <RepeatWarning run={run} />
         <PayloadEditor chosen={chosen} isBinary={text === undefined} />
+        <PlanOf read={() => readRetryPlan(run, {})} />
       </>
     ),
     button: t.runAgain,
-    run: () => runAgain(run, { payload: toBase64(chosen.text) }),
+    run: (force) => runAgain(run, { payload: toBase64(chosen.text), force }),
   });
 }
 

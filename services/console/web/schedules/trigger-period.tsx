@@ -7,6 +7,8 @@ import { call, CallError } from '../state/call.js';
 import { num, type Request, type Response } from '../state/calls.js';
 import { changeTexts } from '../texts/change-texts.js';
 import { t } from '../texts/texts.js';
+import { Plan, PlanOf } from '../plan/plan.js';
+import type { PlanRow } from '../../../../shared/rerun/plan.js';
 
 type Preview = Response<'ScheduleService/PreviewTrigger'>;
 
@@ -37,15 +39,19 @@ export function TriggerPeriod(props: {
   hasOwnData: ReadonlySignal<boolean>;
   /** The inputs of a new run. */
   fields: JSX.Element;
+  readFinishPlan: () => Promise<PlanRow[]>;
 }): JSX.Element {
   const { previews, finishes, hasOwnData, fields } = props;
   if (previews.value.length === 0) return fields;
   const preview = previews.value[Number(hasOwnData.value && !finishes.value)] ?? {};
+  // The rows about periods are shown in the user's language, with links.
+  const notes = ((preview.plan ?? []) as PlanRow[]).filter(({ subject }) => !subject);
   return (
     <div class="job-form">
       <EarlierWork preview={preview} />
       {unfinishedRun(previews.value) && <FinishChoice finishes={finishes} />}
       {!finishes.value && <PeriodOfRun preview={preview} />}
+      {finishes.value ? <PlanOf read={props.readFinishPlan} /> : <Plan rows={notes} />}
       {!finishes.value && fields}
     </div>
   );

@@ -20,6 +20,7 @@ import { startedRuns } from './recent-runs.js';
 import { readPreviews, TriggerPeriod, unfinishedRun } from './trigger-period.js';
 import { ignoreEnter } from '../forms/form-state.js';
 import { TextField } from '../components/field.js';
+import { readRetryPlan } from '../plan/plan.js';
 import '../style/forms.css';
 
 /** Opens the dialog that runs a schedule once more, with its own or another payload and parameters. */
@@ -42,14 +43,21 @@ export async function askTrigger(which: { node_group: string; task_id: string })
     previews.value = await readPreviews(which, job);
     throw new Error(changeTexts.startedMeanwhile);
   };
+  const unfinished = (): Run => ({ instance_id: unfinishedRun(previews.value), job: which });
   // Chosen once, so that a second try after a lost answer makes no second run.
   let id: string | undefined;
   ask({
     title: changeTexts.runNowTitle(which.task_id),
-    body: <TriggerPeriod {...{ previews, finishes, hasOwnData }} fields={<Fields {...fields} />} />,
+    body: (
+      <TriggerPeriod
+        {...{ previews, finishes, hasOwnData }}
+        readFinishPlan={() => readRetryPlan(unfinished(), { only_failed: true })}
+        fields={<Fields {...fields} />}
+      />
+    ),
     button: computed(() => (finishes.value ? changeTexts.finishRun : t.runNow)),
     run: async (force) => {
-      if (finishes.value) return finish({ instance_id: unfinishedRun(previews.value), job: which }, force);
+      if (finishes.value) return finish(unfinished(), force);
       const nodeId = node.value.trim();
       const method = nodeId ? 'ScheduleService/TriggerOnNode' : 'ScheduleService/TriggerSchedule';
       const problem =

@@ -65,8 +65,9 @@ export async function eachPage(
 
 /**
  * Retries the runs page by page. A repeated call runs nothing twice, so any browser with the URL can continue the work.
+ * `force` is not in the URL, because it is only for the person who has seen the plan.
  */
-export async function startRuns(rerun: Rerun, before: Refused = {}): Promise<void> {
+export async function startRuns(rerun: Rerun, before: Refused = {}, force = false): Promise<void> {
   const { since, groups } = rerun;
   const refused: Record<string, number> = { ...before };
   const setProgress = (state: Progress['state']): void => {
@@ -75,7 +76,7 @@ export async function startRuns(rerun: Rerun, before: Refused = {}): Promise<voi
   setProgress('starting');
   try {
     for (const group of groups) {
-      const isDone = await eachPage(requestOf(rerun, group), ({ jobs = [] }) => {
+      const isDone = await eachPage({ ...requestOf(rerun, group), force }, ({ jobs = [] }) => {
         const reasons = jobs.flatMap(({ outcome, reason = '' }) =>
           outcome === 'RETRY_OUTCOME_REJECTED'
             ? [reason]

@@ -1,12 +1,17 @@
 import { counted } from './en-counted.js';
+import { englishPlan } from '../../../../shared/rerun/english-plan.js';
 
 /** English texts for bulk retries and cancels. */
 export const enReruns = {
+  planWords: englishPlan,
   rerun: {
     title: 'Run again',
     extent: 'What runs again',
     onlyFailed: 'Only what failed: keeps checkpoints and succeeded steps, shards and parts',
     fromStart: 'Everything, also what has succeeded',
+    plan: 'Plan',
+    planning: 'Working out the plan…',
+    force: (count: number): string => `Force ${counted(count, 'job')} that would be refused otherwise`,
     startOver: 'Start over',
     ofCause: 'Failed runs of this cause:',
     failedRunsAddress: 'The failed runs',
@@ -24,7 +29,7 @@ export const enReruns = {
       BACKLOG_FULL: 'the group has as many waiting jobs as its limit allows',
       DISK_LOW: 'the disk of the store is nearly full',
       TOO_MANY_CALLS: 'the cluster has too many calls at once',
-      NOT_CHANGEABLE: 'work may have been undone or done already; run it again from its page to see why',
+      NOT_CHANGEABLE: 'work may have been undone or done already; the plan of a further retry shows why',
       NOT_FOUND: 'the schedule is gone, and nothing is kept of the job',
     } as Readonly<Record<string, string>>,
     noneYet: 'No run in this state.',

@@ -8,6 +8,8 @@ import type { Request, Run } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 import type { KnownSteps } from './shown-steps.js';
 import { stepsOfRetry, remainingSteps } from '../../../../shared/workflow/predict-steps.js';
+import type { PlanRow } from '../../../../shared/rerun/plan.js';
+import { PlanOf, readRetryPlan } from '../plan/plan.js';
 
 /** Actions on a step: the RetryJobs field for an ended run, and the ChangeWorkflow value for a live one. */
 const choices = {
@@ -45,6 +47,15 @@ export function confirmStepAction(
   const { field, change } = choices[choice];
   const asked = { [field]: [step] };
   const names = (isLive(run) ? remainingSteps : stepsOfRetry)(workflow, known.begun, asked, known.rerun);
+  const read = async (): Promise<PlanRow[]> => {
+    if (isLive(run) && choice !== 'fromHere') return [];
+    const request = { node_group: run.job?.node_group ?? '', instance_id: run.instance_id ?? '', step, force: true };
+    const rows = isLive(run)
+      ? (((await call('JobService/PreviewStepRetry', request)).plan ?? []) as PlanRow[])
+      : await readRetryPlan(run, asked);
+    // The dialog lists the steps that run.
+    return rows.filter(({ fate, subject, within }) => within || subject !== 'step' || fate !== 'PLAN_FATE_RUNS');
+  };
   ask({
     title: t.workflow[`${choice}Title`](step),
     body: (
@@ -57,6 +68,7 @@ export function confirmStepAction(
           {names.length > maxListedSteps && <li>{t.andMore(names.length - maxListedSteps)}</li>}
         </ul>
         <p>{t.workflow.keepsResults}</p>
+        <PlanOf read={read} />
       </>
     ),
     button: t.workflow[choice],

@@ -20,6 +20,7 @@ import {
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import type { PreviewTriggerResponse } from '../../../../shared/grpc/generated/lts/v1/PreviewTriggerResponse.js';
 import { formatInstant } from '../../../../shared/schedule/instant.js';
+import { type Fate, listed, type PlanRow, remark } from '../../../../shared/rerun/plan.js';
 import { type JoinStore, keptOf } from '../../complete/join.js';
 import type { ObstacleStore } from '../../queue/rerun/done-work.js';
 import { haveSameData } from '../../queue/rerun/same-data.js';
@@ -36,7 +37,7 @@ import type { TriggerOrder } from '../schedules/trigger-order.js';
 export type TriggerStore = JoinStore & ObstacleStore & WithStatus<'listSchedules'>;
 
 export interface TriggerPeriod extends Pick<ManualPeriod, 'nominal' | 'isRepair'> {
-  warnings: string[];
+  plan?: PlanRow[];
   preview?: PreviewTriggerResponse;
   /** The error with which the trigger must be refused. */
   refusal?: LtsError | undefined;
@@ -75,6 +76,11 @@ export async function triggerPeriod(
   return period;
 }
 
+/** Returns the plan of a trigger, with or without a period. */
+export function planOf(taskId: string, period: TriggerPeriod | undefined): PlanRow[] {
+  return period?.plan ?? listed('RUNS', 'new_run', [taskId]);
+}
+
 /** Chooses the period of a trigger, and says if it is repeated. */
 export async function planTrigger(
   store: TriggerStore,
@@ -84,7 +90,7 @@ export async function planTrigger(
   now: number,
 ): Promise<TriggerPeriod> {
   const record = ranSlotsOf(row, facts, now);
-  if (record === undefined) return { warnings: [] };
+  if (record === undefined) return {};
   const { rule } = record;
   const { nominal } = facts.times.at(scheduledTime || now);
   const own = { nominal, slot: unitFor(rule, nominal) };
@@ -114,14 +120,19 @@ export async function planTrigger(
     isRepair,
     refusal,
     preview: { period, work, runs_again_at: againAt ?? 0 },
-    warnings: [
-      chosen === own ? [] : otherPeriod(rule, chosen, isRepair),
-      work.map((each) => workWarning(each, period)),
-      isForLeader ? `this is the run for the period of ${period}, so no leader starts another` : [],
+    plan: [
+      listed('RUNS', 'period', [period]),
+      remark('NOTE', chosen !== own && otherPeriod(rule, chosen, isRepair)),
+      work.flatMap((each) =>
+        listed(fateOf(each, period), 'period', [each.period], { text: workWarning(each, period) }),
+      ),
+      remark('NOTE', isForLeader && `this is the run for the period of ${period}, so no leader starts another`),
       againAt
-        ? `the period of ${period} runs again at ${formatInstant(againAt)}, because this run is ahead of its time`
+        ? listed('NOTE', 'period', [period], {
+            text: `the period of ${period} runs again at ${formatInstant(againAt)}, because this run is ahead of its time`,
+          })
         : [],
-      counts ? ownDataWarning(rule, chosen) : [],
+      remark('NOTE', counts && ownDataWarning(rule, chosen)),
     ].flat(),
   };
 }
@@ -222,6 +233,11 @@ function otherPeriod(rule: PeriodRule, { nominal }: Period, isRepair: boolean): 
 
 function ownDataWarning(rule: PeriodRule, { nominal }: Period): string {
   return `this counts as the run for the period of ${nameOfPeriod(rule, nominal)}, and starts any followers; if its payload or parameters cover only part of that, trigger it again without them`;
+}
+
+function fateOf({ period, state }: Work, chosen: string): Fate {
+  if (state === 'half_done' || state === 'unknown') return 'UNCERTAIN';
+  return period === chosen ? 'RUNS' : 'KEPT';
 }
 
 /** @param chosen the period of the new run */

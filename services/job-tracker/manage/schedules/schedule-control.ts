@@ -7,6 +7,7 @@ import { groupForm, taskIdForm } from '../../../../shared/job/job-names.js';
 import { formatInstant } from '../../../../shared/schedule/instant.js';
 import type { Clock } from '../../../../shared/time/clock.js';
 import { timeSlices } from '../../../../shared/time/time-slices.js';
+import type { PreviewTriggerResponse } from '../../../../shared/grpc/generated/lts/v1/PreviewTriggerResponse.js';
 import { refuseCircle } from '../../admit/follower-circle.js';
 import { forgottenId, type IdCheck } from '../../admit/check-id.js';
 import type { DiskGuard } from '../../queue/disk-guard.js';
@@ -38,7 +39,7 @@ import type { WithStatus } from '../../store/status-store.js';
 import { checkCalendar } from '../../admit/check-calendar.js';
 import { reviewEdit } from '../../schedule/periods/review-edit.js';
 import type { Triggered, TriggerOrder } from './trigger-order.js';
-import { planTrigger, type TriggerPeriod, triggerPeriod, type TriggerStore } from '../rerun/trigger-period.js';
+import { planTrigger, planOf, triggerPeriod, type TriggerStore } from '../rerun/trigger-period.js';
 import { type TriggerTurn, TriggerTurns } from './trigger-turns.js';
 import { manualJob, takenOver } from './manual-job.js';
 import type { WorkerDirectory } from '../../dispatch/worker-directory.js';
@@ -219,13 +220,19 @@ export class ScheduleControl {
     return row && mayHavePeriods(row) ? repairLocks.run(row, () => this.#triggerOnce(order)) : this.#triggerOnce(order);
   }
 
-  /** Returns what a trigger without a time would run. Undefined unless the schedule runs each period once. */
-  async previewTrigger(name: ScheduleName, hasOwnData: boolean): Promise<TriggerPeriod['preview']> {
+  /** Returns what a trigger would do. */
+  async previewTrigger(
+    name: ScheduleName,
+    scheduledTime: number,
+    hasOwnData: boolean,
+  ): Promise<PreviewTriggerResponse> {
     this.#require(name);
     const { store, scheduler, clock } = this.#deps;
     const row = await this.#read(name);
     const facts = await scheduler.periods.find(row);
-    return facts && (await planTrigger(store, row, facts, { scheduledTime: 0, hasOwnData }, clock.now())).preview;
+    refuseFuture(scheduledTime, clock.now());
+    const period = facts && (await planTrigger(store, row, facts, { scheduledTime, hasOwnData }, clock.now()));
+    return { ...period?.preview, plan: planOf(name.taskId, period), refusal: period?.refusal?.message ?? '' };
   }
 
   async #triggerOnce(order: TriggerOrder): Promise<Triggered> {
@@ -241,11 +248,7 @@ export class ScheduleControl {
 
   #checkTrigger({ instanceId, scheduledTime }: TriggerOrder, now: number): void {
     const { disk, checkId } = this.#deps;
-    if (scheduledTime > now)
-      throw invalidField(
-        'scheduled_time',
-        `scheduled_time is ${scheduledTime} (${formatInstant(scheduledTime) ?? 'beyond all calendars'}), which is in the future; give a time that has passed, or leave it out to run now`,
-      );
+    refuseFuture(scheduledTime, now);
     disk.requireRoom();
     if (instanceId !== '' && !isId(instanceId))
       throw invalidField(
@@ -281,12 +284,10 @@ export class ScheduleControl {
       await this.#requireStart(order);
       const period = facts && order.isByUser ? await triggerPeriod(store, row, facts, order, now) : undefined;
       const { nominal, isRepair } = period ?? order;
+      const plan = order.isByUser && { plan: planOf(taskId, period) };
       // With facts, the scheduler writes the nominal time.
-      const own = await manualJob(
-        facts ? { ...order, nominal: undefined } : order,
-        () => this.#find(order),
-        this.#deps.directory,
-      );
+      const asked = facts ? { ...order, nominal: undefined } : order;
+      const own = await manualJob(asked, () => this.#find(order), this.#deps.directory);
       const kept = await takenOver(store, order, own.policy ?? row.policy);
       await turn.entered;
       const group = groups.group(nodeGroup, this.#require(order));
@@ -310,7 +311,7 @@ export class ScheduleControl {
       if (made === undefined) return { instanceId: '', waits: false };
       if (made.again) return this.#again(order, id);
       if (made.forgotten) throw forgottenId(id);
-      if (made.applied) return { instanceId: id, waits: made.held, ...(period && { warnings: period.warnings }) };
+      if (made.applied) return { instanceId: id, waits: made.held, ...plan };
       await turn.ended;
     }
     throw changedMeanwhile(order);
@@ -417,6 +418,14 @@ export class ScheduleControl {
       else pipeline.add(alter, settle);
     });
   }
+}
+
+function refuseFuture(scheduledTime: number, now: number): void {
+  if (scheduledTime > now)
+    throw invalidField(
+      'scheduled_time',
+      `scheduled_time is ${scheduledTime} (${formatInstant(scheduledTime) ?? 'beyond all calendars'}), which is in the future; give a time that has passed, or leave it out to run now`,
+    );
 }
 
 function notFound({ nodeGroup, taskId }: ScheduleName): LtsError {

@@ -1,5 +1,6 @@
 import type { StartCheck } from '../../../../shared/access/job-rights.js';
 import type { Job, Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import type { PlanRow } from '../../../../shared/rerun/plan.js';
 import type { ManualPeriod } from '../../schedule/periods/periods.js';
 
 /** A request for a manual run. */
@@ -35,5 +36,6 @@ export interface TriggerOrder extends Pick<ManualPeriod, 'nominal' | 'isOnlyFirs
 export interface Triggered {
   instanceId: string;
   waits: boolean;
-  warnings?: string[];
+  /** The plan, if a user has asked for the run. A repeated call has none. */
+  plan?: PlanRow[];
 }

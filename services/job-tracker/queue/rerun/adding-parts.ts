@@ -1,6 +1,7 @@
 /* Reviews retries of parts and shards that have added parts. Those belong to the run, and only their adder can add them again. */
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import { contentHashOf } from '../../../../shared/workflow/part-content.js';
+import { obstacle, type PlanRow, remark } from '../../../../shared/rerun/plan.js';
 import { withRepeated } from '../../store/find-runs.js';
 import type { InstanceRow, PartOutline, WithStatus } from '../../store/status-store.js';
 import { partOutlines, withJobs } from '../part-pages.js';
@@ -35,10 +36,7 @@ export async function addedPartsObstacle(store: Store, part: InstanceRow): Promi
 }
 
 /** Reviews the parts that have added parts for the retry of their run, which calls them again from their start. */
-export async function reviewAdders(
-  store: Store,
-  run: InstanceRow,
-): Promise<{ obstacles: string[]; warnings: string[] }> {
+export async function reviewAdders(store: Store, run: InstanceRow): Promise<PlanRow[]> {
   const textOf = ({ taskId }: PartOutline): string =>
     `succeeded parts that have added parts run again, such as part ${taskId}`;
   let halfDone: PartOutline | undefined;
@@ -53,13 +51,14 @@ export async function reviewAdders(
     }
   const advice =
     'retry the failed parts by their ids and leave this run failed, or force this once that work is skipped or safe to repeat';
-  return {
-    obstacles: [
-      halfDone ? `part ${halfDone.taskId} would begin without its checkpoint, because it must add its parts again` : [],
-      withOwnWork ? `${textOf(withOwnWork)}, which has work of its own; ${advice}` : [],
-    ].flat(),
-    warnings: succeeded && !withOwnWork ? [textOf(succeeded)] : [],
-  };
+  return [
+    obstacle(
+      'REPEATS',
+      halfDone && `part ${halfDone.taskId} would begin without its checkpoint, because it must add its parts again`,
+    ),
+    obstacle('REPEATS', withOwnWork && `${textOf(withOwnWork)}, which has work of its own; ${advice}`),
+    remark('RUNS', succeeded && !withOwnWork && textOf(succeeded)),
+  ].flat();
 }
 
 /** A part of an ended run is still live if its tracker died before the cancel. */

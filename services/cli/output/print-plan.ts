@@ -1,0 +1,35 @@
+import { forceAdvice } from '../../../shared/errors/force-advice.js';
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import { forceReasonsOf, labelOf, type PlanRow } from '../../../shared/rerun/plan.js';
+import { describeRow } from '../../../shared/rerun/plan-words.js';
+import { englishPlan } from '../../../shared/rerun/english-plan.js';
+import type { Output } from './output.js';
+
+/** Prints a plan to standard error. Servers before 0.24.0 send only warnings. */
+export function printPlan(
+  output: Output,
+  { plan = [], warnings = [] }: { plan?: PlanRow[]; warnings?: string[] },
+): void {
+  for (const row of plan) {
+    const label = englishPlan.labels[labelOf(row)] ?? labelOf(row);
+    output.message(`${label.padEnd(10)}  ${describeRow(row, englishPlan)}`);
+  }
+  if (plan.length === 0) for (const warning of warnings) output.message(`warning: ${warning}`);
+}
+
+/**
+ * Throws the error of a repair. If that needs force, it prints the plan in place of the error's text.
+ *
+ * @param readPlan makes a forced dry run
+ */
+export async function throwWithPlan(
+  output: Output,
+  error: unknown,
+  readPlan: () => Promise<PlanRow[]>,
+): Promise<never> {
+  const plan = error instanceof LtsError && error.forceReasons ? await readPlan().catch(() => []) : [];
+  const forceReasons = forceReasonsOf(plan);
+  if (forceReasons.length === 0) throw error;
+  printPlan(output, { plan });
+  throw new LtsError('NOT_CHANGEABLE', `refused for ${forceReasons.join(', ')}${forceAdvice}`, { forceReasons });
+}

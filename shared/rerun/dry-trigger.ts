@@ -1,0 +1,22 @@
+import { LtsError } from '../errors/lts-error.js';
+import type { RequestOf, ResponseOf } from '../grpc/methods.js';
+import { textsOf } from './plan.js';
+
+type Preview = 'ScheduleService/PreviewTrigger';
+
+/** Returns the reply or the refusal that a trigger would get. No release of a server starts a run for this call. */
+export async function dryTrigger(
+  trigger: RequestOf<'ScheduleService/TriggerSchedule'>,
+  call: (name: Preview, request: RequestOf<Preview>) => Promise<ResponseOf<Preview>>,
+): Promise<ResponseOf<'ScheduleService/TriggerSchedule'>> {
+  const { node_group = '', task_id = '', scheduled_time = 0, payload, ext_params: params = {} } = trigger;
+  const own_data = payload !== undefined || Object.keys(params).length > 0;
+  const { plan, refusal } = await call('ScheduleService/PreviewTrigger', {
+    node_group,
+    task_id,
+    scheduled_time,
+    own_data,
+  });
+  if (refusal) throw new LtsError('NOT_CHANGEABLE', refusal);
+  return { instance_id: '', waits: false, warnings: textsOf(plan), plan };
+}
