@@ -3,6 +3,7 @@ import type { Rerun__Output } from '../../../shared/grpc/generated/lts/v1/Rerun.
 import type { RetryJobsRequest__Output } from '../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
 import { refuse } from '../../../shared/job/field-checks.js';
 import {
+  batchWaitPrefix,
   blockedStepOf,
   hasFailedParts,
   isFailure,
@@ -24,7 +25,10 @@ function stepsAfterFailedParts({ entries }: Journal): string[] {
     hasFailedParts(each) ? each.followedBy : each.sawFailedParts && !each.error,
   );
   return (first < 0 ? [] : entries.slice(first))
-    .filter(({ name, error, signals }) => !error && !signals && !name.startsWith(partsWaitPrefix))
+    .filter(
+      ({ name, error, signals }) =>
+        !error && !signals && ![partsWaitPrefix, batchWaitPrefix].some((prefix) => name.startsWith(prefix)),
+    )
     .map(({ name }) => name);
 }
 

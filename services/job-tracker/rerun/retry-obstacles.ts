@@ -1,5 +1,6 @@
 /* Finds the reasons for which a retry that keeps work could build on work that was undone, or repeat work that is done. */
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import { batchOf } from '../../../shared/workflow/batches.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
 import { PartSurvey } from '../../../shared/workflow/part-survey.js';
@@ -186,7 +187,7 @@ async function lostCheckpoint(store: ObstacleStore, row: InstanceRow): Promise<s
   for await (const parts of partOutlines(store, row.id)) {
     // Only built-in jobs have hidden values.
     const builtIn: PartOutline[] = [];
-    for (const part of parts.filter(({ addedBy }) => !addedBy))
+    for (const part of parts.filter((each) => !each.addedBy && batchOf(each) === undefined))
       if (part.type.startsWith('lts.')) builtIn.push(part);
       else survey.add({ task_id: part.taskId });
     for await (const { job } of withJobs(store, builtIn)) survey.add(decodeJob(job));

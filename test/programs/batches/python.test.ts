@@ -7,8 +7,8 @@ import { rows as all } from './rows.js';
 
 const { durable: _durable, ...rows } = all;
 const start = pythonWorker('test/programs/batches/styles.py');
-/** The retry of a Python run with parts and a checkpoint needs force. */
-const needsForce = (style: string): boolean => style === 'movesToBatches' || style.startsWith('saves');
+/** The retry of a Python run with parts of `add_parts` and a checkpoint needs force. */
+const needsForce = (style: string): boolean => style === 'movesToBatches';
 
 it.each(faults)('the styles of run_parts in Python, with the fault: %s', (fault) =>
   expectColumn(fault, { rows, start, needsForce }),
