@@ -149,8 +149,8 @@ it.each(Array.from({ length: sized(2, 30) }, (_, i) => i + 1))(
       const { problems } = await office.call('AlertService/ListProblems', {});
       for (const { node_group: group, kind } of problems) if (group !== '') listed.add(`${group} ${kind}`);
       for (const { kind, subject, values } of problems.filter((each) => each.instance_id !== '')) {
-        expect(values['of'] === 'task' ? subject : values['task'], kind).toMatch(/^(t|a|b|watched|misspelt)$/);
-        expect(remedyOf(kind, 'en'), kind).not.toBe('');
+        expect(values['of'] === 'task' ? subject : values['task']).toMatch(/^(t|a|b|watched|misspelt)$/);
+        expect(remedyOf(kind, 'en')).not.toBe('');
       }
     }
     expect([...listed].toSorted()).toEqual(cases.flatMap(([kind], at) => (kind ? `g${at} ${kind}` : [])).toSorted());

@@ -4,7 +4,7 @@ import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import { riskOf, type RunAtRisk } from '../queue/loss-risk.js';
 import { busyOf, type Execution, type GroupQueue, type OwnedGroups } from '../queue/owned-groups.js';
-import { keptEndingsTag, onlyWaits } from '../store/only-waits.js';
+import { keptEndingsTag } from '../store/only-waits.js';
 import { type Demanding, readDemand } from '../store/placement-rule.js';
 import type { ReadyRow, RunPolicy } from '../store/queue-rows.js';
 import type { RunState } from '../store/run-state-store.js';

@@ -56,11 +56,11 @@ export class LimitSetting {
     for (const due of groups.groups.values()) {
       if (!isOver(due) || this.#resuming.has(due)) continue;
       this.#resuming.add(due);
-      const done = (): boolean => this.#resuming.delete(due);
+      const release = (): boolean => this.#resuming.delete(due);
       this.#inTurn(async () => {
         const group = this.#groupOf(due.name);
         if (isOver(group)) await this.#set(group, { isPaused: false });
-      }).then(done, done);
+      }).then(release, release);
     }
   }
 
