@@ -25,6 +25,7 @@ const firstPages = [
   'README.md',
   'docs/guides/getting-started.md',
   'docs/guides/jobs.md',
+  'docs/guides/reruns.md',
   'docs/guides/schedules.md',
   'docs/guides/schedules-in-code.md',
 ];
