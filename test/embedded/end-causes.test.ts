@@ -1,9 +1,6 @@
 import { once } from 'node:events';
-import { Client } from '@grpc/grpc-js';
 import { expect, it } from 'vitest';
 import { DoNotRetry, type Runner } from '../../services/task-tracker/index.js';
-import { openClient } from '../../shared/grpc/channel.js';
-import { answerOf, startCall } from '../../shared/grpc/unary-call.js';
 import { completedDespiteCancel, timedOut } from '../../shared/job/failure-output.js';
 import { earlierRunGone } from '../../shared/job/repeats.js';
 import { scene, task } from './effects.js';
@@ -25,12 +22,7 @@ async function backfillAfter(fail: Runner): Promise<{ billed: string[]; causes: 
   const [run] = (await client.list(task)).instances;
   const attempts = await client.attempts({ instance_id: run?.instance_id ?? '' });
   isFixed = true;
-  const channel = openClient(Client, lts.address);
-  const request = { ...task, time_from: Date.parse('2027-03-01T00:00Z') };
-  await answerOf((answer) =>
-    startCall(channel, { name: 'ScheduleService/BackfillSchedule', request }, Infinity, answer),
-  );
-  channel.close();
+  await client.schedules.backfill({ ...task, time_from: Date.parse('2027-03-01T00:00Z') });
   await lts.settle();
   return { billed: effects, causes: [run, ...attempts].map((each) => each?.end_cause) };
 }
@@ -53,4 +45,23 @@ it('a day is not billed again after a real timeout', async () => {
     billed: [],
     causes: ['END_CAUSE_TIMED_OUT', 'END_CAUSE_TIMED_OUT'],
   });
+});
+
+it('a plan lists a part as uncertain after its timeout, and not after its own error', async () => {
+  const { lts, client } = await scene(() => ({
+    default: async ({ runParts }) => {
+      await runParts(
+        'all',
+        ['hangs', 'fails'].map((name) => ({ name, type: name, execution_timeout: 1_000 })),
+      );
+      throw new DoNotRetry('parts have failed');
+    },
+    hangs: ({ signal }) => once(signal, 'abort'),
+    fails: () => new DoNotRetry(timedOut(1_000)),
+  }));
+  const { instance_id } = await client.submit(task);
+  await lts.advance('1m', { whileRunning: true });
+  await lts.settle();
+  const { jobs } = await client.retry({ instance_id, node_group: 'g', only_failed: true, dry_run: true });
+  expect(jobs[0]?.plan.filter(({ fate }) => fate === 'PLAN_FATE_UNCERTAIN')).toMatchObject([{ names: ['hangs'] }]);
 });

@@ -2,6 +2,7 @@ import type { Mutant } from './mutants.js';
 
 const access = 'dist/shared/access';
 const manage = 'dist/services/job-tracker/manage';
+const rerun = 'dist/services/job-tracker/rerun';
 const methods = (role: string): string => `at the gateway no method lets ${role} `;
 const fields = (role: string): string => `at the gateway no field of a job lets ${role} `;
 
@@ -82,16 +83,10 @@ const rows: readonly (readonly [string, string, string, string, string])[] = [
     '',
     methods('operate'),
   ],
-  [
-    'the job of a retry',
-    `${manage}/../rerun/retry-many.js`,
-    'deps.checkStart?.(decodeJob(job));',
-    '',
-    methods('operate'),
-  ],
+  ['the job of a retry', `${rerun}/retry-many.js`, 'deps.checkStart?.(decodeJob(job));', '', methods('operate')],
   [
     'the steps of a changed workflow',
-    `${manage}/../rerun/change-workflow.js`,
+    `${rerun}/change-workflow.js`,
     'deps.checkStart?.({ workflow: job.workflow });',
     ';',
     methods('operate'),
@@ -105,7 +100,7 @@ const rows: readonly (readonly [string, string, string, string, string])[] = [
   ],
   [
     'the cancel of a hold',
-    `${manage}/../rerun/change-workflow.js`,
+    `${rerun}/change-workflow.js`,
     'row !== undefined && isHoldPart(row.taskId)',
     'false',
     'gateway lets no cancel release',

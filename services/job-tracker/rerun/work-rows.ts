@@ -25,13 +25,15 @@ const maxOpenedSteps = 10;
 /** Maximum number of open steps whose branches are predicted. That takes quadratic time. */
 const maxPredictedSteps = 100;
 
-type Part = Pick<InstanceRow, 'taskId' | 'state' | 'attempts' | 'type' | 'origin'>;
+type Part = Pick<InstanceRow, 'taskId' | 'state' | 'attempts' | 'type' | 'origin' | 'endCause'>;
 
 /** Lists the runs that were stopped in their work. */
 export function cutOff(runs: readonly Part[], within: string): PlanRow[] {
   const cut = runs.filter(
-    ({ state, attempts, type }) =>
-      attempts > 0 && type !== builtInTypes.wait && (state === 'LOST' || state === 'CANCELLED'),
+    ({ state, attempts, type, endCause }) =>
+      attempts > 0 &&
+      type !== builtInTypes.wait &&
+      (state === 'LOST' || state === 'CANCELLED' || (state === 'FAILED' && endCause === 'END_CAUSE_TIMED_OUT')),
   );
   return listed('UNCERTAIN', 'cut_off', namesOf(cut), { within });
 }
@@ -138,12 +140,12 @@ export class WorkRows {
           const ids = states[0] === 'FAILED' ? rows.map(retryIdOf) : [];
           const retried = new Set((ids.length > 0 ? await store.status.findStates(ids) : []).map(({ id }) => id));
           for (const [at, row] of rows.entries()) {
-            const { taskId, attempts, type, origin } = row;
+            const { taskId, attempts, type, origin, endCause } = row;
             const { state } = (retried.has(ids[at] ?? '') && (await succeededAlone(store, row))) || row;
             // A retry may have ended before it took over a result.
             const later = byName.get(taskId);
             if (!later || (later.state === 'CANCELLED' && state === 'SUCCEEDED'))
-              byName.set(taskId, { taskId, state, attempts, type, origin });
+              byName.set(taskId, { taskId, state, attempts, type, origin, endCause });
           }
         }
     for (const { id } of byName.size > 0 ? runs : [])
