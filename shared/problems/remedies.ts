@@ -8,7 +8,10 @@ const hung: Remedy = [
   'Read the log of the run, and cancel it by its id if it hangs. If it is only slow, let it report progress',
   '查看该运行的日志；若已卡住，请按 ID 取消。若只是较慢，请让它报告进度',
 ];
-const failed: Remedy = ['Fix the cause, then retry the failed runs', '排除原因后重试失败的运行'];
+const failed: Remedy = [
+  'Fix the cause, then retry the failed runs with --only-failed, which keeps their finished work',
+  '排除原因后用 --only-failed 重试失败的运行，已完成的工作会保留',
+];
 const late: Remedy = [
   'Ask a waiting run why it waits. Add workers, raise the limit, or cancel a run that hangs',
   '查看运行等待的原因，然后增加执行节点、提高限制，或取消卡住的运行',

@@ -51,4 +51,11 @@ it("a workflow shows its step's error, and the logs of nested steps and of those
     '[pack/box] working on the box',
     '[pay] working on card is invalid',
   ]);
+
+  faults.delete('card is invalid');
+  const again = await suite.retryFailed(await suite.ended(id));
+  expect(JSON.parse(await lts('failure list --group bank -o json'))).toMatchObject([{ count: 1, repaired: 1 }]);
+  const { instances } = await suite.client.list({ node_group: 'shop', parent: again.instance_id });
+  for (const { instance_id, job } of instances)
+    expect(/^kept /m.test(await lts(`job get ${instance_id}`))).toBe(job?.task_id === 'pack');
 });

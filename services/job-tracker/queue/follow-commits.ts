@@ -1,4 +1,5 @@
 import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { timeOfId } from '../../../shared/ids.js';
 import type { Reservation } from '../dispatch/reservation.js';
 import type { RunCounter } from '../statistics/run-counter.js';
@@ -334,5 +335,10 @@ export class FollowCommits {
     this.#listener.counter.started(row.nodeGroup, row.type, waitedMs);
     reservation.worker.executions.add(execution);
     this.#listener.sendTask(execution, reservation, job, state);
+    const group = row.policy.parent === undefined ? undefined : this.#groups.groups.get(row.nodeGroup);
+    if (group?.gate.limits.startsPerSecond === undefined || decodeJob(job).known_result === undefined) return;
+    // A part that a retry keeps only reports its earlier result.
+    group.gate.refund();
+    this.#listener.dispatch(group);
   }
 }

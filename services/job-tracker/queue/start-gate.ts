@@ -79,6 +79,11 @@ export class StartGate {
     else if (!started) this.#gathered++;
   }
 
+  /** Gives a stored start back to the rate, because it does no work. */
+  refund(): void {
+    this.#gathered++;
+  }
+
   get #max(): number {
     return burstOf(this.#limits.startsPerSecond ?? 0, this.#limits.burstMs);
   }

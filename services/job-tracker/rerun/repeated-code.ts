@@ -1,7 +1,9 @@
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
+import { batchOf } from '../../../shared/workflow/batches.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { isCut } from '../queue/rerun/cut-hooks.js';
-import { type ObstacleStore, runElsewhere, wasCutInWork } from '../queue/rerun/done-work.js';
+import { type ObstacleStore, runElsewhere, succeededAlone, wasCutInWork } from '../queue/rerun/done-work.js';
 import { hasParts, partPages } from '../queue/part-pages.js';
 import { numberForm } from '../../../shared/workflow/part-id.js';
 import { type PlanRow, remark } from '../../../shared/rerun/plan.js';
@@ -35,7 +37,7 @@ export async function repeatedCode(
 export async function cutPart(store: ObstacleStore, run: InstanceRow): Promise<string | undefined> {
   let reads = 0;
   for await (const rows of partPages(store, run, ['FAILED', 'LOST', 'CANCELLED']))
-    for (const { id } of rows.filter(({ attempts }) => attempts > 0)) {
+    for (const { id } of rows.filter((each) => each.attempts > 0 && !batchOf(each))) {
       if (++reads > maxReadParts) return undefined;
       const row = await store.status.findInstance({ id });
       const part = row && ((await runElsewhere(store, row)) ?? row);
@@ -45,6 +47,28 @@ export async function cutPart(store: ObstacleStore, run: InstanceRow): Promise<s
       if (inner) return inner;
     }
   return undefined;
+}
+
+/** Returns a text if an at-most-once part of a batch was cut off. Unlike with `addParts`, the runner cannot leave it out. */
+export async function cutBatchPart(store: ObstacleStore, run: InstanceRow): Promise<string | undefined> {
+  for await (const rows of partPages(store, run, ['FAILED', 'LOST', 'CANCELLED']))
+    for (const { id } of rows.filter((each) => batchOf(each) && isCutOff(each))) {
+      const part = await store.status.findInstance({ id });
+      if (part && (await wasCutInWork(store, part)) && !(await succeededAlone(store, part)))
+        return `part ${part.taskId} (${id}) is at-most-once, was cut off and may have done its work, but would run again even if the runner leaves it out; check each such part, and let the runner give those that are done a type that does nothing`;
+    }
+  return undefined;
+}
+
+/** Whether a run was stopped in its work. */
+export function isCutOff({
+  state,
+  attempts,
+  type,
+  endCause,
+}: Pick<InstanceRow, 'state' | 'attempts' | 'type' | 'endCause'>): boolean {
+  if (attempts === 0 || type === builtInTypes.wait) return false;
+  return state === 'LOST' || state === 'CANCELLED' || (state === 'FAILED' && endCause === 'END_CAUSE_TIMED_OUT');
 }
 
 /** Whether a runner decides about a part, unlike about a step or shard. */

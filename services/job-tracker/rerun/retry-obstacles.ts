@@ -1,5 +1,6 @@
 /* Finds the reasons for which a retry that keeps work could build on work that was undone, or repeat work that is done. */
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import { cutBatchPart } from './repeated-code.js';
 import { batchOf } from '../../../shared/workflow/batches.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
@@ -46,6 +47,7 @@ export async function runnerObstacles(store: ObstacleStore, row: InstanceRow): P
         `the runner of run ${row.id} has completed, and would repeat its work outside of parts; finish any half-done parts by their ids instead`,
     ),
     obstacle('UNKNOWN', unconfirmedReplay(row)),
+    obstacle('UNKNOWN', await cutBatchPart(store, row)),
     obstacle('REPEATS', await lateSuccessOfParts(store, row)),
     obstacle('REPEATS', await lostCheckpoint(store, row)),
     await reviewAdders(store, row),

@@ -1,5 +1,6 @@
 /* Lists the work that a retry keeps and runs. It decides nothing, and names only work of the retry's own group. */
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import { isCutOff } from './repeated-code.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 import { type Fate, forceReasonsOf, listed, type PlanRow } from '../../../shared/rerun/plan.js';
@@ -20,7 +21,7 @@ import { plannedSteps } from './edited-steps.js';
 
 /** Maximum number of parts that a plan counts, for a named run and for each run of a filter. */
 export const maxParts = { named: 20_000, inBulk: 1_000 } as const;
-/** Maximum number of failed steps whose own work is listed. */
+/** Maximum number of failed steps whose own work is listed, and of steps that start over. */
 const maxOpenedSteps = 10;
 /** Maximum number of open steps whose branches are predicted. That takes quadratic time. */
 const maxPredictedSteps = 100;
@@ -29,13 +30,7 @@ type Part = Pick<InstanceRow, 'taskId' | 'state' | 'attempts' | 'type' | 'origin
 
 /** Lists the runs that were stopped in their work. */
 export function cutOff(runs: readonly Part[], within: string): PlanRow[] {
-  const cut = runs.filter(
-    ({ state, attempts, type, endCause }) =>
-      attempts > 0 &&
-      type !== builtInTypes.wait &&
-      (state === 'LOST' || state === 'CANCELLED' || (state === 'FAILED' && endCause === 'END_CAUSE_TIMED_OUT')),
-  );
-  return listed('UNCERTAIN', 'cut_off', namesOf(cut), { within });
+  return listed('UNCERTAIN', 'cut_off', namesOf(runs.filter(isCutOff)), { within });
 }
 
 /** The lists of one plan, which share a limit on reads. */
@@ -46,6 +41,7 @@ export class WorkRows {
   readonly #kept: Fate;
   #partsLeft: number;
   #stepsLeft = maxOpenedSteps;
+  #redoneLeft = maxOpenedSteps;
 
   /**
    * @param found the other rows of the plan
@@ -79,6 +75,8 @@ export class WorkRows {
     const inner: PlanRow[] = [];
     for (const [name, step] of [...earlier].filter(([each]) => !decided.has(each))) {
       if (plan.get(name) === 'KEEP') kept.set(name, step);
+      if (plan.get(name) === 'WHOLE' && step.part)
+        inner.push(...(await this.#redone(step.part.id, pathOf(within, name))));
       const part =
         plan.get(name) === 'RESUME' && step.part && (await this.#store.status.findInstance({ id: step.part.id }));
       if (!part) continue;
@@ -96,6 +94,12 @@ export class WorkRows {
     ];
   }
 
+  /** Lists the parts and shards of a step that starts over. */
+  async #redone(id: string, within: string): Promise<PlanRow[]> {
+    const step = this.#redoneLeft-- > 0 && (await this.#store.status.findInstance({ id }));
+    return step && step.type !== builtInTypes.workflow ? this.#parts(step, within, 'RUNS') : [];
+  }
+
   #checkpoint({ state, runState, taskId }: InstanceRow, within: string, rerun: Rerun | null): PlanRow[] {
     if (state === 'SUCCEEDED' || !runState?.checkpoint) return [];
     // A forced retry may begin without it.
@@ -111,12 +115,12 @@ export class WorkRows {
     return [...listed(fate, 'durable_step', kept, { within }), ...listed('RUNS', 'durable_step', running, { within })];
   }
 
-  async #parts(run: InstanceRow, within: string): Promise<PlanRow[]> {
+  async #parts(run: InstanceRow, within: string, ofSucceeded = this.#kept): Promise<PlanRow[]> {
     const hasShards = Boolean(jobOf(run).sharding);
     const groups = new Map<string, { fate: Fate; subject: string; place: string; parts: Part[] }>();
     const { parts, isCut } = await this.#readParts(run);
     for (const part of parts) {
-      const fate = part.state === 'SUCCEEDED' ? this.#kept : 'RUNS';
+      const fate = part.state === 'SUCCEEDED' ? ofSucceeded : 'RUNS';
       const subject = hasShards && numberForm.test(part.taskId) ? 'shard' : 'part';
       const place = pathOf(within, batchOf(part) ?? '');
       const key = `${fate} ${subject} ${place}`;

@@ -44,7 +44,9 @@ export class PartEncoder {
   ): Part {
     // `step()` of a job type also makes parts.
     if (key && !this.#hasWarnedOfKey)
-      this.#owner.warn(`the limit_key ${key} does not apply to parts; give it to the run`);
+      this.#owner.warn(
+        `the limit_key ${key} does not apply to parts; to limit them, set max_running or starts_per_second of their group`,
+      );
     this.#hasWarnedOfKey ||= Boolean(key);
     if (this.#owner.isAtMostOnce && !part.on_worker_loss && !this.#hasWarnedOfLoss) {
       this.#hasWarnedOfLoss = true;

@@ -1,10 +1,12 @@
 import { maxRepeats } from '../../../../shared/job/repeats.js';
+import { outermostRunOf } from '../enclosing-run.js';
+import { runNamedIn } from '../../../../shared/workflow/step-elsewhere.js';
 import { isFinal } from '../../store/instance-state.js';
 import { retryIdOf } from '../../store/retry-id.js';
 import type { InstanceRow, WithStatus } from '../../store/status-store.js';
 import { failedStates } from '../failure-cause.js';
 
-export type RepairStore = WithStatus<'findStates' | 'findInstance'>;
+export type RepairStore = WithStatus<'findStates' | 'findInstance' | 'findJobs'>;
 
 /** Finds the failed runs whose work a later run has done. Make one for each request, and give it the newest runs first. */
 export class RepairedRuns {
@@ -22,10 +24,16 @@ export class RepairedRuns {
 
   /** Judges a page of runs, usually with one read. */
   async add(rows: readonly InstanceRow[]): Promise<this> {
-    await this.#judge(
-      rows.filter(({ parent, state }) => parent === undefined && failedStates.some((each) => each === state)),
-      0,
+    const failed = rows.filter(
+      ({ parent, state }) => parent === undefined && failedStates.some((each) => each === state),
     );
+    await this.#judge(failed, 0);
+    // The job of a step in another group is repaired with its workflow.
+    for (const step of failed.filter(({ id, taskId }) => runNamedIn(taskId) && !this.has(id))) {
+      const run = await outermostRunOf(this.#store, step);
+      if (run.endedAt > 0 && run.state !== 'SUCCEEDED' && !this.#verdicts.has(run.id)) await this.#judge([run], 0);
+      this.#verdicts.set(step.id, this.has(run.id));
+    }
     return this;
   }
 
