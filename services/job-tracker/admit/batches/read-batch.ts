@@ -80,7 +80,7 @@ function currentAttempt({ ownership, groups }: BatchDeps, request: ReadBatchRequ
   ownership.require(group, fence);
   const run = groups.executions.get(id);
   if (run?.fence === fence && run.nodeGroup === group && !run.finishing) return run;
-  throw new LtsError('PARENT_OVER', `the attempt is not the current one of run ${id} in group ${group}`);
+  throw new LtsError('ATTEMPT_OVER', `the attempt is not the current one of run ${id} in group ${group}`);
 }
 
 /** Goes on until a part is live or all have ended. Parts of parts are copied only after their adders could give them. */

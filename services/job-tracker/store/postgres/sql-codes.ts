@@ -52,6 +52,9 @@ export const sqlCodes = {
   IGNORES: 16,
   SAME_TYPE_ONLY: 32,
 
+  // The bits of a number that carries the cause of an end above them; see `lts.cause_in`.
+  BELOW_CAUSE: 255,
+
   // Flags of a hand-out.
   WANTS_JOB: 1,
   REASSIGNS: 2,

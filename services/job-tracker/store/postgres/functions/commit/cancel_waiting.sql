@@ -8,7 +8,7 @@ BEGIN
     PERFORM lts.note_keys(ARRAY[lts.key_note(p_live.part, p_live.group_id, p_live.limit_key)]);
   END IF;
   INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, owed, message, end_cause, unseen, signals, checkpoint)
-  VALUES (p_live.seq, p_at, p_live.id, CASE p_state WHEN ${NO_STATE} THEN ${CANCELLED} ELSE p_state & 255 END, p_live.attempts, p_live.retry_times, p_live.lost_times, v_owed,
+  VALUES (p_live.seq, p_at, p_live.id, CASE p_state WHEN ${NO_STATE} THEN ${CANCELLED} ELSE p_state & ${BELOW_CAUSE} END, p_live.attempts, p_live.retry_times, p_live.lost_times, v_owed,
     CASE WHEN p_state > ${NO_STATE} THEN p_message WHEN p_live.attempts = 0 THEN 'cancelled before it ran'
       WHEN p_live.is_asleep THEN 'cancelled while it slept' ELSE 'cancelled before its retry' END,
     lts.cause_in(p_state), p_live.unseen, p_live.signals, p_live.checkpoint);
