@@ -1,4 +1,4 @@
-/** What a person can do about the problems of jobs and workers. Those of servers have their remedy in the cause. */
+/** Remedies for the problems of jobs and workers. Problems of servers have theirs in the cause. */
 import type { ProblemKindName } from './problem-kinds.js';
 import { type Language, languages } from './problem-texts.js';
 

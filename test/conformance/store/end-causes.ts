@@ -9,7 +9,7 @@ export function endCauses(fixture: () => StoreFixture): void {
   ] as const)('keeps %s beside the message "%s"', async (endCause, message) => {
     const open = await OpenStore.of(fixture().connect());
     const end = { outcome: 'EXCEPTION', message, endCause, truncated: false, startedAt: t0 } as const;
-    // So many ends are stored in bulk.
+    // The bulk path of SQLite needs at least eight ends.
     const failed = Array.from({ length: 10 }, (_, i) => admit({ taskId: `failed-${i}` }));
     const [retried, cancelled] = [admit({ taskId: 'retried' }), admit({ taskId: 'cancelled' })];
     const seqs: number[] = [];
