@@ -49,7 +49,7 @@ selector:
 template:
   metadata:
     labels: {{ include "lts.labels" .name }}
-    annotations: { checksum/settings: {{ sha256sum $settings | quote }} }
+    annotations: {{ merge (dict "checksum/settings" (sha256sum $settings)) (.values.podAnnotations | default dict) | toJson }}
   spec:
     terminationGracePeriodSeconds: {{ .stopSeconds | default 30 }}
     automountServiceAccountToken: false
@@ -61,12 +61,17 @@ template:
       {{- end }}
     {{- end }}
     securityContext: {{- toYaml $all.podSecurityContext | nindent 6 }}
+    {{- with pick .values "serviceAccountName" "nodeSelector" "tolerations" "affinity" "priorityClassName" "topologySpreadConstraints" "initContainers" }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+    {{- if not (hasKey .values "topologySpreadConstraints") }}
     topologySpreadConstraints:
       - maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway
         labelSelector:
           matchLabels: {{ include "lts.labels" .name }}
+    {{- end }}
     containers:
       - name: {{ .command }}
         image: {{ .values.image | default (printf "%s:%s" $all.image.repository ($all.image.tag | default .root.Chart.AppVersion | toString)) }}
@@ -128,6 +133,8 @@ template:
           {{- if $all.access.enabled }}
           - { name: access, mountPath: /access, readOnly: true }
           {{- end }}
+          {{- with .values.volumeMounts }}{{ toYaml . | nindent 10 }}{{ end }}
+      {{- with .values.sidecars }}{{ toYaml . | nindent 6 }}{{ end }}
     volumes:
       - name: tmp
         emptyDir: { sizeLimit: 100Mi }
@@ -148,12 +155,16 @@ template:
       - name: access
         secret: { secretName: {{ .values.accessSecret | default (get $all.access.secrets .access) }} }
       {{- end }}
+      {{- with .values.volumes }}{{ toYaml . | nindent 6 }}{{ end }}
 {{- with .values.storage }}
 volumeClaimTemplates:
   - metadata:
       name: data
     spec:
       accessModes: [ReadWriteOnce]
+      {{- with $.values.storageClass }}
+      storageClassName: {{ quote . }}
+      {{- end }}
       resources:
         requests: { storage: {{ . }} }
 {{- end }}

@@ -5,6 +5,9 @@ metadata:
   name: job-client
   namespace: {{ $.Release.Namespace }}
   labels: {{ include "lts.labels" "job-client" }}
+  {{- with .Values.gateway.serviceAnnotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
   type: {{ .Values.gateway.serviceType }}
   selector: {{ include "lts.labels" "job-client" }}

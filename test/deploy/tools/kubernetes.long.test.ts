@@ -68,6 +68,55 @@ it.each([
 const workloadsOf = (values: object): Manifest[] =>
   renderChart(values).filter(({ kind }) => /StatefulSet|Deployment/.test(kind));
 
+it('the chart passes the settings of pods through, for each service by itself', () => {
+  const pod = {
+    serviceAccountName: 'cloud',
+    nodeSelector: { pool: 'jobs' },
+    tolerations: [{ key: 'spot', operator: 'Exists' }],
+    affinity: { nodeAffinity: {} },
+    priorityClassName: 'high',
+    topologySpreadConstraints: [{ maxSkew: 2, topologyKey: 'zone', whenUnsatisfiable: 'DoNotSchedule' }],
+    initContainers: [{ name: 'proxy', image: 'proxy:1', restartPolicy: 'Always' }],
+  };
+  const volumes = [{ name: 'ca', configMap: { name: 'ca' } }];
+  const volumeMounts = [{ name: 'ca', mountPath: '/ca' }];
+  const sidecars = [{ name: 'logs', image: 'logs:1' }];
+  const own = { ...pod, volumes, volumeMounts, sidecars, podAnnotations: { team: 'a' } };
+  const values = {
+    ...{ tracker: own, console: own, agent: own },
+    gateway: { ...own, storageClass: 'fast', serviceAnnotations: { internal: 'true' } },
+    workers: [
+      { ...own, group: 'a', runners: 'a', storageClass: 'fast' },
+      { group: 'b', runners: 'b' },
+    ],
+  };
+  const workloads = workloadsOf(values);
+  expect(workloads.pop()).toEqual(workloadsOf({ workers: values.workers.slice(1) }).pop());
+  const template = {
+    metadata: { annotations: { team: 'a', 'checksum/settings': expect.any(String) } },
+    spec: {
+      ...pod,
+      containers: [
+        { volumeMounts: expect.arrayContaining([...volumeMounts, { name: 'data', mountPath: '/data' }]) },
+        ...sidecars,
+      ],
+      volumes: expect.arrayContaining(volumes),
+    },
+  };
+  const withDisk = { template, volumeClaimTemplates: [{ spec: { storageClassName: 'fast' } }] };
+  expect(workloads.map(({ spec }) => spec)).toMatchObject([
+    { template },
+    { template },
+    withDisk,
+    { template },
+    withDisk,
+  ]);
+  const service = renderChart(values).find(
+    ({ kind, metadata }) => kind === 'Service' && metadata.name === 'job-client',
+  );
+  expect(service?.metadata).toMatchObject({ annotations: { internal: 'true' } });
+});
+
 it('the chart replaces no pod for another number of JobTrackers', () => {
   const podsWith = (replicas: number): unknown[] =>
     workloadsOf({ tracker: { replicas } }).map(({ spec }) => (spec as { template?: object }).template);
