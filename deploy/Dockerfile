@@ -24,9 +24,13 @@ RUN npm pack --ignore-scripts --silent \
 
 FROM node:${NODE_VERSION}-trixie-slim
 ENV NODE_ENV=production LTS_DATA_DIR=/data LTS_PROBE_LISTEN=0.0.0.0:7491
-# `lts store backup` needs a pg_dump that is at least as new as the server.
+# `lts store backup` needs a pg_dump that is at least as new as the server. Debian has 17, and PostgreSQL's own
+# repository the other versions.
+ARG POSTGRES_VERSION=17
 RUN apt-get update \
-  && apt-get install -y --no-install-recommends tini curl postgresql-client-17 \
+  && if [ "$POSTGRES_VERSION" != 17 ]; then apt-get install -y --no-install-recommends ca-certificates postgresql-common \
+    && /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh -y; fi \
+  && apt-get install -y --no-install-recommends tini curl postgresql-client-${POSTGRES_VERSION} \
   && rm -rf /var/lib/apt/lists/*
 COPY --from=build /app /app
 # `docker exec` finds lts, and runners that are mounted anywhere find light-task-scheduler/worker.

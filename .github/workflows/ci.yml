@@ -18,7 +18,7 @@ jobs:
     # .ci/run installs the servers that the tests start, which needs root on Debian. The tests also need an init to reap
     # orphaned processes, and the capabilities to mount a small disk and to run strace.
     container:
-      image: node:20-bookworm
+      image: node:24-bookworm
       options: --init --cap-add SYS_ADMIN --cap-add SYS_PTRACE --security-opt apparmor=unconfined
     timeout-minutes: 60
     steps:

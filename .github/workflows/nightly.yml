@@ -12,7 +12,7 @@ permissions:
 jobs:
   list:
     runs-on: ubuntu-latest
-    container: node:20-bookworm
+    container: node:24-bookworm
     timeout-minutes: 15
     outputs:
       parts: ${{ steps.list.outputs.parts }}
@@ -34,7 +34,7 @@ jobs:
         part: ${{ fromJSON(needs.list.outputs.parts) }}
     runs-on: ubuntu-latest
     container:
-      image: node:20-bookworm
+      image: node:24-bookworm
       # The last two options let bubblewrap make a root and a network.
       options: --init --cap-add SYS_ADMIN --cap-add SYS_PTRACE --security-opt apparmor=unconfined --cap-add NET_ADMIN --security-opt seccomp=unconfined
     timeout-minutes: 300
@@ -59,10 +59,11 @@ jobs:
         env:
           PART: ${{ matrix.part }}
 
-  node-24:
+  # The oldest supported release.
+  node-20:
     runs-on: ubuntu-latest
     container:
-      image: node:24-bookworm
+      image: node:20-bookworm
       options: --init --cap-add SYS_ADMIN --cap-add SYS_PTRACE --security-opt apparmor=unconfined
     timeout-minutes: 60
     steps:

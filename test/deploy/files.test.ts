@@ -41,7 +41,9 @@ describe('Dockerfile', () => {
   });
 
   it.each(composeFiles)('has a pg_dump that is as new as the PostgreSQL of %s', (file) => {
-    const client = /install .*postgresql-client-(\d+)/.exec(deployText('Dockerfile'))?.[1];
+    const client = /ARG POSTGRES_VERSION=(\d+)\nRUN .* postgresql-client-\$\{POSTGRES_VERSION\}/s.exec(
+      deployText('Dockerfile'),
+    )?.[1];
     const server = /image: postgres:(\d+)/.exec(deployText(file))?.[1];
     expect(Number(client)).toBeGreaterThanOrEqual(Number(server));
   });
@@ -296,3 +298,12 @@ function typeErrors(manifests: readonly Manifest[]): string {
     rmSync(folder, { recursive: true, force: true });
   }
 }
+
+it('the workflows lead with Node.js 24, and one job has the oldest supported release', () => {
+  const releasesOf = (name: string): string[] =>
+    readFileSync(join(packageRoot, `.github/workflows/${name}.yml`), 'utf8').match(/(?<=node:)\d+/g) ?? [];
+  expect([releasesOf('ci'), releasesOf('nightly')]).toEqual([
+    ['24', '24'],
+    ['24', '24', '20', '24'],
+  ]);
+});

@@ -3,8 +3,8 @@ import { delimiter, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { cloneInto, npmEnv, outsideProject } from './outside-project.js';
 
-/** The maintained releases of Node.js, except the oldest supported one, which runs all other tests. */
-it.each([22, 24])(
+/** The supported releases of Node.js, except the one that runs all other tests. */
+it.each([20, 22, 24].filter((major) => major !== Number.parseInt(process.versions.node)))(
   'a new clone installs on Node.js %i, and passes the tests that need nothing else',
   (major) => {
     const place = outsideProject();
