@@ -13,7 +13,7 @@ export { newId } from '../../shared/ids.js';
 export { joinMetrics } from '../../shared/metrics/scrape.js';
 export { type CancelledJobs, type Instance, JobClient, type ResultOptions, type SubmittedJob } from './job-client.js';
 export type { JobClientOptions } from './options.js';
-export type { JobFilter, JobName, JobRetry, RunName, RunRetry } from './jobs/check-requests.js';
+export type { JobFilter, JobName, JobRetry, RunErasure, RunName, RunRetry } from './jobs/check-requests.js';
 export type { Attempt, Explanation, GroupCounts, LogLine } from './jobs/read-runs.js';
 export type { TypedJob } from '../../shared/job/library/typed-job.js';
 export type { GroupLimitChange, KeyFilter, KeyLimitChange } from './limits/limits.js';

@@ -10,6 +10,7 @@ import type { CancelJobResponse__Output } from '../../shared/grpc/generated/lts/
 import type { SubmitResult__Output } from '../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import type { Instance__Output } from '../../shared/grpc/generated/lts/v1/Instance.js';
 import type { ListInstancesResponse__Output } from '../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
+import type { EraseJobsResponse__Output } from '../../shared/grpc/generated/lts/v1/EraseJobsResponse.js';
 import type { RetryJobsResponse__Output } from '../../shared/grpc/generated/lts/v1/RetryJobsResponse.js';
 import type { RunNowResponse__Output } from '../../shared/grpc/generated/lts/v1/RunNowResponse.js';
 import type { GroupMaster__Output } from '../../shared/grpc/generated/lts/v1/GroupMaster.js';
@@ -24,8 +25,9 @@ import {
 import { clockFor } from '../../shared/grpc/in-process.js';
 import { systemClock, type Timer } from '../../shared/time/clock.js';
 import { callOwner } from './discover/call-owner.js';
-import { cancelRun, retryRuns } from './jobs/change-runs.js';
-import { checkJobFilter, checkJobName, type JobFilter, type RunName, type RunRetry } from './jobs/check-requests.js';
+import { cancelRun, eraseRuns, retryRuns } from './jobs/change-runs.js';
+import { checkJobFilter, checkJobName } from './jobs/check-requests.js';
+import type { JobFilter, RunErasure, RunName, RunRetry } from './jobs/check-requests.js';
 import {
   type Attempt,
   countRuns,
@@ -317,6 +319,14 @@ export class JobClient {
    */
   async retry(request: RunRetry): Promise<RetryJobsResponse__Output> {
     return retryRuns(this.#open, request);
+  }
+
+  /**
+   * Erases the content of ended runs for good: one by `instance_id`, or a page of matching runs. Call again with
+   * `page_token` until `next_page_token` is empty.
+   */
+  async erase(request: RunErasure): Promise<EraseJobsResponse__Output> {
+    return eraseRuns(this.#open, request);
   }
 
   /**

@@ -13,6 +13,7 @@ import { StoreReach } from './lead/store-reach.js';
 import type { TrackerPorts } from './tracker-ports.js';
 import { storeCountsMs } from './statistics/run-counter.js';
 import { type TrackerDeps, wireTracker } from './wire-tracker.js';
+import { EarlyErasure, erasureRoundMs } from './erase/early-erasure.js';
 
 const tickMs = 1_000;
 const askAgainMs = 2_000;
@@ -140,6 +141,8 @@ export class Tracker {
       });
     });
     chores.start(repeat);
+    const erasure = new EarlyErasure({ ...this.deps, log: this.#ports.log });
+    repeat(erasureRoundMs, () => void erasure.round());
     repeat(tickMs, () => counter.settle());
     repeat(tickMs, () => this.deps.problems.tick());
     repeat(storeCountsMs, () => void counter.save().then(() => counter.forget()));

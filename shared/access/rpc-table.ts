@@ -64,6 +64,7 @@ const rows: RpcRows = {
   },
   'JobService/CancelJobs': { ...changeRunsRow, scope: groupScope, target: [], dryRun: 'dry_run' },
   'JobService/RetryJobs': { ...changeRunsRow, scope: ofRun, target: ['instance_id', 'task_id'], dryRun: 'dry_run' },
+  'JobService/EraseJobs': { ...changeRunsRow, scope: ofRun, target: ['instance_id', 'task_id'], dryRun: 'dry_run' },
   'JobService/ChangeWorkflow': { ...changeRunsRow, scope: ofRun, target: ['instance_id'] },
   'JobService/PreviewStepRetry': { ...changeRunsRow, scope: ofRun, effect: 'read' },
   'JobService/RunNow': { ...operateRow, scope: ofRun, target: ['instance_id'] },

@@ -109,7 +109,11 @@ export const reasons = {
   },
   NOT_ENDED: {
     code: status.FAILED_PRECONDITION,
-    action: 'Only ended jobs can run again: wait for the end, or cancel the job first.',
+    action: 'Only ended jobs can run again or be erased: wait for the end, or cancel the job first.',
+  },
+  RUN_ERASED: {
+    code: status.FAILED_PRECONDITION,
+    action: 'The content of the run is gone: check what it has done, and submit a new job for the rest.',
   },
   NOT_CHANGEABLE: {
     code: status.FAILED_PRECONDITION,

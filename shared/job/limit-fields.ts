@@ -26,6 +26,13 @@ export const urgentPriority = -(2 ** 31);
 /** Maximum number of runs that a list counts for a key. */
 export const maxCountedKeyRuns = 1_000;
 
+/** Range of the times after which a group erases or deletes its runs, in milliseconds. */
+export const retentionRange = { min: 60_000, max: 3_660 * 86_400_000 } as const;
+const retention = whole(retentionRange.min, retentionRange.max, ' (milliseconds)');
+
+/** First release whose trackers know erased runs and the retention of a group. */
+export const erasureSince = '0.24.0';
+
 function rate(max: number): FieldCheck {
   return (value, field) =>
     typeof value === 'number' && value >= minRate && value <= max
@@ -50,6 +57,9 @@ export const groupLimitChecks: LimitChecks<GroupLimits> = {
   key_starts_per_second: keyLimitChecks.starts_per_second,
   key_in_order: flag,
   even_starts: flag,
+  erase_after: retention,
+  keep_for: retention,
+  keep_failed_for: retention,
   paused: flag,
 };
 
@@ -57,7 +67,7 @@ export const groupLimitChecks: LimitChecks<GroupLimits> = {
 export function requireKeyLimits(sent: GroupLimits, stored: GroupLimits | null): void {
   for (const [name, value] of Object.entries(sent))
     if (
-      (name.startsWith('key_') || name === 'even_starts') &&
+      /^(key_|keep_|erase_after|even_starts)/.test(name) &&
       Number(value) > 0 &&
       stored?.[name as keyof GroupLimits] === undefined
     )

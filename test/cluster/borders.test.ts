@@ -521,7 +521,9 @@ it('reaches the foreign group with these requests if the token allows it, so tha
   const token = await scene.token('administer');
   const missing: string[] = [];
   // The calls of workers need the role work, and an attempt of their own.
-  for (const rpc of unary.filter((each) => typeof each.scope !== 'string' && mayCall('administer', each))) {
+  const scoped = unary.filter((each) => typeof each.scope !== 'string' && mayCall('administer', each));
+  // An erasure leaves no log to read.
+  for (const rpc of scoped.toSorted((a, b) => Number(a.method === 'EraseJobs') - Number(b.method === 'EraseJobs'))) {
     const requests = requestsOf(rpc, things).filter((request) => !textOf(request).includes(own));
     const answers: [string, object][] = [];
     for (const request of requests)
@@ -551,4 +553,13 @@ it('the plan of a retry names work in another group only to callers with a role 
   const hidden = await planFor(`operate:${granted}`);
   expect([hidden.includes('CHANGED'), hidden.includes('refund')]).toEqual([true, false]);
   expect(await planFor(`operate:${granted}`, `operate:${linked}`)).toContain('step refund of run');
+});
+
+it('erases a workflow only with a role in the groups of its steps', async () => {
+  const there = { name: 'there', job: { node_group: linked, type: 'echo' } };
+  const request = { node_group: own, instance_id: await scene.run(own, 'erased', { workflow: { steps: [there] } }) };
+  const eraseWith = async (...grants: string[]): Promise<string> =>
+    answerText(scene.addresses.gateway, await scene.token(...grants), 'JobService/EraseJobs', request);
+  expect(await eraseWith(`operate:${granted}`)).toContain('NOT_PERMITTED');
+  expect(await eraseWith(`operate:${granted}`, `operate:${linked}`)).toMatch(/erased\W+true/);
 });

@@ -14,6 +14,7 @@ import { silentLogger as log } from '../../shared/log/logger.js';
 import { TestClock } from '../../shared/time/test-clock.js';
 import { eventually } from '../kit/eventually.js';
 import { type PlayedTracker, type Site, startPlayedTracker } from './played-tracker.js';
+import { EarlyErasure } from '../../services/job-tracker/erase/early-erasure.js';
 
 export const minuteMs = 60_000;
 /** The time at which each stage begins: a second before a year does. */
@@ -61,6 +62,14 @@ export class Stage {
 
   get rowsRead(): number {
     return this.#site.rowsRead;
+  }
+
+  get view(): PlayedTracker['tracker']['deps']['view'] {
+    return this.#running.tracker.deps.view;
+  }
+
+  get dataDir(): string {
+    return this.#site.dataDir;
   }
 
   get address(): string {
@@ -152,6 +161,11 @@ export class Stage {
   async purge(): Promise<void> {
     this.#running.purge();
     await this.settle();
+  }
+
+  /** Erases what is older than the `erase_after` of its group. */
+  eraseEarly(): Promise<void> {
+    return this.during(new EarlyErasure({ ...this.#running.tracker.deps, log }).round());
   }
 
   /** Resolves when all has happened that can happen without moving the time. */

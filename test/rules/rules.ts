@@ -52,6 +52,7 @@ const trackerLayers: readonly string[] = [
   'channels',
   'problems',
   // Changes and lists.
+  'erase',
   'catalog',
   'rerun',
   'manage',

@@ -1,14 +1,16 @@
-/** Cancels and retries. They read the group of a run themselves, which also checks its namespace. */
+/** Cancels, retries and erasures. They read the group of a run themselves, which also checks its namespace. */
 import { stepTimeoutMs } from '../../../shared/access/rpc-table.js';
 import type { ResponseOf } from '../../../shared/grpc/methods.js';
 import { inNamespace } from '../../../shared/namespace/names.js';
 import { type CallDeps, callOwner } from '../discover/call-owner.js';
 import type { Canceller } from '../submit/canceller.js';
 import {
+  checkErasure,
   checkJobName,
   checkJobRetry,
   isByRequestId,
   type JobName,
+  type RunErasure,
   type RunName,
   type RunRetry,
 } from './check-requests.js';
@@ -31,6 +33,12 @@ export async function retryRuns(deps: CallDeps, given: RunRetry): Promise<Respon
   const request = checkJobRetry(given);
   request.node_group ??= await groupOf(deps, request);
   return callOwner(deps, 'JobService/RetryJobs', request, stepTimeoutMs);
+}
+
+export async function eraseRuns(deps: CallDeps, given: RunErasure): Promise<ResponseOf<'JobService/EraseJobs'>> {
+  const request = checkErasure(given);
+  request.node_group ??= await groupOf(deps, request);
+  return callOwner(deps, 'JobService/EraseJobs', request, stepTimeoutMs);
 }
 
 async function groupOf(deps: CallDeps, { instance_id: id }: JobName): Promise<string> {

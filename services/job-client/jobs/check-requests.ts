@@ -19,6 +19,7 @@ import {
 } from '../../../shared/job/field-checks.js';
 import { finalStates, runStates } from '../../../shared/job/run-states.js';
 import type { EnumName } from '../../../shared/job/new-job.js';
+import type { EraseJobsRequest } from '../../../shared/grpc/generated/lts/v1/EraseJobsRequest.js';
 
 type FinalName = (typeof finalStates)[number];
 type StateName = (typeof runStates)[number];
@@ -60,6 +61,16 @@ export interface JobRetry extends Omit<RetryJobsRequest, 'states' | 'ended_from'
 /** A retry, in which an `instance_id` needs no group. */
 export type RunRetry = JobRetry | (Partial<JobRetry> & { instance_id: string });
 
+/** Selects ended runs to erase: one by its `instance_id`, or those of a `node_group` that match the filter. */
+export interface RunErasure extends Omit<EraseJobsRequest, 'states' | 'ended_from' | 'ended_before'> {
+  /** Final states of the runs. Default: all. */
+  states?: EnumName<'INSTANCE_STATE', FinalName>[];
+  /** Earliest end, inclusive: milliseconds since 1970 UTC, or a Date. */
+  ended_from?: number | Date;
+  /** Latest end, exclusive. */
+  ended_before?: number | Date;
+}
+
 function listOf(names: readonly string[]): FieldCheck {
   const state = oneOf(names, 'INSTANCE_STATE_');
   return (value, field) =>
@@ -100,20 +111,23 @@ const filterFields: Record<keyof ListInstancesRequest, FieldCheck> = {
   with_steps: flag,
 };
 const stepNames = texts(1_000);
-const retryFields: Record<Exclude<keyof RetryJobsRequest, '_payload'>, FieldCheck> = {
-  cause: shortText,
+const eraseFields: Record<keyof EraseJobsRequest, FieldCheck> = {
   node_group: groupCheck,
   instance_id: instanceIdCheck,
   task_id: taskIdCheck,
   type: shortText,
   states: listOf(finalStates),
-  task_tracker: shortText,
   ended_from: time,
   ended_before: time,
-  payload,
   page_size: pageSize,
   page_token: pageToken,
   dry_run: flag,
+};
+const retryFields: Record<Exclude<keyof RetryJobsRequest, '_payload'>, FieldCheck> = {
+  ...eraseFields,
+  cause: shortText,
+  task_tracker: shortText,
+  payload,
   only_failed: flag,
   force: flag,
   from_steps: stepNames,
@@ -168,15 +182,24 @@ const selectorFields = [
 ] as const;
 
 export function checkJobRetry(retry: RunRetry): RetryJobsRequest {
-  // An empty value must not select all jobs of the group.
+  refuseEmptySelectors(retry, 'run again');
+  return checkRequest(retry, retryFields);
+}
+
+export function checkErasure(erasure: RunErasure): EraseJobsRequest {
+  refuseEmptySelectors(erasure, 'erase');
+  return checkRequest(erasure, eraseFields);
+}
+
+/** An empty value must not select all jobs of the group. */
+function refuseEmptySelectors(request: Partial<JobRetry>, action: string): void {
   for (const field of selectorFields) {
-    const value: unknown = retry?.[field];
+    const value: unknown = request?.[field];
     const isEmpty =
       value === undefined || value === null || value === '' || (Array.isArray(value) && value.length === 0);
-    if (isEmpty && Object.hasOwn(retry ?? {}, field))
-      refuse(field, value, 'give a value, or leave the field out to run again whatever else fits');
+    if (isEmpty && Object.hasOwn(request ?? {}, field))
+      refuse(field, value, `give a value, or leave the field out to ${action} whatever else fits`);
   }
-  return checkRequest(retry, retryFields);
 }
 
 export function checkRequest(request: unknown, fields: Record<string, FieldCheck>): Values {

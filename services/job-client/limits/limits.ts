@@ -25,6 +25,12 @@ export interface GroupLimitChange {
   key_in_order?: boolean | undefined;
   /** Spaces the starts of all rates of the group and of its keys evenly, without a burst after an idle time. */
   even_starts?: boolean | undefined;
+  /** Milliseconds from the end of a run to the erasure of its content. */
+  erase_after?: number | null | undefined;
+  /** Milliseconds for which ended runs stay readable, if that is longer than the retention. */
+  keep_for?: number | null | undefined;
+  /** The same for failed runs. */
+  keep_failed_for?: number | null | undefined;
   /** Starts no job of the group. */
   paused?: boolean | undefined;
 }

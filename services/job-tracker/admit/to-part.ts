@@ -125,6 +125,7 @@ const ownFields = Object.keys({
   waitNumber: true,
   origin: true,
   inherited: true,
+  erased: true,
 } satisfies Record<Exclude<keyof RunPolicy, 'parent' | 'step'>, true>) as Exclude<keyof RunPolicy, 'parent' | 'step'>[];
 
 let lastPolicy: RunPolicy | undefined;

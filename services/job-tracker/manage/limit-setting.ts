@@ -12,7 +12,7 @@ import { type GroupLimits, type Limit, type LimitChange, pausedLimit, splitPause
 import { allKeys, type KeyLimitChange, type KeyLimits, type LimitKey } from '../store/key-store.js';
 import type { WithStatus } from '../store/status-store.js';
 import type { Dispatcher } from '../dispatch/dispatcher.js';
-import { widerKeysSince } from '../../../shared/job/limit-fields.js';
+import { erasureSince, widerKeysSince } from '../../../shared/job/limit-fields.js';
 
 export interface LimitSettingDeps {
   ownership: Pick<Ownership, 'require'>;
@@ -98,6 +98,8 @@ export class LimitSetting {
     const { name: nodeGroup, partition } = before;
     if (change.burstMs) requireVersion('even_starts', widerKeysSince, this.#deps.view.older);
     if (change.pausedUntil) requireVersion('a pause with a duration', timedPausesSince, this.#deps.view.older);
+    if (change.eraseAfterMs || change.keepMs || change.keepFailedMs)
+      requireVersion('the retention of a group', erasureSince, this.#deps.view.older);
     const limit: Limit = { kind: 'limit', partition, nodeGroup, limits: changed(before.gate.limits, change) };
     const ofKeys = change.keys && this.#limitKey(before, allKeys, before.keyLimits ?? {}, change.keys);
     return new Promise((resolve, reject) => {
@@ -159,6 +161,9 @@ function changed(before: GroupLimits, change: LimitChange): GroupLimits {
     maxRunning: (change.isPaused ?? known.isPaused) ? pausedLimit(maxRunning) : maxRunning,
     startsPerSecond: pick('startsPerSecond'),
     burstMs: pick('burstMs'),
+    eraseAfterMs: pick('eraseAfterMs'),
+    keepMs: pick('keepMs'),
+    keepFailedMs: pick('keepFailedMs'),
     pausedUntil: change.isPaused === undefined ? before.pausedUntil : newEnd,
   };
 }

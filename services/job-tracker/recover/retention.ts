@@ -15,7 +15,7 @@ const purgeAtOnce = 10_000;
  * Minimum time for which the clock must run steadily after the start and after each jump. A shorter retention lowers
  * it.
  */
-const minSteadyMs = 3_600_000;
+export const minSteadyMs = 3_600_000;
 
 /** Share of the size limit at which removal starts, so that the next arrivals fit. */
 const shrinkThreshold = 0.95;
@@ -90,8 +90,8 @@ export class Retention {
     // Commits that can delete get one round for it.
     const ageMs = retentionMs + (store.expire === undefined ? 0 : retentionRoundMs);
     for (let gone = purgeAtOnce; gone >= purgeAtOnce && mayPurge();)
-      gone = await store.purge(clock.now() - ageMs, purgeAtOnce, waitMs);
-    if (mayPurge()) await store.expire?.(clock.now() - retentionMs, waitMs);
+      gone = await store.purge(clock.now() - ageMs, purgeAtOnce, waitMs, retentionMs);
+    if (mayPurge()) await store.expire?.(clock.now() - retentionMs, waitMs, retentionMs);
     for (let gone = 1; gone > 0 && mayPurge();)
       gone = await store.audit.forgetAudit(clock.now() - auditMs, maxAuditRecords);
   }

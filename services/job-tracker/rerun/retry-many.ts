@@ -225,7 +225,9 @@ async function retryAll(
   const planned = await Promise.all(
     rows.map(async (row) => {
       const stored = (await deps.store.status.findInstance({ id: row.id })) ?? row;
-      const plan = await planOf(named?.row ?? stored).catch((error: unknown) => toLtsError(error));
+      const plan = await planOf(stored.erased ? stored : (named?.row ?? stored)).catch((error: unknown) =>
+        toLtsError(error),
+      );
       const job = stored.job ?? Buffer.alloc(0);
       return { row, job, plan, hasLedger: await deps.pastRetries.concerns(row, job) };
     }),

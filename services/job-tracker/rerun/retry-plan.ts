@@ -7,7 +7,7 @@ import { readJournal } from '../../../shared/workflow/journal.js';
 import { forceReasonsOf, listed, obstacle, type PlanRow, remark, withoutAdvice } from '../../../shared/rerun/plan.js';
 import { enclosingRunOf } from '../status/enclosing-run.js';
 import { storedSteps } from '../status/stored-steps.js';
-import { withRetries } from '../store/find-runs.js';
+import { withRepeated, withRetries } from '../store/find-runs.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { durableRerunOf } from './durable-rerun.js';
 import { type EditedShards, editedShards } from './edited-shards.js';
@@ -50,6 +50,7 @@ export async function planRetry(
   row: InstanceRow,
   request: RetryJobsRequest__Output,
 ): Promise<RetryPlan> {
+  if (row.erased) throw new LtsError('RUN_ERASED', `run ${row.id} was erased, so it cannot run again`);
   const job = jobOf(row);
   const around = await enclosingRunOf(store, row);
   const rows = await repeatedWork(store, row, request.only_failed);
@@ -58,6 +59,12 @@ export async function planRetry(
   const hasSteps = journal !== undefined;
   const keeps = (request.only_failed || choosesSteps(request)) && (hasSteps || (await canGoOn(store, row, job)));
   if (!keeps) return { again: { repeats: '', rerun: null }, rows: rows.concat(await wholeRun(store, row, request)) };
+  const erased = (await withRepeated(store, row)).find((run) => run.erased);
+  if (erased)
+    throw new LtsError(
+      'RUN_ERASED',
+      `run ${row.id} repeats the erased run ${erased.id}, so it can only run again as a whole`,
+    );
   const isDeleted = await isWorkDeleted(store, row);
   if (row.state === 'SUCCEEDED' && job.followers.length > 0 && request.from_steps.length === 0)
     rows.push(...remark('RUNS', 'its followers start again, except those that run once for each data period'));

@@ -19,12 +19,14 @@ import { toInstance } from '../status/instance-views.js';
 import { restKey } from '../manage/rest-key.js';
 import type { ShardLoads } from '../catalog/shard-loads.js';
 import { type BatchDeps, readBatch } from '../admit/batches/read-batch.js';
+import { eraseJobs, type EraseRequestDeps } from '../erase/erase-request.js';
 
 export type JobDeps = RetryDeps &
   CancelManyDeps &
   ChangeDeps &
   RunStateDeps &
   BatchDeps &
+  EraseRequestDeps &
   RunNowDeps & {
     admission: Admission;
     requestIds: RequestIds;
@@ -68,6 +70,7 @@ export function jobService(handlers: Handlers, deps: JobDeps): Record<string, Un
     SignalJob: async (request, call) => ({
       instance_id: await signalJob({ ...deps, checkStart: startCheckOf(call) }, request),
     }),
+    EraseJobs: (request, call) => eraseJobs(deps, request, startCheckOf(call)),
     RunNow: (request, call) => runNow(deps, request, startCheckOf(call)),
     RetryJobs: async (request, call) => {
       const at = deps.clock.now();

@@ -55,6 +55,7 @@ export function toInstance(row: InstanceRow, groups: OwnedGroups): Instance {
     progress_text: execution?.progressText ?? '',
     scheduled_time: row.scheduledAt,
     parent: row.parent ?? '',
+    ...(row.erased && { erased: true }),
     truncated: isTruncated(row.message),
   };
 }

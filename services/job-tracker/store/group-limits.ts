@@ -12,6 +12,12 @@ export interface GroupLimits {
   burstMs?: number | undefined;
   /** Time at which the owner ends the pause. Undefined for a pause without an end. */
   pausedUntil?: number | undefined;
+  /** Time from the end of a run to the erasure of its content. */
+  eraseAfterMs?: number | undefined;
+  /** Time for which ended runs stay, if that is longer than the retention. */
+  keepMs?: number | undefined;
+  /** The same for failures; see common/kept-runs.ts. */
+  keepFailedMs?: number | undefined;
 }
 
 /** The `burstMs` of evenly spaced starts. Starts are committed every 10 ms at most, and a shorter one would lower high rates. */

@@ -68,6 +68,8 @@ export interface RunPolicy {
   maxDebounceMs?: number | undefined;
   /** Set if the run is a retry whose earlier runs have failed parts or a withheld checkpoint. */
   inherited?: Inherited | undefined;
+  /** Whether the run has ended, and its content was erased. */
+  erased?: true | undefined;
 }
 
 /** Summary of the runs that a retry repeats, which the retention may delete before it ends. */

@@ -114,13 +114,19 @@ export interface QueueStore extends ScheduleReads {
    * at once. Returns their number.
    *
    * @param waitMs how much longer instances may stay, so that they are deleted with those that came with them
+   * @param retentionMs the age of `before`. Runs whose group keeps them longer stay by the difference, with their parts
    */
-  purge(before: number, limit: number, waitMs?: number): Promise<number>;
+  purge(before: number, limit: number, waitMs?: number, retentionMs?: number): Promise<number>;
   /**
    * Allows the next commits to delete what `purge` would delete with these times, where that costs less. They need not do
    * so: a later `purge` deletes what is left.
    */
-  expire?(before: number, waitMs?: number): Promise<void>;
+  expire?(before: number, waitMs?: number, retentionMs?: number): Promise<void>;
+  /**
+   * Erases the content of these ended instances and ignored duplicates, in their order and in the background: see
+   * common/erased-columns.ts. Deletes their log lines and owed results, and drops the texts that arrive for them later.
+   */
+  erase(ids: readonly string[]): Promise<void>;
   /** Frees space in the queues that the store does not reuse by itself. This can take minutes, but delays no other call. */
   compact?(): Promise<void>;
   /** Adds the newest arrivals to the search index, in the background. Call this about every second. */

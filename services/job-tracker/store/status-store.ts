@@ -34,6 +34,10 @@ export interface StatusStore extends ScheduleQueries, KeyQueries {
   findInstances(ids: readonly string[]): Promise<(InstanceRow | undefined)[]>;
   /** Whether the submit with this id was ignored as a duplicate. */
   isIgnored(id: string): Promise<boolean>;
+  /** Lists the ignored duplicates of a group among a page of the arrivals after a sequence number. */
+  listDuplicates(nodeGroup: string, afterSeq: number, until: number): Promise<DuplicatePage>;
+  /** Returns those of these instances whose result is not delivered, dead or not. */
+  findOwed(ids: readonly string[]): Promise<string[]>;
   /** Returns the first submissions of these request keys, without those that are not stored. */
   findRequests(keys: readonly string[]): Promise<RequestRow[]>;
   /** Returns the states of these instances, without those that do not exist. */
@@ -89,6 +93,13 @@ export interface LivePage {
   rows: InstanceRow[];
   /** The key after which the next page starts. Undefined on the last page. */
   nextAfter: string | undefined;
+}
+
+/** A page of `listDuplicates`. */
+export interface DuplicatePage {
+  rows: { id: string; existingId: string }[];
+  /** The last arrival of the page that came before `until`, with which the page ends. Undefined if there is none. */
+  nextAfter: number | undefined;
 }
 
 /** Ids from the first one up to before the last one. */
@@ -163,7 +174,9 @@ export interface InstanceRow {
   manual?: true | undefined;
   /** Whether its job has a title or a description. */
   titled?: true | undefined;
-  /** These four are those of its policy. */
+  /** These six are those of its policy. */
+  step?: true | undefined;
+  erased?: true | undefined;
   origin?: string | undefined;
   waitNumber?: number | undefined;
   occurrence?: number | undefined;

@@ -19,6 +19,7 @@ import { ownership } from './ownership.js';
 import { purging } from './purge.js';
 import { queries } from './queries.js';
 import { endCauses } from './end-causes.js';
+import { erasure, groupRetention } from './erasure.js';
 import { requests } from './requests.js';
 import { results } from './results.js';
 import { runs } from './runs.js';
@@ -67,6 +68,8 @@ export function queueStoreConformance(name: string, make: MakeFixture): void {
     });
     describe('retention', () => {
       purging(current);
+      groupRetention(current);
+      erasure(current);
     });
     describe('causes of ends', () => {
       endCauses(current);

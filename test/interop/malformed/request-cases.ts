@@ -278,6 +278,22 @@ export const requestRpcs: Record<string, RequestRpc> = {
       taken('an unknown group', { node_group: 'nobody' }),
     ],
   },
+  'JobService/EraseJobs': {
+    type: 'EraseJobsRequest',
+    valid: () => ({ node_group: 'hostile', type: 'none' }),
+    cases: [
+      refused('nothing', {}, /node_group is ""/),
+      refused('neither an instance_id nor a filter', { node_group: 'hostile' }, /give either/),
+      refused(
+        'an instance_id and a filter',
+        { instance_id: unknownId, node_group: 'hostile', type: 'x' },
+        /give either/,
+      ),
+      refused('a live state', { node_group: 'hostile', states: ['INSTANCE_STATE_READY'] }, /states has "READY"/),
+      refused('a page_token that is none', { node_group: 'hostile', page_token: 'x' }, /page_token is "x/),
+      missing('an unknown instance', { instance_id: unknownId, node_group: 'hostile' }),
+    ],
+  },
   'JobService/RetryJobs': {
     type: 'RetryJobsRequest',
     valid: () => ({ node_group: 'hostile', type: 'none' }),

@@ -54,6 +54,7 @@ import { MemoryStatistics } from '../../kit/memory-statistics.js';
 import { MemoryCatalog } from './memory-catalog.js';
 import { MemoryUsers } from './memory-users.js';
 import { undoAhead } from './undo-ahead.js';
+import { keepMsOf } from './erase.js';
 
 /** Assumed size of a row. */
 const rowBytes = 500;
@@ -358,7 +359,8 @@ export class MemoryDatabase {
 
   appendLogs(nodeGroup: string, lines: readonly LogRow[]): void {
     for (const line of lines) {
-      if (this.tables.byId.get(line.id)?.nodeGroup !== nodeGroup) continue;
+      const row = this.tables.byId.get(line.id);
+      if (row?.nodeGroup !== nodeGroup || row.policy.erased) continue;
       const known = this.tables.logs.get(line.id);
       if (known === undefined) this.tables.logs.set(line.id, [line]);
       else known.push(line);
@@ -406,10 +408,10 @@ export class MemoryDatabase {
     return wanted.length;
   }
 
-  purge(before: number, limit: number): number {
+  purge(before: number, limit: number, retentionMs = 0): number {
     const { tables } = this;
     const old = [...tables.rows.values()]
-      .filter((row) => this.#endOf(row) < before && row.createdAt < before)
+      .filter((row) => this.#endOf(row, retentionMs) < before && row.createdAt < before)
       .slice(0, limit);
     for (const row of old) this.#remove(row);
     const past = [...tables.past.keys()].filter((id) => timeOfId(id) < before);
@@ -419,12 +421,12 @@ export class MemoryDatabase {
   }
 
   /** When the row has ended, and all runs to which it belongs as a part or a step. */
-  #endOf(row: Row, depth = 0): number {
+  #endOf(row: Row, retentionMs = Infinity, depth = 0): number {
     const { tables } = this;
-    const ended = tables.live.has(row.seq) ? Infinity : row.endedAt;
+    const ended = tables.live.has(row.seq) ? Infinity : row.endedAt + Math.max(0, keepMsOf(tables, row) - retentionMs);
     const { parent = runNamedIn(row.key) } = namesOf(row.key, 0);
     const above = parent === undefined || depth === 32 ? undefined : tables.byId.get(parent);
-    return above === undefined ? ended : Math.max(ended, this.#endOf(above, depth + 1));
+    return above === undefined ? ended : Math.max(ended, this.#endOf(above, retentionMs, depth + 1));
   }
 
   /** Size of all rows. Each row counts the same. */

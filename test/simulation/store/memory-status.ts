@@ -16,6 +16,7 @@ import type {
 } from '../../../services/job-tracker/store/schedule-store.js';
 import type {
   AttemptRow,
+  DuplicatePage,
   IdPage,
   IdRange,
   InstanceFilter,
@@ -58,6 +59,18 @@ export class MemoryStatus implements StatusStore {
         ...(row.kept?.signalTimes && { signalTimes: row.kept.signalTimes }),
         ...(row.kept?.isAsleep && { isAsleep: true as const }),
       };
+    });
+  }
+
+  findOwed(ids: readonly string[]): Promise<string[]> {
+    return this.#run('findOwed', ({ tables }) => ids.filter((id) => tables.feedback.has(id)));
+  }
+
+  listDuplicates(nodeGroup: string, after: number, until: number): Promise<DuplicatePage> {
+    return this.#run('listDuplicates', ({ tables }) => {
+      const all = [...tables.rows.values()].filter(({ seq, createdAt }) => seq > after && createdAt < until);
+      const ignored = all.filter((row) => row.nodeGroup === nodeGroup && row.first === 'duplicate');
+      return { rows: ignored.map(({ id, existingId }) => ({ id, existingId })), nextAfter: all.at(-1)?.seq };
     });
   }
 
@@ -372,6 +385,8 @@ function instanceRow(row: Row, job: Buffer | undefined): InstanceRow {
     state: stateOf(row),
     blocked: row.state === 'BLOCKED',
     titled: row.policy.titled,
+    ...(row.policy.step && { step: true }),
+    ...(row.policy.erased && { erased: true }),
     ...(row.policy.placement?.onlyWaits && { onlyWaits: true }),
     createdAt,
     ...dueOf(dueAt, scheduledAt),

@@ -39,6 +39,7 @@ import { MemoryContinuity } from './memory-continuity.js';
 import type { MemoryDatabase } from './memory-database.js';
 import { MemoryStatus } from './memory-status.js';
 import { taskKey } from './rows.js';
+import { erase } from './erase.js';
 
 /** Number of lines in one step of the background queue. */
 const stepLines = 200;
@@ -198,8 +199,12 @@ export class MemoryStore implements QueueStore {
     });
   }
 
-  purge(before: number, limit: number): Promise<number> {
-    return this.#run('purge', (db) => db.purge(before, limit));
+  erase(ids: readonly string[]): Promise<void> {
+    return this.#run('erase', ({ tables }) => ids.forEach((id) => erase(tables, id)));
+  }
+
+  purge(before: number, limit: number, _waitMs?: number, retentionMs = 0): Promise<number> {
+    return this.#run('purge', (db) => db.purge(before, limit, retentionMs));
   }
 
   shrink(maxBytes: number, until: number, limit: number): Promise<number> {

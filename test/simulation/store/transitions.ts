@@ -41,6 +41,7 @@ import { withRequest } from './requests.js';
 import { keptStateOf, save, see, signal } from './run-states.js';
 import { alter, cancelSchedule, enroll, fire, release } from './schedule-transitions.js';
 import { parkedUntil } from '../../../services/job-tracker/store/run-state-store.js';
+import { erasedJob, isErasedJob } from '../../../services/job-tracker/store/common/erased-job.js';
 
 /** Applies one change in the simplest possible way. */
 export function applyTransition(tables: Tables, t: Transition): Outcome {
@@ -93,7 +94,8 @@ export function applyTransition(tables: Tables, t: Transition): Outcome {
 function admit(tables: Tables, t: Admit): AdmitOutcome {
   const known = tables.answered(t.id);
   if (known !== undefined) {
-    if (!sameJob(known.job, t.job)) return { kind: 'admit', result: 'conflict' };
+    if (isErasedJob(known.job) ? !known.job.equals(erasedJob(t.job)) : !sameJob(known.job, t.job))
+      return { kind: 'admit', result: 'conflict' };
     return { kind: 'admit', result: 'again', first: known.first, existingId: known.existingId };
   }
   if (!isPartKey(t.taskId) && tables.isForgotten(t.id)) return { kind: 'admit', result: 'forgotten' };
@@ -309,6 +311,6 @@ function late(tables: Tables, t: Late): LateOutcome {
     return { kind: 'late', known: false };
   const record = row.records.find(({ attempt }) => attempt === t.attempt);
   if (record !== undefined && record.lateOutcome === undefined && record.outcome !== t.outcome)
-    Object.assign(record, { lateOutcome: t.outcome, lateMessage: t.message });
+    Object.assign(record, { lateOutcome: t.outcome, lateMessage: row.policy.erased ? '' : t.message });
   return { kind: 'late', known: t.attempt > 0 && t.attempt <= row.attempts };
 }

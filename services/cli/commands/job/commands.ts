@@ -1,7 +1,7 @@
 import { type ArgumentSpec, command, type CommandSet } from '../../command.js';
 import { submitOptions } from '../../job-input/submit-options.js';
 import { runOptions } from '../../options/common-options.js';
-import { cancelOptions, listJobsOptions, logsOptions, retryOptions, signalOptions } from './options.js';
+import { cancelOptions, eraseOptions, listJobsOptions, logsOptions, retryOptions, signalOptions } from './options.js';
 
 const instanceId: ArgumentSpec = {
   name: 'instance-id',
@@ -12,7 +12,7 @@ const instanceId: ArgumentSpec = {
 /** `lts job`: commands on single jobs and their runs. */
 export const jobCommands: CommandSet = {
   nouns: {
-    job: 'Jobs: submit, get, list, cancel, retry, run-now, signal, logs, explain.',
+    job: 'Jobs: submit, get, list, cancel, retry, erase, run-now, signal, logs, explain.',
   },
   commands: [
     command({
@@ -74,6 +74,19 @@ export const jobCommands: CommandSet = {
       ],
       exits: ['notFound', 'interrupted'],
       handler: async () => (await import('./retry-jobs.js')).retryJobs,
+    }),
+    command({
+      path: ['job', 'erase'],
+      description:
+        'Erases the payload, results and logs of an ended run for good, or of all runs of a group that match the filters.',
+      arguments: [{ ...instanceId, description: 'Id of the ended run. Or give filters for several runs.' }],
+      options: eraseOptions,
+      examples: [
+        'lts job erase 01a22c97-41e6-7000-9f81-ecd9429bf152',
+        'lts job erase --group demo --task-id hello --dry-run',
+      ],
+      exits: ['notFound'],
+      handler: async () => (await import('./erase-jobs.js')).eraseJobs,
     }),
     command({
       path: ['job', 'run-now'],

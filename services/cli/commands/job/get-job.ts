@@ -68,6 +68,7 @@ function describe(instance: Instance__Output): string {
     ['does', job === null ? '' : describeWork(job)],
     ['state', stateOf(instance)],
     ['kept', job?.known_result === undefined ? '' : 'the result is that of an earlier run; the work did not run again'],
+    ['erased', instance.erased ? 'yes' : ''],
     ['repaired', instance.repaired ? 'yes' : ''],
     ['message', job?.wait?.approval && decisionText(instance.message) ? '' : instance.message],
     ...waitEntries(instance),

@@ -105,6 +105,16 @@ export const retryOptions = {
   waitTimeout: { schema: duration(), default: '10m', description: 'Timeout of --wait.' },
 } as const;
 
+export const eraseOptions = {
+  taskId: retryOptions.taskId,
+  group: retryOptions.group,
+  type: retryOptions.type,
+  state: { ...retryOptions.state, description: 'Only these states. Can be repeated. Default: all final ones.' },
+  endedFrom: retryOptions.endedFrom,
+  endedBefore: retryOptions.endedBefore,
+  dryRun: { schema: bool(), default: false, description: 'Prints the runs, and changes nothing.' },
+} as const;
+
 export const logsOptions = {
   ...runOptions,
   attempt: { schema: int({ min: 1 }), description: 'Only this attempt.' },

@@ -4,7 +4,7 @@ import type { GroupLimits, GroupLimits__Output } from '../../../../shared/grpc/g
 import { requireKeyLimits } from '../../../../shared/job/limit-fields.js';
 import { inNamespace } from '../../../../shared/namespace/names.js';
 import type { ClientHandler } from '../../command.js';
-import { limitFields } from './limit-text.js';
+import { limitFields, retentionRows } from './limit-text.js';
 import type { queueLimitOptions } from './options.js';
 import { formatRecord, type Output } from '../../output/output.js';
 import type { Target } from '../../target.js';
@@ -25,6 +25,9 @@ export const limitQueue: ClientHandler<ValuesOf<typeof queueLimitOptions>> = asy
     key_starts_per_second: options.keyStartsPerSecond,
     key_in_order: options.keyInOrder,
     even_starts: options.evenStarts,
+    erase_after: options.eraseAfter,
+    keep_for: options.keepFor,
+    keep_failed_for: options.keepFailedFor,
   });
   const held =
     Object.keys(limits).length === 0 ? await readLimits(target, group) : await setLimits(target, group, limits);
@@ -44,6 +47,7 @@ export function printLimits(output: Output, group: string, held: GroupLimits__Ou
       ['starts per second per key', held?.key_starts_per_second ?? ''],
       ['even starts', held?.even_starts === true ? 'yes' : ''],
       ['keys in order', held?.key_in_order === true ? 'yes' : ''],
+      ...retentionRows(held),
     ]),
   );
 }

@@ -1,6 +1,7 @@
 import type { GroupLimits__Output } from '../../../../shared/grpc/generated/lts/v1/GroupLimits.js';
 import type { KeyLimits__Output } from '../../../../shared/grpc/generated/lts/v1/KeyLimits.js';
 import { noLimit } from '../../../../shared/job/limit-fields.js';
+import { formatDuration } from '../../../../shared/time/duration.js';
 
 /** Describes the limits of a group or a key in one cell. */
 export function formatLimits(limits: (GroupLimits__Output & KeyLimits__Output) | null): string {
@@ -20,7 +21,15 @@ export function formatLimits(limits: (GroupLimits__Output & KeyLimits__Output) |
       if (value === undefined) return [];
       return typeof value === 'number' ? `${name} ${value}` : value ? name : `not ${name}`;
     })
+    .concat(retentionRows(limits).map((row) => row.join(' ')))
     .join(', ');
+}
+
+/** Returns the names and durations of the retention that a group has set. */
+export function retentionRows(limits: GroupLimits__Output | null): [string, string][] {
+  return (['erase_after', 'keep_for', 'keep_failed_for'] as const).flatMap((name): [string, string][] =>
+    limits?.[name] ? [[name.replaceAll('_', ' '), formatDuration(limits[name])]] : [],
+  );
 }
 
 /** Converts options to the fields of a request, without those that were not given. */

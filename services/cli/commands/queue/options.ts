@@ -1,10 +1,17 @@
 import { bool, decimal, duration, int, negatable, orNone, text } from '../../../../shared/config/kinds.js';
-import { maxGroupRate, maxKeyRate, maxRunningLimit, minRate } from '../../../../shared/job/limit-fields.js';
+import {
+  maxGroupRate,
+  maxKeyRate,
+  maxRunningLimit,
+  minRate,
+  retentionRange,
+} from '../../../../shared/job/limit-fields.js';
 import { group } from '../../options/common-options.js';
 
 export const queueOptions = { group: { ...group, description: 'Only this group.' } } as const;
 
 const keyRunning = orNone(int({ min: 1, max: maxRunningLimit }));
+const retention = orNone(duration(retentionRange));
 const keyRate = orNone(decimal({ min: minRate, max: maxKeyRate }));
 
 export const queueLimitOptions = {
@@ -30,6 +37,12 @@ export const queueLimitOptions = {
     description: 'Spaces the starts of the group and of each key evenly, without a burst.',
   },
   keyInOrder: { schema: negatable(), description: 'Runs the jobs of each key one after the other.' },
+  eraseAfter: {
+    schema: retention,
+    description: 'Erases the content of runs this long after their end, also of those that have ended already.',
+  },
+  keepFor: { schema: retention, description: 'Keeps ended runs this long, if that is longer than --retention.' },
+  keepFailedFor: { schema: retention, description: 'Keeps failed runs this long, if that is longer than --retention.' },
 } as const;
 
 export const pauseOptions = {

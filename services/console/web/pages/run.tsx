@@ -27,6 +27,7 @@ import { changeTexts } from '../texts/change-texts.js';
 import { OuterName } from '../workflow/outer-run.js';
 import { DuplicateLink } from '../components/duplicate-link.js';
 import { PlanOf, readRetryPlan } from '../plan/plan.js';
+import { EraseButton } from './erase-button.js';
 
 /** Page of one run: wait causes, attempts, log and actions. */
 export function Run({ id }: { id: string }): JSX.Element {
@@ -55,7 +56,7 @@ function RunDetails({ run }: { run: RunData }): JSX.Element {
           <span class="name">{job.task_id ?? ''}</span>
           {num(run.failed_steps) > 0 && <small class="warn">{failedStepsText(run)}</small>}
         </h1>
-        <Buttons run={run} />
+        {run.erased ? <p class="soft">{changeTexts.erased}</p> : <Buttons run={run} />}
       </header>
       <About job={job} />
       <Facts run={run} />
@@ -73,9 +74,12 @@ function RunDetails({ run }: { run: RunData }): JSX.Element {
       </Loaded>
       <RunState run={run} />
       {mayHaveParts && <Parts id={id} sharding={job.sharding} />}
-      {!isWorkflow && num(run.attempt) > 0 && denialReason('AdminService/ListLogs', job.node_group) === undefined && (
-        <Log key={id} id={id} attempts={num(run.attempt)} isLive={isLive(run)} />
-      )}
+      {!isWorkflow &&
+        !run.erased &&
+        num(run.attempt) > 0 &&
+        denialReason('AdminService/ListLogs', job.node_group) === undefined && (
+          <Log key={id} id={id} attempts={num(run.attempt)} isLive={isLive(run)} />
+        )}
       <JobDetails job={job} />
     </>
   );
@@ -220,6 +224,7 @@ function Buttons({ run }: { run: RunData }): JSX.Element {
         {t.withOtherPayload}
       </ActionButton>
       <DuplicateLink job={run.job} run={run.instance_id} />
+      {run.parent === undefined && <EraseButton run={run} />}
     </div>
   );
 }

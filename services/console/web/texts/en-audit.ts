@@ -37,6 +37,7 @@ export const enAudit = {
     CancelJob: words('Cancel a job', 'cancelled', 'cancel', jobs),
     CancelJobs: words('Cancel many jobs', 'cancelled', 'cancel', jobs),
     RetryJobs: words('Run again', 'ran again', 'run again', jobs),
+    EraseJobs: words('Erase runs', 'erased', 'erase', jobs),
     RunNow: words('Run a job now', 'moved', 'move', (what) => `${jobs(what)} ahead`),
     SignalJob: words('Send a signal', 'signalled', 'signal', jobs),
     ChangeWorkflow: words('Approve, reject or change a step', 'decided about', 'decide about', jobs),

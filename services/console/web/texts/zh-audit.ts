@@ -20,6 +20,7 @@ export const zhAudit = {
     CancelJob: words('取消任务', '取消', jobs),
     CancelJobs: words('批量取消任务', '取消', jobs),
     RetryJobs: words('重新运行', '重新运行', jobs),
+    EraseJobs: words('擦除运行内容', '擦除', jobs),
     RunNow: words('立即运行任务', '提前', jobs),
     SignalJob: words('发送信号', '发送', (what) => `信号给${jobs(what)}`),
     ChangeWorkflow: words('审批或处理步骤', '处理', jobs),

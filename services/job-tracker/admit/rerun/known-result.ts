@@ -24,6 +24,7 @@ import { onlyStepElsewhere } from '../../../../shared/workflow/step-elsewhere.js
 import { batchOf } from '../../../../shared/workflow/batches.js';
 import { requireSameBatch } from '../batches/batch-parts.js';
 import { isBeyondDeleted } from './deleted-runs.js';
+import { refusingErased } from './erased-work.js';
 
 /** Time after which an earlier run that no retry has asked for is forgotten. It holds an entry for each numbered part. */
 const idleRunMs = 10 * 60_000;
@@ -65,7 +66,7 @@ export class KnownResults {
   readonly #runs = new LRUCache<string, EarlierRun>({ max: 10 * maxRepeats, ttl: idleRunMs });
 
   constructor(store: KnownResultStore) {
-    this.#store = store;
+    this.#store = refusingErased(store);
   }
 
   /**

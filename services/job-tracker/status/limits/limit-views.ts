@@ -30,6 +30,9 @@ export function toLimits(group: Pick<GroupQueue, 'gate' | 'keyLimits'> | undefin
     key_max_running: group?.keyLimits?.maxRunning,
     key_starts_per_second: group?.keyLimits?.startsPerSecond,
     key_in_order: group?.keyLimits?.inOrder,
+    erase_after: limits.eraseAfterMs,
+    keep_for: limits.keepMs,
+    keep_failed_for: limits.keepFailedMs,
   });
 }
 
@@ -60,6 +63,9 @@ export function toLimitChange(
     burstMs: trueOrRemoved(limits?.even_starts) && evenBurstMs,
     isPaused: pauseMs ? true : limits?.paused,
     pausedUntil: pauseMs && now + pauseMs,
+    eraseAfterMs: checked(groupLimitChecks, limits, 'erase_after'),
+    keepMs: checked(groupLimitChecks, limits, 'keep_for'),
+    keepFailedMs: checked(groupLimitChecks, limits, 'keep_failed_for'),
     keys: given({
       maxRunning: checked(groupLimitChecks, limits, 'key_max_running'),
       startsPerSecond: checked(groupLimitChecks, limits, 'key_starts_per_second'),

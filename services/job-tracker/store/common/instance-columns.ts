@@ -61,6 +61,8 @@ export function toInstanceRow(
   if (policy.waitNumber !== undefined) row.waitNumber = policy.waitNumber;
   if (policy.origin !== undefined) row.origin = policy.origin;
   if (policy.inherited !== undefined) row.inherited = policy.inherited;
+  if (policy.step) row.step = true;
+  if (policy.erased) row.erased = true;
   if (data.lastWorker !== null) row.lastAttempt = { worker: data.lastWorker, assignedAt: data.assignedAt ?? 0 };
   if (data.unseen && data.unseen !== '[]') row.unseenSignals = JSON.parse(data.unseen) as string[];
   if (data.signalTimes) row.signalTimes = JSON.parse(data.signalTimes) as Record<string, number>;

@@ -9,6 +9,9 @@ const defaults: RunPolicy = Object.freeze({ maxRetryTimes: 0, timeoutMs: 0, maxL
  */
 export const bindingEnd = '"]';
 
+/** Part of the policy of an erased run. postgres/functions/is_erased.sql has it too. */
+export const erasedMark = '{"erased":true}';
+
 /** The last policy with a text, which many jobs in a row may share. */
 let last = { policy: defaults, text: '' };
 
@@ -30,6 +33,7 @@ function textOf(policy: RunPolicy): string {
     startWithinMs === undefined &&
     policy.maxDebounceMs === undefined &&
     policy.inherited === undefined &&
+    policy.erased === undefined &&
     retry === undefined &&
     policy.maxRetryTimes === 0 &&
     policy.timeoutMs === 0 &&
@@ -48,6 +52,7 @@ function textOf(policy: RunPolicy): string {
   if (rootTime !== undefined) more.push({ rootTime });
   if (followers !== undefined) more.push({ followers });
   if (titled) more.push({ titled });
+  if (policy.erased) more.push({ erased: true });
   if (policy.inherited !== undefined) more.push({ inherited: policy.inherited });
   // postgres/functions/keys/key_of.sql finds the key in this text.
   if (limitKey !== undefined) more.push({ limitKey });
@@ -66,6 +71,7 @@ type Further =
   | { rootTime: number }
   | { followers: readonly string[] }
   | { titled: true }
+  | { erased: true }
   | { limitKey: string }
   | { startWithinMs: number }
   | { maxDebounceMs: number }

@@ -1,10 +1,15 @@
 import { isDeepStrictEqual } from 'node:util';
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
+import { dataHashOf, erasedJob, isErasedJob } from './erased-job.js';
 
 /** Whether the bytes are equal or encode equal jobs. Maps have no order on the wire. */
 export function sameJob(stored: Buffer, sent: Buffer): boolean {
   if (stored.equals(sent)) return true;
   try {
+    if (isErasedJob(stored))
+      return (
+        dataHashOf(stored).equals(dataHashOf(sent)) && isDeepStrictEqual(contentOf(stored), contentOf(erasedJob(sent)))
+      );
     return isDeepStrictEqual(contentOf(stored), contentOf(sent));
   } catch {
     return false;

@@ -64,9 +64,12 @@ export const copiedTables: readonly CopiedTable[] = [
       ['starts_per_second', 'double precision'],
       ['burst_ms', 'int'],
       ['paused_until', 'bigint'],
+      ['erase_after_ms', 'bigint'],
+      ['keep_ms', 'bigint'],
+      ['keep_failed_ms', 'bigint'],
     ],
     select:
-      'SELECT group_id, name, part_of(name), backlog, max_running, starts_per_second, burst_ms, paused_until FROM node_group',
+      'SELECT group_id, name, part_of(name), backlog, max_running, starts_per_second, burst_ms, paused_until, erase_after_ms, keep_ms, keep_failed_ms FROM node_group',
   },
   {
     name: 'client_group',

@@ -45,6 +45,7 @@ const frozen: Record<string, string> = {
   '0036_requests.sql': '07f4cefd0cfe12186079f72ff02cedfe2123dc3821528333cbe7734684352c84',
   '0037_end_cause.sql': 'f01ec97fbec9f68091e770eacc7bfdc7b04ad23cef21a67379d04c5808f913f5',
   '0038_paused_until.sql': '46adffc44d15c8a557bd21c9a99998ce18d7701af8fb9bfcd790d6da786e8625',
+  '0039_group_retention.sql': '5c2c82b021b75275ca4f9664ffb4e10d5192a02c312a28728fd5f9b160ef2291',
 };
 
 describe('the migrations of PostgreSQL', () => {

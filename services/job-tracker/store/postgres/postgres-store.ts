@@ -77,6 +77,7 @@ import {
   readSchedule,
   readSchedules,
 } from './reads/schedule-reads.js';
+import { erase, findOwed, listDuplicates } from './retention/erase.js';
 
 export interface PostgresStoreOptions {
   /** Address of the server, postgres://user:password@host:port/database?sslmode=…. */
@@ -155,6 +156,8 @@ class PostgresStore implements QueueStore {
       findPastPeriods,
       listPastPeriods,
       findRequests,
+      findOwed,
+      listDuplicates,
       findSchedule,
       findPastSchedule,
       listKeys,
@@ -176,6 +179,7 @@ class PostgresStore implements QueueStore {
   readonly appendLogs = appendLogs.bind(undefined, this.#background);
   readonly settleFeedback = settleFeedback.bind(undefined, this.#background);
   readonly resendFeedback = resendFeedback.bind(undefined, this.#background);
+  readonly erase = erase.bind(undefined, this.#background);
   readonly keepLastRuns = keepLastRuns.bind(undefined, this.#background);
   readonly changePastPeriods = changePastPeriods.bind(undefined, this.#background);
 
@@ -276,8 +280,8 @@ class PostgresStore implements QueueStore {
     return this.#run('commit', (query) => commit(query, batch, this.#clashes, this.#marks));
   }
 
-  purge(before: number, limit: number): Promise<number> {
-    return this.#purge.run(before, limit);
+  purge(before: number, limit: number, _waitMs?: number, retentionMs = 0): Promise<number> {
+    return this.#purge.run(before, limit, retentionMs);
   }
 
   compact(): Promise<void> {

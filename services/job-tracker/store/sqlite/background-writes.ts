@@ -2,6 +2,7 @@ import type { Database } from 'better-sqlite3';
 import type { FeedbackSettlement, LogRow } from '../log-and-feedback-rows.js';
 import { levelCodes } from '../common/codes.js';
 import type { Writer } from './threads/writer.js';
+import { policyOf } from '../common/policy-text.js';
 
 /**
  * Maximum number of rows in one transaction of the background queue. Small, because a commit may have to wait for it.
@@ -32,7 +33,7 @@ export function inTransactions<T extends Statements>(writer: Writer, calls: T): 
   return Object.fromEntries(bound) as Transactions<T>;
 }
 
-/** Appends log lines. Lines of unknown instances, and of other groups, are dropped. */
+/** Appends log lines. Lines of unknown or erased instances, and of other groups, are dropped. */
 export function* appendLogs(writer: Writer, nodeGroup: string, lines: readonly LogRow[]): BackgroundWork<void> {
   let from = 0;
   while (from < lines.length) {
@@ -51,7 +52,8 @@ export function* appendLogs(writer: Writer, nodeGroup: string, lines: readonly L
       for (const row of step) {
         if (!places.has(row.id)) {
           const found = sql.seqById.get(row.id);
-          const isOurs = found !== undefined && found.groupId === groupId;
+          const isOurs =
+            found !== undefined && found.groupId === groupId && !policyOf(sql.policyOf.get(found.seq) ?? null).erased;
           places.set(row.id, isOurs ? { seq: found.seq, line: last.get(found.seq) ?? 0 } : undefined);
         }
         const place = places.get(row.id);

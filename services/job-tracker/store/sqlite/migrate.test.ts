@@ -39,6 +39,7 @@ const frozen: Record<string, string> = {
   '0029_requests.sql': '59a9063f430b83653b966856946d50a31da710f049cf899be15a2217a86f1ebd',
   '0030_end_cause.sql': '3c70b2b125be52e9bb5769dda22224434d10205b9eb367603adca77ddc024021',
   '0031_paused_until.sql': 'f36cafc02323e72b5a084560b3af6a34d54051495bb6911b855458ef541543d6',
+  '0032_group_retention.sql': 'dfa0562a80cd2e2e26cbd518e5bdb74b55143aea57b8e3c1d20595035d205c15',
 };
 
 describe('the migrations', () => {

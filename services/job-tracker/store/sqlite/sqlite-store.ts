@@ -112,6 +112,7 @@ class SqliteStore implements QueueStore {
   readonly keepLastRuns = this.#writes.keepLastRuns;
   readonly changePastPeriods = this.#writes.changePastPeriods;
   readonly indexArrivals = this.#writes.indexArrivals;
+  readonly erase = this.#writes.erase;
   readonly shrink = this.#writes.shrink;
   readonly readUnguardedRuns = this.#writes.readUnguardedRuns;
   readonly owners = this.#reads.owners;
@@ -162,12 +163,12 @@ class SqliteStore implements QueueStore {
     }
   }
 
-  purge(before: number, limit: number, waitMs = 0): Promise<number> {
-    return this.#writer.call('purge', [before, limit, waitMs]);
+  purge(before: number, limit: number, waitMs = 0, retentionMs = 0): Promise<number> {
+    return this.#writer.call('purge', [before, limit, waitMs, retentionMs]);
   }
 
-  expire(before: number, waitMs = 0): Promise<void> {
-    return this.#writer.call('expire', [before, waitMs]);
+  expire(before: number, waitMs = 0, retentionMs = 0): Promise<void> {
+    return this.#writer.call('expire', [before, waitMs, retentionMs]);
   }
 
   async readSchedules(

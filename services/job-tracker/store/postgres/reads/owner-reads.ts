@@ -1,4 +1,3 @@
-import type { GroupLimits } from '../../group-limits.js';
 import {
   type ExecutingRow,
   type GroupCounts,
@@ -19,6 +18,7 @@ import type { RunStatement } from '../connections/ordered-calls.js';
 import { PgFailure } from '../pg-errors.js';
 import { loadSchedules } from './schedule-reads.js';
 import { sqlCodes } from '../sql-codes.js';
+import { type LimitColumns, limitColumns, limitsOf } from '../../common/group-limit-columns.js';
 
 /**
  * Reads of an owner, in the order of its commits. They find rows of `live` by an index, and fetch the rest of each row
@@ -37,7 +37,6 @@ interface ExecutingData extends Omit<ExecutingRow, 'policy' | 'worker'> {
   incarnation: string | null;
 }
 
-type LimitColumns = { [name in keyof Required<GroupLimits>]: number | null };
 type GroupData = {
   partition: number;
   nodeGroup: string;
@@ -157,7 +156,7 @@ export async function recount(query: RunStatement, nodeGroup: string, max: numbe
 }
 
 const groupsText = `SELECT p.part AS partition, g.name AS "nodeGroup", coalesce(w.rows, 0) + coalesce(b.rows, 0) AS waiting, coalesce(r.rows, 0) AS ready,
-    g.backlog, g.max_running AS "maxRunning", g.starts_per_second AS "startsPerSecond", g.burst_ms AS "burstMs", g.paused_until AS "pausedUntil", d.due_at AS "nextDueAt", coalesce(w.held, 0) AS held,
+    ${limitColumns}, d.due_at AS "nextDueAt", coalesce(w.held, 0) AS held,
     coalesce((SELECT name FROM lts.limit_key WHERE group_id = g.group_id ORDER BY name LIMIT 1),
       (SELECT limit_key FROM lts.live WHERE group_id = g.group_id AND limit_key IS NOT NULL ORDER BY limit_key LIMIT 1)) IS NOT NULL AS "hasKeys",
     (SELECT to_json(l) FROM (SELECT ${keyLimitColumns} FROM lts.limit_key k WHERE group_id = g.group_id AND name = '${allKeys}') l) AS "keyLimits"
@@ -217,21 +216,4 @@ async function loadTogether(query: RunStatement, partitions: readonly number[]):
   for (const row of resting) byGroup.get(row.nodeGroup)?.schedules.resting.push(row);
   for (const row of left) byGroup.get(row.nodeGroup)?.schedules.left.push(row);
   return [...loaded.values()];
-}
-
-function limitsOf({
-  backlog,
-  maxRunning,
-  startsPerSecond,
-  burstMs,
-  pausedUntil,
-}: LimitColumns): GroupLimits | undefined {
-  if (backlog === null && maxRunning === null && startsPerSecond === null && burstMs === null) return undefined;
-  return {
-    backlog: backlog ?? undefined,
-    maxRunning: maxRunning ?? undefined,
-    startsPerSecond: startsPerSecond ?? undefined,
-    burstMs: burstMs ?? undefined,
-    pausedUntil: pausedUntil ?? undefined,
-  };
 }

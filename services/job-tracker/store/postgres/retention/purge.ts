@@ -8,6 +8,8 @@ import { renewTimePartition } from './renew-time-partition.js';
 import { dayMs, dropTimePartition, readTimePartitions } from './time-partitions.js';
 import { purgeRequests } from '../requests.js';
 import { sqlCodes } from '../sql-codes.js';
+import { keptRuns, maxKeptRuns } from './kept-runs.js';
+import { longestKeepSql } from '../../common/kept-runs.js';
 
 /** Maximum number of instances that one statement deletes. */
 const stepInstances = 500;
@@ -37,6 +39,9 @@ export const deleteSql = `WITH feedback AS (DELETE FROM lts.feedback WHERE id = 
 /** Runs long work on a connection of its own, so that background writes do not wait for it. */
 export type OnConnection = <T>(work: (connection: Connection) => Promise<T>) => Promise<T>;
 
+/** Finds the runs that their group keeps longer. */
+type FindKept = (run: RunStatement, name: string, ids?: readonly string[]) => Promise<string[]>;
+
 export interface PurgeOptions {
   background: RunStatement;
   onConnection: OnConnection;
@@ -56,6 +61,8 @@ export class Purge {
   readonly #partitionMaker: PartitionMaker;
   /** Time partitions with very many live instances, and when they were checked. */
   readonly #kept = new Map<string, number>();
+  /** Where and when the search goes on, in partitions with so many runs of a longer retention that it is costly. */
+  readonly #searches = new Map<string, { after: string; at: number; passed: number }>();
 
   constructor({ background, onConnection, clock, partitionMaker }: PurgeOptions) {
     this.#background = background;
@@ -65,18 +72,22 @@ export class Purge {
   }
 
   /** Returns the number of deleted instances: those of whole time partitions, or up to `limit` rows. */
-  async run(before: number, limit: number): Promise<number> {
+  async run(before: number, limit: number, retentionMs: number): Promise<number> {
     await this.#partitionMaker.ahead();
     await purgeRequests(this.#background, before, this.#clock.now());
-    const dropped = await this.#dropTimePartitions(before);
+    const { rows } = await this.#background<{ ms: number }>(longestKeepSql('lts.'));
+    const longerMs = Math.max(0, (rows[0]?.ms ?? 0) - retentionMs);
+    const findKept: FindKept = async (run, name, ids) =>
+      longerMs > 0 ? keptRuns(run, name, before + retentionMs, ids) : [];
+    const dropped = await this.#dropTimePartitions(before, findKept);
     let deleted = dropped;
     for (const name of [defaultPartition, ...this.#kept.keys()])
-      if (deleted < limit) deleted += await this.#deleteRows(name, before, limit - deleted);
-    if (dropped > 0 || (deleted > 0 && deleted < limit)) await this.#forgetWorkers(before);
+      if (deleted < limit) deleted += await this.#deleteRows(name, before, limit - deleted, findKept);
+    if (dropped > 0 || (deleted > 0 && deleted < limit)) await this.#forgetWorkers(before - longerMs);
     return deleted;
   }
 
-  async #dropTimePartitions(before: number): Promise<number> {
+  async #dropTimePartitions(before: number, findKept: FindKept): Promise<number> {
     const now = this.#clock.monotonic();
     const all = await readTimePartitions(this.#background);
     // Another tracker may have dropped the time partition.
@@ -86,8 +97,10 @@ export class Purge {
     let dropped = 0;
     for (const partition of over) {
       const gone = await this.#onConnection(async (connection) => {
-        const dropped = await dropTimePartition(connection, partition, before);
-        return dropped === 'alive' ? renewTimePartition(connection, partition, before) : dropped;
+        const kept = await findKept((text, values) => connection.query(text, values), partition.name);
+        if (kept.length > maxKeptRuns) return 'alive';
+        const dropped = await dropTimePartition(connection, partition, before, kept);
+        return dropped === 'alive' && kept.length === 0 ? renewTimePartition(connection, partition, before) : dropped;
       });
       if (gone === 'alive') this.#kept.set(partition.name, now);
       else this.#kept.delete(partition.name);
@@ -96,22 +109,33 @@ export class Purge {
     return dropped;
   }
 
-  async #deleteRows(name: string, before: number, limit: number): Promise<number> {
+  async #deleteRows(name: string, before: number, limit: number, findKept: FindKept): Promise<number> {
+    const search = this.#searches.get(name) ?? { after: minId, at: -Infinity, passed: 0 };
+    if (this.#clock.monotonic() < search.at) return 0;
+    this.#searches.delete(name);
     let deleted = 0;
-    let after = minId;
+    let { after, passed } = search;
     while (deleted < limit) {
       const step = Math.min(stepInstances, limit - deleted);
       const { rows } = await this.#background<{ id: string }>(findIn(name), [after, before, step]);
       const last = rows.at(-1);
       if (last === undefined) break;
       const kept = await keptParts(this.#background, rows, before);
-      const old = rows.filter(({ id }) => !kept.has(id)).map(({ id }) => id);
+      const ids = rows.map(({ id }) => id);
+      const longer = new Set(await findKept(this.#background, name, ids));
+      passed += longer.size;
+      const old = ids.filter((id) => !kept.has(id) && !longer.has(id));
       if (old.length > 0) deleted += (await this.#background<{ gone: number }>(deleteSql, [old])).rows[0]?.gone ?? 0;
       if (rows.length < step) break;
       // Continues after the deleted rows, and after all parts of a run that keeps them.
       const run = kept.get(last.id);
       after = run === undefined || !last.id.startsWith(partPrefixOf(run)) ? last.id : partIds(run).before;
     }
+    const next =
+      deleted < limit
+        ? { after: minId, at: this.#clock.monotonic() + recheckMs, passed: 0 }
+        : { ...search, after, passed };
+    if (passed > stepInstances) this.#searches.set(name, next);
     return deleted;
   }
 

@@ -54,6 +54,12 @@ export async function renewTimePartition(
       return isTooMuch ? 'alive' : 'busy';
     }
     const ids = [begun.map(({ id }) => id)];
+    // A run may have been erased since it was copied.
+    await run(
+      `UPDATE lts.instance_${name}_new n SET job = i.job, policy = i.policy FROM lts.instance_${name} i
+      WHERE i.id = ANY ($1::uuid[]) AND n.id = i.id AND n.policy IS DISTINCT FROM i.policy`,
+      ids,
+    );
     for (const table of ofBegun)
       await run(
         `INSERT INTO lts.${table}_${name}_new SELECT * FROM lts.${table}_${name} WHERE id = ANY ($1::uuid[])`,

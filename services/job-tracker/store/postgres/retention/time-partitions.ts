@@ -110,19 +110,23 @@ export async function readSizes(run: RunStatement): Promise<(TimePartition & { b
  * or, without a time, those whose results are owed, and the parts of all these. Returns the number of deleted
  * instances, or why the time partition stays: because too many must be kept, or because it is in use and can be tried
  * again soon.
+ *
+ * @param kept further ended instances that move
  */
 export async function dropTimePartition(
   connection: Session,
   partition: TimePartition,
   before: number | undefined,
+  kept: readonly string[] = [],
 ): Promise<number | 'alive' | 'busy'> {
   try {
     const seen = await inspect(connection, partition, before);
     if (seen.wanted.length > maxMovedRuns) return seen.alive > maxMovedRuns || before === undefined ? 'alive' : 'busy';
     await connection.query(`BEGIN; SET LOCAL lock_timeout = '${lockTimeout}'`, undefined);
-    const isDropped = await drop(connection, partition, seen);
+    const wanted = [...new Set([...seen.wanted, ...kept])];
+    const isDropped = await drop(connection, partition, { ...seen, wanted });
     await connection.query(isDropped ? 'COMMIT' : 'ROLLBACK', undefined);
-    return isDropped ? seen.ended - seen.keptCount : 'busy';
+    return isDropped ? seen.ended - seen.keptCount - (wanted.length - seen.wanted.length) : 'busy';
   } catch (error) {
     if (connection.isLost || !isTransient(error)) throw error;
     await connection.query('ROLLBACK', undefined);

@@ -18,6 +18,7 @@ import { addRequest } from '../requests.js';
 import { kindOf } from '../sqlite-errors.js';
 import { StoreFailure } from '../store-failure.js';
 import { enqueueFreed, factsOf, noCounts, type WriterState } from './writer-state.js';
+import { limitNames } from '../../common/group-limit-columns.js';
 
 /** Applies the batch in the open transaction and returns one outcome each, in order. */
 export function applyBatch(w: WriterState, batch: CommitBatch): Outcome[] {
@@ -159,14 +160,7 @@ function apply(w: WriterState, t: Transition): Outcome {
 /** Sets the limits of a group. A new group is created. */
 function limit(w: WriterState, { nodeGroup, partition, limits }: Limit): LimitOutcome {
   const groupId = w.names.group(nodeGroup, partition);
-  w.sql.setLimits.run(
-    limits.backlog ?? null,
-    limits.maxRunning ?? null,
-    limits.startsPerSecond ?? null,
-    limits.burstMs ?? null,
-    limits.pausedUntil ?? null,
-    groupId,
-  );
+  w.sql.setLimits.run(...limitNames.map((name) => limits[name] ?? null), groupId);
   return { kind: 'limit' };
 }
 

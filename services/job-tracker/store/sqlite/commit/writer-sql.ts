@@ -1,6 +1,10 @@
 import type { Database, Statement } from 'better-sqlite3';
 import { heldUntil } from '../../schedule-store.js';
 import { smallJobBytes } from '../../queue-rows.js';
+import { limitColumnNames } from '../../common/group-limit-columns.js';
+import { erasedMark } from '../../common/policy-text.js';
+
+const lateMessage = `(SELECT iif(instr(policy, '${erasedMark}'), '', @message) FROM instance WHERE seq = @seq)`;
 
 /** Finds the ready row of an instance by its key: group, priority, due time, seq. */
 const readyKey = 'group_id = ? AND priority = ? AND due_at = ? AND seq = ?';
@@ -116,16 +120,14 @@ export function prepareWriterSql(db: Database): WriterSql {
       "INSERT INTO feedback (client_id, dead, owed, seq, deliveries, next_at, last_error) VALUES (?, 0, ?, ?, 0, 0, '')",
     ),
 
-    setLimits: run(
-      'UPDATE node_group SET backlog = ?, max_running = ?, starts_per_second = ?, burst_ms = ?, paused_until = ? WHERE group_id = ?',
-    ),
+    setLimits: run(`UPDATE node_group SET ${Object.values(limitColumnNames).join(' = ?, ')} = ? WHERE group_id = ?`),
 
     lateOnAttempt: run(
-      `UPDATE attempt SET late_outcome = @outcome, late_message = @message
+      `UPDATE attempt SET late_outcome = @outcome, late_message = ${lateMessage}
        WHERE seq = @seq AND attempt = @attempt AND late_outcome IS NULL AND outcome <> @outcome`,
     ),
     lateOnEnd: run(
-      `UPDATE ended SET late_outcome = @outcome, late_message = @message
+      `UPDATE ended SET late_outcome = @outcome, late_message = ${lateMessage}
        WHERE seq = @seq AND attempts = @attempt AND worker_id IS NOT NULL AND late_outcome IS NULL AND outcome <> @outcome`,
     ),
     knowsAttempt: db

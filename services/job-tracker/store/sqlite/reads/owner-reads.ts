@@ -1,6 +1,5 @@
 import type { Statement } from 'better-sqlite3';
 import { idFromBytes } from '../../../../../shared/ids.js';
-import type { GroupLimits } from '../../group-limits.js';
 import {
   type ExecutingRow,
   type GroupCounts,
@@ -18,6 +17,7 @@ import { policyOf } from '../../common/policy-text.js';
 import { demandSql } from './demand-sql.js';
 import { OwnerScheduleReads } from './owner-schedule-reads.js';
 import type { WriterState } from '../commit/writer-state.js';
+import { type LimitColumns, limitColumns, limitsOf } from '../../common/group-limit-columns.js';
 
 interface ReadyData {
   seq: number;
@@ -50,8 +50,6 @@ interface GroupData extends LimitColumns {
 
 /** Kinds of rows that a new owner counts by group. `keyed` only says which groups use keys. */
 type Counted = 'ready' | 'waiting' | 'blocked' | 'heldByKey' | 'keyed';
-
-type LimitColumns = { [name in keyof Required<GroupLimits>]: number | null };
 
 const readySelect = `SELECT r.seq, i.id, i.type, r.priority, r.due_at AS dueAt, i.due_at AS scheduledAt, r.attempts, r.retry_times AS retryTimes, r.lost_times AS lostTimes,
     i.policy, i.task_id AS taskId, coalesce(i.client_id, 0) AS clientId,
@@ -109,8 +107,7 @@ export class OwnerReads {
       .pluck();
     this.#part = db.prepare<[number], number>('SELECT part FROM node_group WHERE group_id = ?').pluck();
     this.#groups = db.prepare(
-      `SELECT group_id AS groupId, name, backlog, max_running AS maxRunning, starts_per_second AS startsPerSecond, burst_ms AS burstMs, paused_until AS pausedUntil
-       FROM node_group WHERE part = ? ORDER BY name`,
+      `SELECT group_id AS groupId, name, ${limitColumns} FROM node_group g WHERE part = ? ORDER BY name`,
     );
     this.#counts = {
       ready: db.prepare(
@@ -208,23 +205,6 @@ export class OwnerReads {
       schedules: this.schedules.load(partition),
     };
   }
-}
-
-function limitsOf({
-  backlog,
-  maxRunning,
-  startsPerSecond,
-  burstMs,
-  pausedUntil,
-}: LimitColumns): GroupLimits | undefined {
-  if (backlog === null && maxRunning === null && startsPerSecond === null && burstMs === null) return undefined;
-  return {
-    backlog: backlog ?? undefined,
-    maxRunning: maxRunning ?? undefined,
-    startsPerSecond: startsPerSecond ?? undefined,
-    burstMs: burstMs ?? undefined,
-    pausedUntil: pausedUntil ?? undefined,
-  };
 }
 
 function executingRow(row: ExecutingData): ExecutingRow {

@@ -1,7 +1,7 @@
 import type { Database } from 'better-sqlite3';
 import { systemClock } from '../../../../../shared/time/clock.js';
 import type { Transition } from '../../transitions.js';
-import { type Cutoff, lastOfNext, minOwed, removeRange, stepArrivals } from './purge.js';
+import { type Cutoff, cutoffOf, lastOfNext, removeRange, stepArrivals } from './purge.js';
 
 /** Minimum number of new jobs with which a commit deletes old ones. For fewer, the statements cost more than they save. */
 const minAdmits = 100;
@@ -18,8 +18,8 @@ export class Expiry {
   #cutoff: Cutoff | undefined;
 
   /** Allows commits to delete what `purge` would delete with these times. */
-  allow(db: Database, before: number, waitMs: number): void {
-    this.#cutoff = { before, waitMs, oldestOwed: minOwed(db) };
+  allow(db: Database, before: number, waitMs: number, retentionMs: number): void {
+    this.#cutoff = cutoffOf(db, before, waitMs, retentionMs);
   }
 
   /** Leaves the rest to the next purge. */

@@ -1,12 +1,13 @@
 import type { Database } from 'better-sqlite3';
 import { systemClock } from '../../../../../shared/time/clock.js';
 import { blockOf } from '../search/blocks.js';
-import { endAbove, isPart } from './kept-parts.js';
+import { endAbove, isPart, keptEnd } from './kept-parts.js';
 import type { BackgroundWork } from '../background-writes.js';
 import { forgetBlocks } from '../search/index-blocks.js';
 import { purgeRequests } from '../requests.js';
 import { statement } from '../statement.js';
 import type { Writer } from '../threads/writer.js';
+import { longestKeepSql } from '../../common/kept-runs.js';
 
 /** Maximum number of arrivals that one transaction deletes. Small, because a commit may have to wait for it. */
 export const stepArrivals = 1_000;
@@ -23,21 +24,28 @@ const workerGraceMs = 2 * 86_400_000;
  * Deletes instances that ended before a time, with all that belongs to them: up to `limit` runs, the oldest arrivals
  * first. Whole ranges cost a third of a lookup for each run. Runs of a range that still live, or ended later, stay.
  * From their end on they are in `outlived`, and are deleted by the time of their end. Parts stay as long as their run.
+ * Runs that their group keeps longer are in `outlived` too, and are checked again after each retention.
  * A range in which many runs ended within `waitMs` waits for them: otherwise every run that was queued or ran for more
  * than a few seconds would be deleted alone.
  */
-export function* purge(writer: Writer, before: number, limit: number, waitMs: number): BackgroundWork<number> {
+export function* purge(
+  writer: Writer,
+  before: number,
+  limit: number,
+  waitMs: number,
+  retentionMs: number,
+): BackgroundWork<number> {
   const now = systemClock.now();
   while (writer.transact(({ db }) => purgeRequests(db, before, now))) yield;
+  const cutoff = writer.read(({ db }) => cutoffOf(db, before, waitMs, retentionMs));
   let deleted = 0;
   for (;;) {
     const step = Math.min(stepRuns, limit - deleted);
-    const { scanned, gone } = writer.transact(({ db }) => removeOutlived(db, before, now, step));
+    const { scanned, gone } = writer.transact(({ db }) => removeOutlived(db, cutoff, now, step));
     deleted += gone;
     if (scanned < step || deleted === limit) break;
     yield;
   }
-  const cutoff = writer.read(({ db }) => ({ before, waitMs, oldestOwed: minOwed(db) }));
   const arrivals = new Arrivals(writer, now);
   let size = stepArrivals;
   while (size > 0 && deleted < limit) {
@@ -51,7 +59,8 @@ export function* purge(writer: Writer, before: number, limit: number, waitMs: nu
       yield;
     } else size >>= 1;
   }
-  if (deleted > 0 && deleted < limit) writer.transact(({ db, names }) => forgetWorkers(db, before, names));
+  if (deleted > 0 && deleted < limit)
+    writer.transact(({ db, names }) => forgetWorkers(db, before - cutoff.longerMs, names));
   // Without commits, nobody else keeps the log short.
   if (deleted > 0) writer.checkpoint(false);
   return deleted;
@@ -129,6 +138,14 @@ export interface Cutoff {
   oldestOwed: number;
   /** A range waits for runs that ended within this time after it came. */
   waitMs: number;
+  retentionMs: number;
+  /** Longest time for which a group keeps runs beyond the retention. */
+  longerMs: number;
+}
+
+export function cutoffOf(db: Database, before: number, waitMs: number, retentionMs: number): Cutoff {
+  const longest = statement<[], number>(db, longestKeepSql('')).pluck().get() ?? 0;
+  return { before, waitMs, retentionMs, oldestOwed: minOwed(db), longerMs: Math.max(0, longest - retentionMs) };
 }
 
 /**
@@ -138,7 +155,7 @@ export interface Cutoff {
 export function removeRange(
   db: Database,
   { seq: to, cameAt }: Arrival,
-  { before, oldestOwed, waitMs }: Cutoff,
+  { before, oldestOwed, waitMs, retentionMs, longerMs }: Cutoff,
 ): number | undefined {
   const from = statement<[], number>(db, 'SELECT purged_seq FROM counter').pluck().get() ?? 0;
   const place = { from, to, before };
@@ -153,12 +170,13 @@ export function removeRange(
   // Parts must not go before their run, which may be old and still in `outlived`: a retry needs their results.
   if (hasParts && statement(db, 'SELECT 1 FROM outlived WHERE ended_at < @before').get(place) !== undefined)
     return undefined;
-  const kept = hasParts ? keptParts(db, place) : [];
+  const kept = hasParts || longerMs > 0 ? keptRuns(db, { ...place, retentionMs }, longerMs > 0) : [];
   const keptSeqs = new Set(kept.map(({ seq }) => seq));
   const old = kept.length === 0 ? expired : expired.filter((seq) => !keptSeqs.has(seq));
   if (old.length > 0) {
     // The feedback row is found through the others, so it is deleted first.
-    if (oldestOwed < Infinity) statement(db, deleteFeedback).run({ ...place, oldestOwed });
+    if (oldestOwed < Infinity)
+      statement(db, deleteFeedback).run({ ...place, oldestOwed, kept: JSON.stringify([...keptSeqs]) });
     removeArrivals(db, old, place);
   }
   if ((seen?.ended ?? 0) > old.length)
@@ -198,14 +216,21 @@ export function removeArrivals(db: Database, seqs: readonly number[], range: { f
   }
 }
 
-/** Returns the old parts of a range whose run has not ended before, with the time of its end, or now. */
-function keptParts(db: Database, place: { from: number; to: number; before: number }): OutlivedRun[] {
+/** Returns the old runs of a range that stay for their run or their group, with the end that counts for them, or now. */
+function keptRuns(
+  db: Database,
+  place: Record<'from' | 'to' | 'before' | 'retentionMs', number>,
+  hasKeeps: boolean,
+): OutlivedRun[] {
   const values = { ...place, now: systemClock.now() };
+  const ofGroups = hasKeeps
+    ? 'OR i.group_id IN (SELECT group_id FROM node_group WHERE coalesce(keep_ms, keep_failed_ms))'
+    : '';
   return statement<[typeof values], OutlivedRun>(
     db,
     `SELECT seq, min(above, @now) AS endedAt FROM (
-         SELECT e.seq, ${endAbove} AS above FROM ended e CROSS JOIN instance i ON i.seq = e.seq
-           WHERE e.seq > @from AND e.seq <= @to AND e.ended_at < @before AND ${isPart})
+         SELECT e.seq, ${hasKeeps ? keptEnd : endAbove} AS above FROM ended e CROSS JOIN instance i ON i.seq = e.seq
+           WHERE e.seq > @from AND e.seq <= @to AND e.ended_at < @before AND (${isPart} ${ofGroups}))
        WHERE above >= @before`,
   ).all(values);
 }
@@ -221,9 +246,10 @@ export function passRange(db: Database, from: number, to: number): void {
   if (blockOf(from) < blockOf(to)) forgetBlocks(db, [blockOf(from)]);
 }
 
-const owedOf = `SELECT i.client_id, d.dead, e.owed FROM ended e CROSS JOIN instance i ON i.seq = e.seq CROSS JOIN (SELECT 0 AS dead UNION ALL SELECT 1) d`;
+export const owedOf = `SELECT i.client_id, d.dead, e.owed FROM ended e CROSS JOIN instance i ON i.seq = e.seq CROSS JOIN (SELECT 0 AS dead UNION ALL SELECT 1) d`;
 const deleteFeedback = `DELETE FROM feedback WHERE (client_id, dead, owed) IN
-  (${owedOf} WHERE e.seq > @from AND e.seq <= @to AND e.ended_at < @before AND e.owed >= @oldestOwed)`;
+  (${owedOf} WHERE e.seq > @from AND e.seq <= @to AND e.ended_at < @before AND e.owed >= @oldestOwed
+    AND e.seq NOT IN (SELECT value FROM json_each(@kept)))`;
 
 /** Returns the lowest number of a result that waits to be delivered. */
 export function minOwed(db: Database): number {
@@ -241,14 +267,19 @@ export function minOwed(db: Database): number {
  * Removes runs that outlived their range and are old by now, except parts whose run is not. Those are checked again
  * when that run may be old. Returns how many it has scanned, and how many it has removed.
  */
-function removeOutlived(db: Database, before: number, now: number, limit: number): { scanned: number; gone: number } {
+function removeOutlived(
+  db: Database,
+  { before, retentionMs, longerMs }: Cutoff,
+  now: number,
+  limit: number,
+): { scanned: number; gone: number } {
   // These runs ended while the clock was ahead.
   statement(db, 'UPDATE outlived SET ended_at = @now WHERE ended_at > @now').run({ now });
-  const runs = statement<[number, number], OutlivedRun & { above: number | null }>(
+  const runs = statement<[object], OutlivedRun & { above: number | null }>(
     db,
-    `SELECT o.ended_at AS endedAt, o.seq, ${endAbove} AS above FROM outlived o CROSS JOIN instance i ON i.seq = o.seq
-       WHERE o.ended_at < ? ORDER BY o.ended_at, o.seq LIMIT ?`,
-  ).all(before, limit);
+    `SELECT o.ended_at AS endedAt, o.seq, ${longerMs > 0 ? keptEnd : endAbove} AS above FROM outlived o CROSS JOIN instance i ON i.seq = o.seq
+       WHERE o.ended_at < @before ORDER BY o.ended_at, o.seq LIMIT @limit`,
+  ).all({ before, limit, retentionMs });
   const old = runs.filter(({ above }) => (above ?? 0) < before);
   const postpone = statement<[number, number, number]>(
     db,

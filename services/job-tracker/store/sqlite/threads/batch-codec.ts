@@ -18,6 +18,7 @@ import { policyOf, policyText } from '../../common/policy-text.js';
 import { packSchedule, unpackSchedule } from './schedule-codec.js';
 import type { RequestKey } from '../../request-store.js';
 import type { RunState } from '../../run-state-store.js';
+import { limitNames } from '../../common/group-limit-columns.js';
 
 /**
  * A batch on its way to the writer's thread: a column of numbers, a column of strings, and all jobs in one transferred
@@ -55,7 +56,6 @@ const kinds = [
 ] as const;
 const kindCodes = Object.fromEntries(kinds.map((kind, code) => [kind, code])) as Record<Transition['kind'], number>;
 
-const limitNames = ['backlog', 'maxRunning', 'startsPerSecond', 'burstMs', 'pausedUntil'] as const;
 const noLimit = -1;
 
 /** Packs the batch with copies of the jobs. */

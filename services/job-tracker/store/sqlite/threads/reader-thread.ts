@@ -13,6 +13,7 @@ import { findRequests } from '../requests.js';
 import { answer, servedBy } from './serve-calls.js';
 import { listReleases, readCounts } from '../statistics.js';
 import type { ThreadPort } from './store-thread.js';
+import { findOwed, listDuplicates } from '../retention/erase.js';
 
 const callsOf = (db: Database) => ({
   ...methodsOf(new InstanceReads(db)),
@@ -21,7 +22,7 @@ const callsOf = (db: Database) => ({
   ...methodsOf(new KeyReads(db)),
   ...methodsOf(new ScheduleReads(db)),
   ...bindAll(db, { listAudit, listRevocations, readCounts, listReleases, size: usedBytes }),
-  ...bindAll(db, { ...catalogReads, findPastPeriods, listPastPeriods, findRequests }),
+  ...bindAll(db, { ...catalogReads, findPastPeriods, listPastPeriods, findRequests, findOwed, listDuplicates }),
   close: (): void => void db.close(),
 });
 

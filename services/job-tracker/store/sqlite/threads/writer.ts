@@ -23,6 +23,7 @@ import { undoAhead } from '../commit/undo-ahead.js';
 import { LateEnds } from '../search/late-ends.js';
 import { prepareWriterSql } from '../commit/writer-sql.js';
 import type { WriterState } from '../commit/writer-state.js';
+import { rewriteAfterErasure } from '../retention/erase.js';
 
 export interface WriterOptions extends Wanted {
   lockWaitMs: number;
@@ -81,8 +82,8 @@ export class Writer {
     }
   }
 
-  expire(before: number, waitMs: number): void {
-    this.read(({ db }) => this.#expiry.allow(db, before, waitMs));
+  expire(before: number, waitMs: number, retentionMs: number): void {
+    this.read(({ db }) => this.#expiry.allow(db, before, waitMs, retentionMs));
   }
 
   take(partitions: readonly number[], owner: OwnerIdentity, now: number): HeldEpoch[] {
@@ -195,6 +196,7 @@ export class Writer {
     const { state, checkpoints } = this.#open;
     this.#open = undefined;
     try {
+      rewriteAfterErasure(state.db);
       checkpoints.finish();
     } finally {
       state.db.close();

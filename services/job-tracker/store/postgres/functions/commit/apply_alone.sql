@@ -32,7 +32,8 @@ BEGIN
     WHEN 'limit' THEN
       UPDATE lts.node_group SET backlog = (v_text::json ->> 'backlog')::bigint, max_running = (v_text::json ->> 'maxRunning')::bigint,
         starts_per_second = (v_text::json ->> 'startsPerSecond')::double precision, burst_ms = (v_text::json ->> 'burstMs')::int,
-        paused_until = (v_text::json ->> 'pausedUntil')::bigint
+        paused_until = (v_text::json ->> 'pausedUntil')::bigint, erase_after_ms = (v_text::json ->> 'eraseAfterMs')::bigint,
+        keep_ms = (v_text::json ->> 'keepMs')::bigint, keep_failed_ms = (v_text::json ->> 'keepFailedMs')::bigint
       WHERE group_id = t.group_id;
     WHEN 'enrolls' THEN
       RETURN QUERY SELECT * FROM lts.enroll(p_enrolls => v_text, p_clients => v_more, p_group_ids => p_group_ids);

@@ -4,7 +4,8 @@ RETURNS SETOF lts.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_seq bigint;
 BEGIN
-  SELECT i.seq INTO v_seq FROM lts.instance i, lts.node_group g WHERE i.id = p_id AND g.group_id = i.group_id AND g.part = p_part;
+  SELECT i.seq, CASE WHEN lts.is_erased(i.policy) THEN '' ELSE p_message END INTO v_seq, p_message
+  FROM lts.instance i, lts.node_group g WHERE i.id = p_id AND g.group_id = i.group_id AND g.part = p_part;
   IF NOT FOUND THEN
     RETURN;
   END IF;

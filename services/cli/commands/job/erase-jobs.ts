@@ -1,0 +1,74 @@
+import type { ValuesOf } from '../../../../shared/config/settings.js';
+import type { ErasedJob__Output } from '../../../../shared/grpc/generated/lts/v1/ErasedJob.js';
+import type { EraseJobsRequest } from '../../../../shared/grpc/generated/lts/v1/EraseJobsRequest.js';
+import { counted } from '../../../../shared/text/counted.js';
+import { systemClock } from '../../../../shared/time/clock.js';
+import type { ClientCall, ClientHandler } from '../../command.js';
+import { parsePeriod } from '../../options/parse-time.js';
+import { refuseRepeats } from '../../options/repeated-flags.js';
+import type { Column } from '../../output/columns.js';
+import { printPages } from '../../output/print-pages.js';
+import { readInstance, stateOf, withJobIdentityOnly } from '../../runs/instances.js';
+import { UsageError } from '../../usage-error.js';
+import type { eraseOptions } from './options.js';
+
+type EraseOptions = ValuesOf<typeof eraseOptions>;
+
+const columns: readonly Column<ErasedJob__Output>[] = [
+  ['task id', ({ instance }) => instance?.job?.task_id ?? ''],
+  ['run', ({ instance }) => instance?.instance_id ?? ''],
+  ['state', ({ instance }) => (instance === null ? '' : stateOf(instance))],
+  ['spared', ({ spared }) => spared, 'rare'],
+];
+
+const toData = (job: ErasedJob__Output): object => ({
+  ...job,
+  instance: job.instance && withJobIdentityOnly(job.instance),
+});
+
+/** lts job erase: erases the content of one ended run, or of all that match the filters. */
+export const eraseJobs: ClientHandler<EraseOptions> = async (call) => {
+  const { options, target, output } = call;
+  const request = await requestOf(call);
+  let spared = 0;
+  if (!options.dryRun) output.surviveClosedOutput();
+  const count = await printPages(output, { columns, limit: Infinity, toData }, async ({ page_token }) => {
+    const page = await target.call('JobService/EraseJobs', { ...request, page_token, dry_run: options.dryRun });
+    spared += page.jobs.filter((job) => job.spared !== '').length;
+    return { items: page.jobs, next_page_token: page.next_page_token };
+  });
+  output.message(
+    `${counted(count - spared, 'run')} ${options.dryRun ? 'would be erased, none was changed' : 'erased'}`,
+  );
+  if (spared > 0) output.message(`${spared} spared for work that has not ended; repeat the command later`);
+  return spared > 0 && !options.dryRun ? 'refused' : 'ok';
+};
+
+async function requestOf({
+  args: [id],
+  options,
+  repeated,
+  target,
+}: ClientCall<EraseOptions>): Promise<EraseJobsRequest> {
+  const { group, taskId, type, state, endedFrom, endedBefore } = options;
+  const hasFilter = [taskId, type, state, endedFrom, endedBefore].some((value) => value !== undefined);
+  if (id && !hasFilter) {
+    const { job } = await readInstance(target, { instance_id: id, task_id: '', node_group: group ?? '' });
+    return { instance_id: id, node_group: group ?? job?.node_group ?? '' };
+  }
+  if (id !== undefined || !hasFilter || group === undefined)
+    throw new UsageError(
+      'give an instance id, or --group with --task-id, --type, --state, --ended-from or --ended-before',
+    );
+  if (state?.length === 0) throw new UsageError('--state is empty; does a variable of the shell have no value?');
+  refuseRepeats(repeated);
+  const period = parsePeriod(endedFrom, endedBefore, systemClock.now(), '--ended-');
+  return {
+    node_group: group,
+    task_id: taskId ?? '',
+    type: type ?? '',
+    states: (state ?? []).map((name) => `INSTANCE_STATE_${name}` as const),
+    ended_from: period.time_from,
+    ended_before: period.time_before,
+  };
+}

@@ -1,0 +1,25 @@
+import type { JSX } from 'preact';
+import { ActionButton, ask } from '../components/dialog.js';
+import { call } from '../state/call.js';
+import type { Run } from '../state/calls.js';
+import { changeTexts } from '../texts/change-texts.js';
+
+/** Erases the content of an ended run after a confirmation. */
+export function EraseButton({ run: { instance_id = '', job } }: { run: Run }): JSX.Element {
+  const confirm = (): void =>
+    ask({
+      title: changeTexts.eraseTitle(job?.task_id ?? ''),
+      body: <p>{changeTexts.eraseHelp}</p>,
+      button: changeTexts.erase,
+      isDangerous: true,
+      run: async () => {
+        await call('JobService/EraseJobs', { instance_id, node_group: job?.node_group ?? '' });
+        return { text: changeTexts.erased };
+      },
+    });
+  return (
+    <ActionButton method="JobService/EraseJobs" group={job?.node_group} onClick={confirm}>
+      {changeTexts.erase}
+    </ActionButton>
+  );
+}

@@ -1,0 +1,120 @@
+/*
+ * Erases ended runs with their parts and steps.
+ *
+ * Order: the check that nothing needs a run, and its erasure, happen under the lock of its repairs, so no retry starts in
+ * between. Parts go before their run, so a call that was cut off finds the run again. A retry that comes to erased work
+ * nevertheless, such as from another group, is refused (admit/rerun/erased-work.ts).
+ */
+import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
+import { erasureSince } from '../../../shared/job/limit-fields.js';
+import type { FailureHandlers } from '../catalog/failure-handlers.js';
+import type { ClusterView } from '../lead/cluster-view.js';
+import type { Ownership } from '../lead/ownership.js';
+import { requireVersion } from '../lead/require-updated.js';
+import { partPages } from '../queue/part-pages.js';
+import { jobOfProxy } from '../queue/proxies.js';
+import type { RepairLocks } from '../queue/rerun/repair-locks.js';
+import { outermostRunOf } from '../status/enclosing-run.js';
+import type { QueueStore } from '../store/queue-store.js';
+import { retryIdOf } from '../store/retry-id.js';
+import type { InstanceRow } from '../store/status-store.js';
+
+export interface EraseDeps {
+  store: Pick<QueueStore, 'erase' | 'status'>;
+  ownership: Pick<Ownership, 'require'>;
+  view: Pick<ClusterView, 'older'>;
+  repairLocks: RepairLocks;
+  failureHandlers: Pick<FailureHandlers, 'pass' | 'held'>;
+}
+
+export interface EraseOptions {
+  nodeGroup: string;
+  /** Whether the steps in another group are erased too. It may throw. */
+  reaches: (nodeGroup: string) => boolean;
+  isDryRun?: boolean;
+}
+
+type End = Pick<InstanceRow, 'id' | 'endedAt'>;
+
+/** Number of runs for one call of `eraseRuns`. */
+export const runsPerCall = 100;
+
+/** Erases runs of one group. Returns for each why it was spared, or the empty text. */
+export async function eraseRuns(
+  deps: EraseDeps,
+  runs: readonly InstanceRow[],
+  options: EraseOptions,
+): Promise<string[]> {
+  const { store, failureHandlers } = deps;
+  const { nodeGroup } = options;
+  requireVersion('erasure', erasureSince, deps.view.older);
+  const hasFailed = ({ state }: InstanceRow): boolean => state === 'FAILED' || state === 'LOST';
+  // A handler gets the payload and the error of its run.
+  if (runs.some(hasFailed)) await failureHandlers.pass();
+  const isHeld = failureHandlers.held().some((each) => each.nodeGroup === nodeGroup);
+  return deps.repairLocks.runForFilter({ nodeGroup, taskId: '' }, async (lock) => {
+    const review = async (run: InstanceRow): Promise<End[] | string> => {
+      if (isHeld && hasFailed(run)) return 'its failure handler may not have started';
+      const outermost = await outermostRunOf(store, run);
+      if (outermost !== run && (await isAnyLive(deps, [outermost]))) return 'it belongs to a run that has not ended';
+      await lock(outermost.taskId);
+      const all = [...(await runsBelow(deps, run, options)), run];
+      return (await isAnyLive(deps, all)) ? 'it has a retry, a part or a step that has not ended' : all;
+    };
+    const found = await Promise.all(runs.map(review));
+    deps.ownership.require(nodeGroup);
+    if (!options.isDryRun)
+      await store.erase(found.flatMap((all) => (typeof all === 'string' ? [] : all.map(({ id }) => id))));
+    return found.map((all) => (typeof all === 'string' ? all : ''));
+  });
+}
+
+/** Returns the parts and steps of a run at any depth, the inner ones first. */
+async function runsBelow(deps: EraseDeps, run: InstanceRow, options: EraseOptions): Promise<End[]> {
+  const { status } = deps.store;
+  const isWorkflow = run.type === builtInTypes.workflow;
+  const found: End[][] = [];
+  const add = async (row: InstanceRow): Promise<void> => {
+    // The parts that a plain part adds belong to its run.
+    if (row.step || row.parent === undefined) found.push(await runsBelow(deps, row, options));
+    found.push([{ id: row.id, endedAt: row.endedAt }]);
+  };
+  for await (const parts of partPages(deps.store, run)) for (const part of parts) await add(part);
+  const proxied = isWorkflow && jobOfProxy(await status.findInstance({ id: run.id }));
+  const step = proxied && (await status.findInstance({ id: proxied.id }));
+  if (step && options.reaches(step.nodeGroup)) await add(step);
+  return found.flat();
+}
+
+/** Whether one of these runs has not ended, or a run in the chain of its retries. */
+async function isAnyLive(deps: EraseDeps, runs: readonly End[]): Promise<boolean> {
+  if (runs.some(({ endedAt }) => endedAt === 0)) return true;
+  for (let at = 0; at < runs.length;) {
+    const found = await deps.store.status.findInstances(runs.slice(at, at + 1_000).map(retryIdOf));
+    const retries = found.filter((row) => row !== undefined);
+    if (await isAnyLive(deps, retries)) return true;
+    at += found.length;
+  }
+  return false;
+}
+
+/**
+ * Erases the jobs of ignored duplicates that came after a sequence number and before a time. Returns the last arrival
+ * that it has read.
+ *
+ * @param of the runs whose duplicates are meant. Default: all
+ */
+export async function eraseDuplicates(
+  { store }: EraseDeps,
+  nodeGroup: string,
+  after: number,
+  until: number,
+  of?: ReadonlySet<string>,
+): Promise<number> {
+  for (let reached = after; ;) {
+    const { rows, nextAfter } = await store.status.listDuplicates(nodeGroup, reached, until);
+    if (nextAfter === undefined) return reached;
+    await store.erase(rows.filter(({ existingId }) => of?.has(existingId) ?? true).map(({ id }) => id));
+    reached = nextAfter;
+  }
+}

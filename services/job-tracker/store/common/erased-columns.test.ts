@@ -1,0 +1,23 @@
+import { expect, it } from 'vitest';
+import { encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
+import { unknownField } from '../../../../shared/job/unknown-field.js';
+import { haveSameData } from '../../queue/rerun/same-data.js';
+import { erasedColumns } from './erased-columns.js';
+
+const jobWith = (text: string): Buffer => encodeJob({ task_id: 't', node_group: 'g', payload: Buffer.from(text) });
+const row = { job: jobWith('secret'), policy: null, checkpoint: null, message: '', end_cause: null };
+
+it.each([
+  [null, null],
+  ['', ''],
+  ['\nlts.after begun 1', '\nlts.after begun 1'],
+  ['secret\nlts.replay 2\nlts.after begun 1', '"erased"\nlts.replay 2\nlts.after begun 1'],
+])('the checkpoint %j becomes %j', (checkpoint, erased) => {
+  expect(erasedColumns({ ...row, checkpoint }).checkpoint).toBe(erased);
+});
+
+it('an erased job can be compared, but not submitted', () => {
+  const { job } = erasedColumns(row);
+  expect([haveSameData(job, row.job), haveSameData(job, jobWith(''))]).toEqual([true, false]);
+  expect(unknownField(job)).toContain('field 999');
+});

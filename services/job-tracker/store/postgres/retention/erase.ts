@@ -1,0 +1,58 @@
+/** Erasure of ended runs, and its reads. */
+import {
+  arrivalsPerPage,
+  type ContentColumns,
+  type EndColumns,
+  erasedColumns,
+  erasedPerStep,
+  keptCause,
+} from '../../common/erased-columns.js';
+import type { DuplicatePage } from '../../status-store.js';
+import type { RunStatement } from '../connections/ordered-calls.js';
+import { sqlCodes } from '../sql-codes.js';
+
+type Content = ContentColumns & { id: string; attempts: (EndColumns & { attempt: number })[] | null };
+
+const readSql = `SELECT id, i.job, i.policy, e.checkpoint, e.message, e.end_cause,
+    (SELECT json_agg(a) FROM (SELECT attempt, message, end_cause FROM lts.attempt WHERE id = i.id AND coalesce(end_cause, 0) = 0) a) AS attempts
+  FROM lts.instance i JOIN lts.ended e USING (id) WHERE i.id = ANY ($1::uuid[]) AND e.id = ANY ($1)`;
+
+const eraseSql = `WITH feedback AS (DELETE FROM lts.feedback WHERE id = ANY ($1::uuid[])), log AS (DELETE FROM lts.log WHERE id = ANY ($1)),
+  n AS (SELECT * FROM json_to_recordset($2) r (id uuid, job text, policy text, checkpoint text, end_cause smallint, causes json)),
+  attempt AS (UPDATE lts.attempt a SET message = '', late_message = NULL, end_cause = coalesce((n.causes ->> a.attempt::text)::smallint, a.end_cause)
+    FROM n WHERE a.id = ANY ($1) AND a.id = n.id),
+  ended AS (UPDATE lts.ended e SET message = '', late_message = NULL, signals = NULL, unseen = NULL, checkpoint = n.checkpoint, end_cause = n.end_cause
+    FROM n WHERE e.id = ANY ($1) AND e.id = n.id)
+  UPDATE lts.instance i SET job = decode(n.job, 'base64'), policy = n.policy FROM n WHERE i.id = ANY ($1) AND i.id = n.id`;
+
+export async function erase(run: RunStatement, ids: readonly string[]): Promise<void> {
+  for (let from = 0; from < ids.length; from += erasedPerStep) {
+    const { rows } = await run<Content>(readSql, [ids.slice(from, from + erasedPerStep)]);
+    const erased = rows.map(erasedColumns).map(({ message: _message, attempts, job, ...row }) => ({
+      ...row,
+      job: job.toString('base64'),
+      causes: Object.fromEntries((attempts ?? []).map((each) => [each.attempt, keptCause(each)])),
+    }));
+    await run(eraseSql, [rows.map(({ id }) => id), JSON.stringify(erased)]);
+  }
+}
+
+export async function findOwed(read: RunStatement, ids: readonly string[]): Promise<string[]> {
+  const { rows } = await read<{ id: string }>('SELECT id FROM lts.feedback WHERE id = ANY ($1::uuid[])', [ids]);
+  return rows.map(({ id }) => id);
+}
+
+const pageEndSql = `SELECT max(seq) AS seq FROM (SELECT seq, created_at FROM lts.instance WHERE seq > $1 ORDER BY seq LIMIT ${arrivalsPerPage}) i WHERE created_at < $2`;
+const duplicatesSql = `SELECT id, related_id AS "existingId" FROM lts.instance JOIN lts.node_group g USING (group_id)
+  WHERE seq > $1 AND seq <= $2 AND answer = ${sqlCodes.ANSWER_DUPLICATE} AND g.name = $3`;
+
+export async function listDuplicates(
+  read: RunStatement,
+  group: string,
+  after: number,
+  until: number,
+): Promise<DuplicatePage> {
+  const nextAfter = (await read<{ seq: number | null }>(pageEndSql, [after, until])).rows[0]?.seq ?? undefined;
+  const { rows } = await read<DuplicatePage['rows'][number]>(duplicatesSql, [after, nextAfter ?? after, group]);
+  return { rows, nextAfter };
+}
