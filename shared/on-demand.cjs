@@ -3,6 +3,7 @@
  * a plain `require`, but none made by `createRequire`. deploy/build.mjs copies it to dist/.
  */
 exports.loadCronParser = () => require('cron-parser');
+exports.loadHealthCheck = () => require('grpc-health-check');
 exports.loadProtobuf = () => require('protobufjs');
 exports.loadSqlite = () => require('better-sqlite3');
 exports.loadYaml = () => require('yaml');

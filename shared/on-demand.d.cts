@@ -1,9 +1,11 @@
 import type Database from 'better-sqlite3';
 import type * as cronParser from 'cron-parser';
+import type * as healthCheck from 'grpc-health-check';
 import type protobuf from 'protobufjs';
 import type yaml from 'yaml';
 
 export function loadCronParser(): typeof cronParser;
+export function loadHealthCheck(): typeof healthCheck;
 export function loadProtobuf(): typeof protobuf;
 export function loadSqlite(): typeof Database;
 export function loadYaml(): typeof yaml;

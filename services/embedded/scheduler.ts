@@ -6,9 +6,10 @@ import { Started } from '../../shared/started.js';
 import type { JobClient } from '../job-client/index.js';
 import type { RunningJobTracker } from '../job-tracker/app.js';
 import { jobTrackerSettings } from '../job-tracker/config.js';
+import type { Embedding } from '../standalone/app.js';
 import { settingsFor, type StandaloneConfig } from '../standalone/config.js';
 import { type MemberOptions, memberOptions, type Members, startMembers } from './members.js';
-import { configOf, type ServerSettings } from './settings.js';
+import { configOf, replicaOf, type ServerSettings } from './settings.js';
 
 /** Options of `Scheduler.start`. */
 export interface SchedulerOptions extends MemberOptions {
@@ -16,11 +17,16 @@ export interface SchedulerOptions extends MemberOptions {
   dataDir: string;
   /** Whether to serve the gateway, the tracker and the console at the addresses of `lts standalone`. Default: no port. */
   ports?: boolean | undefined;
+  /**
+   * Whether several processes share one PostgreSQL. Each opens a port with mutual TLS for the others: by default any free
+   * one, at the address from which it reaches the database. Default: one process at a time.
+   */
+  replicas?: boolean | { host?: string | undefined; port?: number | undefined } | undefined;
   /** Settings of the servers, such as `{ retention: '30d', consoleListen: '127.0.0.1:8080' }`. */
   settings?: ServerSettings | undefined;
 }
 
-const known = [...memberOptions, 'dataDir', 'ports', 'settings'] satisfies (keyof SchedulerOptions)[];
+const known = [...memberOptions, 'dataDir', 'ports', 'replicas', 'settings'] satisfies (keyof SchedulerOptions)[];
 
 interface Servers {
   tracker: RunningJobTracker;
@@ -29,7 +35,7 @@ interface Servers {
 }
 
 /**
- * The whole scheduler inside an application, on an SQLite file.
+ * The whole scheduler inside an application, on an SQLite file or PostgreSQL.
  *
  *     const lts = await Scheduler.start({ dataDir: './data', workers: { billing: runners } });
  *     await lts.client.submit(invoice.job({ order: 12 }));
@@ -37,7 +43,7 @@ interface Servers {
 export class Scheduler {
   /** The client of this scheduler. It is closed with it. */
   readonly client: JobClient;
-  /** Address for the option `trackers` of further clients and workers. Without `ports`, only this thread can use it. */
+  /** Address for the option `trackers` of further clients and workers. Without `ports`, and with `replicas`, only this thread can use it. */
   readonly address: string;
   /** host:port of the gateway. Undefined without `ports`. */
   readonly gatewayAddress: string | undefined;
@@ -86,9 +92,17 @@ export class Scheduler {
       );
     const config = configOf(options, known, options.dataDir, options.settings);
     const started = new Started();
+    const draining = new AbortController();
+    const embedding = { draining: draining.signal, replica: replicaOf(options.replicas, config) };
     try {
-      const servers = await (options.ports ? withPorts : withoutPorts)(config, loggerOf(options.log), started);
+      const servers = await (options.ports ? withPorts : withoutPorts)(
+        config,
+        loggerOf(options.log),
+        started,
+        embedding,
+      );
       const members = await startMembers(servers.tracker.address, options, { dataDir: config.dataDir }, started);
+      started.add({ drain: async () => draining.abort() });
       return new Scheduler(servers, members, started);
     } catch (error) {
       await started.drain();
@@ -112,15 +126,25 @@ export class Scheduler {
   }
 }
 
-async function withoutPorts(config: StandaloneConfig, log: Logger, started: Started): Promise<Servers> {
+async function withoutPorts(
+  config: StandaloneConfig,
+  log: Logger,
+  started: Started,
+  embedding: Embedding,
+): Promise<Servers> {
   // Loaded only here, because in a bundle the import would fail before start() has named the remedy.
   const { startJobTracker } = await import('../job-tracker/app.js');
-  const deps = { log: log.child({ part: 'job-tracker' }), inProcess: true, exclusive: true };
+  const deps = { log: log.child({ part: 'job-tracker' }), inProcess: true, ...embedding };
   return { tracker: started.add(await startJobTracker(settingsFor(jobTrackerSettings, config, {}), deps)) };
 }
 
-async function withPorts(config: StandaloneConfig, log: Logger, started: Started): Promise<Servers> {
+async function withPorts(
+  config: StandaloneConfig,
+  log: Logger,
+  started: Started,
+  embedding: Embedding,
+): Promise<Servers> {
   const { startServers } = await import('../standalone/app.js');
-  const { tracker, gateway, pages } = await startServers(config, log, started, { exclusive: true });
+  const { tracker, gateway, pages } = await startServers(config, log, started, embedding);
   return { tracker, gatewayAddress: gateway.address, consoleUrl: typeof pages === 'object' ? pages.url : undefined };
 }

@@ -1,9 +1,11 @@
+import { formatAddress, parseAddress } from '../../shared/config/address.js';
 import { loadSettings } from '../../shared/config/load-settings.js';
 import { unknownOptions } from '../../shared/config/unknown-options.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { consoleSettings } from '../console/config.js';
 import { jobClientSettings } from '../job-client/config.js';
 import { jobTrackerSettings } from '../job-tracker/config.js';
+import type { Embedding } from '../standalone/app.js';
 import { type StandaloneConfig, standaloneSettings } from '../standalone/config.js';
 
 /** Settings of `lts standalone` for its servers, by their names in a configuration file, such as `{ retention: '30d' }`. */
@@ -30,4 +32,22 @@ export function configOf(
     problems.push('settings.access: a scheduler in an application has no tokens; run "lts standalone --access"');
   if (problems.length > 0) throw new LtsError('CONFIG_INVALID', problems.join('\n'));
   return loadSettings(standaloneSettings, { flags: { ...settings, dataDir }, env: {}, file: null }).values;
+}
+
+/** Checks the option `replicas`, and returns the address that it asks for. Throws CONFIG_INVALID. */
+export function replicaOf(replicas: unknown, { store }: StandaloneConfig): Embedding['replica'] {
+  if (!replicas) return undefined;
+  const given: { host?: string; port?: number } = typeof replicas === 'object' ? replicas : {};
+  const { host, port = 0 } = given;
+  const problems = unknownOptions(given, ['host', 'port']).map((problem) => `replicas.${problem}`);
+  if (replicas !== true && replicas !== given) problems.push('replicas: give true, or an object with host or port');
+  if (store !== 'postgres') problems.push("replicas: needs settings: { store: 'postgres', postgresUrl }");
+  if (
+    host !== undefined &&
+    (typeof host !== 'string' || /^[0.:]+$/.test(host) || !parseAddress(formatAddress({ host, port: 0 })))
+  )
+    problems.push('replicas.host: give the one name or IP address at which the others reach this process');
+  if (!Number.isInteger(port) || port < 0 || port > 65_535) problems.push('replicas.port: give a number up to 65535');
+  if (problems.length > 0) throw new LtsError('CONFIG_INVALID', problems.join('\n'));
+  return { host, port };
 }

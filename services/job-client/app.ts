@@ -7,6 +7,7 @@ import { resolve } from 'node:path';
 import { formatAddress } from '../../shared/config/address.js';
 import { ClusterWatcher } from '../../shared/discovery/cluster-watcher.js';
 import { endpointsOf } from '../../shared/failstore/folder-identity.js';
+import { accessFor } from '../../shared/grpc/in-process.js';
 import { newId } from '../../shared/ids.js';
 import type { Logger } from '../../shared/log/logger.js';
 import { version } from '../../shared/version.js';
@@ -129,8 +130,8 @@ function openAccess({ access: folder, requireCertificate }: JobClientConfig): Se
 }
 
 function openDeps(config: JobClientConfig, registry: Registry | undefined, log: Logger, clock: Clock): ClientDeps {
-  const { access } = config;
   const trackers = config.trackers.map(formatAddress);
+  const access = config.access ?? accessFor(trackers);
   return wireClient({
     router: new ClusterWatcher({ trackers, log, clock, access, ...(registry === undefined ? {} : { registry }) }),
     access,

@@ -22,7 +22,7 @@ import {
   type Mastership,
   notifyListeners,
 } from '../../shared/master/master-lease.js';
-import { clockFor } from '../../shared/grpc/in-process.js';
+import { accessFor, clockFor } from '../../shared/grpc/in-process.js';
 import { systemClock, type Timer } from '../../shared/time/clock.js';
 import { callOwner } from './discover/call-owner.js';
 import { cancelRun, eraseRuns, retryRuns } from './jobs/change-runs.js';
@@ -139,7 +139,8 @@ export class JobClient {
     this.#tracer = options.tracing && new Tracer(options.tracing);
     const clock = clockFor(options.trackers);
     this.#lease = new MasterLease(clock, (mastership) => this.#mastershipChanged(mastership));
-    const router = toRouter(options, log, clock);
+    const access = options.access ?? accessFor(options.trackers);
+    const router = toRouter({ ...options, access }, log, clock);
     if (options.access !== undefined) checkCallerFolder(options.access, systemClock.now());
     const timeoutMs = options.submitTimeout ?? (options.gateway === undefined ? 3_000 : 10_000);
     try {
@@ -147,7 +148,7 @@ export class JobClient {
         router,
         log,
         clock,
-        access: options.access,
+        access,
         namespace,
         submitTimeoutMs: timeoutMs,
         dataDir: options.dataDir,

@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { logWarnings } from '../../shared/access/access-warnings.js';
-import { serverAccess } from '../../shared/access/server-access.js';
+import type { ServerAccess } from '../../shared/access/server-access.js';
 import { tlsOf } from '../../shared/access/access-setting.js';
 import { formatAddress } from '../../shared/config/address.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
@@ -13,34 +13,22 @@ import { version } from '../../shared/version.js';
 import { tzdataVersion } from '../../shared/schedule/tzdata.js';
 import { OneTimeEvent } from '../../shared/registry/one-time-event.js';
 import { LocalRegistry } from '../../shared/registry/registries/local.js';
-import { ZooKeeperRegistry } from '../../shared/registry/registries/zookeeper/zookeeper-registry.js';
 import type { Member, Registry } from '../../shared/registry/registry.js';
 import { openHealthSocket } from '../../shared/health-socket/health-socket.js';
 import { type Clock, systemClock } from '../../shared/time/clock.js';
 import { withDeadline } from '../../shared/time/deadline.js';
-import { noticeSender } from './channels/send-notice.js';
+import type { SendNotice } from './channels/notice.js';
 import { type JobTrackerConfig, registryOf } from './config.js';
 import { adoptAbove, adoptStore, refuseOlderTrackers, refuseTrackers, registeredTrackers } from './lead/adopt-store.js';
 import { loadSharedTimelines } from './lead/shared-timelines.js';
 import { refuseSecondStore } from './lead/store-identity.js';
-import { lockAlone, makeFolder } from './store/store-folder.js';
+import { lockAfterDrain, lockAlone, makeFolder } from './store/store-folder.js';
 import { admitRegistry } from './store/named-registry.js';
 import type { QueueStore } from './store/queue-store.js';
-import { type Copied, copyStore } from './store/copy/copy-store.js';
-import { serverName } from './store/postgres/connections/connection.js';
-import { postgresUrlOf } from './store/postgres/connections/password-file.js';
-import { forgetTimelines, loadTimelines, timelinesOf } from './store/postgres/connections/timelines.js';
-import { migrations, presentVersions } from './store/postgres/migrate.js';
-import { onConnection } from './store/postgres/open.js';
-import { createPostgresStore } from './store/postgres/postgres-store.js';
-import { PostgresTools } from './store/postgres/postgres-tools.js';
-import { PostgresRegistry } from './store/postgres/registry/postgres-registry.js';
+import type { Copied } from './store/copy/copy-store.js';
+import type { ConfiguredPostgres } from './store/postgres/configured-postgres.js';
 import { readRegistryFile, writeRegistryFile } from './store/sqlite/registry-file.js';
-import { createSqliteStore } from './store/sqlite/sqlite-store.js';
-import { SqliteTools } from './store/sqlite/sqlite-tools.js';
 import type { AdoptedStore, StoreTools } from './store/store-tools.js';
-import { inlineThreads } from './store/sqlite/threads/inline-threads.js';
-import type { StartThread } from './store/sqlite/threads/store-thread.js';
 import { type Endpoint, inProcessEndpoint, portEndpoint } from './rpc/endpoint.js';
 import { serve } from './rpc/serve.js';
 import type { TrackerPorts } from './tracker-ports.js';
@@ -53,8 +41,13 @@ export interface JobTrackerDeps {
   defaultConsoleUrl?: () => string;
   /** Whether it serves only this thread, and opens no port. */
   inProcess?: boolean;
-  /** Whether it locks a PostgreSQL store, so that a second such tracker is refused and does not take over. */
-  exclusive?: boolean;
+  /**
+   * Set in an application, and aborted when that begins to drain. Without a registry, a second such tracker waits for
+   * the drain or is refused, and does not take over.
+   */
+  draining?: AbortSignal;
+  /** The address of a replica of an application, in place of `listen`. Default host: the one that reaches the store. */
+  replica?: { host: string | undefined; port: number } | undefined;
   /** Makes an SQLite store work on this thread, and is called with the name of each call of it. */
   onInlineStoreCall?: (name: string) => void;
 }
@@ -79,6 +72,7 @@ export interface RunningJobTracker {
   drain(): Promise<void>;
 }
 
+const reopenPauseMs = 500;
 const flushTimeoutMs = 1_000;
 const closeTimeoutMs = 5_000;
 const registryTimeoutMs = 15_000;
@@ -86,20 +80,16 @@ const registryTimeoutMs = 15_000;
 const optionalRegistryTimeoutMs = 3_000;
 
 /** Starts a JobTracker. Rejects with CONFIG_INVALID, or with the STORE_ reason, when it cannot. */
-export async function startJobTracker(
-  config: JobTrackerConfig,
-  { log, clock = systemClock, defaultConsoleUrl, inProcess, exclusive = false, onInlineStoreCall }: JobTrackerDeps,
-): Promise<RunningJobTracker> {
+export async function startJobTracker(config: JobTrackerConfig, deps: JobTrackerDeps): Promise<RunningJobTracker> {
+  const { log, clock = systemClock, defaultConsoleUrl, inProcess, replica } = deps;
   const closed = new OneTimeEvent();
   const incarnation = newId();
-  const endpoint = inProcess ? inProcessEndpoint(clock) : portEndpoint(config, log, clock);
-  const startThread = onInlineStoreCall && (await inlineThreads(clock, onInlineStoreCall));
-  const opened = await open(config, endpoint, startThread, exclusive, {
+  const opened = await open(replica ? { ...config, registry: 'postgres' } : config, deps, {
     log,
     clock,
     incarnation,
     onFailed: (error) => closed.reject(error),
-    sendNotice: noticeSender(config, { clock, log }),
+    sendNotice: await senderOf(config, clock, log),
     consoleUrl: () => config.consoleUrl ?? defaultConsoleUrl?.() ?? '',
   });
   const { tracker, health, registry, address } = opened;
@@ -110,7 +100,7 @@ export async function startJobTracker(
     nodeId,
     incarnation,
     nodeGroup: '',
-    address: config.advertise === undefined ? address : formatAddress(config.advertise),
+    address: replica || config.advertise === undefined ? address : formatAddress(config.advertise),
     version,
     startedAt: clock.now(),
     tzdata: tzdataVersion,
@@ -122,9 +112,10 @@ export async function startJobTracker(
   );
   const access = config.access && resolve(config.access);
   const state = () => ({ nodeId, address, leaving, unready: health.unready, access });
-  const self = inProcess
-    ? undefined
-    : openHealthSocket({ dataDir: config.dataDir, service: 'job-tracker', state, log });
+  const self =
+    inProcess || replica
+      ? undefined
+      : openHealthSocket({ dataDir: config.dataDir, service: 'job-tracker', state, log });
   return {
     address,
     closed: closed.promise,
@@ -140,6 +131,15 @@ export async function startJobTracker(
   };
 }
 
+/** Loads the sender with the first notice, unless it has settings to check. Throws CONFIG_INVALID. */
+async function senderOf(config: JobTrackerConfig, clock: Clock, log: Logger): Promise<SendNotice> {
+  const load = async (): Promise<SendNotice> =>
+    (await import('./channels/send-notice.js')).noticeSender(config, { clock, log });
+  if (config.channelTargets.length > 0 || config.channelConnections !== undefined) return load();
+  let sender: Promise<SendNotice> | undefined;
+  return async (channel, notice) => (await (sender ??= load()))(channel, notice);
+}
+
 /** A tracker that serves calls but has not joined the election yet. */
 interface OpenTracker {
   tracker: Tracker;
@@ -153,33 +153,33 @@ interface OpenTracker {
 
 async function open(
   config: JobTrackerConfig,
-  endpoint: Endpoint,
-  startThread: StartThread | undefined,
-  exclusive: boolean,
+  deps: JobTrackerDeps,
   life: Pick<TrackerPorts, 'log' | 'clock' | 'incarnation' | 'onFailed' | 'sendNotice' | 'consoleUrl'>,
 ): Promise<OpenTracker> {
   const { log, clock } = life;
   const alone = registryOf(config) === 'none';
   if (config.store === 'sqlite') makeFolder(config.dataDir, log);
-  const lock = alone && config.store === 'sqlite' ? lockAlone(config.dataDir) : undefined;
-  const registry = createRegistry(config, log, clock);
+  const lock =
+    alone && config.store === 'sqlite'
+      ? await (deps.draining ? lockAfterDrain(config.dataDir, deps.draining, clock) : lockAlone(config.dataDir))
+      : undefined;
+  const registry = await createRegistry(config, log, clock);
   let refusal: LtsError | undefined;
   // A database that is away at the start refuses later.
   const onRefused = (error: LtsError): void => life.onFailed((refusal = error));
-  const store = createStore(config, clock, startThread, exclusive && alone ? onRefused : undefined);
-  const access = config.access === undefined ? undefined : serverAccess(config.access, config.requireCertificate);
-  const partitions = partitionsOf(config);
-  const spread = config.store === 'postgres';
+  const store = await createStore(config, deps, onRefused);
+  const access = await accessOf(config);
   const tracker = new Tracker({
-    config: { ...config, partitions },
+    config: { ...config, partitions: partitionsOf(config) },
     store,
     registry,
-    spread,
+    spread: config.store === 'postgres',
     alone,
     newId: clock.test?.newId ?? newId,
     access,
     ...life,
   });
+  const endpoint = await endpointOf(config, deps, tracker);
   const warnings = access && logWarnings(access.warnings, log, clock);
   const close = async (): Promise<void> => {
     warnings?.cancel();
@@ -191,8 +191,8 @@ async function open(
     // The port is checked first, so that a refused start leaves nothing in the store.
     await endpoint.requireFree();
     if (registry.kind === 'zookeeper') await refuseSecondStore(registry, () => isStoreMissing(config, clock), clock);
-    // No token can be checked without the revocations in the store.
-    await openStore(config, store, () => tracker.deps.ownership.open({ isRequired: access !== undefined }));
+    // Tokens need the revocations in the store, and a replica needs its authority.
+    await openStore(config, tracker, access !== undefined || deps.replica !== undefined);
     if (refusal) throw refusal;
     // Opens the connections of the store now, so that no takeover waits for them.
     void Promise.allSettled([store.load([]), store.release([])]);
@@ -201,7 +201,7 @@ async function open(
       await tracker.deps.users.loginKeys.follow(access.tokens);
     }
     const health = serve(endpoint.server, tracker.deps, config, log, access?.tokens);
-    return { tracker, registry, endpoint, health, address: await endpoint.listen(access?.credentials), close };
+    return { tracker, registry, endpoint, health, address: await endpoint.listen(health, access?.credentials), close };
   } catch (error) {
     await endpoint.close();
     await close();
@@ -209,16 +209,35 @@ async function open(
   }
 }
 
-/** Opens the store, unless it names another registry. PostgreSQL checks that itself, because it may open only later. */
-async function openStore(config: JobTrackerConfig, store: QueueStore, openIt: () => Promise<void>): Promise<void> {
-  if (config.store !== 'sqlite') return openIt();
+async function accessOf({ access, requireCertificate }: JobTrackerConfig): Promise<ServerAccess | undefined> {
+  if (access === undefined) return undefined;
+  return (await import('../../shared/access/server-access.js')).serverAccess(access, requireCertificate);
+}
+
+async function endpointOf(config: JobTrackerConfig, deps: JobTrackerDeps, tracker: Tracker): Promise<Endpoint> {
+  const { log, clock = systemClock, inProcess, replica } = deps;
+  if (replica === undefined) return inProcess ? inProcessEndpoint(clock) : portEndpoint(config, log, clock);
+  const findHost = async (): Promise<string> => replica.host ?? (await postgresOf(config)).localHost();
+  return (await import('./rpc/replica-endpoint.js')).replicaEndpoint(findHost, replica.port, tracker.deps, log);
+}
+
+/**
+ * Opens the store, unless it names another registry. PostgreSQL checks that itself, because it may open only later. If it
+ * is required now, this waits for it.
+ */
+async function openStore(config: JobTrackerConfig, { deps }: Tracker, isRequired: boolean): Promise<void> {
+  const { store, ownership, clock } = deps;
+  if (config.store !== 'sqlite') {
+    while ((await ownership.identify()) === '' && isRequired) await clock.sleep(reopenPauseMs);
+    return;
+  }
   const [file, own] = [sqliteFileOf(config), registryOf(config)];
   const named = readRegistryFile(file);
   const holders = async (): Promise<string[]> =>
     (await store.owners().catch(() => [])).flatMap(({ nodeId }) => nodeId || []);
-  if (named === undefined) await openIt();
+  if (named === undefined) await ownership.open({ isRequired });
   if (await admitRegistry(file, named, own, holders)) writeRegistryFile(file, own);
-  if (named !== undefined) await openIt();
+  if (named !== undefined) await ownership.open({ isRequired });
 }
 
 function sqliteFileOf({ dataDir }: JobTrackerConfig): string {
@@ -243,47 +262,32 @@ function partitionsOf({ partitions, store }: JobTrackerConfig): number {
   return partitions ?? (store === 'postgres' ? 64 : 1);
 }
 
-function createStore(
+async function postgresOf(config: JobTrackerConfig, clock: Clock = systemClock): Promise<ConfiguredPostgres> {
+  return (await import('./store/postgres/configured-postgres.js')).configuredPostgres(config, clock);
+}
+
+async function createStore(
   config: JobTrackerConfig,
-  clock: Clock,
-  startThread: StartThread | undefined,
-  onRefused?: (error: LtsError) => void,
-): QueueStore {
-  const wanted = { cluster: config.cluster, partitions: partitionsOf(config) };
-  const { postgresPooled: pooled, requireSyncReplica, acceptOff } = config;
-  const url = postgresUrlOf(config);
-  if (config.store === 'postgres' && url !== undefined) {
-    return createPostgresStore({
-      url,
-      dataDir: config.dataDir,
-      pooled,
-      requireSyncReplica,
-      acceptOff,
-      who: config.nodeId ?? String(process.pid),
-      registry: registryOf(config),
-      lock: onRefused && { waitMs: config.lockWait, onRefused },
-      keeps: { retentionMs: config.retention, maxBytes: config.retentionSize },
-      clock,
-      ...wanted,
-    });
+  { clock = systemClock, draining, onInlineStoreCall }: JobTrackerDeps,
+  onRefused: (error: LtsError) => void,
+): Promise<QueueStore> {
+  const [partitions, registry] = [partitionsOf(config), registryOf(config)];
+  if (config.store === 'postgres') {
+    const lock = draining && registry === 'none' ? { waitMs: config.lockWait, draining, onRefused } : undefined;
+    return (await postgresOf(config, clock)).store(partitions, registry, lock);
   }
-  const file = sqliteFileOf(config);
-  return createSqliteStore({ file, lockWaitMs: config.lockWait, startThread, ...(clock.test && { clock }), ...wanted });
+  const startThread =
+    onInlineStoreCall &&
+    (await (await import('./store/sqlite/threads/inline-threads.js')).inlineThreads(clock, onInlineStoreCall));
+  const { createSqliteStore } = await import('./store/sqlite/sqlite-store.js');
+  const wanted = { file: sqliteFileOf(config), cluster: config.cluster, partitions };
+  return createSqliteStore({ ...wanted, lockWaitMs: config.lockWait, startThread, ...(clock.test && { clock }) });
 }
 
 /** Whether the configured store does not exist yet. False if that cannot be determined. */
 async function isStoreMissing(config: JobTrackerConfig, clock: Clock): Promise<boolean> {
-  const { store, dataDir, postgresPooled: pooled } = config;
-  const url = postgresUrlOf(config);
-  if (store !== 'postgres' || url === undefined)
-    return (statSync(join(dataDir, 'queue.db'), { throwIfNoEntry: false })?.size ?? 0) === 0;
-  const versions = onConnection({ url, pooled, what: 'look', who: String(process.pid) }, clock, (connection, server) =>
-    presentVersions(connection, server, migrations),
-  );
-  return versions.then(
-    (present) => present === undefined,
-    () => false,
-  );
+  if (config.store === 'postgres') return (await postgresOf(config, clock)).isMissing();
+  return (statSync(sqliteFileOf(config), { throwIfNoEntry: false })?.size ?? 0) === 0;
 }
 
 /** Returns the tools for the configured store. They know of the promotions in ZooKeeper only if that answers. */
@@ -295,19 +299,10 @@ export async function openStoreTools(config: JobTrackerConfig, log: Logger): Pro
   return toolsOf(config);
 }
 
-/** Returns the name of the configured PostgreSQL. Undefined for SQLite. */
-function serverOf(config: JobTrackerConfig): string | undefined {
-  const url = postgresUrlOf(config);
-  return config.store === 'postgres' && url !== undefined ? serverName(url) : undefined;
-}
-
-function toolsOf(config: JobTrackerConfig): StoreTools {
-  const { cluster, partitions, postgresPooled, requireSyncReplica, acceptOff } = config;
-  const url = postgresUrlOf(config);
-  if (config.store === 'postgres' && url !== undefined) {
-    loadTimelines(serverName(url), config.dataDir);
-    return new PostgresTools(url, postgresPooled, { cluster, partitions, requireSyncReplica, acceptOff }, systemClock);
-  }
+async function toolsOf(config: JobTrackerConfig): Promise<StoreTools> {
+  const { cluster, partitions } = config;
+  if (config.store === 'postgres') return (await postgresOf(config)).tools(partitions);
+  const { SqliteTools } = await import('./store/sqlite/sqlite-tools.js');
   return new SqliteTools({ file: sqliteFileOf(config), cluster, partitions: partitionsOf(config) }, config.lockWait);
 }
 
@@ -319,12 +314,10 @@ async function withZooKeeper<T>(
   timeoutMs = registryTimeoutMs,
 ): Promise<T | undefined> {
   if (config.zookeeper === undefined) return undefined;
-  const server = serverOf(config);
-  const registry = createRegistry(config, log, systemClock);
+  const timelines = config.store === 'postgres' ? (await postgresOf(config)).timelines : undefined;
+  const registry = await createRegistry(config, log, systemClock);
   try {
-    const loaded = registry
-      .start()
-      .then(() => (server ? loadSharedTimelines(registry, timelinesOf(server)) : undefined));
+    const loaded = registry.start().then(() => timelines && loadSharedTimelines(registry, timelines));
     await withDeadline(loaded, timeoutMs, `reaching ZooKeeper ${config.zookeeper}`, systemClock);
     return await work(registry);
   } finally {
@@ -338,10 +331,10 @@ function trackersInZooKeeper(config: JobTrackerConfig, log: Logger): Promise<rea
 
 /** Runs all migrations, unless a registered tracker needs what they remove. Returns their names. */
 export async function migrateStore(config: JobTrackerConfig, log: Logger): Promise<string[]> {
-  refuseOlderTrackers((await trackersInZooKeeper(config, log)) ?? (await toolsOf(config).trackers()), version);
+  refuseOlderTrackers((await trackersInZooKeeper(config, log)) ?? (await (await toolsOf(config)).trackers()), version);
   // A store that is created here equals one that a tracker creates.
   const isNew = await isStoreMissing(config, systemClock);
-  return toolsOf(isNew ? { ...config, partitions: partitionsOf(config) } : config).migrate();
+  return (await toolsOf(isNew ? { ...config, partitions: partitionsOf(config) } : config)).migrate();
 }
 
 /** Result of an adoption. */
@@ -353,17 +346,19 @@ export interface Adopted extends AdoptedStore {
 
 /**
  * Makes the configured store the cluster's, and raises its epochs so that workers that remember a later state follow
- * it. Unless forced, throws TRACKERS_RUNNING, or STORE_FAILED on a former primary.
+ * it. Unless forced, throws TRACKERS_RUNNING, or STORE_FAILED on a server that is marked as a former primary.
  */
 export async function adoptStoreOf(
   config: JobTrackerConfig,
   { force, paused }: { force: boolean; paused: boolean },
   log: Logger,
 ): Promise<Adopted> {
-  const tools = toolsOf(config);
+  const tools = await toolsOf(config);
   const { storeId } = (await tools.check()).identity;
   const adopt = async (registry?: Registry): Promise<Adopted> => {
-    // Refuses a former primary first, so that nobody adds --force only because of the trackers.
+    // Records of promotions cannot tell a copy from a former primary.
+    if (config.store === 'postgres') (await postgresOf(config)).forgetTimelines();
+    // Refuses a marked server first, so that nobody adds --force only because of the trackers.
     if (!force) refuseTrackers(await tools.trackers());
     if (registry && !force) refuseTrackers(await registeredTrackers(registry, systemClock));
     // A tracker that starts from now on takes its partitions under the raised epochs.
@@ -371,8 +366,6 @@ export async function adoptStoreOf(
       tools.adopt({ seenEpoch, paused, force, now: systemClock.now() }),
     );
     const before = registry && (await adoptStore(registry, storeId));
-    const server = serverOf(config);
-    if (server !== undefined) forgetTimelines(server, config.dataDir);
     return { ...adopted, storeId, before };
   };
   return (await withZooKeeper(config, log, adopt)) ?? adopt();
@@ -383,41 +376,22 @@ export async function adoptStoreOf(
  * TRACKERS_RUNNING.
  */
 export async function copyStoreOf(config: JobTrackerConfig, log: Logger): Promise<Copied> {
-  const { cluster, dataDir, lockWait, postgresPooled: pooled, acceptOff } = config;
-  const url = postgresUrlOf(config);
-  if (url === undefined)
+  if (config.postgresUrl === undefined)
     throw new LtsError('CONFIG_INVALID', 'name the target of the copy with --store postgres and --postgres-url');
   refuseTrackers((await trackersInZooKeeper(config, log)) ?? []);
-  loadTimelines(serverName(url), dataDir);
-  const lock = lockAlone(dataDir);
+  const lock = lockAlone(config.dataDir);
   try {
-    const wanted = {
-      cluster,
-      partitions: partitionsOf({ ...config, store: 'postgres' }),
-      requireSyncReplica: config.requireSyncReplica,
-      acceptOff,
-      keeps: { retentionMs: config.retention, maxBytes: config.retentionSize },
-    };
-    const source = { file: join(dataDir, 'queue.db'), cluster, lockWaitMs: lockWait };
-    return await copyStore(source, { url, pooled, wanted }, systemClock);
+    return await (await postgresOf(config)).copyFrom(sqliteFileOf(config), config.lockWait, partitionsOf(config));
   } finally {
     lock.release();
   }
 }
 
-function createRegistry(config: JobTrackerConfig, log: Logger, clock: Clock): Registry {
-  const { postgresPooled: pooled, sessionTimeout: sessionTimeoutMs } = config;
-  const url = postgresUrlOf(config);
-  if (config.registry === 'postgres' && url !== undefined)
-    return new PostgresRegistry({
-      url,
-      pooled,
-      who: config.nodeId ?? String(process.pid),
-      sessionTimeoutMs,
-      log,
-      clock,
-    });
+async function createRegistry(config: JobTrackerConfig, log: Logger, clock: Clock): Promise<Registry> {
+  const { sessionTimeout: sessionTimeoutMs } = config;
+  if (config.registry === 'postgres') return (await postgresOf(config, clock)).registry(sessionTimeoutMs, log);
   if (config.zookeeper === undefined) return new LocalRegistry(undefined, log);
+  const { ZooKeeperRegistry } = await import('../../shared/registry/registries/zookeeper/zookeeper-registry.js');
   return new ZooKeeperRegistry({
     connect: config.zookeeper,
     tls: config.zookeeperTls,

@@ -103,7 +103,13 @@ export const jobTrackerSettings = defineSettings(
       schema: bool(),
       default: false,
       description:
-        'Set this if the address is that of a pooler in transaction mode (pgbouncer), which refuses session options. The time limits of the PostgreSQL server are then not set.',
+        'Treat the address as that of a pooler in transaction mode (pgbouncer), which is otherwise recognized. The time limits of the PostgreSQL server are then not set.',
+    },
+    postgresFixedSchema: {
+      schema: bool(),
+      default: false,
+      description:
+        'Run no DDL, as logical replication and roles without that right need. Only `lts store migrate` then changes the schema, and old runs are deleted row by row.',
     },
     requireSyncReplica: {
       schema: bool(),
@@ -249,8 +255,20 @@ function checkRegistry({ registry, zookeeper, store }: RegistrySettings & { stor
     refuse('is given with --zookeeper or LTS_ZOOKEEPER; remove one of them');
 }
 
+interface StoreSettings {
+  store: string;
+  postgresUrl: string | undefined;
+  postgresFixedSchema: boolean;
+  retentionSize: number | undefined;
+}
+
 /** Requires the store and its address together. With only one of them, jobs would go to an unexpected store. */
-export function checkStore({ store, postgresUrl }: { store: string; postgresUrl: string | undefined }): void {
+export function checkStore({ store, postgresUrl, postgresFixedSchema, retentionSize }: StoreSettings): void {
+  if (postgresFixedSchema && retentionSize !== undefined)
+    throw new LtsError(
+      'CONFIG_INVALID',
+      'retentionSize: drops tables, which postgresFixedSchema forbids; remove one of them',
+    );
   if (store === 'postgres' && postgresUrl === undefined)
     throw new LtsError(
       'CONFIG_INVALID',

@@ -9,7 +9,7 @@ import { type RunningConsole, startConsole } from '../console/app.js';
 import { consoleSettings } from '../console/config.js';
 import { type RunningJobClient, startJobClient } from '../job-client/app.js';
 import { jobClientSettings } from '../job-client/config.js';
-import { type RunningJobTracker, startJobTracker } from '../job-tracker/app.js';
+import { type JobTrackerDeps, type RunningJobTracker, startJobTracker } from '../job-tracker/app.js';
 import { jobTrackerSettings } from '../job-tracker/config.js';
 import { startAgent, startTaskTracker } from '../task-tracker/app.js';
 import { agentSettings, taskTrackerSettings } from '../task-tracker/config.js';
@@ -40,6 +40,9 @@ export interface RunningStandalone {
   drain(): Promise<void>;
 }
 
+/** The options of a tracker that runs in an application. */
+export type Embedding = Pick<JobTrackerDeps, 'draining' | 'replica'>;
+
 /** Returns the access folder of a service. Each has its own, as in a cluster. */
 function accessOf({ access }: StandaloneConfig, service: string): { access?: string } {
   return access === undefined ? {} : { access: join(access, service) };
@@ -53,11 +56,11 @@ async function startTracker(
   config: StandaloneConfig,
   log: Logger,
   defaultConsoleUrl: () => string,
-  exclusive: boolean,
+  embedding: Embedding,
 ): Promise<RunningJobTracker> {
   const own = { listen: config.trackerListen, advertise: config.trackerAdvertise, ...accessOf(config, 'tracker') };
   const settings = settingsFor(jobTrackerSettings, config, own);
-  const deps = { log: log.child({ part: 'job-tracker' }), defaultConsoleUrl, exclusive };
+  const deps = { log: log.child({ part: 'job-tracker' }), defaultConsoleUrl, ...embedding };
   try {
     return await startJobTracker(settings, deps);
   } catch (error) {
@@ -106,10 +109,10 @@ export async function startServers(
   config: StandaloneConfig,
   log: Logger,
   started: Started,
-  { exclusive = false } = {},
+  embedding: Embedding = {},
 ): Promise<RunningServers> {
   let linkedUrl = '';
-  const tracker = started.add(await startTracker(config, log, () => linkedUrl, exclusive));
+  const tracker = started.add(await startTracker(config, log, () => linkedUrl, embedding));
   const own = { trackers: [parseAddress(tracker.address) ?? config.trackerListen], ...accessOf(config, 'gateway') };
   const gateway = started.add(
     await startJobClient(settingsFor(jobClientSettings, config, own), { log: log.child({ part: 'job-client' }) }),

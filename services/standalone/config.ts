@@ -74,6 +74,7 @@ export const standaloneSettings = defineSettings(
     postgresUrl: tracker.postgresUrl,
     postgresPasswordFile: tracker.postgresPasswordFile,
     postgresPooled: tracker.postgresPooled,
+    postgresFixedSchema: tracker.postgresFixedSchema,
     requireSyncReplica: tracker.requireSyncReplica,
     acceptOff: tracker.acceptOff,
     partitions: tracker.partitions,

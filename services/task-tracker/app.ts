@@ -99,7 +99,7 @@ export async function startAgent(
   const { group, cut: cutTypes } = config;
   const own = group && (await startTaskTracker({ ...config, group, runners: onlyWorkflows, cutTypes }, deps));
   if (own && config.coordinate === 'none') return own;
-  const shared = (await import('./start-coordinator.js')).startCoordinator(config, deps.log);
+  const shared = await (await import('./start-coordinator.js')).startCoordinator(config, deps.log);
   if (!own) return shared;
   const drain = async (): Promise<void> => void (await Promise.all([own.drain(), shared.drain()]));
   return { ...own, lines: [...own.lines, ...shared.lines], drain };

@@ -11,7 +11,7 @@ import { systemClock } from '../../shared/time/clock.js';
 import type { AgentConfig } from './config.js';
 import { CoordinatedGroups } from './coordinated-groups.js';
 import { onlyWorkflows } from './run/runner-table.js';
-import { clusterWatchOf } from './session/cluster-watch.js';
+import { clusterWatchOf, loadZooKeeper } from './session/cluster-watch.js';
 import { TaskTracker } from './task-tracker.js';
 
 /** The running coordinator of the groups of `--coordinate`. */
@@ -23,11 +23,12 @@ export interface RunningCoordinator {
 }
 
 /** Starts to coordinate groups. Their workflows keep all state in the store, so this needs no FailStore. */
-export function startCoordinator(config: AgentConfig, log: Logger): RunningCoordinator {
+export async function startCoordinator(config: AgentConfig, log: Logger): Promise<RunningCoordinator> {
   const { access, coordinate, dataDir, zookeeper, zookeeperTls, zookeeperLogin, cluster, namespace = '' } = config;
   const groups = new GroupSet(coordinate === 'none' ? [] : coordinate.map((each) => inNamespace(namespace, each)));
   const nodeId = `coordinator-${(config.nodeId ?? `${hostname()}-${randomBytes(4).toString('hex')}`).slice(-100)}`;
   const trackers = config.trackers.map(formatAddress);
+  if (zookeeper !== undefined) await loadZooKeeper();
   const { owners, close } = clusterWatchOf({ ...config, trackers }, log, systemClock)();
   const coordinator = { max_runs: config.maxCoordinated, other_groups: access === undefined || config.crossGroupSteps };
   const workerFor = (nodeGroup: string): TaskTracker | undefined => {

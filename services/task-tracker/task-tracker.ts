@@ -1,7 +1,7 @@
 import { checkCallerFolder } from '../../shared/access/access-folder.js';
 import { watchFolder } from '../../shared/access/access-warnings.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
-import { clockFor, isInProcess } from '../../shared/grpc/in-process.js';
+import { accessFor, clockFor, isInProcess } from '../../shared/grpc/in-process.js';
 import { newId } from '../../shared/ids.js';
 import { type Logger, loggerOf } from '../../shared/log/logger.js';
 import { type MasterListener, type Mastership, notifyListeners } from '../../shared/master/master-lease.js';
@@ -13,7 +13,6 @@ import { withDeadline } from '../../shared/time/deadline.js';
 import { Tracer } from '../../shared/trace/open-telemetry.js';
 import { announcedTags } from './announced-tags.js';
 import { OwnerCalls } from './parts/owner-calls.js';
-import { builtInRunners } from './built-in/built-in-runners.js';
 import { readConnections } from '../../shared/calls/connections.js';
 import { ReportBuffer } from './report/report-buffer.js';
 import { loadRunners, loadTracing, runnersUrl } from './run/load-runners.js';
@@ -71,6 +70,7 @@ export class TaskTracker {
   #nodeId = '';
   #mastership: Mastership = { master: false, nodeId: '', token: 0 };
   readonly #calls: OwnerCalls;
+  readonly #access: string | undefined;
   readonly #masterListeners = new Set<MasterListener>();
   #draining: Promise<void> | undefined;
   #failure: LtsError | undefined;
@@ -81,7 +81,8 @@ export class TaskTracker {
     this.#log = loggerOf(options.log);
     this.#clock = clockFor(this.#options.trackers);
     this.incarnation = newId(this.#clock.now());
-    this.#calls = new OwnerCalls('', this.#clock, this.#options.access);
+    this.#access = this.#options.access ?? accessFor(this.#options.trackers);
+    this.#calls = new OwnerCalls('', this.#clock, this.#access);
   }
 
   /** Name of this node; empty before start() has resolved. */
@@ -160,12 +161,10 @@ export class TaskTracker {
     // The time of a test does not reach other threads.
     const threads =
       url && !clock.test ? new ThreadRunners({ ...shared, url, onStopError: this.#onStopError }) : undefined;
-    const builtIn = builtInRunners(allow, {
-      ...settings,
-      secrets,
-      connections: connections === undefined ? [] : readConnections(connections),
-      clock: systemClock,
-    });
+    const routes = connections === undefined ? [] : readConnections(connections);
+    const allowsAny = Object.values({ ...allow }).some((list) => list?.length);
+    const { builtInRunners } = allowsAny ? await import('./built-in/built-in-runners.js') : {};
+    const builtIn = builtInRunners?.(allow, { ...settings, secrets, connections: routes, clock: systemClock }) ?? {};
     const inThread = clock.test ? onThisThread : threads?.perform.bind(threads);
     const table = makeRunnerTable(runners, inThread, builtIn);
     const api = tracing ?? (url === undefined ? undefined : await loadTracing(url));
@@ -186,7 +185,7 @@ export class TaskTracker {
       onEnd: (run) => this.#onEnd(run),
     }));
     this.#testWatch = clock.test?.watch(() => pool.busy());
-    const links = { claims: claims.shared, directLog: directLogOf(this.#log) };
+    const links = { claims: claims.shared, directLog: directLogOf(this.#log), access: this.#access };
     this.#thread = open(
       { ...settings, ...links, tags, incarnation: this.incarnation, types: table.types, version },
       { take: (message) => this.#take(message), died: (error) => this.#died(error) },
@@ -210,10 +209,11 @@ export class TaskTracker {
 
   /** Chooses the thread of the streams. Throws CONFIG_INVALID if a bundle lacks the file that it would start from. */
   #streamOpener(): () => Promise<OpenStream> {
-    const { streamThread, trackers } = this.#options;
-    if (!streamThread || trackers.some(isInProcess))
+    const { streamThread, trackers, zookeeper } = this.#options;
+    if (!streamThread || trackers.some(isInProcess) || accessFor(trackers) !== undefined)
       return async () => {
         const { InlineStream } = await import('./session/inline-stream.js');
+        if (zookeeper !== undefined) await (await import('./session/cluster-watch.js')).loadZooKeeper();
         return (settings, listener) => new InlineStream(settings, this.#clock, listener);
       };
     if (isBundled)

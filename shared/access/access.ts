@@ -29,6 +29,12 @@ export function channelAccess(folder: string): ChannelCredentials {
   return made;
 }
 
+/** Lets a name stand for an access folder whose certificates are in memory, and which has no token. */
+export function nameAccess(name: string, certificates: experimental.CertificateProvider): void {
+  const made = experimental.createCertificateProviderChannelCredentials(certificates, certificates);
+  for (const known of [credentialsByFolder, tlsByFolder]) known.set(name, made);
+}
+
 /** Returns credentials with TLS alone, for a caller that forwards the tokens of others. Throws CONFIG_INVALID. */
 export function tlsOnly(folder: string): ChannelCredentials {
   const known = tlsByFolder.get(folder);

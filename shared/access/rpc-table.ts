@@ -226,6 +226,7 @@ const rows: RpcRows = {
     scope: { ...groupScope, list: { problems: (problem) => problem.node_group || undefined } },
   },
   'AlertService/ListNotices': { ...readRow, scope: 'cluster' },
+  'AlertService/AcknowledgeRewind': { ...operateRow, scope: 'cluster', target: ['subject'] },
   'AlertService/TestChannel': { ...administerRow, effect: 'change', target: ['name'], timeoutMs: 15_000 },
 
   'FailStoreService/ListEntries': { ...readRow, scope: { list: { entries: groupOfEntry } }, route: 'gateway' },

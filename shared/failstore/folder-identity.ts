@@ -1,5 +1,6 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { accessFor, inProcessHost } from '../grpc/in-process.js';
 
 /** Identifies the nodes that take over each other's stores: only those of the same scope do. */
 export interface StoreScope {
@@ -60,6 +61,8 @@ export function readIdentity(folder: string): FolderIdentity | undefined {
 
 /** The servers of a ZooKeeper connection string, each with its path; without one the addresses of the trackers. */
 export function endpointsOf(trackers: readonly string[], zookeeper: string | undefined): string[] {
+  // A replica may have another address at each start.
+  if (accessFor(trackers) !== undefined) return [inProcessHost];
   if (zookeeper === undefined) return [...trackers];
   const slash = zookeeper.indexOf('/');
   const [servers, path] = slash < 0 ? [zookeeper, ''] : [zookeeper.slice(0, slash), zookeeper.slice(slash)];

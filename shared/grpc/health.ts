@@ -1,5 +1,6 @@
 import type { Server } from '@grpc/grpc-js';
-import { HealthImplementation } from 'grpc-health-check';
+import type { HealthImplementation } from 'grpc-health-check';
+import { loadHealthCheck } from '../on-demand.cjs';
 
 /** The service name for readiness: the node accepts work, or was drained on purpose. */
 export const readyService = 'ready';
@@ -9,16 +10,13 @@ export const readyService = 'ready';
  * rolling starts.
  */
 export class Health {
-  readonly #implementation: HealthImplementation;
+  #implementation: HealthImplementation | undefined;
   readonly #services: readonly string[];
+  #isServing = false;
   #isReady = false;
 
   constructor(services: readonly string[]) {
     this.#services = services;
-    const all = [...services, readyService];
-    this.#implementation = new HealthImplementation(
-      Object.fromEntries([['', 'SERVING'], ...all.map((service) => [service, 'NOT_SERVING'])]),
-    );
   }
 
   /** The reason why "ready" is not SERVING, or the empty text. */
@@ -29,13 +27,15 @@ export class Health {
   }
 
   addTo(server: Pick<Server, 'addService'>): void {
+    this.#implementation ??= new (loadHealthCheck().HealthImplementation)({ '': 'SERVING' });
+    this.setServing(this.#isServing, this.#isReady);
     this.#implementation.addToServer(server);
   }
 
   /** Sets all services at once; "" stays SERVING. */
   setServing(serving: boolean, ready = serving): void {
-    this.#isReady = ready;
-    for (const service of this.#services) this.#implementation.setStatus(service, serving ? 'SERVING' : 'NOT_SERVING');
-    this.#implementation.setStatus(readyService, ready ? 'SERVING' : 'NOT_SERVING');
+    [this.#isServing, this.#isReady] = [serving, ready];
+    for (const service of this.#services) this.#implementation?.setStatus(service, serving ? 'SERVING' : 'NOT_SERVING');
+    this.#implementation?.setStatus(readyService, ready ? 'SERVING' : 'NOT_SERVING');
   }
 }

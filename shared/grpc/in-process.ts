@@ -22,3 +22,11 @@ export function isInProcess(address: string): boolean {
 export function clockFor(trackers: readonly string[] | undefined): Clock {
   return inProcessPeers.get(trackers?.[0] ?? '')?.clock ?? systemClock;
 }
+
+/** The names of the credentials of this thread's replicas, by the addresses of their trackers. See `nameAccess`. */
+export const replicaAccess = new Map<string, string>();
+
+/** Returns the access for a client of these trackers, if the first is that of a replica in this thread. */
+export function accessFor(trackers: readonly string[] | undefined): string | undefined {
+  return replicaAccess.get(trackers?.[0] ?? '');
+}

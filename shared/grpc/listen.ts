@@ -1,4 +1,4 @@
-import { createServer as createNetServer } from 'node:net';
+import { type AddressInfo, createServer as createNetServer } from 'node:net';
 import { logVerbosity, Server, ServerCredentials, setLogVerbosity } from '@grpc/grpc-js';
 import type { Address } from '../config/address.js';
 import { LtsError } from '../errors/lts-error.js';
@@ -42,11 +42,18 @@ export function cannotListen(host: string, port: number, error: Error): LtsError
 
 /** Rejects with CONFIG_INVALID if the address is not free now. Lets a service fail before it starts other work. */
 export async function requireFree(host: string, port: number): Promise<void> {
-  if (port === 0) return;
+  if (port !== 0) await freePort(host, port);
+}
+
+/** Returns the port if it is free now, or any free one for 0. Rejects with CONFIG_INVALID. */
+export function freePort(host: string, port: number): Promise<number> {
   const probe = createNetServer();
-  await new Promise<void>((resolve, reject) => {
+  return new Promise((resolve, reject) => {
     probe.once('error', (error) => reject(cannotListen(host, port, error)));
-    probe.listen({ host, port, exclusive: true }, () => probe.close(() => resolve()));
+    probe.listen({ host, port, exclusive: true }, () => {
+      const bound = (probe.address() as AddressInfo).port;
+      probe.close(() => resolve(bound));
+    });
   });
 }
 

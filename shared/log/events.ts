@@ -82,6 +82,8 @@ export const events = {
   'stream.lost': 'A stream to a tracker is lost; the node reconnects.',
   'tracker.missing':
     'No JobTracker answers. The line has the addresses that were tried, each with the reason. Logged after 3 s and then every 30 s; `stream.connected` follows when one answers.',
+  'replica.unreachable':
+    'This replica cannot reach another, so it can neither submit to the groups of that one nor run their jobs. Open the port between them, or set `replicas.host`.',
   'clock.jumped': 'The clock of the store jumped; timers were set again.',
   'clock.apart': 'The clock of a worker differs by more than 5 s from the clock of the store: synchronise it by NTP.',
   'tzdata.apart': 'Trackers of the cluster use different time zone rules: run the same release of Node.js on all.',

@@ -6,6 +6,7 @@ import type { LogFields, Logger } from './logger.js';
 /** Warnings that last until somebody acts. All errors do. */
 const lasting: ReadonlySet<LogEvent> = new Set<LogEvent>([
   'tracker.missing',
+  'replica.unreachable',
   'runner.idle',
   'job.warning',
   'outbox.old',
@@ -13,6 +14,10 @@ const lasting: ReadonlySet<LogEvent> = new Set<LogEvent>([
   'failstore.left',
   'hook.failed',
 ]);
+
+/** A store that has never opened may have a wrong address. Its later failures pass. */
+const isLasting = (event: LogEvent, fields?: LogFields): boolean =>
+  lasting.has(event) || (event === 'store.failed' && fields?.['operation'] === 'open');
 
 /** Time without a trouble after which it counts as a new one. */
 const quietMs = 600_000;
@@ -57,7 +62,7 @@ export function warningLogger(): Logger {
   const logger: Logger = {
     debug: () => undefined,
     info: () => undefined,
-    warn: (event, fields) => void (lasting.has(event) && emit(event, fields)),
+    warn: (event, fields) => void (isLasting(event, fields) && emit(event, fields)),
     error: emit,
     child: () => logger,
   };

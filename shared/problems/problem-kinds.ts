@@ -38,6 +38,7 @@ export const goneKeptMs = 86_400_000;
 export const problemKinds = {
   STORE_AWAY: critical(30_000),
   STORE_REWOUND: critical(0),
+  STORE_MOVED: warning(),
   REGISTRY_AWAY: { ...critical(minuteMs), mutes: ['TRACKER_GONE'] },
   PARTITION_UNOWNED: critical(minuteMs),
   PARTITION_SILENT: warning(90_000),
@@ -46,6 +47,7 @@ export const problemKinds = {
   CHORE_FAILS: warning(),
   ACKS_NOT_DURABLE: warning(),
   ACKS_NOT_REPLICATED: warning(),
+  REPLICA_ASYNC: { severity: 'info' },
   LONG_SNAPSHOT: warning(),
   CLOCK_OFFSET: { ...warning(), flaps },
   CLOCK_JUMPED: warning(),

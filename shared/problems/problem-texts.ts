@@ -42,6 +42,8 @@ const headlines: Record<ProblemKindName, readonly [Headline, Headline]> = {
   CHORE_FAILS: ['Maintenance of the store keeps failing', '存储的维护工作持续失败'],
   ACKS_NOT_DURABLE: ['A crash of the database can lose accepted jobs', '数据库崩溃可能丢失已接受的任务'],
   ACKS_NOT_REPLICATED: ['A failover of the database can lose accepted jobs', '数据库故障转移可能丢失已接受的任务'],
+  REPLICA_ASYNC: ['The database has only asynchronous replicas', '数据库只有异步副本'],
+  STORE_MOVED: ['The store has moved to another server', '存储已迁移到另一台服务器'],
   STORE_REWOUND: ['The store went back in time', '存储已回退到较早的状态'],
   LONG_SNAPSHOT: ['An old snapshot in the database slows the queues', '数据库中的旧快照拖慢了队列'],
   CLOCK_OFFSET: ['The clocks of a tracker and the store differ', 'JobTracker 与存储的时钟不一致'],

@@ -12,6 +12,7 @@ import { consoleCosts } from './scenarios/console.js';
 import { failover } from './scenarios/failover.js';
 import { growth } from './scenarios/growth.js';
 import { groups } from './scenarios/groups.js';
+import { embeddedStart } from './scenarios/embedded-start.js';
 import { imports } from './scenarios/imports.js';
 import { latency } from './scenarios/latency.js';
 import { application, backlog, manyWorkers, results } from './scenarios/loads.js';
@@ -50,6 +51,7 @@ const scenarios: Record<ScenarioName, (options: Options) => Promise<Report>> = {
   backlog: (options) => compare(backlog, options),
   workers: (options) => compare(manyWorkers, options),
   imports,
+  embedded: embeddedStart,
 };
 
 /** Installs the servers of other job systems, which no test needs. */

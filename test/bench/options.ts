@@ -7,7 +7,7 @@ export const usage = `npm run bench -- --scenario NAME [options]
   --scenario NAME   application: single jobs of 10 ms and 2 KB, with two log lines and a result each;
                     results: callers who submit a job of 10 ms and wait for its result;
                     backlog: how fast a worker drains a queue; workers: 500 workers of two slots;
-                    imports: how long the libraries take to load;
+                    imports: how long the libraries take to load; embedded: start time and idle memory of Scheduler.start;
                     throughput: all jobs as fast as they go; latency: one at a time, idle in between;
                     groups: how long a free slot waits, with many groups and with one, and what limit keys cost;
                     failover: how long groups pause when an owner is killed or leaves, and when the store is away;
@@ -81,6 +81,7 @@ export const scenarioNames = [
   'backlog',
   'workers',
   'imports',
+  'embedded',
 ] as const;
 export type ScenarioName = (typeof scenarioNames)[number];
 
@@ -187,6 +188,7 @@ const usualJobs = {
   backlog: 100_000,
   workers: 20_000,
   imports: 0,
+  embedded: 0,
 } as const;
 const comparedScenarios: readonly ScenarioName[] = [
   'throughput',
@@ -270,7 +272,7 @@ export function readOptions(args: string[]): Options | undefined {
     rounds: number(
       'rounds',
       values.rounds,
-      scenario === 'imports' ? 15 : compared || scenario === 'console' ? 3 : 1,
+      scenario === 'imports' || scenario === 'embedded' ? 15 : compared || scenario === 'console' ? 3 : 1,
       1,
       scenario === 'timers' || scenario === 'waiting' || scenario === 'growth' ? 1 : 100,
     ),
@@ -313,7 +315,12 @@ function refuseForeignOptions(scenario: ScenarioName, values: Partial<Record<key
   refuseForeign(scenario, values, 'throughput', scenario === 'results' ? ['batch'] : ['batch', 'in-flight']);
   refuseForeign(scenario, values, 'failover', ['registry']);
   if (!comparedScenarios.includes(scenario))
-    refuseForeign(scenario, values, 'throughput', ['warm-up', 'release', 'peer']);
+    refuseForeign(
+      scenario,
+      values,
+      'throughput',
+      scenario === 'embedded' ? ['warm-up', 'peer'] : ['warm-up', 'release', 'peer'],
+    );
   if (![...comparedScenarios, 'pollers', 'subtasks', 'workflows'].includes(scenario))
     refuseForeign(scenario, values, 'throughput', ['delay', 'store-delay']);
   refuseForeign(scenario, values, 'groups', ['part', 'keyed-jobs', 'beside']);

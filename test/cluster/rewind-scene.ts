@@ -78,7 +78,9 @@ export class RewindScene {
       '--target',
       (await this.cluster.owner()).address,
     ]);
-    return (JSON.parse(out) as ListedProblem[]).filter(({ kind }) => kind === 'STORE_REWOUND');
+    return (JSON.parse(out) as ListedProblem[]).filter(
+      ({ kind }) => kind === 'STORE_REWOUND' || kind === 'STORE_MOVED',
+    );
   }
 }
 
@@ -99,10 +101,15 @@ export async function expectNoAttemptRepeated(scene: RewindScene): Promise<void>
 }
 
 /** Waits for the problem, and checks that it names a time in this range. */
-export async function expectProblem(scene: RewindScene, from: number, until: number): Promise<void> {
+export async function expectProblem(
+  scene: RewindScene,
+  from: number,
+  until: number,
+  severity = 'critical',
+): Promise<void> {
   const listed = (): Promise<ListedProblem[] | false> => scene.rewindProblems().then((all) => all.length > 0 && all);
   const problems = await eventually(listed, { everyMs: 500, what: 'STORE_REWOUND is listed' });
-  expect(problems).toMatchObject([{ severity: 'critical' }]);
+  expect(problems).toMatchObject([{ severity }]);
   const named = Date.parse(/commit is of (\S+Z)/.exec(problems[0]?.cause ?? '')?.[1] ?? '');
   expect(named).toBeGreaterThanOrEqual(from);
   expect(named).toBeLessThanOrEqual(until);

@@ -47,17 +47,18 @@ const dataOf = ({ cluster }: RewindScene): string => join(cluster.folder, 'store
 const recordOf = (scene: RewindScene): string => join(dataOf(scene), 'postgres-timelines');
 const tasks = (name: string): string[] => Array.from({ length: 60 }, (_, i) => `${name}${i}`);
 
-async function expectCommandsRefused(scene: RewindScene, store: readonly string[]): Promise<void> {
+async function expectCommandsRefused(scene: RewindScene, store: readonly string[], isMarked = false): Promise<void> {
   const check = await lts(['store', 'check', ...store]);
   expect([check.code, check.out]).toEqual([1, expect.stringMatching(/problem.*former primary/)]);
   const registry = scene.cluster.zookeeper ? 'zookeeper' : 'postgres';
-  const changes = [['migrate'], ['acknowledge'], ['set-registry', '--registry', registry], ['adopt', '--paused']];
+  const changes = [['migrate'], ['acknowledge'], ['set-registry', '--registry', registry]];
+  if (isMarked) changes.push(['adopt', '--paused']);
   for (const command of [['backup', '--file', join(dataOf(scene), 'dump')], ...changes]) {
     const { code, err } = await lts(['store', ...command, ...store]);
     expect([command, code === 0, err]).toEqual([
       command,
       false,
-      expect.stringMatching(/former primary.*adopt --force/),
+      expect.stringMatching(isMarked ? /former primary.*adopt --force/ : /former primary.*adopt(?! --force)/),
     ]);
   }
 }
@@ -190,7 +191,7 @@ describe('a replica that lags is promoted', () => {
     expect([status.owned, status.store_message]).toEqual([[], expect.stringContaining('lts store adopt')]);
     await tracker.kill();
     const store = ['--store', 'postgres', '--postgres-url', pair.url, '--data-dir', dataOf(scene)];
-    await expectCommandsRefused(scene, store);
+    await expectCommandsRefused(scene, store, true);
     await lts(['store', 'adopt', ...store, '--registry', 'postgres', '--force']);
     await tracker.start();
     await expectGreaterToken(scene, 'on-the-former');
@@ -241,11 +242,11 @@ describe('a replica that lags is promoted', () => {
     await pair.standby.kill('SIGQUIT');
     await pair.primary.restart();
     const store = ['--store', 'postgres', '--postgres-url', pair.url, '--data-dir', dataOf(scene)];
-    const adopt = ['store', 'adopt', '--force', ...store, '--zookeeper', scene.cluster.registry ?? ''];
+    const adopt = ['store', 'adopt', ...store, '--zookeeper', scene.cluster.registry ?? ''];
     await runSql(pair.primary.url, 'ALTER TABLE lts.ownership ADD CONSTRAINT broken CHECK (false) NOT VALID');
-    expect([(await lts(adopt)).code === 0, existsSync(recordOf(scene))]).toEqual([false, true]);
+    expect([(await lts(adopt)).code === 0, (await lts(['store', 'check', ...store])).code]).toEqual([false, 1]);
     await runSql(pair.primary.url, 'ALTER TABLE lts.ownership DROP CONSTRAINT broken');
-    expect([(await lts(adopt)).code, existsSync(recordOf(scene))]).toEqual([0, false]);
+    expect((await lts(adopt)).code).toBe(0);
     expect((await lts(['store', 'check', ...store])).code).toBe(0);
     await tracker.start();
     await expectGreaterToken(scene, 'on-the-former');
@@ -270,7 +271,7 @@ describe('a replica that lags is promoted', () => {
       await tracker.kill();
       await failOver();
       await tracker.start();
-      await expectProblem(scene, from, until);
+      await expectProblem(scene, from, until, kind === 'synchronous' ? 'critical' : 'warning');
       expect((await tracker.admin.instances()).map(({ job }) => job?.task_id)).toEqual(['kept']);
     },
   );

@@ -3,6 +3,8 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Scheduler } from '../../services/embedded/index.js';
 import { newId } from '../../shared/ids.js';
@@ -10,6 +12,7 @@ import { eventually } from '../kit/eventually.js';
 import { openDatabase, type OutboxDatabase } from '../kit/outbox-database.js';
 import { type PgBouncer, startPgBouncer } from '../kit/pgbouncer.js';
 import { type Postgres, startPostgres } from '../kit/postgres.js';
+import { runSql } from '../kit/replica-pair.js';
 
 let folder: string;
 let postgres: Postgres;
@@ -19,7 +22,7 @@ let db: OutboxDatabase;
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'one-process-'));
   postgres = await startPostgres();
-  pooler = await startPgBouncer(postgres);
+  pooler = await startPgBouncer(postgres, 'admin_users = postgres');
   db = openDatabase(postgres.url);
 });
 afterAll(async () => {
@@ -29,13 +32,12 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-const refusal = { reason: 'STORE_LOCKED', message: expect.stringContaining('the scheduler of another process') };
+const refusal = { reason: 'STORE_LOCKED', message: expect.stringContaining('replicas: true') };
 const anyPorts = { listen: '127.0.0.1:0', trackerListen: '127.0.0.1:0', consoleListen: '127.0.0.1:0' };
 
-const settingsOf = (postgresPooled: boolean): Record<string, unknown> => ({
+const settingsOf = (isPooled: boolean): Record<string, unknown> => ({
   store: 'postgres',
-  postgresUrl: postgresPooled ? pooler.urlOf(postgres.url) : postgres.url,
-  postgresPooled,
+  postgresUrl: isPooled ? pooler.urlOf(postgres.url) : postgres.url,
   lockWait: '100ms',
   ...anyPorts,
 });
@@ -71,7 +73,10 @@ describe.each([false, true])('embedded schedulers on one PostgreSQL (pooled: %s)
     await untilLocks(0);
     const first = await start(settingsOf(isPooled));
     await bill(first);
-    await db.query("SELECT pg_terminate_backend(pid, 60000) FROM pg_locks WHERE objid = x'6c747365'::int", []);
+    await db.query(
+      "SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE application_name LIKE 'lts/lock/%'",
+      [],
+    );
     await expect(start(settingsOf(isPooled))).rejects.toMatchObject(refusal);
     expect(await bill(first)).toBe('billed');
   });
@@ -88,6 +93,54 @@ describe.each([false, true])('embedded schedulers on one PostgreSQL (pooled: %s)
     former.kill('SIGKILL');
     expect(await bill(await start(settings))).toBe('billed');
   });
+});
+
+it.each(['sqlite', 'postgres'])('a scheduler on %s waits beyond lockWait while the first one drains', async (store) => {
+  const options = {
+    dataDir: join(folder, newId()),
+    settings: store === 'sqlite' ? {} : settingsOf(true),
+    log: false as const,
+  };
+  let finish: (() => void) | undefined;
+  const runners = { hold: () => new Promise<void>((resolve) => (finish = resolve)) };
+  const first = await Scheduler.start({ ...options, workers: [{ nodeGroup: 'slow', runners, graceMs: 180_000 }] });
+  onTestFinished(() => first.drain());
+  onTestFinished(() => finish?.());
+  await first.client.submit({ task_id: 'held', node_group: 'slow', type: 'hold' });
+  await eventually(() => finish);
+  await expect(Scheduler.start(options)).rejects.toMatchObject(refusal);
+  void first.drain();
+  const second = Scheduler.start(options);
+  expect(await Promise.race([second, sleep(1_500, 'waits')])).toBe('waits');
+  finish?.();
+  const next = await second;
+  onTestFinished(() => next.drain());
+  const { instances } = await eventually(() => next.client.list({ node_group: 'slow' }));
+  expect(instances).toMatchObject([{ state: 'INSTANCE_STATE_SUCCEEDED', attempt: 1 }]);
+});
+
+it('a scheduler opens no port, and lets its pooler pause', async () => {
+  const ports = (): number => process.getActiveResourcesInfo().filter((kind) => kind === 'TCPServerWrap').length;
+  const before = ports();
+  const lts = await start(settingsOf(true));
+  await bill(lts);
+  expect(ports()).toBeLessThanOrEqual(before);
+  for (const command of ['PAUSE', 'RESUME'])
+    await runSql(new URL('/pgbouncer', pooler.urlOf(postgres.url)).href, command);
+  expect(await bill(lts)).toBe('billed');
+});
+
+it('the lock of 0.23.0 refuses a scheduler before that changes the schema', async () => {
+  await runSql(postgres.url, 'CREATE DATABASE older');
+  const url = new URL('/older', postgres.url).href;
+  const holder = new pg.Client({ connectionString: url });
+  await holder.connect();
+  await holder.query("BEGIN; SELECT pg_advisory_xact_lock(x'6c747365'::int)");
+  for (const postgresUrl of [url, pooler.urlOf(url)])
+    await expect(start({ ...settingsOf(false), postgresUrl })).rejects.toMatchObject(refusal);
+  expect(await runSql(url, "SELECT to_regnamespace('lts') AS schema")).toEqual([{ schema: null }]);
+  await holder.end();
+  expect(await bill(await start({ ...settingsOf(false), postgresUrl: url, lockWait: '2m' }))).toBe('billed');
 });
 
 it('one of two schedulers that start before their database works, and has the lock again after its restart', async () => {

@@ -11,6 +11,8 @@ import { EndStreams } from '../../../shared/grpc/end-streams.js';
 import { createHandlers, type Handlers } from '../../../shared/grpc/handlers.js';
 import { Health } from '../../../shared/grpc/health.js';
 import { isLoopback } from '../../../shared/grpc/listen.js';
+import { formatAddress } from '../../../shared/config/address.js';
+import { accessFor } from '../../../shared/grpc/in-process.js';
 import { exceptPlainText } from '../../../shared/grpc/plain-text.js';
 import { addReflection } from '../../../shared/grpc/reflection.js';
 import { SubmitStreams } from '../../../shared/grpc/submit-streams.js';
@@ -79,7 +81,14 @@ export function serve(
       contract.FailStoreService.service,
       failStoreService(handlers, deps.unsentJobs.store, () => deps.wakeDrain()),
     );
-  const workers = new RelayedWorkers({ router: deps.router, clock: deps.clock, access: config.access, log });
+  const replicaAccess = accessFor(config.trackers.map(formatAddress));
+  const workers = new RelayedWorkers({
+    router: deps.router,
+    clock: deps.clock,
+    access: config.access,
+    replicaAccess,
+    log,
+  });
   workers.addTo(server, handlers, accepting);
   const health = new Health(services);
   health.addTo(server);

@@ -35,6 +35,8 @@ export interface RelayDeps {
   router: Router;
   /** Folder with the certificates. Undefined means plain text. */
   access: string | undefined;
+  /** Access of the replica in which this gateway runs. It serves for all workers. */
+  replicaAccess?: string | undefined;
   clock: Clock;
   log: Logger;
 }
@@ -125,7 +127,10 @@ export class WorkRelay {
 
   /** Opens a connection of its own. A worker that came in plain text goes on in plain text, which the tracker may refuse. */
   #open(address: string): TrackerCall {
-    const client = openForwardingClient(address, callerOf(this.#worker) && this.#deps.access);
+    const client = openForwardingClient(
+      address,
+      this.#deps.replicaAccess ?? (callerOf(this.#worker) && this.#deps.access),
+    );
     const metadata = new Metadata();
     for (const token of this.#worker.metadata.get('authorization')) metadata.add('authorization', token);
     return client.makeBidiStreamRequest(work.path, sameBytes, sameBytes, metadata).once('status', () => client.close());

@@ -6,7 +6,6 @@ import { withDeadline } from '../../../shared/time/deadline.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { isOlder } from '../../../shared/older-releases.js';
 import type { AdoptedStore } from '../store/store-tools.js';
-import { forgetSharedTimelines } from './shared-timelines.js';
 import { storeDocument, storeNamedBy } from './store-identity.js';
 
 const answerTimeoutMs = 10_000;
@@ -43,7 +42,6 @@ export async function adoptStore(registry: Registry, storeId: string): Promise<s
   const known = await document.read();
   const before = known === null ? undefined : storeNamedBy(known.data);
   if (before !== storeId) await document.write(Buffer.from(storeId), known?.version ?? 'create');
-  await forgetSharedTimelines(registry);
   return before;
 }
 

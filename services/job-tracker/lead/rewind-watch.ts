@@ -40,7 +40,8 @@ const claimsForMs = 86_400_000;
  * probe is refused stores a record and raises all epochs in the same step, which fences everything that any tracker has
  * prepared from its old memory. `lts store adopt` does the same. A tracker that sees a new record drops its memory.
  *
- * A move alone is no loss. A loss is certain if a tracker misses its write. It is likely if no tracker was running, or if
+ * A move alone is no loss. A loss is certain if a tracker misses its write. It is unlikely if every owner had stopped
+ * cleanly: the store then lacks commits only if it has missed a later start too. It is likely after a dump, or if
  * a partition is taken from a holder that has not found its own, such as one that died with the server. With synchronous
  * replication, one holder that finds its write is enough; without any, that may have been turned off. Attempts from
  * before a loss are in doubt: one that its worker does not list may have run, so it is never sent again.
@@ -153,7 +154,7 @@ export class RewindWatch {
     const { wasSafe, ownWrite } = found;
     if (wasSafe && ownWrite === 'kept') return { ...event, loss: 'none' };
     const unconfirmed = owners.map(({ incarnation }) => incarnation);
-    if (ownWrite === 'none' && !unconfirmed.some(Boolean)) return { ...event, loss: 'likely' };
+    if (ownWrite === 'none' && !unconfirmed.some(Boolean)) return { ...event, loss: 'unlikely' };
     return { ...event, loss: 'none', unconfirmed, wasSafe };
   }
 

@@ -5,7 +5,7 @@ import type { Timelines } from '../store/rewinds.js';
 
 const path = 'timelines';
 
-/** The highest timeline of each installation of the store. */
+/** The highest timeline of each origin. */
 const schema = z.record(z.string().max(64), z.number().int().positive());
 type Highest = z.infer<typeof schema>;
 
@@ -13,8 +13,7 @@ type Highest = z.infer<typeof schema>;
  * Shares the promotions of the store's replicas through ZooKeeper, so that a tracker which has never reached the new
  * primary does not work on the former one.
  *
- * A tracker writes only the timeline to which it has connected itself, and keeps what it reads only in memory. So once
- * an adoption has emptied the document, a forgotten data folder stops its own tracker and no other.
+ * A tracker writes only the timeline to which it has connected itself, and keeps what it reads only in memory.
  */
 export class SharedTimelines {
   readonly #registry: Registry;
@@ -43,9 +42,9 @@ export class SharedTimelines {
   /** Writes this tracker's timeline if that is news. A write that fails or meets another is left to the next call. */
   share(): void {
     const reached = this.#timelines.reached();
-    if (reached === undefined || reached.number <= (this.#highest[reached.installation] ?? 1)) return;
+    if (reached === undefined || reached.number <= (this.#highest[reached.origin] ?? 1)) return;
     if (this.#stored === undefined || !isGood(this.#registry.state)) return;
-    const text = JSON.stringify({ ...this.#highest, [reached.installation]: reached.number });
+    const text = JSON.stringify({ ...this.#highest, [reached.origin]: reached.number });
     this.#document.write(Buffer.from(text), this.#stored?.version ?? 'create').catch(() => undefined);
   }
 }
@@ -55,15 +54,8 @@ export async function loadSharedTimelines(registry: Registry, timelines: Timelin
   learn(timelines, decode(await registry.document(path).read()));
 }
 
-/** Lets the trackers that start from now on accept any timeline. */
-export async function forgetSharedTimelines(registry: Registry): Promise<void> {
-  const document = registry.document(path);
-  const stored = await document.read();
-  if (stored !== null) await document.write(Buffer.from('{}'), stored.version);
-}
-
 function learn(timelines: Timelines, highest: Highest): void {
-  for (const [installation, number] of Object.entries(highest)) timelines.learn({ installation, number });
+  for (const [origin, number] of Object.entries(highest)) timelines.learn({ origin, number });
 }
 
 /** An invalid document names no timeline. */

@@ -6,11 +6,14 @@ import type { Catalog } from '../catalog/catalog.js';
 import type { Ownership } from '../lead/ownership.js';
 import { isListed, toProblemMessage } from '../problems/overview.js';
 import type { ProblemWatch } from '../problems/problem-watch.js';
+import type { QueueStore } from '../store/queue-store.js';
+import { acknowledgeLosses } from '../store/rewinds.js';
 import { pageOf } from '../../../shared/grpc/pages.js';
 
 export interface AlertServiceDeps {
   ownership: Pick<Ownership, 'requireAccepting'>;
   catalog: Catalog;
+  store: Pick<QueueStore, 'catalog'>;
   problems: ProblemWatch;
   alerts: Alerts;
 }
@@ -38,6 +41,10 @@ export function alertService(handlers: Handlers, deps: AlertServiceDeps): Record
     ListNotices: async () => {
       await catalog.refresh();
       return { notices: alerts.notices() };
+    },
+    AcknowledgeRewind: async ({ subject }) => {
+      ownership.requireAccepting();
+      return { acknowledged: (await acknowledgeLosses(deps.store.catalog, subject)).length };
     },
     TestChannel: async ({ name }) => {
       ownership.requireAccepting();

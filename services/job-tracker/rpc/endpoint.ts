@@ -1,7 +1,16 @@
 import type { Server, ServerCredentials } from '@grpc/grpc-js';
+import { servedBy } from '../../../shared/access/rpc-table.js';
 import { formatAddress } from '../../../shared/config/address.js';
+import type { Health } from '../../../shared/grpc/health.js';
 import { InProcessServer } from '../../../shared/grpc/in-process-server.js';
-import { createServer, type ListenSettings, requireFree, serveAt, shutDown } from '../../../shared/grpc/listen.js';
+import {
+  createServer,
+  isLoopback,
+  type ListenSettings,
+  requireFree,
+  serveAt,
+  shutDown,
+} from '../../../shared/grpc/listen.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
 
@@ -10,22 +19,31 @@ export interface Endpoint {
   readonly server: Pick<Server, 'addService'>;
   /** Rejects with CONFIG_INVALID if the address is taken. */
   requireFree(): Promise<void>;
-  /** Begins to serve. Resolves with host:port. */
-  listen(credentials: ServerCredentials | undefined): Promise<string>;
+  /** Begins to serve, on a port with health too. Resolves with host:port. */
+  listen(health: Health, credentials: ServerCredentials | undefined): Promise<string>;
   /** Lets open calls finish for a moment, then ends them. */
   close(): Promise<void>;
 }
 
-const callsTimeoutMs = 500;
+export const callsTimeoutMs = 500;
 
 /** Returns the endpoint at the listen address. */
-export function portEndpoint(settings: ListenSettings, log: Logger, clock: Clock): Endpoint {
+export function portEndpoint(
+  settings: ListenSettings & { reflection: boolean | undefined },
+  log: Logger,
+  clock: Clock,
+): Endpoint {
   const server = createServer(log);
   const { host, port } = settings.listen;
   return {
     server,
     requireFree: () => requireFree(host, port),
-    listen: async (credentials) => formatAddress({ host, port: await serveAt(settings, server, credentials, log) }),
+    listen: async (health, credentials) => {
+      health.addTo(server);
+      if (settings.reflection ?? isLoopback(host))
+        (await import('../../../shared/grpc/reflection.js')).addReflection(server, servedBy('tracker'));
+      return formatAddress({ host, port: await serveAt(settings, server, credentials, log) });
+    },
     close: () => shutDown(server, callsTimeoutMs, clock),
   };
 }

@@ -6,9 +6,7 @@ import type { TokenChecks } from '../../../shared/access/tokens/token-checks.js'
 import { contract, rawContract } from '../../../shared/grpc/contract.js';
 import { createHandlers } from '../../../shared/grpc/handlers.js';
 import { Health } from '../../../shared/grpc/health.js';
-import { isLoopback } from '../../../shared/grpc/listen.js';
 import { exceptPlainText } from '../../../shared/grpc/plain-text.js';
-import { addReflection } from '../../../shared/grpc/reflection.js';
 import { refuseService } from '../../../shared/grpc/refuse-services.js';
 import { isId, newId } from '../../../shared/ids.js';
 import type { Logger } from '../../../shared/log/logger.js';
@@ -30,7 +28,7 @@ import { ackFeedback } from '../feedback/ack-feedback.js';
 
 const services = servedBy('tracker');
 
-/** Adds the tracker's services, health and reflection to the server. */
+/** Adds the tracker's services to the server, and returns their health. */
 export function serve(
   server: Pick<Server, 'addService'>,
   deps: TrackerDeps,
@@ -73,8 +71,5 @@ export function serve(
     'FailStoreService',
     () => 'this is a JobTracker; gateways (JobClient) keep what cannot be sent: name one of them',
   );
-  const health = new Health(services);
-  health.addTo(server);
-  if (config.reflection ?? isLoopback(config.listen.host)) addReflection(server, services);
-  return health;
+  return new Health(services);
 }

@@ -1,5 +1,5 @@
 import type { ServerAccess } from '../../../shared/access/server-access.js';
-import type { Warning } from '../../../shared/problems/problem-kinds.js';
+import { problemKind, type Warning } from '../../../shared/problems/problem-kinds.js';
 import type { GetClusterResponse } from '../../../shared/grpc/generated/lts/v1/GetClusterResponse.js';
 import { isGood, type Member, type Registry } from '../../../shared/registry/registry.js';
 import { formatDuration } from '../../../shared/time/duration.js';
@@ -86,7 +86,7 @@ export async function clusterStatus(deps: ClusterDeps): Promise<GetClusterRespon
       !isGood(registry) ||
       hasTrouble ||
       (health.state !== 'OK' && health.state !== 'CLOSED') ||
-      storeWarnings.length + warnings.length > 0,
+      [...storeWarnings, ...warnings].some(({ reason }) => problemKind(reason).severity !== 'info'),
     store_warnings: storeWarnings,
     store_clock_offset_ms: health.clockOffsetMs,
     holders: holders.map((each) => ({ partition: each.partition, epoch: each.epoch, node_id: each.nodeId })),

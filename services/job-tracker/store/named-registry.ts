@@ -9,7 +9,7 @@ import type { RegistryKind } from '../../../shared/registry/registry.js';
 const options = new Map<string, string>([
   ['none', 'without --zookeeper and --registry'],
   ['zookeeper', 'with --zookeeper'],
-  ['postgres', 'with --registry postgres'],
+  ['postgres', 'with --registry postgres (in an application, replicas: true)'],
 ] satisfies [RegistryKind, string][]);
 
 const changeTo = (own: RegistryKind): string =>

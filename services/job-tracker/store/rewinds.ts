@@ -1,4 +1,4 @@
-import type { CatalogRow } from './catalog-store.js';
+import type { CatalogRow, CatalogStore } from './catalog-store.js';
 
 /** A loss of commits, which is a problem until a user acknowledges it. */
 export interface Loss {
@@ -7,6 +7,8 @@ export interface Loss {
   lastCommitAt: number;
   /** False if nobody saw a commit that is missing now, and nobody can rule that out. */
   isCertain: boolean;
+  /** Set if only the server has changed, and every owner had stopped cleanly before. */
+  isRoutine?: true;
 }
 
 /** The store's record of its last restore or change of server. lead/rewind-watch.ts describes the protocol. */
@@ -29,6 +31,9 @@ export interface RewindRecord {
 
 /** The place of the record in the catalog. */
 export const rewindEntry = { kind: 'rewind', name: 'store' } as const;
+
+/** The place of the replicas' certificate authority in the catalog. An adoption deletes it. */
+export const authorityEntry = { kind: 'authority', name: 'replicas' } as const;
 
 /** The findings of a probe that was refused. */
 export interface Discontinuity {
@@ -57,9 +62,10 @@ export interface Continuity {
   readonly timelines?: Timelines;
 }
 
-/** The number that grows with each promotion of a replica, and the installation in which it counts. */
+/** The number that grows with each promotion of a replica. */
 export interface Timeline {
-  installation: string;
+  /** The installation, store and adoption in which the number counts, in at most 64 characters. */
+  origin: string;
   number: number;
 }
 
@@ -90,8 +96,8 @@ export interface RewindEvent extends Pick<
 > {
   /** End of the lost time, if a tracker has worked on the former server after `noticedAt`. */
   lostUntil?: number;
-  /** Whether commits were lost. From `possible` on, attempts are in doubt; from `likely` on, users are told. */
-  loss: 'none' | 'possible' | 'likely' | 'certain';
+  /** Whether commits were lost. From `possible` on, attempts are in doubt; from `unlikely` on, users are told. */
+  loss: 'none' | 'possible' | 'unlikely' | 'likely' | 'certain';
 }
 
 /** Returns the next revision of the record after an event. */
@@ -101,17 +107,39 @@ export function afterRewind(row: CatalogRow | undefined, { loss, lostUntil = 0, 
   const same = before.losses.find((each) => each.lastCommitAt === lastCommitAt);
   const noticedAt = Math.max(event.noticedAt, lostUntil, same?.noticedAt ?? 0);
   const others = before.losses.filter((each) => each !== same).slice(1 - maxLosses);
-  const isCertain = loss === 'certain';
+  const entry: Loss = {
+    noticedAt,
+    lastCommitAt,
+    isCertain: loss === 'certain',
+    ...(loss === 'unlikely' && { isRoutine: true }),
+  };
+  // A routine move must not replace the report of a restore.
+  const isTold = loss === 'certain' || loss === 'likely' || (loss === 'unlikely' && same === undefined);
   return nextRevision(row, {
     ...event,
     doubtedBelow: loss === 'none' ? before.doubtedBelow : event.epoch,
-    losses: isCertain || loss === 'likely' ? [...others, { noticedAt, lastCommitAt, isCertain }] : before.losses,
+    losses: isTold ? [...others, entry] : before.losses,
   });
 }
 
-/** Returns the next revision of the record, without its losses. */
-export function acknowledged(row: CatalogRow): CatalogRow {
-  return nextRevision(row, { ...rewindRecordOf(row), losses: [] });
+/** Returns the next revision of the record, with only these losses. */
+export function acknowledged(row: CatalogRow, losses: Loss[] = []): CatalogRow {
+  return nextRevision(row, { ...rewindRecordOf(row), losses });
+}
+
+/** Returns the subject of the problem that reports a loss. */
+export function subjectOf({ noticedAt }: Loss): string {
+  return new Date(noticedAt).toISOString();
+}
+
+/** Removes the open loss with this subject, or all for the empty text, and returns them. */
+export async function acknowledgeLosses(catalog: CatalogStore, subject = ''): Promise<Loss[]> {
+  const row = await catalog.findEntry(rewindEntry.kind, rewindEntry.name);
+  const { losses } = rewindRecordOf(row);
+  const ended = losses.filter((loss) => subject === '' || subjectOf(loss) === subject);
+  if (row === undefined || ended.length === 0) return [];
+  const open = losses.filter((loss) => !ended.includes(loss));
+  return (await catalog.putEntry(acknowledged(row, open), null)) ? ended : acknowledgeLosses(catalog, subject);
 }
 
 export function nextRevision(row: CatalogRow | undefined, record: RewindRecord): CatalogRow {

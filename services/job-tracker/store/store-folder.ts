@@ -4,8 +4,12 @@ import { makeDataFolder } from '../../../shared/disk/data-folder.js';
 import { networkDiskOf } from '../../../shared/disk/network-disk.js';
 import { LtsError, messageOf } from '../../../shared/errors/lts-error.js';
 import { requireNativeBuild } from '../../../shared/failstore/native-build.js';
-import { type OwnerLock, requireWritable, takeOwnerLock } from '../../../shared/failstore/owner-lock.js';
+import { isHeld, type OwnerLock, requireWritable, takeOwnerLock } from '../../../shared/failstore/owner-lock.js';
 import type { Logger } from '../../../shared/log/logger.js';
+import type { Clock } from '../../../shared/time/clock.js';
+
+const otherFolder = 'choose another --data-dir (trackers share one only with a ZooKeeper)';
+const drainMark = ' (draining)';
 
 export function makeFolder(dataDir: string, log: Logger): void {
   makeDataFolder(dataDir);
@@ -30,15 +34,27 @@ export function makeFolder(dataDir: string, log: Logger): void {
 }
 
 /** Locks the data folder. Without a registry, nothing else keeps two trackers from fencing each other in turn. */
-export function lockAlone(dataDir: string): OwnerLock {
+export function lockAlone(dataDir: string, remedy = otherFolder): OwnerLock {
   const holderFile = join(dataDir, 'owner.pid');
   const lock = takeOwnerLock(dataDir);
   if (lock === undefined)
-    throw new LtsError(
-      'STORE_LOCKED',
-      `process ${holderIn(holderFile)} holds ${dataDir}; end it, or choose another --data-dir (trackers share one only with a ZooKeeper)`,
-    );
+    throw new LtsError('STORE_LOCKED', `process ${holderIn(holderFile)} holds ${dataDir}; end it, or ${remedy}`);
   writeFileSync(holderFile, `${process.pid}\n`);
+  return lock;
+}
+
+/** Locks the data folder for the scheduler of an application, once a holder that drains has ended. */
+export async function lockAfterDrain(dataDir: string, draining: AbortSignal, clock: Clock): Promise<OwnerLock> {
+  const holderFile = join(dataDir, 'owner.pid');
+  while (holderIn(holderFile).endsWith(drainMark) && isHeld(dataDir)) await clock.sleep(100);
+  const lock = lockAlone(dataDir, 'share a PostgreSQL with the option replicas: true');
+  draining.addEventListener('abort', () => {
+    try {
+      writeFileSync(holderFile, `${process.pid}${drainMark}\n`);
+    } catch {
+      // Without the mark, the next process is refused.
+    }
+  });
   return lock;
 }
 

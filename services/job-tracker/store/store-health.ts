@@ -25,6 +25,8 @@ export interface StoreWarning {
     | 'CLOCK_JUMPED'
     | 'DISK_FILLS'
     | 'STORE_REWOUND'
+    | 'STORE_MOVED'
+    | 'REPLICA_ASYNC'
     | 'DISK_LOW';
   message: string;
 }

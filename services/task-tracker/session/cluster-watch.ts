@@ -1,7 +1,7 @@
 import { ClusterWatcher } from '../../../shared/discovery/cluster-watcher.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import { ZooKeeperRegistry } from '../../../shared/registry/registries/zookeeper/zookeeper-registry.js';
+import type { ZooKeeperRegistry } from '../../../shared/registry/registries/zookeeper/zookeeper-registry.js';
 import { withDeadline } from '../../../shared/time/deadline.js';
 import type { ThreadSettings } from './messages.js';
 
@@ -13,6 +13,14 @@ type WatchSettings = Pick<
   'trackers' | 'access' | 'zookeeper' | 'zookeeperTls' | 'zookeeperLogin' | 'cluster'
 >;
 
+let LoadedRegistry: typeof ZooKeeperRegistry;
+
+/** Loads the client of ZooKeeper. Call this before `clusterWatchOf` gets settings that name one. */
+export async function loadZooKeeper(): Promise<void> {
+  LoadedRegistry = (await import('../../../shared/registry/registries/zookeeper/zookeeper-registry.js'))
+    .ZooKeeperRegistry;
+}
+
 /** Checks the settings, and returns the function that starts to follow the trackers of the cluster. */
 export function clusterWatchOf(
   { trackers, access, zookeeper, zookeeperTls: tls, zookeeperLogin: login, cluster }: WatchSettings,
@@ -22,7 +30,7 @@ export function clusterWatchOf(
   const registry =
     zookeeper === undefined
       ? undefined
-      : new ZooKeeperRegistry({ connect: zookeeper, tls, login, cluster, log, keepTrying: true });
+      : new LoadedRegistry({ connect: zookeeper, tls, login, cluster, log, keepTrying: true });
   const warn = (error: unknown): void => log.warn('registry.failed', { error });
   return () => {
     registry?.start().catch(warn);

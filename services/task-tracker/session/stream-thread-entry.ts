@@ -1,5 +1,6 @@
 import { type MessagePort, parentPort, receiveMessageOnPort } from 'node:worker_threads';
 import { systemClock } from '../../../shared/time/clock.js';
+import { loadZooKeeper } from './cluster-watch.js';
 import type { ThreadSettings, ToStream } from './messages.js';
 import { serveWorker } from './serve-worker.js';
 
@@ -20,14 +21,15 @@ export interface WorkerStart {
 const waiting: WorkerStart[] = [];
 
 parentPort?.on('message', (start: WorkerStart) => {
-  if (waiting.push(start) === 1) systemClock.soon(beginNext);
+  if (waiting.push(start) === 1) systemClock.soon(() => void beginNext());
 });
 
 /** Starts one worker per turn of the event loop, so that the others' heartbeats run in between. */
-function beginNext(): void {
+async function beginNext(): Promise<void> {
+  if (waiting[0]?.settings.zookeeper !== undefined) await loadZooKeeper();
   begin(waiting[0] as WorkerStart);
   waiting.shift();
-  if (waiting.length > 0) systemClock.soon(beginNext);
+  if (waiting.length > 0) systemClock.soon(() => void beginNext());
 }
 
 function begin({ port, settings, aborts }: WorkerStart): void {

@@ -34,6 +34,11 @@ export const alertRpcs: Record<string, RequestRpc> = {
     cases: [taken('nothing', {})],
   },
   'AlertService/ListNotices': { type: 'ListNoticesRequest', valid: () => ({}), cases: [taken('nothing', {})] },
+  'AlertService/AcknowledgeRewind': {
+    type: 'AcknowledgeRewindRequest',
+    valid: () => ({ subject: 'absent' }),
+    cases: [taken('nothing', {})],
+  },
   'AlertService/TestChannel': {
     type: 'TestChannelRequest',
     valid: () => ({ name: 'absent' }),

@@ -50,7 +50,7 @@ export const storeCommands: readonly StoreCommand[] = [
   storeCommand({
     name: 'acknowledge',
     description:
-      'Ends the problem STORE_REWOUND, once you have checked what a restore or a failover has lost. Trackers can keep running.',
+      'Ends the problems STORE_REWOUND and STORE_MOVED, once you have checked what a restore or a failover has lost. Trackers can keep running.',
     options: {},
     examples: ['lts store acknowledge --data-dir ./data', 'LTS_POSTGRES_URL=… lts store acknowledge --store postgres'],
     handler: async () => (await import('./store.js')).runAcknowledge,

@@ -48,7 +48,7 @@ export const adoptOptions = {
   force: {
     schema: bool(),
     default: false,
-    description: 'Adopts the store even if trackers are registered, or its server is a former primary.',
+    description: 'Adopts the store even if trackers are registered, or one has marked its server as a former primary.',
   },
   paused: {
     schema: bool(),

@@ -16,6 +16,7 @@ import { denialReason } from '../state/session.js';
 import { now } from '../state/time.js';
 import { t } from '../texts/texts.js';
 import { Problems } from './problems.js';
+import { AcknowledgeButton } from './acknowledge.js';
 import { SilenceButton } from './silence.js';
 import { changeTexts } from '../texts/change-texts.js';
 
@@ -140,7 +141,14 @@ export function Alerts(): JSX.Element {
       <header class="page-head">
         <h1>{t.pages.alerts}</h1>
       </header>
-      <Problems buttonsOf={(problem) => <SilenceButton problem={problem} />} />
+      <Problems
+        buttonsOf={(problem) => (
+          <>
+            <AcknowledgeButton problem={problem} />
+            <SilenceButton problem={problem} />
+          </>
+        )}
+      />
       <SentNotices />
       <Entries of="channel" whenEmpty={<NoChannel />} buttonsOf={({ name }) => <TestButton name={name} />} />
       <Entries

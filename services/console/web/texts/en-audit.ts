@@ -62,6 +62,7 @@ export const enAudit = {
     ResendFeedback: words('Send results again', 'sent', 'send', ({ target }) => `results again ${target}`.trim()),
     PutCatalogEntry: words('Save a catalog entry', 'saved', 'save', entry),
     DeleteCatalogEntry: words('Delete a catalog entry', 'deleted', 'delete', entry),
+    AcknowledgeRewind: words('Acknowledge a rewind', 'acknowledged', 'acknowledge', () => 'a rewind of the store'),
     TestChannel: words('Test a channel', 'tested', 'test', ({ target }) => `channel ${target}`),
     RevokeTokens: words('Revoke tokens', 'revoked', 'revoke', ({ target }) => `tokens of ${target}`),
     SetUser: words('Change a person', 'changed', 'change', (what) => `the account of ${user(what)}`),

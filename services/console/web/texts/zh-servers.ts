@@ -50,6 +50,8 @@ const problems: Record<ProblemKindName, string | undefined> = {
   CHORE_FAILS: '请查看 JobTracker 的日志。',
   ACKS_NOT_DURABLE: '请在数据库中开启同步落盘。',
   ACKS_NOT_REPLICATED: '请为数据库配置同步副本。',
+  REPLICA_ASYNC: '若副本用于故障转移，请将其配置为同步副本。',
+  STORE_MOVED: '若最后一次提交之后没有 JobTracker 运行过，则没有数据丢失，确认即可。',
   STORE_REWOUND: '请核对最后一次保留的提交之后的任务，然后运行 lts store acknowledge。',
   LONG_SNAPSHOT: '请结束数据库中长时间未提交的事务。',
   CLOCK_OFFSET: '请同步各主机的时钟。',

@@ -33,20 +33,25 @@ export const functionTexts: FunctionTexts = {
  * function at the same time.
  */
 export async function replaceFunctions(connection: Connection, { release, sql }: FunctionTexts): Promise<void> {
-  const hash = createHash('sha256').update(sql).digest('hex');
-  const { rows } = await connection.query<{ release: string; hash: string }>(
-    'SELECT release, hash FROM lts.function_texts',
-    undefined,
-  );
-  const stored = rows[0];
-  if (stored !== undefined && (stored.hash === hash || isBefore(release, stored.release))) return;
+  if (await hasFunctions(connection, { release, sql })) return;
   // Functions may call others that are created after them.
   await connection.query(`SET LOCAL check_function_bodies = off; ${sql}`, undefined);
   await connection.query(
     'INSERT INTO lts.function_texts (release, hash) VALUES ($1, $2) ON CONFLICT (one) DO UPDATE SET release = excluded.release, hash = excluded.hash',
-    [release, hash],
+    [release, hashOf(sql)],
   );
 }
+
+/** Whether the store has these functions or newer ones. */
+export async function hasFunctions(connection: Connection, { release, sql }: FunctionTexts): Promise<boolean> {
+  const { rows } = await connection.query<{ release: string; hash: string }>(
+    'SELECT release, hash FROM lts.function_texts',
+    undefined,
+  );
+  return rows.some((stored) => stored.hash === hashOf(sql) || isBefore(release, stored.release));
+}
+
+const hashOf = (sql: string): string => createHash('sha256').update(sql).digest('hex');
 
 /** Compares only the numbers, so a release replaces its own previews. */
 function isBefore(release: string, other: string): boolean {

@@ -8,8 +8,8 @@ import type { StoreIdentity } from '../queue-store.js';
 import type { DurabilitySetting } from '../durability-settings.js';
 import { Connection, type ConnectionOptions, serverName } from './connections/connection.js';
 import { acksNotDurable } from './connections/durability.js';
-import type { FunctionTexts } from './function-texts.js';
-import { alone, type Migrated, migrate, type Migration, migrations } from './migrate.js';
+import { functionTexts, type FunctionTexts, hasFunctions } from './function-texts.js';
+import { alone, type Migrated, migrate, type Migration, migrations, presentVersions } from './migrate.js';
 import { failureOf, PgFailure } from './pg-errors.js';
 import { acksNotReplicated } from './connections/replication.js';
 import { requireRegistry } from './registry/stored-registry.js';
@@ -26,6 +26,8 @@ export interface Wanted {
   acceptOff?: readonly DurabilitySetting[] | undefined;
   /** Determines the length of the time partitions. Undefined leaves their creation to a tracker. */
   keeps?: RetentionLimits | undefined;
+  /** Refuses a schema that is not up to date, and creates nothing. */
+  isSchemaFixed?: boolean | undefined;
   /** The registry of the tracker that opens it. Undefined accepts any. */
   registry?: RegistryKind | undefined;
   /** The migrations. Default: those of this release. */
@@ -70,14 +72,25 @@ export async function openStore(
   await refuseUnfit(connection, server, wanted);
   const { migrations: known = migrations, contract = false, functions } = wanted;
   const opened = await alone(connection, async () => {
+    if (wanted.isSchemaFixed) await requireMigrated(connection, server);
     const migrated = await migrate(connection, server, known, contract, functions);
     const identity = await identify(connection, server, wanted);
     if (wanted.registry !== undefined) await requireRegistry(connection, server, wanted.registry);
     return { identity, migrated };
   });
-  if (wanted.keeps !== undefined && wanted.migrations === undefined)
+  if (wanted.keeps !== undefined && wanted.migrations === undefined && !wanted.isSchemaFixed)
     await makeTimePartitions((text, values) => connection.query(text, values), wanted.keeps);
   return opened;
+}
+
+async function requireMigrated(connection: Connection, server: string): Promise<void> {
+  const present = await presentVersions(connection, server, migrations);
+  const hasTables = migrations.every(({ version, contracting }) => contracting || present?.has(version));
+  if (hasTables && (await hasFunctions(connection, functionTexts))) return;
+  throw refusal(
+    'CONFIG_INVALID',
+    `store ${server} lacks the schema of this release, and postgresFixedSchema is set; run lts store migrate as its owner`,
+  );
 }
 
 /** Refuses a server whose settings could lose confirmed commits, or which cannot store all texts. */
@@ -108,7 +121,8 @@ async function refuseUnfit(
   const query = <R extends pg.QueryResultRow>(text: string): Promise<pg.QueryResult<R>> =>
     connection.query<R>(text, undefined);
   const unsafe =
-    (await acksNotDurable(query, acceptOff)) ?? (requireSyncReplica ? await acksNotReplicated(query, true) : undefined);
+    (await acksNotDurable(query, acceptOff)) ??
+    (requireSyncReplica ? (await acksNotReplicated(query, true))?.message : undefined);
   if (unsafe !== undefined) throw refusal('STORE_UNSAFE', `store ${server}: ${unsafe}`);
 }
 

@@ -67,13 +67,13 @@ const table: readonly { codes: RegExp; kind: PgFailureKind; reason: Reason; hint
     codes: /^42501$/,
     kind: 'denied',
     reason: 'CONFIG_INVALID',
-    hint: 'the user of postgresUrl needs GRANT CONNECT, CREATE ON DATABASE <database> TO <user>; if the schema lts exists, name its owner as the user',
+    hint: 'the user of postgresUrl needs GRANT CONNECT, CREATE ON DATABASE <database> TO <user>; if the schema lts exists, name its owner as the user, or see --postgres-fixed-schema',
   },
   {
     codes: /^(3F000|42P01|42883|42703)$/,
     kind: 'foreign',
     reason: 'STORE_FOREIGN',
-    hint: 'the schema lts in this database does not belong to LTS: name another database',
+    hint: 'the store is gone, or the schema lts in this database does not belong to LTS: check postgresUrl',
   },
   { codes: /^(XX001|XX002)$/, kind: 'damaged', reason: 'STORE_DAMAGED', hint: 'restore the database from a backup' },
   { codes: /^(22|23|54)/, kind: 'data', reason: 'STORE_FAILED', hint: 'the value cannot be stored' },
@@ -88,7 +88,8 @@ const refusals: readonly { said: RegExp; hint: string }[] = [
   { said: /server does not support SSL/, hint: 'turn on ssl there, or correct sslmode in postgresUrl' },
 ];
 
-const anyCertificate = 'take any certificate with sslmode=no-verify';
+const anyCertificate =
+  'take any certificate with sslmode=no-verify; require and verify-ca mean verify-full unless you add uselibpqcompat=true';
 
 /** Codes of Node.js for failures of TLS, with advice. */
 const tlsFailures: readonly { codes: RegExp; hint: string }[] = [
@@ -103,10 +104,18 @@ const tlsFailures: readonly { codes: RegExp; hint: string }[] = [
   },
 ];
 
+/** Whether a pooler has refused the options of a new session. They have no code of their own for it. */
+export function refusesOptions(error: unknown): boolean {
+  return (
+    /^(08P01|0A000)$/.test(meantFields(error).code) && /startup parameter|command-line options/.test(messageOf(error))
+  );
+}
+
 /** Advice for a failure of the address or of TLS. Undefined for all other failures. */
 function hintOfAddress(error: unknown): string | undefined {
   const { code = '', severity } = (error ?? {}) as { code?: string; severity?: string };
   const said = messageOf(error);
+  if (refusesOptions(error)) return 'remove options from postgresUrl and PGOPTIONS';
   if (severity === undefined)
     return (refusals.find((each) => each.said.test(said)) ?? tlsFailures.find(({ codes }) => codes.test(code)))?.hint;
   return code === '28000' && /(no encryption|SSL off)$/.test(said)

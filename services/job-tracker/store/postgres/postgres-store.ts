@@ -58,7 +58,7 @@ import { type CallKind, OrderedCalls, type RunStatement } from './connections/or
 import { load, nextDue, readExecuting, readReady, recount, seekReady } from './reads/owner-reads.js';
 import { fenced, owners, release, take } from './ownership.js';
 import { PartitionMaker } from './retention/partition-maker.js';
-import { ProcessLock, type ProcessLockOptions } from './process-lock.js';
+import { ProcessLease, type ProcessLeaseOptions } from './process-lease.js';
 import { Purge } from './retention/purge.js';
 import { QueueReads } from './reads/queue-reads.js';
 import { IndexRebuilds } from './retention/rebuild-indexes.js';
@@ -90,6 +90,8 @@ export interface PostgresStoreOptions {
   requireSyncReplica?: boolean;
   /** Settings of durability that may be off. Default: none. */
   acceptOff?: readonly DurabilitySetting[];
+  /** Whether it runs no DDL. Default: false. */
+  isSchemaFixed?: boolean;
   /** Name in application_name. Default: the process id. */
   who?: string;
   clock?: Clock;
@@ -100,7 +102,7 @@ export interface PostgresStoreOptions {
   /** The registry of the tracker. Default: any is accepted, and none is named. */
   registry?: RegistryKind;
   /** Opens the store only while no other process with this option has it. Default: no lock. */
-  lock?: ProcessLockOptions | undefined;
+  lock?: ProcessLeaseOptions | undefined;
   /** Migrations of another release, for tests. */
   migrations?: readonly Migration[];
   functions?: FunctionTexts;
@@ -123,7 +125,7 @@ export function createPostgresStore({ dataDir, ...options }: PostgresStoreOption
 class PostgresStore implements QueueStore {
   readonly #options: Required<Omit<PostgresStoreOptions, OptionsWithoutDefault>> &
     Pick<PostgresStoreOptions, OptionsWithoutDefault>;
-  readonly #lock: ProcessLock | undefined;
+  readonly #lock: ProcessLease | undefined;
   readonly #lanes: Lanes;
   readonly #ordered: OrderedCalls;
   readonly #health: ServerHealth;
@@ -186,6 +188,7 @@ class PostgresStore implements QueueStore {
   constructor(options: PostgresStoreOptions) {
     this.#options = {
       pooled: false,
+      isSchemaFixed: false,
       requireSyncReplica: false,
       acceptOff: [],
       who: String(process.pid),
@@ -195,7 +198,7 @@ class PostgresStore implements QueueStore {
       ...options,
     };
     const { clock, answerTimeoutMs, requireSyncReplica, acceptOff } = this.#options;
-    this.#lock = options.lock && new ProcessLock({ ...this.#options, ...options.lock });
+    this.#lock = options.lock && new ProcessLease({ ...this.#options, ...options.lock });
     this.#lanes = new Lanes(this.#options);
     this.#ordered = new OrderedCalls(this.#lanes.commits, clock, answerTimeoutMs);
     this.#health = new ServerHealth(this.#lanes, clock, requireSyncReplica, undefined, acceptOff);
@@ -213,7 +216,7 @@ class PostgresStore implements QueueStore {
       onConnection: <T>(work: (connection: Connection) => Promise<T>): Promise<T> =>
         onConnection({ ...this.#options, what: 'purge' }, clock, work, purgeTimeoutMs),
       clock,
-      partitionMaker: new PartitionMaker(this.#background, clock, this.#options.keeps),
+      partitionMaker: new PartitionMaker(this.#background, clock, this.#options.keeps, options.isSchemaFixed),
     };
     this.#purge = new Purge(forgetting);
     this.#shrinking = new Shrinking(forgetting);
@@ -222,10 +225,14 @@ class PostgresStore implements QueueStore {
 
   async open(): Promise<StoreIdentity> {
     const { clock, ...options } = this.#options;
-    await this.#lock?.take();
-    const { identity } = await onConnection({ ...options, what: 'open' }, clock, (connection, server) =>
-      openStore(connection, server, options),
-    );
+    const open = (): Promise<StoreIdentity> =>
+      onConnection({ ...options, what: 'open' }, clock, async (connection, server) => {
+        this.#lanes.hasMetPooler = await connection.isPooled();
+        return (await openStore(connection, server, options)).identity;
+      });
+    await this.#lock?.take(open);
+    const identity = await open();
+    this.#health.storeId = identity.storeId;
     this.#isOpen = true;
     return identity;
   }
@@ -285,7 +292,7 @@ class PostgresStore implements QueueStore {
   }
 
   compact(): Promise<void> {
-    return this.#indexes.run();
+    return this.#options.isSchemaFixed ? Promise.resolve() : this.#indexes.run();
   }
 
   indexArrivals(): Promise<void> {
@@ -330,7 +337,7 @@ class PostgresStore implements QueueStore {
   /** Behind a pooler each call runs alone, because the pooler may send the next one to another session. */
   #run<T>(kind: CallKind, work: (query: RunStatement) => Promise<T>): Promise<T> {
     if (!this.#isOpen) return Promise.reject(this.#notOpen());
-    return this.#ordered.run(this.#options.pooled ? 'alone' : kind, work);
+    return this.#ordered.run(this.#lanes.isPooled ? 'alone' : kind, work);
   }
 
   #notOpen(): LtsError {

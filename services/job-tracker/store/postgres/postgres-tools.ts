@@ -4,17 +4,19 @@ import type { Member, RegistryKind } from '../../../../shared/registry/registry.
 import type { Clock } from '../../../../shared/time/clock.js';
 import { refuseHolders } from '../named-registry.js';
 import type { StoreIdentity } from '../queue-store.js';
-import type { Loss } from '../rewinds.js';
+import { acknowledgeLosses, type Loss } from '../rewinds.js';
 import type { AdoptedStore, AdoptOptions, StoreReport, StoreTools } from '../store-tools.js';
+import { PostgresCatalog } from './catalog.js';
 import { readAddress } from './connections/address.js';
 import type { Connection, ConnectionOptions, Target } from './connections/connection.js';
+import type { RunStatement } from './connections/ordered-calls.js';
 import { isFormer } from './connections/timelines.js';
 import { dump } from './dump.js';
 import { findProblems } from './invariants.js';
 import { alone, migrate, migrations, presentVersions } from './migrate.js';
 import { onConnection, openStore, type Wanted } from './open.js';
 import { forgetTrackers, holders, leasedTrackers, namedRegistry, replaceRegistry } from './registry/stored-registry.js';
-import { acknowledgeLosses, recordRestore } from './restore.js';
+import { recordRestore } from './restore.js';
 
 /** Maximum time of a check, a backup or a contracting migration. */
 const timeoutMs = 3_600_000;
@@ -79,7 +81,8 @@ export class PostgresTools implements StoreTools {
     return this.#connected({ what: 'acknowledge' }, async (connection, server) => {
       if ((await presentVersions(connection, server, migrations)) === undefined)
         throw new LtsError('NOT_FOUND', `${server} has no store; check postgresUrl`);
-      return acknowledgeLosses((text, values) => connection.query(text, values));
+      const query: RunStatement = (text, values) => connection.query(text, values);
+      return acknowledgeLosses(new PostgresCatalog(query, query));
     });
   }
 

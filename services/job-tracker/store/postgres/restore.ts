@@ -1,10 +1,10 @@
 import { isPausedSql, pauseAllSql } from '../group-limits.js';
 import { heldUntil } from '../schedule-store.js';
-import { acknowledged, afterRewind, epochSteps, type Loss, rewindEntry, rewindRecordOf } from '../rewinds.js';
+import { afterRewind, authorityEntry, epochSteps, rewindEntry, rewindRecordOf } from '../rewinds.js';
 import type { AdoptedStore, AdoptOptions } from '../store-tools.js';
 import { PostgresCatalog } from './catalog.js';
 import type { RunStatement } from './connections/ordered-calls.js';
-import { deleteNotesText } from './connections/promotion-note.js';
+import { adoptText } from './connections/promotion-note.js';
 import { sqlCodes } from './sql-codes.js';
 import { acceptRewind } from './write-marks.js';
 
@@ -30,16 +30,9 @@ export async function recordRestore(query: RunStatement, options: AdoptOptions):
   const epoch = Math.max(facts.epoch, seenEpoch) + epochSteps.restore;
   const record = afterRewind(before, { noticedAt: now, lastCommitAt: facts.lastCommitAt, epoch, loss: 'certain' });
   if (!(await acceptRewind(query, record, epoch))) return recordRestore(query, options);
-  await query(deleteNotesText);
+  await query(adoptText, [now]);
+  await query('DELETE FROM lts.catalog WHERE kind = $1', [authorityEntry.kind]);
   const { rows } = await query<{ name: string }>(`SELECT name FROM lts.node_group WHERE ${isPausedSql}`);
   const groups = paused ? (await query<{ name: string }>(`UPDATE lts.node_group ${pauseAllSql}`)).rows : [];
   return { ...facts, epoch, pausedBefore: rows.map(({ name }) => name), pausedGroups: groups.map(({ name }) => name) };
-}
-
-/** Removes the open losses, and returns them. */
-export async function acknowledgeLosses(query: RunStatement): Promise<Loss[]> {
-  const catalog = new PostgresCatalog(query, query);
-  const row = await catalog.findEntry(rewindEntry.kind, rewindEntry.name);
-  if (row !== undefined && !(await catalog.putEntry(acknowledged(row), null))) return acknowledgeLosses(query);
-  return rewindRecordOf(row).losses;
 }

@@ -13,11 +13,15 @@ afterAll(async () => {
   await (await server).stop();
 });
 
-it('a pooler needs its setting: without it, the pooler refuses the options of the session', async () => {
+it('a pooler needs no setting, but options of the address that it refuses are an error of the settings', async () => {
   const fixture = await PostgresFixture.make(await server);
-  const { urlOf } = await pooler();
-  await expect(fixture.connect({ url: urlOf(fixture.url) }).open()).rejects.toMatchObject({
-    message: expect.stringContaining('options'),
+  const url = (await pooler()).urlOf(fixture.url);
+  const open = await OpenStore.of(fixture.connect({ url }));
+  await open.running();
+  expect((await open.load(0)).executing).toHaveLength(1);
+  await expect(fixture.connect({ url: `${url}?options=-c%20work_mem%3D8MB` }).open()).rejects.toMatchObject({
+    reason: 'CONFIG_INVALID',
+    message: expect.stringContaining('remove options'),
   });
   await fixture.destroy();
 });

@@ -359,14 +359,17 @@ describe('a PostgreSQL that is not fit', () => {
       what: 'the warning',
     });
     expect(warned).toMatchObject({
-      reason: 'ACKS_NOT_REPLICATED',
+      reason: 'REPLICA_ASYNC',
       message: expect.stringContaining('synchronous_standby_names'),
     });
     await set(made.url, 'synchronous_standby_names', '*');
-    expect(await connect(made.url, { requireSyncReplica: true }).open()).toMatchObject({ cluster: 'test' });
+    const strict = connect(made.url, { requireSyncReplica: true });
+    expect(await strict.open()).toMatchObject({ cluster: 'test' });
     await eventually(async () => (await store.health()).warnings.length === 0, {
       what: 'no warning any more',
     });
+    await set(made.url, 'synchronous_standby_names');
+    await eventually(async () => (await strict.health()).warnings[0]?.reason === 'ACKS_NOT_REPLICATED');
   });
 });
 

@@ -70,6 +70,18 @@ describe('the days of the histories', () => {
     return { live, late, gone };
   }
 
+  it('with a fixed schema, loses its old rows and no table is made or dropped', async () => {
+    await aDay();
+    const all = (): Promise<unknown> =>
+      fixture.sql("SELECT oid FROM pg_class WHERE relnamespace = 'lts'::regnamespace ORDER BY 1");
+    const before = await all();
+    const store = fixture.connect({ isSchemaFixed: true, keeps: { retentionMs: 240_000 }, spareIndexBytes: 0 });
+    await store.open();
+    expect(await store.purge(noon + dayMs, 1_000)).toBe(298);
+    await store.compact?.();
+    expect([await rows('instance'), await all()]).toEqual([2, before]);
+  });
+
   /** Ends parts of a run a minute after noon, and returns their ids. */
   async function endParts(runId: string, count: number): Promise<string[]> {
     const parts = Array.from({ length: count }, (_, i) =>

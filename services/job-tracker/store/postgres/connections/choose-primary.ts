@@ -1,16 +1,15 @@
 import type { Clock } from '../../../../../shared/time/clock.js';
 import { withDeadline } from '../../../../../shared/time/deadline.js';
 import { failureOf, PgFailure } from '../pg-errors.js';
-import { isFormer, type ServerTimeline, timelinesFileOf } from './timelines.js';
+import { isFormer, type ServerTimeline } from './timelines.js';
 
 /** Time for the other hosts to answer after the first that accepts writes. */
 const othersTimeoutMs = 1_000;
 
 export class OnlyFormerPrimary extends PgFailure {
-  constructor(server: string) {
-    const file = timelinesFileOf(server) ?? 'postgres-timelines';
-    const back = `stop the JobTrackers, run lts store adopt --force, and delete ${file} on each`;
-    const text = `store ${server}: only a former primary accepts writes; stop it and start the newer server. To go back to it and lose the newer commits, ${back}`;
+  constructor(server: string, isNoted: boolean) {
+    const back = `stop the JobTrackers and run lts store adopt${isNoted ? ' --force' : ''}`;
+    const text = `store ${server}: only a former primary accepts writes; stop it and start the newer server. If it is a copy, or to go back to it and lose the newer commits, ${back}`;
     super('STORE_FAILED', text, { rolledBack: true, kind: 'away' });
   }
 }
@@ -33,6 +32,6 @@ export async function choosePrimary<C extends { timeline: ServerTimeline | undef
     found.toSorted((a, b) => (b.timeline?.number ?? 0) - (a.timeline?.number ?? 0))[0];
   const chosen = best() ?? (await all.then(best)) ?? (acceptsFormer ? newest() : undefined);
   void all.then(() => found.forEach((each) => each === chosen || void each.decline()));
-  if (chosen === undefined) throw new OnlyFormerPrimary(server);
+  if (chosen === undefined) throw new OnlyFormerPrimary(server, newest()?.timeline?.isNoted === true);
   return chosen;
 }

@@ -5,10 +5,10 @@ import type { Clock } from '../../../../../shared/time/clock.js';
 import { withDeadline } from '../../../../../shared/time/deadline.js';
 import { driverAddress, invalidAddress, type PostgresAddress, type PostgresHost, readAddress } from './address.js';
 import { choosePrimary } from './choose-primary.js';
-import { readNoteText, writeNoteText } from './promotion-note.js';
-import { isFormer, noteTimeline, type ServerTimeline, timelinesOf } from './timelines.js';
+import { readAdoptionText, readNoteText, writeNoteText } from './promotion-note.js';
+import { isFormer, noteTimeline, type ServerTimeline, successorOf } from './timelines.js';
 import { withPassword } from './password-file.js';
-import { PgFailure } from '../pg-errors.js';
+import { PgFailure, refusesOptions } from '../pg-errors.js';
 
 /** Options of a connection. */
 export interface ConnectionOptions {
@@ -49,6 +49,9 @@ const standbyWait = 'SyncRepWaitForLSN';
 const types = new pg.TypeOverrides();
 types.setTypeParser(20, Number);
 types.setTypeParser(1016, (text: string) => text.slice(1, -1).split(',').filter(Boolean).map(Number));
+
+/** Names of the servers that have refused the options of a session, as poolers do. */
+export const knownPoolers = new Set<string>();
 
 /** An established connection, which may be lost later. */
 export class Connection {
@@ -95,7 +98,8 @@ export class Connection {
     clock: Clock,
     check?: Check,
   ): Promise<Connection> {
-    const connection = new Connection(options, host, clock);
+    const pooled = options.pooled || knownPoolers.has(serverName(options.url));
+    const connection = new Connection({ ...options, pooled }, host, clock);
     const timer = clock.after(
       connectTimeoutMs,
       () => connection.destroy(new Error(`no connection within ${connectTimeoutMs} ms`)),
@@ -106,7 +110,9 @@ export class Connection {
       await check?.(connection);
     } catch (error) {
       connection.destroy(error);
-      throw connection.#why ?? error;
+      if (pooled || !refusesOptions(error)) throw connection.#why ?? error;
+      knownPoolers.add(connection.#server);
+      return await Connection.#connect(options, host, clock, check);
     } finally {
       timer.cancel();
     }
@@ -116,6 +122,11 @@ export class Connection {
   get target(): Target {
     const { host, port, user, database } = this.#client;
     return { host, port, user, dbname: database };
+  }
+
+  /** The address of this host towards the server. Undefined on a Unix socket. */
+  get localAddress(): string | undefined {
+    return this.#socket.localAddress;
   }
 
   get isLost(): boolean {
@@ -154,9 +165,9 @@ export class Connection {
 
   /** Closes a connection that was not chosen. Tells a former primary of the newer one, if this tracker was on that. */
   async decline(): Promise<void> {
-    const [own, newer] = [this.timeline, timelinesOf(this.#server).reached()];
-    if (own !== undefined && newer?.installation === own.installation && newer.number > own.number) {
-      const note = this.#client.query(writeNoteText, [own.installation, newer.number, this.#clock.now()]);
+    const newer = this.timeline && successorOf(this.timeline);
+    if (newer !== undefined) {
+      const note = this.#client.query(writeNoteText, [this.timeline?.installation, newer, this.#clock.now()]);
       // If this fails, the next connection tries again.
       await withDeadline(note, goodByeTimeoutMs, 'noting a promotion', this.#clock).catch(() => undefined);
     }
@@ -225,7 +236,10 @@ async function timelineOf(connection: Connection, server: string): Promise<Serve
   if (file === undefined) return undefined;
   const installation = (await read('SELECT (pg_control_system()).system_identifier::text AS value')) ?? '';
   const number = Number.parseInt(file.slice(0, 8), 16);
-  return { server, installation, number, isNoted: (await read(readNoteText, [installation, number])) !== undefined };
+  const store = (await read('SELECT left(store_id::text, 18) AS value FROM lts.meta')) ?? '';
+  const adoptedAt = Number((store && (await read(readAdoptionText))) ?? 0);
+  const isNoted = store !== '' && (await read(readNoteText, [installation, number])) !== undefined;
+  return { server, installation, store, adoptedAt, number, isNoted };
 }
 
 function makeClient(

@@ -23,12 +23,16 @@ export interface WarningLimits {
 
 export const warningLimits: WarningLimits = { longSnapshotMs: 60_000, clockOffsetMs: 5_000 };
 
+/** SQLSTATEs of a missing database, schema or table. */
+const goneStates = ['3D000', '3F000', '42P01'];
 const readTimeoutMs = 2_000;
 /** Interval between checks for warnings. */
 const warningsEveryMs = 5_000;
 
 /** Reads the health of the server. Costs one small read each time, and a check of its sessions every few seconds. */
 export class ServerHealth {
+  /** Id of the store, once it is open. */
+  storeId: string | undefined;
   readonly #lanes: Lanes;
   readonly #clock: Clock;
   readonly #limits: WarningLimits;
@@ -52,15 +56,20 @@ export class ServerHealth {
     this.#limits = limits;
   }
 
-  /** Never rejects. AWAY means that the server cannot be reached or accepts no writes; the store keeps trying. */
+  /**
+   * Never rejects. AWAY means that the server cannot be reached or accepts no writes; the store keeps trying. FAILED
+   * means that the server answers, but does not have the store that was opened.
+   */
   async read(): Promise<StoreHealth> {
     let away = this.#lanes.away;
+    const { storeId } = this;
+    let foundId = storeId;
     let stall: string | undefined;
     if (away === undefined) {
       try {
         // The first measurement may include the time to connect.
         if (this.#serverClock.offsetFrom(this.#clock) === undefined) await this.#measure();
-        await this.#measure();
+        foundId = await this.#measure();
         stall = await standbyMissing((text) => this.#lanes.read(text, undefined, readTimeoutMs));
         if (this.#clock.monotonic() - this.#warnedAt >= warningsEveryMs) await this.#checkSessions();
       } catch (error) {
@@ -69,19 +78,26 @@ export class ServerHealth {
       }
     }
     const known = { freeBytes: undefined, clockOffsetMs: this.#serverClock.offsetFrom(this.#clock) ?? 0 };
+    if (storeId !== undefined && (foundId !== storeId || goneStates.includes(away?.sqlState ?? ''))) {
+      const message = `store ${this.#lanes.server} is gone: its database or schema was dropped or replaced; restore it, or restart this process to begin anew`;
+      return { state: 'FAILED', message, ...known, warnings: [] };
+    }
     const message = stall === undefined ? away?.message : `store ${this.#lanes.server}: ${stall}`;
     if (message !== undefined) return { state: 'AWAY', message, ...known, warnings: [] };
     return { state: 'OK', message: '', ...known, warnings: [...this.#clockWarning(), ...this.#warnings] };
   }
 
-  async #measure(): Promise<void> {
+  /** Measures the server's clock. Returns the id that an open store has there. */
+  async #measure(): Promise<string | undefined> {
+    const id = this.storeId === undefined ? 'NULL' : '(SELECT store_id FROM lts.meta)';
     const sent = this.#clock.monotonic();
-    const { rows } = await this.#lanes.read<{ now: number }>(
-      'SELECT (extract(epoch FROM clock_timestamp()) * 1000)::bigint AS now',
+    const { rows } = await this.#lanes.read<{ now: number; id: string | null }>(
+      `SELECT (extract(epoch FROM clock_timestamp()) * 1000)::bigint AS now, ${id} AS id`,
       undefined,
       readTimeoutMs,
     );
     this.#serverClock.addSample(rows[0]?.now ?? 0, sent, this.#clock.monotonic());
+    return rows[0]?.id ?? undefined;
   }
 
   async #checkSessions(): Promise<void> {
@@ -91,7 +107,7 @@ export class ServerHealth {
     const losable = await acksNotDurable(query, this.#acceptOff);
     if (losable !== undefined) warnings.push({ reason: 'ACKS_NOT_DURABLE', message: losable });
     const unsafe = await acksNotReplicated(query, this.#demanded);
-    if (unsafe !== undefined) warnings.push({ reason: 'ACKS_NOT_REPLICATED', message: unsafe });
+    if (unsafe !== undefined) warnings.push(unsafe);
     const { rows } = await this.#lanes.read<{ pid: number; name: string; age: number }>(
       `SELECT pid, application_name AS name, (extract(epoch FROM clock_timestamp() - xact_start) * 1000)::bigint AS age FROM pg_stat_activity
        WHERE datname = current_database() AND backend_type = 'client backend' AND pid <> pg_backend_pid() AND backend_xmin IS NOT NULL

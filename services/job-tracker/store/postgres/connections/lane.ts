@@ -240,8 +240,8 @@ export class Lane {
   }
 
   /** The failure of a call that was not sent, made from the failure of another one. */
-  #unsent({ reason, message, kind, cause }: PgFailure): PgFailure {
-    return new PgFailure(reason, message, { rolledBack: true, kind, cause });
+  #unsent({ reason, message, kind, sqlState, cause }: PgFailure): PgFailure {
+    return new PgFailure(reason, message, { rolledBack: true, kind, sqlState, cause });
   }
 
   #notOpen(): PgFailure {

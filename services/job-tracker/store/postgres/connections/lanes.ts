@@ -2,7 +2,7 @@ import type pg from 'pg';
 import type { Clock } from '../../../../../shared/time/clock.js';
 import { readAddress } from './address.js';
 import { OnlyFormerPrimary } from './choose-primary.js';
-import { Connection, requireWritable } from './connection.js';
+import { Connection, knownPoolers, requireWritable } from './connection.js';
 import { Lane, type LaneOptions } from './lane.js';
 import type { PgFailure } from '../pg-errors.js';
 
@@ -34,6 +34,8 @@ const serverTimeoutShare = 0.8;
 export class Lanes {
   readonly commits: Lane;
   readonly background: Lane;
+  /** Set if the opening has met a pooler, which may accept the options of a session. */
+  hasMetPooler = false;
   readonly #reads: Lane[];
   readonly #options: LanesOptions;
 
@@ -74,9 +76,13 @@ export class Lanes {
     return min.query<R>(text, values, timeoutMs);
   }
 
+  get isPooled(): boolean {
+    return this.#options.pooled || this.hasMetPooler || knownPoolers.has(this.server);
+  }
+
   /** Whether another server can become the primary while the connections stay open. */
   get mayMissPromotion(): boolean {
-    return this.#options.pooled || readAddress(this.#options.url).hosts.length > 1;
+    return this.isPooled || readAddress(this.#options.url).hosts.length > 1;
   }
 
   /**

@@ -1,4 +1,5 @@
 import type pg from 'pg';
+import type { StoreWarning } from '../../store-health.js';
 
 /** Levels at which a commit waits for a standby that is named as synchronous. */
 const waitingLevels = ['remote_write', 'on', 'remote_apply'];
@@ -6,26 +7,29 @@ const waitingLevels = ['remote_write', 'on', 'remote_apply'];
 /**
  * Explains why a confirmed commit may be on one server only, so that a failover to a replica could lose it. Undefined
  * when that cannot happen, or when there is no replica and none is required. Programs that only archive the log
- * (pg_receivewal, Barman) do not count as replicas. A user without pg_monitor sees only that a replica exists.
+ * (pg_receivewal, Barman) and logical subscribers do not count as replicas.
+ * A user without pg_monitor sees only that a replica exists.
  */
 export async function acksNotReplicated(
   query: <R extends pg.QueryResultRow>(text: string) => Promise<pg.QueryResult<R>>,
   demanded: boolean,
-): Promise<string | undefined> {
+): Promise<StoreWarning | undefined> {
   const { rows } = await query<{ replicas: number; names: string; level: string; messages: string }>(
-    `SELECT (SELECT count(*) FROM pg_stat_replication WHERE state IS NULL OR replay_lsn IS NOT NULL) AS replicas, current_setting('synchronous_standby_names') AS names,
+    `SELECT (SELECT count(*) FROM pg_stat_replication WHERE (state IS NULL OR replay_lsn IS NOT NULL)
+         AND NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_type = 'logical' AND active_pid = pid)) AS replicas, current_setting('synchronous_standby_names') AS names,
        current_setting('synchronous_commit') AS level, current_setting('client_min_messages') AS messages`,
   );
   const { replicas = 0, names = '', level = '', messages = '' } = rows[0] ?? {};
   if (replicas === 0 && !demanded) return undefined;
   if (names !== '' && waitingLevels.includes(level)) {
     // Behind a pooler, sessions have the setting of the server.
-    return messages === 'error'
-      ? 'client_min_messages is error, so a commit whose wait for its stand-by was cancelled looks like any other; set it to warning for the user of postgresUrl'
-      : undefined;
+    const message =
+      'client_min_messages is error, so a commit whose wait for its stand-by was cancelled looks like any other; set it to warning for the user of postgresUrl';
+    return messages === 'error' ? { reason: 'ACKS_NOT_REPLICATED', message } : undefined;
   }
   const what = names === '' ? 'synchronous_standby_names is empty' : `synchronous_commit is ${level}`;
-  return `${what}, so a commit is confirmed before any of the ${replicas} replicas has it and a fail-over can lose it; name a stand-by there, with synchronous_commit = on`;
+  const message = `${what}, so a commit is confirmed before any of the ${replicas} replicas has it and a fail-over can lose it; for a safe one, name a stand-by there, with synchronous_commit = on`;
+  return { reason: demanded ? 'ACKS_NOT_REPLICATED' : 'REPLICA_ASYNC', message };
 }
 
 /** Explains why no commit is confirmed, if one has waited for a synchronous standby for two seconds. */

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -12,9 +12,27 @@ it.each<[string, string, string, boolean]>([
   const dataDir = mkdtempSync(join(tmpdir(), 'lts-timelines-'));
   onTestFinished(() => rmSync(dataDir, { recursive: true }));
   keepTimelines('a:1,b:1/lts', dataDir);
-  noteTimeline({ server: 'a:1,b:1/lts', installation, number: 2, isNoted: false });
-  const older = { server, installation, number: 1, isNoted: false };
+  noteTimeline({ server: 'a:1,b:1/lts', installation, store: 's', adoptedAt: 0, number: 2, isNoted: false });
+  const older = { server, installation, store: 's', adoptedAt: 0, number: 1, isNoted: false };
   expect(isFormer(older), 'without that data folder').toBe(false);
   loadTimelines(server, dataDir);
   expect(isFormer(older)).toBe(applies);
 });
+
+it.each<[string, string, number, boolean]>([
+  ['7/s/5', 's', 5, true],
+  ['7/s/5', 's', 0, true],
+  ['7/s/5', 's', 6, false],
+  ['7/s/5', 'other', 5, false],
+  ['7', 's', 0, true],
+  ['7', 's', 6, false],
+])(
+  'a record of the origin %s applies to the store %s that was adopted at %i: %s',
+  (origin, store, adoptedAt, applies) => {
+    const server = mkdtempSync(join(tmpdir(), 'lts-timelines-'));
+    onTestFinished(() => rmSync(server, { recursive: true }));
+    writeFileSync(join(server, 'postgres-timelines'), `2 a:1/lts ${origin}\n`);
+    loadTimelines(server, server);
+    expect(isFormer({ server, installation: '7', store, adoptedAt, number: 1, isNoted: false })).toBe(applies);
+  },
+);

@@ -1,4 +1,4 @@
-import { appendFileSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { makeDataFolder } from '../../../../../shared/disk/data-folder.js';
 import type { Timeline, Timelines } from '../../rewinds.js';
@@ -7,27 +7,43 @@ import type { Timeline, Timelines } from '../../rewinds.js';
  * A former primary that keeps running, or is started again, accepts writes too. So the highest timeline wins, and a
  * tracker never goes back to a lower one, also not after a restart. A new installation, as after pg_upgrade, counts its
  * timelines anew.
+ *
+ * A record applies to one store, until that is adopted again. So an adoption needs to find none of the records.
  */
 
 /** A timeline with the name of its store. */
-export interface ServerTimeline extends Timeline {
+export interface ServerTimeline {
   server: string;
+  installation: string;
+  /** The start of the store's id. Empty if the database has no store. */
+  store: string;
+  /** Time of the store's last adoption, or 0. */
+  adoptedAt: number;
+  number: number;
   /** Whether a tracker has noted a newer timeline on this server. See promotion-note.ts. */
   isNoted: boolean;
 }
 
-/** The highest known timeline, by store and installation. Stores on copied files share an installation. */
-const highest = new Map<string, number>();
+/** The known promotions, by the name of the server. */
+const promotions = new Map<string, Timeline[]>();
 
 /** The timeline of a tracker's last connection that was to no former primary, by store. Only this is told to others. */
-const reached = new Map<string, Timeline>();
+const reached = new Map<string, ServerTimeline & Timeline>();
 
 /** The data folder of each tracker's store, by the name of its server. */
 const folders = new Map<string, string>();
 
-const familyOf = ({ server, installation }: Omit<ServerTimeline, 'isNoted'>): string => `${server} ${installation}`;
-const highestOf = (family: string): number => highest.get(family) ?? 1;
-const raise = (family: string, number: number): void => void highest.set(family, Math.max(number, highestOf(family)));
+function learn(server: string, { origin, number }: Timeline): void {
+  const known = promotions.get(server) ?? [];
+  if (!known.some((each) => each.origin === origin && each.number >= number))
+    promotions.set(server, [...known, { origin, number }]);
+}
+
+/** A record of 0.23.0 has only the installation, and applies to each of its stores. */
+function appliesTo(timeline: ServerTimeline, origin: string): boolean {
+  const [installation, store = timeline.store, adoptedAt = 0] = origin.split('/');
+  return installation === timeline.installation && store === timeline.store && Number(adoptedAt) >= timeline.adoptedAt;
+}
 
 /** Has one line for each promotion. It is only appended to, since trackers may share a data folder. */
 const fileIn = (dataDir: string): string => resolve(dataDir, 'postgres-timelines');
@@ -49,10 +65,10 @@ function linesIn(dataDir: string): string[] {
  */
 export function loadTimelines(server: string, dataDir: string): void {
   for (const line of linesIn(dataDir)) {
-    const [, number, recorded = '', installation = ''] = /^(\d+) (.+) (\S*)$/.exec(line) ?? [];
+    const [, number, recorded = '', origin = ''] = /^(\d+) (.+) (\S*)$/.exec(line) ?? [];
     if (number === undefined) continue;
-    if (installation !== '' || hostsOf(recorded).some((host) => hostsOf(server).includes(host)))
-      timelinesOf(server).learn({ installation, number: Number(number) });
+    if (origin.split('/')[0] !== '' || hostsOf(recorded).some((host) => hostsOf(server).includes(host)))
+      learn(server, { origin, number: Number(number) });
   }
 }
 
@@ -62,34 +78,28 @@ export function keepTimelines(server: string, dataDir: string): void {
   loadTimelines(server, dataDir);
 }
 
-export function forgetTimelines(server: string, dataDir: string): void {
-  rmSync(fileIn(dataDir), { force: true });
-  for (const family of highest.keys()) if (family.startsWith(`${server} `)) highest.delete(family);
-}
-
-export function timelinesFileOf(server: string): string | undefined {
-  const dataDir = folders.get(server);
-  return dataDir && fileIn(dataDir);
+/** Lets this process accept any timeline of a server, for an adoption. */
+export function forgetTimelines(server: string): void {
+  promotions.delete(server);
 }
 
 export function timelinesOf(server: string): Timelines {
-  return {
-    reached: () => reached.get(server),
-    learn: (timeline) => raise(familyOf({ ...timeline, server }), timeline.number),
-  };
+  return { reached: () => reached.get(server), learn: (timeline) => learn(server, timeline) };
 }
 
 /** Records the timeline of a new connection. */
 export function noteTimeline(timeline: ServerTimeline): void {
-  const [family, dataDir] = [familyOf(timeline), folders.get(timeline.server)];
+  const { server, installation, store, adoptedAt, number } = timeline;
+  const [origin, dataDir] = [`${installation}/${store}/${adoptedAt}`, folders.get(server)];
   // Ends the tracker's older connections to this server, also those of its registry.
-  if (timeline.isNoted && dataDir !== undefined) raise(family, timeline.number + 1);
+  if (timeline.isNoted && dataDir !== undefined) learn(server, { origin, number: number + 1 });
   if (isFormer(timeline)) return;
-  raise(family, timeline.number);
+  learn(server, { origin, number });
   // A command may name other hosts than the cluster does, and an unknown installation could be any.
-  if (dataDir !== undefined && timeline.installation !== '') reached.set(timeline.server, timeline);
-  const line = `${timeline.number} ${family}`;
-  if (dataDir === undefined || timeline.number === 1 || linesIn(dataDir).includes(line)) return;
+  if (dataDir === undefined || store === '') return;
+  if (installation !== '') reached.set(server, { ...timeline, origin });
+  const line = `${number} ${server} ${origin}`;
+  if (number === 1 || linesIn(dataDir).includes(line)) return;
   makeDataFolder(dataDir);
   try {
     appendFileSync(fileIn(dataDir), `${line}\n`, { flush: true });
@@ -98,6 +108,15 @@ export function noteTimeline(timeline: ServerTimeline): void {
   }
 }
 
+/** Returns the later timeline on which this tracker has worked, if any. While it runs, no adoption takes it back. */
+export function successorOf({ server, installation, number }: ServerTimeline): number | undefined {
+  const own = reached.get(server);
+  return own?.installation === installation && own.number > number ? own.number : undefined;
+}
+
 export function isFormer(timeline: ServerTimeline | undefined): boolean {
-  return timeline !== undefined && (timeline.isNoted || timeline.number < highestOf(familyOf(timeline)));
+  if (timeline === undefined) return false;
+  if (timeline.isNoted || successorOf(timeline) !== undefined) return true;
+  const known = promotions.get(timeline.server) ?? [];
+  return known.some(({ origin, number }) => number > timeline.number && appliesTo(timeline, origin));
 }

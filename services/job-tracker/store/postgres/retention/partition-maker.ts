@@ -11,6 +11,8 @@ const maxIntervalWithLimitMs = 60_000;
 
 /** Creates the time partitions of the histories before jobs arrive for them. */
 export class PartitionMaker {
+  /** Whether time partitions may be neither created nor dropped. */
+  readonly isSchemaFixed: boolean;
   readonly #background: RunStatement;
   readonly #clock: Clock;
   readonly #keeps: RetentionLimits;
@@ -18,7 +20,8 @@ export class PartitionMaker {
   /** Size of all time partitions at the last check. */
   #seen: { bytes: number; at: number } | undefined;
 
-  constructor(background: RunStatement, clock: Clock, keeps: RetentionLimits) {
+  constructor(background: RunStatement, clock: Clock, keeps: RetentionLimits, isSchemaFixed = false) {
+    this.isSchemaFixed = isSchemaFixed;
     this.#background = background;
     this.#clock = clock;
     this.#keeps = keeps;
@@ -26,7 +29,7 @@ export class PartitionMaker {
 
   /** Called every few seconds by the tracker that does the retention. */
   async ahead(): Promise<void> {
-    if (this.#clock.monotonic() < this.#nextAt) return;
+    if (this.isSchemaFixed || this.#clock.monotonic() < this.#nextAt) return;
     const hasLimit = this.#keeps.maxBytes !== undefined;
     const length = await makeTimePartitions(this.#background, this.#keeps, hasLimit ? await this.#growth() : 0);
     const max = hasLimit ? maxIntervalWithLimitMs : maxIntervalMs;

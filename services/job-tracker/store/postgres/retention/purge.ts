@@ -94,6 +94,10 @@ export class Purge {
     for (const name of this.#kept.keys())
       if (!all.some((partition) => partition.name === name)) this.#kept.delete(name);
     const over = all.filter(({ name, to }) => to <= before && now - (this.#kept.get(name) ?? -Infinity) > recheckMs);
+    if (this.#partitionMaker.isSchemaFixed) {
+      for (const { name } of over) this.#kept.set(name, now);
+      return 0;
+    }
     let dropped = 0;
     for (const partition of over) {
       const gone = await this.#onConnection(async (connection) => {

@@ -7,7 +7,7 @@ BEGIN
   INSERT INTO lts.write_mark (writer, number, at, is_safe)
   VALUES (p_writer, p_next, extract(epoch FROM clock_timestamp()) * 1000,
     current_setting('synchronous_standby_names') <> '' AND current_setting('synchronous_commit') NOT IN ('off', 'local'));
-  IF NOT lts.has_mark(p_writer, p_confirmed, p_next) OR (SELECT lineage FROM lts.meta WHERE one = 1) <> lts.lineage() THEN
+  IF NOT lts.has_mark(p_writer, p_confirmed, p_next) OR lts.has_moved((SELECT lineage FROM lts.meta WHERE one = 1), lts.lineage()) THEN
     RAISE EXCEPTION 'the store was restored, or has moved to another server' USING ERRCODE = 'LT003';
   END IF;
   RETURN true;

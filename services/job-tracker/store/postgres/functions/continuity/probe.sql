@@ -8,13 +8,15 @@ BEGIN
   DELETE FROM lts.write_mark WHERE ctid = ANY (ARRAY(
     SELECT ctid FROM lts.write_mark WHERE writer = p_writer AND number >= p_oldest AND number < p_confirmed FOR UPDATE SKIP LOCKED));
   IF p_confirmed = 0 THEN
-    UPDATE lts.meta SET lineage = lts.lineage() WHERE lineage IS NULL;
+    UPDATE lts.meta SET lineage = lts.lineage() WHERE lineage IS NULL OR starts_with(lts.lineage(), lineage || '/');
     -- Ended processes are forgotten by their number and not by their age, since the clock may jump.
     DELETE FROM lts.write_mark WHERE writer IN (SELECT writer FROM lts.write_mark GROUP BY writer ORDER BY max(at) DESC OFFSET 1000);
   END IF;
 EXCEPTION WHEN SQLSTATE 'LT003' THEN
   RETURN QUERY
-  SELECT coalesce(m.lineage <> lts.lineage(), false), lts.has_mark(p_writer, p_confirmed, p_next), coalesce(w.is_safe, false), coalesce(w.at, 0),
+  SELECT coalesce(lts.has_moved(m.lineage, lts.lineage()), false), lts.has_mark(p_writer, p_confirmed, p_next), coalesce(w.is_safe, false), coalesce(w.at, 0),
     coalesce(split_part(m.lineage, '/', 1) <> split_part(lts.lineage(), '/', 1), false)
+      -- A logical subscriber has other tables too, and is no dump. Its cutover is safe only after a clean stop.
+      AND (NOT EXISTS (SELECT FROM pg_subscription_rel WHERE srrelid = 'lts.meta'::regclass) OR EXISTS (SELECT FROM lts.ownership WHERE incarnation <> ''))
   FROM lts.meta m LEFT JOIN (SELECT is_safe, at FROM lts.write_mark ORDER BY at DESC LIMIT 1) w ON true;
 END $$;
