@@ -1,9 +1,11 @@
 /** No slip in the console repeats work, starts it early, or discards a change. */
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { Instance } from '../../services/job-client/index.js';
 import { schedules } from '../../services/sample/definitions.js';
 import { post } from '../bench/console/start-console.js';
 import { eventually } from '../kit/eventually.js';
+import { lts } from '../kit/lts.js';
 import { desk, nameOf, open, page, shows, suite, useDeskPage, yearly } from './making/desk-page.js';
 import { button, confirm, fill } from './making/desk.js';
 
@@ -269,4 +271,13 @@ it('has a sample in which only a large order waits for its approval', async () =
   await button(page.getByRole('dialog'), 'Approve').click();
   await suite.ended(id);
   expect(orders).toEqual([5_000, 20_000]);
+});
+
+it('asks before it acknowledges a restore', async () => {
+  await lts(['store', 'adopt', '--data-dir', join(suite.folder, 'data')]);
+  await open('alerts');
+  await button(page, 'Acknowledge…').click();
+  await confirm(page, 'End this problem for everybody?', 'Acknowledge');
+  await button(page, 'Acknowledge…').waitFor({ state: 'detached' });
+  expect(await suite.lts('cluster')).not.toContain('STORE_REWOUND');
 });

@@ -119,7 +119,7 @@ it('the port binds one address and takes only certificates of the authority in t
   expect(first.address).toBe(`127.0.0.1:${port}`);
   const former = await certificate();
   expect([await accepts(former), await accepts()]).toEqual([true, false]);
-  await expect(checkHealth(first.address, '', Date.now() + 60_000)).rejects.toThrow();
+  await expect(checkHealth(first.address, '', Date.now() + 60_000)).rejects.toBeInstanceOf(Error);
   if (process.platform === 'linux')
     await expect(once(connect(port, '127.0.0.2'), 'connect')).rejects.toThrow('ECONNREFUSED');
   await first.drain();

@@ -1,6 +1,6 @@
 import { isPausedSql, pauseAllSql } from '../group-limits.js';
 import { heldUntil } from '../schedule-store.js';
-import { afterRewind, authorityEntry, epochSteps, rewindEntry, rewindRecordOf } from '../rewinds.js';
+import { afterRewind, authorityEntry, epochSteps, rewindEntry } from '../rewinds.js';
 import type { AdoptedStore, AdoptOptions } from '../store-tools.js';
 import { PostgresCatalog } from './catalog.js';
 import type { RunStatement } from './connections/ordered-calls.js';
