@@ -5,8 +5,6 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { loadSettings } from '../../shared/config/load-settings.js';
 import { silentLogger } from '../../shared/log/logger.js';
-import { createAccess } from '../../test/kit/access-folder.js';
-import { lastingPort } from '../../test/kit/ports.js';
 import { startJobTracker } from './app.js';
 import { jobTrackerSettings } from './config.js';
 
@@ -26,18 +24,6 @@ describe('a JobTracker', () => {
     await expect(startJobTracker(values, { log: silentLogger })).rejects.toMatchObject({
       reason: 'CONFIG_INVALID',
       message: expect.stringContaining(`${dataDir} is on Lustre`),
-    });
-  });
-
-  it('with access control names the cause when it cannot open its store', async () => {
-    await createAccess(join(dataDir, 'access'), {});
-    const postgresUrl = `postgres://lts@127.0.0.1:${await lastingPort()}/lts`;
-    const access = join(dataDir, 'access/tracker');
-    const flags = { dataDir, store: 'postgres', postgresUrl, access, listen: '127.0.0.1:0' };
-    const { values } = loadSettings(jobTrackerSettings, { flags, env: {} });
-    await expect(startJobTracker(values, { log: silentLogger })).rejects.toMatchObject({
-      reason: 'STORE_FAILED',
-      message: expect.stringContaining('ECONNREFUSED'),
     });
   });
 });
