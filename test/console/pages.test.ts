@@ -153,7 +153,8 @@ describe('the console', () => {
     await page.getByRole('button', { name: 'Mark as succeeded and go on' }).click();
     const question = page.getByRole('dialog', { name: 'Mark order as succeeded?' });
     await question.getByText('These 2 steps run').waitFor();
-    expect(await question.getByRole('listitem').allTextContents()).toEqual(['update-stock', 'remove-drafts']);
+    await question.getByText('kept 3 steps').waitFor();
+    expect(await question.locator('.names li').allTextContents()).toEqual(['update-stock', 'remove-drafts']);
     await question.getByRole('button', { name: 'Mark as succeeded' }).click();
     await shows('step remove-drafts has run after the failure');
     await page.getByRole('link', { name: 'Open the run' }).last().click();
