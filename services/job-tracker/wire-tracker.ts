@@ -216,6 +216,7 @@ function wireOwnership(deps: TrackerDeps, ports: TrackerPorts, life: TrackerLife
     },
     outcomesApplied: () => deps.pipeline.outcomesApplied(),
     checkRewind: (taken) => deps.rewinds.check(taken),
+    readCatalog: () => deps.catalog.refresh(),
     events: life,
     displaceAfterMs: config.sessionTimeout,
     clock: deps.clock,

@@ -70,6 +70,15 @@ const refund: Workflow = {
   ],
 };
 
+/** Its second step gets slower from day to day. */
+const loadOrders: Workflow = {
+  steps: [
+    { name: 'export', job: { type: 'orders/export' } },
+    { name: 'match', job: { type: 'orders/match' }, after: [{ step: 'export' }] },
+    { name: 'load', job: { type: 'orders/load' }, after: [{ step: 'match' }] },
+  ],
+};
+
 function schedule(name: string, title: string, cron: string, rest: Partial<JobInput>): JobInput {
   const [group = '', task = ''] = name.split('/');
   return { task_id: task, node_group: group, title, cron_expression: cron, time_zone: 'Europe/Lisbon', ...rest };
@@ -107,6 +116,10 @@ export const schedules: readonly JobInput[] = [
     max_retry_times: 3,
     data_period: { unit: 'PERIOD_UNIT_DAY' },
     followers: ['book-payments'],
+  }),
+  schedule('finance/load-orders', 'Orders to the data warehouse', '30 1 * * *', {
+    workflow: loadOrders,
+    data_period: { unit: 'PERIOD_UNIT_DAY' },
   }),
   schedule('finance/monthly-closing', 'Close the month', '0 18 * * *', {
     type: 'closing',

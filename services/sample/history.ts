@@ -60,7 +60,17 @@ function incidentsOf(lts: PlayedScheduler, fleet: Fleet, end: number): Event[] {
     type: 'mail/remind',
     trigger_time: end + 20 * hourMs,
   };
+  const load = (fromDay: number, toDay: number) => (): Promise<unknown> =>
+    client.schedules.backfill({
+      node_group: 'finance',
+      task_id: 'load-orders',
+      time_from: end - fromDay * 24 * hourMs,
+      time_before: end - toDay * 24 * hourMs,
+    });
   return [
+    // The two ranges leave a day out.
+    [end - 46 * hourMs, load(14, 9)],
+    [end - 45 * hourMs, load(8, 2)],
     [end - 40 * hourMs, () => client.schedules.trigger({ ...report, scheduled_time: end - 72 * hourMs })],
     [end - 30 * hourMs, () => lts.call('ScheduleService/UpdateSchedule', { ...report, job: { payload } })],
     [end - 20 * hourMs, () => client.submit({ task_id: 'trial-closing', node_group: 'billing', type: 'closing' })],
@@ -89,7 +99,7 @@ class Fleet {
         signal.addEventListener('abort', () => reject(signal.reason), { once: true });
       });
     for (const options of workers) {
-      const runners = runnersOf({ release: options.release, work });
+      const runners = runnersOf({ release: options.release, work, isPast: true });
       const worker = new TaskTracker({ ...options, runners, trackers: [address], dataDir: false, graceMs: 0 });
       this.#workers.set(options.nodeId, worker);
       await worker.start();

@@ -35,12 +35,14 @@ type RunnerTable = Record<string, Runner>;
 /** The circumstances under which runners work. */
 export interface Circumstances {
   release: string;
+  /** Whether the history is being played. A fault of that time is gone when a visitor retries its run. */
+  isPast?: boolean;
   /** Passes the time that a piece of work takes. */
   work: (ms: number, signal: AbortSignal) => Promise<void>;
 }
 
 /** Returns the runners of the shop, which fail in the ways in which such jobs fail. */
-export function runnersOf({ release, work }: Circumstances): RunnerTable {
+export function runnersOf({ release, work, isPast }: Circumstances): RunnerTable {
   const takes =
     (ms: number, result: unknown) =>
     async ({ signal }: RunnerContext): Promise<unknown> =>
@@ -50,6 +52,12 @@ export function runnersOf({ release, work }: Circumstances): RunnerTable {
     ...reportRunners({ release, work }),
     ...warehouseRunners({ release, work }),
     'payments/collect': takes(95_000, { collected: 214, euros: 18_340 }),
+    'orders/export': takes(20_000, 'exported'),
+    'orders/match': (context) => work(Math.max(20, 180 - 20 * ageInDays(context)) * 1_000, context.signal),
+    'orders/load': async (context) => {
+      await work(15_000, context.signal);
+      if (ageInDays(context) === 5 && isPast) throw new DoNotRetry('table orders is locked');
+    },
     'payments/book': takes(30_000, 'booked'),
     'refund/check': takes(2_000, { euros: 2_500 }),
     'refund/pay': takes(2_000, 'paid'),
@@ -60,6 +68,8 @@ export function runnersOf({ release, work }: Circumstances): RunnerTable {
   };
 }
 
+const ageInDays = ({ scheduledTime }: RunnerContext): number =>
+  Math.floor((systemClock.now() - scheduledTime.getTime()) / (24 * hourMs));
 const orderOf = ({ job }: RunnerContext): number => Number(/\d+$/.exec(job.taskId)?.[0] ?? 0);
 const requestId = (seed: number): string => `req_${scattered(seed, 2 ** 24).toString(36)}Kq${seed.toString(36)}Zb7`;
 

@@ -71,14 +71,15 @@ export function fixedPeriodOf(period: DataPeriod, zoneName: string, scheduledAt:
   return { from, until, date: period.date || formatDate(unitOf('DAY', zoneOf(zoneName), from)) };
 }
 
-/** Returns the local date on which the period for a time starts. */
-export function dateOfPeriod(rule: PeriodRule, time: number): string {
-  return formatDate(unitOf('DAY', zoneOf(rule.zone), startOf(rule, time, rule.offset)));
+/** Names the period for a time. */
+export function nameOfPeriod(rule: PeriodRule, time: number): string {
+  return nameOfUnit(rule, unitFor(rule, time));
 }
 
-/** Names the period for a time in a message: by its date, or by its start if the unit is an hour. */
-export function nameOfPeriod(rule: PeriodRule, time: number): string {
-  return (rule.unit === 'HOUR' && formatInstant(startOf(rule, time, rule.offset))) || dateOfPeriod(rule, time);
+/** Names the period that starts with the unit of this number: by its month, its date, or the instant of its hour. */
+export function nameOfUnit({ unit, zone }: PeriodRule, number: number): string {
+  if (unit === 'HOUR') return formatInstant(startOfUnit(unit, zoneOf(zone), number)) ?? '';
+  return formatDate(startOfUnit(unit, zoneOf(''), number) / dayMs).slice(0, unit === 'MONTH' ? 7 : 10);
 }
 
 /** Whether two rules differ only in their zones, and these give a time different days, weeks or months. */

@@ -78,12 +78,19 @@ export function checkScheduleName(request: unknown): ScheduleName {
   return named(checked(request, nameFields));
 }
 
-export function checkTrigger(request: unknown): ScheduleName & TriggerOnNodeRequest & { dry_run?: boolean } {
-  return named(checked(request, { ...triggerFields, dry_run: flag }));
+export function checkTrigger(
+  request: unknown,
+): ScheduleName & TriggerOnNodeRequest & { dry_run?: boolean; period?: string } {
+  return named(checked(request, { ...triggerFields, dry_run: flag, period: shortText }));
 }
 
 export function checkBackfill(request: unknown): ScheduleName & BackfillScheduleRequest {
-  const range = { time_from: requestTime, time_before: requestTime, at_once: whole(0, 1_000, ' (0 is 1)') };
+  const range = {
+    period: shortText,
+    time_from: requestTime,
+    time_before: requestTime,
+    at_once: whole(0, 1_000, ' (0 is 1)'),
+  };
   return named(checked(request, { ...nameFields, ...range, instance_id: instanceIdCheck, again: flag, dry_run: flag }));
 }
 

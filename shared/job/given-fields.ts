@@ -14,6 +14,7 @@ export const mapFields: ReadonlySet<string> = new Set([
 export const submissionFields: readonly string[] = [
   'nominal_time',
   'pin',
+  'sample',
   'instance_id',
   'request_id',
   'delay',

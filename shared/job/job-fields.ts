@@ -216,6 +216,7 @@ export const jobFields: JobFields = {
   },
   root_run: { ...schedulerField, check: rootRunCheck, form: 'message' },
   nominal_time: { ...schedulerField, kind: 'identity', check: time, form: 'number' },
+  sample: { ...schedulerField, kind: 'identity', check: flag, form: 'flag' },
   pin: {
     ...schedulerField,
     kind: 'identity',

@@ -81,6 +81,7 @@ export const problemKinds = {
   WORKER_GONE: warning(2 * minuteMs),
   SCHEDULE_OVERDUE: critical(2 * minuteMs),
   SCHEDULE_FAILING: warning(0),
+  PERIOD_OPEN: warning(0),
   HANDLERS_HELD: { ...warning(2 * minuteMs), flaps },
   WORKFLOW_HELD: warning(0),
   APPROVAL_WAITS: { severity: 'info', alarmAfterMs: 0, perRun: true },

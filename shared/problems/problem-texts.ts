@@ -126,6 +126,10 @@ const headlines: Record<ProblemKindName, readonly [Headline, Headline]> = {
     (w) => `分组 ${w.group} 有 ${w.count} 个定时计划未按时触发`,
   ],
   SCHEDULE_FAILING: [(w) => `The last runs of ${w.jobs} have all failed`, (w) => `${w.jobs} 最近的运行连续失败`],
+  PERIOD_OPEN: [
+    (w) => `${w.count === 1 ? 'Period' : 'Periods'} ${w.values['open_periods']} of ${w.jobs} did not succeed`,
+    (w) => `${w.jobs} 的周期 ${w.values['open_periods']} 尚未成功`,
+  ],
   WORKFLOW_HELD: [(w) => `A workflow of ${w.jobs} waits for a person`, (w) => `${w.jobs} 的工作流在等待人工处理`],
   APPROVAL_WAITS: [
     (w) =>
@@ -200,6 +204,7 @@ export function pageOf({ kind, node_group: group, subject, count, values, instan
   if (kind === 'KEY_BLOCKED') return `runs/${id}`;
   if (kind.endsWith('PAUSED') || kind === 'HANDLERS_HELD' || kind === 'RESULTS_STUCK') return 'groups';
   if (kind === 'SCHEDULE_OVERDUE') return page('schedules', { group, state: 'overdue' });
+  if (kind === 'PERIOD_OPEN') return page('schedules', { group, state: 'failing' });
   if (kind === 'CHANNEL_FAILING') return 'alerts';
   if (kind === 'CALENDAR_ENDS') return page('calendars', { name: subject });
   if (kind === 'NOT_SUCCEEDED') return runs('');

@@ -57,6 +57,10 @@ const remedies: Partial<Record<ProblemKindName, Remedy>> = {
     'Check what the runs have done before you retry them. If they are only slow, raise execution_timeout',
     '重试前先确认这些运行已完成的工作。若只是较慢，请提高 execution_timeout',
   ],
+  PERIOD_OPEN: [
+    'Fix the cause, then retry the run or backfill the period. If it is not needed, dismiss it with lts schedule dismiss',
+    '排除原因后重试该运行或补跑该周期；若不再需要，请用 lts schedule dismiss 忽略',
+  ],
   FAILED: failed,
   SCHEDULE_FAILING: failed,
   FAILURE_RATE: failed,

@@ -74,7 +74,7 @@ it('leads with finishing a half-done period, and shows a done one before it repe
   await shows('The job starts again.');
   expect(await hasBilled('approve')).toBe(false);
   await button(page, 'Run now').click();
-  await shows('-01 is done.');
+  await shows(/of \d{4}-\d\d is done/);
   expect(await runsOf('month')).toHaveLength(2);
   await page.getByRole('dialog').getByRole('button', { name: 'Run now' }).click();
   await shows('so this one may repeat its work');

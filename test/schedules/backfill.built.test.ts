@@ -21,7 +21,7 @@ function fill(hours: number, change: Partial<BackfillScheduleRequest__Output> = 
   const name = { node_group: 'g', task_id: 'task', instance_id: '' };
   const period = { time_from: fixture.now - hours * hourMs, time_before: 0 };
   return backfill(fixture.fixture.parts, {
-    ...{ ...name, ...period, at_once: 0, again: false, dry_run: false },
+    ...{ ...name, ...period, at_once: 0, again: false, period: '', dry_run: false },
     ...change,
   });
 }

@@ -77,7 +77,7 @@ export class SimWorker {
         incarnation: this.#incarnation,
         node_group: place.nodeGroup,
         types: place.types,
-        tags: tagsOf(place.nodeId),
+        tags: [...tagsOf(place.nodeId), 'lts.can:period'],
         resources: offerOf(place.nodeGroup, place.nodeId),
         work_threads: place.workThreads,
         shards: true,

@@ -81,3 +81,8 @@ export async function readAttempts(target: Target, id: string): Promise<Attempt_
   const { attempts } = await target.call('AdminService/ListAttempts', { instance_id: id });
   return attempts;
 }
+
+/** The data period of a run, with a mark if the run does not count for it. */
+export function periodOf({ period, job }: Instance__Output): string {
+  return job?.sample ? `${period} (sample)` : period;
+}

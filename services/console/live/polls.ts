@@ -26,6 +26,7 @@ const slowIntervalsMs: Readonly<Record<string, number>> = {
   '/lts.v1.ScheduleService/ListSchedules': 5_000,
   '/lts.v1.ScheduleService/ListScheduleVersions': 5_000,
   '/lts.v1.ScheduleService/ForecastSchedules': 30_000,
+  '/lts.v1.ScheduleService/GetRunGrid': 5_000,
   '/lts.v1.StatisticsService/GetSeries': 10_000,
   '/lts.v1.StatisticsService/ListTypes': 10_000,
   '/lts.v1.StatisticsService/ListFailures': 5_000,

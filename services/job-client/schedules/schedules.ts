@@ -1,4 +1,6 @@
 import type { DeleteScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/DeleteScheduleResponse.js';
+import { refuse } from '../../../shared/job/field-checks.js';
+import { timesOfPeriods } from '../../../shared/rerun/period-times.js';
 import type { ListSchedulesRequest } from '../../../shared/grpc/generated/lts/v1/ListSchedulesRequest.js';
 import type { ListSchedulesResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListSchedulesResponse.js';
 import type { PreviewScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/PreviewScheduleResponse.js';
@@ -45,6 +47,8 @@ export interface NewTrigger extends ScheduleName {
   payload?: Uint8Array | string;
   /** Scheduled time of the run, such as a missed one: milliseconds since 1970 UTC, or a Date. Default: now. */
   scheduled_time?: number | Date;
+  /** The data period to run, such as 2026-12, in place of `scheduled_time`. */
+  period?: string;
   /** Rejects with VERSION_CONFLICT if the schedule has a run that was created after this time. */
   unless_run_after?: number | Date;
   /** Returns the plan, and starts no run. */
@@ -54,8 +58,10 @@ export interface NewTrigger extends ScheduleName {
 /** A range of past scheduled times to run. */
 export interface NewBackfill
   extends ScheduleName, Pick<BackfillScheduleRequest, 'instance_id' | 'at_once' | 'again' | 'dry_run'> {
-  /** Start of the range, inclusive: milliseconds since 1970 UTC, or a Date. */
-  time_from: number | Date;
+  /** The data periods to run, such as 2026-12 or 2026-10..2026-12, in place of the fire times. */
+  period?: string;
+  /** First fire time, inclusive: milliseconds since 1970 UTC, or a Date. */
+  time_from?: number | Date;
   /** End of the range, exclusive. Default: now. */
   time_before?: number | Date;
 }
@@ -181,7 +187,15 @@ export class Schedules {
    * the call only with its `instanceId`.
    */
   async trigger(trigger: NewTrigger): Promise<TriggerScheduleResponse__Output> {
-    const { dry_run: isDryRun, ...checked } = checkTrigger(trigger);
+    const { dry_run: isDryRun, period, ...checked } = checkTrigger(trigger);
+    if (period !== undefined) {
+      if (checked.scheduled_time || period.includes('..'))
+        refuse('period', period, 'give one period, without scheduled_time');
+      const { node_group, task_id } = checked;
+      [checked.scheduled_time = 0] = await timesOfPeriods({ node_group, task_id, period }, (name, request) =>
+        this.#call(name, request),
+      );
+    }
     if (isDryRun) return dryTrigger(checked, (name, request) => this.#call(name, request));
     const request = { ...checked, instance_id: checked.instance_id || newId(this.#deps.clock.now()) };
     const name = request.node_id ? 'ScheduleService/TriggerOnNode' : 'ScheduleService/TriggerSchedule';

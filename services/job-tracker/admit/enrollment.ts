@@ -47,8 +47,8 @@ export class Enrollment {
    * fires for the times that have passed.
    */
   enroll(job: Job__Output, admit: Admit, settle: Settle): void {
-    if (job.nominal_time) refuse('nominal_time', job.nominal_time, 'only runs have it; leave it out of a schedule');
-    if (job.pin) refuse('pin', job.pin, 'only runs have it; leave it out of a schedule');
+    for (const field of ['nominal_time', 'pin', 'sample'] as const)
+      if (job[field]) refuse(field, job[field], 'only runs have it; leave it out of a schedule');
     const until = this.#clock.monotonic() + maxCatchUpMs;
     const behind = this.#behind.get(taskName(admit.nodeGroup, admit.taskId));
     if (behind === undefined) this.#enroll(job, admit, settle, until);

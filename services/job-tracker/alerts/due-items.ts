@@ -5,7 +5,7 @@
  * news of the same rule, kind and group wait five minutes, and more of the same failures an hour unless their number has
  * doubled. An open problem is told again after four hours if it is critical, and else after a day. A reason that was not told
  * yet is news too. Its end is told once it has held for 30 s; longer for failures of a task, for kinds that flap and after a
- * relapse, so that a flapping problem stays one incident.
+ * relapse, so that a flapping problem stays one incident. Open periods get no reminder.
  */
 import { problemKind } from '../../../shared/problems/problem-kinds.js';
 import type { ShownProblem } from '../problems/overview.js';
@@ -131,7 +131,8 @@ export function dueItems(items: readonly Item[], now: number): Item[] {
     const { problem, told } = item;
     if (told?.isSolved === false && problem.solvedAt > 0) return Math.abs(now - problem.solvedAt) >= holdOf(item);
     const openMs = told?.isSolved === false ? Math.abs(now - told.at) : undefined;
-    const isRepeated = openMs !== undefined && openMs >= repeatMs[problem.severity] && !isQuiet(problem);
+    const afterMs = problem.values['open_periods'] ? Infinity : repeatMs[problem.severity];
+    const isRepeated = openMs !== undefined && openMs >= afterMs && !isQuiet(problem);
     const isMoreOfSame =
       countsEnds(problem) &&
       problem.kind !== 'SUCCEEDED' &&

@@ -4,7 +4,7 @@ import type { Problem } from '../problems/problem.js';
 import { asksFor, isAbout, type Rule } from '../problems/rules.js';
 
 /** Built-in kinds that say nothing new to a channel that is told of each failed run. */
-const failureSummaries: readonly string[] = ['FAILURE_RATE', 'RUNS_LOST', 'SCHEDULE_FAILING'];
+const failureSummaries: readonly string[] = ['FAILURE_RATE', 'RUNS_LOST', 'SCHEDULE_FAILING', 'PERIOD_OPEN'];
 
 /** The problems that the rules send to one channel. */
 export class Route {
@@ -49,8 +49,12 @@ export class Route {
       const runs = `${kind} ${id} ${count}`;
       return counted.has(runs) || !counted.add(runs);
     };
+    const taskOf = ({ node_group: group, subject }: Problem): string => `${group} ${subject}`;
+    const withPeriods = new Set(own.filter(({ kind }) => kind === 'PERIOD_OPEN').map(taskOf));
     return own.map((problem) =>
-      isTold(problem) || (problemKind(problem.kind).countsEnds && isDouble(problem))
+      isTold(problem) ||
+      (problem.kind === 'SCHEDULE_FAILING' && withPeriods.has(taskOf(problem))) ||
+      (problemKind(problem.kind).countsEnds && isDouble(problem))
         ? { ...problem, isMuted: true }
         : problem,
     );

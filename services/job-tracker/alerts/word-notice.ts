@@ -27,6 +27,9 @@ const words = {
     deadline: 'Deadline',
     lastSuccess: 'Last success',
     task: 'Task',
+    period: 'Period',
+    openPeriods: 'Open periods',
+    dismissal: 'a user has dismissed the open period',
     run: 'Run',
     remedy: 'Remedy',
     end: 'End',
@@ -48,6 +51,9 @@ const words = {
     deadline: '截止时间',
     lastSuccess: '上次成功',
     task: '任务',
+    period: '周期',
+    openPeriods: '未完成的周期',
+    dismissal: '用户已忽略该周期',
     run: '运行',
     remedy: '处理建议',
     end: '结束原因',
@@ -100,7 +106,7 @@ function endOf({ problem: { kind, values, since, solvedAt }, told }: Item): 'ove
   if (told?.isSolved !== false) return 'over';
   if (values['solved_by'] === 'quiet') return 'stopped';
   const isForgotten = kind.endsWith('_GONE') && solvedAt - since >= goneKeptMs;
-  return isForgotten || problemKind(kind).mayEndBadly ? 'ended' : 'solved';
+  return isForgotten || values['solved_by'] === 'dismissal' || problemKind(kind).mayEndBadly ? 'ended' : 'solved';
 }
 
 function toNoticeItem(item: Item, language: Language, consoleUrl: string): NoticeItem {
@@ -108,7 +114,7 @@ function toNoticeItem(item: Item, language: Language, consoleUrl: string): Notic
   const { kind, node_group, subject, rule, severity, since, count, cause, values, solvedAt } = problem;
   const t = words[language];
   const prefix = solvedAt === 0 ? '' : t[endOf(item)];
-  const by = values['solved_by'] as 'success' | 'quiet' | undefined;
+  const by = values['solved_by'] as 'success' | 'quiet' | 'dismissal' | undefined;
   const isApproval = kind === 'APPROVAL_WAITS';
   const facts = [
     [t.since, formatInstant(since, '')],
@@ -118,6 +124,8 @@ function toNoticeItem(item: Item, language: Language, consoleUrl: string): Notic
     [t.lastSuccess, values['last_success'] ?? ''],
     [t.end, solvedAt > 0 && by !== undefined ? t[by] : ''],
     [t.task, values['task'] ?? ''],
+    [t.period, values['period'] ?? ''],
+    [t.openPeriods, solvedAt === 0 && kind !== 'PERIOD_OPEN' ? (values['open_periods'] ?? '') : ''],
     [t.run, problem.instance_id],
     [t.remedy, solvedAt === 0 ? remedyOf(kind, language) : ''],
   ] as const;

@@ -75,7 +75,8 @@ export class Followers {
       const period = periodOfRow(fields, { scheduledAt: row?.scheduledAt ?? 0, createdAt: scheduledAt });
       const leader = { id, taskId, scheduledAt, isManual, ...period };
       const missed: string[] = [];
-      for (const task of run.policy.followers ?? []) {
+      const isHeld = leader.isSample && (await this.#awaitsRepair(nodeGroup, leader));
+      for (const task of isHeld ? [] : (run.policy.followers ?? [])) {
         const schedule = await store.status.findSchedule(nodeGroup, task);
         const rule = schedule?.job && periodRuleOf(decodeJob(schedule.job));
         if (schedule === undefined) log.warn('follower.missing', { group: nodeGroup, task, instanceId: id });
@@ -90,6 +91,14 @@ export class Followers {
     this.#last.set(nodeGroup, over);
     void over.then(() => this.#last.get(nodeGroup) === over && this.#last.delete(nodeGroup));
     return turn;
+  }
+
+  /** Whether the period of a sample has a run of its own that has not succeeded. Its followers wait for that success. */
+  async #awaitsRepair(nodeGroup: string, { taskId, period }: Leader): Promise<boolean> {
+    const { store } = this.#ports;
+    const task = (await store.status.findSchedule(nodeGroup, taskId)) ?? { nodeGroup, taskId };
+    const run = await newest(store, task, (each) => !each.isSample && each.period?.from === period?.from);
+    return run !== undefined && run.state !== 'SUCCEEDED';
   }
 
   async #start(leader: Leader, schedule: ScheduleRow): Promise<void> {
@@ -141,7 +150,7 @@ export class Followers {
   async #turnOf(run: Leader, follower: ScheduleRow, own: RunPeriod): Promise<'open' | 'repeat' | 'closed' | 'unknown'> {
     const { store } = this.#ports;
     const rule = periodRuleOf(decodeJob(follower.job ?? Buffer.alloc(0)));
-    const isOwn = ({ period }: RunPeriod): boolean => period?.from === own.period?.from;
+    const isOwn = ({ period, isSample }: RunPeriod): boolean => !isSample && period?.from === own.period?.from;
     const done = await newest(store, follower, async (each) => isOwn(each) && closesPeriod(store, each));
     if (done === undefined && (await newest(store, follower, isOwn)) && (await this.#mayBeOpen(follower, rule, own)))
       return 'open';

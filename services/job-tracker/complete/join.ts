@@ -80,7 +80,12 @@ export async function join(
   const last = inPeriod.reduce((a, b) => (b.nominal > a.nominal ? b : a));
   const isByPeriod = by !== undefined && inPeriod.length > others.length;
   const firstEnd = Math.min(...others.map(({ endedAt }) => endedAt));
-  const isUsed = await hasRunSince(store, follower, firstEnd, isByPeriod && ((each) => unitAt(each) === unitAt(last)));
+  const isUsed = await hasRunSince(
+    store,
+    follower,
+    firstEnd,
+    isByPeriod && ((each) => !each.isSample && unitAt(each) === unitAt(last)),
+  );
   return isUsed ? undefined : { ids: [own, ...others].map(({ id }) => id).toSorted(), last, isByPeriod };
 }
 
@@ -99,7 +104,10 @@ function hasTimeIn(row: ScheduleRow | undefined, { unit, zone }: PeriodRule, num
 /** A test of runs, or false for any run. */
 type Matches = ((run: Found) => boolean) | false;
 
-/** Returns the newest run of a task that matches, also among those that its schedule keeps beyond the retention. */
+/**
+ * Returns the newest run of a task that matches, also among those that its schedule keeps beyond the retention. A sample
+ * matches only if no other run does.
+ */
 export async function newest(
   store: JoinStore,
   { nodeGroup, taskId, sched }: Task,
@@ -107,10 +115,16 @@ export async function newest(
 ): Promise<Found | undefined> {
   const filter = { nodeGroup, taskId, states: [] };
   if (!matches) return (await newestRuns(store, filter, 1)).map(withNominal)[0];
+  let sample: Found | undefined;
+  const counts = async (run: Found): Promise<boolean> => {
+    if (!(await matches(run))) return false;
+    if (run.isSample) sample ??= run;
+    return !run.isSample;
+  };
   for await (const rows of runPages(store, filter, pageRows))
-    for (const run of await withPeriods(store, rows)) if (await matches(run)) return run;
-  for (const run of await keptOf(store, { nodeGroup, taskId, sched })) if (await matches(run)) return run;
-  return undefined;
+    for (const run of await withPeriods(store, rows)) if (await counts(run)) return run;
+  for (const run of await keptOf(store, { nodeGroup, taskId, sched })) if (await counts(run)) return run;
+  return sample;
 }
 
 /** Whether the follower has been started since a time, so that it has used an end from then. */

@@ -365,6 +365,7 @@ export class Ownership {
       this.#displacement.over(partition);
     }
     await this.#deps.checkRewind(held);
+    await this.#deps.readCatalog?.();
     // The load already contains older commits, so their outcomes must arrive first: applied later, they would count
     // twice.
     const [loaded] = await Promise.all([this.#store.load(partitions), this.#deps.outcomesApplied()]);

@@ -1,5 +1,6 @@
 /** The documents in which trackers share what they have found. Each has one writer at a time. */
 import type { DocumentKind } from '../catalog/catalog.js';
+import type { OpenPeriods } from './open-periods.js';
 import type { Deadline } from './deadlines.js';
 import type { Tally } from './end-tallies.js';
 import type { Departure, WorkerRecord } from './gone-workers.js';
@@ -23,6 +24,8 @@ export interface EndsReport {
   readUntil: number;
   tallies: Tally[];
   deadlines: Deadline[];
+  /** Undefined in the report of a tracker before 0.24.0. */
+  periods?: OpenPeriods[];
 }
 
 /** The view of one tracker. It writes this at least once a minute while it owns a partition. */

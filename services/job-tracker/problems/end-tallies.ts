@@ -1,7 +1,7 @@
 /**
- * Counts ended runs into problems. A tally of a task is solved by the task's next success, and one of a type by ten
- * minutes without a further end. A solved tally is kept for ten minutes: the sender of notices finds it even if it was
- * solved at once, and a task that fails again continues it.
+ * Counts ended runs into problems. A tally of a task is solved by the task's next success once none of its
+ * periods is open, and one of a type by ten minutes without a further end. A solved tally is kept for ten minutes: the
+ * sender of notices finds it even if it was solved at once, and a task that fails again continues it.
  */
 import type { InstanceRow } from '../store/status-store.js';
 import {
@@ -86,13 +86,13 @@ export class Tallies {
   }
 
   /** Takes the cause of a tally from its newest run. A result of a success is not a cause, and stays in the cluster. */
-  describe(tally: Tally, run: InstanceRow, title: { title?: string }): void {
+  describe(tally: Tally, run: InstanceRow, names: Problem['values']): void {
     const { solved_by: _solvedBy, ...values } = tally.values;
-    tally.values = tally.solvedAt === 0 ? { ...values, ...title } : tally.values;
+    tally.values = tally.solvedAt === 0 ? { ...values, ...names } : tally.values;
     tally.cause = run.state === 'SUCCEEDED' ? '' : causeIn(run);
   }
 
-  solve(tally: Tally, by: 'success' | 'quiet', now: number): void {
+  solve(tally: Tally, by: string, now: number): void {
     if (tally.count === 0 || tally.kind === 'SCHEDULE_FAILING' || tally.kind === 'SUCCEEDED') return this.delete(tally);
     Object.assign(tally, { solvedAt: tally.solvedAt || now, streak: 0, values: { solved_by: by, ...tally.values } });
   }

@@ -1,11 +1,13 @@
 /**
- * Reads the ended runs of the owned partitions for the rules, and for schedules that keep failing.
+ * Reads the ended runs of the owned partitions for the rules, for schedules that keep failing, and for open periods.
  *
  * Runs are read from the store, between the partition's `readUntil` and shortly before now. The tallies and the new
  * `readUntil` are one fenced write, so each run counts exactly once, also across a takeover. A round that finds nothing
  * moves `readUntil` in memory only; a new owner reads that range again and finds nothing either.
  */
 import type { Clock } from '../../../shared/time/clock.js';
+import { type RunWithPeriod, withListedPeriods } from '../status/repairs/listed-periods.js';
+import { isOfTask, lateSuccessMs, type OpenPeriods, openPeriods, withoutSucceeded } from './open-periods.js';
 import type { Catalog, Entry } from '../catalog/catalog.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { OwnedGroups, OwnedPartition } from '../queue/owned-groups.js';
@@ -31,7 +33,7 @@ export interface EndsDeps {
 
 /** Distance kept from the present, which covers the differences between the trackers' estimates of the store's clock. */
 const lagMs = 2_000;
-/** Maximum age of a stored `readUntil` while there are rules, which bounds what a new owner reads again. */
+/** Maximum age of a stored `readUntil`, which bounds what a new owner reads again. */
 const maxUnsavedMs = 3_600_000;
 /** Number of failed runs in a row from which a schedule keeps failing, and the schedules that one round checks. */
 const [minFailedInRow, maxCheckedSchedules] = [3, 50];
@@ -46,6 +48,7 @@ interface Reading {
   before: EndsReport;
   from: number;
   tallies: Tallies;
+  periods: OpenPeriods[];
   /** The newest failed run of each schedule that had one in this round, by its task. */
   suspects: Map<string, InstanceRow>;
 }
@@ -55,8 +58,12 @@ export class EndsReader {
   readonly #successes: Successes;
   /** A takeover replaces the partition's object, and so drops its entry. */
   readonly #readUntil = new WeakMap<OwnedPartition, number>();
+  /** Start of this tracker. Earlier failures open no period in a partition that an older release has read. */
+  readonly #startedAt: number;
+  #forgotAt = 0;
 
   constructor(deps: EndsDeps) {
+    this.#startedAt = deps.clock.now();
     this.#deps = deps;
     this.#successes = new Successes(deps);
   }
@@ -78,13 +85,19 @@ export class EndsReader {
     for (const [partition, reading] of readings) {
       const { owned, stored, before, from } = reading;
       await this.#checkSchedules(reading, now);
+      await this.#closePeriods(reading, until, now);
       await this.#settle(reading, until, now);
       const own = deadlines.filter((each) => each.partition === partition);
-      const found = { tallies: reading.tallies.all, deadlines: await this.#checkDeadlines(before, own, until, now) };
+      const found = {
+        tallies: reading.tallies.all,
+        deadlines: await this.#checkDeadlines(before, own, until, now),
+        periods: reading.periods,
+      };
       const readUntil = Math.max(from, until);
-      const isSame = JSON.stringify(found) === JSON.stringify({ tallies: before.tallies, deadlines: before.deadlines });
-      const isRecent =
-        before.readUntil <= readUntil && (counting.length === 0 || readUntil - before.readUntil < maxUnsavedMs);
+      const isSame =
+        JSON.stringify(found) ===
+        JSON.stringify({ tallies: before.tallies, deadlines: before.deadlines, periods: before.periods });
+      const isRecent = before.readUntil <= readUntil && readUntil - before.readUntil < maxUnsavedMs;
       if (
         (isSame && isRecent) ||
         (await catalog.put(endsReports, String(partition), { readUntil, ...found }, stored, owned))
@@ -96,6 +109,7 @@ export class EndsReader {
 
   /** Forgets the searches for successes, after a takeover or a round whose results were not stored. */
   forget(): void {
+    this.#forgotAt = this.#deps.clock.now();
     this.#successes.forget();
   }
 
@@ -111,25 +125,35 @@ export class EndsReader {
   #begin(owned: OwnedPartition, floor: number, now: number): Reading {
     const stored = this.#deps.catalog.documents(endsReports).get(String(owned.partition));
     const before = stored?.value ?? noReport;
+    const earliest = before.periods ? 0 : Math.min(floor, this.#startedAt);
     // A time in the future is left by a clock that was set back.
-    const from = Math.min(Math.max(before.readUntil, this.#readUntil.get(owned) ?? 0, floor), now);
-    return { owned, stored, before, from, tallies: new Tallies(before.tallies, now), suspects: new Map() };
+    const from = Math.min(Math.max(before.readUntil, this.#readUntil.get(owned) ?? 0, earliest), now);
+    return {
+      owned,
+      stored,
+      before,
+      from,
+      tallies: new Tallies(before.tallies, now),
+      periods: [...(before.periods ?? [])],
+      suspects: new Map(),
+    };
   }
 
   async #countEnds(readings: Map<number, Reading>, rules: readonly Rule[], until: number, now: number): Promise<void> {
     const { store, groups } = this.#deps;
     const from = Math.min(...Array.from(readings.values(), (reading) => reading.from));
     if (from >= until) return;
-    const each = async (filter: RunFilter, take: (reading: Reading, run: InstanceRow) => void): Promise<void> => {
+    const each = async (filter: RunFilter, take: (reading: Reading, run: RunWithPeriod) => unknown): Promise<void> => {
       for await (const runs of runPages(store, { ...filter, from, until }))
-        for (const run of runs) {
+        for (const run of await withListedPeriods(store, runs)) {
           const reading = readings.get(groups.partitionOf(run.nodeGroup));
-          if (reading !== undefined && run.endedAt >= reading.from) take(reading, run);
+          if (reading !== undefined && run.endedAt >= reading.from) await take(reading, run);
         }
     };
     const byTask = new Map<string, Rule[]>();
     for (const rule of rules) byTask.set(rule.task_id, [...(byTask.get(rule.task_id) ?? []), rule]);
-    await each({ nodeGroup: '', states: failedStates }, ({ tallies, suspects }, run) => {
+    await each({ nodeGroup: '', states: failedStates }, async ({ tallies, suspects, periods, before }, run) => {
+      if (run.period && (before.periods || run.endedAt >= this.#startedAt)) await openPeriods(store, periods, run, now);
       for (const task of ['', run.taskId]) for (const rule of byTask.get(task) ?? []) tallies.countFor(rule, run, now);
       if (run.scheduledAt === 0) return;
       const failing = { kind: 'SCHEDULE_FAILING', ...subjectOf(run) } as const;
@@ -156,14 +180,33 @@ export class EndsReader {
     }
   }
 
+  /** Closes the periods that have succeeded, and drops the records whose end was told. */
+  async #closePeriods(reading: Reading, until: number, now: number): Promise<void> {
+    const { store, counter } = this.#deps;
+    const from = reading.from - lateSuccessMs;
+    reading.periods = reading.periods.filter(
+      ({ slots, problem }) => slots.length > 0 || now - problem.solvedAt <= quietMs,
+    );
+    for (const [at, record] of reading.periods.entries()) {
+      // The counter lacks the successes of a former owner.
+      const succeededAt = Math.max(counter.lastSuccesses().get(record.problem.node_group) ?? 0, this.#forgotAt);
+      if (record.slots.length > 0 && succeededAt >= from)
+        reading.periods[at] = await withoutSucceeded(store, record, { from, until }, now);
+    }
+  }
+
   /** Describes the tallies that have grown, solves those that are over, and drops those that are not needed any more. */
-  async #settle({ tallies }: Reading, until: number, now: number): Promise<void> {
+  async #settle({ tallies, periods }: Reading, until: number, now: number): Promise<void> {
     const { store, catalog } = this.#deps;
     for (const [tally, run] of tallies.newest)
-      tallies.describe(tally, run, tally.values['of'] === 'task' ? await titleOf(store, run) : {});
+      tallies.describe(tally, run, tally.values['of'] === 'task' ? await titleOf(store, run) : { task: run.taskId });
     for (const tally of tallies.all) {
       const isAskedFor = tally.rule === '' || asksFor(ruleNamed(catalog, tally.rule), tally);
-      const by = isAskedFor && tally.streak > 0 ? await this.#solution(tally, until) : undefined;
+      const ofPeriods = followPeriods(tally, periods);
+      const by =
+        isAskedFor && tally.streak > 0 && ofPeriods !== 'open'
+          ? (ofPeriods ?? (await this.#solution(tally, until)))
+          : undefined;
       if (by !== undefined) tallies.solve(tally, by, now);
       else if (!isAskedFor || (tally.streak === 0 && now - tally.solvedAt > quietMs)) tallies.delete(tally);
     }
@@ -224,4 +267,15 @@ export class EndsReader {
       schedule?.state === 'SUSPENDED' ? 'its schedule is suspended' : `there was no run${filter.taskId && why}`;
     return { cause, instance_id: '', values };
   }
+}
+
+/** Gives a rule's tally of failures the open periods of its task. Returns `open`, or how they were closed after its last run. */
+function followPeriods(tally: Tally, records: readonly OpenPeriods[]): string | undefined {
+  if (tally.values['of'] !== 'task' || (tally.kind !== 'FAILED' && tally.kind !== 'TIMED_OUT')) return undefined;
+  const own = records.filter((each) => isOfTask(each, tally.node_group, tally.subject));
+  const open = own.find(({ slots }) => slots.length > 0)?.problem.values['open_periods'];
+  if (open === undefined)
+    return own.find(({ problem }) => problem.solvedAt >= tally.lastAt)?.problem.values['solved_by'];
+  tally.values = { ...tally.values, open_periods: open };
+  return 'open';
 }

@@ -58,6 +58,7 @@ export function overviewOf(catalog: Catalog, own: OwnView, now: number): Overvie
     ...Array.from(catalog.documents(endsReports).values(), ({ name, value }) => ({
       problems: [
         ...value.tallies.filter(({ count }) => count > 0),
+        ...(value.periods ?? []).map(({ problem }) => problem),
         ...value.deadlines.flatMap(({ problem }) => problem ?? []),
       ],
       isStale: !known.has(Number(name)),

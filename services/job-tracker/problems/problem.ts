@@ -1,4 +1,6 @@
 import { withoutOutput } from '../../../shared/job/failure-output.js';
+import { nameOfBounds } from '../../../shared/calendar/period-names.js';
+import { withListedPeriods } from '../status/repairs/listed-periods.js';
 import {
   problemKind,
   type ProblemKindName,
@@ -95,8 +97,12 @@ export function subjectOf(run: InstanceRow, byTask = false): Subject {
   return { node_group: run.nodeGroup, subject: of === 'task' ? run.taskId : run.type, values: { of, type: run.type } };
 }
 
-/** Returns the title of a run's job as a value of a problem, if it has one. */
-export async function titleOf(store: WithStatus<'findJobs'>, run: InstanceRow): Promise<{ title?: string }> {
-  const title = (await runsWithTexts(store, [run]))[0]?.title ?? '';
-  return title === '' ? {} : { title };
+/** Returns the title and the period of a run as values of a problem, as far as it has them. */
+export async function titleOf(
+  store: WithStatus<'findJobs'>,
+  run: InstanceRow,
+): Promise<{ title?: string; period?: string }> {
+  const title = (await runsWithTexts(store, [run]))[0]?.title;
+  const period = (await withListedPeriods(store, [run]))[0]?.period;
+  return { ...(title && { title }), ...(period && { period: nameOfBounds(period) }) };
 }

@@ -51,7 +51,9 @@ export class LastRuns {
   async of(row: ScheduleRow): Promise<LastRun[]> {
     const kept = await this.#deps.store.status.findLastRuns(row.sched);
     if (kept === undefined && !this.#isRare(row)) return [];
-    return merged(kept, (await this.#stored(row, maxPagesOnRequest)).map(endOf));
+    const stored = await this.#stored(row, maxPagesOnRequest);
+    const hasPeriods = stored.some((run) => run.mayHavePeriod);
+    return merged(kept, (hasPeriods ? await withPeriods(this.#deps.store, stored) : stored).map(endOf));
   }
 
   /** Copies the ends of all rare and ended schedules. Stops early if `goesOn` says so. Rejects if the store fails. */
@@ -159,8 +161,8 @@ function withFirstRun(periods: string, run: EnteredRun): string {
   return new SlotSet(parseLedger(periods)?.ran).has(run[0]) ? periods : withRun(periods, run);
 }
 
-function endOf({ id, scheduledAt, state, endedAt, nominal, period }: LastRun): LastRun {
-  return { id, scheduledAt, state, endedAt, ...(nominal !== undefined && { nominal, period }) };
+function endOf({ id, scheduledAt, state, endedAt, nominal, period, isSample }: LastRun): LastRun {
+  return { id, scheduledAt, state, endedAt, ...(nominal !== undefined && { nominal, period, isSample }) };
 }
 
 function merged(kept: string | undefined, stored: readonly LastRun[]): LastRun[] {

@@ -1,11 +1,12 @@
 import { formatInstant } from '../../../shared/schedule/instant.js';
+import { nameOfPeriod } from '../../../shared/calendar/data-period.js';
 import { counted } from '../../../shared/text/counted.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { Fate, PlanRow } from '../../../shared/rerun/plan.js';
 import type { Ledger } from '../schedule/periods/ledger.js';
 import { mayBeOpen } from '../schedule/periods/open-slots.js';
 import type { Occurrence } from '../schedule/periods/period-times.js';
-import { closesPeriod, keptRuns, type LastRun, withPeriods } from '../schedule/periods/run-periods.js';
+import { closesPeriod, keptRuns, type LastRun, samplesWithWork, withPeriods } from '../schedule/periods/run-periods.js';
 import { RanTimes } from '../schedule/ran-times.js';
 import type { Searches } from '../status/searches.js';
 import type { InstanceState } from '../store/instance-state.js';
@@ -42,20 +43,19 @@ export async function owedAmong(
   list: ListTimes,
 ): Promise<{ owed: Occurrence[]; done: Occurrence[]; unknown: Occurrence[]; rows: PlanRow[]; storedIds: string[] }> {
   const { store, lastRuns, clock } = deps;
-  const stored = await storedRuns(deps, row, ledger ? 0 : (times[0]?.at ?? Infinity), ledger);
+  const all = await storedRuns(deps, row, ledger ? 0 : (times[0]?.at ?? Infinity), ledger);
   // A kept failure proves nothing, because the success of its retry may not have been kept.
-  const kept = keptRuns(await store.status.findLastRuns(row.sched));
-  const isDone = matcher(
-    [...stored, ...kept].filter(({ state }) => !repeatableStates.includes(state)),
-    ledger,
-  );
-  const hasRow = matcher(stored, ledger);
+  const allKept = keptRuns(await store.status.findLastRuns(row.sched));
+  const [stored, kept] = [all.filter((run) => !run.isSample), allKept.filter((run) => !run.isSample)];
+  const isSampled = matcher(await samplesWithWork(store, [...all, ...allKept]), ledger);
+  const knownSince = await store.status.knownSince();
+  const good = [...stored, ...kept].filter(({ state }) => !repeatableStates.includes(state));
+  // The size limit may have deleted the repair of an older failure that its group keeps.
+  const recent = stored.filter(({ endedAt }) => endedAt >= knownSince);
   // Later runs are deleted after the scheduled one.
-  const hasFirstRow = matcher(
-    stored.filter(({ manual, scheduledAt }) => !manual && scheduledAt > 0),
-    ledger,
-  );
-  const keptSince = Math.max(clock.now() - lastRuns.retentionMs, await store.status.knownSince());
+  const first = recent.filter(({ manual, scheduledAt }) => !manual && scheduledAt > 0);
+  const [isDone, hasRow, hasFirstRow] = [matcher(good, ledger), matcher(stored, ledger), matcher(first, ledger)];
+  const keptSince = Math.max(clock.now() - lastRuns.retentionMs, knownSince);
   const { since } = new RanTimes(row);
   const isUnknown = ({ at }: Occurrence): boolean => at < keptSince && (ledger?.isUnknown(at) ?? at >= since);
   const isOpen = async (time: Occurrence): Promise<boolean> => {
@@ -67,7 +67,7 @@ export async function owedAmong(
   const [owed, deleted, unknown]: [Occurrence[], Occurrence[], Occurrence[]] = [[], [], []];
   for (const time of times) {
     // Without a ledger, the schedule would run its due times once more.
-    if (isDone(time) || (!ledger && time.at >= (row.nextAt ?? Infinity))) continue;
+    if (isDone(time) || isSampled(time) || (!ledger && time.at >= (row.nextAt ?? Infinity))) continue;
     if (hasRow(time) && (await isOpen(time))) owed.push(time);
     else if (ledger?.hasRun(time)) deleted.push(time);
     else (isUnknown(time) ? unknown : owed).push(time);
@@ -80,37 +80,52 @@ export async function owedAmong(
   const halfDone = [...deleted, ...owed].filter(isHalfDone).toSorted((a, b) => a.at - b.at);
   const gone = deleted.filter((time) => !isHalfDone(time));
   const [unseen, unfinished] = [gone.filter((time) => !wasHalfDone(time)), gone.filter(wasHalfDone)];
+  const sampled = times.filter((time) => isSampled(time) && !isDone(time));
   const rows = [
-    skippedRows(list, { unseen, unfinished, halfDone }),
-    list('UNCERTAIN', unknown, unknownWarning(times, new Set(unknown))),
+    skippedRows(list, { unseen, unfinished, halfDone, sampled }, ledger),
+    list('UNCERTAIN', unknown, unknownWarning(times, new Set(unknown), ledger)),
   ].flat();
   return {
     owed: owed.filter((time) => !isHalfDone(time)),
     done: times.filter(isDone),
     unknown,
     rows,
-    storedIds: stored.map(({ id }) => id),
+    storedIds: all.map(({ id }) => id),
   };
 }
 
 /** Names the unknown times as ranges that contain no other time. */
-function unknownWarning(times: readonly Occurrence[], unknown: ReadonlySet<Occurrence>): string {
+function unknownWarning(
+  times: readonly Occurrence[],
+  unknown: ReadonlySet<Occurrence>,
+  ledger: Ledger | undefined,
+): string {
+  const { named, option } = wordsFor(ledger);
   const split: Occurrence[][] = [[]];
   for (const time of times)
     if (unknown.has(time)) split.at(-1)?.push(time);
     else split.push([]);
   const ranges = split.filter(({ length }) => length > 0);
   const names = ranges.slice(0, maxNamedRanges).map(named).join(', ');
-  return `skipped ${names}${ranges.length > maxNamedRanges ? ' and later ones' : ''} whose outcome is not known, because the retention has passed; check their work, and run each missing one with lts schedule trigger --at`;
+  return `skipped ${names}${ranges.length > maxNamedRanges ? ' and later ones' : ''} whose outcome is not known, because the retention has passed; check their work, and run each missing one with lts schedule trigger ${option}`;
 }
 
 /** The advice does not name --again, which would also repeat the succeeded times of the range. */
-function skippedRows(list: ListTimes, skipped: Record<'unseen' | 'unfinished' | 'halfDone', Occurrence[]>): PlanRow[] {
-  const { unseen, unfinished, halfDone } = skipped;
+function skippedRows(
+  list: ListTimes,
+  skipped: Record<'unseen' | 'unfinished' | 'halfDone' | 'sampled', Occurrence[]>,
+  ledger: Ledger | undefined,
+): PlanRow[] {
+  const { unseen, unfinished, halfDone, sampled } = skipped;
+  const { named, option } = wordsFor(ledger);
   const texts = new Map([
     [
+      sampled,
+      `skipped ${named(sampled)}, of which a run with its own payload or parameters may have done a part; retry the failed run by its id, or use lts schedule trigger ${option}`,
+    ],
+    [
       unseen,
-      `the runs for ${named(unseen)} are not kept any more; if one has failed, repeat its time with lts schedule trigger --at`,
+      `the runs for ${named(unseen)} are not kept any more; if one has failed, repeat it with lts schedule trigger ${option}`,
     ],
     [
       unfinished,
@@ -141,9 +156,15 @@ async function halfDoneRuns(
   return found;
 }
 
-function named(times: readonly Occurrence[]): string {
-  const ends = new Set([times[0], times.at(-1)].map((time) => formatInstant(time?.at ?? 0)));
-  return `${counted(times.length, 'time')} (${[...ends].join(' to ')})`;
+/** Returns how messages name times, and the option of a trigger that takes such a name. */
+function wordsFor(ledger: Ledger | undefined): { named: (times: readonly Occurrence[]) => string; option: string } {
+  const rule = ledger?.times.isOncePerPeriod ? ledger.times.rule : undefined;
+  const nameOf = ({ at, nominal }: Occurrence): unknown => (rule ? nameOfPeriod(rule, nominal) : formatInstant(at));
+  const named = (times: readonly Occurrence[]): string => {
+    const ends = new Set([...times.slice(0, 1), ...times.slice(-1)].map(nameOf));
+    return `${counted(times.length, rule ? 'period' : 'time')} (${[...ends].join(' to ')})`;
+  };
+  return { named, option: rule ? '--period' : '--at' };
 }
 
 /** Returns a test whether one of these runs is for an occurrence. */

@@ -1,4 +1,7 @@
 import type { StartCheck } from '../../../shared/access/job-rights.js';
+import { type PeriodListDeps, readSchedule } from './list-periods.js';
+import { dayMs } from '../../../shared/schedule/civil-date.js';
+import { parsePeriods } from '../../../shared/calendar/period-names.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { BackfillScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/BackfillScheduleRequest.js';
 import type { BackfillScheduleResponse } from '../../../shared/grpc/generated/lts/v1/BackfillScheduleResponse.js';
@@ -6,29 +9,21 @@ import { derivedId, isId, newId, timeOfId } from '../../../shared/ids.js';
 import { refuseSeconds } from '../../../shared/job/field-checks.js';
 import { neverAt } from '../../../shared/schedule/never.js';
 import { counted } from '../../../shared/text/counted.js';
-import type { Clock } from '../../../shared/time/clock.js';
 import { timeSlices } from '../../../shared/time/time-slices.js';
 import { bounded, listed, maxNames, remark, textsOf } from '../../../shared/rerun/plan.js';
-import { nameOfPeriod, type PeriodRule } from '../../../shared/calendar/data-period.js';
+import { firstTimeFor, nameOfPeriod, type PeriodRule } from '../../../shared/calendar/data-period.js';
 import { formatInstant } from '../../../shared/schedule/instant.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
-import type { Calendars } from '../schedule/calendars.js';
 import type { RepairLocks } from '../queue/rerun/repair-locks.js';
 import type { Occurrence, PeriodTimes } from '../schedule/periods/period-times.js';
-import { ledgerOf, ranSlotsOf } from '../schedule/periods/periods.js';
-import type { Scheduler } from '../schedule/scheduler.js';
-import { type ListTimes, type OwedDeps, owedAmong } from './backfill-owed.js';
-import type { WithStatus } from '../store/status-store.js';
+import { ledgerOf } from '../schedule/periods/periods.js';
+import { type ListTimes, owedAmong } from './backfill-owed.js';
 import type { ScheduleControl } from '../manage/schedules/schedule-control.js';
 import type { TriggerOrder } from '../manage/schedules/trigger-order.js';
 
-export interface BackfillDeps extends OwedDeps {
+export interface BackfillDeps extends PeriodListDeps {
   schedules: Pick<ScheduleControl, 'trigger'>;
-  scheduler: Pick<Scheduler, 'plans' | 'periods'>;
-  calendars: Calendars;
   repairLocks: RepairLocks;
-  store: OwedDeps['store'] & WithStatus<'findSchedule'>;
-  clock: Clock;
   /** The check of the jobs that the caller may start. */
   checkStart?: StartCheck | undefined;
 }
@@ -40,7 +35,8 @@ const runsPerChunk = 50;
 /** Part of the period that is searched without a pause: 30 days. */
 const searchStepMs = 30 * 86_400_000;
 const tooManyText = `the period has more than ${maxRuns} times that have not run; choose a shorter one, and the next one after it`;
-const noTimesText = 'has no times of its own; run a past period with "lts schedule trigger --at"';
+const noTimesText = 'has no times of its own; run a past period with "lts schedule trigger --period"';
+const notDueText = 'the schedule has had no time for these periods so far';
 const againText = 'all work that these times have had, also if it has succeeded';
 
 /**
@@ -55,25 +51,24 @@ export async function backfill(
 }
 
 async function fill(deps: BackfillDeps, request: BackfillScheduleRequest__Output): Promise<BackfillScheduleResponse> {
-  const { clock, store, checkStart } = deps;
+  const { clock, checkStart } = deps;
   const { node_group: nodeGroup, task_id: taskId, at_once: atOnce, again } = request;
   const now = clock.now();
-  const { from, until } = periodOf(request, now);
-  const row = await store.status.findSchedule(nodeGroup, taskId);
-  if (row === undefined)
-    throw new LtsError('NOT_FOUND', `group ${nodeGroup} has no live schedule ${taskId}; check the task and the group`);
-  await deps.calendars.refreshFor([row]);
-  const facts = await deps.scheduler.periods.read(row);
+  check(request, now);
+  const { row, facts, record } = await readSchedule(deps, { nodeGroup, taskId });
   const ledger = ledgerOf(row, facts, now);
-  const times = await timesOf(deps, row, facts.times, from, until);
-  const list = listerOf(ranSlotsOf(row, facts, now)?.rule);
+  const { rule } = facts.times;
+  const times = await requestedTimes(deps, row, facts.times, request, now);
+  const list = listerOf(record?.rule);
   const all = { owed: times, done: [], unknown: [], rows: [], storedIds: [] };
   const { owed: open, done, unknown, rows, storedIds } = again ? all : await owedAmong(deps, row, times, ledger, list);
   const hasNoTimes = facts.times.next(now)?.at === neverAt;
-  const found = [...rows, ...remark('NOTE', hasNoTimes && `schedule ${taskId} ${noTimesText}`)];
+  const note = hasNoTimes ? `schedule ${taskId} ${noTimesText}` : request.period && times.length === 0 && notDueText;
+  const found = [...rows, ...remark('NOTE', note)];
   const reply = (runs: readonly Occurrence[], ids: string[]): BackfillScheduleResponse => ({
     scheduled_times: runs.map(({ at }) => at),
     instance_ids: ids,
+    periods: rule ? runs.map(({ nominal }) => nameOfPeriod(rule, nominal)) : [],
     skipped: times.length - runs.length - unknown.length,
     unknown_times: unknown.map(({ at }) => at),
     warnings: textsOf(found),
@@ -145,8 +140,8 @@ function withProgress(error: unknown, ids: readonly string[], wanted: number): u
   return new LtsError(reason, `${message}. ${progress}`, { cause: error, ...(owner && { owner }) });
 }
 
-/** Returns the period of a request. Throws INVALID_ARGUMENT. */
-function periodOf(request: BackfillScheduleRequest__Output, now: number): { from: number; until: number } {
+/** Validates a request. Throws INVALID_ARGUMENT. */
+function check(request: BackfillScheduleRequest__Output, now: number): void {
   const { time_from: from, time_before: before, at_once: atOnce, instance_id: id } = request;
   refuseSeconds('time_from', from);
   refuseSeconds('time_before', before);
@@ -154,13 +149,29 @@ function periodOf(request: BackfillScheduleRequest__Output, now: number): { from
   const refuse = (message: string): never => {
     throw new LtsError('INVALID_ARGUMENT', message);
   };
-  if (from <= 0) refuse('time_from is missing; give the start of the period in milliseconds since 1970');
+  if (request.period && (from !== 0 || before !== 0)) refuse('give either period, or time_from and time_before');
+  if (from <= 0 && !request.period)
+    refuse('time_from is missing; give the first fire time in milliseconds since 1970, or period');
   if (until > now) refuse('time_before is in the future; the schedule itself runs the times to come');
   if (until <= from)
     refuse(`the period ends at ${until}, before it begins at ${from}; give the later time in time_before`);
   if (atOnce < 0 || atOnce > maxRuns) refuse(`at_once is ${atOnce}; use 1 to ${maxRuns}, or 0 for 1`);
   if (id !== '' && !isId(id)) refuse('instance_id is no UUIDv7 in lower case; give one, or leave it out');
-  return { from, until };
+}
+
+/** Returns the past scheduled times that a request names, by a range of time or by their data periods. */
+async function requestedTimes(
+  deps: BackfillDeps,
+  row: ScheduleRow,
+  times: PeriodTimes,
+  { period, time_from: from, time_before: before }: BackfillScheduleRequest__Output,
+  now: number,
+): Promise<Occurrence[]> {
+  if (!period) return timesOf(deps, row, times, from, before || now);
+  const [first, last] = parsePeriods(times.rule, period);
+  const [start = 0, end = 0] = [first, last + 1].map((unit) => firstTimeFor(times.rule as PeriodRule, unit));
+  const near = await timesOf(deps, row, times, start - times.reachMs, Math.min(end + times.reachMs + dayMs, now));
+  return near.filter(({ nominal }) => nominal >= start && nominal < end);
 }
 
 /** Returns the scheduled times of the period, including those before the schedule's start. */

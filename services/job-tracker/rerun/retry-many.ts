@@ -31,7 +31,7 @@ import { causeOf } from '../status/failure-cause.js';
 import { endedFilter } from '../status/ended-filter.js';
 import { judgePlan } from './judge-plan.js';
 import { LaterRuns } from './later-runs.js';
-import { rivalObstacle, RivalRuns } from './rival-runs.js';
+import { reviewRivals, RivalRuns, sampledWarning } from './rival-runs.js';
 import type { PastRetries } from './past-retries.js';
 import { choosesSteps } from './rerun-of.js';
 import { retryIdOf } from '../store/retry-id.js';
@@ -42,7 +42,7 @@ import { planRetry, type RetryPlan } from './retry-plan.js';
 import { currentJobOf, type HandlerEntries } from './undone-work.js';
 import { hasDroppedWork } from '../queue/rerun/withdrawn-retry.js';
 import { pageSize } from '../../../shared/grpc/pages.js';
-import { forceReasonsOf, obstacle, type PlanRow } from '../../../shared/rerun/plan.js';
+import { forceReasonsOf, type PlanRow } from '../../../shared/rerun/plan.js';
 import { jobOf } from '../manage/run-state.js';
 
 const failedStates: readonly FinalState[] = ['FAILED', 'LOST', 'CANCELLED'];
@@ -71,9 +71,10 @@ export interface RetriedPage {
   retried: Retried[];
   nextToken: string;
   skipped: number;
+  warnings?: string[];
 }
 
-const maxRows = 1_000;
+const [maxRows, maxWarnings] = [1_000, 100];
 /** Number of jobs whose bytes are in memory at once. */
 const chunkRows = 50;
 /** Approximate maximum duration of a step. Its caller waits for ten seconds. */
@@ -110,7 +111,13 @@ async function retryByFilter(
     if ((await store.status.findInstance({ id: retryIdOf(row) })) !== undefined) return false;
     return (await rivals.isOwed(row, filter.states)) ?? !(await later.has(row));
   };
-  const done: RetriedPage = { retried: [], skipped: 0, nextToken: request.page_token };
+  const warnings: string[] = [];
+  const hasNoSample = async (row: InstanceRow): Promise<boolean> => {
+    const sample = await rivals.sampleOf(row);
+    if (sample && warnings.length < maxWarnings) warnings.push(sampledWarning(row, sample));
+    return sample === undefined;
+  };
+  const done: RetriedPage = { retried: [], skipped: 0, warnings, nextToken: request.page_token };
   const order = new RetryOrder(
     (before) => searches.run(() => store.status.listInstances({ ...filter, before })),
     request.page_token,
@@ -124,7 +131,7 @@ async function retryByFilter(
     await Promise.all(outermost.map(({ taskId }) => lock(taskId)));
     const rows = await where(outermost, isStillOwed);
     done.skipped += outermost.length - rows.length;
-    const retried = await retryAll(deps, rows, request);
+    const retried = await retryAll(deps, await where(rows, hasNoSample), request);
     done.retried.push(...retried);
     done.nextToken = order.token;
     if ((plansLength += JSON.stringify(retried.map(({ plan }) => plan)).length) > maxPlansLength) break;
@@ -189,18 +196,6 @@ async function retryEnded(
   const rivals = isRepeat ? [] : await reviewRivals(new RivalRuns(store), row, outermost);
   const [retried] = await retryAll(deps, [retry ?? row], request, { row, outermost, rivals });
   return retried && { ...retried, row };
-}
-
-async function reviewRivals(rivals: RivalRuns, row: InstanceRow, outermost: InstanceRow): Promise<PlanRow[]> {
-  const rival = await rivals.of(outermost);
-  if (rival !== undefined) return obstacle('REPEATS', rivalObstacle(rival));
-  // The other group may have another owner, which the lock does not hold up.
-  const isOpen = row.nodeGroup !== outermost.nodeGroup && (await rivals.isOpen(outermost));
-  return obstacle(
-    'UNKNOWN',
-    isOpen &&
-      `a backfill or trigger could run its period at the same time; retry its workflow ${outermost.id}, which has done no work yet`,
-  );
 }
 
 /**
@@ -347,6 +342,7 @@ function givenIn(
     payload,
     content_type,
     ext_params,
+    ...(job.sample && { sample: true }),
     ...(period && { data_period: fixedPeriodOf(period, zone, scheduledAt) }),
   };
 }

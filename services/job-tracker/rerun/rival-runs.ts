@@ -1,9 +1,13 @@
 import { fixedPeriodOf } from '../../../shared/calendar/data-period.js';
+import { repeatedSample } from '../manage/rerun/trigger-period.js';
+import { obstacle, type PlanRow, remark } from '../../../shared/rerun/plan.js';
+import { nameOfBounds } from '../../../shared/calendar/period-names.js';
+import type { RunWithPeriod } from '../status/repairs/listed-periods.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { ObstacleStore } from '../queue/rerun/done-work.js';
 import { haveSameData } from '../queue/rerun/same-data.js';
 import { isOncePerPeriod } from '../schedule/periods/periods.js';
-import { closesPeriod, withPeriods } from '../schedule/periods/run-periods.js';
+import { closesPeriod, samplesWithWork, withPeriods } from '../schedule/periods/run-periods.js';
 import { isKindOfPeriods } from '../schedule/periods/slots.js';
 import { parseLedger } from '../schedule/periods/stored-ledger.js';
 import { runPages } from '../store/find-runs.js';
@@ -30,7 +34,7 @@ export async function runsEachPeriodOnce(
 export class RivalRuns {
   readonly #store: Store;
   /** By task and run: all runs of its period, newest first. */
-  readonly #tasks = new Map<string, Promise<Map<string, InstanceRow[]>>>();
+  readonly #tasks = new Map<string, Promise<Map<string, RunWithPeriod[]>>>();
 
   constructor(store: Store) {
     this.#store = store;
@@ -38,10 +42,11 @@ export class RivalRuns {
 
   /**
    * Returns a run whose work a retry would repeat: a later one that closes the period, or an earlier half-done one. The
-   * runs in its own chain of retries are no rivals.
+   * runs in its own chain of retries are no rivals, and a sample is a rival only of other samples.
    */
   async of(row: InstanceRow): Promise<InstanceRow | undefined> {
-    const runs = (await this.#ofPeriod(row)) ?? [];
+    const all = (await this.#ofPeriod(row)) ?? [];
+    const runs = isSampleIn(all, row) ? all : all.filter(({ isSample }) => !isSample);
     const earlier = runs.filter(
       (each) => each.seq < row.seq && each.endedAt > 0 && each.state !== 'SUCCEEDED' && !isRetriedAs(each, row, runs),
     );
@@ -49,6 +54,12 @@ export class RivalRuns {
     if (earlier.length > 0 && !(await closesPeriod(this.#store, row))) others.push(...earlier);
     for (const each of others) if (await closesPeriod(this.#store, each)) return each;
     return undefined;
+  }
+
+  /** Returns a sample that may have done part of the work of a run. */
+  async sampleOf(row: InstanceRow): Promise<RunWithPeriod | undefined> {
+    const runs = (await this.#ofPeriod(row)) ?? [];
+    return isSampleIn(runs, row) ? undefined : (await samplesWithWork(this.#store, runs))[0];
   }
 
   /** Whether a run has left its period open, so that a backfill, trigger or leader may start it at any moment. */
@@ -69,17 +80,17 @@ export class RivalRuns {
   }
 
   /** Returns the newest run with the data of the schedule, or else the newest one. A trigger may have tried a sample. */
-  async #wholeRun({ nodeGroup, taskId }: Task, runs: readonly InstanceRow[]): Promise<InstanceRow | undefined> {
+  async #wholeRun({ nodeGroup, taskId }: Task, runs: readonly RunWithPeriod[]): Promise<InstanceRow | undefined> {
     const { status } = this.#store;
     const schedule = runs.length > 1 ? await status.findSchedule(nodeGroup, taskId) : undefined;
     for (const run of schedule ? runs : []) {
       const isRetried = runs.some(({ id }) => id === retryIdOf(run));
       if (!isRetried && haveSameData(schedule?.job, (await status.findJobs([run.id]))[0])) return run;
     }
-    return runs[0];
+    return runs.find(({ isSample }) => !isSample) ?? runs[0];
   }
 
-  async #ofPeriod(row: InstanceRow): Promise<InstanceRow[] | undefined> {
+  async #ofPeriod(row: InstanceRow): Promise<RunWithPeriod[] | undefined> {
     if (row.parent !== undefined) return undefined;
     const [job = Buffer.alloc(0)] = row.scheduledAt > 0 ? [] : await this.#store.status.findJobs([row.id]);
     if (row.scheduledAt === 0 && !decodeJob(job).data_period) return undefined;
@@ -88,9 +99,9 @@ export class RivalRuns {
     return (await read).get(row.id);
   }
 
-  async #read({ nodeGroup, taskId }: Task): Promise<Map<string, InstanceRow[]>> {
+  async #read({ nodeGroup, taskId }: Task): Promise<Map<string, RunWithPeriod[]>> {
     const store = this.#store;
-    const [byRun, byPeriod] = [new Map<string, InstanceRow[]>(), new Map<string, InstanceRow[]>()];
+    const [byRun, byPeriod] = [new Map<string, RunWithPeriod[]>(), new Map<string, RunWithPeriod[]>()];
     if (!(await runsEachPeriodOnce(store, { nodeGroup, taskId }))) return byRun;
     const job = decodeJob((await store.status.findSchedule(nodeGroup, taskId))?.job ?? Buffer.alloc(0));
     for await (const rows of runPages(store, { nodeGroup, taskId, states: [] }))
@@ -111,10 +122,34 @@ export class RivalRuns {
 }
 
 /** Says why a rival prevents a retry. */
-export function rivalObstacle({ id, state, endedAt }: InstanceRow): string {
+function rivalObstacle({ id, state, endedAt }: InstanceRow): string {
   return endedAt === 0 || state === 'SUCCEEDED'
     ? `run ${id} for the same period is ${state}, so a retry would repeat its work`
     : `run ${id} for the same period may have done part of its work; retry that one with --only-failed`;
+}
+
+function isSampleIn(runs: readonly RunWithPeriod[], { id }: InstanceRow): boolean {
+  return runs.some((run) => run.id === id && run.isSample);
+}
+
+/** Says why a retry by filter leaves a run out. */
+export function sampledWarning({ id, taskId }: InstanceRow, { period }: RunWithPeriod): string {
+  return `skipped the period of ${period && nameOfBounds(period)} of ${taskId}, because a run with its own payload or parameters may have done part of it; to run it: lts job retry ${id} --only-failed`;
+}
+
+/** Returns the rows about the other runs of its period, for the retry of a named run. */
+export async function reviewRivals(rivals: RivalRuns, row: InstanceRow, outermost: InstanceRow): Promise<PlanRow[]> {
+  const rival = await rivals.of(outermost);
+  if (rival !== undefined) return obstacle('REPEATS', rivalObstacle(rival));
+  const sample = await rivals.sampleOf(outermost);
+  if (sample !== undefined) return remark('UNCERTAIN', repeatedSample(sample));
+  // The other group may have another owner, which the lock does not hold up.
+  const isOpen = row.nodeGroup !== outermost.nodeGroup && (await rivals.isOpen(outermost));
+  return obstacle(
+    'UNKNOWN',
+    isOpen &&
+      `a backfill or trigger could run its period at the same time; retry its workflow ${outermost.id}, which has done no work yet`,
+  );
 }
 
 /** Whether a chain of retries leads from one run to another. */

@@ -1,4 +1,6 @@
 import type { UntypedHandleCall } from '@grpc/grpc-js';
+import type { ReceivedOf, ReplyOf } from '../../../shared/grpc/methods.js';
+import { withListedPeriods } from '../status/repairs/listed-periods.js';
 import { originOf, startCheckOf } from '../../../shared/access/passed-caller.js';
 import { submittedSchedules } from '../../../shared/access/schedule-submits.js';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
@@ -72,21 +74,37 @@ export function jobService(handlers: Handlers, deps: JobDeps): Record<string, Un
     }),
     EraseJobs: (request, call) => eraseJobs(deps, request, startCheckOf(call)),
     RunNow: (request, call) => runNow(deps, request, startCheckOf(call)),
-    RetryJobs: async (request, call) => {
-      const at = deps.clock.now();
-      // The plan looks for a failure handler, so none may start after it.
-      if (request.only_failed || choosesSteps(request)) await deps.failureHandlers.pass();
-      const { retried, nextToken, skipped } = await retryMany({ ...deps, checkStart: startCheckOf(call) }, request);
-      return {
-        jobs: retried.map(({ row, ...outcome }) => ({
-          instance: toInstance({ ...row, job: undefined }, groups),
-          ...outcome,
-        })),
-        next_page_token: nextToken,
-        skipped,
-        at,
-      };
-    },
+    RetryJobs: (request, call) => retryJobs(deps, request, call),
   });
   return { ...deps.submitStreams.handlers(handlers, submit), ...changes };
+}
+
+async function retryJobs(
+  deps: JobDeps,
+  request: ReceivedOf<'JobService/RetryJobs'>,
+  call: IncomingCall,
+): Promise<ReplyOf<'JobService/RetryJobs'>> {
+  const at = deps.clock.now();
+  // The plan looks for a failure handler, so none may start after it.
+  if (request.only_failed || choosesSteps(request)) await deps.failureHandlers.pass();
+  const {
+    retried,
+    nextToken,
+    skipped,
+    warnings = [],
+  } = await retryMany({ ...deps, checkStart: startCheckOf(call) }, request);
+  const runs = await withListedPeriods(
+    deps.store,
+    retried.map(({ row }) => row),
+  );
+  return {
+    warnings,
+    jobs: retried.map(({ row, ...outcome }, i) => ({
+      instance: toInstance({ ...(runs[i] ?? row), job: undefined }, deps.groups),
+      ...outcome,
+    })),
+    next_page_token: nextToken,
+    skipped,
+    at,
+  };
 }

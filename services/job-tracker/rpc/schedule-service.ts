@@ -1,4 +1,9 @@
 import type { UntypedHandleCall } from '@grpc/grpc-js';
+import { runGrid, toRunSummary } from '../rerun/run-grid.js';
+import { listPeriods, readSchedule } from '../rerun/list-periods.js';
+import { skippedTimeOf } from '../schedule/skipped-times.js';
+import { type SkipDeps, skipNextTime } from '../catalog/skip-next-time.js';
+import { type DismissDeps, dismissPeriods, openPeriodNames } from '../problems/period-requests.js';
 import { startCheckOf } from '../../../shared/access/passed-caller.js';
 import { unknownJobField } from '../../../shared/grpc/contract.js';
 import type { CompareScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/CompareScheduleRequest.js';
@@ -46,7 +51,7 @@ import { toLastRun, toPastSchedule, toSchedule } from '../status/schedule-views.
 import type { WithAudit } from '../store/audit-store.js';
 import type { WithStatus } from '../store/status-store.js';
 
-export interface ScheduleDeps extends BackfillDeps {
+export interface ScheduleDeps extends BackfillDeps, DismissDeps, SkipDeps {
   schedules: ScheduleControl;
   definitions: Definitions;
   catalog: Catalog;
@@ -68,15 +73,18 @@ type Named = Pick<DeleteScheduleRequest__Output, 'node_group' | 'task_id'>;
 export function scheduleService(handlers: Handlers, deps: ScheduleDeps): Record<string, UntypedHandleCall> {
   const { schedules, calendars, store, ownership, clock } = deps;
   return unaryHandlers<'ScheduleService'>(handlers, {
-    GetSchedule: async (request) => {
-      const [schedule = null] = await withOwners(deps.catalog, [await getSchedule(deps, request)]);
-      return { schedule };
-    },
+    ...periodHandlers(deps),
+    GetSchedule: (request) => showSchedule(deps, request),
     ListSchedules: async (request) => {
       checkScheduleList(request);
       ownership.requireAccepting();
-      const page = await listSchedules({ store, calendars, clock }, request, clock.now());
-      return { ...page, schedules: await withOwners(deps.catalog, page.schedules ?? []) };
+      const page = await listSchedules(
+        { store, calendars, clock },
+        request,
+        clock.now(),
+        request.failing ? openPeriodNames(deps.catalog).keys() : [],
+      );
+      return { ...page, schedules: await withDocuments(deps, page.schedules ?? []) };
     },
     ApplyDefinitions: (request, call) => applyDefinitions(deps, request, call),
     ListAppliedGroups: ({ owner }) => deps.definitions.groupsOf(owner),
@@ -120,6 +128,37 @@ export function scheduleService(handlers: Handlers, deps: ScheduleDeps): Record<
   });
 }
 
+function periodHandlers(deps: ScheduleDeps): {
+  [Name in 'ListPeriods' | 'GetRunGrid' | 'DismissPeriods' | 'SkipNextTime']: (
+    request: ReceivedOf<`ScheduleService/${Name}`>,
+  ) => Promise<ReplyOf<`ScheduleService/${Name}`>>;
+} {
+  return {
+    ListPeriods: async (request) => {
+      deps.ownership.requireAccepting();
+      const periods = await listPeriods(deps, await readSchedule(deps, nameIn(request)), request.period);
+      return { periods: periods.map(({ row, ...period }) => ({ ...period, ...(row && { run: toRunSummary(row) }) })) };
+    },
+    GetRunGrid: async (request) => {
+      deps.ownership.requireAccepting();
+      return { columns: await runGrid(deps, nameIn(request)) };
+    },
+    DismissPeriods: async (request) => ({ dismissed: await dismissPeriods(deps, nameIn(request), request.period) }),
+    SkipNextTime: async (request) => {
+      await skipNextTime(deps, nameIn(request), request.undo);
+      return showSchedule(deps, { ...request, live_only: true });
+    },
+  };
+}
+
+async function showSchedule(
+  deps: ScheduleDeps,
+  request: ReceivedOf<'ScheduleService/GetSchedule'>,
+): Promise<ReplyOf<'ScheduleService/GetSchedule'>> {
+  const [schedule = null] = await withDocuments(deps, [await getSchedule(deps, request)]);
+  return { schedule };
+}
+
 async function getSchedule(deps: ScheduleDeps, request: ReceivedOf<'ScheduleService/GetSchedule'>): Promise<Schedule> {
   const found = await deps.schedules.get(nameIn(request), request.live_only);
   if (!('schedule' in found)) return toPastSchedule(found);
@@ -127,11 +166,21 @@ async function getSchedule(deps: ScheduleDeps, request: ReceivedOf<'ScheduleServ
   return { ...toSchedule(found.schedule, found.nextTimes), last_runs: lastRuns.map(toLastRun) };
 }
 
-/** Reads the owners after the schedules, because a schedule is in the entry of its owner before it exists. */
-async function withOwners(catalog: Catalog, schedules: Schedule[]): Promise<Schedule[]> {
+/** Reads the catalog after the schedules, because a schedule is in the entry of its owner before it exists. */
+async function withDocuments({ catalog, clock }: ScheduleDeps, schedules: Schedule[]): Promise<Schedule[]> {
   await catalog.refresh();
   const ownerOf = scheduleOwners(catalog);
-  return schedules.map((each) => ({ ...each, owner: ownerOf(each.job?.node_group ?? '', each.job?.task_id ?? '') }));
+  const open = openPeriodNames(catalog);
+  return schedules.map((each) => {
+    const { node_group: group = '', task_id: task = '' } = each.job ?? {};
+    const skipped = skippedTimeOf(catalog, group, task) ?? 0;
+    return {
+      ...each,
+      owner: ownerOf(group, task),
+      open_periods: open.get(`${group} ${task}`) ?? [],
+      skipped_time: skipped > clock.now() ? skipped : 0,
+    };
+  });
 }
 
 function applyDefinitions(

@@ -1,4 +1,5 @@
 import { OpenTimes, resolveCalendar } from '../../../shared/calendar/open-times.js';
+import { demandsPeriods } from '../store/placement-rule.js';
 import { OpenTimetable } from '../../../shared/calendar/open-timetable.js';
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { Calendar } from '../../../shared/grpc/generated/lts/v1/Calendar.js';
@@ -43,11 +44,7 @@ export function hasCalendar({ plan }: Pick<ScheduleRow, 'plan'>): boolean {
 
 /** Whether a schedule may have a data period, or has times that a calendar moves. This needs neither job nor parsing. */
 export function mayHavePeriods(row: Pick<ScheduleRow, 'plan' | 'policy'>): boolean {
-  return mayHaveDataPeriod(row) || /"(?:shift|openDay)":/.test(row.plan);
-}
-
-function mayHaveDataPeriod({ policy }: Pick<ScheduleRow, 'policy'>): boolean {
-  return policy.placement?.text.includes('"lts.can:period"') === true;
+  return demandsPeriods(row.policy.placement) || /"(?:shift|openDay)":/.test(row.plan);
 }
 
 /** Returns the timetable for a fire at `now`. With a calendar: the open times of the next minute, then the candidates. */
@@ -166,7 +163,7 @@ export class Calendars {
     const stored = parseLedger(row.periods);
     if (stored === undefined || hasUnknownRuns(row)) return undefined;
     const open = plan.calendar && this.named(plan.calendar.name, row.nodeGroup);
-    const rule = mayHaveDataPeriod(row) ? stored.rule : undefined;
+    const rule = demandsPeriods(row.policy.placement) ? stored.rule : undefined;
     const times = new PeriodTimes(plan, rule, spreadOf(row.nodeGroup, row.taskId), open);
     return timingOf(times) === stored.timing ? new Ledger(row, times, this.#clock.now()) : undefined;
   }

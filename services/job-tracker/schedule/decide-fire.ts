@@ -40,6 +40,8 @@ export interface DueSchedule {
   hasLedger?: boolean;
   /** Whether a time waits for the live runs whatever the blocking policy, so that its period is not lost. */
   isQueued?: (time: number) => boolean;
+  /** A time that a user has asked to skip. */
+  skippedTime?: number | undefined;
 }
 
 /** Whether the plan limits the simultaneous runs. */
@@ -211,10 +213,12 @@ class Decision {
   #missed: FireDecision['missed'];
   readonly #newId: () => string;
   readonly #isQueued: DueSchedule['isQueued'];
+  readonly #skippedTime: number | undefined;
 
-  constructor({ row, plan, live, backlog, isQueued }: DueSchedule, newId: () => string) {
+  constructor({ row, plan, live, backlog, isQueued, skippedTime }: DueSchedule, newId: () => string) {
     this.#taskId = row.taskId;
     this.#isQueued = isQueued;
+    this.#skippedTime = skippedTime;
     this.#plan = plan;
     this.#guarded = isGuardedPlan(plan);
     this.#live = live;
@@ -255,7 +259,8 @@ class Decision {
     const runFrom = firstToRun(times, misfire, now);
     return times.find((time, index) => {
       if (this.#runsLeft <= 0) return true;
-      if (index < runFrom) this.#miss(time, `missed: its schedule was late by more than ${misfire.threshold} ms`);
+      if (index < runFrom && time !== this.#skippedTime)
+        this.#miss(time, `missed: its schedule was late by more than ${misfire.threshold} ms`);
       // FIRE_ALL runs all missed times, so none is discarded because another run is still active.
       else this.#applyBlockingPolicy(time, misfire.action === 'FIRE_ALL');
       return false;
@@ -290,6 +295,7 @@ class Decision {
   #applyBlockingPolicy(time: number, owed: boolean): void {
     const id = this.#newId();
     const { blocking } = this.#plan;
+    if (time === this.#skippedTime) return this.#pass('DISCARDED', time, 'skipped on request', id);
     // A schedule that limits its runs cannot fill the backlog.
     if (!this.#guarded && this.#backlog.room <= 0) return this.#pass('DISCARDED', time, this.#backlog.full, id);
     const taskKey = this.#key(time);

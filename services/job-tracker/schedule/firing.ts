@@ -1,4 +1,5 @@
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
+import { skippedTimeOf, type SkipSource } from './skipped-times.js';
 import { timeOfId } from '../../../shared/ids.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
@@ -49,6 +50,7 @@ export class Firing {
   readonly #unguarded: UnguardedRuns;
   readonly #plans: PlanCache;
   readonly #calendars: Calendars;
+  readonly #catalog: SkipSource | undefined;
   readonly #periods: Periods;
   /** Facts that were read for a fire, by its row. */
   readonly #facts = new WeakMap<ScheduleRow, PeriodFacts>();
@@ -68,6 +70,7 @@ export class Firing {
     unguarded: UnguardedRuns;
     plans: PlanCache;
     calendars: Calendars;
+    catalog?: SkipSource;
     periods: Periods;
     backlog: Backlog;
     clock: Clock;
@@ -82,6 +85,7 @@ export class Firing {
     this.#unguarded = deps.unguarded;
     this.#plans = deps.plans;
     this.#calendars = deps.calendars;
+    this.#catalog = deps.catalog;
     this.#periods = deps.periods;
     this.#backlog = deps.backlog;
     this.#clock = deps.clock;
@@ -138,6 +142,7 @@ export class Firing {
       plan,
       timetable: facts ? candidates : timetable,
       live: [...live, ...this.#unguarded.foundFor(row)].map((run) => this.#asLive(run)),
+      skippedTime: skippedTimeOf(this.#catalog, row.nodeGroup, row.taskId),
       backlog: this.#backlogOf(row, owned),
     };
     const newId = (): string => this.#newId(now);

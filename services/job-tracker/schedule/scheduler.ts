@@ -1,4 +1,5 @@
 import type { Logger } from '../../../shared/log/logger.js';
+import type { SkipSource } from './skipped-times.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { Dispatcher } from '../dispatch/dispatcher.js';
@@ -30,6 +31,7 @@ export interface SchedulerDeps {
   guarded: GuardedRuns;
   backlog: Backlog;
   calendars: Calendars;
+  catalog?: SkipSource;
   store: Pick<QueueStore, 'readSchedules' | 'readSchedule' | 'readUnguardedRuns'> & PeriodDeps['store'];
   /** Called when a schedule was stored, changed or resumed. */
   onChanged?: (row: ScheduleRow) => void;

@@ -1,4 +1,5 @@
 import type { GetRetriesRequest__Output } from '../../../shared/grpc/generated/lts/v1/GetRetriesRequest.js';
+import { withListedPeriods } from '../status/repairs/listed-periods.js';
 import type { GetRetriesResponse } from '../../../shared/grpc/generated/lts/v1/GetRetriesResponse.js';
 import { retryIdOf } from '../store/retry-id.js';
 import { endedFilter } from '../status/ended-filter.js';
@@ -13,7 +14,7 @@ import { causeOf } from '../status/failure-cause.js';
 import { pageSize } from '../../../shared/grpc/pages.js';
 
 export interface RetriesDeps {
-  store: WithStatus<'listInstances' | 'findStates' | 'findInstance'>;
+  store: WithStatus<'findJobs' | 'listInstances' | 'findStates' | 'findInstance'>;
   searches: Searches;
   groups: OwnedGroups;
 }
@@ -54,7 +55,12 @@ export async function getRetries(
   const rows = await Promise.all(listed.map((id) => store.status.findInstance({ id })));
   return {
     counts: [...counts].map(([state, count]) => ({ state: `INSTANCE_STATE_${state}` as const, count })),
-    instances: rows.flatMap((row) => (row === undefined ? [] : [toInstance({ ...row, job: undefined }, groups)])),
+    instances: (
+      await withListedPeriods(
+        store,
+        rows.flatMap((row) => row ?? []),
+      )
+    ).map((row) => toInstance({ ...row, job: undefined }, groups)),
     searched_after: before === undefined ? 0 : searchedAfter,
   };
 }

@@ -1,7 +1,7 @@
 /** Finds the schedules whose last run has not done its work. */
 import { LRUCache } from 'lru-cache';
 import { newestRuns, runPages } from '../store/find-runs.js';
-import type { GroupChoice } from '../store/group-choice.js';
+import { type GroupChoice, isChosen } from '../store/group-choice.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { failedStates } from './failure-cause.js';
@@ -19,8 +19,14 @@ const overcome = new LRUCache<string, true>({ max: 50_000 });
 /**
  * Returns the schedules whose task has not succeeded since its newest failed run, or only with a failed step. They are
  * without their jobs, in any order.
+ *
+ * @param withOpenPeriods groups and tasks, with a space between them, that are failing whatever their last run
  */
-export async function failingSchedules(store: Store, nodeGroup: GroupChoice): Promise<ScheduleRow[]> {
+export async function failingSchedules(
+  store: Store,
+  nodeGroup: GroupChoice,
+  withOpenPeriods: Iterable<string> = [],
+): Promise<ScheduleRow[]> {
   const newest = new Map<string, InstanceRow>();
   const scheduleOf = partSchedules(store);
   let pages = 0;
@@ -45,6 +51,12 @@ export async function failingSchedules(store: Store, nodeGroup: GroupChoice): Pr
     if (success !== undefined && success.seq > run.seq && !isPartial) overcome.set(run.id, true);
     else if (isPartial || run.parent === undefined)
       failing.set(`${run.nodeGroup} ${run.taskId}`, { ...schedule, job: undefined });
+  }
+  for (const name of withOpenPeriods) {
+    const [group = ''] = name.split(' ', 1);
+    const schedule =
+      isChosen(group, nodeGroup) && (await store.status.findSchedule(group, name.slice(group.length + 1)));
+    if (schedule) failing.set(name, { ...schedule, job: undefined });
   }
   return [...failing.values()];
 }

@@ -1,4 +1,7 @@
 import type { Attempt } from '../../../shared/grpc/generated/lts/v1/Attempt.js';
+import { nameOfBounds } from '../../../shared/calendar/period-names.js';
+import { periodOfRow } from '../schedule/periods/run-periods.js';
+import type { RunWithPeriod } from './repairs/listed-periods.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Instance } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { JobResult } from '../../../shared/grpc/generated/lts/v1/JobResult.js';
@@ -21,22 +24,26 @@ import { fitText } from './fit-texts.js';
 import { pauseEndOf, toLimits } from './limits/limit-views.js';
 
 /** Converts a stored instance to its message. Progress is only known to the owner's memory. */
-export function toInstance(row: InstanceRow, groups: OwnedGroups): Instance {
+export function toInstance(row: RunWithPeriod, groups: OwnedGroups): Instance {
   const execution = groups.executions.get(row.id);
   const message = row.endCause === 'END_CAUSE_OUTCOME_KEPT' ? finalMessage(row.message) : row.message;
+  const job = row.job?.length ? decodeJob(row.job) : undefined;
+  const period = job?.data_period ? periodOfRow(job, row).period : row.period;
   return {
+    ...(period && { period: nameOfBounds(period) }),
     instance_id: row.id,
     job:
       // Scheduled times that never ran keep no job.
-      row.job === undefined || row.job.length === 0
+      job === undefined
         ? {
             task_id: row.taskId,
             node_group: row.nodeGroup,
             type: row.type,
             priority: row.priority,
+            ...(row.isSample && { sample: true }),
             ...(row.origin && batchOf(row) && { parent: { origin: row.origin } }),
           }
-        : withWaitNumber(withoutSecrets(decodeJob(row.job)), row),
+        : withWaitNumber(withoutSecrets(job), row),
     job_incomplete: row.job === undefined || row.job.length === 0,
     state: `INSTANCE_STATE_${row.state}`,
     created_at: row.createdAt,

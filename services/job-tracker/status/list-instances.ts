@@ -1,4 +1,5 @@
 import { invalidField } from '../../../shared/errors/lts-error.js';
+import { withListedPeriods } from './repairs/listed-periods.js';
 import { RepairedRuns, type RepairStore } from './repairs/repaired-runs.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { Instance } from '../../../shared/grpc/generated/lts/v1/Instance.js';
@@ -54,7 +55,7 @@ export async function listInstances(
   const isSearch = /^\d+$/.test(next);
   const repaired = await new RepairedRuns(store).add(rows);
   const instances: Instance[] = [];
-  for (const row of rows)
+  for (const row of await withListedPeriods(store, rows))
     instances.push({
       ...listed(toInstance(row, groups), row),
       repaired: repaired.has(row.id),

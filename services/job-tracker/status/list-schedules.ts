@@ -39,6 +39,7 @@ export async function listSchedules(
   { store, calendars, clock }: { store: Store; calendars: Pick<Calendars, 'allShown'>; clock: SearchClock },
   request: ListSchedulesRequest__Output,
   now: number,
+  withOpenPeriods: Iterable<string> = [],
 ): Promise<ListSchedulesResponse> {
   const limit = pageSize(request.page_size, 100, 1_000);
   const groups = chosenGroups(request.node_group, request.node_groups);
@@ -50,7 +51,7 @@ export async function listSchedules(
   const order = isByTime
     ? byTime(store, groups, request.overdue ? now - lateMs : Infinity)
     : failing
-      ? among(await failingSchedules(store, groups), state)
+      ? among(await failingSchedules(store, groups, withOpenPeriods), state)
       : byName(store, groups, state);
   const chosen = new GroupSet((groups || '*').split(','));
   const wanted = new TextSearch(request.text);

@@ -1,4 +1,5 @@
 import { invalidField } from '../../../shared/errors/lts-error.js';
+import { nameOfBounds } from '../../../shared/calendar/period-names.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Schedule } from '../../../shared/grpc/generated/lts/v1/Schedule.js';
@@ -56,8 +57,20 @@ export function toPastSchedule(past: PastSchedule): Schedule {
   };
 }
 
-export function toLastRun({ id, scheduledAt, state, endedAt }: LastRun): NonNullable<Schedule['last_runs']>[number] {
-  return { instance_id: id, scheduled_time: scheduledAt, state: `INSTANCE_STATE_${state}`, ended_at: endedAt };
+export function toLastRun({
+  id,
+  scheduledAt,
+  state,
+  endedAt,
+  period,
+}: LastRun): NonNullable<Schedule['last_runs']>[number] {
+  return {
+    instance_id: id,
+    scheduled_time: scheduledAt,
+    state: `INSTANCE_STATE_${state}`,
+    ended_at: endedAt,
+    period: period ? nameOfBounds(period) : '',
+  };
 }
 
 function firing({ times, calendar, count: left, before, startAt, endAt }: SchedulePlan): Job {

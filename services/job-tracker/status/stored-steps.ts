@@ -4,7 +4,7 @@ import { partPages } from '../queue/part-pages.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
 /** A part of a workflow. */
-export type StepPart = PartState & { id: string };
+export type StepPart = PartState & { id: string; row: InstanceRow };
 
 /** Reads the steps of a workflow, with the decisions of users about them. */
 export async function storedSteps(
@@ -21,14 +21,15 @@ export async function stepParts(
 ): Promise<StepPart[]> {
   const found: StepPart[] = [];
   for await (const rows of partPages(store, run))
-    for (const { id, state, message, endCause = 'END_CAUSE_ORDINARY', endedAt, taskId } of rows)
+    for (const row of rows)
       found.push({
-        id,
-        state: `INSTANCE_STATE_${state}`,
-        message,
-        end_cause: endCause,
-        ended_at: endedAt,
-        job: { task_id: taskId },
+        id: row.id,
+        row,
+        state: `INSTANCE_STATE_${row.state}`,
+        message: row.message,
+        end_cause: row.endCause ?? 'END_CAUSE_ORDINARY',
+        ended_at: row.endedAt,
+        job: { task_id: row.taskId },
       });
   return found;
 }

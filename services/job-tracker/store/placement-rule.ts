@@ -122,3 +122,8 @@ export function readDemand(demand: string): Demanding {
   read.set(demand, demanding);
   return demanding;
 }
+
+/** Whether a job with this rule, or one of its steps, has a data period. */
+export function demandsPeriods(rule: PlacementRule | undefined): boolean {
+  return rule?.text.includes('"lts.can:period"') === true;
+}

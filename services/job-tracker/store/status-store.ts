@@ -174,6 +174,8 @@ export interface InstanceRow {
   manual?: true | undefined;
   /** Whether its job has a title or a description. */
   titled?: true | undefined;
+  /** Whether its policy demands a worker that knows data periods. */
+  mayHavePeriod?: true;
   /** These six are those of its policy. */
   step?: true | undefined;
   erased?: true | undefined;

@@ -40,6 +40,7 @@ const effective: Partial<Record<MethodName, object>> = {
   'ScheduleService/ApplyDefinitions': { owner: 'app', revision: 2 },
   'ScheduleService/ListAppliedGroups': { owner: 'app' },
   'ScheduleService/BackfillSchedule': { time_from: Date.now() - 370 * 86_400_000 },
+  'ScheduleService/DismissPeriods': { period: '2026-12' },
   'ScheduleService/ListSchedules': { with_jobs: true },
   'ScheduleService/ForecastSchedules': { time_from: nextFire },
   'AdminService/ListInstances': { with_jobs: true, with_parts: true },

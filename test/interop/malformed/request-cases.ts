@@ -516,6 +516,25 @@ export const requestRpcs: Record<string, RequestRpc> = {
     cases: badNames,
     needs: yearly,
   },
+  'ScheduleService/ListPeriods': {
+    type: 'ListPeriodsRequest',
+    valid: () => yearlyName,
+    cases: badNames,
+    needs: yearly,
+  },
+  'ScheduleService/GetRunGrid': { type: 'GetRunGridRequest', valid: () => yearlyName, cases: badNames, needs: yearly },
+  'ScheduleService/DismissPeriods': {
+    type: 'DismissPeriodsRequest',
+    valid: () => ({ ...yearlyName, period: '2026-12' }),
+    cases: badNames,
+    needs: yearly,
+  },
+  'ScheduleService/SkipNextTime': {
+    type: 'SkipNextTimeRequest',
+    valid: () => ({ ...yearlyName, undo: true }),
+    cases: badNames,
+    needs: yearly,
+  },
   'ScheduleService/CompareSchedule': {
     type: 'CompareScheduleRequest',
     valid: () => yearlyName,

@@ -123,7 +123,7 @@ describe('an edit', () => {
     const { warnings, schedule } = await office.update(change);
     await office.until('03-02');
     expect(office.billed()).toEqual(months(1, 2));
-    expect(warnings).toEqual([expect.stringContaining('the period of 2091-01-01 has had its run')]);
+    expect(warnings).toEqual([expect.stringContaining('the period of 2091-01 has had its run')]);
     expect(schedule?.next_fire_time).toBe(office.bills[1]?.scheduledAt);
   });
 

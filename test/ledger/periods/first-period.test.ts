@@ -33,7 +33,7 @@ describe.each([
   };
 
   it.each(changes)('by %s counts its last run for its period, and says so', async (_how, change) => {
-    expect(await change(fields)).toContain('had no data_period, so it counts for the period of 2091-01-01');
+    expect(await change(fields)).toContain('had no data_period, so it counts for the period of 2091-01;');
     await office.purge();
     await leadUntil('03-25');
     expect(billed()).toEqual(['2091-02-01']);
@@ -102,7 +102,7 @@ describe('a follower without times that gets a period', () => {
     await lead('0 9 1 * *');
     await office.until('02-03');
     if (isPurged) await office.purge();
-    expect((await office.update(month)).warnings.join()).toContain('counts for the period of 2091-01-01');
+    expect((await office.update(month)).warnings.join()).toContain('counts for the period of 2091-01;');
     await lead('0 9 1,4 * *');
     await office.until('03-05');
     expect(billed()).toEqual(['2091-02-01']);

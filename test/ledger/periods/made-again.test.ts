@@ -45,7 +45,7 @@ async function failUntil(date: string, failing = office.failing): Promise<void> 
 
 describe('a schedule that is made again', () => {
   const again = { cron_expression: '0 9 20 * *', ...month };
-  const leftOut = /^2091-01-20T09:00.* is left out, because the period of 2091-01-01 has had its run/;
+  const leftOut = /^2091-01-20T09:00.* is left out, because the period of 2091-01 has had its run/;
   beforeEach(async () => void (await office.submit({ cron_expression: '0 9 1 * *', ...month })));
 
   it('repeats no period whose run the retention has deleted, by a later time or by a backfill', async () => {
@@ -188,7 +188,7 @@ describe('a schedule that is made again', () => {
     await office.until('01-30');
     await remove();
     await office.until(date);
-    expect(await office.submit(again)).toMatch(/period of 2091-02-01.*backfill/);
+    expect(await office.submit(again)).toMatch(/period of 2091-02.*backfill/);
     await office.until('04-25');
     expect((await office.passed()).map((each) => each.date)).toEqual(months(...missed));
     await office.backfill('01-01');
@@ -212,7 +212,7 @@ describe('a schedule that is made again', () => {
   it('warns of a failed period whose time has passed', async () => {
     await failUntil('01-25');
     await remove();
-    expect(await office.submit(again)).toMatch(/period of 2091-01-01.*backfill/);
+    expect(await office.submit(again)).toMatch(/period of 2091-01.*backfill/);
   });
 
   it.each([
@@ -253,7 +253,7 @@ describe('a schedule that is made again', () => {
 });
 
 describe('a monthly follower of a weekly leader', () => {
-  const openJanuary = /unless a leader starts it again for the period of 2091-01-01/;
+  const openJanuary = /unless a leader starts it again for the period of 2091-01/;
   const leader = { task_id: 'load', cron_expression: '0 9 * * THU', followers: ['bill'] };
   beforeEach(async () => {
     await office.until('02-01');

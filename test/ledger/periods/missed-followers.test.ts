@@ -79,7 +79,7 @@ it('a follower that its zone puts a month behind is a problem, and so is the mon
   await office.submit({ ...leader, time_zone: 'Asia/Tokyo' });
   await office.submit(follower);
   await office.until('02-01');
-  expect(await problem()).toMatch(/period of 2091-01-01, but starts it for 2090-12-01.*same time_zone/);
+  expect(await problem()).toMatch(/period of 2091-01, but starts it for 2090-12.*same time_zone/);
   await office.update({ time_zone: 'Asia/Tokyo' });
   await followAdvice();
   await office.until('03-01');
@@ -123,5 +123,5 @@ it('a miss that a killed tracker has not reported is found with the next one', a
   await office.until('03-02');
   await problem();
   await office.submit(follower);
-  expect(await problem()).toContain('period of 2091-01-01');
+  expect(await problem()).toContain('period of 2091-01');
 });

@@ -133,7 +133,7 @@ describe('a backfill after the retention', () => {
     await office.submit(monthly(1));
     await failing(() => office.until('01-01T09:00'), office.failingLate);
     await purgeOn('01-10');
-    expect(await backfill()).toMatch(/^skipped 1 time.*part of their work/);
+    expect(await backfill()).toMatch(/^skipped 1 period.*part of their work/);
   });
 
   it('does not repeat the periods of many plain jobs between two schedules', async () => {
@@ -166,7 +166,7 @@ describe('a schedule that is made again', () => {
     await failing(() => office.until('01-01T09:00'));
     await office.until('02-02');
     await remove();
-    expect(await office.submit(monthly(5))).toMatch(/period of 2091-01-01 is not.*2091-02-01 has had its run/);
+    expect(await office.submit(monthly(5))).toMatch(/period of 2091-01 is not.*2091-02 has had its run/);
   });
 
   it('names the hour of an hourly period', async () => {

@@ -183,11 +183,29 @@ it('the run of tonight does not end a backfill that waits for its retry', async 
 });
 
 describe('a trigger with its own payload', () => {
-  it('says that it counts for a failed period, and does not prevent the whole run', async () => {
-    const [bank] = await night(plain, ['0']);
-    const { warnings } = await bank.stage.during(bank.stage.client.schedules.trigger({ ...task, payload: 'sample' }));
-    await trigger(bank);
-    expect([warnings, bank.paid]).toEqual([[expect.stringContaining('counts as the run')], ['sample', '0']]);
+  it('leaves a failed period open and uncertain: only a retry by id runs it, and then its follower', async () => {
+    const [bank, id] = await night({ ...plain, followers: ['mail'] }, ['0']);
+    const { stage } = bank;
+    const { warnings } = await stage.during(stage.client.schedules.trigger({ ...task, payload: 'sample' }));
+    expect(warnings.join()).toMatch(/does not count for the period of \S+, which stays open/);
+    await stage.advance(minuteMs);
+    const filled = await stage.during(
+      stage.client.schedules.backfill({ ...task, time_from: stage.clock.now() - 60 * minuteMs }),
+    );
+    const retried = await stage.during(stage.client.retry(task));
+    await stage.advance(minuteMs);
+    for (const reply of [filled, retried]) expect(reply.warnings.join()).toMatch(/^skipped .*2090-12-31.*own payload/);
+    expect(bank.paid).toEqual(['sample']);
+    await bank.retry(id);
+    expect(bank.paid).toEqual(['sample', '0', 'mail']);
+  });
+
+  it('counts for the period that it names', async () => {
+    const [bank, id] = await night({ ...plain, followers: ['mail'] }, ['0']);
+    await bank.stage.during(bank.stage.client.schedules.trigger({ ...task, payload: 'fixed', period: '2090-12-31' }));
+    await bank.stage.advance(minuteMs);
+    expect(bank.paid).toEqual(['fixed', 'mail']);
+    expect(await bank.refusalOf(id, onlyFailed)).toContain('same period is SUCCEEDED');
   });
 
   it('is not retried by a filter in place of the whole run', async () => {

@@ -136,7 +136,7 @@ describe.each([
 it('a trigger ahead of the time of its period says that the period will run again', async () => {
   await office.until('02-01');
   await office.submit({ cron_expression: '0 9 5 * *', ...month });
-  expect(await trigger()).toContain('the period of 2091-01-01 runs again at 2091-02-05T09:00:00Z');
+  expect(await trigger()).toContain('the period of 2091-01 runs again at 2091-02-05T09:00:00Z');
 });
 
 it.each(['@never', '0 22 * * *'])(

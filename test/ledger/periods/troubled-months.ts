@@ -44,7 +44,7 @@ class TroubledMonths {
       office.failing.clear();
       const warning = await this.#submit({ cron_expression: '0 9 28 * *' });
       await office.until(end + 2 * dayMs - 1);
-      const isExcused = this.#losesEnds && warning.includes(`${period} has had its run`);
+      const isExcused = this.#losesEnds && warning.includes(`${period.slice(0, 7)} has had its run`);
       if (!office.billed().includes(period) && !isExcused) violations.push(`${period} is not billed`);
     }
     const billed = office.billed();

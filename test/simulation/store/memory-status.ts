@@ -1,4 +1,5 @@
 import { keptStateOf } from './run-states.js';
+import { demandsPeriods } from '../../../services/job-tracker/store/placement-rule.js';
 import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
 import { partIds } from '../../../shared/workflow/part-id.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
@@ -385,6 +386,7 @@ function instanceRow(row: Row, job: Buffer | undefined): InstanceRow {
     state: stateOf(row),
     blocked: row.state === 'BLOCKED',
     titled: row.policy.titled,
+    ...(demandsPeriods(row.policy.placement) && { mayHavePeriod: true }),
     ...(row.policy.step && { step: true }),
     ...(row.policy.erased && { erased: true }),
     ...(row.policy.placement?.onlyWaits && { onlyWaits: true }),

@@ -9,7 +9,7 @@ import type { runOptions } from '../../options/common-options.js';
 import { describeWork } from '../../output/describe-work.js';
 import { decisionText, describeWaitingSteps, stateEntries, waitEntries, waitsOfSteps } from './describe-waits.js';
 import { firstParts } from './first-parts.js';
-import { instanceName, readAttempts, readInstance, stateOf } from '../../runs/instances.js';
+import { instanceName, periodOf, readAttempts, readInstance, stateOf } from '../../runs/instances.js';
 import { formatRows } from '../../output/columns.js';
 import { formatParams, formatRecord, formatTime, shortName } from '../../output/output.js';
 
@@ -83,6 +83,7 @@ function describe(instance: Instance__Output): string {
     ],
     ['created', formatTime(instance.created_at)],
     ['scheduled', formatTime(instance.scheduled_time)],
+    ['period', periodOf(instance)],
     ['due', formatTime(instance.due_at)],
     ['ended', formatTime(instance.ended_at)],
     ['attempts', instance.attempt],

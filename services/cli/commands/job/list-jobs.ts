@@ -8,7 +8,7 @@ import { systemClock } from '../../../../shared/time/clock.js';
 import type { Column } from '../../output/columns.js';
 import type { ClientHandler } from '../../command.js';
 import type { listJobsOptions } from './options.js';
-import { stateOf } from '../../runs/instances.js';
+import { periodOf, stateOf } from '../../runs/instances.js';
 import { groupFilter } from '../../options/group-filter.js';
 import { formatTime } from '../../output/output.js';
 import { parsePeriod } from '../../options/parse-time.js';
@@ -26,6 +26,7 @@ const columnsFor = (isCsv: boolean): readonly Column<Instance__Output>[] => [
   ['repaired', ({ repaired }) => (repaired ? 'yes' : ''), 'rareText'],
   ['attempts', ({ attempt }) => attempt],
   ['scheduled', ({ scheduled_time: at }) => formatTime(at), 'rare'],
+  ['period', periodOf, 'rareText'],
   ['created', ({ created_at: at }) => formatTime(at)],
   ['message', ({ message }) => shortened(isCsv ? message : withPartError(message))],
   ['title', ({ job }) => job?.title ?? '', 'rareText'],

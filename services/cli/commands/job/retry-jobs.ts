@@ -32,6 +32,7 @@ const columns: readonly Column<RetriedJob__Output>[] = [
   ['new run', ({ new_instance_id: id }) => id, 'rare'],
   ['message', messageOf],
 ];
+const periodColumn: Column<RetriedJob__Output> = ['period', ({ instance }) => instance?.period ?? '', 'rareText'];
 
 function toData(job: RetriedJob__Output): object {
   return { ...job, instance: job.instance && withJobIdentityOnly(job.instance) };
@@ -143,25 +144,32 @@ async function retryMatching(call: ClientCall<RetryOptions>): Promise<ExitName> 
   const { group, taskId, state, limit = Infinity, dryRun } = options;
   const request = filterRequest(call);
   let [skipped, accepted, rejected, undecided] = [0, 0, 0, 0];
+  const warnings: string[] = [];
   let sum: PlanRow[] = [];
   if (!dryRun) output.surviveClosedOutput();
-  const count = await printPages(output, { columns, limit, toData }, async (place) => {
-    const page = await callRetryJobs(target, { ...request, ...place });
-    skipped += page.skipped;
-    accepted += page.jobs.filter(({ outcome }) => outcome === 'RETRY_OUTCOME_ACCEPTED').length;
-    const refused = page.jobs.filter(({ outcome }) => outcome === 'RETRY_OUTCOME_REJECTED');
-    for (const { instance, plan, outcome } of page.jobs) {
-      // The table has the texts.
-      const work = plan.filter(({ subject }) => subject && subject !== 'more');
-      if (outcome !== 'RETRY_OUTCOME_REJECTED') sum = withPlanOf(sum, instance?.job?.task_id ?? '', work);
-    }
-    rejected += refused.length;
-    undecided += refused.filter(({ reason }) => reason === 'NOT_CHANGEABLE').length;
-    // Stop paging: further jobs would be refused as well.
-    const isFull = refused.some(({ reason }) => ['BACKLOG_FULL', 'DISK_LOW', 'TOO_MANY_CALLS'].includes(reason));
-    return { items: page.jobs, next_page_token: isFull ? '' : page.next_page_token };
-  });
+  const count = await printPages(
+    output,
+    { columns: columns.toSpliced(-1, 0, periodColumn), limit, toData },
+    async (place) => {
+      const page = await callRetryJobs(target, { ...request, ...place });
+      skipped += page.skipped;
+      warnings.push(...page.warnings);
+      accepted += page.jobs.filter(({ outcome }) => outcome === 'RETRY_OUTCOME_ACCEPTED').length;
+      const refused = page.jobs.filter(({ outcome }) => outcome === 'RETRY_OUTCOME_REJECTED');
+      for (const { instance, plan, outcome } of page.jobs) {
+        // The table has the texts.
+        const work = plan.filter(({ subject }) => subject && subject !== 'more');
+        if (outcome !== 'RETRY_OUTCOME_REJECTED') sum = withPlanOf(sum, instance?.job?.task_id ?? '', work);
+      }
+      rejected += refused.length;
+      undecided += refused.filter(({ reason }) => reason === 'NOT_CHANGEABLE').length;
+      // Stop paging: further jobs would be refused as well.
+      const isFull = refused.some(({ reason }) => ['BACKLOG_FULL', 'DISK_LOW', 'TOO_MANY_CALLS'].includes(reason));
+      return { items: page.jobs, next_page_token: isFull ? '' : page.next_page_token };
+    },
+  );
   if (!output.isJson) printPlan(output, { plan: sum });
+  printPlan(output, { warnings });
   output.message(
     dryRun
       ? `${counted(count - rejected, 'job')} would run again, none was changed`
@@ -174,7 +182,7 @@ async function retryMatching(call: ClientCall<RetryOptions>): Promise<ExitName> 
     output.message(`${count - accepted} could not be run again; ${advice}`);
     return 'refused';
   }
-  if (count > 0 || skipped > 0) return 'ok';
+  if (count + skipped + warnings.length > 0) return 'ok';
   output.message(
     `group ${group} has no matching job that ended as ${(state ?? ['FAILED', 'LOST']).join(' or ')}; check the group, and see: lts job list --group ${group}`,
   );

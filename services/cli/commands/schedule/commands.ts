@@ -2,9 +2,11 @@ import { command, type CommandSet } from '../../command.js';
 import { selectorOptions } from '../../options/common-options.js';
 import {
   backfillOptions,
+  dismissOptions,
   forecastOptions,
   listSchedulesOptions,
   previewOptions,
+  skipOptions,
   triggerOptions,
   updateOptions,
 } from './options.js';
@@ -12,7 +14,8 @@ import {
 /** `lts schedule`: commands on schedules and their fire times. */
 export const scheduleCommands: CommandSet = {
   nouns: {
-    schedule: 'Schedules: list, get, update, suspend, resume, delete, trigger, preview, backfill, history, forecast.',
+    schedule:
+      'Schedules: list, get, update, suspend, resume, skip, delete, trigger, preview, backfill, dismiss, history, forecast.',
   },
   commands: [
     command({
@@ -89,13 +92,30 @@ export const scheduleCommands: CommandSet = {
     }),
     command({
       path: ['schedule', 'backfill'],
-      description:
-        'Runs the scheduled times of a past period that have not run, also those from before the schedule was made.',
+      description: 'Runs past periods or fire times that have not run, also those from before the schedule was made.',
       arguments: [],
       options: backfillOptions,
       examples: ['lts schedule backfill --task-id report --group demo --from -7d --dry-run'],
       exits: ['notFound'],
       handler: async () => (await import('./schedule-periods.js')).backfillSchedule,
+    }),
+    command({
+      path: ['schedule', 'dismiss'],
+      description: 'Closes failed periods without running them.',
+      arguments: [],
+      options: dismissOptions,
+      examples: ['lts schedule dismiss --task-id report --group demo --period 2026-12'],
+      exits: ['notFound'],
+      handler: async () => (await import('./schedule-periods.js')).dismissPeriods,
+    }),
+    command({
+      path: ['schedule', 'skip'],
+      description: 'Skips the next time of a schedule. The times after it fire as usual.',
+      arguments: [],
+      options: skipOptions,
+      examples: ['lts schedule skip --task-id report --group demo'],
+      exits: ['notFound'],
+      handler: async () => (await import('./get-schedule.js')).skipNextTime,
     }),
     command({
       path: ['schedule', 'history'],

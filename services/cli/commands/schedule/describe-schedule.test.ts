@@ -23,6 +23,8 @@ function shown(fields: Job, more: Partial<Schedule__Output> = {}): string {
     payloads_hidden: false,
     job_incomplete: false,
     last_runs: [],
+    open_periods: [],
+    skipped_time: 0,
     ...more,
   };
   return describeSchedule(schedule).replaceAll(/ +/g, ' ');

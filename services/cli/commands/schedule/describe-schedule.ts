@@ -1,4 +1,5 @@
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import { counted } from '../../../../shared/text/counted.js';
 import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
 import { shiftOf } from '../../../../shared/schedule/calendar-plan.js';
 import { formatInstant, formatLocal } from '../../../../shared/schedule/instant.js';
@@ -26,6 +27,7 @@ export function describeSchedule(schedule: Schedule__Output): string {
     ['params', formatParams(job?.ext_params)],
     ['fires', firesAt(job)],
     ['data period', job?.data_period ? periodText(job.data_period) : ''],
+    ['open periods', schedule.open_periods.join(', ')],
     ['followers', job?.followers.join(', ') ?? ''],
     ['follows all of', job?.follows_all.join(', ') ?? ''],
     [
@@ -44,11 +46,14 @@ export function describeSchedule(schedule: Schedule__Output): string {
     ['end', formatTime(job?.end_time ?? 0)],
     ['runs', schedule.ended_at === 0 ? schedule.fire_count : ''],
     ['last fire', fireTime(schedule.last_fire_time, zone)],
-    ...schedule.last_runs.map(({ scheduled_time: time, state }, n): [string, string] => [
+    ...schedule.last_runs.map(({ scheduled_time: time, state, period }, n): [string, string] => [
       n === 0 ? 'last runs' : '',
-      `${fireTime(time, zone)}  ${shortName(state, 'INSTANCE_STATE')}`,
+      `${fireTime(time, zone)}  ${shortName(state, 'INSTANCE_STATE')}${period && `  for ${period}`}`,
     ]),
-    ...schedule.next_fire_times.map((time, n): [string, string] => [n === 0 ? 'next fires' : '', fireTime(time, zone)]),
+    ...schedule.next_fire_times.map((time, n): [string, string] => [
+      n === 0 ? 'next fires' : '',
+      fireTime(time, zone) + (time === schedule.skipped_time ? '  skipped' : ''),
+    ]),
     ['created', formatTime(schedule.created_at)],
     ['updated', formatTime(schedule.updated_at)],
     ['ended', formatTime(schedule.ended_at)],
@@ -64,7 +69,16 @@ function fireTime(at: number, zone: string): string {
 
 function periodText({ unit, offset, length, from, until }: NonNullable<Job__Output['data_period']>): string {
   if (until !== 0) return `${formatTime(from)} until ${formatTime(until)}`;
-  return `${shortName(unit, 'PERIOD_UNIT').toLowerCase()}:${offset ?? -(length || 1)}:${length || 1}`;
+  const [name, count] = [shortName(unit, 'PERIOD_UNIT').toLowerCase(), length || 1];
+  const start = offset ?? -count;
+  const units = count === 1 ? name : counted(count, name);
+  const words =
+    start === -count
+      ? `the ${units} before each fire`
+      : start === 0
+        ? `the current ${units}`
+        : `the ${units} from ${counted(Math.abs(start), name)} ${start < 0 ? 'before' : 'after'} each fire`;
+  return `${name}:${start}:${count}, ${words}`;
 }
 
 function misfireText({ action, threshold, newest, window }: SchedulePlan['misfire']): string {

@@ -1,4 +1,5 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
+import type { skipOptions } from './options.js';
 import type { ClientHandler } from '../../command.js';
 import type { selectorOptions } from '../../options/common-options.js';
 import type { Target } from '../../target.js';
@@ -60,5 +61,12 @@ export const resumeSchedule: ClientHandler<ScheduleSelector> = async ({ options,
   const answer = await target.call('ScheduleService/ResumeSchedule', name);
   output.data(answer, () => describeSchedule(scheduleIn(answer)));
   if (!answer.changed) output.message('it was already active');
+  return 'ok';
+};
+
+/** lts schedule skip: leaves out the next time of a schedule. */
+export const skipNextTime: ClientHandler<ValuesOf<typeof skipOptions>> = async ({ options, target, output }) => {
+  const answer = await target.call('ScheduleService/SkipNextTime', { ...scheduleName(options), undo: options.undo });
+  output.data(answer, () => describeSchedule(scheduleIn(answer)));
   return 'ok';
 };

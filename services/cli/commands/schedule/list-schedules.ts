@@ -19,6 +19,7 @@ const columns: readonly Column<Schedule__Output>[] = [
   ['next', ({ next_fire_time: at }) => formatTime(at)],
   ['last', ({ last_fire_time: at }) => formatTime(at)],
   ['runs', ({ fire_count: count }) => count],
+  ['open periods', ({ open_periods: open }) => open.join(', '), 'rareText'],
   ['title', ({ job }) => job?.title ?? '', 'rareText'],
   ['owner', ({ owner }) => owner, 'rareText'],
 ];

@@ -146,8 +146,22 @@ function withoutDefaults<T extends Record<string, { description: string }>>(opti
   ) as T;
 }
 
+const period = {
+  schema: text({ word: 'period' }),
+  description:
+    'Data period: 2026-12, 2026-12-31 or 2026-12-31T23 in the zone of the schedule, or a range such as 2026-10..2026-12.',
+} as const;
+
+export const dismissOptions = { ...selectorOptions, period } as const;
+
+export const skipOptions = {
+  ...selectorOptions,
+  undo: { schema: bool(), default: false, description: 'Takes the skip back.' },
+} as const;
+
 export const triggerOptions = {
   ...selectorOptions,
+  period,
   param: {
     ...param,
     description:
@@ -158,7 +172,7 @@ export const triggerOptions = {
   at: {
     schema: text({ word: 'time' }),
     description:
-      'Scheduled time for which the run stands, such as a missed one: 2026-12-31T23:00:00Z, or milliseconds since 1970. Cannot be in the future. Default: now.',
+      'Fire time for which the run stands, not its data period: 2026-12-31T23:00:00Z, or milliseconds since 1970. Cannot be in the future. Default: now.',
   },
   instanceId: {
     schema: text({ word: 'id' }),
@@ -173,8 +187,12 @@ export const triggerOptions = {
 export const backfillOptions = {
   taskId,
   group,
-  from: { ...time, description: 'Start of the period: 2026-12-01T00:00:00Z, -30d, or milliseconds since 1970.' },
-  before: { ...time, description: 'End of the period. Default: now.' },
+  period,
+  from: {
+    ...time,
+    description: 'First fire time, not a data period: 2026-12-01T00:00:00Z, -30d, or milliseconds since 1970.',
+  },
+  before: { ...time, description: 'End of the fire times. Default: now.' },
   atOnce: {
     schema: int({ min: 1, max: 1_000 }),
     default: 1,

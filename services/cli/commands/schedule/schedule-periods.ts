@@ -10,7 +10,7 @@ import { groupFilter } from '../../options/group-filter.js';
 import { formatTime } from '../../output/output.js';
 import { parsePeriod } from '../../options/parse-time.js';
 import { scheduleName } from './schedule-call.js';
-import type { backfillOptions, forecastOptions } from './options.js';
+import type { backfillOptions, dismissOptions, forecastOptions } from './options.js';
 import type { selectorOptions } from '../../options/common-options.js';
 import { UsageError } from '../../usage-error.js';
 import { printPlan } from '../../output/print-plan.js';
@@ -23,7 +23,10 @@ export const backfillSchedule: ClientHandler<ValuesOf<typeof backfillOptions>> =
 }) => {
   const name = scheduleName(options);
   const { from, before, dryRun } = options;
-  if (from === undefined) throw new UsageError('say since when: --from, such as --from -7d');
+  if (options.period !== undefined && (from ?? before) !== undefined)
+    throw new UsageError('give either --period, or --from and --before');
+  if (from === undefined && options.period === undefined)
+    throw new UsageError('say since when: --from, such as --from -7d; or give --period');
   const now = systemClock.now();
   const period = parsePeriod(from, before, now);
   if (period.time_from >= now)
@@ -31,6 +34,7 @@ export const backfillSchedule: ClientHandler<ValuesOf<typeof backfillOptions>> =
   const request = {
     ...name,
     ...period,
+    ...(options.period && { period: options.period }),
     at_once: options.atOnce,
     again: options.again,
     dry_run: dryRun,
@@ -38,6 +42,7 @@ export const backfillSchedule: ClientHandler<ValuesOf<typeof backfillOptions>> =
   const {
     scheduled_times: times,
     instance_ids: ids,
+    periods,
     skipped,
     unknown_times: unknown,
     warnings,
@@ -45,9 +50,13 @@ export const backfillSchedule: ClientHandler<ValuesOf<typeof backfillOptions>> =
   } = await target.call('ScheduleService/BackfillSchedule', request).catch((error: unknown) => {
     throw dryRun ? error : backfillFailure(error);
   });
+  const shown = output.isCsv ? [] : periods;
   output.data(
-    times.map((time, i) => ({ scheduled_time: time, instance_id: ids[i] ?? '' })),
-    () => ({ head: ['scheduled', 'instance id'], rows: times.map((time, i) => [formatTime(time), ids[i] ?? '']) }),
+    times.map((time, i) => ({ scheduled_time: time, instance_id: ids[i] ?? '', period: periods[i] })),
+    () => ({
+      head: ['scheduled', 'instance id', ...(shown.length > 0 ? ['period'] : [])],
+      rows: times.map((time, i) => [formatTime(time), ids[i] ?? '', ...shown.slice(i, i + 1)]),
+    }),
   );
   printPlan(output, { plan, warnings });
   output.message(
@@ -57,6 +66,17 @@ export const backfillSchedule: ClientHandler<ValuesOf<typeof backfillOptions>> =
   );
   if (skipped > 0 && plan.length === 0) output.message(`${skipped} have run already`);
   return unknown.length > 0 ? 'refused' : 'ok';
+};
+
+/** lts schedule dismiss: closes failed periods. */
+export const dismissPeriods: ClientHandler<ValuesOf<typeof dismissOptions>> = async ({ options, target, output }) => {
+  const [name, { period }] = [scheduleName(options), options];
+  if (period === undefined) throw new UsageError('give --period; "lts schedule get" lists the open ones');
+  const answer = await target.call('ScheduleService/DismissPeriods', { ...name, period });
+  output.data(answer, () => `${counted(answer.dismissed, 'period')} dismissed`);
+  if (answer.dismissed > 0) return 'ok';
+  output.message('none of these periods is open; "lts schedule get" lists the open ones');
+  return 'notFound';
 };
 
 /** lts schedule history: lists the versions of a schedule. */

@@ -1,4 +1,7 @@
 import type { ComponentChildren, JSX } from 'preact';
+import { causeText } from '../components/cause-name.js';
+import { inPlainWords } from '../plain-text.js';
+import { scheduleAddress } from '../state/address.js';
 import { headlineOf, pageOf } from '../../../../shared/problems/problem-texts.js';
 import { Icon } from '../components/icon.js';
 import { Loaded } from '../components/loaded.js';
@@ -11,7 +14,7 @@ import { connection, useWatch } from '../state/live.js';
 import { preferences } from '../state/preferences.js';
 import { now } from '../state/time.js';
 import { t } from '../texts/texts.js';
-import { byCause } from './same-cause.js';
+import { byCause, ofFailures } from './same-cause.js';
 
 export type Problem = NonNullable<Response<'AlertService/ListProblems'>['problems']>[number];
 
@@ -26,7 +29,10 @@ export function describeProblem(problem: Problem): { headline: string; href: str
     count: num(count),
     values: values as Record<string, string>,
   };
-  return { headline: headlineOf(worded, preferences.value.language) ?? message ?? kind, href: pageOf(worded) };
+  return {
+    headline: headlineOf(worded, preferences.value.language) ?? message ?? kind,
+    href: kind === 'PERIOD_OPEN' ? scheduleAddress(node_group, subject) : pageOf(worded),
+  };
 }
 
 function Age({ since }: { since: number }): JSX.Element | null {
@@ -35,49 +41,38 @@ function Age({ since }: { since: number }): JSX.Element | null {
   );
 }
 
-/** Maximum number of further problems of one cause that a line names. */
-const maxRelated = 3;
-
-function ProblemRow(props: {
-  problem: Problem;
-  related: readonly Problem[];
-  children: ComponentChildren;
-}): JSX.Element {
-  const { problem, related, children } = props;
+/** @param props.others the number of further problems with its cause, if the row is one line of Home */
+function ProblemRow(props: { problem: Problem; others?: number; children: ComponentChildren }): JSX.Element {
+  const { problem, others, children } = props;
   const { kind = '', severity = 'warning', cause = '', values, rule, stale } = problem;
   const { headline, href } = describeProblem(problem);
   const reason = String(values?.['reason'] ?? '');
   const explanation = t.explanations[reason] ?? t.explanations[kind];
   const silencedUntil = num(problem.silenced_until);
+  const isBrief = others !== undefined;
   return (
     <li class={severity === 'critical' ? 'bad' : ''}>
       <Icon name={severity === 'info' ? 'pause' : 'warning'} />
       <div class="what">
         <a href={href}>
-          <strong>{headline}</strong>{' '}
+          <strong>{isBrief ? inPlainWords(headline) : headline}</strong>{' '}
           <span class="why">
             {reason in t.explanations && `${reasonText(reason)} · `}
-            {explanation ?? t.runMessage(cause)}
+            {explanation ??
+              (isBrief && cause
+                ? inPlainWords(causeText({ state: 'INSTANCE_STATE_FAILED', message: cause }))
+                : t.runMessage(cause))}
           </span>
         </a>
-        {explanation !== undefined && cause !== '' && <Original text={cause} />}
-        {related.length > 0 && (
-          <p class="related">
-            {t.sameCause}
-            {related
-              .slice(0, maxRelated)
-              .map(describeProblem)
-              .map((each) => (
-                <a key={each.headline} href={each.href}>
-                  {each.headline}
-                </a>
-              ))}
-            {related.length > maxRelated && <a href="alerts">{t.andMore(related.length - maxRelated)}</a>}
-          </p>
-        )}
+        {!isBrief && explanation !== undefined && cause !== '' && <Original text={cause} />}
       </div>
       <div class="marks">
-        {rule !== undefined && <span class="tag">{t.problem.rule(rule)}</span>}
+        {isBrief && others > 0 && (
+          <a class="button small" href="alerts" aria-label={t.andMore(others)}>
+            +{others}
+          </a>
+        )}
+        {!isBrief && rule !== undefined && <span class="tag">{t.problem.rule(rule)}</span>}
         {stale && <span class="tag">{t.problem.stale}</span>}
         {silencedUntil > 0 && (
           <span class="tag">
@@ -88,6 +83,44 @@ function ProblemRow(props: {
         {children}
       </div>
     </li>
+  );
+}
+
+function actionOf({ kind = '' }: Problem): string {
+  if (kind === 'APPROVAL_WAITS' || kind === 'WORKFLOW_HELD') return t.actions.decide;
+  return ofFailures.includes(kind) ? t.actions.repair : t.actions.show;
+}
+
+/** One line for each cause, grouped by severity. */
+function Summary({ problems, maxShown }: { problems: readonly Problem[]; maxShown: number }): JSX.Element {
+  const lines = byCause(problems);
+  return (
+    <div class="needs">
+      {Object.entries(t.urgencies).map(([name, title]) => {
+        const own = lines.slice(0, maxShown).filter(([{ severity = 'warning' }]) => severity === name);
+        return (
+          own.length > 0 && (
+            <div key={name}>
+              <h2>{title}</h2>
+              <ul class="problems" aria-label={title}>
+                {own.map(([problem, ...others]) => (
+                  <ProblemRow key={keyOf(problem)} problem={problem} others={others.length}>
+                    <a class="button small" href={describeProblem(problem).href}>
+                      {actionOf(problem)}
+                    </a>
+                  </ProblemRow>
+                ))}
+              </ul>
+            </div>
+          )
+        );
+      })}
+      {lines.length > maxShown && (
+        <p class="hint">
+          <a href="alerts">{t.andMore(lines.length - maxShown)}</a>
+        </p>
+      )}
+    </div>
   );
 }
 
@@ -105,13 +138,11 @@ export function Problems(props: {
   maxShown?: number;
   buttonsOf?: (problem: Problem) => ComponentChildren;
 }): JSX.Element {
-  const { maxShown = Infinity, buttonsOf } = props;
+  const { maxShown, buttonsOf } = props;
   const found = useWatch('AlertService/ListProblems', {});
   // One tracker lists the problems, and notices only later that another has stopped. All of them list the queues.
   const queues = useWatch('AdminService/ListQueues', {});
   const missing = queues.data?.missing ?? [];
-  const all = found.data?.problems ?? [];
-  const lines = buttonsOf === undefined ? byCause(all) : all.map((problem): [Problem] => [problem]);
   const isCurrent = (found.failure ?? queues.failure) === undefined && connection.value.state !== 'away';
   if (found.failure?.code === 'unimplemented' || found.failure?.reason === 'OLDER_TRACKER')
     return (
@@ -127,21 +158,17 @@ export function Problems(props: {
         {({ problems = [], unknown_partitions: unknown, truncated }) => (
           <>
             {num(unknown) > 0 && <Doubt text={t.problem.unknown(num(unknown))} />}
-            {problems.length > 0 && (
+            {maxShown !== undefined && <Summary problems={problems} maxShown={maxShown} />}
+            {maxShown === undefined && problems.length > 0 && (
               <ul class="problems" aria-label={t.problems}>
-                {lines.slice(0, maxShown).map(([problem, ...related]) => (
-                  <ProblemRow key={keyOf(problem)} problem={problem} related={related}>
+                {problems.map((problem) => (
+                  <ProblemRow key={keyOf(problem)} problem={problem}>
                     {buttonsOf?.(problem)}
                   </ProblemRow>
                 ))}
-                {lines.length > maxShown && (
-                  <li>
-                    <a href="alerts">{t.andMore(lines.length - maxShown)}</a>
-                  </li>
-                )}
-                {truncated && <li>{t.problem.truncated}</li>}
               </ul>
             )}
+            {truncated && <p class="hint">{t.problem.truncated}</p>}
             {problems.length + num(unknown) + missing.length === 0 && !truncated && isCurrent && queues.data && (
               <p class="all-clear">
                 <Icon name="check" /> {t.allClear}

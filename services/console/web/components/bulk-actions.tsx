@@ -54,7 +54,8 @@ async function findUnretried(chosen: readonly string[], which: FailedRunsFilter)
   for (const group of await groupsFor(chosen))
     await eachPage(
       { ...requestOf(which, group), only_failed: false, dry_run: true },
-      ({ jobs = [], skipped: passed, at }) => {
+      ({ jobs = [], skipped: passed, at, warnings = [] }) => {
+        for (const text of warnings) notify({ text, isBad: true });
         skipped += num(passed);
         since = Math.min(since, num(at));
         found.push(...jobs.flatMap(({ instance }) => (instance === undefined ? [] : [instance])));

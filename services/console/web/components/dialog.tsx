@@ -1,4 +1,5 @@
 import { type ReadonlySignal, signal } from '@preact/signals';
+import { withoutCommands } from '../plain-text.js';
 import { type ComponentChildren, createContext, type JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { forceAdvice } from '../../../../shared/errors/force-advice.js';
@@ -102,6 +103,8 @@ function ConfirmDialog({ question }: { question: Confirmation }): JSX.Element {
       setState({ isBusy: false, failure: errorText(error) });
     }
   };
+  const needsForce = state.failure.endsWith(forceAdvice);
+  const look = question.isDangerous === true ? 'danger' : 'primary';
   return (
     <Dialog
       label={question.title}
@@ -120,19 +123,19 @@ function ConfirmDialog({ question }: { question: Confirmation }): JSX.Element {
         <DialogFailure.Provider value={state.failure}>{question.body}</DialogFailure.Provider>
         {state.failure !== '' && (
           <p class="failure" role="alert">
-            {state.failure.replace(forceAdvice, '')}
+            {withoutCommands(state.failure.replace(forceAdvice, ''))}
           </p>
         )}
         <div class="buttons">
           <button type="button" onClick={close}>
             {t.back}
           </button>
-          {state.failure.endsWith(forceAdvice) && (
+          {needsForce && (
             <button type="button" class="danger" onClick={({ detail: clicks }) => clicks > 1 || void run(true)}>
               {t.force}
             </button>
           )}
-          <button type="submit" class={question.isDangerous === true ? 'danger' : 'primary'} disabled={state.isBusy}>
+          <button type="submit" class={needsForce ? '' : look} disabled={state.isBusy}>
             {question.button}
           </button>
         </div>

@@ -1,4 +1,5 @@
 import { signal } from '@preact/signals';
+import { withoutCommands } from '../plain-text.js';
 import type { JSX } from 'preact';
 import { t } from '../texts/texts.js';
 import { Icon } from './icon.js';
@@ -31,7 +32,7 @@ export function Notices(): JSX.Element {
       {notices.value.map(({ id, text, isBad, link }) => (
         <div key={id} class={`notice ${isBad === true ? 'bad' : ''}`}>
           <Icon name={isBad === true ? 'warning' : 'check'} />
-          <span>{text}</span>
+          <span>{text.split(' · ').map(withoutCommands).join(' · ')}</span>
           {link && <a href={link.href}>{link.text}</a>}
           <button type="button" class="quiet icon-only" aria-label={t.close} onClick={() => close(id)}>
             <Icon name="cross" />

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { escapeInvisible, formatCount, formatType, shortened } from '../format.js';
+import { escapeInvisible, formatCount, formatTime, formatType, shortened } from '../format.js';
 import { addressOf, runAddress } from '../state/address.js';
 import { num, type Queue, type Run } from '../state/calls.js';
 import { now } from '../state/time.js';
@@ -26,6 +26,7 @@ export function waitOf(queue: Queue): number {
 /** Returns why a run waits, as far as the state of its group tells. */
 export function whyGroupWaits(queue: Queue | undefined): string | undefined {
   if (queue === undefined) return undefined;
+  if (queue.paused_until) return t.pausedUntil(formatTime(num(queue.paused_until)));
   if (isHeld(queue)) return t.why.held;
   if (num(queue.workers) === 0) return t.why.noWorker;
   const maxRunning = queue.limits?.max_running;
@@ -82,6 +83,15 @@ export function RunDuration({ run }: { run: Run }): JSX.Element {
   );
 }
 
+/** The data period of a run, with a mark if the run does not count for it. */
+export function PeriodTag({ run: { period, job } }: { run: Run }): JSX.Element | null {
+  return period ? (
+    <span class="tag" title={t.dataPeriod}>
+      {job?.sample ? t.sampleOf(period) : period}
+    </span>
+  ) : null;
+}
+
 const nameOfTask = ({ job }: Run): string => job?.task_id ?? '';
 
 const columns = (
@@ -112,7 +122,7 @@ const columns = (
     title,
     cell: (run) => (
       <a class="main" href={runAddress(run.instance_id ?? '')}>
-        {nameOf(run)} {nameOf === nameOfTask && <Title job={run.job} />}
+        {nameOf(run)} <PeriodTag run={run} /> {nameOf === nameOfTask && <Title job={run.job} />}
       </a>
     ),
   },
@@ -166,7 +176,7 @@ export function RunTable(props: {
       )}
       rows={props.runs}
       keyOf={({ instance_id: id = '' }) => id}
-      classOf={(run) => (badStates.includes(stateOf(run)) ? 'bad' : '')}
+      classOf={(run) => (badStates.includes(stateOf(run)) && !run.repaired ? 'bad' : '')}
     />
   );
 }

@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
-import { formatCount } from '../format.js';
+import { askPeriods } from '../schedules/period-dialog.js';
+import { formatCount, formatFire } from '../format.js';
 import { navigate, scheduleAddress } from '../state/address.js';
 import { call } from '../state/call.js';
 import { num, type Schedule } from '../state/calls.js';
@@ -20,6 +21,32 @@ function trigger(which: ScheduleKey): void {
   import('../schedules/trigger.js')
     .then(({ askTrigger }) => askTrigger(which))
     .catch((error: unknown) => notify({ text: errorText(error), isBad: true }));
+}
+
+function runPast(which: ScheduleKey, schedule: Schedule): void {
+  const { job } = schedule;
+  if (job?.data_period?.unit) askPeriods(schedule, schedule.open_periods?.[0]);
+  else askBackfill(which, inputZone(job), job?.rely_on_prev_cycle === false);
+}
+
+/** Skips the next time of a schedule, or takes that back. */
+export function SkipButton({ schedule }: { schedule: Schedule }): JSX.Element {
+  const { node_group = '', task_id = '', time_zone: zone = 'UTC' } = schedule.job ?? {};
+  const at = num(schedule.next_fire_times?.[0]);
+  const undo = num(schedule.skipped_time) === at;
+  const button = undo ? changeTexts.unskip : changeTexts.skip;
+  const run = async (): Promise<undefined> =>
+    void (await call('ScheduleService/SkipNextTime', { node_group, task_id, undo }));
+  const confirm = (): void =>
+    ask({ title: `${button}: ${formatFire(at, zone)}`, body: <p>{changeTexts.skipHelp}</p>, button, run });
+  return (
+    <>
+      {undo && <span class="tag">{t.skippedTime}</span>}
+      <ActionButton method="ScheduleService/SkipNextTime" group={node_group} class="small" onClick={confirm}>
+        {button}
+      </ActionButton>
+    </>
+  );
 }
 
 function resume(which: ScheduleKey): void {
@@ -100,7 +127,7 @@ export function ScheduleButtons({ schedule, isSmall = false }: { schedule: Sched
           <ActionButton
             method="ScheduleService/BackfillSchedule"
             group={group}
-            onClick={() => askBackfill(which, inputZone(schedule.job), schedule.job?.rely_on_prev_cycle === false)}
+            onClick={() => runPast(which, schedule)}
           >
             {t.backfill}
           </ActionButton>

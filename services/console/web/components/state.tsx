@@ -20,6 +20,7 @@ export function Mark(props: { colour: string; icon: IconName; children: Componen
 /** Returns the colour and the icon of a run. A workflow with a failed step is never plain green. */
 export function lookOf(run: Run): { colour: string; icon: IconName } {
   const name = stateOf(run);
+  if (run.repaired) return { colour: 'WAITING', icon: 'again' };
   return num(run.failed_steps) > 0 ? { colour: 'partly', icon: 'warning' } : { colour: name, icon: stateIcons[name] };
 }
 
@@ -44,7 +45,7 @@ export function StateMark({ run }: { run: Run }): JSX.Element {
       {t.needsPerson}
     </Mark>
   ) : (
-    <Mark {...lookOf(run)}>{t.states[stateOf(run)]}</Mark>
+    <Mark {...lookOf(run)}>{run.repaired ? t.repaired : t.states[stateOf(run)]}</Mark>
   );
 }
 

@@ -306,6 +306,7 @@ export const leftOut: Readonly<Record<string, string>> = {
   trace_state: 'belongs to the trace of a program',
   parent: 'the scheduler writes it',
   nominal_time: 'the scheduler writes it',
+  sample: 'the scheduler writes it',
   pin: 'the scheduler writes it',
   root_run: 'the scheduler writes it',
   shard: 'the scheduler writes it',

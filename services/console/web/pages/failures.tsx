@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { formatCount, formatDuration, formatType } from '../format.js';
 import { Bars } from '../components/bars.js';
-import { CauseSources, causeText } from '../components/cause-name.js';
+import { CauseSources, causeText, openCount, RepairedTag } from '../components/cause-name.js';
 import { ActionButton, errorText } from '../components/dialog.js';
 import { Icon } from '../components/icon.js';
 import { Loaded } from '../components/loaded.js';
@@ -48,12 +48,12 @@ export function Failures(): JSX.Element {
   const filter = { node_group: query.get('group') ?? '', type: query.get('type') ?? '', ...timesOf(query, '24h') };
   // Set the start explicitly: without one, the list covers the last 24 hours, but a retry would cover all time.
   filter.time_from ||= Math.floor((filter.time_before || Date.now()) / 60_000 - 24 * 60) * 60_000;
-  const all = useWatch('StatisticsService/ListFailures', { ...filter, by_count: true });
+  const all = useWatch('StatisticsService/ListFailures', { ...filter, by_count: true, open_first: true });
   const isSearching = all.data === undefined || all.isOld;
   // Show the newest failures at once while a long search runs.
   const newest = useWatch(
     'StatisticsService/ListFailures',
-    isSearching ? { ...filter, by_count: true, max_runs: 1_000 } : undefined,
+    isSearching ? { ...filter, by_count: true, open_first: true, max_runs: 1_000 } : undefined,
   );
   const found = isSearching && newest.data !== undefined && !newest.isOld ? newest : all;
   return (
@@ -131,13 +131,14 @@ function CauseRow({ cause, filter }: { cause: Cause; filter: Filter }): JSX.Elem
   // If the list of types is cut, retry in all groups of the filter.
   const again = (): void => runAgain(filter, types.length < maxListedTypes ? groups : [filter.node_group], id);
   return (
-    <li data-row>
-      <strong class="count">{formatCount(num(cause.count))}</strong>
+    <li data-row class={openCount(cause) > 0 ? '' : 'repaired'}>
+      <strong class="count">{formatCount(openCount(cause) || num(cause.count))}</strong>
       <div class="what">
         <a class="main" href={runsOf(cause, filter)}>
           {text}
         </a>
         <p class="soft">
+          <RepairedTag cause={cause} />
           <CauseSources cause={cause} />
         </p>
         <CauseOnset cause={cause} />

@@ -1,8 +1,9 @@
 import type { JSX } from 'preact';
-import { formatCount } from '../format.js';
-import { CauseSources, causeText } from '../components/cause-name.js';
+import { inPlainWords } from '../plain-text.js';
+import { formatCount, formatType } from '../format.js';
+import { CauseSources, causeText, openCount, RepairedTag } from '../components/cause-name.js';
 import { Loaded } from '../components/loaded.js';
-import { RunDuration } from '../components/run-table.js';
+import { PeriodTag, RunDuration } from '../components/run-table.js';
 import { StateMark, useNeedsPerson } from '../components/state.js';
 import { RelativeTime, Time } from '../components/text.js';
 import { addressOf, runAddress, scheduleAddress } from '../state/address.js';
@@ -20,7 +21,7 @@ const [hourMs, failureHours] = [3_600_000, 7 * 24];
 /** The causes of the last week's newest failures, one line for each. */
 export function NewestFailures(): JSX.Element {
   const from = (Math.floor(Date.now() / hourMs) - failureHours) * hourMs;
-  const request = { time_from: from, max_runs: maxFailedRuns, page_size: maxShownRows };
+  const request = { time_from: from, max_runs: maxFailedRuns, page_size: maxShownRows, open_first: true };
   return (
     <Loaded watched={useWatch('StatisticsService/ListFailures', request)}>
       {({ causes = [], more, searched_after: cutAt }) =>
@@ -49,13 +50,14 @@ function FailureRow({ cause, isCut }: { cause: Cause; isCut: boolean }): JSX.Ele
   const { state = 'FAILED', message = '', parent, instance_id: id = '' } = cause;
   const runs = addressOf('runs', { state: 'failed', cause: cause.cause, last: '7d', parts: parent && '1' });
   return (
-    <li data-row>
+    <li data-row class={openCount(cause) > 0 ? '' : 'repaired'}>
       <a class="count" href={runs} title={t.allRuns}>
-        {formatCount(num(cause.count))}
+        {formatCount(openCount(cause) || num(cause.count))}
         {isCut && '+'} ×
       </a>
       <a class="main" href={runAddress(parent ?? id)}>
-        {causeText({ state: `INSTANCE_STATE_${state as 'FAILED'}`, message })}
+        <RepairedTag cause={cause} />
+        {inPlainWords(causeText({ state: `INSTANCE_STATE_${state as 'FAILED'}`, message }))}
       </a>
       <span class="soft">
         <CauseSources cause={cause} />
@@ -89,7 +91,7 @@ export function RunningNow(): JSX.Element {
         {runs.map((run) => (
           <li key={run.instance_id} data-row>
             <a class="main" href={runAddress(run.instance_id ?? '')}>
-              {run.job?.task_id ?? ''}
+              {inPlainWords(run.job?.task_id ?? '') || formatType(run.job?.type)} <PeriodTag run={run} />
             </a>
             <Progress run={run} />
             <span class="soft">
@@ -139,7 +141,13 @@ export function FiresNext({
                 <Time at={at} />
               </span>
               <span class={isOverdue(schedule) ? 'warn' : 'soft'}>
-                {isOverdue(schedule) ? t.overdue : <RelativeTime at={at} />}
+                {isOverdue(schedule) ? (
+                  t.overdue
+                ) : num(schedule.skipped_time) === at ? (
+                  t.skippedTime
+                ) : (
+                  <RelativeTime at={at} />
+                )}
               </span>
             </li>
           );

@@ -1,4 +1,5 @@
 import type { JSX } from 'preact';
+import { askAgain, RepeatWarning } from '../components/ask-again.js';
 import { useEffect, useState } from 'preact/hooks';
 import { formatFullTime, formatType } from '../format.js';
 import { ActionButton, ask } from '../components/dialog.js';
@@ -9,7 +10,7 @@ import { Log } from '../components/log.js';
 import { JobDetails } from '../components/job-details.js';
 import { PayloadField } from '../components/payload.js';
 import { cancelRuns, runAgain, runNow } from '../components/run-actions.js';
-import { isLive, RunTable } from '../components/run-table.js';
+import { isLive, PeriodTag, RunTable } from '../components/run-table.js';
 import { badStates, failedStepsText, stateOf, StateMark } from '../components/state.js';
 import { RelativeTime, Block, CopyButton, Time } from '../components/text.js';
 import { Timeline } from '../components/timeline.js';
@@ -54,6 +55,7 @@ function RunDetails({ run }: { run: RunData }): JSX.Element {
         <h1>
           <StateMark run={run} />
           <span class="name">{job.task_id ?? ''}</span>
+          <PeriodTag run={run} />
           {num(run.failed_steps) > 0 && <small class="warn">{failedStepsText(run)}</small>}
         </h1>
         {run.erased ? <p class="soft">{changeTexts.erased}</p> : <Buttons run={run} />}
@@ -160,25 +162,6 @@ function askRunNow(run: RunData): void {
   ask({ title, body: <p>{changeTexts.hurryHelp}</p>, button: t.runNow, run: () => runNow(run) });
 }
 
-function RepeatWarning({ run }: { run: RunData }): JSX.Element {
-  return <p class="warn">{stateOf(run) === 'SUCCEEDED' ? changeTexts.repeatsSuccess : changeTexts.repeatsAll}</p>;
-}
-
-function askAgain(run: RunData, isOnlyFailed: boolean): void {
-  ask({
-    title: changeTexts.againTitle(run.job?.task_id ?? ''),
-    body: (
-      <>
-        {isOnlyFailed ? <p>{t.rerun.onlyFailed}</p> : <RepeatWarning run={run} />}
-        <PlanOf read={() => readRetryPlan(run, { only_failed: isOnlyFailed })} />
-      </>
-    ),
-    button: t.runAgain,
-    isDangerous: !isOnlyFailed,
-    run: (force) => runAgain(run, { only_failed: isOnlyFailed, force }),
-  });
-}
-
 function Buttons({ run }: { run: RunData }): JSX.Element {
   const { approval, signal } = run.job?.wait ?? {};
   // Only its signal or decision ends such a wait early.
@@ -203,7 +186,7 @@ function Buttons({ run }: { run: RunData }): JSX.Element {
       <ActionButton
         method="JobService/RetryJobs"
         group={run.job?.node_group}
-        class={hasFailed ? 'primary' : ''}
+        class={hasFailed && !run.repaired ? 'primary' : ''}
         onClick={() => askAgain(run, hasFailed)}
         title={hasFailed ? t.rerun.onlyFailed : t.rerun.fromStart}
       >

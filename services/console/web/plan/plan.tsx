@@ -1,4 +1,5 @@
 import type { JSX } from 'preact';
+import { withoutCommands } from '../plain-text.js';
 import { useContext, useEffect, useState } from 'preact/hooks';
 import { labelOf, type PlanRow, withoutAdvice } from '../../../../shared/rerun/plan.js';
 import { describeRow } from '../../../../shared/rerun/plan-words.js';
@@ -19,7 +20,9 @@ export function Plan({ rows }: { rows: readonly PlanRow[] }): JSX.Element | null
           <b class={row.force_reason || row.subject === 'saved_work' || labelOf(row) === 'UNCERTAIN' ? 'warn' : ''}>
             {t.planWords.labels[labelOf(row)]}
           </b>{' '}
-          <span>{describeRow(row.subject === 'saved_work' ? { ...row, text: '' } : row, t.planWords)}</span>
+          <span>
+            {withoutCommands(describeRow(row.subject === 'saved_work' ? { ...row, text: '' } : row, t.planWords))}
+          </span>
         </li>
       ))}
     </ul>

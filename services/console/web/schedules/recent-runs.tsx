@@ -53,7 +53,8 @@ function lastVerdict(runs: readonly Run[]): Run | undefined {
   return runs.find((run) => stateOf(run) === 'SUCCEEDED' || badStates.includes(stateOf(run)));
 }
 
-export function isFailing(runs: readonly Run[]): boolean {
+export function isFailing(runs: readonly Run[], schedule: Schedule = {}): boolean {
+  if (schedule.open_periods) return true;
   const last = lastVerdict(runs);
   return last !== undefined && stateOf(last) !== 'SUCCEEDED';
 }
@@ -64,7 +65,10 @@ export function ScheduleMark({ schedule, runs }: { schedule: Schedule; runs: rea
   const last = lastVerdict(runs);
   if (name !== 'ACTIVE')
     return (
-      <Mark colour={isFailing(runs) ? 'FAILED' : 'READY'} icon={isFailing(runs) ? 'cross' : 'pause'}>
+      <Mark
+        colour={isFailing(runs, schedule) ? 'FAILED' : 'READY'}
+        icon={isFailing(runs, schedule) ? 'cross' : 'pause'}
+      >
         {t.scheduleStates[name] ?? name}
       </Mark>
     );
@@ -74,7 +78,7 @@ export function ScheduleMark({ schedule, runs }: { schedule: Schedule; runs: rea
         {t.overdueMark}
       </Mark>
     );
-  if (isFailing(runs))
+  if (isFailing(runs, schedule))
     return (
       <Mark colour="FAILED" icon="cross">
         {t.failing}
@@ -120,7 +124,9 @@ export function RecentRuns({ schedule }: { schedule: Schedule }): JSX.Element {
       {runs.value.toReversed().map((run) => {
         const { colour, icon } = lookOf(run);
         const at = formatFullTime(num(run.ended_at) || num(run.due_at));
-        const text = [t.states[stateOf(run)], failedStepsText(run), at].filter(Boolean).join(', ');
+        const text = [t.states[stateOf(run)], run.repaired && t.repaired, run.period, failedStepsText(run), at]
+          .filter(Boolean)
+          .join(', ');
         return (
           <a
             key={run.instance_id}

@@ -1,12 +1,14 @@
 import type { JSX } from 'preact';
+import { OpenPeriods } from './open-periods.js';
+import { RunGrid } from './run-grid.js';
 import { formatCount, formatFire, formatTime, formatType, zoneMark } from '../format.js';
 import { firesWhen } from '../firing.js';
 import { JobDetails } from '../components/job-details.js';
 import { Fact } from '../components/fact.js';
 import { Loaded } from '../components/loaded.js';
 import { About } from '../components/names.js';
-import { RunTable } from '../components/run-table.js';
-import { ScheduleButtons } from '../components/schedule-actions.js';
+import { PeriodTag, RunTable } from '../components/run-table.js';
+import { ScheduleButtons, SkipButton } from '../components/schedule-actions.js';
 import { StateMark } from '../components/state.js';
 import { RelativeTime, Time } from '../components/text.js';
 import { Versions } from '../components/versions.js';
@@ -59,6 +61,8 @@ export function Schedule({ group, task }: { group: string; task: string }): JSX.
           </header>
           <About job={schedule.job} />
           <Facts schedule={schedule} group={group} />
+          <OpenPeriods schedule={schedule} />
+          {num(schedule.ended_at) === 0 && <RunGrid schedule={schedule} />}
           <section class="details">
             <div>
               <h2>{t.lastRuns}</h2>
@@ -97,7 +101,7 @@ function LastRuns({ runs, schedule }: { runs: readonly Run[]; schedule: Schedule
           <ol class="times">
             {gone.map((run) => (
               <li key={run.instance_id}>
-                <StateMark run={run} /> {timeOf(run, schedule)}
+                <StateMark run={run} /> {timeOf(run, schedule)} <PeriodTag run={run} />
               </li>
             ))}
           </ol>
@@ -190,7 +194,8 @@ function NextTimes({ schedule }: { schedule: ScheduleData }): JSX.Element {
               {formatFire(at, zone)}{' '}
               <span class="soft">
                 <RelativeTime at={at} />
-              </span>
+              </span>{' '}
+              {at === times[0] && <SkipButton schedule={schedule} />}
             </li>
           ))}
         </ol>

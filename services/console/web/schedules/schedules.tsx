@@ -157,7 +157,7 @@ function ScheduleResults({
         columns={columns()}
         rows={schedules}
         keyOf={keyOf}
-        classOf={(schedule) => (isOverdue(schedule) || isFailing(recentRunsOf(schedule).value) ? 'bad' : '')}
+        classOf={(schedule) => (isOverdue(schedule) || isFailing(recentRunsOf(schedule).value, schedule) ? 'bad' : '')}
       />
       {schedules.length === 0 && <p class="hint">{next ? t.nothingOnPage : t.nothingFits}</p>}
       {next && schedules.length < pageSize && <p class="hint">{t.search.mayBeMore}</p>}

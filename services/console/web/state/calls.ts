@@ -19,6 +19,7 @@ export type Response<M extends Method> = Wire<ResponseOf<M>>;
 export type Run = NonNullable<Response<'AdminService/GetInstance'>['instance']>;
 export type Job = NonNullable<Run['job']>;
 export type Schedule = NonNullable<Response<'ScheduleService/GetSchedule'>['schedule']>;
+export type Period = NonNullable<Response<'ScheduleService/ListPeriods'>['periods']>[number];
 export type Attempt = NonNullable<Response<'AdminService/ListAttempts'>['attempts']>[number];
 export type LogLine = NonNullable<Response<'AdminService/ListLogs'>['lines']>[number];
 export type Queue = NonNullable<Response<'AdminService/ListQueues'>['queues']>[number];

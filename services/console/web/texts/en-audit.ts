@@ -43,6 +43,8 @@ export const enAudit = {
     ChangeWorkflow: words('Approve, reject or change a step', 'decided about', 'decide about', jobs),
     SubmitJob: words('Make a schedule', 'made', 'make', schedule),
     UpdateSchedule: words('Change a schedule', 'changed', 'change', schedule),
+    DismissPeriods: words('Dismiss periods', 'dismissed', 'dismiss', (what) => `periods of ${schedule(what)}`),
+    SkipNextTime: words('Skip a time', 'changed', 'change', (what) => `whether ${schedule(what)} skips its next time`),
     SuspendSchedule: words('Suspend a schedule', 'suspended', 'suspend', schedule),
     ResumeSchedule: words('Resume a schedule', 'resumed', 'resume', schedule),
     DeleteSchedule: words('Delete a schedule', 'deleted', 'delete', schedule),

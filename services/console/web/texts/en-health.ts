@@ -18,7 +18,6 @@ export const enHealth = {
   follows: 'Starts after',
   followsAll: 'Starts after all of',
   followers: 'Then starts',
-  sameCause: 'Also:',
   inSchedules: 'Schedule',
   perStep: (duration: string): string => `runs in ${duration}`,
   legend: { succeeded: 'succeeded', failed: 'failed', lost: 'lost their worker', release: 'new release' },
@@ -39,4 +38,14 @@ export const enHealth = {
   runMessage: (text: string): string => text,
   /** Stands in for the English explanations of servers, by the reason for waiting or the kind of the problem. */
   explanations: {} as Readonly<Record<string, string | undefined>>,
+  repaired: 'Repaired',
+  someRepaired: (count: string): string => `${count} more repaired`,
+  dataPeriod: 'Data period',
+  sampleOf: (period: string): string => `sample of ${period}`,
+  skippedTime: 'skipped',
+  pausedUntil: (time: string): string => `Paused until ${time}`,
+  rejection: (by: string, comment: string): string =>
+    `Approval rejected${by && ` by ${by}`}${comment && `: ${comment}`}`,
+  urgencies: { critical: 'Urgent', warning: 'Needs attention', info: 'Waits for you' },
+  actions: { repair: 'Repair', decide: 'Decide', show: 'Show' },
 };

@@ -26,6 +26,8 @@ export const zhAudit = {
     ChangeWorkflow: words('审批或处理步骤', '处理', jobs),
     SubmitJob: words('新建定时计划', '新建', schedule),
     UpdateSchedule: words('修改定时计划', '修改', schedule),
+    DismissPeriods: words('忽略周期', '忽略', (what) => `${schedule(what)} 的周期`),
+    SkipNextTime: words('跳过下次触发', '更改', (what) => `${schedule(what)} 是否跳过下次触发`),
     SuspendSchedule: words('暂停定时计划', '暂停', schedule),
     ResumeSchedule: words('恢复定时计划', '恢复', schedule),
     DeleteSchedule: words('删除定时计划', '删除', schedule),

@@ -97,6 +97,7 @@ const problems: Record<ProblemKindName, string | undefined> = {
   SUCCEEDED: undefined,
   STARTS_LATE: '打开运行可查看它等待的原因。',
   RUNS_LONG: '打开运行可查看它的进度和日志。',
+  PERIOD_OPEN: undefined,
   NOT_SUCCEEDED: undefined,
 };
 

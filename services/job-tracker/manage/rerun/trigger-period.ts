@@ -8,6 +8,8 @@
  * The one before counts only if the schedule or a leader has started it. Where triggers start all runs, nothing else
  * would run the period of the present time.
  *
+ * A trigger with its own data and without a time is a sample, which counts for no period.
+ *
  * A trigger warns of the work that it repeats. It is refused only while a repair of its period is live.
  */
 import {
@@ -27,7 +29,7 @@ import { haveSameData } from '../../queue/rerun/same-data.js';
 import { findLeaders } from '../../schedule/periods/find-leaders.js';
 import { mayBeOpen } from '../../schedule/periods/open-slots.js';
 import { type ManualPeriod, type PeriodFacts, type RanSlots, ranSlotsOf } from '../../schedule/periods/periods.js';
-import { closesPeriod, type LastRun, withPeriods } from '../../schedule/periods/run-periods.js';
+import { closesPeriod, type LastRun, samplesWithWork, withPeriods } from '../../schedule/periods/run-periods.js';
 import { newestRuns, withRetries } from '../../store/find-runs.js';
 import { retryIdOf } from '../../store/retry-id.js';
 import type { ScheduleRow } from '../../store/schedule-store.js';
@@ -37,6 +39,7 @@ import type { TriggerOrder } from '../schedules/trigger-order.js';
 export type TriggerStore = JoinStore & ObstacleStore & WithStatus<'listSchedules'>;
 
 export interface TriggerPeriod extends Pick<ManualPeriod, 'nominal' | 'isRepair'> {
+  isSample?: boolean;
   plan?: PlanRow[];
   preview?: PreviewTriggerResponse;
   /** The error with which the trigger must be refused. */
@@ -94,7 +97,7 @@ export async function planTrigger(
   const { rule } = record;
   const { nominal } = facts.times.at(scheduledTime || now);
   const own = { nominal, slot: unitFor(rule, nominal) };
-  const { periods, isOpen } = await recentPeriods(store, row, record);
+  const { periods, samples, isOpen } = await recentPeriods(store, row, record);
   const others = scheduledTime === 0 ? periodsAhead(own, periods, record, now) : [];
   const troubled =
     scheduledTime === 0 && !hasOwnData && others.length === 0 ? troubledPeriod(own, periods, record, now) : undefined;
@@ -113,11 +116,14 @@ export async function planTrigger(
     isRepair ? [] : await workOf(store, record, known),
   ].flat();
   const againAt = hasRun ? undefined : laterTimeOf(chosen, record, now);
-  const isForLeader = !hasRun && record.ledger === undefined && !scheduledTime;
-  const counts = hasOwnData && (hasRun ? isRepair : !againAt && isDue(record, chosen.slot, now));
+  const isSample = hasOwnData && !scheduledTime;
+  const [sample] = await samplesWithWork(store, samples.get(chosen.slot) ?? []);
+  const isForLeader = !hasRun && record.ledger === undefined && !scheduledTime && !isSample;
+  const isOwed = hasOwnData && (hasRun ? isRepair : !againAt && isDue(record, chosen.slot, now));
   return {
     ...(chosen !== own && { nominal: chosen.nominal }),
     isRepair,
+    isSample,
     refusal,
     preview: { period, work, runs_again_at: againAt ?? 0 },
     plan: [
@@ -132,7 +138,9 @@ export async function planTrigger(
             text: `the period of ${period} runs again at ${formatInstant(againAt)}, because this run is ahead of its time`,
           })
         : [],
-      remark('NOTE', counts && ownDataWarning(rule, chosen)),
+      remark('NOTE', isOwed && !isSample && ownDataWarning(rule, chosen)),
+      remark('UNCERTAIN', isSample && sampleWarning(period, isOwed || work.some(({ state }) => state === 'half_done'))),
+      remark('UNCERTAIN', !isSample && sample && repeatedSample(sample)),
     ].flat(),
   };
 }
@@ -142,14 +150,16 @@ async function recentPeriods(
   store: TriggerStore,
   row: ScheduleRow,
   { rule, entries }: RanSlots,
-): Promise<{ periods: Period[]; isOpen: (slot: number) => Promise<boolean> }> {
+): Promise<{ periods: Period[]; samples: Map<number, LastRun[]>; isOpen: (slot: number) => Promise<boolean> }> {
   const filter = { nodeGroup: row.nodeGroup, taskId: row.taskId, states: [] };
   const kept = await keptOf(store, row);
   const stored = await withPeriods(store, await newestRuns(store, filter, maxComparedRuns, 1));
   const bySlot = new Map<number, Period & { runs: LastRun[] }>();
+  const samples = new Map<number, LastRun[]>();
   for (const run of [...stored, ...kept]) {
     const slot = run.period && unitOfPeriod(rule, run.period);
-    if (slot === undefined) continue;
+    if (slot !== undefined && run.isSample) samples.set(slot, [...(samples.get(slot) ?? []), run]);
+    if (slot === undefined || run.isSample) continue;
     const [nominal, isAhead] = [nominalFor(rule, slot, run.nominal), run.nominal > run.scheduledAt];
     if (!bySlot.has(slot)) bySlot.set(slot, { slot, nominal, isAhead, runs: [] });
     bySlot.get(slot)?.runs.push(run);
@@ -158,7 +168,7 @@ async function recentPeriods(
     for (const run of bySlot.get(slot)?.runs ?? []) if (await closesPeriod(store, run)) return false;
     return bySlot.has(slot) && mayBeOpen(store, entries, kept, slot);
   };
-  return { periods: [...bySlot.values()].toSorted((a, b) => a.slot - b.slot), isOpen };
+  return { periods: [...bySlot.values()].toSorted((a, b) => a.slot - b.slot), samples, isOpen };
 }
 
 /** Returns a refusal if the first run of a period has failed, and its repair is live. A sample is no repair. */
@@ -228,11 +238,20 @@ function troubledPeriod(own: Period, periods: readonly Period[], record: RanSlot
 
 function otherPeriod(rule: PeriodRule, { nominal }: Period, isRepair: boolean): string {
   const reason = isRepair ? 'which has not succeeded' : 'like the last one';
-  return `the run is for the period of ${nameOfPeriod(rule, nominal)}, ${reason}; give --at to choose the period`;
+  return `the run is for the period of ${nameOfPeriod(rule, nominal)}, ${reason}; give --period to choose another`;
 }
 
 function ownDataWarning(rule: PeriodRule, { nominal }: Period): string {
   return `this counts as the run for the period of ${nameOfPeriod(rule, nominal)}, and starts any followers; if its payload or parameters cover only part of that, trigger it again without them`;
+}
+
+function sampleWarning(period: string, isOwed: boolean): string {
+  const fact = `this run has its own payload or parameters, so it does not count for the period of ${period}`;
+  return isOwed ? `${fact}, which stays open; a trigger counts if it has --period ${period}` : fact;
+}
+
+export function repeatedSample({ id }: Pick<LastRun, 'id'>): string {
+  return `run ${id} with its own payload or parameters may have done part of this period, which runs again`;
 }
 
 function fateOf({ period, state }: Work, chosen: string): Fate {

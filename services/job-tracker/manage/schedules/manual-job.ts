@@ -37,6 +37,7 @@ export async function manualJob(
   const bytes = encodeJob({
     ...decodeJob(row.job ?? Buffer.alloc(0)),
     ...given,
+    ...(order.isSample && { sample: true }),
     ...(otherParams ? { ext_params: { ...extParams } } : {}),
     ...(payload === undefined ? {} : { payload }),
   });

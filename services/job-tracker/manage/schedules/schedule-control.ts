@@ -286,7 +286,7 @@ export class ScheduleControl {
       const { nominal, isRepair } = period ?? order;
       const plan = order.isByUser && { plan: planOf(taskId, period) };
       // With facts, the scheduler writes the nominal time.
-      const asked = facts ? { ...order, nominal: undefined } : order;
+      const asked = facts ? { ...order, nominal: undefined, isSample: period?.isSample } : order;
       const own = await manualJob(asked, () => this.#find(order), this.#deps.directory);
       const kept = await takenOver(store, order, own.policy ?? row.policy);
       await turn.entered;

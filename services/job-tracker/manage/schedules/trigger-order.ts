@@ -23,12 +23,14 @@ export interface TriggerOrder extends Pick<ManualPeriod, 'nominal' | 'isOnlyFirs
   atOnce?: number;
   /** Whether a user has asked for it. Its period then follows from the last runs too (trigger-period.ts). */
   isByUser?: boolean;
+  /** Whether the run does not count for its period. */
+  isSample?: boolean | undefined;
   /** The only worker that may run it. */
   pin?: Job__Output['pin'];
   /** Payload, content type, parameters, period and shards of an earlier run, which replace those of the job. */
   given?:
     | (Pick<Job__Output, 'payload' | 'content_type' | 'ext_params' | 'repeats' | 'rerun'> &
-        Pick<Job, 'data_period' | 'sharding'>)
+        Pick<Job, 'data_period' | 'sharding' | 'sample'>)
     | undefined;
 }
 

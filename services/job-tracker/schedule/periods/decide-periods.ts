@@ -1,4 +1,4 @@
-import { dateOfPeriod } from '../../../../shared/calendar/data-period.js';
+import { nameOfPeriod } from '../../../../shared/calendar/data-period.js';
 import { maxShiftDays } from '../../../../shared/schedule/next-local.js';
 import type { PassedTime, ScheduleRow } from '../../store/schedule-store.js';
 import { isManual } from '../../store/task-key.js';
@@ -40,7 +40,7 @@ export function decidePeriods(due: Due, facts: PeriodFacts, now: number, newId: 
   decision.passed.forEach((time: PassedTime, i) => {
     const { nominal, slots } = occurrenceAt(time.scheduledAt);
     if (i < maxJobs) time.job = jobFor(job, nominal);
-    if (times.rule) time.message += ` (period of ${dateOfPeriod(times.rule, nominal)})`;
+    if (times.rule) time.message += ` (period of ${nameOfPeriod(times.rule, nominal)})`;
     // The first row after a very long outage stands for all earlier times too.
     const from = i === 0 && (decision.missed?.from ?? Infinity) < time.scheduledAt ? decision.missed?.from : undefined;
     for (const slot of slots) ledger.passed.add(Math.min(slot, ...(from ? occurrenceAt(from).slots : [])), slot);

@@ -59,7 +59,7 @@ export async function earlierSlots(
   const unentered: EnteredRun[] = [];
   for (const run of runs.toReversed()) {
     const slot = run.period && unitOfPeriod(rule, run.period);
-    if (slot === undefined || run.state === 'MISSED' || run.state === 'DISCARDED') continue;
+    if (slot === undefined || run.isSample || run.state === 'MISSED' || run.state === 'DISCARDED') continue;
     const counts = run.isRunOfSlot || run.scheduledAt === 0 || ran.has(slot) || reopened.has(slot);
     if (counts && (await closesPeriod(store, run))) unentered.push([slot, run.id]);
     else if (run.isRunOfSlot || (run.manual && ran.has(slot))) open.push(slot);

@@ -19,6 +19,8 @@ export interface RunPeriod {
   period?: FixedPeriod | undefined;
   /** Whether a plain job was submitted with these bounds, which then do not follow from its time. */
   isGiven?: boolean;
+  /** Whether it does not count for its period: see `sample` in job.proto. */
+  isSample?: boolean | undefined;
 }
 
 type RunTimes = Pick<InstanceRow, 'scheduledAt' | 'createdAt'>;
@@ -41,9 +43,20 @@ export async function closesPeriod(store: ObstacleStore, run: LastRun): Promise<
   return run.closesPeriod === true || mayHaveDoneWork(store, run.id);
 }
 
+/** Returns the samples among these runs that may have done part of the work of their period. */
+export async function samplesWithWork<Run extends LastRun>(store: ObstacleStore, runs: readonly Run[]): Promise<Run[]> {
+  const found: Run[] = [];
+  for (const run of runs) if (run.isSample && (await closesPeriod(store, run))) found.push(run);
+  return found;
+}
+
 export function runPeriodOf(job: Job__Output, scheduledAt: number): RunPeriod {
   const nominal = job.nominal_time || scheduledAt;
-  return { nominal, period: job.data_period ? fixedPeriodOf(job.data_period, job.time_zone, nominal) : undefined };
+  return {
+    nominal,
+    period: job.data_period ? fixedPeriodOf(job.data_period, job.time_zone, nominal) : undefined,
+    ...(job.sample && { isSample: true }),
+  };
 }
 
 /** Returns the period of a stored run. That of a plain job follows from its first due time. */

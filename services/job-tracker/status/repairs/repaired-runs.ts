@@ -1,4 +1,6 @@
 import { maxRepeats } from '../../../../shared/job/repeats.js';
+import { newestRuns } from '../../store/find-runs.js';
+import { type RunWithPeriod, withListedPeriods } from './listed-periods.js';
 import { outermostRunOf } from '../enclosing-run.js';
 import { runNamedIn } from '../../../../shared/workflow/step-elsewhere.js';
 import { isFinal } from '../../store/instance-state.js';
@@ -6,12 +8,17 @@ import { retryIdOf } from '../../store/retry-id.js';
 import type { InstanceRow, WithStatus } from '../../store/status-store.js';
 import { failedStates } from '../failure-cause.js';
 
-export type RepairStore = WithStatus<'findStates' | 'findInstance' | 'findJobs'>;
+export type RepairStore = WithStatus<'findStates' | 'findInstance' | 'findJobs' | 'listInstances'>;
+
+/** Bounds of the search for triggers and backfills: schedules in one request, and the newest successes of each. */
+const [maxSchedules, maxSuccesses] = [100, 400];
 
 /** Finds the failed runs whose work a later run has done. Make one for each request, and give it the newest runs first. */
 export class RepairedRuns {
   readonly #store: RepairStore;
   readonly #verdicts = new Map<string, boolean>();
+  /** Successes by group and task. */
+  readonly #successes = new Map<string, RunWithPeriod[]>();
 
   constructor(store: RepairStore) {
     this.#store = store;
@@ -49,7 +56,23 @@ export class RepairedRuns {
       const mayGoOn = state !== undefined && state !== 'SUCCEEDED' && isFinal(state) && !this.#verdicts.has(id);
       const retry = mayGoOn ? await status.findInstance({ id }) : undefined;
       if (retry) await this.#judge([retry], depth + 1);
-      this.#verdicts.set(run.id, state === 'SUCCEEDED' || this.has(id));
+      this.#verdicts.set(run.id, state === 'SUCCEEDED' || this.has(id) || (await this.#hasLaterSuccess(run)));
     }
+  }
+
+  /** Whether a run for the same period or scheduled time has succeeded since. */
+  async #hasLaterSuccess(failed: InstanceRow): Promise<boolean> {
+    const { nodeGroup, taskId, scheduledAt, endedAt } = failed;
+    if (scheduledAt === 0) return false;
+    const name = `${nodeGroup} ${taskId}`;
+    if (!this.#successes.has(name) && this.#successes.size < maxSchedules) {
+      const rows = await newestRuns(this.#store, { nodeGroup, taskId, states: ['SUCCEEDED'] }, maxSuccesses, 1);
+      this.#successes.set(name, await withListedPeriods(this.#store, rows));
+    }
+    const later = this.#successes.get(name)?.filter((run) => run.endedAt >= endedAt && !run.isSample) ?? [];
+    const period = later.some((run) => run.period) && (await withListedPeriods(this.#store, [failed]))[0]?.period;
+    return later.some((run) =>
+      period ? run.period?.from === period.from && run.period.until === period.until : run.scheduledAt === scheduledAt,
+    );
   }
 }

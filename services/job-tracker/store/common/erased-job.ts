@@ -14,7 +14,7 @@ const mark = Buffer.from([0xbd, 0x3e]);
 /** The fields that stay whole. A new field is erased unless it is listed. */
 const keptFields: readonly JobFieldName[] = [
   ...(['task_id', 'node_group', 'type', 'instance_id', 'need_feedback', 'submit_node_group'] as const),
-  ...(['parent', 'root_run', 'repeats', 'rerun', 'followers', 'follows_all', 'pin'] as const),
+  ...(['parent', 'root_run', 'repeats', 'rerun', 'followers', 'follows_all', 'pin', 'sample'] as const),
   ...(['trigger_time', 'nominal_time', 'data_period', 'priority', 'max_retry_times', 'on_worker_loss'] as const),
   ...fieldsWhere(({ kind }) => kind === 'timetable'),
 ];
