@@ -28,6 +28,8 @@ export function parsePeriods(rule: PeriodRule | undefined, text: string): [first
   if (from === undefined || until === undefined || spans.length > 2)
     return refuse('period', text, 'give 2026-12, 2026-12-31, 2026-12-31T23, or a range such as 2026-10..2026-12');
   if (until <= from) refuse('period', text, 'give the earlier period first');
+  if (rule.unit === 'MONTH' && /\d{4}-\d\d-(?!01)/.test(text.split('..', 1).join()))
+    refuse('period', text, 'the periods of the schedule are months; give one such as 2026-12');
   return [unitOf(rule.unit, zone, from), unitOf(rule.unit, zone, until - 1)];
 }
 

@@ -205,7 +205,7 @@ export function pageOf({ kind, node_group: group, subject, count, values, instan
   if (kind.endsWith('PAUSED') || kind === 'HANDLERS_HELD' || kind === 'RESULTS_STUCK') return 'groups';
   if (kind === 'SCHEDULE_OVERDUE') return page('schedules', { group, state: 'overdue' });
   if (kind === 'PERIOD_OPEN') return page('schedules', { group, state: 'failing' });
-  if (kind === 'CHANNEL_FAILING') return 'alerts';
+  if (['CHANNEL_FAILING', 'STORE_REWOUND', 'STORE_MOVED'].includes(kind)) return 'alerts';
   if (kind === 'CALENDAR_ENDS') return page('calendars', { name: subject });
   if (kind === 'NOT_SUCCEEDED') return runs('');
   if (kind === 'APPROVAL_WAITS' && id === '')

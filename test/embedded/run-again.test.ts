@@ -78,6 +78,21 @@ describe('only_failed', () => {
     await again(made, made.run, { from_steps: [from] });
     expect(made.effects).toEqual(['charge', 'refund', 'charge', 'ship']);
   });
+
+  it.each([false, true])(
+    'is advised from the step before a FAILURE edge, unless that undoes work (%s)',
+    async (undoes) => {
+      const made = await failed(
+        [...order, { ...step('chat'), after: [{ step: 'ship', when: 'FAILURE' as const }], undoes }],
+        'ship',
+      );
+      const refusal = await again(made, made.run).then(
+        () => '',
+        (error: Error) => error.message,
+      );
+      expect([refusal.includes('has gone on'), refusal.includes('--from-step ship')]).toEqual([true, !undoes]);
+    },
+  );
 });
 
 describe('a step in another group', () => {

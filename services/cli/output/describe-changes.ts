@@ -4,7 +4,14 @@ const maxValueLength = 60;
 
 /** Formats changed fields: cron_expression 0 2 * * * → 0 3 * * *. */
 export function describeChanges(changes: readonly ChangedField[]): string {
-  return changes.map(({ name, from, to }) => `${name} ${short(from)} → ${short(to)}`).join(', ');
+  return changes.map(({ name, from, to }) => `${name} ${nearDifference(from, to).map(short).join(' → ')}`).join(', ');
+}
+
+/** Drops the common start of two texts, if `short` would cut them before they differ. */
+function nearDifference(from: string, to: string): string[] {
+  let same = 0;
+  while (same < from.length && from[same] === to[same]) same++;
+  return [from, to].map((text) => (same < maxValueLength ? text : `…${text.slice(same - maxValueLength / 3)}`));
 }
 
 function short(text: string): string {

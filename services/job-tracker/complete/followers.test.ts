@@ -25,6 +25,7 @@ function open(schedules: Record<string, Job>): {
   const followers = new Followers({
     store: {
       status: {
+        listSchedules: async () => [],
         findInstance: async (target) => runs.find((run) => 'id' in target && run.id === target.id),
         listInstances: async ({ taskId }: InstanceFilter) => ({
           rows: runs.filter((run) => run.taskId === taskId).slice(-1),

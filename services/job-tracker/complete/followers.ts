@@ -25,7 +25,7 @@ import {
   runPeriodOf,
 } from '../schedule/periods/run-periods.js';
 import { withFollowerId } from './follower-id.js';
-import { join, type Joined, type JoinStore, type Leader, newest } from './join.js';
+import { join, type Joined, type JoinStore, type Leader, newest, runsOnlyOnRequest } from './join.js';
 
 /** Number of schedules behind a follower from which the search for a data period goes no deeper. */
 const maxSearchedFollowers = 100;
@@ -75,7 +75,7 @@ export class Followers {
       const period = periodOfRow(fields, { scheduledAt: row?.scheduledAt ?? 0, createdAt: scheduledAt });
       const leader = { id, taskId, scheduledAt, isManual, ...period };
       const missed: string[] = [];
-      const isHeld = leader.isSample && (await this.#awaitsRepair(nodeGroup, leader));
+      const isHeld = leader.isSample && (await this.#awaitsOwnRun(nodeGroup, leader));
       for (const task of isHeld ? [] : (run.policy.followers ?? [])) {
         const schedule = await store.status.findSchedule(nodeGroup, task);
         const rule = schedule?.job && periodRuleOf(decodeJob(schedule.job));
@@ -93,12 +93,13 @@ export class Followers {
     return turn;
   }
 
-  /** Whether the period of a sample has a run of its own that has not succeeded. Its followers wait for that success. */
-  async #awaitsRepair(nodeGroup: string, { taskId, period }: Leader): Promise<boolean> {
+  /** Whether the period of a sample still needs a success of its own, for which the followers wait. */
+  async #awaitsOwnRun(nodeGroup: string, { taskId, period }: Leader): Promise<boolean> {
     const { store } = this.#ports;
-    const task = (await store.status.findSchedule(nodeGroup, taskId)) ?? { nodeGroup, taskId };
+    const schedule = await store.status.findSchedule(nodeGroup, taskId);
+    const task = schedule ?? { nodeGroup, taskId };
     const run = await newest(store, task, (each) => !each.isSample && each.period?.from === period?.from);
-    return run !== undefined && run.state !== 'SUCCEEDED';
+    return run ? run.state !== 'SUCCEEDED' : !(await runsOnlyOnRequest(store, schedule));
   }
 
   async #start(leader: Leader, schedule: ScheduleRow): Promise<void> {

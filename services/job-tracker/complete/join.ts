@@ -10,6 +10,8 @@ import {
   unitOf,
   unitOfPeriod,
 } from '../../../shared/calendar/data-period.js';
+import { findLeaders } from '../schedule/periods/find-leaders.js';
+import { neverAt } from '../../../shared/schedule/never.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { planFromText, timesWithoutBounds } from '../../../shared/schedule/schedule-plan.js';
 import { spreadOf } from '../../../shared/schedule/spread.js';
@@ -19,7 +21,9 @@ import { newestRuns, runPages } from '../store/find-runs.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import type { WithStatus } from '../store/status-store.js';
 
-export type JoinStore = WithStatus<'listInstances' | 'findSchedule' | 'findJobs' | 'findLastRuns' | 'findPastPeriods'>;
+export type JoinStore = WithStatus<
+  'listInstances' | 'findSchedule' | 'listSchedules' | 'findJobs' | 'findLastRuns' | 'findPastPeriods'
+>;
 
 /** A run that has succeeded. */
 export interface Leader extends RunPeriod {
@@ -74,6 +78,7 @@ export async function join(
       isMatched && ((each) => keyOf(each) === keyOf(own)),
     );
     if (run?.state !== 'SUCCEEDED') return undefined;
+    if (run.isSample && !(await runsOnlyOnRequest(store, rows[i]))) return undefined;
     others.push(run);
     if (isMatched) inPeriod.push(run);
   }
@@ -87,6 +92,11 @@ export async function join(
     isByPeriod && ((each) => !each.isSample && unitAt(each) === unitAt(last)),
   );
   return isUsed ? undefined : { ids: [own, ...others].map(({ id }) => id).toSorted(), last, isByPeriod };
+}
+
+/** Whether neither times nor leaders start a schedule. Its samples then start followers, since no other run will. */
+export async function runsOnlyOnRequest(store: JoinStore, row: ScheduleRow | undefined): Promise<boolean> {
+  return row !== undefined && (row.nextAt ?? neverAt) === neverAt && (await findLeaders(store, row)).length === 0;
 }
 
 /** Whether the times of a schedule name a unit. One without times of its own can run for any. */

@@ -154,7 +154,17 @@ async function reviewSteps(
     const alone = id
       ? `; if nothing has made up for step ${name}, finish it with "lts job retry ${id} --only-failed"`
       : '';
-    throw new LtsError('NOT_CHANGEABLE', `run ${row.id} succeeded, and has gone on from its failures${alone}`);
+    const from =
+      name &&
+      id &&
+      !(await hasSavedWork(store, id)) &&
+      (await stepsOf(store, row, { ...rerun, from_steps: [name] }, current));
+    const isHarmless = from && forceReasonsOf(from.later).length === 0;
+    const onwards = isHarmless ? `; or, to run the steps after it too, use --from-step ${name} on this run` : '';
+    throw new LtsError(
+      'NOT_CHANGEABLE',
+      `run ${row.id} succeeded, and has gone on from its failures${alone}${onwards}`,
+    );
   }
   const lost = unknown ?? rerun?.resumed_steps?.find((name) => !resumed.has(name));
   const after = [...later, ...handler].flatMap((each) =>

@@ -194,7 +194,7 @@ function applyDefinitions(
 }
 
 async function updateSchedule(
-  { schedules, store, ownership }: ScheduleDeps,
+  { schedules, store, ownership, catalog, clock }: ScheduleDeps,
   request: UpdateScheduleRequest__Output,
   call: IncomingCall,
 ): Promise<UpdateScheduleResponse> {
@@ -212,6 +212,11 @@ async function updateSchedule(
   const change = isRestore ? await findVersion(store, name, restored) : (job ?? noJob);
   const order = { ...name, instanceId, change, fields, version, isRestore };
   const { schedule, nextTimes, warnings } = await schedules.update(order);
+  const skipped = skippedTimeOf(catalog, name.nodeGroup, name.taskId) ?? 0;
+  if (skipped > clock.now() && (nextTimes[0] ?? skipped) !== skipped)
+    warnings.push(
+      'the skipped time is not its next one any more, so the next one runs; skip it again if you still want that',
+    );
   return { schedule: toSchedule(schedule, nextTimes), warnings };
 }
 

@@ -45,6 +45,7 @@ it.each([
   const { instances } = await office.call('AdminService/ListInstances', bill);
   expect(instances.map(({ period }) => period)).toEqual(['2091-03', '2091-03', '2091-01', '2090-12', '2091-02']);
   await expect(trigger({ period: '2091-05' })).rejects.toThrow('not due yet');
+  await expect(trigger({ period: '2091-02-15' })).rejects.toThrow('are months');
 });
 
 it('a month names its days for a backfill, and a local hour its instant', async () => {
@@ -135,3 +136,39 @@ it.each([daily, { cron_expression: '0 9 * * *' }])(
     await expect(office.call('ScheduleService/SkipNextTime', bill)).rejects.toThrow('has no next time');
   },
 );
+
+it.each([[[]], [['bill', 'load']]])(
+  'followers wait for the scheduled run after a sample, with follows_all %j',
+  async (all) => {
+    await office.until('01-01T01:00');
+    await office.submit({ ...daily, task_id: 'mail', cron_expression: '@never', follows_all: all });
+    await office.submit({ ...daily, followers: ['mail'] });
+    if (all.length > 0)
+      await office.submit({ ...daily, task_id: 'load', cron_expression: '0 8 * * *', followers: ['mail'] });
+    await trigger({ payload: 'acme' });
+    await office.until('01-01T08:30');
+    expect(office.billed('mail')).toEqual([]);
+    await office.until('01-01T10:00');
+    expect(office.billed('mail')).toEqual(['2090-12-31']);
+  },
+);
+
+it('the plan warns before a trigger with its own data closes a half-done period', async () => {
+  await office.submit(daily);
+  office.failingLate.add('bill');
+  await office.until('01-01T10:00');
+  const planned = office.stage.client.schedules.trigger({
+    ...bill,
+    period: '2090-12-31',
+    payload: 'acme',
+    dry_run: true,
+  });
+  expect((await office.stage.during(planned)).warnings.join()).toContain('this counts as the run');
+});
+
+it('only an update that moves a skipped time warns of it', async () => {
+  await office.submit(daily);
+  await office.call('ScheduleService/SkipNextTime', bill);
+  expect((await office.update({ priority: 5 })).warnings).toEqual([]);
+  expect((await office.update({ cron_expression: '0 10 * * *' })).warnings.join()).toContain('skip it again');
+});

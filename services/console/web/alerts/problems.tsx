@@ -45,11 +45,11 @@ function Age({ since }: { since: number }): JSX.Element | null {
 function ProblemRow(props: { problem: Problem; others?: number; children: ComponentChildren }): JSX.Element {
   const { problem, others, children } = props;
   const { kind = '', severity = 'warning', cause = '', values, rule, stale } = problem;
-  const { headline, href } = describeProblem(problem);
+  const isBrief = others !== undefined;
+  const { headline, href } = describeProblem(isBrief ? { ...problem, values: { ...values, title: '' } } : problem);
   const reason = String(values?.['reason'] ?? '');
   const explanation = t.explanations[reason] ?? t.explanations[kind];
   const silencedUntil = num(problem.silenced_until);
-  const isBrief = others !== undefined;
   return (
     <li class={severity === 'critical' ? 'bad' : ''}>
       <Icon name={severity === 'info' ? 'pause' : 'warning'} />

@@ -8,7 +8,7 @@ import { StateMark, useNeedsPerson } from '../components/state.js';
 import { RelativeTime, Time } from '../components/text.js';
 import { addressOf, runAddress, scheduleAddress } from '../state/address.js';
 import { type Cause, num, type Response, type Run } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
+import { useWatch, type Watched } from '../state/live.js';
 import { t } from '../texts/texts.js';
 import { isOverdue } from '../schedules/choices.js';
 
@@ -18,12 +18,16 @@ export const maxShownRows = 8;
 const maxFailedRuns = 300;
 const [hourMs, failureHours] = [3_600_000, 7 * 24];
 
-/** The causes of the last week's newest failures, one line for each. */
-export function NewestFailures(): JSX.Element {
+export function useNewestFailures(): Watched<Response<'StatisticsService/ListFailures'>> {
   const from = (Math.floor(Date.now() / hourMs) - failureHours) * hourMs;
   const request = { time_from: from, max_runs: maxFailedRuns, page_size: maxShownRows, open_first: true };
+  return useWatch('StatisticsService/ListFailures', request);
+}
+
+/** The causes of the last week's newest failures, one line for each, the open ones first. */
+export function NewestFailures(): JSX.Element {
   return (
-    <Loaded watched={useWatch('StatisticsService/ListFailures', request)}>
+    <Loaded watched={useNewestFailures()}>
       {({ causes = [], more, searched_after: cutAt }) =>
         causes.length > 0 && (
           <section>

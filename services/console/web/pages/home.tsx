@@ -1,4 +1,5 @@
 import type { JSX } from 'preact';
+import { openCount } from '../components/cause-name.js';
 import { useRef } from 'preact/hooks';
 import { formatCount, formatDistance } from '../format.js';
 import { Problems } from '../alerts/problems.js';
@@ -12,7 +13,7 @@ import { addressOf } from '../state/address.js';
 import { type Cluster, type Node, num, type Queue, type Response } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
-import { FiresNext, maxShownRows, NewestFailures, RunningNow } from './home-lists.js';
+import { FiresNext, maxShownRows, NewestFailures, RunningNow, useNewestFailures } from './home-lists.js';
 
 const maxShownProblems = 10;
 
@@ -65,6 +66,9 @@ function longestWait(queues: readonly Queue[]): string {
 /** Cards with key numbers, each of which links to its list. */
 function Cards({ queues, nodes }: { queues: readonly Queue[]; nodes: readonly Node[] }): JSX.Element {
   const failed = useFailedLastHour();
+  const { causes = [], searched_after: cutAt } = useNewestFailures().data ?? {};
+  const recent = causes.filter((cause) => num(cause.last_at) > Date.now() - 3_600_000);
+  const isRepaired = !cutAt && recent.length > 0 && recent.every((cause) => openCount(cause) === 0);
   const sum = (field: 'ready' | 'executing' | 'free_slots' | 'workers' | 'feedback'): number =>
     queues.reduce((all, queue) => all + num(queue[field]), 0);
   const threads = nodes.reduce((all, node) => all + (node.coordinator ? 0 : num(node.work_threads)), 0);
@@ -73,8 +77,8 @@ function Cards({ queues, nodes }: { queues: readonly Queue[]; nodes: readonly No
       title: t.failedLastHour,
       value: failed === undefined ? '…' : formatCount(failed),
       href: addressOf('runs', { state: 'failed', last: '1h' }),
-      isBad: failed !== undefined && failed > 0,
-      hint: t.withoutParts,
+      isBad: failed !== undefined && failed > 0 && !isRepaired,
+      hint: isRepaired ? t.repaired : t.withoutParts,
     },
     {
       title: t.states.READY,

@@ -119,7 +119,8 @@ export async function planTrigger(
   const isSample = hasOwnData && !scheduledTime;
   const [sample] = await samplesWithWork(store, samples.get(chosen.slot) ?? []);
   const isForLeader = !hasRun && record.ledger === undefined && !scheduledTime && !isSample;
-  const isOwed = hasOwnData && (hasRun ? isRepair : !againAt && isDue(record, chosen.slot, now));
+  const isHalfDone = work.some(({ state }) => state === 'half_done');
+  const isOwed = hasOwnData && (hasRun ? isRepair || isHalfDone : !againAt && isDue(record, chosen.slot, now));
   return {
     ...(chosen !== own && { nominal: chosen.nominal }),
     isRepair,
@@ -138,8 +139,8 @@ export async function planTrigger(
             text: `the period of ${period} runs again at ${formatInstant(againAt)}, because this run is ahead of its time`,
           })
         : [],
-      remark('NOTE', isOwed && !isSample && ownDataWarning(rule, chosen)),
-      remark('UNCERTAIN', isSample && sampleWarning(period, isOwed || work.some(({ state }) => state === 'half_done'))),
+      remark('UNCERTAIN', isOwed && !isSample && ownDataWarning(rule, chosen)),
+      remark('UNCERTAIN', isSample && sampleWarning(period, isOwed)),
       remark('UNCERTAIN', !isSample && sample && repeatedSample(sample)),
     ].flat(),
   };
@@ -242,12 +243,12 @@ function otherPeriod(rule: PeriodRule, { nominal }: Period, isRepair: boolean): 
 }
 
 function ownDataWarning(rule: PeriodRule, { nominal }: Period): string {
-  return `this counts as the run for the period of ${nameOfPeriod(rule, nominal)}, and starts any followers; if its payload or parameters cover only part of that, trigger it again without them`;
+  return `this counts as the run for the period of ${nameOfPeriod(rule, nominal)}, and starts any followers, even if its payload or parameters cover only part of the work; for a part, leave out --period and --at`;
 }
 
 function sampleWarning(period: string, isOwed: boolean): string {
   const fact = `this run has its own payload or parameters, so it does not count for the period of ${period}`;
-  return isOwed ? `${fact}, which stays open; a trigger counts if it has --period ${period}` : fact;
+  return isOwed ? `${fact}, which stays open; give --period only to a run that does all of its work` : fact;
 }
 
 export function repeatedSample({ id }: Pick<LastRun, 'id'>): string {
