@@ -110,7 +110,7 @@ function Fields({ form }: { form: Form }): JSX.Element {
       .then((found) => choice.value === asked && (preview.value = found));
   }, [choice.value]);
   return (
-    <div class="job-form">
+    <div class="entry-form">
       <TextField
         name="from"
         label={changeTexts.firstPeriod}
