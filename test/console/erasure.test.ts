@@ -21,6 +21,17 @@ it('lts job erase takes an id or a filter, and never an empty one', async () => 
   expect([(await command('job erase --group shop --task-id two')).code, await erased()]).toEqual([0, [true, true]]);
 });
 
+it('lts job erase warns of a run of the task that has not ended', async () => {
+  const id = await suite.submit('later', {
+    node_group: 'shop',
+    type: 'nothing',
+    trigger_time: Date.now() + 86_400_000,
+  });
+  expect((await command('job erase --group shop --task-id later')).err).toContain(`warning: run ${id}`);
+  await suite.client.cancel({ instance_id: id });
+  expect((await command('job erase --group shop --task-id later')).err).toBe('1 run erased\n');
+});
+
 it('lts queue limit sets and removes the retention of a group', async () => {
   await command('queue limit kept --erase-after 1h --keep-for 30d --keep-failed-for 400d');
   expect((await command('queue limit kept --keep-for none')).out).toMatch(/erase after\W+1h\nkeep failed for\W+400d/);

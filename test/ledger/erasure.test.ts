@@ -1,8 +1,9 @@
 /** Erasure and the retention of groups, judged by what the stores hold and by the effects of jobs. */
 import { readdirSync, readFileSync } from 'node:fs';
+import { Catalog } from '../../services/job-tracker/catalog/catalog.js';
 import { join } from 'node:path';
 import Database from 'better-sqlite3';
-import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Runners } from '../../services/task-tracker/index.js';
 import type { NewJob } from '../../shared/job/new-job.js';
 import { SharedPostgres } from '../conformance/store/postgres/fixture.js';
@@ -221,6 +222,21 @@ it('spares a failure until its handler has got the payload', async () => {
   await stage.advance(minuteMs);
   await expect(erase(id)).rejects.toThrow('failure handler');
   await stage.during(client.limits.setGroup({ node_group: 'a', backlog: null }));
+  await erase(id);
+  await stage.settle();
+  expect((await stage.during(client.list({ type: 'echo' }))).instances).toMatchObject([{ message: secret }]);
+});
+
+it('spares a failure while the search for its handler fails', async () => {
+  const { office, stage, client, submit, erase } = await open('sqlite');
+  const handler = { node_group: 'a', type: 'fail', handler_type: 'echo' };
+  await office.call('CatalogService/PutCatalogEntry', { name: 'h', value: { handler } });
+  const id = await submit('t', { type: 'fail', delay: '1s' });
+  const fault = vi.spyOn(Catalog.prototype, 'refresh').mockRejectedValue(new Error('statement cancelled'));
+  onTestFinished(() => fault.mockRestore());
+  await stage.advance(minuteMs);
+  await expect(erase(id)).rejects.toThrow('failure handler');
+  fault.mockRestore();
   await erase(id);
   await stage.settle();
   expect((await stage.during(client.list({ type: 'echo' }))).instances).toMatchObject([{ message: secret }]);

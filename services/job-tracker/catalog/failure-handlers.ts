@@ -51,6 +51,8 @@ interface Progress {
   readUntil: number;
   /** Ends of the runs after the watermark that need nothing more, by id. */
   done: Map<string, number>;
+  /** Start of the last pass that has handled all earlier failures. */
+  handledUntil?: number;
   /** The reason why the watermark is held. */
   refusal?: string | undefined;
 }
@@ -118,6 +120,13 @@ export class FailureHandlers {
     return [...this.#progress].flatMap(([nodeGroup, { refusal }]) => (refusal ? [{ nodeGroup, refusal }] : []));
   }
 
+  /** Returns the time up to which no failure of a group waits for its handler. */
+  handledUntil(nodeGroup: string): number {
+    return handlersByGroup(this.#deps.catalog).has(nodeGroup)
+      ? (this.#progress.get(nodeGroup)?.handledUntil ?? 0)
+      : Infinity;
+  }
+
   async #pass(): Promise<number> {
     const { catalog, groups, pipeline, clock } = this.#deps;
     const [startedAt, partitions] = [clock.now(), new Map(groups.partitions)];
@@ -167,7 +176,7 @@ export class FailureHandlers {
           const results = await Promise.allSettled(runs.slice(at, at + pageSize).map(handle));
           for (const result of results) if (result.status === 'rejected') throw result.reason;
         }
-      progress.refusal = undefined;
+      [progress.refusal, progress.handledUntil] = [undefined, startedAt];
     } catch (error) {
       [progress.refusal, readUntil] = [messageOf(error), from];
     }

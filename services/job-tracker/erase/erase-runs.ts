@@ -24,7 +24,7 @@ export interface EraseDeps {
   ownership: Pick<Ownership, 'require'>;
   view: Pick<ClusterView, 'older'>;
   repairLocks: RepairLocks;
-  failureHandlers: Pick<FailureHandlers, 'pass' | 'held'>;
+  failureHandlers: Pick<FailureHandlers, 'pass' | 'handledUntil'>;
 }
 
 export interface EraseOptions {
@@ -51,10 +51,10 @@ export async function eraseRuns(
   const hasFailed = ({ state }: InstanceRow): boolean => state === 'FAILED' || state === 'LOST';
   // A handler gets the payload and the error of its run.
   if (runs.some(hasFailed)) await failureHandlers.pass();
-  const isHeld = failureHandlers.held().some((each) => each.nodeGroup === nodeGroup);
+  const handledUntil = failureHandlers.handledUntil(nodeGroup);
   return deps.repairLocks.runForFilter({ nodeGroup, taskId: '' }, async (lock) => {
     const review = async (run: InstanceRow): Promise<End[] | string> => {
-      if (isHeld && hasFailed(run)) return 'its failure handler may not have started';
+      if (hasFailed(run) && run.endedAt > handledUntil) return 'its failure handler may not have started';
       const outermost = await outermostRunOf(store, run);
       if (outermost !== run && (await isAnyLive(deps, [outermost]))) return 'it belongs to a run that has not ended';
       await lock(outermost.taskId);

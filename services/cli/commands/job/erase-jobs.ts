@@ -1,4 +1,5 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
+import { liveStates } from '../../../../shared/job/run-states.js';
 import type { ErasedJob__Output } from '../../../../shared/grpc/generated/lts/v1/ErasedJob.js';
 import type { EraseJobsRequest } from '../../../../shared/grpc/generated/lts/v1/EraseJobsRequest.js';
 import { counted } from '../../../../shared/text/counted.js';
@@ -41,8 +42,20 @@ export const eraseJobs: ClientHandler<EraseOptions> = async (call) => {
     `${counted(count - spared, 'run')} ${options.dryRun ? 'would be erased, none was changed' : 'erased'}`,
   );
   if (spared > 0) output.message(`${spared} spared for work that has not ended; repeat the command later`);
+  if (options.taskId !== undefined) await warnOfLiveRun(call, options.taskId);
   return spared > 0 && !options.dryRun ? 'refused' : 'ok';
 };
+
+/** Filters select only ended runs. The erasure is done, so a failed look must not fail the command. */
+async function warnOfLiveRun({ options, target, output }: ClientCall<EraseOptions>, taskId: string): Promise<void> {
+  const states = liveStates.map((state) => `INSTANCE_STATE_${state}` as const);
+  const filter = { node_group: options.group ?? '', task_id: taskId, states, page_size: 1 };
+  const live = (await target.call('AdminService/ListInstances', filter).catch(() => undefined))?.instances[0];
+  if (live)
+    output.message(
+      `warning: run ${live.instance_id} of this task has not ended, and keeps its content; cancel it or let it end, then erase again`,
+    );
+}
 
 async function requestOf({
   args: [id],
