@@ -213,7 +213,6 @@ export const systemParts = {
     title: 'Go',
     findIn: file('go'),
     packages: { 'apt-get': 'golang-go', dnf: 'golang', brew: 'go' },
-    longOnly: true,
   },
   javac: {
     title: 'a Java compiler',
@@ -255,7 +254,7 @@ export const systemParts = {
     packages: { 'apt-get': 'protobuf-compiler-grpc-java-plugin' },
     otherwise: debianOnly,
   },
-  maven: { title: 'Maven', findIn: file('mvn'), packages: everywhere('maven'), longOnly: true },
+  maven: { title: 'Maven', findIn: file('mvn'), packages: everywhere('maven') },
   maven_repo: {
     title: "Debian's Maven repository, with the usual plugins",
     findIn: folderWith(
