@@ -28,6 +28,9 @@ export class CommitOrder {
   /** Makes the server keep its log from now on until it is read. */
   async start(): Promise<void> {
     await this.#ask("SELECT pg_create_logical_replication_slot($1, 'test_decoding')", [slot]);
+    // The load has begun. A later owner's update of such an attempt would otherwise look like its start.
+    const live = await this.#ask<{ seq: string; fence: string }>('SELECT seq, fence FROM lts.live WHERE fence > 0', []);
+    for (const { seq, fence } of live) this.#fences.set(seq, Number(fence));
   }
 
   /**
@@ -85,7 +88,7 @@ export class CommitOrder {
     if (epochs.at(-1) !== epoch) epochs.push(epoch);
   }
 
-  async #ask(sql: string, values: unknown[]): Promise<{ lsn: string; data: string }[]> {
+  async #ask<Row extends pg.QueryResultRow = { lsn: string; data: string }>(sql: string, values: unknown[]): Promise<Row[]> {
     const client = new pg.Client({
       connectionString: this.#url,
       application_name: observerName,
@@ -95,7 +98,7 @@ export class CommitOrder {
     client.on('error', () => undefined);
     try {
       await client.connect();
-      return (await client.query<{ lsn: string; data: string }>(sql, values)).rows;
+      return (await client.query<Row>(sql, values)).rows;
     } finally {
       // A paused server does not answer the end of the session.
       client.end().catch(() => undefined);
