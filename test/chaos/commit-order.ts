@@ -88,7 +88,10 @@ export class CommitOrder {
     if (epochs.at(-1) !== epoch) epochs.push(epoch);
   }
 
-  async #ask<Row extends pg.QueryResultRow = { lsn: string; data: string }>(sql: string, values: unknown[]): Promise<Row[]> {
+  async #ask<Row extends pg.QueryResultRow = { lsn: string; data: string }>(
+    sql: string,
+    values: unknown[],
+  ): Promise<Row[]> {
     const client = new pg.Client({
       connectionString: this.#url,
       application_name: observerName,

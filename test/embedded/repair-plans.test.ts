@@ -185,18 +185,14 @@ it('plans triggers and backfills by period, without force and without advice to 
   const trigger = (time: Date): ReturnType<typeof repair> =>
     repair(made, (dry) => schedules.trigger({ ...task, scheduled_time: time, ...dry }));
   const both = ['charge', 'ship'];
-  expect(await trigger(march)).toEqual([['NEW 1 period: 2020-02-01'], both]);
+  expect(await trigger(march)).toEqual([['NEW 1 period: 2020-02'], both]);
   const range = { ...task, time_from: february, time_before: new Date('2020-04-02') };
   expect(await repair(made, (dry) => schedules.backfill({ ...range, ...dry }))).toEqual([
-    [
-      'KEPT 1 period: 2020-02-01',
-      'NEW 1 period: 2020-03-01',
-      expect.stringMatching(/^UNCERTAIN skipped 1 .*--only-failed$/),
-    ],
+    ['KEPT 1 period: 2020-02', 'NEW 1 period: 2020-03', expect.stringMatching(/^UNCERTAIN skipped 1 .*--only-failed$/)],
     both,
   ]);
   expect(await trigger(february)).toEqual([
-    ['NEW 1 period: 2020-01-01', expect.stringMatching(/^UNCERTAIN .*part of its work/)],
+    ['NEW 1 period: 2020-01', expect.stringMatching(/^UNCERTAIN .*part of its work/)],
     both,
   ]);
 });

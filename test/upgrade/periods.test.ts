@@ -24,8 +24,8 @@ it('an upgrade from 0.22.0 repeats no period, and lists those that its shifts ha
 
   const { instances } = await scheduler.call('AdminService/ListInstances', { states: ['INSTANCE_STATE_MISSED'] });
   expect(instances.map(({ job, message }) => `${job?.task_id} ${message}`).toSorted()).toEqual([
-    expect.stringMatching(/^next .*earlier release.*2025-12-01/),
-    expect.stringMatching(/^previous .*earlier release.*2026-02-01/),
+    expect.stringMatching(/^next .*earlier release.*2025-12\)/),
+    expect.stringMatching(/^previous .*earlier release.*2026-02\)/),
   ]);
   for (const task of Object.keys(bills))
     await scheduler.call('ScheduleService/BackfillSchedule', {

@@ -143,7 +143,12 @@ function periodHandlers(deps: ScheduleDeps): {
       deps.ownership.requireAccepting();
       return { columns: await runGrid(deps, nameIn(request)) };
     },
-    DismissPeriods: async (request) => ({ dismissed: await dismissPeriods(deps, nameIn(request), request.period) }),
+    DismissPeriods: async (request) => {
+      const dismissed = await dismissPeriods(deps, nameIn(request), request.period);
+      // A deleted schedule may still have open periods.
+      if (dismissed === 0) await showSchedule(deps, { ...request, live_only: true });
+      return { dismissed };
+    },
     SkipNextTime: async (request) => {
       await skipNextTime(deps, nameIn(request), request.undo);
       return showSchedule(deps, { ...request, live_only: true });

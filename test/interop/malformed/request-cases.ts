@@ -526,7 +526,7 @@ export const requestRpcs: Record<string, RequestRpc> = {
   'ScheduleService/DismissPeriods': {
     type: 'DismissPeriodsRequest',
     valid: () => ({ ...yearlyName, period: '2026-12' }),
-    cases: badNames,
+    cases: badNames.map((each) => ({ ...each, request: { ...each.request, period: '2026-12' } })),
     needs: yearly,
   },
   'ScheduleService/SkipNextTime': {

@@ -267,7 +267,7 @@ describe('a monthly follower of a weekly leader', () => {
     await purgeOn('02-05');
     const warning = await office.submit(follower);
     await office.until('03-10');
-    expect([office.billed(), warning]).toEqual([months(1, 2), expect.stringContaining('2091-01-01 has had its run')]);
+    expect([office.billed(), warning]).toEqual([months(1, 2), expect.stringContaining('2091-01 has had its run')]);
   });
 
   it('runs a failed period when it is made again, though the retention passes first', async () => {

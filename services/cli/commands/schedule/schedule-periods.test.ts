@@ -19,7 +19,14 @@ it.each([
   [[], 'ok'],
   [[1], 'refused'],
 ])('a backfill with the unknown times %j exits as %s', async (unknown, exit) => {
-  const reply = { scheduled_times: [2], instance_ids: ['a'], skipped: 0, warnings: [], unknown_times: unknown };
+  const reply = {
+    scheduled_times: [2],
+    instance_ids: ['a'],
+    periods: [],
+    skipped: 0,
+    warnings: [],
+    unknown_times: unknown,
+  };
   const [target, output] = [{ call: () => Promise.resolve(reply) }, { data() {}, message() {} }];
   const options = { taskId: 'bill', group: 'g', from: '-7d' };
   expect(await backfillSchedule({ options, target, output } as never)).toBe(exit);
