@@ -2,167 +2,142 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>light-task-scheduler</groupId>
-  <artifactId>light-task-scheduler</artifactId>
+  <artifactId>light-task-scheduler-parent</artifactId>
   <version>0.24.0</version>
-  <description>Client and worker for LTS over gRPC</description>
+  <packaging>pom</packaging>
+  <name>LTS over gRPC</name>
+  <description>Java libraries of the job scheduler LTS over gRPC</description>
+  <url>${owner.repository}</url>
+  <licenses>
+    <license>
+      <name>Apache-2.0</name>
+      <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
+    </license>
+  </licenses>
+  <developers>
+    <developer>
+      <name>${owner.name}</name>
+      <email>${owner.email}</email>
+    </developer>
+  </developers>
+  <scm>
+    <url>${owner.repository}</url>
+    <connection>scm:git:${owner.repository}.git</connection>
+    <developerConnection>scm:git:${owner.repository}.git</developerConnection>
+  </scm>
+
+  <modules>
+    <module>core</module>
+    <module>spring-boot-starter</module>
+  </modules>
 
   <properties>
+    <!-- To be filled in before the first publication: see CONTRIBUTING.md. -->
+    <owner.name/>
+    <owner.email/>
+    <owner.repository/>
+
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>17</maven.compiler.release>
-    <grpc.version>1.76.0</grpc.version>
-    <grpc.transport>grpc-netty-shaded</grpc.transport>
-    <protobuf.version>3.25.8</protobuf.version>
-    <gson.version>2.11.0</gson.version>
-    <tools.os>linux</tools.os>
-    <tools.arch>x86_64</tools.arch>
-    <!-- The released .proto files keep their options. The library adds these to a copy. -->
-    <stub.options>option java_package = 'lts.proto'; option java_multiple_files = true;</stub.options>
-    <stub.dir>${project.build.directory}/generated-sources/protobuf</stub.dir>
-    <protoc.dir>${project.build.directory}/protoc</protoc.dir>
+    <grpc.version>1.85.1</grpc.version>
+    <!-- Stubs of protobuf 3 also run with protobuf 4, but not the other way round. -->
+    <protobuf.version>3.25.9</protobuf.version>
   </properties>
 
-  <dependencies>
-    <dependency>
-      <groupId>io.grpc</groupId>
-      <artifactId>grpc-protobuf</artifactId>
-      <version>${grpc.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.grpc</groupId>
-      <artifactId>grpc-stub</artifactId>
-      <version>${grpc.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.grpc</groupId>
-      <artifactId>${grpc.transport}</artifactId>
-      <version>${grpc.version}</version>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.google.protobuf</groupId>
-      <artifactId>protobuf-java</artifactId>
-      <version>${protobuf.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>com.google.code.gson</groupId>
-      <artifactId>gson</artifactId>
-      <version>${gson.version}</version>
-    </dependency>
-  </dependencies>
+  <dependencyManagement>
+    <dependencies>
+      <dependency>
+        <groupId>io.grpc</groupId>
+        <artifactId>grpc-bom</artifactId>
+        <version>${grpc.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
 
   <build>
-    <plugins>
-      <plugin>
-        <artifactId>maven-antrun-plugin</artifactId>
-        <version>3.1.0</version>
-        <executions>
-          <execution>
-            <phase>generate-sources</phase>
-            <goals><goal>run</goal></goals>
-            <configuration>
-              <target>
-                <delete dir="${stub.dir}"/>
-                <delete dir="${protoc.dir}"/>
-                <mkdir dir="${stub.dir}"/>
-                <copy todir="${protoc.dir}"><fileset dir="${project.basedir}/../../proto" includes="lts/**"/></copy>
-                <replace dir="${protoc.dir}" encoding="UTF-8" token="package lts.v1;" value="package lts.v1; ${stub.options}"/>
-                <!-- The programs are dependencies, unless a profile or -D has set these two properties. -->
-                <dependencyfilesets/>
-                <pathconvert property="protoc" setonempty="false">
-                  <restrict><fileset refid="maven.project.dependencies"/><name regex="protoc-[^g][^/\\]*\.exe$"/></restrict>
-                </pathconvert>
-                <pathconvert property="grpc.plugin" setonempty="false">
-                  <restrict><fileset refid="maven.project.dependencies"/><name regex="grpc-java-[^/\\]*\.exe$"/></restrict>
-                </pathconvert>
-                <copy file="${protoc}" tofile="${protoc.dir}/protoc.exe"/>
-                <copy file="${grpc.plugin}" tofile="${protoc.dir}/grpc.exe"/>
-                <chmod dir="${protoc.dir}" includes="*.exe" perm="u+x"/>
-                <apply executable="${protoc.dir}/protoc.exe" dir="${protoc.dir}" relative="true" parallel="true" failonerror="true">
-                  <arg value="--plugin=protoc-gen-grpc=${protoc.dir}/grpc.exe"/>
-                  <arg value="--java_out=${stub.dir}"/>
-                  <arg value="--grpc_out=${stub.dir}"/>
-                  <fileset dir="${protoc.dir}" includes="**/*.proto"/>
-                </apply>
-                <!-- Some versions of the plugin write an annotation that Java 17 does not have. -->
-                <replaceregexp match="@javax.annotation.Generated\(.*?\.proto.\)" replace="" flags="s" encoding="UTF-8">
-                  <fileset dir="${stub.dir}" includes="**/*Grpc.java"/>
-                </replaceregexp>
-              </target>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.10.1</version>
-        <executions>
-          <execution>
-            <id>default-compile</id>
-            <configuration>
-              <compileSourceRoots>
-                <root>${project.build.sourceDirectory}</root>
-                <root>${stub.dir}</root>
-              </compileSourceRoots>
-              <showWarnings>true</showWarnings>
-              <compilerArgs><arg>-Xlint:all</arg></compilerArgs>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
+    <pluginManagement>
+      <plugins>
+        <plugin>
+          <artifactId>maven-resources-plugin</artifactId>
+          <version>3.3.1</version>
+        </plugin>
+        <plugin>
+          <artifactId>maven-compiler-plugin</artifactId>
+          <version>3.14.1</version>
+          <configuration>
+            <parameters>true</parameters>
+            <compilerArgs><arg>-Xlint:all,-processing,-classfile</arg></compilerArgs>
+          </configuration>
+        </plugin>
+        <plugin>
+          <artifactId>maven-surefire-plugin</artifactId>
+          <version>3.5.4</version>
+        </plugin>
+        <plugin>
+          <artifactId>maven-jar-plugin</artifactId>
+          <version>3.4.2</version>
+          <configuration>
+            <archive>
+              <manifestEntries><Automatic-Module-Name>${module.name}</Automatic-Module-Name></manifestEntries>
+            </archive>
+          </configuration>
+        </plugin>
+        <plugin>
+          <artifactId>maven-install-plugin</artifactId>
+          <version>3.1.4</version>
+        </plugin>
+        <plugin>
+          <artifactId>maven-dependency-plugin</artifactId>
+          <version>3.8.1</version>
+        </plugin>
+        <plugin>
+          <artifactId>maven-checkstyle-plugin</artifactId>
+          <version>3.6.0</version>
+          <configuration>
+            <configLocation>checkstyle.xml</configLocation>
+            <sourceDirectories><directory>${project.build.sourceDirectory}</directory></sourceDirectories>
+          </configuration>
+        </plugin>
+      </plugins>
+    </pluginManagement>
   </build>
 
   <profiles>
+    <!-- Adds what Maven Central requires: sources, Javadoc and signatures. -->
     <profile>
-      <id>central</id>
-      <activation><property><name>!debian</name></property></activation>
-      <dependencies>
-        <dependency>
-          <groupId>com.google.protobuf</groupId>
-          <artifactId>protoc</artifactId>
-          <version>${protobuf.version}</version>
-          <type>exe</type>
-          <classifier>${tools.os}-${tools.arch}</classifier>
-          <scope>provided</scope>
-        </dependency>
-        <dependency>
-          <groupId>io.grpc</groupId>
-          <artifactId>protoc-gen-grpc-java</artifactId>
-          <version>${grpc.version}</version>
-          <type>exe</type>
-          <classifier>${tools.os}-${tools.arch}</classifier>
-          <scope>provided</scope>
-        </dependency>
-      </dependencies>
-    </profile>
-    <!-- With -Ddebian, all comes from Debian's packages. Its compilers are known, so a warning is an error. -->
-    <profile>
-      <id>debian</id>
-      <activation><property><name>debian</name></property></activation>
-      <properties>
-        <grpc.version>debian</grpc.version>
-        <grpc.transport>grpc-netty</grpc.transport>
-        <protobuf.version>debian</protobuf.version>
-        <gson.version>debian</gson.version>
-        <protoc>/usr/bin/protoc</protoc>
-        <grpc.plugin>/usr/bin/grpc_java_plugin</grpc.plugin>
-        <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
-      </properties>
-    </profile>
-    <profile>
-      <id>mac</id>
-      <activation><os><family>mac</family></os></activation>
-      <properties><tools.os>osx</tools.os></properties>
-    </profile>
-    <profile>
-      <id>windows</id>
-      <activation><os><family>windows</family></os></activation>
-      <properties><tools.os>windows</tools.os></properties>
-    </profile>
-    <profile>
-      <id>arm</id>
-      <activation><os><arch>aarch64</arch></os></activation>
-      <properties><tools.arch>aarch_64</tools.arch></properties>
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-source-plugin</artifactId>
+            <version>3.3.1</version>
+            <executions><execution><goals><goal>jar-no-fork</goal></goals></execution></executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <version>3.12.0</version>
+            <configuration>
+              <doclint>all,-missing</doclint>
+              <sourcepath>${project.build.sourceDirectory}</sourcepath>
+              <detectOfflineLinks>false</detectOfflineLinks>
+            </configuration>
+            <executions><execution><goals><goal>jar</goal></goals></execution></executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-gpg-plugin</artifactId>
+            <version>3.2.8</version>
+            <executions><execution><goals><goal>sign</goal></goals></execution></executions>
+          </plugin>
+          <plugin>
+            <groupId>org.sonatype.central</groupId>
+            <artifactId>central-publishing-maven-plugin</artifactId>
+            <version>0.12.0</version>
+            <extensions>true</extensions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>

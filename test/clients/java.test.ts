@@ -1,4 +1,4 @@
-// System parts: javac, grpc_java, grpc_java_plugin, protoc.
+// System parts: javac, maven.
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -15,18 +15,18 @@ import { FaultyProxy } from './conformance/faulty-proxy.js';
 import { Server } from './conformance/server.js';
 import { Stage } from './conformance/stage.js';
 import { describeConformance } from './conformance/suite.js';
-import { addTls, compileWithStubs, javaCommand, pom } from './java-build.js';
+import { buildTimeoutMs, compileJava, javaWith } from './java/jars.js';
 import { lonelyGateway } from './lonely-gateway.js';
 import { Program } from './programs.js';
 
 const server = new Server();
 const classes = join(server.folder, 'classes');
 const { version } = JSON.parse(readFileSync(join(packageRoot, 'package.json'), 'utf8')) as { version: string };
-const examples = ['java', 'coming-from'].flatMap((page) => blocksOf(`docs/guides/${page}.md`));
+const examples = blocksOf('docs/guides/java.md');
 const retry = { max_retry_times: 1, retry_policy: { delay: 1 } };
 const library: Library = {
   name: 'Java',
-  program: () => [...javaCommand(classes), 'TestProgram'],
+  program: () => [...javaWith(classes), 'TestProgram'],
   transport: 'grpc',
   abilities: [
     'outcomes',
@@ -44,7 +44,7 @@ const library: Library = {
 };
 
 function java(...args: string[]): Program {
-  const [command, ...flags] = javaCommand(classes);
+  const [command, ...flags] = javaWith(classes);
   return new Program(command, [...flags, ...args]);
 }
 
@@ -57,15 +57,13 @@ async function openStage(group: string, setup: Setup): Promise<Stage> {
 
 beforeAll(async () => {
   await server.start();
-  for (const folder of ['clients/java/src/main/java', 'test/clients/java'])
-    cpSync(join(packageRoot, folder), classes, { recursive: true });
+  cpSync(join(packageRoot, 'test/clients/java'), classes, { recursive: true });
   // A JVM that starts on a busy machine can need more than the default timeout for its first call.
   const patient = `("${server.addresses.grpc}").withTimeout(java.time.Duration.ofMinutes(3))`;
   for (const { file, text } of examples)
     if (file?.endsWith('.java')) writeFileSync(join(classes, file), text.replace('("127.0.0.1:7400")', patient));
-  await compileWithStubs(classes, /<stub\.options>(.*)</.exec(pom)?.[1] ?? '');
-  if (sized(false, true)) addTls(classes);
-}, 900_000);
+  await compileJava(classes);
+}, buildTimeoutMs);
 afterAll(() => server.close());
 
 it("runs the guide's worker of 15 lines and its client", async () => {
@@ -83,16 +81,77 @@ it("runs the guide's worker of 15 lines and its client", async () => {
   expect(await list('schedule')).toContain('Asia/Shanghai');
   const nodes = (await list('node')).replaceAll(/\s/g, '');
   expect(new RegExp(`[^{}]*"pid":${worker.child.pid}\\b[^{}]*`).exec(nodes)?.[0]).toContain(`"version":"${version}"`);
+  const pom = readFileSync(join(packageRoot, 'clients/java/pom.xml'), 'utf8');
   for (const text of [pom, examples[0]?.text]) expect(text).toContain(`<version>${version}</version>`);
   worker.child.kill('SIGTERM');
   await worker.exited;
   expect(worker.output).toMatch(/runs \[charge\] of group shop[^]*has stopped/);
 });
 
-it('each runner of the guides returns Done', () => {
-  const runners = examples.filter(({ text }) => text.includes('new Worker(') && text.includes('job ->'));
-  expect(runners.length).toBeGreaterThan(3);
-  for (const { text } of runners) expect(text).toContain('new Done(');
+it('has typed jobs, mappers, hooks, traces, batches, namespaces and a context for unit tests', async () => {
+  const output = await java('TypedCases', server.addresses.grpc, `127.0.0.1:${await lastingPort()}`).result();
+  expect(output.match(/(?<=^> ).*/gm)).toEqual([
+    'foreign IllegalArgumentException',
+    'bean {"total":"12345678901234567.10","at":"2026-01-31T10:00:00+01:00","paid":"1970-01-01T00:00:01.500Z"}',
+    'number {"total":"0.10000000000000000001","at":null,"paid":null}',
+    'finish INSTANCE_STATE_SUCCEEDED',
+    'leave JobFailedException',
+    `trace 00-${'a'.repeat(32)}-${'b'.repeat(16)}-01`,
+    'same-type SUBMIT_OUTCOME_DUPLICATE_IGNORED',
+    'other-type INVALID_ARGUMENT',
+    // As 0.23.0 writes it.
+    'former {"total":1.10,"at":"2026-01-31T10:00+01:00","note":"<","none":null,"bytes":[1]}',
+    'unwritable IllegalArgumentException',
+    'codec w[outer, [inner, [w1]]]',
+    'batch 1010',
+    'rejected [:false, INVALID_ARGUMENT:false]',
+    'rejected [UNREACHABLE:true, UNREACHABLE:true]',
+    'namespace test:typed{node_group=a}',
+    'hidden INSTANCE_NOT_FOUND',
+    'own true',
+    'bad-namespace IllegalArgumentException',
+    'apply [a DEFINITION_OUTCOME_CREATED]',
+    'apply [a DEFINITION_OUTCOME_DELETED, b DEFINITION_OUTCOME_CREATED]',
+    'unit [a{p=1}Optional[7]]',
+    'unit-stop CancellationException',
+  ]);
+  const words = ['schedule', 'list', '--group', 'test:typed', '-o', 'json', '--target', server.addresses.grpc];
+  expect((await lts(words)).out).toMatch(/NODE[^]*Etc\/GMT-8/);
+});
+
+it('a receiver acknowledges a result only after its handler has returned, and outlasts its server', async () => {
+  const start = (): Program => java('Receiver', server.addresses.grpc, server.folder);
+  const release = (task: string): void => writeFileSync(join(server.folder, task), '');
+  const end = async (task: string): Promise<void> => {
+    const name = { node_group: 'unserved', task_id: task };
+    await server.client.submit({ ...name, need_feedback: true, submit_node_group: 'receiver' });
+    await eventually(() => server.client.get(name).catch(() => undefined));
+    await server.client.cancel(name);
+  };
+  const killed = start();
+  await end('slow');
+  await killed.says('got slow');
+  killed.child.kill('SIGKILL');
+
+  const closed = start();
+  await closed.says('got slow');
+  release('throws');
+  await end('throws');
+  await closed.says('handled throws');
+  closed.child.stdin?.end();
+  await closed.says('closing');
+  release('slow');
+  expect(await closed.result()).toMatch(/not yet[^]*handled slow/);
+
+  const last = start();
+  for (const task of ['before', 'after']) release(task);
+  await end('before');
+  await last.says('handled before');
+  await server.kill();
+  await server.launch();
+  await end('after');
+  await last.says('handled after');
+  expect(last.output).not.toMatch(/got (slow|throws)/);
 });
 
 it('the client fails over, resends safely, declares schedules and names its errors', async () => {
@@ -160,7 +219,6 @@ describe('a runner in Java', () => {
     ['stream', 'result is a java.util.stream'],
     ['futures', 'result[0] is a java.util.concurrent.CompletableFuture'],
     ['lambda', 'result is a TestProgram'],
-    ['nan', 'result.mean is NaN'],
     ['raw', 'give a record or an array'],
     ['unsaved', 'checkpoint is a java.lang.Object'],
     ['failed-future', 'bad'],
@@ -176,7 +234,6 @@ describe('a runner in Java', () => {
   });
 
   it.each([
-    [{ inCents: 990 }, 'lacks in_cents'],
     [{ in_cents: 9.9 }, '9.9'],
     [{ in_cents: 2 ** 63 }, 'is no long'],
     [{ in_cents: '1.00000000000000001' }, 'is no long'],
@@ -186,12 +243,20 @@ describe('a runner in Java', () => {
     expect(await stage.run('misread', { do: 'charge', ...members })).toMatch(new RegExp(`^FAILED.*${cause}`));
   });
 
-  it.each([
-    [{ Cents: 990 }, /^FAILED.*lacks cents/],
-    [{ cents: null }, /^FAILED.*lacks cents/],
-    [{ cents: 0 }, /^SUCCEEDED.*0 for 12/],
-  ])('gives a class its own defaults, but no made-up 0, for %j', async (members, outcome) => {
-    expect(await stage.run('class', { do: 'fee', ...members })).toMatch(outcome);
+  it('reads an old payload that lacks a new member', async () => {
+    expect(await stage.run('class', { do: 'fee' })).toBe('SUCCEEDED: 0 for 12');
+    expect(await stage.run('older', { do: 'charge' })).toMatch(/^SUCCEEDED: {"in_cents":0,/);
+  });
+
+  it('returns beans and rows of JDBC', async () => {
+    const json = '[{"at":"1970-01-01T00:00:00Z"},{"months":12,"cents":0}]';
+    expect(await stage.run('rows', { do: 'rows' })).toBe(`SUCCEEDED: ${json}`);
+  });
+
+  it('succeeds with a warning if its result has no JSON', async () => {
+    expect(await stage.run('nan', { do: 'nan' })).toBe('SUCCEEDED: ');
+    const line = await eventually(async () => (await stage.client.logs(stage.nameOf('nan')))[0]);
+    expect(line.text).toContain('result.mean is NaN');
   });
 
   it('reads what it has saved, and the times of Python', async () => {

@@ -7,7 +7,8 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { packageRoot } from '../../shared/package-root.js';
 import { systemPart } from '../kit/system-parts.js';
 import { Server } from './conformance/server.js';
-import { classPath, filesIn, javaCommand, quickJvm } from './java-build.js';
+import { classPath, javaCommand } from './java-build.js';
+import { filesIn, quickJvm } from './java/jars.js';
 import { Program } from './programs.js';
 
 const run = promisify(execFile);

@@ -5,7 +5,8 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { packageRoot } from '../../shared/package-root.js';
 import { systemPart } from '../kit/system-parts.js';
 import { Server } from './conformance/server.js';
-import { compileWithStubs, filesIn, javaCommand } from './java-build.js';
+import { compileWithStubs, javaCommand } from './java-build.js';
+import { filesIn } from './java/jars.js';
 import { Program } from './programs.js';
 
 const server = new Server();
@@ -63,7 +64,7 @@ const takers: Record<string, (folder: string, address: string) => Promise<Progra
   },
   java: async (folder, address) => {
     writeFileSync(join(folder, 'Take.java'), inJava);
-    await compileWithStubs(folder, '');
+    await compileWithStubs(folder);
     const [java, ...flags] = javaCommand(folder);
     return new Program(java, [...flags, 'Take', address]);
   },

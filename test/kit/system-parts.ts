@@ -35,7 +35,6 @@ const inBrew = (path: string): string[] => brewPrefixes.map((prefix) => join(pre
 const programFolders = ['/usr/bin', '/usr/sbin', ...inBrew('bin'), ...inBrew('sbin')];
 const linuxOnly = 'run the tests on Linux';
 const debianOnly = `${linuxOnly} with Debian's packages`;
-const mavenPlugins = ['antrun', 'compiler', 'install', 'jar', 'resources'];
 
 /** Jars in the folder of the part `grpc_java`. */
 export const grpcJars: readonly string[] = [
@@ -229,7 +228,6 @@ export const systemParts = {
         'protobuf',
         'perfmark',
         'netty',
-        'netty-tcnative',
         'guava',
         'google-gson',
         'jsr305',
@@ -239,6 +237,7 @@ export const systemParts = {
         .join(' '),
     },
     otherwise: debianOnly,
+    longOnly: true,
   },
   common_protos: {
     title: "the jar with Google's common protos",
@@ -253,25 +252,9 @@ export const systemParts = {
     findIn: file('grpc_java_plugin', 'protoc-gen-grpc-java'),
     packages: { 'apt-get': 'protobuf-compiler-grpc-java-plugin' },
     otherwise: debianOnly,
-  },
-  maven: { title: 'Maven', findIn: file('mvn'), packages: everywhere('maven') },
-  maven_repo: {
-    title: "Debian's Maven repository, with the usual plugins",
-    findIn: folderWith(
-      ...[...mavenPlugins, 'surefire'].map((name) => `org/apache/maven/plugins/maven-${name}-plugin`),
-      'com/google/api/grpc/proto-google-common-protos',
-      'org/codehaus/mojo/animal-sniffer-annotations',
-    ),
-    folders: ['/usr/share/maven-repo'],
-    packages: {
-      'apt-get': [
-        ...mavenPlugins.map((name) => `libmaven-${name}-plugin-java`),
-        'libsurefire-java libgoogle-common-protos-java libanimal-sniffer-java',
-      ].join(' '),
-    },
-    otherwise: debianOnly,
     longOnly: true,
   },
+  maven: { title: 'Maven', findIn: file('mvn'), packages: everywhere('maven') },
   grpc_go: {
     title: 'the sources of gRPC for Go',
     findIn: folderWith('src/google.golang.org/grpc', 'src/github.com/golang/protobuf/proto/wrappers.go'),

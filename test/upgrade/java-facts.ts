@@ -21,7 +21,9 @@ export function javaSourceFacts(source: string): Facts {
 
 /** Returns the public signatures of the Java library of a checkout. */
 export function javaFacts(root: string): Facts {
-  const folder = join(root, 'clients/java/src/main/java/lts');
-  const sources = readdirSync(folder).map((name) => readFileSync(join(folder, name), 'utf8'));
+  const folder = join(root, 'clients/java');
+  const sources = readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .filter((name) => /src\/main\/java\/.*\.java$/.test(name))
+    .map((name) => readFileSync(join(folder, name), 'utf8'));
   return Object.fromEntries(sources.flatMap((source) => Object.entries(javaSourceFacts(source))));
 }

@@ -101,7 +101,8 @@ public class TestProgram {
       case "futures" -> List.of(new CompletableFuture<String>());
       case "stream" -> Stream.of("a").map(each -> done(job, each));
       case "lambda" -> (Runnable) () -> done(job, "");
-      case "nan" -> Map.of("mean", Double.NaN);
+      case "rows" -> done(job, List.of(Map.of("at", new java.sql.Timestamp(0)), new Fee()));
+      case "nan" -> done(job, Map.of("mean", Double.NaN));
       case "record" -> done(job, new Report(5, Map.of(action.day, 1.0), Optional.empty()));
       case "shard" -> done(job, job.shard().getIndex() + " of " + job.shard().getCount());
       case "charge" -> {

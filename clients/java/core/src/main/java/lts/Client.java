@@ -1,0 +1,293 @@
+package lts;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.MethodDescriptor;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import lts.proto.*;
+
+/**
+ * Submits, awaits and cancels jobs through gateways. Threads may share it. A call is repeated after transient errors
+ * until its timeout, and then throws {@link LtsException}. After an interrupt, the reason is CANCELLED and the thread
+ * stays interrupted.
+ */
+public final class Client implements AutoCloseable {
+  final Gateways gateways;
+  /** Running workers, which need the connections until they have delivered their results. */
+  final Set<Worker> workers;
+  /** The application's mapper, or null. */
+  final Codec codec;
+  final Namespace namespace;
+  private final UnaryOperator<NewJob> hooks;
+  private final long timeoutMs;
+
+  /** Connects without TLS. {@code gateways} is host:port, or several of them with commas. */
+  public Client(String gateways) {
+    this(gateways, Access.NONE);
+  }
+
+  public Client(String gateways, Access access) {
+    this(new Gateways(gateways, access), ConcurrentHashMap.newKeySet(), null, new Namespace(""), job -> job, 10_000);
+  }
+
+  private Client(Gateways gateways, Set<Worker> workers, Codec codec, Namespace namespace, UnaryOperator<NewJob> hooks, long timeoutMs) {
+    this.gateways = gateways;
+    this.workers = workers;
+    this.codec = codec;
+    this.namespace = namespace;
+    this.hooks = hooks;
+    this.timeoutMs = timeoutMs;
+  }
+
+  /** Returns a client on the same connections with another timeout for each call. The default is 10 s. */
+  public Client withTimeout(Duration timeout) {
+    return new Client(gateways, workers, codec, namespace, hooks, Limits.millis("timeout", timeout));
+  }
+
+  /** Returns a client on the same connections that uses this mapper, as do its workers. */
+  public Client withCodec(Codec mapper) {
+    return new Client(gateways, workers, mapper, namespace, hooks, timeoutMs);
+  }
+
+  /** Returns a client on the same connections that puts {@code name:} before each group, as do its workers. */
+  public Client withNamespace(String name) {
+    return new Client(gateways, workers, codec, new Namespace(name), hooks, timeoutMs);
+  }
+
+  /** Returns a client on the same connections that passes each new job and schedule through a hook, before its other hooks. */
+  public Client withHook(UnaryOperator<NewJob> hook) {
+    return new Client(gateways, workers, codec, namespace, job -> hooks.apply(hook.apply(job)), timeoutMs);
+  }
+
+  /** Returns a client on the same connections that submits jobs without a group to this one. */
+  public Client withGroup(String group) {
+    return withHook(job -> job.fields().getNodeGroup().isEmpty() ? job.with(fields -> fields.setNodeGroup(group)) : job);
+  }
+
+  /** Returns when the job is durable, or is the duplicate of a waiting one. After a transient error it may still run. */
+  public SubmitResult submit(NewJob job) {
+    return prepare(job).get();
+  }
+
+  /** Fixes the id and payload of a job now. The supplier submits it, and makes one run however often it is called. */
+  public Supplier<SubmitResult> prepare(NewJob job) {
+    var request = SubmitJobRequest.newBuilder().setJob(build(job)).build();
+    return () -> {
+      try {
+        return noted(request.getJob(), call(JobServiceGrpc.getSubmitJobMethod(), request).getResult());
+      } catch (LtsException error) {
+        throw error.about(request.getJob().getInstanceId());
+      }
+    };
+  }
+
+  /** Submits any number of jobs in few calls, and returns their results in order. Throws {@link BatchFailedException}. */
+  public List<SubmitResult> submitMany(Collection<NewJob> jobs) {
+    var all = jobs.stream().map(this::build).toList();
+    var results = new ArrayList<SubmitResult>();
+    try {
+      while (results.size() < all.size()) {
+        var request = SubmitJobsRequest.newBuilder().addAllJobs(Limits.firstBatch(all.subList(results.size(), all.size())));
+        for (var result : call(JobServiceGrpc.getSubmitJobsMethod(), request.build()).getResultsList())
+          results.add(noted(all.get(results.size()), result));
+      }
+    } catch (LtsException error) {
+      var failed = SubmitResult.newBuilder().setOutcome(SubmitOutcome.SUBMIT_OUTCOME_REJECTED).setReason(error.reason());
+      failed.setMessage(error.getMessage()).setMayRepeat(error.isTransient()).setMayBeStored(error.isTransient());
+      while (results.size() < all.size()) results.add(failed.setInstanceId(all.get(results.size()).getInstanceId()).build());
+    }
+    var rejected = results.stream().filter(result -> result.getOutcome() == SubmitOutcome.SUBMIT_OUTCOME_REJECTED
+        || result.getOutcome() == SubmitOutcome.SUBMIT_OUTCOME_NOT_OWNER).toList();
+    if (!rejected.isEmpty()) throw new BatchFailedException(results, rejected);
+    return results;
+  }
+
+  /** Receives the ends of jobs with {@link NewJob#feedbackTo} in the background. One receiver of the group gets each. */
+  public ResultReceiver onResult(String submitGroup, ResultHandler handler) {
+    return new ResultReceiver(gateways, namespace.full(submitGroup), handler);
+  }
+
+  /** Submits a job and waits for it, as {@link #await} does. Throws DUPLICATE_IGNORED if a job of its task waits. */
+  public Instance run(NewJob job, Duration timeout) {
+    if (job.isSchedule()) throw new IllegalArgumentException("a schedule has no end to wait for; use schedule()");
+    long until = Time.now() + Limits.millis("timeout", timeout);
+    var result = until(until).submit(job);
+    var existing = result.getExistingInstanceId();
+    if (result.getOutcome() == SubmitOutcome.SUBMIT_OUTCOME_DUPLICATE_IGNORED)
+      throw new LtsException("DUPLICATE_IGNORED", existing + " has this taskId already", false, null).about(existing);
+    return await(result.getInstanceId(), until);
+  }
+
+  /**
+   * Returns a run once it has SUCCEEDED; its message is the result. Throws {@link JobFailedException} for any other
+   * end. After the timeout it throws DEADLINE_PASSED, and the run continues.
+   */
+  public Instance await(String instanceId, Duration timeout) {
+    return await(instanceId, Time.now() + Limits.millis("timeout", timeout));
+  }
+
+  /**
+   * Creates a schedule, or updates it. It is safe at each start of each replica: a suspended schedule stays suspended,
+   * and a lower revision changes nothing.
+   *
+   * @param owner name of the application
+   * @param revision number that grows with each deployment, the same for all schedules of the owner
+   */
+  public ApplyDefinitionsResponse schedule(NewJob job, String owner, long revision) {
+    var fields = build(job);
+    var request = ApplyDefinitionsRequest.newBuilder().setNodeGroup(fields.getNodeGroup()).addJobs(fields);
+    return apply(request.setKeepUnlisted(true), owner, revision);
+  }
+
+  /** Declares all schedules of an owner in a group, as {@link #schedule} does, and deletes its others there. */
+  public ApplyDefinitionsResponse apply(String group, Collection<NewJob> schedules, String owner, long revision) {
+    var jobs = schedules.stream().map(withGroup(group)::build).toList();
+    return apply(ApplyDefinitionsRequest.newBuilder().setNodeGroup(group).addAllJobs(jobs), owner, revision);
+  }
+
+  private ApplyDefinitionsResponse apply(ApplyDefinitionsRequest.Builder request, String owner, long revision) {
+    request.setOwner(namespace.full(owner)).setRevision(revision);
+    var reply = call(ScheduleServiceGrpc.getApplyDefinitionsMethod(), request.build());
+    if (reply.getSuperseded()) Log.write(Level.WARNING, "no schedule is applied: " + owner + " has a higher revision than " + revision);
+    for (var change : reply.getChangesList()) {
+      var name = "schedule " + change.getName();
+      if (change.getOutcome() == DefinitionOutcome.DEFINITION_OUTCOME_ENDED) Log.write(Level.WARNING, name + " has ended");
+      change.getWarningsList().forEach(warning -> Log.write(Level.WARNING, name + ": " + warning));
+    }
+    return reply;
+  }
+
+  public Instance get(String instanceId) {
+    return call(AdminServiceGrpc.getGetInstanceMethod(), nameOf(instanceId).build()).getInstance();
+  }
+
+  /** Returns the run that was submitted with a {@link NewJob#requestId}. */
+  public Instance getByRequestId(String group, String requestId) {
+    var request = GetInstanceRequest.newBuilder().setNodeGroup(group).setRequestId(requestId).build();
+    return call(AdminServiceGrpc.getGetInstanceMethod(), request).getInstance();
+  }
+
+  /** Cancels one run. */
+  public CancelJobResponse cancel(String instanceId) {
+    var group = nameOf(instanceId).getNodeGroup();
+    return cancel(group.isEmpty() && !namespace.name().isEmpty() ? get(instanceId).getJob().getNodeGroup() : group, instanceId);
+  }
+
+  /** Cancels one run without a lookup of its group. */
+  public CancelJobResponse cancel(String group, String instanceId) {
+    var request = CancelJobRequest.newBuilder().setNodeGroup(group).setInstanceId(instanceId);
+    return call(JobServiceGrpc.getCancelJobMethod(), request.setRequestId(nameOf(instanceId).getRequestId()).build());
+  }
+
+  /** Cancels the run that was submitted with a {@link NewJob#requestId}. */
+  public CancelJobResponse cancelByRequestId(String group, String requestId) {
+    var request = CancelJobRequest.newBuilder().setNodeGroup(group).setRequestId(requestId).build();
+    return call(JobServiceGrpc.getCancelJobMethod(), request);
+  }
+
+  /** Cancels the live runs of a task, and ends its schedule. */
+  public CancelJobResponse cancelTask(String group, String taskId) {
+    var request = CancelJobRequest.newBuilder().setNodeGroup(group).setTaskId(taskId).build();
+    return call(JobServiceGrpc.getCancelJobMethod(), request);
+  }
+
+  /** Calls any unary method. It may be sent several times, so new jobs and runs get an instance_id if they lack one. */
+  public <Q, R> R call(MethodDescriptor<Q, R> method, Q given) {
+    var request = namespace.addTo(RequestIds.addTo(given));
+    // gRPC refuses such a request without a reason, which would look like the fault of a proxy.
+    if (request instanceof MessageLite message && message.getSerializedSize() > 4 << 20)
+      throw new LtsException("INVALID_ARGUMENT", "the request has more than 4 MiB; a payload may have 1 MiB", false, null);
+    long until = Time.now() + timeoutMs;
+    // A gateway that hangs must leave time for another.
+    long tryMs = timeoutMs / Math.min(2, gateways.addresses.size());
+    for (int failures = 1; ; failures++) {
+      try {
+        return namespace.requireOwn(Gateways.await(gateways.send(method, request, Math.min(tryMs, until - Time.now()))));
+      } catch (InterruptedException error) {
+        throw interrupted(error);
+      } catch (LtsException error) {
+        long pauseMs = Time.backoff(failures);
+        if (!error.isTransient() || Time.now() + pauseMs >= until) throw error;
+        pause(pauseMs);
+      }
+    }
+  }
+
+  /** Closes the workers and receivers of this client, and then its connections. */
+  @Override
+  public void close() {
+    var ends = Stream.concat(workers.stream().map(Worker::stop), gateways.receivers.stream().map(ResultReceiver::stop))
+        .toArray(CompletableFuture<?>[]::new);
+    var closed = CompletableFuture.allOf(ends).thenRun(gateways::close);
+    if (JobContext.current().isEmpty()) closed.join();
+  }
+
+  private Job build(NewJob given) {
+    var job = hooks.apply(given).written(codec);
+    var outer = JobContext.current().map(context -> context.task().getJob()).orElse(null);
+    var inheritsTrace = outer != null && job.fields().getTraceParent().isEmpty();
+    return (inheritsTrace ? job.trace(outer.getTraceParent(), outer.getTraceState()) : job).build();
+  }
+
+  /** Logs the warning of a result, and remembers the name of a job in a FailStore. */
+  private SubmitResult noted(Job job, SubmitResult result) {
+    if (!result.getMessage().isEmpty()) Log.write(Level.WARNING, job.getTaskId() + ": " + result.getMessage());
+    if (result.getOutcome() == SubmitOutcome.SUBMIT_OUTCOME_STORED_LOCALLY) {
+      var name = nameOf(result.getInstanceId()).setNodeGroup(job.getNodeGroup());
+      gateways.storedJobs.put(result.getInstanceId(), name.setRequestId(job.getRequestId()).build());
+    }
+    return result;
+  }
+
+  private Instance await(String id, long until) {
+    var request = nameOf(id).setWithoutPayload(true);
+    LtsException last = null;
+    do {
+      try {
+        if (last != null) pause(100);
+        last = null;
+        var client = until(until);
+        request.setWait((int) Math.min(2_000, client.timeoutMs / 3));
+        var run = client.call(AdminServiceGrpc.getGetInstanceMethod(), request.build()).getInstance();
+        if (run.getState() == InstanceState.INSTANCE_STATE_SUCCEEDED) return run;
+        if (run.getEndedAt() > 0) throw new JobFailedException(run);
+      } catch (LtsException error) {
+        // A job in the FailStore of a gateway cannot be found before it is sent on.
+        var mayCome = error.isTransient() || error.reason().equals("INSTANCE_NOT_FOUND") && gateways.storedJobs.containsKey(id);
+        if (!mayCome || Thread.currentThread().isInterrupted()) throw error.about(id);
+        last = error;
+      }
+    } while (Time.now() < until);
+    throw new LtsException("DEADLINE_PASSED", "run " + id + " has not ended in time; it continues", true, last).about(id);
+  }
+
+  private GetInstanceRequest.Builder nameOf(String id) {
+    return gateways.storedJobs.getOrDefault(id, GetInstanceRequest.getDefaultInstance()).toBuilder().setInstanceId(id);
+  }
+
+  private Client until(long deadline) {
+    return new Client(gateways, workers, codec, namespace, hooks, Math.min(timeoutMs, Math.max(200, deadline - Time.now())));
+  }
+
+  private static void pause(long millis) {
+    try {
+      Thread.sleep(millis);
+    } catch (InterruptedException error) {
+      throw interrupted(error);
+    }
+  }
+
+  private static LtsException interrupted(InterruptedException cause) {
+    Thread.currentThread().interrupt();
+    return new LtsException("CANCELLED", "the thread was interrupted; the call may have taken effect", true, cause);
+  }
+}

@@ -1,0 +1,109 @@
+package lts;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ConnectivityState;
+import io.grpc.Deadline;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import lts.proto.GetInstanceRequest;
+
+/** The connections to the gateways. Calls go to one of them until it fails. */
+final class Gateways {
+  private static final Metadata.Key<String> TOKEN = Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+  final List<String> addresses;
+  /** Names of the latest jobs that went to a FailStore, by their ids. With a request id, that id is provisional. */
+  final Map<String, GetInstanceRequest> storedJobs = Collections.synchronizedMap(new LinkedHashMap<>() {
+    @Override
+    protected boolean removeEldestEntry(Map.Entry<String, GetInstanceRequest> eldest) {
+      return size() > 100_000;
+    }
+  });
+  final Set<ResultReceiver> receivers = ConcurrentHashMap.newKeySet();
+  private final List<ManagedChannel> channels;
+  private final Access access;
+  private final AtomicInteger current = new AtomicInteger();
+
+  Gateways(String addresses, Access access) {
+    this.addresses = List.of(addresses.strip().split("\\s*,\\s*", -1));
+    this.access = access;
+    channels = this.addresses.stream().map(access::open).toList();
+  }
+
+  /** Begins one try of a call. */
+  <Q, R> CompletableFuture<R> send(MethodDescriptor<Q, R> method, Q request, long timeoutMs) {
+    var result = new CompletableFuture<R>();
+    var call = open(method, Deadline.after(timeoutMs, TimeUnit.MILLISECONDS), reply -> {}, result);
+    call.sendMessage(request);
+    call.halfClose();
+    return result;
+  }
+
+  /** Opens a call, without a deadline if that is null. At its end, {@code result} gets the last reply or the error. */
+  <Q, R> ClientCall<Q, R> open(MethodDescriptor<Q, R> method, Deadline deadline, Consumer<R> onReply, CompletableFuture<R> result) {
+    int index = current.get();
+    var channel = channels.get(index);
+    if (channel.isShutdown()) throw new IllegalStateException("the client is closed");
+    var headers = new Metadata();
+    var token = access.token.get().strip();
+    if (!token.isEmpty()) headers.put(TOKEN, "Bearer " + token);
+    var call = channel.newCall(method, CallOptions.DEFAULT.withDeadline(deadline));
+    call.start(new ClientCall.Listener<R>() {
+      private R reply;
+
+      @Override
+      public void onMessage(R message) {
+        reply = message;
+        onReply.accept(message);
+        call.request(1);
+      }
+
+      @Override
+      public void onClose(Status status, Metadata trailers) {
+        if (status.isOk() && reply != null) result.complete(reply);
+        else result.completeExceptionally(failed(index, status, trailers));
+      }
+    }, headers);
+    call.request(1);
+    return call;
+  }
+
+  static <R> R await(CompletableFuture<R> call) throws InterruptedException {
+    try {
+      return call.get();
+    } catch (ExecutionException error) {
+      throw (LtsException) error.getCause().fillInStackTrace();
+    }
+  }
+
+  void close() {
+    channels.forEach(ManagedChannel::shutdownNow);
+  }
+
+  private LtsException failed(int index, Status status, Metadata trailers) {
+    var error = LtsException.of(addresses.get(index), status, trailers);
+    if (error.isTransient()) current.compareAndSet(index, (index + 1) % channels.size());
+    var channel = channels.get(index);
+    // The pauses of gRPC grow to two minutes, which is longer than a lease.
+    channel.resetConnectBackoff();
+    // A silent connection may be dead. Open calls keep it, and new calls get another.
+    var isSilent = status.getCode() == Status.Code.DEADLINE_EXCEEDED || status.getCause() instanceof TimeoutException;
+    if (isSilent && channel.getState(false) == ConnectivityState.READY) channel.enterIdle();
+    return error;
+  }
+}

@@ -1,0 +1,110 @@
+package lts;
+
+import static lts.proto.AttemptOutcome.*;
+
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import lts.proto.AttemptOutcome;
+import lts.proto.EndTaskRequest;
+import lts.proto.LogLevel;
+
+/** Calls a runner, and turns what it returns or throws into an outcome. */
+final class Outcomes {
+  static final String DONE_ADVICE =
+      "the runner has returned after an interrupt; if its work is complete, return new Done(result)";
+
+  private Outcomes() {}
+
+  static EndTaskRequest.Builder perform(Runner runner, JobContext job) {
+    try {
+      JobContext.CURRENT.set(job);
+      job.task().getJob().getInputsMap().forEach((step, text) -> {
+        var kind = Limits.truncatedKind(text);
+        if (!kind.isEmpty())
+          job.log(LogLevel.LOG_LEVEL_WARN, "the " + kind + " of step " + step + " in the inputs was truncated at 64 KiB");
+      });
+      var result = awaited(runner.run(job), job);
+      if (result instanceof Throwable error) return ofError(error);
+      if (job.isTyped || result instanceof Done) {
+        job.isDone = true;
+        return ofResult(result instanceof Done done ? done.result() : result, job);
+      }
+      job.hasReturned = true;
+      if (Thread.interrupted()) return of(ATTEMPT_OUTCOME_EXCEPTION, DONE_ADVICE);
+      return ofResult(result, job);
+    } catch (Throwable error) {
+      return ofError(error);
+    } finally {
+      JobContext.CURRENT.remove();
+    }
+  }
+
+  /** Returns the value of a future, or any other result as it is. */
+  static Object awaited(Object result, JobContext job) throws Exception {
+    try {
+      while (result instanceof Future || result instanceof CompletionStage)
+        result = await(result instanceof CompletionStage<?> stage ? stage.toCompletableFuture() : (Future<?>) result, job);
+      return result;
+    } catch (ExecutionException error) {
+      throw error.getCause() instanceof Exception cause ? cause : error;
+    }
+  }
+
+  static EndTaskRequest.Builder of(AttemptOutcome outcome, String message) {
+    return EndTaskRequest.newBuilder().setOutcome(outcome).setMessage(Limits.cut(message, Limits.TEXT_LENGTH));
+  }
+
+  static String describe(Throwable error) {
+    try {
+      var text = new StringWriter();
+      error.printStackTrace(new PrintWriter(text));
+      return text.toString();
+    } catch (Throwable unprintable) {
+      return error.getClass().getName();
+    }
+  }
+
+  /**
+   * A cancel of a future hides that its code still runs, and discards its result. Only a FutureTask passes an interrupt on
+   * in return, so it is cancelled if that cannot cause another attempt.
+   */
+  private static Object await(Future<?> future, JobContext job) throws ExecutionException {
+    while (true) {
+      try {
+        return future.get();
+      } catch (InterruptedException stop) {
+        if (future instanceof FutureTask && job.attempt.isGivenUp()) future.cancel(true);
+      }
+    }
+  }
+
+  private static EndTaskRequest.Builder ofResult(Object result, JobContext job) {
+    if (result == null) return of(ATTEMPT_OUTCOME_SUCCESS, "");
+    try {
+      PendingWork.refuse(result, "result", 0);
+      return of(ATTEMPT_OUTCOME_SUCCESS, result instanceof CharSequence ? result.toString() : job.mapper().write(result, "result"));
+    } catch (DoNotRetry pending) {
+      return ofError(pending);
+    } catch (RuntimeException | StackOverflowError error) {
+      // The work is done. toString() is no substitute: it may show members that the mapper hides.
+      var text = "the result is not stored: " + error;
+      job.log(LogLevel.LOG_LEVEL_WARN, text);
+      Log.write(System.Logger.Level.WARNING, job.attempt + ": " + text);
+      return of(ATTEMPT_OUTCOME_SUCCESS, "");
+    }
+  }
+
+  private static EndTaskRequest.Builder ofError(Throwable error) {
+    if ((error instanceof ExecutionException || error instanceof CompletionException) && error.getCause() != null)
+      return ofError(error.getCause());
+    if (error instanceof DoNotRetry) return of(ATTEMPT_OUTCOME_FAILED, error.getMessage());
+    if (error instanceof RetryLater later) return of(ATTEMPT_OUTCOME_LATER, later.getMessage()).setDelay(later.delayMs);
+    if (error instanceof Sleep sleep) return of(ATTEMPT_OUTCOME_SLEEPS, sleep.getMessage()).setDelay(sleep.delayMs);
+    return of(ATTEMPT_OUTCOME_EXCEPTION, describe(error));
+  }
+}

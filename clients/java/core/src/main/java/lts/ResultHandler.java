@@ -1,0 +1,10 @@
+package lts;
+
+import lts.proto.JobResult;
+
+/** Receives the ends of jobs with {@link NewJob#feedbackTo}, at least once and on several threads. */
+@FunctionalInterface
+public interface ResultHandler {
+  /** A return acknowledges the result. After an exception, or 30 s without a return, it is delivered again. */
+  void handle(JobResult result) throws Exception;
+}

@@ -1,0 +1,275 @@
+package lts;
+
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import lts.HeldAttempt.Stop;
+import lts.proto.*;
+
+/**
+ * A running worker. Polls, results, extensions and logs each have a thread with one call in flight, so that none waits
+ * for another. A fifth thread makes no call: it stops runners in time, and ends the session.
+ *
+ * <p>An attempt has its slot until its end is answered. A call that may bring tasks reserves their slots first.
+ */
+final class Session {
+  record Settings(TakeTasksRequest poll, Map<String, Runner> runners, int slots, long graceMs, long stopWaitMs) {}
+
+  private interface Step {
+    void run() throws InterruptedException;
+  }
+
+  /** A shutdown waits for the open poll, because the tasks of a dropped reply would be lost until their leases end. */
+  private static final long POLL_WAIT_MS = 2_000;
+  private static final long POLL_TIMEOUT_MS = 30_000;
+  /** Longest time for which a result lets its log lines go first. */
+  private static final long LOG_WAIT_MS = 2_000;
+  /** Time after the grace time in which runners stop and results are delivered. */
+  private static final long LEAVE_MS = 10_000;
+  private static final long TICK_MS = 100;
+
+  /** The first refusal of a poll. */
+  final CompletableFuture<LtsException> refusal = new CompletableFuture<>();
+  final CompletableFuture<Void> ended = new CompletableFuture<>();
+  /** The error of the last poll, or null if a call for tasks has succeeded since. */
+  volatile LtsException failure;
+
+  private final Client client;
+  private final Settings settings;
+  private final long leaseMs;
+  private final Exchange exchange;
+  private final RunLogs logs;
+  /** It has no limit of its own, so that an abandoned runner is replaced. */
+  private final ExecutorService executor = Executors.newCachedThreadPool(work -> thread("runner", true, work));
+  private final List<Thread> loops = new ArrayList<>();
+  private final Set<HeldAttempt> held = new LinkedHashSet<>();
+  private int reserved;
+  private volatile long stoppedAt = -1;
+
+  Session(Client client, Settings settings) {
+    this.client = client;
+    this.settings = settings;
+    leaseMs = settings.poll().getLease();
+    exchange = new Exchange(client.gateways, settings.poll().getNodeGroup(), settings.poll().getNodeId());
+    logs = new RunLogs(exchange);
+  }
+
+  void start() {
+    addLoop("polls", this::poll);
+    addLoop("results", this::deliver);
+    addLoop("extensions", this::extend);
+    addLoop("logs", () -> {
+      logs.send();
+      wake();
+    });
+    addLoop("checks", this::supervise);
+    loops.forEach(Thread::start);
+  }
+
+  synchronized void stop() {
+    if (!isStopping()) stoppedAt = Time.now();
+  }
+
+  private void poll() throws InterruptedException {
+    int count;
+    synchronized (this) {
+      while ((count = reserve(0)) == 0) wait();
+    }
+    try {
+      exchange(List.of(), count, POLL_WAIT_MS, POLL_TIMEOUT_MS);
+    } catch (LtsException error) {
+      failure = error;
+      if (!error.isTransient()) refusal.complete(error);
+      throw error;
+    }
+  }
+
+  /** Sends the ends that have gathered, and takes tasks for their slots. */
+  private void deliver() throws InterruptedException {
+    List<HeldAttempt> ends;
+    int count;
+    synchronized (this) {
+      while ((ends = nextEnds()).isEmpty()) wait();
+      // Each lost reply would cost further tasks their leases, so a repeated call takes none.
+      count = ends.stream().allMatch(attempt -> attempt.tries == 0) ? reserve(ends.size()) : 0;
+      ends.forEach(attempt -> attempt.tries++);
+    }
+    var answers = exchange(ends, count, 0, Math.min(leaseMs, POLL_TIMEOUT_MS));
+    for (int at = 0; at < ends.size(); at++) {
+      var answer = answers.get(at);
+      var attempt = ends.get(at);
+      if (answer.hasError() && !answer.getError().getRetryable())
+        Log.write(Level.ERROR, "the result of " + attempt + " is refused: " + answer.getError().getMessage());
+      else if (answer.getWasOver() && attempt.tries == 1 && attempt.stopReason() == null)
+        Log.write(Level.WARNING, "the result of " + attempt + " came after its lease, so the job may run again");
+    }
+    Exchange.requireAnswered(answers);
+  }
+
+  private List<HeldAttempt> nextEnds() {
+    var ready = held.stream()
+        .filter(attempt -> attempt.end() != null && (!logs.has(attempt) || Time.now() - attempt.endedAt > LOG_WAIT_MS))
+        .sorted(Comparator.comparingInt(attempt -> attempt.tries))
+        .limit(Limits.BATCH_ITEMS)
+        .toList();
+    int bytes = 0;
+    for (int at = 0; at < ready.size(); at++) {
+      bytes += ready.get(at).end().getSerializedSize();
+      // Repeated batches get smaller, because a proxy may have refused the size.
+      if (at > 0 && bytes > Limits.BATCH_BYTES >> Math.min(ready.get(at).tries, 5)) return ready.subList(0, at);
+    }
+    return ready;
+  }
+
+  private int reserve(int freed) {
+    int count = isStopping() ? 0 : Math.max(0, Math.min(100, settings.slots() - held.size() - reserved + freed));
+    reserved += count;
+    return count;
+  }
+
+  /** Returns the answers to the ends, and frees the {@code count} reserved slots. */
+  private List<ExchangeAnswer> exchange(List<HeldAttempt> ends, int count, long waitMs, long timeoutMs)
+      throws InterruptedException {
+    try {
+      var request = ExchangeTasksRequest.newBuilder().addAllEnds(ends.stream().map(HeldAttempt::end).toList());
+      if (count > 0) request.setPoll(settings.poll().toBuilder().setMaxTasks(count).setWait(waitMs));
+      long dueAt = Time.now() + waitMs;
+      var reply = exchange.call(request, timeoutMs);
+      failure = null;
+      // A late reply may have spent its leases on the way.
+      long leasedAt = Time.now() > dueAt ? dueAt - waitMs : Time.now();
+      synchronized (this) {
+        for (int at = 0; at < ends.size(); at++) ends.get(at).isReleased = !reply.getEnds(at).getError().getRetryable();
+        held.removeIf(attempt -> attempt.isReleased);
+        for (var task : reply.getTasksList()) held.add(new HeldAttempt(task, leasedAt));
+        startRunners();
+      }
+      return reply.getEndsList();
+    } finally {
+      synchronized (this) {
+        reserved -= count;
+        notifyAll();
+      }
+    }
+  }
+
+  /** An attempt whose lease is in doubt waits for its first extension. */
+  private synchronized void startRunners() {
+    for (var attempt : held) {
+      if (attempt.isStarted) continue;
+      if (isStopping()) attempt.stop(Stop.SHUTDOWN);
+      if (attempt.end() != null || Time.now() - attempt.renewedAt > leaseMs / 3) continue;
+      var type = attempt.task.getJob().getType();
+      var job = new JobContext(attempt, client.codec, save -> client.call(JobServiceGrpc.getSaveCheckpointMethod(), save),
+          line -> logs.add(attempt, line));
+      executor.execute(() -> {
+        attempt.run(settings.runners().get(type.isEmpty() ? "default" : type), job);
+        wake();
+      });
+      attempt.isStarted = true;
+    }
+  }
+
+  /** Extends all leases, also of attempts whose result is on its way. */
+  private void extend() throws InterruptedException {
+    Thread.sleep(Math.min(leaseMs / 10, 1_000));
+    var answers = new ArrayList<ExchangeAnswer>();
+    for (var rest = attempts().iterator(); rest.hasNext(); ) {
+      var batch = new ArrayList<HeldAttempt>();
+      var request = ExchangeTasksRequest.newBuilder();
+      for (int bytes = 0; rest.hasNext() && bytes < Limits.BATCH_BYTES && batch.size() < Limits.BATCH_ITEMS; ) {
+        var attempt = rest.next();
+        batch.add(attempt);
+        request.addExtends(attempt.extension);
+        bytes += attempt.extension.getSerializedSize();
+      }
+      long sentAt = Time.now();
+      var reply = exchange.call(request, Math.min(leaseMs / 3, 10_000));
+      for (int at = 0; at < batch.size(); at++) obey(batch.get(at), reply.getExtends(at), sentAt);
+      answers.addAll(reply.getExtendsList());
+    }
+    Exchange.requireAnswered(answers);
+  }
+
+  private static void obey(HeldAttempt attempt, ExchangeAnswer answer, long sentAt) {
+    if (answer.getError().getRetryable()) return;
+    switch (answer.hasError() ? StopReason.STOP_REASON_OVER : answer.getStop()) {
+      case STOP_REASON_UNSPECIFIED -> attempt.renewedAt = sentAt;
+      case STOP_REASON_CANCELLED -> attempt.stop(Stop.CANCELLED);
+      case STOP_REASON_TIMEOUT -> attempt.stop(Stop.TIMEOUT);
+      default -> attempt.stop(Stop.LEASE_LOST);
+    }
+  }
+
+  private void supervise() throws InterruptedException {
+    Thread.sleep(TICK_MS);
+    long pastGrace = isStopping() ? Time.now() - stoppedAt - settings.graceMs() : -1;
+    for (var attempt : attempts()) {
+      // The last tenth of the lease is the runner's time to stop.
+      if (attempt.isStarted && Time.now() - attempt.renewedAt > leaseMs - leaseMs / 10) attempt.stop(Stop.LEASE_LOST);
+      if (pastGrace >= 0) attempt.stop(Stop.SHUTDOWN);
+      attempt.abandonAfter(settings.stopWaitMs());
+    }
+    wake();
+    startRunners();
+    if (pastGrace > LEAVE_MS || isStopping() && isIdle()) leave();
+  }
+
+  private void leave() {
+    for (var attempt : attempts()) {
+      var what = attempt.end() == null ? " ignores its interrupt" : " could not deliver its result";
+      Log.write(Level.ERROR, attempt + what + "; it is lost when its lease ends");
+    }
+    Log.write(Level.INFO, "worker " + settings.poll().getNodeId() + " has stopped");
+    executor.shutdown();
+    ended.complete(null);
+    loops.forEach(Thread::interrupt);
+  }
+
+  private void addLoop(String name, Step step) {
+    loops.add(thread(name, false, () -> {
+      Throwable last = null;
+      for (int failures = 0; !ended.isDone(); ) {
+        try {
+          if (failures % 30 == 1) Log.write(Level.WARNING, name + " fail and are repeated: " + last);
+          if (failures > 0) Thread.sleep(Math.min(Time.backoff(failures), leaseMs / 20));
+          step.run();
+          failures = 0;
+        } catch (Throwable error) {
+          // Even an OutOfMemoryError may be the passing fault of one runner.
+          last = error;
+          failures++;
+        }
+      }
+    }));
+  }
+
+  static Thread thread(String name, boolean isDaemon, Runnable work) {
+    var thread = new Thread(work, "lts-" + name);
+    thread.setDaemon(isDaemon);
+    return thread;
+  }
+
+  private boolean isStopping() {
+    return stoppedAt >= 0;
+  }
+
+  private synchronized boolean isIdle() {
+    return held.isEmpty() && reserved == 0 && logs.isEmpty();
+  }
+
+  private synchronized List<HeldAttempt> attempts() {
+    return List.copyOf(held);
+  }
+
+  private synchronized void wake() {
+    notifyAll();
+  }
+}

@@ -1,0 +1,189 @@
+package lts;
+
+import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import lts.proto.TakeTasksRequest;
+
+/** Runs the jobs of one group on a pool of threads, and extends their leases meanwhile. It can be started once. */
+public final class Worker implements AutoCloseable {
+  private static final String VERSION = "0.24.0";
+
+  private final Client client;
+  private final TakeTasksRequest.Builder poll = TakeTasksRequest.newBuilder().setLease(60_000).setVersion(VERSION);
+  private final Map<String, Runner> runners = new LinkedHashMap<>();
+  private final List<Hook> hooks = new ArrayList<>();
+  private boolean hasShutdownHook = true;
+  private int slots = 8;
+  private long graceMs = 10_000;
+  private long stopWaitMs;
+  private volatile Session session;
+  private boolean isClosed;
+
+  public Worker(Client client, String group) {
+    this.client = client;
+    poll.setNodeGroup(client.namespace.full(group));
+    poll.setHost(Limits.cut(hostName(), 100)).setPid((int) ProcessHandle.current().pid());
+    poll.setNodeId(poll.getHost() + "-" + poll.getPid() + "-" + UUID.randomUUID().toString().substring(0, 6));
+    poll.setProcessId(NewJob.newId());
+  }
+
+  /** Registers the code of a job type. Jobs without a type have the type "default". */
+  public Worker runner(String type, Runner runner) {
+    if (runners.containsKey(type)) throw new IllegalArgumentException("the type " + type + " has a runner already");
+    return set(() -> runners.put(type, Objects.requireNonNull(runner)));
+  }
+
+  /** Registers the code of a typed job. Any normal return is a success, also after an interrupt. */
+  @SuppressWarnings("unchecked")
+  public <T> Worker runner(JobType<T> type, JobType.Handler<T> handler) {
+    var name = type.template.fields().getType();
+    var group = client.namespace.full(type.template.fields().getNodeGroup());
+    if (!group.isEmpty() && !group.equals(poll.getNodeGroup()))
+      throw new IllegalArgumentException("the type " + name + " is of group " + group + ", but the worker of " + poll.getNodeGroup());
+    return runner(name, job -> {
+      job.isTyped = true;
+      return handler.run((T) job.argument(type.payloadClass), job);
+    });
+  }
+
+  /** Registers the code of a typed job without a result. */
+  public <T> Worker voidRunner(JobType<T> type, JobType.VoidHandler<T> handler) {
+    return runner(type, (payload, job) -> {
+      handler.run(payload, job);
+      return null;
+    });
+  }
+
+  /** Adds a hook around all runners. The first is the outermost. */
+  public Worker around(Hook hook) {
+    return set(() -> hooks.add(0, hook));
+  }
+
+  /** Leaves it to a framework to call {@link #close} when the JVM exits. */
+  public Worker withoutShutdownHook() {
+    return set(() -> hasShutdownHook = false);
+  }
+
+  /** The error of the last poll, if that has failed. It is meant for health checks. */
+  public Optional<LtsException> failure() {
+    return Optional.ofNullable(session).map(running -> running.failure);
+  }
+
+  /** Number of jobs at a time. Default 8. */
+  public Worker slots(int count) {
+    if (count < 1) throw new IllegalArgumentException("slots is " + count + "; give at least 1");
+    return set(() -> slots = count);
+  }
+
+  /** Time after which the jobs of a dead or cut-off worker run again. Default 60 s. */
+  public Worker lease(Duration length) {
+    if (length.toSeconds() < 5 || length.compareTo(Duration.ofHours(12)) > 0)
+      throw new IllegalArgumentException("lease is " + length + "; give 5 seconds to 12 hours");
+    return set(() -> poll.setLease(length.toMillis()));
+  }
+
+  /** Time that running jobs get at a shutdown, before they are interrupted. Default 10 s. */
+  public Worker grace(Duration length) {
+    return set(() -> graceMs = Limits.millis("grace", length));
+  }
+
+  /** Time after which a runner that ignores its interrupt loses its slot. Default: the job's time limit, but at least 60 s. */
+  public Worker stopWait(Duration length) {
+    return set(() -> stopWaitMs = Limits.millis("stopWait", length));
+  }
+
+  /** Takes shards too. All runners must then honour {@link JobContext#shard}. */
+  public Worker shards() {
+    return set(() -> poll.setShards(true));
+  }
+
+  /** Name that no other worker of the group has. Default: host, process id and a random part. */
+  public Worker nodeId(String nodeId) {
+    return set(() -> poll.setNodeId(nodeId));
+  }
+
+  /** Tags for the placement of jobs. */
+  public Worker tags(String... tags) {
+    return set(() -> poll.addAllTags(List.of(tags)));
+  }
+
+  /** Works in the background until {@link #close} or the exit of the JVM. Refused polls are logged and repeated. */
+  public synchronized Worker start() {
+    if (runners.isEmpty()) throw new IllegalStateException("the worker has no runner");
+    set(() -> poll.addAllTypes(runners.keySet()));
+    for (var each : hooks)
+      runners.replaceAll((type, next) -> job -> each.around(job, same -> Outcomes.awaited(next.run(same), same)));
+    var hook = new Thread(() -> {
+      Log.isExiting = true;
+      close();
+    }, "lts-shutdown");
+    if (hasShutdownHook) Runtime.getRuntime().addShutdownHook(hook);
+    session = new Session(client, new Session.Settings(poll.build(), Map.copyOf(runners), slots, graceMs, stopWaitMs));
+    client.workers.add(this);
+    session.ended.thenRun(() -> {
+      client.workers.remove(this);
+      if (hasShutdownHook && !Log.isExiting) Runtime.getRuntime().removeShutdownHook(hook);
+    });
+    session.start();
+    Log.write(Level.INFO, "worker %s runs %s of group %s in %d slots, through %s"
+        .formatted(poll.getNodeId(), runners.keySet(), poll.getNodeGroup(), slots, client.gateways.addresses));
+    return this;
+  }
+
+  /** Works until {@link #close}, an interrupt, SIGTERM or SIGINT. If a poll is refused, it closes and throws that. */
+  public void run() {
+    start();
+    try {
+      if (CompletableFuture.anyOf(session.refusal, session.ended).get() instanceof LtsException refusal) throw refusal;
+    } catch (InterruptedException stop) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException error) {
+      throw new IllegalStateException(error);
+    } finally {
+      close();
+    }
+  }
+
+  /**
+   * Takes no more jobs, interrupts the runners after the grace time, and waits until their results are stored: at most
+   * 10 s after the grace time. Within a runner it does not wait.
+   */
+  @Override
+  public void close() {
+    var ended = stop();
+    if (JobContext.current().isEmpty()) ended.join();
+  }
+
+  /** Begins the shutdown, and returns its end. */
+  synchronized CompletableFuture<Void> stop() {
+    isClosed = true;
+    if (session == null) return CompletableFuture.completedFuture(null);
+    session.stop();
+    return session.ended;
+  }
+
+  private synchronized Worker set(Runnable change) {
+    if (session != null || isClosed) throw new IllegalStateException("the worker has been started or closed");
+    change.run();
+    return this;
+  }
+
+  private static String hostName() {
+    try {
+      return InetAddress.getLocalHost().getHostName();
+    } catch (UnknownHostException error) {
+      return System.getenv().getOrDefault("HOSTNAME", "java");
+    }
+  }
+}

@@ -1,0 +1,95 @@
+package lts.spring;
+
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
+import java.time.ZoneId;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import lts.Client;
+import lts.LtsException;
+import lts.NewJob;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.convert.DurationStyle;
+import org.springframework.core.env.Environment;
+import org.springframework.util.Assert;
+
+/** The schedules of {@link LtsSchedule}. One call applies them all, and deletes the owner's others in the group. */
+final class DeclaredSchedules {
+  private static final Logger LOG = LoggerFactory.getLogger("lts");
+  private static final long RETRY_MS = 1_000;
+
+  /** The error of the last try, or null. */
+  volatile LtsException failure;
+
+  private final Client client;
+  private final LtsProperties settings;
+  private final List<NewJob> jobs;
+  private final String owner;
+  private Thread retries;
+
+  DeclaredSchedules(Client client, LtsProperties settings, Environment environment, List<RunnerMethod> methods) {
+    this.client = client;
+    this.settings = settings;
+    jobs = methods.stream().filter(method -> method.schedule != null).flatMap(method -> jobOf(method, environment).stream()).toList();
+    var name = environment.getProperty("spring.application.name", "");
+    // The prefix keeps the schedules that the application declares with the client under its plain name.
+    var usual = "spring/" + URLEncoder.encode(name, StandardCharsets.UTF_8).replaceAll("[%+*]", "_");
+    owner = settings.owner().isEmpty() && !name.isEmpty() ? usual : settings.owner();
+    Assert.state(jobs.isEmpty() || !owner.isEmpty(), "@LtsSchedule needs spring.application.name or lts.owner, to own its schedules");
+  }
+
+  /** Throws a refusal, which fails the start of the application. During an outage it goes on in the background. */
+  void start() {
+    if (owner.isEmpty()) return;
+    if (!jobs.isEmpty() && apply()) {
+      if (failure != null) throw failure;
+      return;
+    }
+    retries = new Thread(() -> {
+      while (!apply() && !Thread.currentThread().isInterrupted()) LockSupport.parkNanos(RETRY_MS * 1_000_000);
+    }, "lts-schedules");
+    retries.setDaemon(true);
+    retries.start();
+  }
+
+  void stop() {
+    if (retries != null) retries.interrupt();
+  }
+
+  /** Returns whether the scheduler has answered for good. */
+  private boolean apply() {
+    try {
+      for (var change : client.apply(settings.group(), jobs, owner, settings.revision()).getChangesList())
+        LOG.info("schedule {}: {}", change.getName(), change.getOutcome().name().replace("DEFINITION_OUTCOME_", ""));
+      failure = null;
+      return true;
+    } catch (LtsException error) {
+      // An application without schedules needs no right to declare them.
+      if (!jobs.isEmpty()) {
+        LOG.warn("the schedules are not applied: {}", error.getMessage());
+        failure = error;
+      }
+      return !error.isTransient();
+    }
+  }
+
+  private Optional<NewJob> jobOf(RunnerMethod method, Environment environment) {
+    try {
+      var schedule = method.schedule;
+      var cron = environment.resolveRequiredPlaceholders(schedule.cron()).strip();
+      if (cron.equals("-")) return Optional.empty();
+      var zone = environment.resolveRequiredPlaceholders(schedule.zone());
+      var timeout = DurationStyle.detectAndParse(environment.resolveRequiredPlaceholders(schedule.timeout()), ChronoUnit.SECONDS);
+      var job = NewJob.of(settings.group(), method.type).taskId(method.taskId.isEmpty() ? method.type : method.taskId);
+      job = job.retries(schedule.retries()).executionTimeout(timeout);
+      if (schedule.shards() > 0) job = job.shards(schedule.shards());
+      return Optional.of(SpringCron.addTo(job, cron, zone.isEmpty() ? ZoneId.systemDefault() : ZoneId.of(zone, ZoneId.SHORT_IDS)));
+    } catch (IllegalArgumentException | DateTimeException error) {
+      throw new IllegalStateException("the schedule of " + method + " is invalid: " + error.getMessage(), error);
+    }
+  }
+}

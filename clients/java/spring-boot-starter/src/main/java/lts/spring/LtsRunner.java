@@ -1,0 +1,25 @@
+package lts.spring;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/**
+ * Makes a method of a bean the runner of a job type. It may take a payload and a {@link lts.JobContext}. Any normal return is
+ * a success, and a returned future is awaited. Texts may have placeholders.
+ */
+@Documented
+@Retention(RetentionPolicy.RUNTIME)
+@Target(ElementType.METHOD)
+public @interface LtsRunner {
+  /** The job type. Jobs without one have the type "default". */
+  String value() default "default";
+
+  /** Restricts the method to one task. Other tasks of the type go to its method without a task id. */
+  String taskId() default "";
+
+  /** Whether the method honours {@link lts.JobContext#shard}. A schedule with shards implies it. */
+  boolean shards() default false;
+}

@@ -1,0 +1,75 @@
+package lts.spring;
+
+import io.micrometer.observation.Observation;
+import io.micrometer.observation.ObservationRegistry;
+import io.micrometer.observation.transport.ReceiverContext;
+import io.micrometer.observation.transport.SenderContext;
+import java.util.HashMap;
+import java.util.Map;
+import lts.Hook;
+import lts.JobContext;
+import lts.NewJob;
+import lts.RetryLater;
+import lts.Runner;
+import lts.Sleep;
+import lts.proto.Job;
+import org.slf4j.MDC;
+import org.springframework.core.PriorityOrdered;
+
+/** Gives each attempt its MDC and a Micrometer observation, and carries traces from submitters to runners. */
+final class Observations implements Hook, PriorityOrdered {
+  private final ObservationRegistry registry;
+
+  Observations(ObservationRegistry registry) {
+    this.registry = registry;
+  }
+
+  @Override
+  public int getOrder() {
+    return HIGHEST_PRECEDENCE;
+  }
+
+  @Override
+  public Object around(JobContext job, Runner next) throws Exception {
+    var fields = job.task().getJob();
+    var type = fields.getType().isEmpty() ? "default" : fields.getType();
+    var names = Map.of("lts.run", job.task().getInstanceId(), "lts.task", fields.getTaskId(), "lts.attempt", "" + job.task().getAttempt());
+    var observation = Observation.createNotStarted("lts.attempt", () -> contextOf(fields), registry)
+        .contextualName("process " + fields.getNodeGroup())
+        .lowCardinalityKeyValue("lts.group", fields.getNodeGroup())
+        .lowCardinalityKeyValue("lts.type", type);
+    names.forEach(observation::highCardinalityKeyValue);
+    names.forEach(MDC::put);
+    MDC.put("lts.type", type);
+    var scope = observation.start().openScope();
+    try (scope) {
+      return next.run(job);
+    } catch (Throwable error) {
+      if (!(error instanceof Sleep || error instanceof RetryLater)) observation.error(error);
+      throw error;
+    } finally {
+      observation.stop();
+      // Later attempts get this thread, and must not inherit what the runner has put there.
+      MDC.clear();
+    }
+  }
+
+  /** Gives a job without a trace the current one. */
+  NewJob addTrace(NewJob job) {
+    var headers = new HashMap<String, String>();
+    var context = new SenderContext<Map<String, String>>(Map::put);
+    context.setCarrier(headers);
+    Observation.start("lts.send", () -> context, registry).stop();
+    return job.with(fields -> {
+      if (fields.getTraceParent().isEmpty())
+        fields.setTraceParent(headers.getOrDefault("traceparent", "")).setTraceState(headers.getOrDefault("tracestate", ""));
+    });
+  }
+
+  private static ReceiverContext<Map<String, String>> contextOf(Job job) {
+    var context = new ReceiverContext<Map<String, String>>(Map::get);
+    var startsTrace = job.getTraceParent().isEmpty() || job.getTraceState().contains("lts=link");
+    context.setCarrier(startsTrace ? Map.of() : Map.of("traceparent", job.getTraceParent(), "tracestate", job.getTraceState()));
+    return context;
+  }
+}

@@ -1,0 +1,42 @@
+package lts.spring;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxyUtil;
+import ch.qos.logback.core.UnsynchronizedAppenderBase;
+import lts.JobContext;
+import lts.proto.LogLevel;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Copies what runners log with Logback to the logs of their runs. */
+final class RunLogAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
+  private static final String NAME = "lts";
+
+  /** Adds one appender to the root logger, however many contexts the JVM has. */
+  static synchronized void install() {
+    if (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext logback)) return;
+    var root = logback.getLogger(Logger.ROOT_LOGGER_NAME);
+    if (root.getAppender(NAME) != null) return;
+    var appender = new RunLogAppender();
+    appender.setName(NAME);
+    appender.setContext(logback);
+    appender.start();
+    root.addAppender(appender);
+  }
+
+  @Override
+  protected void append(ILoggingEvent line) {
+    JobContext.current().ifPresent(job -> {
+      var trace = line.getThrowableProxy() == null ? "" : "\n" + ThrowableProxyUtil.asString(line.getThrowableProxy());
+      var level = switch (line.getLevel().toInt()) {
+        case Level.ERROR_INT -> LogLevel.LOG_LEVEL_ERROR;
+        case Level.WARN_INT -> LogLevel.LOG_LEVEL_WARN;
+        case Level.INFO_INT -> LogLevel.LOG_LEVEL_INFO;
+        default -> LogLevel.LOG_LEVEL_DEBUG;
+      };
+      job.log(level, line.getFormattedMessage() + trace);
+    });
+  }
+}

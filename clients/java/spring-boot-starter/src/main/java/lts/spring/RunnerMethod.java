@@ -1,0 +1,85 @@
+package lts.spring;
+
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.Type;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Flow;
+import java.util.concurrent.Future;
+import java.util.stream.Stream;
+import lts.DoNotRetry;
+import lts.JobContext;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.context.ApplicationContext;
+import org.springframework.core.GenericTypeResolver;
+import org.springframework.core.KotlinDetector;
+import org.springframework.core.ReactiveAdapterRegistry;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.util.ReflectionUtils;
+
+/** A method with {@link LtsRunner}. Each attempt looks its bean up, so that proxies, scopes and lazy beans work. */
+final class RunnerMethod {
+  final String type;
+  final String taskId;
+  final boolean takesShards;
+  /** Null without a schedule. */
+  final LtsSchedule schedule;
+
+  private final ApplicationContext context;
+  private final String beanName;
+  private final Method method;
+  private final List<Type> parameters;
+
+  RunnerMethod(ApplicationContext context, String beanName, Class<?> beanClass, Method method) {
+    this.context = context;
+    this.beanName = beanName;
+    this.method = method;
+    var runner = AnnotatedElementUtils.findMergedAnnotation(method, LtsRunner.class);
+    refuseIf(runner == null, "has @LtsSchedule, but lacks @LtsRunner");
+    schedule = AnnotatedElementUtils.findMergedAnnotation(method, LtsSchedule.class);
+    type = context.getEnvironment().resolveRequiredPlaceholders(runner.value());
+    taskId = context.getEnvironment().resolveRequiredPlaceholders(runner.taskId());
+    takesShards = runner.shards() || schedule != null && schedule.shards() > 0;
+    parameters = Stream.of(method.getGenericParameterTypes()).map(each -> GenericTypeResolver.resolveType(each, beanClass)).toList();
+    checkSignature(beanClass);
+  }
+
+  Object run(JobContext job) throws Exception {
+    if (job.shard().getCount() > 1 && !takesShards)
+      throw new DoNotRetry(this + " would do the whole work in each shard; use job.shard(), and set shards = true");
+    var arguments = parameters.stream().map(each -> each == JobContext.class ? job : job.argument(each)).toArray();
+    var bean = context.getBean(beanName);
+    var invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
+    ReflectionUtils.makeAccessible(invocable);
+    try {
+      return invocable.invoke(bean, arguments);
+    } catch (InvocationTargetException error) {
+      if (error.getCause() instanceof Error fatal) throw fatal;
+      throw error.getCause() instanceof Exception cause ? cause : error;
+    }
+  }
+
+  @Override
+  public String toString() {
+    return "the method " + method.getName() + " of the bean " + beanName;
+  }
+
+  private void checkSignature(Class<?> beanClass) {
+    var result = method.getReturnType();
+    var isFuture = Future.class.isAssignableFrom(result) || CompletionStage.class.isAssignableFrom(result);
+    var isReactive = Flow.Publisher.class.isAssignableFrom(result) || KotlinDetector.isSuspendingFunction(method)
+        || ReactiveAdapterRegistry.getSharedInstance().getAdapter(result) != null;
+    refuseIf(isReactive && !isFuture, "is reactive, so its work would never run; block, or return a CompletableFuture");
+    var isAsync = AnnotatedElementUtils.hasAnnotation(method, Async.class) || AnnotatedElementUtils.hasAnnotation(beanClass, Async.class);
+    refuseIf(isAsync && !isFuture, "has @Async, so it would succeed before its work; remove that, or return a CompletableFuture");
+    refuseIf(Modifier.isPrivate(method.getModifiers()), "is private, so no proxy can call it");
+    refuseIf(parameters.stream().filter(each -> each != JobContext.class).count() > 1, "may take only one payload and a JobContext");
+  }
+
+  private void refuseIf(boolean isWrong, String problem) {
+    if (isWrong) throw new IllegalStateException(this + " " + problem);
+  }
+}

@@ -1,0 +1,66 @@
+package lts.spring;
+
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import lts.JobType;
+import lts.Worker;
+import org.slf4j.LoggerFactory;
+import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
+import org.springframework.aop.scope.ScopedProxyUtils;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.MethodIntrospector;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.util.Assert;
+import org.springframework.util.ReflectionUtils;
+
+/** The runner methods of an application. They are found by the types of its beans, without creating any. */
+final class RunnerTable {
+  /** Methods by their type, and then by their task id, which may be empty. */
+  private final Map<String, Map<String, RunnerMethod>> byType = new TreeMap<>();
+
+  RunnerTable(ConfigurableApplicationContext context) {
+    var beans = context.getBeanFactory();
+    for (var name : beans.getBeanNamesForType(Object.class)) {
+      if (ScopedProxyUtils.isScopedTarget(name)) continue;
+      var scoped = ScopedProxyUtils.getTargetBeanName(name);
+      var beanClass = AutoProxyUtils.determineTargetClass(beans, beans.containsBean(scoped) ? scoped : name);
+      // Spring's own beans are many, and their methods may name classes that are absent.
+      if (beanClass == null || beanClass.getName().startsWith("org.springframework.")) continue;
+      for (var method : annotatedMethods(beanClass)) add(new RunnerMethod(context, name, beanClass, method));
+    }
+  }
+
+  List<RunnerMethod> methods() {
+    return byType.values().stream().flatMap(byTask -> byTask.values().stream()).toList();
+  }
+
+  void addTo(Worker worker) {
+    if (methods().stream().anyMatch(method -> method.takesShards)) worker.shards();
+    byType.forEach((type, byTask) -> worker.runner(JobType.of(type, Void.class), (none, job) -> {
+      var fields = job.task().getJob();
+      var taskId = fields.hasShard() ? fields.getRootRun().getTaskId() : fields.getTaskId();
+      var method = byTask.getOrDefault(taskId, byTask.get(""));
+      Assert.state(method != null, () -> "no @LtsRunner of the type " + type + " takes the task " + taskId);
+      return method.run(job);
+    }));
+  }
+
+  private void add(RunnerMethod method) {
+    var other = byType.computeIfAbsent(method.type, type -> new TreeMap<>()).put(method.taskId, method);
+    Assert.state(other == null, () -> method + " and " + other + " both run the type " + method.type);
+  }
+
+  private static Set<Method> annotatedMethods(Class<?> beanClass) {
+    ReflectionUtils.MethodFilter isAnnotated = method ->
+        AnnotatedElementUtils.hasAnnotation(method, LtsRunner.class) || AnnotatedElementUtils.hasAnnotation(method, LtsSchedule.class);
+    try {
+      return MethodIntrospector.selectMethods(beanClass, isAnnotated);
+    } catch (IllegalStateException absentClass) {
+      LoggerFactory.getLogger("lts").warn("{} is not searched for runners: {}", beanClass, absentClass.getMessage());
+      return Set.of();
+    }
+  }
+}

@@ -1,0 +1,104 @@
+import java.lang.reflect.Type;
+import java.math.BigDecimal;
+import java.time.*;
+import java.util.*;
+import java.util.concurrent.*;
+import java.util.stream.IntStream;
+import lts.*;
+import lts.proto.*;
+
+/** Prints what typed jobs, mappers, batches, namespaces and hooks do. The arguments are those of ClientCases. */
+public class TypedCases extends ClientCases {
+  static class Order {
+    BigDecimal total = new BigDecimal("12345678901234567.10");
+    OffsetDateTime at = OffsetDateTime.parse("2026-01-31T10:00+01:00");
+    java.sql.Timestamp paid = new java.sql.Timestamp(1_500);
+    transient String secret = "hidden";
+  }
+
+  record Former(BigDecimal total, OffsetDateTime at, String note, Optional<String> none, byte[] bytes) {}
+
+  static final Duration PATIENT = Duration.ofMinutes(3);
+  static final JobType<Order> ECHO = JobType.of("echo", Order.class).retries(2);
+  static final JobType<String> ACT = JobType.of("typed", "act", String.class);
+
+  public static void main(String[] args) {
+    try (var client = new Client(args[0]).withTimeout(PATIENT).withGroup("typed"); var down = new Client(args[1])) {
+      runners(client);
+      mappers(client);
+      batches(client, down.withTimeout(Duration.ofMillis(200)));
+      namespaces(client);
+      var test = new TestJob(ACT.job("a").param("p", "1"));
+      test.context().save(7);
+      test.context().log(test.context().json(String.class) + test.context().params() + test.context().checkpoint(Integer.class));
+      print("unit", test::logs);
+      test.stop();
+      print("unit-stop", test.context()::stopped);
+    }
+  }
+
+  static void runners(Client client) {
+    var worker = new Worker(client, "typed").runner(ECHO, (order, job) -> order).voidRunner(ACT, (action, job) -> {
+      if (action.equals("follow")) client.submit(NewJob.of("typed", "next").requestId("next"));
+      if (action.equals("finish")) while (!Thread.currentThread().isInterrupted()) java.util.concurrent.locks.LockSupport.park();
+      if (action.equals("leave")) while (!job.stopped()) java.util.concurrent.locks.LockSupport.park();
+    });
+    print("foreign", () -> worker.runner(JobType.of("other", "t", Void.class), (none, job) -> null));
+    worker.start();
+    print("bean", () -> client.run(ECHO.job(new Order()), PATIENT).getMessage());
+    var number = NewJob.of("typed", "echo").payload("{\"total\":0.10000000000000000001,\"at\":null,\"paid\":null}");
+    print("number", () -> client.run(number, PATIENT).getMessage());
+    for (var action : List.of("finish", "leave"))
+      print(action, () -> client.run(ACT.executionTimeout(Duration.ofSeconds(3)).job(action), PATIENT).getState());
+    client.run(ACT.job("follow").trace("00-" + "a".repeat(32) + "-" + "b".repeat(16) + "-01", null), PATIENT);
+    print("trace", () -> client.getByRequestId("typed", "next").getJob().getTraceParent());
+    client.submit(ACT.job("").taskId("one").delay(Duration.ofDays(1)));
+    print("same-type", () -> client.submit(ACT.job("").taskId("one")).getOutcome());
+    print("other-type", () -> client.submit(ECHO.job(null).taskId("one")));
+  }
+
+  static void mappers(Client client) {
+    var former = new Former(new BigDecimal("1.10"), new Order().at, "<", Optional.empty(), new byte[] {1});
+    print("former", () -> new TestJob(NewJob.of("g", "t").json(former)).context().text());
+    print("unwritable", () -> client.submit(NewJob.of("g", "t").json(new Object())));
+    var coded = client.withCodec(new Codec() {
+      public String write(Object value) {
+        return "w" + value;
+      }
+
+      public Object read(String json, Type type) {
+        return List.of(json);
+      }
+    });
+    new Worker(coded, "coded").runner(JobType.of("t", Object.class), (value, job) -> CompletableFuture.completedFuture(value))
+        .around((job, next) -> List.of("outer", next.run(job)))
+        .around((job, next) -> List.of("inner", next.run(job)))
+        .start();
+    print("codec", () -> coded.run(NewJob.of("coded", "t").json(1), PATIENT).getMessage());
+  }
+
+  static void batches(Client client, Client down) {
+    var job = NewJob.of("batch", "t");
+    var jobs = IntStream.range(0, 1_010).mapToObj(n -> job.payload(new byte[n < 5 ? 1 << 20 : 0])).toList();
+    print("batch", () -> client.submitMany(jobs).stream().map(SubmitResult::getInstanceId).distinct().count());
+    for (var each : List.of(client, down))
+      try {
+        each.submitMany(List.of(job, job.retries(-1)));
+      } catch (BatchFailedException error) {
+        print("rejected", () -> error.results().stream().map(result -> result.getReason() + ":" + result.getMayBeStored()).toList());
+      }
+  }
+
+  static void namespaces(Client client) {
+    var inner = client.withNamespace("test");
+    new Worker(inner, "typed").runner(ACT, (text, job) -> job.task().getJob().getNodeGroup() + job.params()).start();
+    print("namespace", () -> inner.run(ACT.job("").param("node_group", "a"), PATIENT).getMessage());
+    print("hidden", () -> inner.cancel(client.getByRequestId("typed", "next").getInstanceId()));
+    print("own", () -> inner.cancel(inner.submit(ECHO.job(null)).getInstanceId()) != null);
+    print("bad-namespace", () -> client.withNamespace("a:b"));
+    var weekdays = ACT.job("").cron("0 0 9 ? * 1-5", ZoneId.of("GMT+8"), CronDialect.CRON_DIALECT_NODE);
+    for (var name : List.of("a", "b"))
+      print("apply", () -> inner.apply("typed", List.of(weekdays.taskId(name)), "app", 1).getChangesList().stream()
+          .map(change -> change.getName() + " " + change.getOutcome()).sorted().toList());
+  }
+}
