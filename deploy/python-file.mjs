@@ -1,6 +1,7 @@
 // Joins the modules of the Python library into dist/python/light_task_scheduler.py, for users who copy one file.
-// The modules import each other only by lines `from ._name import …`, and no two define the same name.
+// The modules import each other only by relative lines `from … import …`, and no two define the same name.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { posix } from 'node:path';
 
 const source = new URL('../clients/python/light_task_scheduler/', import.meta.url);
 const target = new URL('../dist/python/', import.meta.url);
@@ -14,7 +15,8 @@ function add(name) {
   const [, head, code] = /^("""[^]*?""")([^]*)$/.exec(readFileSync(new URL(`${name}.py`, source), 'utf8'));
   for (const [line, from, names] of code.matchAll(importLine)) {
     if (from === undefined) imports.add(line.trim());
-    else if (from.startsWith('.')) add(from.slice(1));
+    else if (from.startsWith('.'))
+      add(posix.join(name, '..', from.slice(1).replaceAll('.', '/').replace(/^\//, '../')));
     else for (const each of names.match(/\w+(?: as \w+)?/g)) imports.add(`from ${from} import ${each}`);
   }
   modules.set(name, { head, code: code.replace(importLine, '').trim() });

@@ -51,7 +51,7 @@ export function pythonWorker(options: { client: object; group: string } & Record
 
 /** Returns an example of the guide, for this console. */
 export function exampleOf(file: string, consoleUrl: string): string {
-  const block = ['other-languages', 'python']
+  const block = ['other-languages', 'python', 'python-workers', 'django', 'go']
     .flatMap((page) => blocksOf(`docs/guides/${page}.md`))
     .find((each) => each.file === file);
   if (block === undefined) throw new Error(`the guide has no ${file}`);

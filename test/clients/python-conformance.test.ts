@@ -31,3 +31,11 @@ for (const kind of sized(['processes'], ['processes', 'threads']))
     transport: 'json',
     abilities: [...abilities, kind === 'processes' ? 'kills' : 'abandons'],
   });
+
+describeConformance({
+  name: "Python's typed jobs on the application's loop",
+  program: () => [systemPart('python'), '-S', '-B', program, 'app'],
+  env: { PYTHONPATH: pythonFolder },
+  transport: 'json',
+  abilities: ['outcomes', 'checkpoints', 'inputs', 'logs', 'periods', 'tls', 'slots', 'grace'],
+});

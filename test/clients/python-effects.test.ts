@@ -54,7 +54,7 @@ it.each([
   expect((await suite.client.list(work)).instances).toHaveLength(1);
 });
 
-it.each(['python/light_task_scheduler/_jobs.py', 'java/src/main/java/lts/RequestIds.java'])(
+it.each(['python/light_task_scheduler/_jobs.py', 'java/core/src/main/java/lts/RequestIds.java'])(
   '%s knows each method that needs an id',
   (file) => {
     const source = readFileSync(join(packageRoot, 'clients', file), 'utf8');

@@ -27,10 +27,13 @@ describe('the Python library', () => {
     pythonWorker({ client: { url: suite.consoleUrl }, group, ...options });
 
   it('passes flake8 and strict mypy, and has the version of the package', async () => {
-    const programs = ['runners.py', 'conformance/program.py'].map((name) => join(packageRoot, 'test/clients', name));
+    const programs = ['runners.py', 'conformance/program.py', 'python/shop.py'].map((name) =>
+      join(packageRoot, 'test/clients', name),
+    );
     const files = [join(pythonFolder, 'light_task_scheduler'), ...programs];
     const types = new Program(systemPart('mypy'), [
       '--strict',
+      `--config-file=${join(pythonFolder, 'pyproject.toml')}`,
       '--python-version=3.9',
       '--cache-dir=/dev/null',
       ...files,

@@ -193,6 +193,14 @@ export const systemParts = {
     otherwise: 'python3 -m venv VENV',
     longOnly: true,
   },
+  new_python: {
+    title: 'Python 3.12 or newer, with venv',
+    findIn: working('python3', '-c', 'import ensurepip, sys; assert sys.version_info >= (3, 12)'),
+    folders: [join(homedir(), '.pyenv/versions/*/bin')],
+    packages: { dnf: 'python3', brew: 'python' },
+    otherwise: 'pyenv install 3.13',
+    longOnly: true,
+  },
   django: {
     title: 'Python with Django and psycopg2',
     findIn: working('python3', '-c', 'import django, psycopg2'),

@@ -1,17 +1,22 @@
 """Client and worker for LTS over gRPC. They speak JSON to a gateway or console, with only the standard library.
 
-    worker = Worker(Client("http://127.0.0.1:7480"), "images", processes=4)
+    app = App(Client("http://127.0.0.1:7480"), "images")
 
-    @worker.runner("resize")
-    def resize(task: Task) -> str:
-        return f"resized {task.json()['file']}"
+    @app.job("resize", retries=3)
+    def resize(file: str) -> str:
+        return f"resized {file}"
 
-    worker.run()
+    resize.submit("a.png")
+    app.worker(processes=4).run()
 
 Durations of this module are seconds. In fields of jobs, give a timedelta or a text such as "30s": a number there is
 milliseconds, as in the contract.
 """
 
+from ._app.app import App
+from ._app.context import JobContext, current_job
+from ._app.job import Job, Run
+from ._app.options import JobOptions
 from ._client import Client
 from ._errors import BatchFailed, DoNotRetry, JobFailed, LtsError, RetryLater, Sleep, Stopped
 from ._jobs import new_id
@@ -21,6 +26,7 @@ from ._task import Period, Shard, Task
 from ._worker import Worker
 
 __all__ = [
-    "BatchFailed", "Client", "DoNotRetry", "EndedParts", "JobFailed", "LtsError", "PartResult", "Period", "RetryLater",
-    "Shard", "Sleep", "Stopped", "Task", "TaskLogHandler", "Worker", "new_id",
+    "App", "BatchFailed", "Client", "DoNotRetry", "EndedParts", "Job", "JobContext", "JobFailed", "JobOptions",
+    "LtsError", "PartResult", "Period", "RetryLater", "Run", "Shard", "Sleep", "Stopped", "Task", "TaskLogHandler",
+    "Worker", "current_job", "new_id",
 ]  # fmt: skip

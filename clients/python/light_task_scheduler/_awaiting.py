@@ -32,6 +32,8 @@ _slot = threading.local()
 
 
 def is_on_event_loop() -> bool:
+    if (link := current_link.get()) and link.loop:
+        return link.loop is asyncio._get_running_loop()
     return threading.current_thread().name == _LOOP_THREAD
 
 
@@ -42,7 +44,7 @@ def resolve(value: object, link: Link) -> object:
             value = value.result()
         else:
             outcome: queue.SimpleQueue[object] = queue.SimpleQueue()
-            asyncio.run_coroutine_threadsafe(_await_into(outcome, value, link), _event_loop())
+            asyncio.run_coroutine_threadsafe(_await_into(outcome, value, link), link.loop or _event_loop())
             awaited, value = value, outcome.get()
             # A cancel does not stop a call of asyncio.to_thread, which must not run beside the next attempt.
             wait_for_futures(link.thread_calls.copy())

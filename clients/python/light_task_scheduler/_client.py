@@ -15,6 +15,7 @@ from ._errors import BatchFailed, JobFailed, LtsError
 from ._http import CALL_TIMEOUT, Consoles, retry_pause
 from ._jobs import batches, is_schedule, new_job, with_ids
 from ._namespace import check_namespace, in_namespace, require_own_run
+from ._threads import off_loop
 from ._values import Json, encode
 
 
@@ -142,6 +143,14 @@ class Client:
             require_own_run(self._namespace, reply["instance"])
         return reply
 
+    async def acall(self, method: str, request: Json, *, retry_for: float | None = None) -> Json:
+        """Like `call`, without blocking the event loop."""
+        return await off_loop(lambda: self.call(method, request, retry_for=retry_for))
+
+    async def asubmit(self, *, timeout: float | None = None, **job: Any) -> Json:
+        """Like `submit`, without blocking the event loop."""
+        return await off_loop(lambda: self.submit(timeout=timeout, **job))
+
     def _name(self, instance_id: str) -> Json:
         stored: Json = self._stored.get(checked_id(instance_id), {})
         return {"instance_id": instance_id, **stored}
@@ -182,7 +191,7 @@ class Client:
             try:
                 instance: Json = self.call("AdminService/GetInstance", request, retry_for=0)["instance"]
                 if instance["state"] == "INSTANCE_STATE_SUCCEEDED":
-                    return instance
+                    return {"message": "", **instance}
                 if "ended_at" in instance:
                     raise JobFailed(instance)
             except LtsError as error:

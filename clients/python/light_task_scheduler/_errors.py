@@ -64,7 +64,7 @@ class Sleep(RetryLater):
 
 
 class Stopped(BaseException):
-    """Raised by `Task.sleep` when the attempt must stop. Like KeyboardInterrupt, it passes `except Exception`."""
+    """Raised in a runner when the attempt must stop. Like KeyboardInterrupt, it passes `except Exception`."""
 
 
 class BatchFailed(LtsError):

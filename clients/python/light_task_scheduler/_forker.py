@@ -17,7 +17,7 @@ import struct
 import sys
 from typing import Callable
 
-from ._connections import close_django_connections, cut_inherited_connections
+from ._connections import close_django_connections, cut_inherited_connections, warn_of_fork_losses
 from ._logs import logger
 from ._signals import on_signals
 
@@ -98,6 +98,7 @@ class Forker:
 
     def __init__(self, child_main: Callable[[socket.socket], None]) -> None:
         close_django_connections()
+        warn_of_fork_losses()
         flush_files()
         self._control, other = socket.socketpair()
         # The application may have set a default timeout for sockets.

@@ -8,10 +8,12 @@ import ipaddress
 import json
 import os
 import random
+import socket
 import ssl
 import threading
 import time
 import warnings
+import weakref
 from collections.abc import Sequence
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -20,6 +22,8 @@ from ._errors import LtsError
 from ._values import Json
 
 CALL_TIMEOUT = 30.0
+#: The sockets of all clients. A forked process opens new ones.
+client_sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
 
 
 def retry_pause(failures: int) -> float:
@@ -89,6 +93,7 @@ class Consoles:
         connection.response_class = _ConsoleResponse
         try:
             connection.request("POST", f"{url.path.rstrip('/')}/lts.v1.{method}", body, headers)
+            client_sockets.add(connection.sock)
             response = connection.getresponse()
             status, text = response.status, response.read()
         except (OSError, http.client.HTTPException) as error:

@@ -69,7 +69,7 @@ def written_job(given: Mapping[str, Any]) -> Json:
             raise TypeError(f"payload is a {type(payload).__name__}; give text or bytes, or use payload_json")
         job["payload"] = base64.b64encode(payload.encode() if isinstance(payload, str) else payload).decode()
     for name in ("execution_timeout", "start_within", "delay", "repeat_interval"):
-        if isinstance(job.get(name), (int, float)) and 0 < job[name] < 1_000:
+        if isinstance(job.get(name), (int, float)) and job[name] > 0:
             warnings.warn(f'a number as {name} is milliseconds; give a timedelta or a text such as "30s"')
     return {name: _written_field(name, value) for name, value in job.items()}
 

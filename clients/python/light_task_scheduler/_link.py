@@ -28,12 +28,18 @@ def interruption(reason: str, detail: str = "") -> Json:
 class Link:
     """Carries reports from the runner, and a request to stop to it."""
 
-    def __init__(self) -> None:
+    def __init__(self, loop: asyncio.AbstractEventLoop | None = None) -> None:
         self.emit: Emit | None = None
         self.on_stop: Callable[[], object] | None = None
         self.stop_reason = ""
         #: Whether the runner has learned of the stop, so that its work may be incomplete.
         self.saw_stop = False
+        #: Whether a return is a success even then, as in typed jobs.
+        self.return_counts = False
+        #: Whether the runner's own call is under way, so that a soft time limit may raise in it.
+        self.is_in_runner = False
+        #: The application's event loop, if awaitables run there.
+        self.loop = loop
         #: Top-level package of the runner.
         self.runner_package = ""
         #: Unfinished tasks, each with the task of an installed package that it is or was started in, if any.

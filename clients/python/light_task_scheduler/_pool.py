@@ -15,14 +15,19 @@ from ._values import Json
 
 # Longest time that runners get to stop at a shutdown or before their lease ends.
 STOP_TIMEOUT = 5.0
+# Time for the `finally` blocks of a runner, between the soft time limit and the kill of its process.
+_CLEAN_UP_SECONDS = 2.0
 # Runs that may wait for parts, each in a thread or process, before the worker takes no more of their types.
 _MAX_WAITING_RUNS = 16
 
 
 class Pool:
-    def __init__(self, size: int, new_slot: Callable[[OnMessage], Slot], stop_wait: float | None) -> None:
-        self._size, self._new_slot, self._stop_wait = size, new_slot, stop_wait
-        self.slots: set[Slot] = set()
+    def __init__(
+        self, size: int, new_slot: Callable[[OnMessage], Slot], stop_wait: float | None, max_jobs: int | None = None
+    ) -> None:
+        self._size, self._new_slot, self._stop_wait, self._max_jobs = size, new_slot, stop_wait, max_jobs
+        #: The slots, each with the number of attempts that it has ended.
+        self.slots: dict[Slot, int] = {}
         #: Attempts whose end is not stored yet, the oldest first.
         self.ended: dict[Attempt, None] = {}
         self.running: dict[Slot, Attempt] = {}
@@ -60,6 +65,8 @@ class Pool:
                 slot.ask_to_stop(reason)
             if attempt.stop_reason and now >= self._kill_time(slot, attempt):
                 slot.kill()
+            elif attempt.stop_reason and now >= self._soft_limit(attempt):
+                slot.interrupt()
         # Spare slots remain from runs that have waited, and serve the next such runs.
         while len(self._idle) > (0 if self.is_closing else 2 * self._size):
             self._idle.pop(0).retire()
@@ -74,11 +81,14 @@ class Pool:
             return "LEASE LOST"
         return "SHUTDOWN" if now >= self.grace_until else ""
 
-    def _kill_time(self, slot: Slot, attempt: Attempt) -> float:
+    def _soft_limit(self, attempt: Attempt) -> float:
         stop_wait = max(attempt.limit, 60.0) if self._stop_wait is None else self._stop_wait
-        usual = min(attempt.stopped_at + stop_wait, self.grace_until + STOP_TIMEOUT)
+        return min(attempt.stopped_at + stop_wait, self.grace_until + STOP_TIMEOUT)
+
+    def _kill_time(self, slot: Slot, attempt: Attempt) -> float:
         if not slot.can_kill:
-            return usual
+            return self._soft_limit(attempt)
+        usual = self._soft_limit(attempt) + _CLEAN_UP_SECONDS
         return 0 if attempt.server_stop == "OVER" else min(usual, attempt.renewed_at + attempt.lease - 0.5)
 
     def _begin_queued(self, now: float) -> None:
@@ -101,7 +111,7 @@ class Pool:
                 slot = self._new_slot(self._on_message)
             except (OSError, RuntimeError) as error:
                 return self._on_failed_start(str(error))
-            self.slots.add(slot)
+            self.slots[slot] = 0
             self._starting.add(slot)
 
     def _on_failed_start(self, cause: str) -> None:
@@ -119,7 +129,11 @@ class Pool:
             self._idle.append(slot)
         elif kind == "end" and slot in self.running:
             self._end(self.running.pop(slot), value)
-            self._idle.append(slot)
+            self.slots[slot] += 1
+            if self.slots[slot] == self._max_jobs:
+                slot.retire()
+            else:
+                self._idle.append(slot)
         elif slot in self.running:
             self.running[slot].note(kind, value)
             if kind == "waiting":
@@ -127,7 +141,7 @@ class Pool:
                 self._refill(time.monotonic())
 
     def _on_gone(self, slot: Slot, cause: str) -> None:
-        self.slots.discard(slot)
+        self.slots.pop(slot, None)
         if slot in self._idle:
             self._idle.remove(slot)
         elif slot in self._starting:

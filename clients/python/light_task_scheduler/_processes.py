@@ -12,6 +12,7 @@ import socket
 import threading
 from typing import Callable
 
+from ._errors import Stopped
 from ._forker import Forker, flush_files, flush_output
 from ._reactor import Lane, Reactor
 from ._runners import Runners
@@ -41,11 +42,18 @@ def serve_slot(runners: Runners, task_of: Callable[[Json], Task], channel: socke
         with lock:
             channel.sendall(b"\n%b\n" % encode([kind, value]))
 
-    def listen() -> None:
+    def raise_stopped(*_: object) -> None:
+        if begun and begun._link.stop_reason and begun._link.is_in_runner:
+            begun._link.saw_stop = True
+            raise Stopped()
+
+    def listen(main_thread: int) -> None:
         task = None
         try:
             for kind, value in map(json.loads, channel.makefile("rb")):
-                if kind != "stop":
+                if kind == "interrupt":
+                    signal.pthread_kill(main_thread, signal.SIGURG)
+                elif kind != "stop":
                     task = task_of(value) if kind == "begin" else None
                     tasks.put(task)
                 elif task:
@@ -53,7 +61,9 @@ def serve_slot(runners: Runners, task_of: Callable[[Json], Task], channel: socke
         finally:
             os.killpg(pid, signal.SIGKILL)
 
-    threading.Thread(target=listen, name="lts-listener", daemon=True).start()
+    # Applications use SIGALRM and SIGUSR1 themselves.
+    signal.signal(signal.SIGURG, raise_stopped)
+    threading.Thread(target=listen, args=(threading.get_ident(),), name="lts-listener", daemon=True).start()
     runners.start()
     emit("ready", None)
     while os.getpid() == pid and (begun := tasks.get()):
@@ -73,7 +83,7 @@ class ProcessSlot:
         self._channel.setblocking(False)
         self._received = self._unsent = b""
         self._pid = 0
-        self._is_stopped = self._is_killed = False
+        self._is_stopped = self._is_interrupted = self._is_killed = False
         self._last_end: Json | None = None
         self._selector.register(self._channel, selectors.EVENT_READ, self._on_ready)
         lane.start(lambda: self._fork(other), self._require_forker)
@@ -84,6 +94,11 @@ class ProcessSlot:
     def ask_to_stop(self, reason: str) -> None:
         self._is_stopped = True
         self._send("stop", reason)
+
+    def interrupt(self) -> None:
+        if not self._is_interrupted:
+            self._is_interrupted = True
+            self._send("interrupt", None)
 
     def retire(self) -> None:
         self._send("retire", None)

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import asyncio
 import builtins
 import contextlib
 import traceback
+from collections import ChainMap
 from contextvars import copy_context
 from typing import Any, Callable, ContextManager
 
@@ -24,26 +26,27 @@ class Runners:
     """The code that a worker runs in its slots."""
 
     def __init__(self) -> None:
-        self.by_type: dict[str, Callable[[Task], object]] = {}
+        self.by_type: ChainMap[str, Callable[[Task], object]] = ChainMap()
+        self.loop: asyncio.AbstractEventLoop | None = None
         self.start_hooks: list[Callable[[], object]] = []
         self.around_hooks: list[Callable[[Task], ContextManager[object]]] = []
         self.stop_hooks: list[Callable[[], object]] = []
 
     def start(self) -> None:
         for hook in self.start_hooks:
-            resolve(hook(), Link())
+            resolve(hook(), Link(self.loop))
         watch_dropped_coroutines()
 
     def stop(self) -> None:
         for hook in reversed(self.stop_hooks):
             try:
-                resolve(hook(), Link())
+                resolve(hook(), Link(self.loop))
             except Exception:
                 logger.exception("a stop hook has failed")
 
     def perform(self, task: Task, emit: Emit) -> None:
         """Runs one attempt in a context of its own, and emits its end."""
-        task._link.emit = emit
+        task._link.emit, task._link.loop = emit, self.loop
         try:
             end = copy_context().run(self._end_of, task)
         except BaseException:
@@ -93,8 +96,12 @@ class Runners:
                 hooks.enter_context(_Unsuppressed(hook(task)))
             runner = self.by_type[task.job.get("type") or "default"]
             task._link.runner_package = package_of(runner)
-            result = resolve(runner(task), task._link)
-            if task._link.saw_stop:
+            try:
+                task._link.is_in_runner = True
+                result = resolve(runner(task), task._link)
+            finally:
+                task._link.is_in_runner = False
+            if task._link.saw_stop and not task._link.return_counts:
                 raise Stopped()
             task._link.require_awaited()
             text = result_text(result, task._link)

@@ -29,6 +29,9 @@ class Slot(Protocol):
     def ask_to_stop(self, reason: str) -> None:
         """Tells the runner to stop."""
 
+    def interrupt(self) -> None:
+        """Raises Stopped in the runner, if the slot can be killed."""
+
     def retire(self) -> None:
         """Lets an idle slot end in order."""
 
@@ -56,6 +59,9 @@ class ThreadSlot:
 
     def ask_to_stop(self, reason: str) -> None:
         self._task._link.ask_to_stop(reason)
+
+    def interrupt(self) -> None:
+        """Only a main thread gets signals."""
 
     def retire(self) -> None:
         self.kill()

@@ -102,6 +102,8 @@ class Task:
         self.shard = Shard(shard.get("index", 0), shard.get("count", 1), shard.get("parameter", ""))
         #: Values of the signals that the run had when this attempt began, by name.
         self.signals: dict[str, str] = state.get("signals", {})
+        self._node_id: str = node.get("node_id", "")
+        self._has_retry: bool = task.get("retry_times", 0) < self.job.get("max_retry_times", 0)
         self._parsed: list[Any] = []
         self._lock = threading.Lock()
         self._has_saved = False

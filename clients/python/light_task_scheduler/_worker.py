@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import inspect
 import mmap
@@ -10,6 +11,7 @@ import signal
 import socket
 import time
 from collections.abc import Mapping, Sequence
+from concurrent.futures import Future
 from functools import partial
 from typing import Any, Callable, TypeVar
 
@@ -25,6 +27,7 @@ from ._session import Session
 from ._signals import on_signals
 from ._slots import ThreadSlot
 from ._task import Task
+from ._threads import off_loop
 from ._values import Json
 
 _Runner = TypeVar("_Runner", bound="Callable[[Task], Any]")
@@ -37,8 +40,9 @@ class Worker:
     """Runs the jobs of one group in lasting `processes` or `threads`, by default 8 threads, and extends their leases.
 
     `lease` is the time after which the jobs of a dead worker run again, and `grace` the time that running jobs get at
-    a shutdown. A runner that was asked to stop gets `stop_wait`: then its process is killed (default 2), or its thread
-    abandoned (default 60, or the job's time limit if that is longer).
+    a shutdown. A runner that was asked to stop gets `stop_wait`. In a process (default 2), Stopped is then raised in
+    it, 2 s before the kill. A thread is abandoned (default 60, or the job's time limit if that is longer).
+    A process is replaced after `max_jobs_per_process` attempts.
     With `shards`, all runners must honour `task.shard`.
     With `loop_per_slot`, each thread has its own event loop, so an async runner that blocks delays no other.
     """
@@ -59,15 +63,18 @@ class Worker:
         shards: bool = False,
         release: str = "",
         loop_per_slot: bool = False,
+        max_jobs_per_process: int | None = None,
     ) -> None:
         sizes = [each for each in (processes, threads) if each is not None] or [8]
         if len(sizes) > 1 or sizes[0] < 1 or isinstance(tags, str):
             raise ValueError("give either processes or threads, at least 1, and tags as a list")
         if processes and not hasattr(os, "fork"):
             raise ValueError("this system cannot fork; use threads")
+        if max_jobs_per_process is not None and (not processes or max_jobs_per_process < 1):
+            raise ValueError("max_jobs_per_process needs processes, and must be at least 1")
         self._client, self._group, self._node_id, self._grace = client, group, node_id, grace
         self._size, self._forks = sizes[0], processes is not None
-        self._loop_per_slot = loop_per_slot
+        self._loop_per_slot, self._max_jobs = loop_per_slot, max_jobs_per_process
         self._stop_wait = 2.0 if processes and stop_wait is None else stop_wait
         offered = {name: str(amount) for name, amount in (resources or {}).items()}
         self._offer = {"tags": list(tags), "resources": offered, "shards": shards, "release": release}
@@ -109,10 +116,43 @@ class Worker:
 
     def run(self) -> None:
         """Works until stop(), or on the main thread until SIGTERM or SIGINT. Raises LtsError if polls are refused."""
+        self._run(lambda: None)
+
+    async def __aenter__(self) -> Worker:
+        """Works in the background, with async runners and hooks on the caller's event loop. Handles no signals."""
+        if self._forks or self._loop_per_slot:
+            raise ValueError("a worker on the application's loop cannot have processes or loop_per_slot")
+        self._runners.loop, self._stop_flag[0] = asyncio.get_running_loop(), 0
+        started: Future[None] = Future()
+
+        def work() -> None:
+            try:
+                self._run(lambda: started.set_result(None))
+            except Exception as error:
+                logger.error("the worker of group %s has ended: %r", self._group, error)
+                raise
+
+        self._ended = off_loop(work)
+        try:
+            await asyncio.wait([asyncio.wrap_future(started), self._ended], return_when=asyncio.FIRST_COMPLETED)
+        except asyncio.CancelledError:
+            self.stop()
+            raise
+        if self._ended.done():
+            await self._ended
+        return self
+
+    async def __aexit__(self, *failure: object) -> None:
+        """Shuts down like stop(), and waits for that."""
+        self.stop()
+        await self._ended
+
+    def _run(self, on_started: Callable[[], None]) -> None:
         node = {"node_group": self._group, "node_id": self._node_id or f"{socket.gethostname()[:100]}-{os.getpid()}"}
         types = list(self._runners.by_type)
         with contextlib.ExitStack() as opened:
             reactor, pool = self._open(node, opened)
+            on_started()
             session = Session(reactor, Exchange(self._client, node), pool, {**self._offer, "types": types})
             slots = f"{self._size} {'processes' if self._forks else 'threads'}"
             # SIGTERM comes twice if a service manager signals all processes, and a wrapper forwards it too.
@@ -144,7 +184,8 @@ class Worker:
                 self.stop()
             forker = opened.enter_context(contextlib.closing(Forker(partial(serve_slot, self._runners, task_of))))
             reactor = opened.enter_context(contextlib.closing(Reactor()))
-            return reactor, Pool(self._size, partial(ProcessSlot, forker, Lane(reactor), reactor), self._stop_wait)
+            new_process = partial(ProcessSlot, forker, Lane(reactor), reactor)
+            return reactor, Pool(self._size, new_process, self._stop_wait, self._max_jobs)
         self._runners.start()
         opened.callback(self._runners.stop)
         reactor = opened.enter_context(contextlib.closing(Reactor()))

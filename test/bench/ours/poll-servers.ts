@@ -8,6 +8,8 @@ import { reachable, serviceOf, startTrackers } from './servers.js';
 export interface PollServers {
   tracker: string;
   gateway: string;
+  /** The gateway's port for JSON. */
+  json: string;
   pages: string;
   stop(): Promise<void>;
 }
@@ -23,11 +25,19 @@ export async function startPollServers(options: Options): Promise<PollServers> {
     await servers.at(-1)?.ready(() => reachable(port));
     return `127.0.0.1:${port}`;
   };
-  const gateway = await serve('job-client', (folder) => ['--trackers', tracker, '--data-dir', folder]);
+  const json = `127.0.0.1:${await lastingPort()}`;
+  const gateway = await serve('job-client', (folder) => [
+    '--trackers',
+    tracker,
+    '--data-dir',
+    folder,
+    '--http-listen',
+    json,
+  ]);
   const pages = await serve('console', () => ['--target', gateway]);
   const stop = async (): Promise<void> => {
     for (const server of servers.toReversed()) await server.stop();
     await trackers.stop();
   };
-  return { tracker, gateway, pages, stop };
+  return { tracker, gateway, json, pages, stop };
 }

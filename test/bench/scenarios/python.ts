@@ -31,7 +31,7 @@ export async function python(options: Options): Promise<Report> {
   const redis = await startRedis({ parent: storeParent(), synced: true });
   const servers = await startPollServers(options);
   const systems: System[] = [
-    { name: 'LTS', program: 'with_lts.py', url: `http://${servers.pages}`, rates: [] },
+    { name: 'LTS', program: 'with_lts.py', url: `http://${servers.json}`, rates: [] },
     { name: 'Celery', program: 'with_celery.py', url: `redis://${redis.host}:${redis.port}`, rates: [] },
   ];
   try {

@@ -1,14 +1,18 @@
-"""The test program of the Python library, as suite.ts specifies it. Its first argument is processes or threads."""
+"""The test program of the Python library, as suite.ts specifies it. Its first argument is processes, threads or app.
 
+With app, the type `obey` is a typed job, and the worker runs on the program's event loop.
+"""
+
+import asyncio
 import json
 import os
 import signal
 import subprocess
 import sys
 import time
-from typing import Any, Callable, NoReturn
+from typing import Any, Callable, NoReturn, Optional
 
-from light_task_scheduler import Client, DoNotRetry, RetryLater, Sleep, Task, Worker
+from light_task_scheduler import App, Client, DoNotRetry, RetryLater, Sleep, Task, Worker, current_job
 
 kind, mode, options = sys.argv[1], sys.argv[2], json.loads(sys.argv[3])
 
@@ -81,9 +85,29 @@ def run(task: Task) -> object:
     return result
 
 
+async def obey(do: str, text: Optional[str] = None, count: int = 0) -> str:
+    job: Any = current_job()
+    note("start", job)
+    result: Any = await asyncio.to_thread(actions[do], job, {"text": text, "count": count})
+    note("done", job)
+    return result or ""
+
+
+async def serve(app: App) -> None:
+    app.job("obey")(obey)
+    worker = app.worker(threads=options["slots"], lease=options["lease"] / 1000, grace=options["grace"] / 1000)
+    worker.runner("echo")(run)
+    stop = asyncio.Event()
+    asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, stop.set)
+    async with worker:
+        await stop.wait()
+
+
 client = Client(options["address"], access=options.get("access"))
 if mode == "submit":
     client.submit(**json.load(sys.stdin.buffer))
+elif kind == "app":
+    asyncio.run(serve(App(client, options["group"])))
 else:
     settings = {kind: options["slots"], "lease": options["lease"] / 1000, "grace": options["grace"] / 1000}
     if kind == "threads":

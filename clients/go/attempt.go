@@ -1,0 +1,124 @@
+package lts
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"light-task-scheduler/lts/ltspb"
+)
+
+// Job is an attempt with its decoded payload.
+type Job[T any] struct {
+	Payload T
+	*Attempt
+}
+
+// Attempt is one attempt of a run. Its methods are safe for concurrent use.
+type Attempt struct {
+	// RunID is the same in all attempts, and so serves as an idempotency key.
+	RunID string
+	// Number counts the attempts from 1.
+	Number int
+	// FencingToken grows with every attempt of the same task.
+	FencingToken int64
+	// ScheduledTime is the time at which the run was first due.
+	ScheduledTime time.Time
+	// Shard is index 0 of 1 for a job without shards.
+	Shard *ltspb.Shard
+	// Signals has the values of the signals that the run had when this attempt began.
+	Signals map[string]string
+	// Fields is the job as it was submitted, with the bounds of its DataPeriod.
+	Fields *ltspb.Job
+	// Logger writes to the client's logger, and from the level INFO also to the log of the run.
+	Logger *slog.Logger
+
+	store func(sequence int64, checkpoint string) error
+
+	mutex                            sync.Mutex
+	saves                            int64
+	progress                         float64
+	checkpoint, result, progressText string
+}
+
+// NewTestJob returns a first attempt for the unit test of a handler. It keeps its checkpoint in memory.
+func NewTestJob[T any](payload T) *Job[T] {
+	task := &ltspb.Task{InstanceId: newID(), Attempt: 1, ScheduledTime: time.Now().UnixMilli(), Job: &ltspb.Job{}}
+	return &Job[T]{payload, newAttempt(task, slog.Default(), func(int64, string) error { return nil })}
+}
+
+func newAttempt(task *ltspb.Task, log *slog.Logger, store func(int64, string) error) *Attempt {
+	return &Attempt{
+		RunID: task.InstanceId, Number: int(task.Attempt), FencingToken: task.FencingToken,
+		ScheduledTime: time.UnixMilli(task.ScheduledTime), Shard: cmp.Or(task.Job.Shard, &ltspb.Shard{Count: 1}),
+		Signals: task.RunState.GetSignals(), Fields: task.Job, Logger: log,
+		store: store, checkpoint: task.RunState.GetCheckpoint(),
+	}
+}
+
+// SetResult sets the result of a success: a string as it is, and any other value as JSON.
+// A value without a JSON form causes only a warning, because the work is done.
+func (a *Attempt) SetResult(value any) {
+	text, ok := value.(string)
+	if !ok {
+		data, err := json.Marshal(value)
+		if text = string(data); err != nil {
+			a.Logger.Warn("lts: the result is left empty", "error", err)
+		}
+	}
+	a.mutex.Lock()
+	defer a.mutex.Unlock()
+	a.result = text
+}
+
+// Result returns the text of the last SetResult.
+func (a *Attempt) Result() string {
+	a.mutex.Lock()
+	defer a.mutex.Unlock()
+	return a.result
+}
+
+// Save stores a checkpoint of at most 64 KiB as JSON. It waits out an outage while the lease holds. It takes no
+// context, so that a handler can still save after it was asked to stop.
+func (a *Attempt) Save(value any) error {
+	data, err := json.Marshal(value)
+	if err != nil {
+		return DoNotRetry(err)
+	}
+	a.mutex.Lock()
+	a.saves++
+	a.checkpoint = string(data)
+	sequence := a.saves
+	a.mutex.Unlock()
+	return a.store(sequence, string(data))
+}
+
+// Checkpoint reads the last saved value of the run into a pointer. Without one, it changes nothing.
+func (a *Attempt) Checkpoint(into any) error {
+	a.mutex.Lock()
+	text := a.checkpoint
+	a.mutex.Unlock()
+	// Behind the second pointer, a []byte is read as JSON too.
+	return decode([]byte(text), &into)
+}
+
+// Progress reports a fraction from 0 to 1.
+func (a *Attempt) Progress(fraction float64, text string) {
+	a.mutex.Lock()
+	defer a.mutex.Unlock()
+	a.progress, a.progressText = 0, sendable(text, 1_024)
+	if fraction > 0 {
+		a.progress = min(fraction, 1)
+	}
+}
+
+// Input returns the result of an earlier step of the workflow, or an error if it was truncated.
+func (a *Attempt) Input(step string) (string, error) {
+	if truncatedKind(a.Fields.Inputs[step]) == "result" {
+		return "", DoNotRetry(fmt.Errorf("the result of step %s was truncated at 64 KiB", step))
+	}
+	return a.Fields.Inputs[step], nil
+}

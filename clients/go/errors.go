@@ -1,0 +1,53 @@
+package lts
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+
+	"light-task-scheduler/lts/ltspb"
+)
+
+// Error is a refusal or a failed call.
+type Error struct {
+	// Reason is stable, such as INVALID_ARGUMENT. It is UNREACHABLE if no gateway has answered.
+	Reason  string
+	Message string
+	// Transient is true if the same call may succeed later. It may also have taken effect.
+	Transient bool
+}
+
+func (e *Error) Error() string { return "lts: " + e.Reason + ": " + e.Message }
+
+// RunError is the error of Client.Wait for a run that has ended in another state than SUCCEEDED.
+type RunError struct{ Instance *ltspb.Instance }
+
+func (e *RunError) Error() string {
+	return fmt.Sprintf("lts: run %s ended %s: %s", e.Instance.InstanceId, e.Instance.State, e.Instance.Message)
+}
+
+var transientCodes = []codes.Code{
+	codes.Unavailable, codes.DeadlineExceeded, codes.ResourceExhausted, codes.Canceled, codes.Internal,
+}
+
+func errorOf(address string, cause error, trailer metadata.MD) *Error {
+	failure, reason := status.Convert(cause), trailer.Get("lts-reason")
+	if len(reason) == 0 {
+		return &Error{"UNREACHABLE", "no gateway answers at " + address + ": " + failure.Message(), true}
+	}
+	return &Error{reason[0], failure.Message(), slices.Contains(transientCodes, failure.Code()) || reason[0] == "STALE_EPOCH"}
+}
+
+func isTransient(err error) bool {
+	failure, ok := errors.AsType[*Error](err)
+	return ok && failure.Transient
+}
+
+func hasReason(err error, reason string) bool {
+	failure, ok := errors.AsType[*Error](err)
+	return ok && failure.Reason == reason
+}

@@ -1,0 +1,212 @@
+package lts
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"light-task-scheduler/lts/ltspb"
+)
+
+const (
+	// pollWait is short, because a shutdown waits for the open poll: a dropped reply would lose its tasks.
+	pollWait = 2 * time.Second
+	// gatherTime lets short jobs that began together share the call for their ends.
+	gatherTime = 2 * time.Millisecond
+	// maxCallBytes is well below what nginx accepts by default.
+	maxCallBytes    = 400_000
+	maxItems        = 1_000
+	maxWaitingLines = 20_000
+	maxLogTries     = 5
+)
+
+// lane is one kind of exchange. Each has at most one open call, so log lines never cost a lease or a result.
+type lane struct {
+	isBusy   bool
+	failures int
+	readyAt  time.Time
+}
+
+func (l *lane) isReady() bool { return !l.isBusy && time.Now().After(l.readyAt) }
+
+// room returns the size of the next call. It shrinks after failures, in case a proxy refuses large requests.
+func (l *lane) room() int { return maxCallBytes >> (2 * l.failures) }
+
+type heldLine struct {
+	held *heldAttempt
+	line *ltspb.LogLine
+}
+
+// exchange begins a call. settle gets an answer for each item, which is nil if the item must be sent again.
+func (s *session) exchange(l *lane, request *ltspb.ExchangeTasksRequest, settle func([]*ltspb.ExchangeAnswer, error)) {
+	request.NodeGroup, request.NodeId = s.group, s.NodeID
+	items, asked := len(request.Ends)+len(request.Extends), int(request.Poll.GetMaxTasks())
+	sentAt, timeout, wait := time.Now(), callTimeout, pollWait
+	if items > 0 {
+		// A gateway that hangs must leave time to reach another within the lease.
+		timeout, wait = min(s.Lease/3, callTimeout), 0
+	}
+	l.isBusy, s.asked = true, s.asked+asked
+	go func() {
+		var reply ltspb.ExchangeTasksResponse
+		err := s.client.try(s.ctx, timeout, "/lts.v1.TaskService/ExchangeTasks", request, &reply)
+		answers := make([]*ltspb.ExchangeAnswer, items)
+		copy(answers, slices.Concat(reply.Ends, reply.Extends))
+		for i, answer := range answers {
+			if answer.GetError().GetRetryable() {
+				answers[i], err = nil, errors.New(answer.Error.Message)
+			}
+		}
+		s.post(func() {
+			failures := l.failures
+			*l, s.asked = lane{}, s.asked-asked
+			if err != nil {
+				l.failures, l.readyAt = failures+1, time.Now().Add(min(retryPause(failures), s.Lease/10))
+			}
+			if failures > 0 && err != nil {
+				s.warn(err)
+			}
+			settle(answers, err)
+			for _, task := range reply.Tasks {
+				// A late reply may have used up a part of its leases.
+				s.begin(task, sentAt.Add(min(time.Since(sentAt), wait)))
+			}
+		})
+	}()
+}
+
+// poll asks for the free slots, and for those that the ends of the same call free. It is nil without any.
+func (s *session) poll(ends int) *ltspb.TakeTasksRequest {
+	free := s.Slots - len(s.running) - len(s.ended) - s.asked + ends
+	if free <= 0 || s.isClosing() {
+		return nil
+	}
+	poll := proto.CloneOf(s.offer)
+	poll.MaxTasks = int32(min(free, 100))
+	return poll
+}
+
+func (s *session) sendPoll() {
+	if !s.polls.isReady() {
+		return
+	}
+	if poll := s.poll(0); poll != nil {
+		s.exchange(&s.polls, &ltspb.ExchangeTasksRequest{Poll: poll}, func(_ []*ltspb.ExchangeAnswer, err error) {
+			if err != nil && !isTransient(err) {
+				s.refusal = err
+				s.close()
+			}
+		})
+	}
+}
+
+func (s *session) sendEnds() {
+	if !s.ends.isReady() || len(s.running) > 0 && time.Now().Before(s.gatherUntil) {
+		return
+	}
+	var sent []*heldAttempt
+	request, size := &ltspb.ExchangeTasksRequest{}, 0
+	for _, h := range s.ended {
+		awaitsLines := h.unsentLines > 0 && s.logs.failures == 0 && time.Since(h.renewedAt) < s.Lease/3
+		if !awaitsLines && size <= max(s.ends.room(), 4_096) && len(sent) < maxItems {
+			sent, request.Ends, size = append(sent, h), append(request.Ends, h.end), size+proto.Size(h.end)
+		}
+	}
+	if len(sent) == 0 {
+		return
+	}
+	if s.ends.failures == 0 {
+		request.Poll = s.poll(len(sent))
+	}
+	s.exchange(&s.ends, request, func(answers []*ltspb.ExchangeAnswer, _ error) {
+		s.ended = slices.DeleteFunc(s.ended, func(h *heldAttempt) bool { return slices.Contains(sent, h) })
+		for i, h := range sent {
+			if answer := answers[i]; answer == nil {
+				h.wasSent, s.ended = true, append(s.ended, h)
+			} else if answer.Error != nil || answer.WasOver && !h.wasSent {
+				h.log.Error("lts: the result does not count", "answer", answer.String())
+			}
+		}
+		s.gatherUntil = time.Now().Add(gatherTime)
+		time.AfterFunc(gatherTime, func() { s.post(func() {}) })
+	})
+}
+
+func (h *heldAttempt) extension() *ltspb.ExtendTaskRequest {
+	return &ltspb.ExtendTaskRequest{InstanceId: h.task.InstanceId, Attempt: h.task.Attempt, FencingToken: h.task.FencingToken}
+}
+
+func (s *session) sendExtensions() {
+	var sent []*heldAttempt
+	request, size, now := &ltspb.ExchangeTasksRequest{}, 0, time.Now()
+	for h := range s.running {
+		isDue := now.Sub(h.renewedAt) > min(s.Lease/5, 2*time.Second)
+		if s.extensions.isReady() && isDue && size < maxCallBytes && len(sent) < maxItems {
+			item := h.extension()
+			h.attempt.mutex.Lock()
+			item.Progress, item.Text = h.attempt.progress, h.attempt.progressText
+			h.attempt.mutex.Unlock()
+			sent, request.Extends, size = append(sent, h), append(request.Extends, item), size+proto.Size(item)
+		}
+	}
+	if len(sent) == 0 {
+		return
+	}
+	s.exchange(&s.extensions, request, func(answers []*ltspb.ExchangeAnswer, _ error) {
+		for i, h := range sent {
+			switch answer := answers[i]; {
+			case answer == nil:
+				continue
+			case answer.Error != nil, answer.Stop == ltspb.StopReason_STOP_REASON_OVER:
+				h.dropLease(ErrLeaseLost)
+			case answer.Stop == ltspb.StopReason_STOP_REASON_CANCELLED:
+				h.stop(ErrCancelled)
+			case answer.Stop == ltspb.StopReason_STOP_REASON_TIMEOUT:
+				h.stop(ErrTimeout)
+			}
+			h.renewedAt = now
+		}
+	})
+}
+
+func (s *session) queueLine(h *heldAttempt, line *ltspb.LogLine) {
+	if len(s.lines) < maxWaitingLines {
+		h.unsentLines++
+		s.lines = append(s.lines, heldLine{h, line})
+	} else if !h.hasDroppedLines {
+		h.hasDroppedLines = true
+		h.log.Warn("lts: lines of the run's log are dropped, because too many wait")
+	}
+}
+
+func (s *session) sendLogs() {
+	if len(s.lines) == 0 || !s.logs.isReady() {
+		return
+	}
+	request, items, count := &ltspb.ExchangeTasksRequest{}, map[*heldAttempt]*ltspb.ExtendTaskRequest{}, 0
+	for size := 0; count < min(len(s.lines), maxItems) && size <= s.logs.room(); count++ {
+		h, line := s.lines[count].held, s.lines[count].line
+		if items[h] == nil {
+			items[h] = h.extension()
+			request.Extends = append(request.Extends, items[h])
+		}
+		items[h].Logs, size = append(items[h].Logs, line), size+proto.Size(line)
+	}
+	s.exchange(&s.logs, request, func(_ []*ltspb.ExchangeAnswer, err error) {
+		if err != nil {
+			if s.logs.failures < maxLogTries {
+				return
+			}
+			if s.isClosing() {
+				count = len(s.lines)
+			}
+			s.log.Warn("lts: lines of the runs' logs are dropped", "count", count, "error", err)
+		}
+		for _, each := range s.lines[:count] {
+			each.held.unsentLines--
+		}
+		s.lines = slices.Delete(s.lines, 0, count)
+	})
+}

@@ -1,0 +1,136 @@
+package lts
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"light-task-scheduler/lts/ltspb"
+)
+
+// heldAttempt is the worker's record of an attempt, from its lease to its stored end.
+type heldAttempt struct {
+	task    *ltspb.Task
+	attempt *Attempt
+	log     *slog.Logger
+	timeout time.Duration
+	// ctx is the handler's context, which stop ends. dropLease also ends its saves.
+	ctx                  context.Context
+	stop, dropLease      context.CancelCauseFunc
+	renewedAt, stoppedAt time.Time
+	isReported, wasSent  bool
+	hasDroppedLines      bool
+	unsentLines          int
+	end                  *ltspb.EndTaskRequest
+}
+
+func (s *session) begin(task *ltspb.Task, leasedAt time.Time) {
+	name := cmp.Or(task.Job.Type, "default")
+	h := &heldAttempt{task: task, renewedAt: leasedAt, timeout: time.Duration(task.Job.ExecutionTimeout) * time.Millisecond}
+	h.log = s.log.With("run", task.InstanceId, "attempt", task.Attempt, "type", name)
+	var lease context.Context
+	lease, h.dropLease = context.WithCancelCause(withTrace(s.ctx, task.Job))
+	h.ctx, h.stop = context.WithCancelCause(lease)
+	if s.isClosing() || s.isLeaseOver(h) {
+		outcome := ltspb.AttemptOutcome_ATTEMPT_OUTCOME_INTERRUPTED
+		s.finish(h, &ltspb.EndTaskRequest{Outcome: outcome, NotBegun: true, Message: "the worker could not begin it"})
+		return
+	}
+	release := func() {}
+	if h.timeout > 0 {
+		h.ctx, release = context.WithTimeoutCause(h.ctx, h.timeout, ErrTimeout)
+	}
+	toRun := runLog{send: func(line *ltspb.LogLine) { s.post(func() { s.queueLine(h, line) }) }}
+	save := func(sequence int64, value string) error { return s.save(lease, task, sequence, value) }
+	h.attempt = newAttempt(task, slog.New(slog.NewMultiHandler(h.log.Handler(), toRun)), save)
+	s.running[h] = true
+	go func() {
+		end := failure(errors.New("the handler has called runtime.Goexit"), nil)
+		defer s.post(func() {
+			s.finish(h, end)
+			release()
+		})
+		// The methods of the handler's error may panic too.
+		if err := recovering(func() error { end = h.perform(s.handlers[name]); return nil }); err != nil {
+			end = h.failed(err)
+		}
+	}()
+}
+
+func (h *heldAttempt) perform(handler Handler) *ltspb.EndTaskRequest {
+	for step, input := range h.task.Job.Inputs {
+		if kind := truncatedKind(input); kind != "" {
+			h.attempt.Logger.Warn(fmt.Sprintf("lts: the %s of step %s in the inputs was truncated at 64 KiB", kind, step))
+		}
+	}
+	if err := handler(h.ctx, h.attempt); err != nil {
+		return h.failed(err)
+	}
+	if stop := context.Cause(h.ctx); stop != nil {
+		h.attempt.Logger.Warn("lts: the handler has returned nil after the end of its context, which is a success; "+
+			"return ctx.Err() for unfinished work", "cause", stop)
+	}
+	return &ltspb.EndTaskRequest{Outcome: ltspb.AttemptOutcome_ATTEMPT_OUTCOME_SUCCESS, Message: h.attempt.Result()}
+}
+
+func (h *heldAttempt) failed(err error) *ltspb.EndTaskRequest {
+	end := failure(err, context.Cause(h.ctx))
+	if end.Delay == 0 {
+		h.log.Warn("lts: the attempt has not succeeded", "error", sendable(end.Message, maxTextBytes))
+	}
+	return end
+}
+
+func (s *session) save(lease context.Context, task *ltspb.Task, sequence int64, value string) error {
+	request := &ltspb.SaveCheckpointRequest{
+		NodeGroup: s.group, InstanceId: task.InstanceId, FencingToken: task.FencingToken, Sequence: sequence, Value: value,
+	}
+	for {
+		err := s.client.call(lease, "/lts.v1.JobService/SaveCheckpoint", request, &ltspb.SaveCheckpointResponse{})
+		if !isTransient(err) || lease.Err() != nil {
+			return err
+		}
+	}
+}
+
+// isLeaseOver is true a little early, so that the handler has stopped before the next attempt begins.
+func (s *session) isLeaseOver(h *heldAttempt) bool {
+	return time.Since(h.renewedAt) > s.Lease-min(s.Lease/5, 5*time.Second)
+}
+
+func (s *session) supervise(h *heldAttempt) {
+	if s.isLeaseOver(h) {
+		h.dropLease(ErrLeaseLost)
+	} else if s.isClosing() && time.Now().After(s.graceUntil) {
+		h.stop(ErrShutdown)
+	}
+	stop := context.Cause(h.ctx)
+	if stop == nil {
+		return
+	}
+	h.stoppedAt = cmp.Or(h.stoppedAt, time.Now())
+	if time.Since(h.stoppedAt) > 5*time.Second && !h.isReported {
+		h.isReported = true
+		h.log.Warn("lts: the handler still runs 5 s after the end of its context", "cause", stop)
+	}
+	// At a shutdown, the job must not go to another worker before this process has ended.
+	if stop != ErrShutdown && time.Since(h.stoppedAt) > cmp.Or(s.StopWait, max(h.timeout, time.Minute)) {
+		s.finish(h, h.failed(errors.New("the handler ignores its context, and may still be running")))
+	}
+}
+
+// finish records the first end of an attempt.
+func (s *session) finish(h *heldAttempt, end *ltspb.EndTaskRequest) {
+	if h.end != nil {
+		return
+	}
+	end.InstanceId, end.Attempt, end.FencingToken = h.task.InstanceId, h.task.Attempt, h.task.FencingToken
+	end.Message = sendable(end.Message, maxTextBytes)
+	h.end = end
+	h.dropLease(nil)
+	delete(s.running, h)
+	s.ended = append(s.ended, h)
+}

@@ -1,0 +1,71 @@
+package lts
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"light-task-scheduler/lts/ltspb"
+)
+
+// JobType defines a job once, for its submitters and its workers. The payload T travels as JSON, or unchanged if it
+// is []byte.
+type JobType[T any] struct {
+	group, name string
+	defaults    []Option
+}
+
+// Define returns the job type of this name in a group of workers.
+func Define[T any](group, name string, defaults ...Option) JobType[T] {
+	return JobType[T]{group, name, defaults}
+}
+
+// Submit returns once the job is durable. After a transient Error the job may run: only one with a RequestID is safe
+// to submit again.
+func (t JobType[T]) Submit(ctx context.Context, c *Client, payload T, options ...Option) (Run, error) {
+	job, err := t.job(payload, options)
+	if err != nil {
+		return Run{}, err
+	}
+	return c.submit(ctx, job)
+}
+
+// Schedule declares a schedule for Client.Apply. It needs the option Cron or Every.
+func (t JobType[T]) Schedule(taskID string, payload T, options ...Option) Schedule {
+	job, err := t.job(payload, options)
+	job.TaskId = taskID
+	return Schedule{job, err}
+}
+
+// Handle registers the handler of this type, before Worker.Run. Returning nil is a success, and an error or a panic
+// uses a retry. Handle panics if the type has a handler already, or belongs to another group than the worker.
+func (t JobType[T]) Handle(w *Worker, handler func(context.Context, *Job[T]) error) {
+	if t.group != w.group {
+		panic(fmt.Sprintf("lts: type %q belongs to group %q, but the worker to %q", t.name, t.group, w.group))
+	}
+	if w.handlers[t.name] != nil {
+		panic(fmt.Sprintf("lts: type %q has a handler already", t.name))
+	}
+	w.handlers[t.name] = func(ctx context.Context, attempt *Attempt) error {
+		job := &Job[T]{Attempt: attempt}
+		if err := decode(attempt.Fields.Payload, &job.Payload); err != nil {
+			return DoNotRetry(fmt.Errorf("the payload does not fit %T: %w", job.Payload, err))
+		}
+		return handler(ctx, job)
+	}
+}
+
+func (t JobType[T]) job(payload T, options []Option) (job *ltspb.Job, err error) {
+	job = &ltspb.Job{NodeGroup: t.group, Type: t.name}
+	if raw, ok := any(&payload).(*[]byte); ok {
+		job.Payload = *raw
+	} else {
+		job.ContentType = "application/json"
+		job.Payload, err = json.Marshal(&payload)
+	}
+	for _, option := range slices.Concat(t.defaults, options) {
+		option(job)
+	}
+	return job, err
+}

@@ -1,0 +1,82 @@
+package lts
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"time"
+
+	"light-task-scheduler/lts/ltspb"
+)
+
+// The reasons why the context of a handler ends, as context.Cause returns them.
+var (
+	ErrCancelled = errors.New("the run was cancelled")
+	ErrTimeout   = errors.New("the attempt has timed out")
+	ErrLeaseLost = errors.New("the lease was not renewed")
+	ErrShutdown  = errors.New("the worker shuts down")
+)
+
+const maxDelay = 366 * 24 * time.Hour
+
+type outcomeError struct {
+	error
+	outcome ltspb.AttemptOutcome
+	delay   time.Duration
+}
+
+func (e *outcomeError) Unwrap() error { return e.error }
+
+// DoNotRetry wraps an error so that the run fails without a retry. It returns nil for nil.
+func DoNotRetry(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &outcomeError{err, ltspb.AttemptOutcome_ATTEMPT_OUTCOME_FAILED, 0}
+}
+
+// RetryAfter returns an error that uses a retry after the delay. The cause may be nil.
+func RetryAfter(delay time.Duration, cause error) error {
+	cause = cmp.Or(cause, errors.New("asked to run again later"))
+	return &outcomeError{cause, ltspb.AttemptOutcome_ATTEMPT_OUTCOME_LATER, max(delay, 1)}
+}
+
+// Sleep returns an error that begins the run again after the delay or at a new signal, without using a retry.
+func Sleep(delay time.Duration) error {
+	return &outcomeError{errors.New("asked to sleep"), ltspb.AttemptOutcome_ATTEMPT_OUTCOME_SLEEPS, max(delay, 1)}
+}
+
+// failure returns the end for a handler's error. A stop takes precedence, because it has probably caused the error.
+func failure(err, stop error) *ltspb.EndTaskRequest {
+	end := &ltspb.EndTaskRequest{
+		Outcome:  ltspb.AttemptOutcome_ATTEMPT_OUTCOME_EXCEPTION,
+		EndCause: ltspb.EndCause_END_CAUSE_ORDINARY.Enum(),
+		Message:  fmt.Sprint(err),
+	}
+	switch stop {
+	case nil:
+		if chosen, ok := errors.AsType[*outcomeError](err); ok {
+			end.Outcome, end.Delay = chosen.outcome, milliseconds(min(chosen.delay, maxDelay))
+		}
+		return end
+	case ErrTimeout:
+		end.EndCause = ltspb.EndCause_END_CAUSE_TIMED_OUT.Enum()
+	case ErrCancelled:
+		end.Outcome = ltspb.AttemptOutcome_ATTEMPT_OUTCOME_CANCELLED
+	default:
+		end.Outcome = ltspb.AttemptOutcome_ATTEMPT_OUTCOME_INTERRUPTED
+	}
+	end.Message = stop.Error() + ": " + end.Message
+	return end
+}
+
+// recovering calls code of the application, and turns its panic into an error.
+func recovering(call func() error) (err error) {
+	defer func() {
+		if value := recover(); value != nil {
+			err = fmt.Errorf("panic: %v\n%s", value, debug.Stack())
+		}
+	}()
+	return call()
+}

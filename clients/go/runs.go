@@ -1,0 +1,90 @@
+package lts
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"light-task-scheduler/lts/ltspb"
+)
+
+// Run names a submitted job. Run{ID: id} is enough for one that a tracker has.
+type Run struct {
+	ID string
+	// Duplicate is true if the job was ignored because of its TaskID. ID then names the run that was there first.
+	Duplicate bool
+
+	group, requestID string
+	isInFailStore    bool
+}
+
+func (c *Client) submit(ctx context.Context, job *ltspb.Job) (Run, error) {
+	job.InstanceId = cmp.Or(job.InstanceId, newID())
+	job.SameTypeOnly = job.SameTypeOnly || !job.ReplaceOnExist
+	job.WarnOtherType = !job.SameTypeOnly
+	injectTrace(ctx, job)
+	run := Run{ID: job.InstanceId, group: job.NodeGroup, requestID: job.GetRequestId()}
+	var reply ltspb.SubmitJobResponse
+	if err := c.call(ctx, "/lts.v1.JobService/SubmitJob", &ltspb.SubmitJobRequest{Job: job}, &reply); err != nil {
+		return run, err
+	}
+	result := reply.GetResult()
+	if result.GetMessage() != "" {
+		c.log.WarnContext(ctx, "lts: "+result.Message, "run", result.InstanceId)
+	}
+	if result.GetOutcome() == ltspb.SubmitOutcome_SUBMIT_OUTCOME_DUPLICATE_IGNORED {
+		return Run{ID: result.ExistingInstanceId, Duplicate: true, group: run.group}, nil
+	}
+	run.ID = result.GetInstanceId()
+	run.isInFailStore = result.GetOutcome() == ltspb.SubmitOutcome_SUBMIT_OUTCOME_STORED_LOCALLY
+	return run, nil
+}
+
+// Get returns a run in any state.
+func (c *Client) Get(ctx context.Context, run Run) (*ltspb.Instance, error) {
+	return c.get(ctx, run, 0)
+}
+
+func (c *Client) get(ctx context.Context, run Run, waitMs int32) (*ltspb.Instance, error) {
+	request := &ltspb.GetInstanceRequest{
+		InstanceId: run.ID, NodeGroup: run.group, RequestId: run.requestID, Wait: waitMs, WithoutPayload: waitMs > 0,
+	}
+	var reply ltspb.GetInstanceResponse
+	err := c.call(ctx, "/lts.v1.AdminService/GetInstance", request, &reply)
+	return reply.Instance, err
+}
+
+// Wait waits for the end of a run, also through outages, and returns a RunError unless it has succeeded.
+// The result may be nil, a *string for the text, or any other pointer for its JSON.
+func (c *Client) Wait(ctx context.Context, run Run, result any) error {
+	for ctx.Err() == nil {
+		instance, err := c.get(ctx, run, 2_000)
+		switch {
+		case isTransient(err), run.isInFailStore && hasReason(err, "INSTANCE_NOT_FOUND"):
+			pause(ctx, 500*time.Millisecond)
+		case err != nil:
+			return err
+		case instance.GetState() == ltspb.InstanceState_INSTANCE_STATE_SUCCEEDED:
+			if instance.Truncated && result != nil {
+				return fmt.Errorf("lts: run %s has succeeded, but its result was truncated at 64 KiB", run.ID)
+			}
+			if text, ok := result.(*string); ok {
+				*text = instance.Message
+				return nil
+			}
+			return decode([]byte(instance.Message), result)
+		case instance.GetEndedAt() > 0:
+			return &RunError{instance}
+		}
+	}
+	return ctx.Err()
+}
+
+// Cancel cancels a run. The outcome tells whether it had ended before.
+func (c *Client) Cancel(ctx context.Context, run Run) (ltspb.CancelOutcome, error) {
+	request := &ltspb.CancelJobRequest{InstanceId: run.ID, NodeGroup: run.group, RequestId: run.requestID}
+	var reply ltspb.CancelJobResponse
+	err := c.call(ctx, "/lts.v1.JobService/CancelJob", request, &reply)
+	return reply.Outcome, err
+}

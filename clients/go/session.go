@@ -1,0 +1,100 @@
+package lts
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"light-task-scheduler/lts/ltspb"
+)
+
+// session is one call of Worker.Run. The goroutine of run owns all its state, and others post events to it.
+type session struct {
+	WorkerOptions
+	warner
+	client   *Client
+	group    string
+	handlers map[string]Handler
+	offer    *ltspb.TakeTasksRequest
+	// ctx ends when run returns.
+	ctx    context.Context
+	cancel context.CancelFunc
+	events chan func()
+
+	running map[*heldAttempt]bool
+	// ended has the attempts whose end is not stored yet. They keep their slots, so that none pile up.
+	ended []*heldAttempt
+	lines []heldLine
+	// asked is the number of tasks that open calls may bring.
+	asked                         int
+	polls, ends, extensions, logs lane
+	gatherUntil                   time.Time
+	// graceUntil is zero until the shutdown.
+	graceUntil time.Time
+	refusal    error
+}
+
+func newSession(ctx context.Context, w *Worker, handlers map[string]Handler, offer *ltspb.TakeTasksRequest) *session {
+	s := &session{
+		WorkerOptions: w.options, warner: warner{log: w.client.log}, client: w.client, group: w.group,
+		handlers: handlers, offer: offer, events: make(chan func(), 1_024), running: map[*heldAttempt]bool{},
+	}
+	s.ctx, s.cancel = context.WithCancel(context.WithoutCancel(ctx))
+	return s
+}
+
+func (s *session) run(stop <-chan struct{}) error {
+	defer s.cancel()
+	ticks := time.Tick(50 * time.Millisecond)
+	for !s.isClosing() || len(s.running)+len(s.ended)+len(s.lines)+s.asked > 0 {
+		s.sendEnds()
+		s.sendPoll()
+		s.sendLogs()
+		select {
+		case event := <-s.events:
+			event()
+			for range len(s.events) {
+				(<-s.events)()
+			}
+		case <-stop:
+			stop = nil
+			s.close()
+		case <-ticks:
+			if s.isClosing() && time.Since(s.graceUntil) > cmp.Or(s.StopWait, time.Minute)+pollWait {
+				return errors.Join(s.refusal, s.leftBehind())
+			}
+			for held := range s.running {
+				s.supervise(held)
+			}
+			s.sendExtensions()
+		}
+	}
+	return s.refusal
+}
+
+func (s *session) post(event func()) {
+	select {
+	case s.events <- event:
+	case <-s.ctx.Done():
+	}
+}
+
+func (s *session) isClosing() bool { return !s.graceUntil.IsZero() }
+
+func (s *session) close() {
+	if !s.isClosing() {
+		s.graceUntil = time.Now().Add(max(s.Grace, 0))
+	}
+}
+
+func (s *session) leftBehind() (err error) {
+	for held := range s.running {
+		err = errors.Join(err, fmt.Errorf("lts: the handler of run %s ignores its context", held.task.InstanceId))
+	}
+	for _, held := range s.ended {
+		err = errors.Join(err, fmt.Errorf("lts: the result of run %s is lost, so it may run again", held.task.InstanceId))
+	}
+	return err
+}

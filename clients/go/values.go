@@ -1,0 +1,67 @@
+package lts
+
+import (
+	"bytes"
+	"crypto/rand"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+)
+
+// maxTextBytes is above the tracker's limit, so that the tracker marks a text as truncated.
+const maxTextBytes = 70_000
+
+var cutMark = regexp.MustCompile(`(\((error )?of (?:\d+ bytes|unknown size)\))?… \[truncated]$`)
+
+// decode reads JSON. Numbers in untyped members keep all their digits.
+func decode(data []byte, into any) error {
+	if raw, ok := into.(*[]byte); ok {
+		*raw = data
+		return nil
+	}
+	if len(data) == 0 || into == nil {
+		return nil
+	}
+	// A Decoder alone would accept text after the value.
+	if !json.Valid(data) {
+		return json.Unmarshal(data, into)
+	}
+	decoder := json.NewDecoder(bytes.NewReader(data))
+	decoder.UseNumber()
+	return decoder.Decode(into)
+}
+
+// sendable returns the start of a text as valid UTF-8, which protobuf requires.
+func sendable(text string, maxBytes int) string {
+	return strings.ToValidUTF8(text[:min(len(text), maxBytes)], "\uFFFD")
+}
+
+// truncatedKind returns "result" or "error" for an input that the scheduler has truncated, and otherwise "".
+func truncatedKind(text string) string {
+	mark := cutMark.FindStringSubmatch(text[max(0, len(text)-64):])
+	// A short text without a size in its mark was shortened by its author.
+	if mark == nil || mark[1] == "" && len(text) < 64<<10-3 {
+		return ""
+	}
+	if mark[2] != "" {
+		return "error"
+	}
+	return "result"
+}
+
+// milliseconds rounds up, because 0 means no limit.
+func milliseconds(length time.Duration) int64 {
+	return length.Milliseconds() + int64(min(max(length%time.Millisecond, 0), 1))
+}
+
+// newID returns a UUIDv7.
+func newID() string {
+	var id [16]byte
+	binary.BigEndian.PutUint64(id[:], uint64(time.Now().UnixMilli())<<16)
+	rand.Read(id[6:])
+	id[6], id[8] = id[6]&0x0f|0x70, id[8]&0x3f|0x80
+	return fmt.Sprintf("%x-%x-%x-%x-%x", id[:4], id[4:6], id[6:8], id[8:10], id[10:])
+}

@@ -1,0 +1,105 @@
+"""The typed jobs and schedules of an application."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import threading
+from collections.abc import Coroutine, Iterator
+from typing import TYPE_CHECKING, Any, Callable, Protocol, overload
+
+from .._client import Client
+from .._task import Task
+from .._threads import off_loop
+from .._values import Json
+from .._worker import Worker
+from .context import job_scope
+from .feedback import Receiver
+from .job import Arguments, Job, Result
+from .options import JobOptions, fields_of
+from .recording import RecordingClient
+from .schedules import apply_schedules
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+
+class _JobDecorator(Protocol):
+    @overload
+    def __call__(  # type: ignore[misc]
+        self, function: Callable[Arguments, Coroutine[Any, Any, Result]]
+    ) -> Job[Arguments, Coroutine[Any, Any, Result], Result]:
+        ...
+
+    @overload
+    def __call__(self, function: Callable[Arguments, Result]) -> Job[Arguments, Result, Result]:
+        ...
+
+
+class App:
+    """The jobs of one group. Submitters and workers import the same object."""
+
+    def __init__(self, client: Client, group: str) -> None:
+        self.client, self.group = client, group
+        self._runners: dict[str, Callable[[Task], object]] = {}
+        self._schedules: list[Json] = []
+
+    def job(self, job_type: str, **options: Unpack[JobOptions]) -> _JobDecorator:
+        """Registers a function, which may be async. Its return is a success, and an exception uses a retry."""
+        if not isinstance(job_type, str) or job_type in self._runners:
+            raise ValueError('give each job a type of its own, as in @app.job("mail")')
+        fields = {"node_group": self.group, "type": job_type, **fields_of(options)}
+        if "cron" in options or "every" in options:
+            raise TypeError('declare a schedule after its job, as in job.using(cron="0 3 * * *").schedule()')
+
+        def register(function: Any) -> Any:
+            job: Any = Job(self, function, fields)
+            self._runners[job_type] = job._perform
+            return job
+
+        return register
+
+    def worker(self, **options: Any) -> Worker:
+        """Returns a Worker with these options, for the jobs that are registered when it starts."""
+        worker = Worker(self.client, self.group, **options)
+        worker._runners.by_type.maps.append(self._runners)
+        worker.around(job_scope)
+        return worker
+
+    def apply(self, owner: str, revision: int) -> Json:
+        """Makes the declared schedules the only ones of this owner. Returns `changes` and `superseded`.
+
+        The revision starts at 1 and grows with each deployment. A lower one changes nothing.
+        """
+        return apply_schedules(self.client, owner, revision, self._schedules)
+
+    async def aapply(self, owner: str, revision: int) -> Json:
+        return await off_loop(lambda: self.apply(owner, revision))
+
+    def receive(self, group: str, handler: Callable[[Json], object], stop: threading.Event | None = None) -> None:
+        """Handles the results of jobs with `result_to=group` until `stop`, or on the main thread SIGTERM or SIGINT.
+
+        A result is acknowledged after its handler has returned. Two receivers of a group may get the same results.
+        """
+        Receiver(self.client, group, handler, stop or threading.Event(), None).run()
+
+    async def areceive(self, group: str, handler: Callable[[Json], object]) -> None:
+        """Like `receive`, with an async handler on the caller's loop. A cancel ends it after the running handler."""
+        stop = threading.Event()
+        ended = off_loop(Receiver(self.client, group, handler, stop, asyncio.get_running_loop()).run)
+        try:
+            await asyncio.shield(ended)
+        finally:
+            stop.set()
+            await ended
+
+    @contextlib.contextmanager
+    def testing(self, *, attempt: int = 1, checkpoint: object = None) -> Iterator[list[Json]]:
+        """Records submitted jobs instead of sending them, and gives direct calls a `current_job()`."""
+        real, recorder = self.client, RecordingClient()
+        self.client = recorder
+        try:
+            with job_scope(recorder.new_task(self.group, attempt, checkpoint)):
+                yield recorder.jobs
+        finally:
+            self.client = real

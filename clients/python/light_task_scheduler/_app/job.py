@@ -1,0 +1,124 @@
+"""A typed job, and its submitted runs."""
+
+from __future__ import annotations
+
+import copy
+import functools
+import math
+import time
+import typing
+import warnings
+from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, cast
+
+from .._awaiting import resolve
+from .._client import Client
+from .._errors import DoNotRetry
+from .._jobs import is_schedule
+from .._own_tasks import package_of
+from .._task import Task
+from .._threads import off_loop
+from .._values import Json
+from .context import trace_fields
+from .options import JobOptions, fields_of
+from .signature import JobSignature
+
+if TYPE_CHECKING:
+    from typing_extensions import ParamSpec, Unpack
+
+    from .app import App
+else:
+    # Python 3.9 has no ParamSpec.
+    ParamSpec = getattr(typing, "ParamSpec", TypeVar)
+
+Arguments = ParamSpec("Arguments")
+Result = TypeVar("Result")
+#: The value of a direct call: the result, or a coroutine with it.
+Returned = TypeVar("Returned")
+
+
+class Run(Generic[Result]):
+    """A submitted job."""
+
+    def __init__(self, client: Client, reply: Json, signature: JobSignature) -> None:
+        self._client, self._signature = client, signature
+        #: Whether the job was ignored because of its task_id. This is then the run that was there first.
+        self.is_duplicate: bool = reply["outcome"] == "SUBMIT_OUTCOME_DUPLICATE_IGNORED"
+        self.instance_id: str = reply["existing_instance_id" if self.is_duplicate else "instance_id"]
+
+    def result(self, timeout: float | None = None) -> Result:
+        """Waits for the return value. Raises JobFailed, or TimeoutError after so many seconds."""
+        run = self._client.wait(self.instance_id, timeout)
+        if run.get("truncated"):
+            raise ValueError(f"run {self.instance_id} has succeeded, but its result was truncated at 64 KiB")
+        return cast(Result, self._signature.read_result(run["message"]))
+
+    async def aresult(self, timeout: float | None = None) -> Result:
+        until = math.inf if timeout is None else time.monotonic() + timeout
+        while True:
+            try:
+                # The waits are short, so that no thread stays after a cancel.
+                return await off_loop(lambda: self.result(min(1.5, until - time.monotonic())))
+            except TimeoutError:
+                if time.monotonic() >= until:
+                    raise TimeoutError(f"run {self.instance_id} has not ended within {timeout} s") from None
+
+    def cancel(self) -> Json:
+        return self._client.cancel(self.instance_id)
+
+    async def acancel(self) -> Json:
+        return await off_loop(self.cancel)
+
+
+class Job(Generic[Arguments, Returned, Result]):
+    """A function that `App.job` has registered. Calling it runs it in place."""
+
+    def __init__(self, app: App, function: Callable[Arguments, Returned], fields: Json) -> None:
+        functools.update_wrapper(self, function)
+        self._app, self._function, self._fields, self._signature = app, function, fields, JobSignature(function)
+
+    def __call__(self, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> Returned:
+        return self._function(*args, **kwargs)
+
+    def using(self, **options: Unpack[JobOptions]) -> Job[Arguments, Returned, Result]:
+        """Returns a copy with further options."""
+        job = copy.copy(self)
+        job._fields = {**self._fields, **fields_of(options)}
+        return job
+
+    def submit(self, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> Run[Result]:
+        """Returns once the job is durable. Raises TypeError for arguments that do not fit their annotations."""
+        return self._send(self._with_payload(args, kwargs))
+
+    async def asubmit(self, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> Run[Result]:
+        """Like `submit`, without blocking the event loop. The job may be stored although the call is cancelled."""
+        return await off_loop(functools.partial(self._send, self._with_payload(args, kwargs)))
+
+    def schedule(self, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> None:
+        """Declares a schedule for `App.apply`, by the option `cron` or `every`. Its task_id defaults to the type."""
+        if not is_schedule(self._fields):
+            raise TypeError('a schedule needs its times, as in job.using(cron="0 3 * * *").schedule()')
+        self._app._schedules.append({"task_id": self._fields["type"], **self._with_payload(args, kwargs)})
+
+    def _with_payload(self, args: Any, kwargs: Any) -> Json:
+        payload = self._signature.write_arguments(args, kwargs)
+        return {**self._fields, "payload": payload, "content_type": "application/json"}
+
+    def _send(self, job: Json) -> Run[Result]:
+        guard = "warn_other_type" if job.get("replace_on_exist") else "same_type_only"
+        reply = self._app.client.submit(**{guard: True, **({} if "trace_parent" in job else trace_fields()), **job})
+        if "message" in reply:
+            warnings.warn(reply["message"], stacklevel=3)
+        return Run(self._app.client, reply, self._signature)
+
+    def _perform(self, task: Task) -> object:
+        try:
+            arguments = self._signature.read_arguments(task.payload)
+        except (TypeError, ValueError) as error:
+            raise DoNotRetry(f"the payload does not fit {self._fields['type']}: {error}") from error
+        return self._signature.write_result(call_job(task, self._function, (), arguments))
+
+
+def call_job(task: Task, function: Callable[..., object], args: Any, kwargs: Json) -> object:
+    """Calls and awaits a function whose normal return is a success."""
+    task._link.return_counts, task._link.runner_package = True, package_of(function)
+    return resolve(function(*args, **kwargs), task._link)

@@ -1,0 +1,52 @@
+"""The options of typed jobs, and their fields in the contract."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from datetime import datetime, timedelta
+from typing import Any, TypedDict
+
+from .._values import Json
+
+
+class JobOptions(TypedDict, total=False):
+    """Durations are a timedelta or a text such as "30s". `fields` takes any other field of a job."""
+
+    retries: int
+    retry_delay: str | timedelta
+    timeout: str | timedelta
+    delay: str | timedelta
+    at: datetime
+    priority: int
+    task_id: str
+    request_id: str
+    limit_key: str
+    shards: int
+    result_to: str
+    cron: str
+    time_zone: str
+    every: str | timedelta
+    fields: Mapping[str, Any]
+
+
+_FIELD_NAMES = dict(
+    retries="max_retry_times", timeout="execution_timeout", at="trigger_time", cron="cron_expression",
+    every="repeat_interval",
+)  # fmt: skip
+
+
+def fields_of(options: Mapping[str, Any]) -> Json:
+    fields: Json = {}
+    for name, value in options.items():
+        if name not in JobOptions.__annotations__:
+            raise TypeError(f"{name} is no option; use fields= or one of {', '.join(JobOptions.__annotations__)}")
+        if name in ("retry_delay", "timeout", "delay", "every") and not isinstance(value, (str, timedelta)):
+            raise TypeError(f'{name} is {value!r}; give a timedelta or a text such as "30s"')
+        compound = {
+            "retry_delay": {"retry_policy": {"delay": value}},
+            "shards": {"sharding": {"count": value}},
+            "result_to": {"need_feedback": True, "submit_node_group": value},
+            "fields": value,
+        }
+        fields.update(compound.get(name, {_FIELD_NAMES.get(name, name): value}))
+    return fields

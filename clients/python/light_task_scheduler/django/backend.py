@@ -1,0 +1,156 @@
+"""The backend for django.tasks. A queue is a group, and the import path of a task is its type."""
+
+from __future__ import annotations
+
+import base64
+import json
+import re
+import traceback
+from datetime import datetime
+from functools import partial
+from typing import Any
+
+from django.conf import settings
+from django.tasks import TaskContext, TaskResult, TaskResultStatus
+from django.tasks.backends.base import BaseTaskBackend
+from django.tasks.base import TaskError
+from django.tasks.exceptions import TaskResultDoesNotExist
+from django.tasks.signals import task_enqueued, task_finished, task_started
+from django.utils import timezone
+from django.utils.json import normalize_json
+from django.utils.module_loading import autodiscover_modules
+
+from .. import Client, DoNotRetry, LtsError, Sleep, Task
+from .._app.context import trace_fields
+from .._app.job import call_job
+from .._app.options import fields_of
+from .._threads import off_loop
+from .._values import Json
+
+#: The tasks that this process has defined, by import path. No path from a job is ever imported.
+known_tasks: Json = {}
+_DEFAULT_PRIORITY = 100
+
+
+class Backend(BaseTaskBackend):
+    """OPTIONS has CLIENT, the arguments of Client, and JOB, the JobOptions of all tasks."""
+
+    supports_defer = supports_async_task = supports_get_result = supports_priority = True
+
+    def __init__(self, alias: str, params: Json) -> None:
+        super().__init__(alias, params)
+        if unknown := set(self.options) - {"CLIENT", "JOB"}:
+            raise ValueError(f"OPTIONS takes only CLIENT and JOB, not {', '.join(sorted(unknown))}")
+        self.client, self._fields = Client(**self.options.get("CLIENT", {})), fields_of(self.options.get("JOB", {}))
+
+    def validate_task(self, task: Any) -> None:
+        super().validate_task(task)
+        known_tasks.setdefault(task.module_path, task)
+
+    def enqueue(self, task: Any, args: Any, kwargs: Json) -> Any:
+        result = self._submit(self._job(task, args, kwargs))
+        task_enqueued.send(type(self), task_result=result)
+        return result
+
+    async def aenqueue(self, task: Any, args: Any, kwargs: Json) -> Any:
+        result = await off_loop(partial(self._submit, self._job(task, args, kwargs)))
+        await task_enqueued.asend(type(self), task_result=result)
+        return result
+
+    def get_result(self, result_id: str) -> Any:
+        try:
+            run = self.client.get(str(result_id))
+        except LtsError as error:
+            if error.reason in ("INSTANCE_NOT_FOUND", "INVALID_ARGUMENT"):
+                raise TaskResultDoesNotExist(result_id) from error
+            raise
+        job, name = run["job"], {"instance_id": run["instance_id"]}
+        if job.get("type") not in known_tasks:
+            autodiscover_modules("tasks")
+        if job.get("type") not in known_tasks:
+            raise TaskResultDoesNotExist(result_id)
+        attempts = self.client.call("AdminService/ListAttempts", name).get("attempts", [])
+        starts = [_time(each.get("assigned_at")) for each in attempts] or [None]
+        result = self._result(run["instance_id"], job, json.loads(base64.b64decode(job.get("payload", "")) or "{}"))
+        _update(result, enqueued_at=_time(run["created_at"]), started_at=starts[0], last_attempted_at=starts[-1])
+        _update(result, status=_status(run), finished_at=_time(run.get("ended_at")))
+        result.worker_ids.extend(each.get("task_tracker", "") for each in attempts)
+        failures = ("ATTEMPT_OUTCOME_EXCEPTION", "ATTEMPT_OUTCOME_FAILED", "ATTEMPT_OUTCOME_LOST")
+        result.errors.extend(_error(each.get("message", "")) for each in attempts if each.get("outcome") in failures)
+        if result.status == TaskResultStatus.SUCCESSFUL:
+            text = run.get("message", "null")
+            _update(result, _return_value=text if run.get("truncated") else json.loads(text))
+        return result
+
+    def perform(self, attempt: Task) -> object:
+        """The runner of all tasks. task_finished is sent only if no retry follows."""
+        result, now = self._result(attempt.instance_id, attempt.job, attempt.json() or {}), timezone.now()
+        # Django counts attempts by this list.
+        result.worker_ids.extend([""] * (attempt.attempt - 1) + [attempt._node_id])
+        _update(result, status=TaskResultStatus.RUNNING, started_at=now, last_attempted_at=now)
+        task_started.send_robust(type(self), task_result=result)
+        context = [TaskContext(task_result=result)] if result.task.takes_context else []
+        try:
+            value = call_job(attempt, result.task.func, context + result.args, result.kwargs)
+        except BaseException as error:
+            stop = attempt._link.stop_reason if attempt._link.saw_stop else ""
+            uses_retry = stop in ("", "TIMEOUT") and not isinstance(error, Sleep)
+            if isinstance(error, DoNotRetry) or stop == "CANCELLED" or uses_retry and not attempt._has_retry:
+                result.errors.append(_error(f"{type(error).__name__}: {error}\n{traceback.format_exc()}"))
+                self._finish(result, status=TaskResultStatus.FAILED)
+            raise
+        self._finish(result, status=TaskResultStatus.SUCCESSFUL, _return_value=value)
+        return json.dumps(value, ensure_ascii=False) if isinstance(value, str) else value
+
+    def _finish(self, result: Any, **fields: object) -> None:
+        _update(result, finished_at=timezone.now(), **fields)
+        task_finished.send_robust(type(self), task_result=result)
+
+    def _job(self, task: Any, args: Any, kwargs: Json) -> Json:
+        self.validate_task(task)
+        job = {**trace_fields(), **self._fields, "node_group": task.queue_name, "type": task.module_path}
+        job["priority"] = _DEFAULT_PRIORITY - int(task.priority)
+        if task.run_after:
+            job["trigger_time"] = round(task.run_after.timestamp() * 1000)
+        return {**job, "payload_json": normalize_json({"args": args, "kwargs": kwargs})}
+
+    def _submit(self, job: Json) -> Any:
+        result = self._result(self.client.submit(**job)["instance_id"], job, job["payload_json"])
+        _update(result, enqueued_at=timezone.now())
+        return result
+
+    def _result(self, run_id: str, job: Json, payload: Json) -> Any:
+        task = known_tasks[job["type"]].using(
+            backend=self.alias, queue_name=job["node_group"].removeprefix(f"{self.client._namespace}:"),
+            priority=max(-100, min(_DEFAULT_PRIORITY - job.get("priority", _DEFAULT_PRIORITY), 100)),
+            run_after=_time(job.get("trigger_time")),
+        )  # fmt: skip
+        return TaskResult(
+            task=task, id=run_id, status=TaskResultStatus.READY, backend=self.alias, errors=[], worker_ids=[],
+            args=payload.get("args", []), kwargs=payload.get("kwargs", {}),
+            enqueued_at=None, started_at=None, last_attempted_at=None, finished_at=None,
+        )  # fmt: skip
+
+
+def _update(result: object, **fields: object) -> None:
+    """Sets fields of a TaskResult, which is frozen."""
+    for name, value in fields.items():
+        object.__setattr__(result, name, value)
+
+
+def _time(milliseconds: str | int | None) -> datetime | None:
+    zone = timezone.get_fixed_timezone(0) if settings.USE_TZ else None
+    return datetime.fromtimestamp(int(milliseconds) / 1000, zone) if milliseconds else None
+
+
+def _status(run: Json) -> Any:
+    state = run["state"].removeprefix("INSTANCE_STATE_")
+    if "ended_at" in run:
+        return TaskResultStatus.SUCCESSFUL if state == "SUCCEEDED" else TaskResultStatus.FAILED
+    return TaskResultStatus.READY if state in ("WAITING", "READY") else TaskResultStatus.RUNNING
+
+
+def _error(message: str) -> Any:
+    """The message of an exception begins with the name of its class, and its traceback ends with the full path."""
+    paths = re.findall(rf"\n((?:\w+\.)*{re.escape(message.partition(':')[0][:200])})[:\n]", message) or ["Exception"]
+    return TaskError(exception_class_path=paths[-1] if "." in paths[-1] else f"builtins.{paths[-1]}", traceback=message)

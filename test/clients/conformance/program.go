@@ -1,0 +1,129 @@
+// The test program of the Go module, as suite.ts specifies it.
+package main
+
+import (
+	"context"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+	"time"
+
+	"light-task-scheduler/lts"
+)
+
+var options struct {
+	Address, Group, Effects, Access string
+	Slots                           int
+	Lease, Grace                    time.Duration
+}
+
+type action struct {
+	Do, Text string
+	Count    int
+}
+
+func check(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+func note(event string, attempt *lts.Attempt) {
+	file, err := os.OpenFile(options.Effects, os.O_APPEND|os.O_WRONLY, 0)
+	check(err)
+	defer file.Close()
+	fmt.Fprintln(file, event, attempt.Fields.TaskId, attempt.Number)
+}
+
+func hold(ctx context.Context, attempt *lts.Attempt) (string, error) {
+	for ; ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
+		if _, err := os.Stat(options.Effects + "." + attempt.Fields.TaskId); err == nil {
+			return "released", nil
+		}
+		note("tick", attempt)
+	}
+	return "", ctx.Err()
+}
+
+func obey(ctx context.Context, job *lts.Job[action]) (string, error) {
+	switch text := job.Payload.Text; job.Payload.Do {
+	case "return":
+		return text, nil
+	case "throw":
+		return "", errors.New(strings.Repeat(text, job.Payload.Count))
+	case "fail":
+		return "", fmt.Errorf("wrapped: %w", lts.DoNotRetry(errors.New(text)))
+	case "later":
+		if job.Number == 1 {
+			return "", lts.RetryAfter(time.Millisecond, nil)
+		}
+		return "again", nil
+	case "save":
+		var saved string
+		if check(job.Checkpoint(&saved)); saved != "" {
+			return saved, nil
+		}
+		check(job.Save(text))
+		return "", lts.Sleep(time.Millisecond)
+	case "input":
+		return job.Input(text)
+	case "period":
+		period := job.Fields.DataPeriod
+		return fmt.Sprintf("%d %d %s", period.From, period.Until, period.Date), nil
+	case "log":
+		for number := range job.Payload.Count {
+			job.Logger.Info(fmt.Sprintf("%d %s", number, text))
+		}
+		job.Progress(0.5, "")
+	case "block":
+		ctx = context.Background()
+	case "crash":
+		panic("crash")
+	}
+	return hold(ctx, job.Attempt)
+}
+
+func main() {
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	defer stop()
+	check(json.Unmarshal([]byte(os.Args[2]), &options))
+	client, err := lts.NewClient(options.Address, lts.ClientOptions{Access: options.Access})
+	check(err)
+	echo := lts.Define[[]byte](options.Group, "echo")
+	if os.Args[1] == "submit" {
+		var job map[string]string
+		check(json.NewDecoder(os.Stdin).Decode(&job))
+		_, err := echo.Submit(ctx, client, []byte(job["payload"]), lts.TaskID(job["task_id"]))
+		check(err)
+		return
+	}
+	worker := lts.NewWorker(client, options.Group, lts.WorkerOptions{
+		Slots: options.Slots, Lease: options.Lease * time.Millisecond, Grace: max(options.Grace, 1) * time.Millisecond,
+	})
+	worker.Use(func(next lts.Handler) lts.Handler {
+		return func(ctx context.Context, attempt *lts.Attempt) error {
+			note("start", attempt)
+			err := next(ctx, attempt)
+			if err == nil {
+				note("done", attempt)
+			}
+			return err
+		}
+	})
+	echo.Handle(worker, func(_ context.Context, job *lts.Job[[]byte]) error {
+		job.SetResult(hex.EncodeToString(job.Payload))
+		return nil
+	})
+	lts.Define[action](options.Group, "obey").Handle(worker, func(ctx context.Context, job *lts.Job[action]) error {
+		result, err := obey(ctx, job)
+		job.SetResult(result)
+		return err
+	})
+	check(worker.Run(ctx))
+}

@@ -1,0 +1,57 @@
+// System parts: go.
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { packageRoot } from '../../../shared/package-root.js';
+import { version } from '../../../shared/version.js';
+import { Suite } from '../../kinds/suite.js';
+import { eventually } from '../../kit/eventually.js';
+import { go, goFolder } from '../../kit/go.js';
+import { lastingPort } from '../../kit/ports.js';
+import { describeConformance } from '../conformance/suite.js';
+import { Program } from '../programs.js';
+
+const suite = new Suite();
+const programSource = join(packageRoot, 'test/clients/conformance/program.go');
+const testSource = join(packageRoot, 'test/clients/go/module_test.go');
+const [program, tests] = [join(suite.folder, 'program'), join(suite.folder, 'tests')];
+const env = { GORACE: 'halt_on_error=1' };
+
+// All commands have -race, so that they share the compiled packages.
+beforeAll(async () => {
+  await suite.start('sqlite');
+  await go('mod', 'download').catch(() => go('mod', 'download'));
+  await go('build', '-race', '-o', program, programSource);
+  await go('test', '-race', '-vet=off', '-c', '-o', tests, testSource);
+}, 1_200_000);
+afterAll(() => suite.stop());
+
+it('the Go module passes go vet and gofmt, marks its stubs, and has the version and licence of the package', async () => {
+  for (const target of ['./...', programSource, testSource]) await go('vet', '-race', target);
+  const gofmt = join((await go('env', 'GOROOT')).trim(), 'bin/gofmt');
+  expect(await new Program(gofmt, ['-l', goFolder, join(packageRoot, 'test')]).result()).toBe('');
+  const read = (name: string): string => readFileSync(join(goFolder, name), 'utf8');
+  for (const name of readdirSync(join(goFolder, 'ltspb')))
+    expect(read(`ltspb/${name}`)).toMatch(/^\/\/ Code generated .* DO NOT EDIT\.$/m);
+  expect(read('doc.go')).toContain(`Version = "${version}"`);
+  expect(read('LICENSE')).toBe(read('../../LICENSE'));
+}, 900_000);
+
+it('the Go module passes its own tests under the race detector', async () => {
+  const servers = { GATEWAY: suite.address, CLOSED: `127.0.0.1:${await lastingPort()}` };
+  const output = await new Program(tests, ['-test.parallel=16', '-test.timeout=280s'], { ...env, ...servers }).result();
+  expect(output).toContain('the handler still runs 5 s after the end of its context');
+  const logOf = async (task_id: string): Promise<string[]> =>
+    (await suite.client.logs({ task_id, node_group: 'TestNilAfterCancel' })).map(({ text }) => text);
+  expect(await logOf('plain')).toEqual(['begun a=1 g.b=2']);
+  expect(await logOf('cancelled')).toContainEqual(expect.stringContaining('returned nil after the end of its context'));
+  await eventually(async () => !(await suite.lts('feedback', 'list', '--json')).includes('TestReceive'));
+});
+
+describeConformance({
+  name: 'Go',
+  program: () => [program],
+  env,
+  transport: 'grpc',
+  abilities: ['outcomes', 'checkpoints', 'inputs', 'logs', 'periods', 'tls', 'submit', 'slots', 'grace', 'abandons'],
+});

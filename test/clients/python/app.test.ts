@@ -1,0 +1,252 @@
+// System parts: python.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { packageRoot } from '../../../shared/package-root.js';
+import { stateOf, Suite } from '../../kinds/suite.js';
+import { eventually } from '../../kit/eventually.js';
+import { systemPart } from '../../kit/system-parts.js';
+import { exampleOf, Program, pythonFolder } from '../programs.js';
+
+const suite = new Suite();
+beforeAll(() => suite.start('sqlite', { hasConsole: true }));
+afterAll(() => suite.stop());
+
+const head = `
+import socket, threading
+from light_task_scheduler import *
+from shop import *
+def fails(call):
+    try: call()
+    except Exception as error: return f'{type(error).__name__}: {error}'
+`;
+
+function start(group: string, args: string[], library = pythonFolder): Program {
+  const PYTHONPATH = [library, join(packageRoot, 'test/clients/python'), suite.folder].join(':');
+  const env = { PYTHONPATH, URL: suite.consoleUrl, GROUP: group };
+  return new Program(systemPart('python'), ['-S', '-B', '-u', ...args], env);
+}
+const script = (group: string, code: string): Program => start(group, ['-c', head + code]);
+const command = (group: string, words: string): Program =>
+  start(group, ['-m', 'light_task_scheduler', ...words.split(' ')]);
+const lines = async (group: string, code: string): Promise<string[]> =>
+  (await script(group, code).result()).trimEnd().split('\n');
+const having = (...texts: string[]): unknown[] => texts.map((text) => expect.stringContaining(text));
+
+describe('typed jobs in Python', () => {
+  it('run the examples of the guide, also with the single file', async () => {
+    writeFileSync(join(suite.folder, 'jobs.py'), exampleOf('jobs.py', suite.consoleUrl));
+    const worker = command('', 'jobs:app --processes 4');
+    for (const library of [pythonFolder, join(packageRoot, 'dist/python')]) {
+      const code = exampleOf('test_jobs.py', '') + exampleOf('send.py', '');
+      expect(await start('', ['-c', code], library).result()).toBe('sent order 7 to 2 people\n');
+    }
+    worker.child.kill('SIGTERM');
+    expect(await worker.result()).not.toContain('WARNING');
+  });
+
+  it('return each supported type as it was given, and refuse the nearest wrong value', async () => {
+    const code = `
+import enum, pathlib, uuid, datetime as dt
+from typing import *
+Colour = enum.Enum('Colour', dict(RED='red'))
+Point = TypedDict('Point', dict(x=int))
+@dataclass
+class Taxed(Line): tax: int
+now = datetime.now(dt.timezone.utc)
+cases = [(int, 7, True), (int, 2**70, '7'), (float, 1, '1'), (bool, False, 0), (str, 'null', 7), (Optional[str], '7', 7),
+  (Optional[int], None, 1.5), (Literal['a'], 'a', 'b'), (Colour, Colour.RED, 'blue'), (set[int], {1}, 'a'), (Point, dict(x=1), {}),
+  (tuple[int, str], (1, 'a'), (1,)), (tuple[int, ...], (1, 2), (1, 'a')), (dict[int, Decimal], {1: Decimal('0.10')}, {'a': 1}),
+  (datetime, now, 7), (dt.date, now.date(), now), (dt.time, dt.time(9, 30), 'noon'), (uuid.UUID, uuid.uuid4(), 'a'),
+  (dt.timedelta, dt.timedelta(minutes=5), 300), (dt.timedelta, -dt.timedelta(days=2, microseconds=1), 'P'), (Decimal, 7, True),
+  (dt.timedelta, dt.timedelta(), ''), (pathlib.Path, pathlib.Path('a/b'), 7), (NewType('Id', int), 7, 'a'), (Any, [{}], object()),
+  (Union[Line, Taxed], Taxed(Decimal(1), now, 19), dict(total=1))]
+def job_of(number, hint):
+    def same(value: hint) -> hint: return value
+    return app.job(f'same{number}')(same)
+jobs = [job_of(number, case[0]) for number, case in enumerate(cases)]
+threading.Thread(target=app.worker().run, daemon=True).start()
+for job, (hint, right, wrong) in zip(jobs, cases):
+    assert job.submit(right).result() == right, hint
+    assert str(fails(lambda: job.submit(wrong))).startswith('TypeError'), hint
+for call in (lambda: copy.submit([Line('x', now)]), lambda: copy.submit(), lambda: copy.using(delay=3600),
+             lambda: copy.using(retrys=1), lambda: app.job('a')(lambda *rest: 1), lambda: app.job('pid'), pid.schedule,
+             lambda: app.job('b', cron='0 3 * * *'), lambda: app.worker(max_jobs_per_process=1)):
+    print(fails(call))`;
+    expect(await lines('types', code)).toEqual(
+      having(
+        "lines[0].total is 'x'",
+        "'lines'",
+        'give a timedelta',
+        'retrys is no option',
+        '*rest',
+        'a type of its own',
+        'needs its times',
+        'after its job',
+        'needs processes',
+      ),
+    );
+  });
+
+  it('read the payloads of other languages, and fail a wrong one without a retry', async () => {
+    command('foreign', 'shop:app');
+    const work = { node_group: 'foreign', type: 'copy', max_retry_times: 3 };
+    const payload = '{"lines":[{"total":12345678901234567890.10,"at":"2026-03-01T08:00:00.12Z"}],"newer":1}';
+    const run = await suite.run('right', { ...work, payload });
+    expect(run.message).toBe('[{"total":"12345678901234567890.10","at":"2026-03-01T08:00:00.120000Z"}]');
+    expect(await suite.lts('job', 'logs', run.instance_id)).toContain('copies 1 lines');
+    const wrong = await suite.run('wrong', { ...work, payload: '{"lines":7}' });
+    expect([stateOf(wrong), wrong.attempt, wrong.message]).toEqual(['FAILED', 1, ...having('lines is 7')]);
+  });
+
+  it('succeed by a return, also after a stop, whose check raises', async () => {
+    command('stops', 'shop:app');
+    const code = `
+raised, caught, awaited = cancels.submit(False), cancels.submit(True), acancels.submit()
+print(fails(raised.result)); print(caught.result(), awaited.result())
+with app.testing(attempt=2, checkpoint=[[1]]):
+    job = current_job()
+    print(hasattr(job, 'stopped'), job.attempt, type(job.checkpoint[0]), job.save(5), job.checkpoint)
+print(fails(current_job))`;
+    expect(await lines('stops', code)).toEqual(
+      having('INSTANCE_STATE_CANCELLED', 'finished finished', "False 2 <class 'list'> None 5", 'no job runs here'),
+    );
+  });
+
+  it('take their options, and pass their trace on', async () => {
+    const trace = `00-${'7'.repeat(32)}-${'8'.repeat(16)}-01`;
+    const code = `
+shards = []
+shard = app.job('shard', shards=3)(lambda: shards.append(current_job().shard.index))
+parent = app.job('parent', fields=dict(trace_parent='${trace}'))(lambda: later.submit().instance_id)
+later = pid.using(task_id='t', delay='1h', priority=3, retries=2, retry_delay='5s', timeout='1m', limit_key='k')
+threading.Thread(target=app.worker(shards=True).run, daemon=True).start()
+first, second = parent.submit().result(), later.submit()
+print(second.is_duplicate, second.instance_id == first, fails(lambda: double.using(task_id='t').submit(1)))
+app.client.wait(shard.submit().instance_id)
+print(sorted(shards))`;
+    expect(await lines('options', code)).toEqual(having('True True LtsError: INVALID_ARGUMENT', '[0, 1, 2]'));
+    expect((await suite.client.get({ task_id: 't', node_group: 'options' })).job).toMatchObject({
+      priority: 3,
+      max_retry_times: 2,
+      retry_policy: { delay: 5_000 },
+      execution_timeout: 60_000,
+      limit_key: 'k',
+      trace_parent: trace,
+    });
+  });
+
+  it('declare schedules, which a newer revision prunes and an older one leaves', async () => {
+    const code = `
+def apply(revision, group, namespace=''):
+    app = App(Client(os.environ['URL'], namespace=namespace), group)
+    app.job(group)(lambda days: None).using(cron='0 3 * * *').schedule(7)
+    applied = app.apply('shop', revision)
+    print(applied['superseded'], *(each['node_group'] + each['outcome'][18:] for each in applied['changes']))
+apply(2, 'a'); apply(1, 'b'); apply(9, 'b', 'test'); apply(2, 'a'); apply(3, 'b')`;
+    expect(await lines('', code)).toEqual([
+      'False a_CREATED',
+      'True',
+      'False test:b_CREATED',
+      'False a_UNCHANGED',
+      'False b_CREATED a_DELETED',
+    ]);
+    writeFileSync(
+      join(suite.folder, 'timed.py'),
+      `${head}app.job('tick')(lambda n: print('tick', n)).using(every='1s').schedule(7)`,
+    );
+    const worker = command('timed', 'timed:app --processes 1 --owner timed --revision 1');
+    await eventually(() => worker.output.split('tick 7').length > 2);
+    expect(worker.output).not.toContain('WARNING');
+    await expect(command('timed', 'timed:pid').result()).rejects.toThrow('must be an App');
+  });
+
+  it('acknowledge a result only after its handler has returned, and hold up none behind a failed one', async () => {
+    command('results', 'shop:app');
+    const dies = `
+for run in [double.using(result_to='py').submit(n) for n in range(40)]: run.result()
+app.receive('py', lambda result: os._exit(0))`;
+    await script('results', dies).result();
+    const code = `
+logging.disable()
+seen, done, stop = set(), [], threading.Event()
+def handle(result):
+    seen.add(result['message'])
+    assert len(seen) == 40
+    done.append(int(result['message']))
+    if len(done) == 40: stop.set()
+app.receive('py', handle, stop)
+print(sorted(done) == list(range(0, 80, 2)), app.client.call('AdminService/ListFeedback', dict(submit_node_group='py')))`;
+    expect(await lines('results', code)).toEqual(['True {}']);
+  });
+});
+
+describe('async code in Python', () => {
+  it('keeps its loop and executor while submits hang', async () => {
+    const code = `
+async def main():
+    silent = socket.create_server(('127.0.0.1', 0))
+    app.client = Client(f'http://127.0.0.1:{silent.getsockname()[1]}', timeout=3600)
+    calls = [asyncio.create_task(each) for _ in range(20) for each in (pid.asubmit(), app.client.asubmit(node_group='a'))]
+    held = await asyncio.to_thread(lambda: [silent.accept() for _ in calls])
+    print(len(held), any(each.done() for each in calls))
+asyncio.run(main())`;
+    expect(await lines('hangs', code)).toEqual(['40 False']);
+  });
+
+  it('shares its loop with jobs, hooks and receivers, and gives a job back at the exit', async () => {
+    const code = `
+async def main():
+    loop, notes = asyncio.get_running_loop(), asyncio.Queue()
+    async def note(*_): notes.put_nowait(asyncio.get_running_loop() is loop)
+    worker = app.worker(grace=0)
+    worker.on_start(note)
+    @app.job('waits', result_to='loop')
+    async def waits() -> int:
+        if not current_job().checkpoint:
+            await current_job().asave(7)
+            await note()
+            await asyncio.sleep(600)
+        return current_job().checkpoint
+    async with worker:
+        run = await waits.asubmit()
+        print(notes.get_nowait(), await notes.get(), loop.get_task_factory())
+    print(app.client.get(run.instance_id)['state'], *await asyncio.gather(run.aresult(0.1), return_exceptions=True))
+    receiver = asyncio.create_task(app.areceive('loop', note))
+    async with worker:
+        print(await run.aresult(), await notes.get(), await notes.get())
+    receiver.cancel()
+    await asyncio.wait([receiver])
+    print(await app.client.acall('AdminService/ListFeedback', dict(submit_node_group='loop')), await (await pid.asubmit()).acancel())
+asyncio.run(main())`;
+    expect(await lines('loop', code)).toEqual([
+      'True True None',
+      expect.stringMatching(/READY .* not ended within 0.1 s/),
+      '7 True True',
+      expect.stringMatching(/^{} .*CANCEL_OUTCOME_CANCELLED/),
+    ]);
+  });
+
+  it('learns of a refused worker', async () => {
+    const program = script(
+      'no group',
+      `
+async def main():
+    async with app.worker(): await asyncio.to_thread(input)
+asyncio.run(main())`,
+    );
+    await program.says('the worker of group no group has ended');
+    program.child.stdin?.write('\n');
+    await expect(program.result()).rejects.toThrow('LtsError: INVALID_ARGUMENT');
+  });
+});
+
+it('a Python worker replaces each process after its number of jobs, with its hooks', async () => {
+  const module = `${head}worker = app.worker(processes=1, max_jobs_per_process=2)
+worker.on_stop(lambda: print('stops', os.getpid()))`;
+  writeFileSync(join(suite.folder, 'recycled.py'), module);
+  const worker = command('recycled', 'recycled:worker');
+  const pids = await lines('recycled', 'for run in [pid.submit() for _ in range(6)]: print(run.result())');
+  expect(pids.map((each) => pids.indexOf(each))).toEqual([0, 0, 2, 2, 4, 4]);
+  await worker.says(`stops ${pids[0]}`);
+});
