@@ -14,6 +14,7 @@ export { joinMetrics } from '../../shared/metrics/scrape.js';
 export { type CancelledJobs, type Instance, JobClient, type ResultOptions, type SubmittedJob } from './job-client.js';
 export type { JobClientOptions } from './options.js';
 export type { JobFilter, JobName, JobRetry, RunErasure, RunName, RunRetry } from './jobs/check-requests.js';
+export type { MessageOptions } from './jobs/messages.js';
 export type { Attempt, Explanation, GroupCounts, LogLine } from './jobs/read-runs.js';
 export type { TypedJob } from '../../shared/job/library/typed-job.js';
 export type { GroupLimitChange, KeyFilter, KeyLimitChange } from './limits/limits.js';

@@ -1,4 +1,5 @@
 import { checkCallerFolder } from '../../shared/access/access-folder.js';
+import { Messages } from './jobs/messages.js';
 import { watchFolder } from '../../shared/access/access-warnings.js';
 import { randomBytes } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
@@ -98,6 +99,8 @@ export class JobClient {
   readonly calendars: Calendars;
   /** Sets the limits of groups and keys. */
   readonly limits: Limits;
+  /** Sends messages to durable runs. */
+  readonly messages: Messages = new Messages(() => this.#open);
   /** Lists the steps of workflow runs, changes running ones, and decides about approvals. */
   readonly workflows: Workflows;
   readonly #deps: ClientDeps;

@@ -25,7 +25,9 @@ export { durable } from './durable/durable.js';
 export {
   type AsJson,
   type DurableContext,
+  type ReceivedMessage,
   type ReceivedSignal,
+  type StepSettings,
   type StepContext,
   StepFailed,
   type StepOptions,

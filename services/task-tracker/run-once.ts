@@ -1,4 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { JournalSave } from '../../shared/grpc/generated/lts/v1/JournalSave.js';
+import type { Journal } from '../../shared/workflow/journal.js';
+import { type JournalChunk, wholeJournal } from '../../shared/workflow/journal-chunks.js';
 import { inCleanContext } from '../../shared/clean-context.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
@@ -97,7 +100,7 @@ export async function runOnce(runners: Runners, job: JobInput, options: RunOnceO
     retryAt: isLate || run.retryAt === 0 ? undefined : new Date(run.retryAt),
     logs: reports.logs,
     progress: reports.progress,
-    checkpoint: calls.checkpoint === '' ? undefined : JSON.parse(calls.checkpoint),
+    checkpoint: await calls.checkpoint(),
     parts: [...calls.parts.values()],
   };
 }
@@ -165,14 +168,15 @@ type ListedPart = Record<'instance_id' | 'state' | 'message', string> & {
 
 /** Answers the calls of a run in the place of a tracker. Each part has ended as soon as it is added. */
 class RecordedCalls extends OwnerCalls {
-  checkpoint: string;
+  #checkpoint: string;
+  readonly #chunks: Partial<JournalChunk>[] = [];
   readonly parts = new Map<string, DecodedJob>();
   readonly #run: Run;
   readonly #results: readonly unknown[];
 
   constructor(run: Run, results: readonly unknown[]) {
     super('', systemClock);
-    this.checkpoint = run.facts.state?.checkpoint ?? '';
+    this.#checkpoint = run.facts.state?.checkpoint ?? '';
     this.#run = run;
     this.#results = results;
   }
@@ -185,7 +189,11 @@ class RecordedCalls extends OwnerCalls {
     signal.throwIfAborted();
     const { value = '', jobs = [] } = request as { value?: string; jobs?: Buffer[] };
     if (name === 'JobService/RestKey' && !this.#run.job.limitKey) throw noKeyToRest(this.#run.facts.instanceId);
-    if (name === 'JobService/SaveCheckpoint') this.checkpoint = value;
+    if (name === 'JobService/SaveCheckpoint') this.#checkpoint = value;
+    for (const save of (request as { saves?: JournalSave[] }).saves ?? []) {
+      this.#checkpoint = save.value || this.#checkpoint;
+      this.#chunks.push(...(save.chunks ?? []));
+    }
     if (
       name === 'AdminService/GetInstance' &&
       (request as { instance_id?: string }).instance_id === this.#run.facts.instanceId
@@ -193,7 +201,19 @@ class RecordedCalls extends OwnerCalls {
       return { instance: this.#ownInstance() } as ResponseOf<Name>;
     if (name === 'JobService/ReadBatch') return this.#batch(request as ReadBatchRequest) as ResponseOf<Name>;
     const instances = name === 'AdminService/ListInstances' ? this.#list(request as ListInstancesRequest) : [];
-    return { results: jobs.map((bytes) => this.#add(bytes)), instances, next_page_token: '' } as ResponseOf<Name>;
+    return {
+      results: jobs.map((bytes) => this.#add(bytes)),
+      instances,
+      answers: [{}],
+      messages: [],
+      next_page_token: '',
+    } as ResponseOf<Name>;
+  }
+
+  /** A journal comes whole, so that a further `runOnce` can take it. */
+  async checkpoint(): Promise<unknown> {
+    const value: unknown = this.#checkpoint === '' ? undefined : JSON.parse(this.#checkpoint);
+    return this.#chunks.length === 0 ? value : wholeJournal(value as Journal, async () => this.#chunks);
   }
 
   /** The attempt stays the current one. */

@@ -31,6 +31,13 @@ const readRow = { roles: ['read'], effect: 'read', route: 'owner' } as const;
 const operateRow = { roles: ['operate'], effect: 'change', route: 'owner' } as const;
 /** The owner refuses a run of another group. */
 const workRow = { roles: ['work'], scope: groupScope, effect: 'upkeep', route: 'owner' } as const;
+const signalRow = {
+  ...operateRow,
+  roles: ['submit', 'operate'],
+  scope: ofRun,
+  target: ['instance_id', 'task_id'],
+} as const;
+const readContentRow = { ...readRow, roles: payloadRoles, scope: { run: 'instance_id' } } as const;
 const submitRow = { scope: 'jobs', effect: 'submit', route: 'both' } as const;
 const changeRunsRow = { ...operateRow, timeoutMs: stepTimeoutMs } as const;
 const changeScheduleRow = { ...operateRow, scope: groupScope, target: ['task_id'] } as const;
@@ -72,12 +79,12 @@ const rows: RpcRows = {
   'JobService/RestKey': workRow,
   'JobService/PlaceShards': workRow,
   'JobService/ReadBatch': workRow,
-  'JobService/SignalJob': {
-    ...operateRow,
-    roles: ['submit', 'operate'],
-    scope: ofRun,
-    target: ['instance_id', 'task_id'],
-  },
+  'JobService/SaveJournals': workRow,
+  'JobService/SaveStream': { ...workRow, route: 'both' },
+  'JobService/ReadJournal': readContentRow,
+  'JobService/SignalJob': signalRow,
+  'JobService/SendMessage': { ...signalRow, idField: 'message_id' },
+  'JobService/ListMessages': readContentRow,
 
   'ScheduleService/GetSchedule': { ...readRow, roles: senderRoles, scope: groupScope },
   'ScheduleService/ListSchedules': {

@@ -221,7 +221,8 @@ function beginLimited(
 
 function streamKindOf(call: IncomingCall): 'streams' | 'waits' {
   const method = rpcAt(call.getPath())?.method;
-  return method === 'WatchEnds' || method === 'WatchResults' ? 'waits' : 'streams';
+  // A worker's saves must not use up the room for work streams.
+  return method === 'WatchEnds' || method === 'WatchResults' || method === 'SaveStream' ? 'waits' : 'streams';
 }
 
 /**

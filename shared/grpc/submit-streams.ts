@@ -11,7 +11,6 @@ import { LtsError } from '../errors/lts-error.js';
 import type { Raw } from './contract.js';
 import type { SubmitStreamRequest__Output } from './generated/lts/v1/SubmitStreamRequest.js';
 import type { SubmitError } from './generated/lts/v1/SubmitError.js';
-import type { SubmitStreamResponse } from './generated/lts/v1/SubmitStreamResponse.js';
 import type { SubmitResult } from './generated/lts/v1/SubmitResult.js';
 import type { Handlers, IncomingCall } from './handlers.js';
 import type { ReceivedOf } from './methods.js';
@@ -21,11 +20,9 @@ import { requireAccepted } from './submit-refusal.js';
 const maxConcurrentBatches = 64;
 
 type Batch = Raw<SubmitStreamRequest__Output>;
-type Call = ServerDuplexStream<Batch, SubmitStreamResponse>;
-type Handle = (
-  call: ServerUnaryCall<Batch, SubmitStreamResponse>,
-  callback: sendUnaryData<SubmitStreamResponse>,
-) => void;
+type Frame = { number: number };
+type Handle<Req> = (call: ServerUnaryCall<Req, object>, callback: sendUnaryData<object>) => void;
+type Save = (request: ReceivedOf<'JobService/SaveJournals'>, call: IncomingCall) => Promise<object>;
 
 /** Stores the jobs of a batch. `late`: they come from a FailStore. `noFailStore`: they must not go into one. */
 type Submit = (
@@ -35,7 +32,7 @@ type Submit = (
   noFailStore: boolean,
 ) => Promise<SubmitResult[]>;
 
-/** The open submit streams of a server. Each batch is handled like a call of its own. */
+/** The open submit and save streams of a server. Each batch is handled like a call of its own. */
 export class SubmitStreams {
   /** Functions that end a stream once all its batches have replies. */
   readonly #open = new Set<() => void>();
@@ -55,7 +52,7 @@ export class SubmitStreams {
 
   /** The handler of SubmitStream. */
   handler(handlers: Handlers, submit: Submit): UntypedHandleCall {
-    const handle = handlers.unary<Batch, SubmitStreamResponse>(
+    const handle = handlers.unary<Batch, object>(
       async ({ number, jobs, from_fail_store: late, no_fail_store: noFailStore }, call) => {
         if (!Array.isArray(jobs) || !Number.isSafeInteger(number))
           throw new LtsError(
@@ -65,7 +62,17 @@ export class SubmitStreams {
         return { number, results: await submit(jobs, late, call, noFailStore) };
       },
     );
-    return handlers.duplex<Batch, SubmitStreamResponse>((call) => this.#serve(call, handle)) as UntypedHandleCall;
+    return handlers.duplex<Batch, object>((call) => this.#serve(call, handle)) as UntypedHandleCall;
+  }
+
+  /** The handler of SaveStream. */
+  saveHandler(handlers: Handlers, save: Save): UntypedHandleCall {
+    type Saves = ReceivedOf<'JobService/SaveStream'>;
+    const handle = handlers.unary<Saves, object>(async ({ number, ...request }, call) => ({
+      ...(await save(request, call)),
+      number,
+    }));
+    return handlers.duplex<Saves, object>((call) => this.#serve(call, handle)) as UntypedHandleCall;
   }
 
   /** Ends all streams once their batches have replies. Clients open new ones elsewhere. */
@@ -73,7 +80,7 @@ export class SubmitStreams {
     for (const end of this.#open) end();
   }
 
-  #serve(call: Call, handle: Handle): void {
+  #serve<Req extends Frame>(call: ServerDuplexStream<Req, object>, handle: Handle<Req>): void {
     let unanswered = 0;
     let isEnding = false;
     let isPaused = false;
@@ -95,7 +102,7 @@ export class SubmitStreams {
     // Sends the headers at the first batch, so that an error without headers tells the client that no batch was read.
     // Earlier headers would keep a proxy from answering an oversized first batch with 413.
     call.once('data', () => call.sendMetadata(new Metadata()));
-    call.on('data', (batch: Batch) => {
+    call.on('data', (batch: Req) => {
       unanswered++;
       regulate();
       const single = {
@@ -107,11 +114,11 @@ export class SubmitStreams {
           return call.cancelled;
         },
       };
-      handle(single as unknown as ServerUnaryCall<Batch, SubmitStreamResponse>, (error, reply) => {
+      handle(single as unknown as ServerUnaryCall<Req, object>, (error, reply) => {
         unanswered--;
         // If the reply cannot be sent any more, the client sees an unknown outcome.
         if (!call.cancelled)
-          call.write(error ? { number: batch.number, error: toSubmitError(error) } : (reply as SubmitStreamResponse));
+          call.write(error ? { number: batch.number, error: toSubmitError(error) } : (reply as object));
         regulate();
         if (isEnding) end();
       });

@@ -58,7 +58,7 @@ const retryPolicyMembers = message({
   jitter: fraction,
 });
 
-function retryPolicyCheck(value: unknown, field: string): unknown {
+export function retryPolicyCheck(value: unknown, field: string): unknown {
   const policy = retryPolicyMembers(value, field) as RetryPolicy;
   if (policy.law === 'RETRY_LAW_LIST' && (policy.delays ?? []).length === 0)
     refuse(`${field}.delays`, policy.delays, 'the law LIST needs 1 to 100 delays');

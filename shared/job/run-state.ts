@@ -11,6 +11,14 @@ export const maxStateBytes = 64 * 1024;
 /** Maximum number of signals of a run. */
 export const maxSignals = 16;
 
+/** First release whose trackers know messages, and journals with chunks. */
+export const messagesSince = '0.24.0';
+
+/** Maximum number of unread messages of a run. functions/runs/send_message.sql has it too. */
+export const maxUnreadMessages = 1_000;
+
+export const messageIdCheck: FieldCheck = matching(/^\P{Cc}{1,128}$/u, 'give one line of 1 to 128 characters', false);
+
 /** Maximum duration of a sleep or a wait. */
 export const maxSleepMs = 366 * 86_400_000;
 

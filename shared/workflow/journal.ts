@@ -1,4 +1,15 @@
-/* The journal of a durable run, which is its checkpoint. The worker writes it; tracker, command and console read it. */
+/*
+ * The journal of a durable run. The worker writes it; tracker, command and console read it. In format 1 it is the run's
+ * checkpoint. `journal-chunks.ts` has format 2.
+ */
+
+/** The error of a step. */
+export interface StepError {
+  message: string;
+  code?: string | number;
+  /** What the function has thrown, if this was its last try. */
+  cause?: { name: string; message: string; stack: string };
+}
 
 /** A step, sleep or wait. It has ended unless it has `until`. */
 export interface JournalEntry {
@@ -6,7 +17,13 @@ export interface JournalEntry {
   /** The result of a step, or the signal of a wait. */
   value?: unknown;
   /** The error of the last try of a step. */
-  error?: { message: string; code?: string | number };
+  error?: StepError;
+  /** Whether the step has run, and has failed only because its result was too large. */
+  isUnsaved?: true;
+  /** Time at which the first try or the wait began, and the milliseconds from then to this state. */
+  span?: [from: number, ms: number];
+  /** Number of the chunk with the result, if that was read without it. `value` is then the beginning of its JSON. */
+  chunk?: number;
   /** Number of the failed tries of a step. */
   tries?: number;
   /** Whether the step has asked for its next try. */
@@ -15,6 +32,8 @@ export interface JournalEntry {
   until?: number;
   /** The signals that end a wait. A sleep has an empty list, and a step none. */
   signals?: readonly string[];
+  /** Whether `signals` has the names of messages. */
+  receives?: true;
   /** The first step that began after the runner had seen this failure or timeout. */
   followedBy?: string;
   /** Whether the function of the step has waited for parts, of which some had failed. */
@@ -29,13 +48,15 @@ export interface JournalEntry {
 
 export interface Journal {
   /** Version of the format. It comes first, since the stores know a journal by its start. */
-  'lts.durable': 1;
+  'lts.durable': 1 | 2;
   /** Id of the first run, from which the idempotency keys of all its retries are made. */
   key: string;
   /** Id of the run that has written it. */
   run: string;
   /** Those that have ended are in the order of their ends. */
   entries: JournalEntry[];
+  /** Format 2: whether one of all entries has no error. */
+  hasSaved?: boolean;
   /** The step whose error has ended the run. */
   failedAt?: string | undefined;
   /** The step that has ended the run with a result that cannot be stored. */
@@ -48,9 +69,14 @@ export interface Journal {
 
 export const journalPrefix = '{"lts.durable":';
 
-/** Parses a checkpoint. Undefined if it is no journal. */
+/** Whether a checkpoint is a journal of format 2. */
+export function hasChunks(checkpoint: string | undefined): boolean {
+  return checkpoint?.startsWith(`${journalPrefix}2,`) ?? false;
+}
+
+/** Parses a checkpoint. Undefined if it is no journal. One of format 2 has all its entries only after `wholeJournal`. */
 export function readJournal(checkpoint: string | undefined): Journal | undefined {
-  if (!checkpoint?.startsWith(`${journalPrefix}1,`)) return undefined;
+  if (!checkpoint || !(checkpoint.startsWith(`${journalPrefix}1,`) || hasChunks(checkpoint))) return undefined;
   try {
     const journal = JSON.parse(checkpoint) as Journal;
     return journal.entries.every(({ name }) => typeof name === 'string') ? journal : undefined;
@@ -88,20 +114,26 @@ export function isFailure(entry: JournalEntry): boolean {
 }
 
 /** Returns the result of an entry, its error, or the signals that it waits for. */
-export function detailOfEntry({ signals, error, value }: JournalEntry): string {
+export function detailOfEntry({ signals, error, value, chunk }: JournalEntry): string {
+  if (chunk !== undefined) return `${value as string}…`;
   return value === undefined ? (error?.message ?? signals?.join(', ') ?? '') : JSON.stringify(value);
 }
 
+/** Returns the step whose result is lost, and that a retry would run again. */
+export function unsavedStepOf({ unsaved, entries }: Journal): string | undefined {
+  return unsaved ?? entries.find(({ isUnsaved, followedBy }) => isUnsaved && followedBy === undefined)?.name;
+}
+
 /** Returns the step at which a retry would go on only by force, if there is one. */
-export function blockedStepOf({ unsaved, failedAt }: Journal): string | undefined {
-  return unsaved ?? failedAt;
+export function blockedStepOf(journal: Journal): string | undefined {
+  return unsavedStepOf(journal) ?? journal.failedAt;
 }
 
 /** Returns why it may be wrong to try a step again. */
-export function obstacleAt({ entries, unsaved }: Journal, name: string | undefined): string | undefined {
-  if (unsaved !== undefined && name === unsaved)
+export function obstacleAt(journal: Journal, name: string | undefined): string | undefined {
+  if (name !== undefined && name === unsavedStepOf(journal))
     return `step ${name} has run, and would run again since its result could not be saved`;
-  const followedBy = entries.find((entry) => entry.name === name)?.followedBy;
+  const followedBy = journal.entries.find((entry) => entry.name === name)?.followedBy;
   return followedBy && `step ${followedBy} has run after the failure of step ${name}, and may have undone earlier work`;
 }
 
@@ -116,5 +148,6 @@ export function partsObstacle({ entries }: Journal): string | undefined {
 
 /** Whether a checkpoint shows work that is done. A journal does only if one of its entries has no error. */
 export function hasSavedSteps(checkpoint: string | undefined): boolean {
-  return readJournal(checkpoint)?.entries.some(({ error }) => !error) ?? Boolean(checkpoint);
+  const journal = readJournal(checkpoint);
+  return journal?.hasSaved ?? journal?.entries.some(({ error }) => !error) ?? Boolean(checkpoint);
 }

@@ -1,6 +1,7 @@
 // The benchmark: `npm run bench -- --scenario NAME`. Our own services as users start them and, with --peers, other job
 // systems on their own real servers; every process and every store is started here.
 import { spawnSync } from 'node:child_process';
+import { durableSteps } from './scenarios/durable.js';
 import { join } from 'node:path';
 import { packageRoot } from '../../shared/package-root.js';
 import { failRun } from '../kit/read-arguments.js';
@@ -52,6 +53,7 @@ const scenarios: Record<ScenarioName, (options: Options) => Promise<Report>> = {
   workers: (options) => compare(manyWorkers, options),
   imports,
   embedded: embeddedStart,
+  durable: durableSteps,
 };
 
 /** Installs the servers of other job systems, which no test needs. */

@@ -8,6 +8,7 @@ export const usage = `npm run bench -- --scenario NAME [options]
                     results: callers who submit a job of 10 ms and wait for its result;
                     backlog: how fast a worker drains a queue; workers: 500 workers of two slots;
                     imports: how long the libraries take to load; embedded: start time and idle memory of Scheduler.start;
+                    durable: durable steps, on PostgreSQL beside DBOS;
                     throughput: all jobs as fast as they go; latency: one at a time, idle in between;
                     groups: how long a free slot waits, with many groups and with one, and what limit keys cost;
                     failover: how long groups pause when an owner is killed or leaves, and when the store is away;
@@ -82,6 +83,7 @@ export const scenarioNames = [
   'workers',
   'imports',
   'embedded',
+  'durable',
 ] as const;
 export type ScenarioName = (typeof scenarioNames)[number];
 
@@ -189,6 +191,7 @@ const usualJobs = {
   workers: 20_000,
   imports: 0,
   embedded: 0,
+  durable: 0,
 } as const;
 const comparedScenarios: readonly ScenarioName[] = [
   'throughput',

@@ -69,7 +69,7 @@ function call(client: Client, method: MethodDefinition<object, object>, token: s
 /** Sends an empty message. Of these streams, those for submits and ends wait for more. */
 function beginStream(stream: ClientDuplexStream<object, object>, path: string): ClientDuplexStream<object, object> {
   stream.write({});
-  if (/(SubmitStream|WatchEnds)$/.test(path)) stream.end();
+  if (/(SubmitStream|SaveStream|WatchEnds)$/.test(path)) stream.end();
   return stream;
 }
 

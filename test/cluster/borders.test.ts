@@ -181,6 +181,38 @@ describe.each(nodes)('at the %s', (node) => {
     await scene.admin('JobService/CancelJob', schedule).catch(() => undefined);
   });
 
+  it('checks each save of a frame, and shows steps and messages only with payloads', async () => {
+    const [address, token] = [scene.addresses[node], await scene.token(`work:${granted}`)];
+    const runs = [await scene.stay(own, `saves-${node}`), await scene.stay(own, `saves-too-${node}`)];
+    const saves = runs.map((run) => ({
+      ...run,
+      sequence: 1,
+      value: '1',
+      chunks: [{ number: 1, records: '["chosen"]' }],
+    }));
+    const { call } = stream(address, token, 'JobService/SaveStream');
+    const answer = async (node_group: string, all: object[]): Promise<unknown> => {
+      call.write({ number: 1, node_group, saves: all });
+      return (await once(call, 'data'))[0];
+    };
+    const ofOthers = things.runs.map((instance_id) => ({ ...saves[1], instance_id }));
+    expect(await answer(foreign, ofOthers)).toMatchObject({ error: { reason: 'NOT_PERMITTED' } });
+    expect(await answer(own, [...saves, ...ofOthers])).toMatchObject({
+      answers: ['', '', ...ofOthers.map(() => 'ATTEMPT_OVER')].map((reason) => ({ reason })),
+    });
+    call.end();
+    const request = { instance_id: runs[0]?.instance_id, first: 1, last: 1 };
+    await scene.admin('JobService/SendMessage', { instance_id: request.instance_id ?? '', name: 'a', value: 'chosen' });
+    for (const name of ['JobService/ReadJournal', 'JobService/ListMessages'] as const)
+      for (const [role, text] of [
+        [`inspect:${granted}`, 'chosen'],
+        [`read:${granted}`, 'NOT_PERMITTED'],
+        [`inspect:${foreign}`, 'NOT_PERMITTED'],
+      ] as const)
+        expect(await answerText(address, await scene.token(role), name, request)).toContain(text);
+    for (const { instance_id } of runs) await scene.admin('JobService/CancelJob', { node_group: own, instance_id });
+  });
+
   it('lets submit declare in its group what it may submit, and nothing else', async () => {
     const [address, token] = [scene.addresses[node], await scene.token(`submit:${granted}`)];
     const declare = (job: Job): Promise<string> => {

@@ -109,7 +109,7 @@ describe('a forced retry', () => {
 
   it('is needed to repeat a step whose result could not be saved', async () => {
     const { effects, after, retry } = await saga(({ step }, _, done) =>
-      step('mail', () => done.push('mail') === 1 && 'x'.repeat(70_000)),
+      step('mail', () => done.push('mail') === 1 && 'x'.repeat(1_100_000)),
     );
     await after('1h');
     await expect(retry()).rejects.toThrow(/step mail has run.*--force/);

@@ -86,16 +86,6 @@ describe('the rules of durable steps', () => {
     expect(effects).toEqual(['1970-01-01T00:00:00.000Z', '1970-01-01T00:00:00.000Z']);
   });
 
-  it('a result that is too large fails the run for good', async () => {
-    const { effects, after } = await saga(({ step }, call, done) =>
-      step('read', () => done.push('read') && 'x'.repeat(70_000)).catch(() => call('refund')),
-    );
-    expect([await after('1h'), effects]).toEqual([
-      expect.stringMatching(/^FAILED .*return ids in place of data/),
-      ['read'],
-    ]);
-  });
-
   it('a race ends the same way in each attempt', async () => {
     const { effects, after } = await saga(async ({ sleep }, call) => {
       await call(await Promise.race([sleep('long', '2m').then(() => 'b'), sleep('short', '1m').then(() => 'a')]));

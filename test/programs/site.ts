@@ -21,28 +21,44 @@ export class Site {
   readonly release: Release;
   client!: ClientLibrary.JobClient;
   consoleUrl = '';
+  server!: ServiceProcess;
   #tracker = '';
+  #serverLine: [string, ...string[]] = [''];
   readonly #processes: ServiceProcess[] = [];
 
   constructor(root: string) {
     this.release = new Release(root, { TEST_RELEASE: root, TEST_RECORDS: this.folder });
   }
 
-  async start(store?: string): Promise<void> {
+  async start(store?: string, ...options: string[]): Promise<void> {
     const [tracker, web] = [`127.0.0.1:${await lastingPort()}`, `127.0.0.1:${await lastingPort()}`];
     [this.#tracker, this.consoleUrl] = [tracker, `http://${web}`];
-    const server = this.#start(
-      `standalone --listen 127.0.0.1:0 --tracker-listen ${tracker} --console-listen ${web}`,
+    this.#serverLine = [
+      `standalone --listen 127.0.0.1:${await lastingPort()} --tracker-listen ${tracker} --console-listen ${web}`,
       ...(store ? ['--store', 'postgres', '--postgres-url', store] : []),
-    );
+      ...options,
+    ];
+    const server = (this.server = this.#start(this.release, ...this.#serverLine));
     const { JobClient } = await importFrom<typeof ClientLibrary>(this.release.root, 'job-client/index.js');
     this.client = new JobClient({ gateway: await server.address() });
   }
 
-  /** All workers have one node id, so that the jobs of a killed one run again at once. */
-  startWorker(runners: URL): ServiceProcess {
-    const options = `--trackers ${this.#tracker} --group shop --node-id worker --work-threads 200 --grace 100ms`;
-    return this.#start(`task-tracker ${options} --runners`, fileURLToPath(runners));
+  /** Kills the server, and starts it again. */
+  async restart({ release = this.release, meanwhile = async (): Promise<void> => undefined } = {}): Promise<void> {
+    this.server.kill();
+    await this.server.exited();
+    await meanwhile();
+    await (this.server = this.#start(release, ...this.#serverLine)).address();
+  }
+
+  /** By default all workers have one node id, so that the jobs of a killed one run again at once. */
+  startWorker(runners: URL, root = this.release.root, nodeId = 'worker'): ServiceProcess {
+    const options = `--trackers ${this.#tracker} --group shop --node-id ${nodeId} --work-threads 200 --grace 100ms`;
+    return this.#start(
+      new Release(root, { TEST_RELEASE: root, TEST_RECORDS: this.folder }),
+      `task-tracker ${options} --runners`,
+      fileURLToPath(runners),
+    );
   }
 
   recordsOf(task: string): Records {
@@ -71,8 +87,8 @@ export class Site {
     rmSync(this.folder, { recursive: true });
   }
 
-  #start(command: string, ...more: string[]): ServiceProcess {
-    const started = this.release.start(...command.split(' '), ...more, '--data-dir', join(this.folder, 'data'));
+  #start(release: Release, command: string, ...more: string[]): ServiceProcess {
+    const started = release.start(...command.split(' '), ...more, '--data-dir', join(this.folder, 'data'));
     this.#processes.push(started);
     return started;
   }

@@ -26,6 +26,8 @@ describe('the limits of a caller', () => {
       'JobService/RestKey',
       'JobService/PlaceShards',
       'JobService/ReadBatch',
+      'JobService/SaveJournals',
+      'JobService/SaveStream',
       'WorkerService/Work',
       'TaskService/TakeTasks',
       'TaskService/ExtendTask',

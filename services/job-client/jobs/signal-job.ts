@@ -1,14 +1,26 @@
 import { checkStateValue, signalNameCheck } from '../../../shared/job/run-state.js';
+import type { SignalJobRequest } from '../../../shared/grpc/generated/lts/v1/SignalJobRequest.js';
 import { plainJson } from '../../../shared/text/plain-json.js';
 import { type CallDeps, callOwner } from '../discover/call-owner.js';
 import { checkJobName, type RunName } from './check-requests.js';
 import { readInstance } from './wait-for-end.js';
 
 /** Timeout of the call. The tracker reads the live steps of a workflow for it. */
-const callTimeoutMs = 10_000;
+export const callTimeoutMs = 10_000;
 
 /** Sends a signal to a run, and returns the id of the run. */
 export async function signalJob(deps: CallDeps, run: RunName, name: string, given: unknown): Promise<string> {
+  return (await callOwner(deps, 'JobService/SignalJob', await signalRequest(deps, run, name, given), callTimeoutMs))
+    .instance_id;
+}
+
+/** Returns the checked request of a signal or message. */
+export async function signalRequest(
+  deps: CallDeps,
+  run: RunName,
+  name: string,
+  given: unknown,
+): Promise<SignalJobRequest> {
   const target = checkJobName(run);
   signalNameCheck(false)(name, 'name');
   const value = typeof given === 'string' ? given : plainJson(given, 'value');
@@ -16,6 +28,5 @@ export async function signalJob(deps: CallDeps, run: RunName, name: string, give
   if (target.request_id) target.instance_id = (await readInstance(deps, target)).instance_id;
   // Requests are routed by group.
   const group = target.node_group || (await readInstance(deps, { ...target, without_payload: true })).job?.node_group;
-  const request = { ...target, node_group: group ?? '', name, value };
-  return (await callOwner(deps, 'JobService/SignalJob', request, callTimeoutMs)).instance_id;
+  return { ...target, node_group: group ?? '', name, value };
 }

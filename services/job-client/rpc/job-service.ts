@@ -1,4 +1,6 @@
 import type { UntypedHandleCall } from '@grpc/grpc-js';
+import { stepTimeoutMs } from '../../../shared/access/rpc-table.js';
+import { sendToOwner } from '../discover/call-owner.js';
 import { type SubmittedSchedule, submittedSchedules } from '../../../shared/access/schedule-submits.js';
 import { invalidField } from '../../../shared/errors/lts-error.js';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
@@ -51,6 +53,14 @@ export function jobService(
   };
   return {
     ...streams.handlers(handlers, submit),
+    SaveStream: streams.saveHandler(handlers, async (request, call) => {
+      const passed = {
+        name: 'JobService/SaveJournals',
+        request,
+        metadata: passedMetadata(call, deps.clients.hasToken),
+      } as const;
+      return (await sendToOwner(deps, request.node_group, passed, stepTimeoutMs)) as object;
+    }),
     CancelJob: handlers.unary((request: ReceivedOf<'JobService/CancelJob'>, call) => {
       accepting();
       return deps.canceller.cancel(request, passedMetadata(call, deps.clients.hasToken), callerLeft(call));

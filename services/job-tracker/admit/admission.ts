@@ -1,4 +1,5 @@
 import { invalidField, LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
+import { policyOfRetry } from './rerun/repeated-state.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { refuseSchedulerFields } from '../../../shared/job/check-job.js';
@@ -433,5 +434,5 @@ function groupOf(bytes: Buffer | undefined): string {
 /** Gives a job what it takes over from the runs that it repeats. */
 function takeOver(admit: Admit, known: Known, { inherited }: Findings): void {
   if (typeof known === 'object') admit.runState = known;
-  if (inherited !== undefined) admit.policy = { ...admit.policy, inherited };
+  admit.policy = policyOfRetry(admit.policy, admit.runState, inherited);
 }

@@ -1,7 +1,6 @@
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import type { RetryPolicy__Output } from '../../../shared/grpc/generated/lts/v1/RetryPolicy.js';
-import { defaultRetryDelayMs } from '../complete/retry-delay.js';
-import type { RetryLaw, RunPolicy } from '../store/queue-rows.js';
+import { retryLawOf } from '../../../shared/job/ends/retry-delay.js';
+import type { RunPolicy } from '../store/queue-rows.js';
 import { placementOf } from './placement-of.js';
 import { storedKeyOf } from '../store/key-store.js';
 
@@ -16,10 +15,7 @@ export function policyOf(job: Job__Output): RunPolicy {
     ...(job.sharding ? { timeoutMs: 0, maxLost: 1_000, failOnLoss: false } : {}),
     ...(job.workflow ? { maxLost: 1_000, failOnLoss: false } : {}),
   };
-  if (job.retry_policy) {
-    policy.retry = retryLaw(job.retry_policy);
-    if (job.retry_policy.jitter > 0) policy.retry.jitter = job.retry_policy.jitter;
-  }
+  if (job.retry_policy) policy.retry = retryLawOf(job.retry_policy);
   // A workflow needs its own scheduled time for the ids of its steps in other groups. It reads the root's time from its
   // job.
   if (job.root_run && !job.workflow) policy.rootTime = job.root_run.scheduled_time;
@@ -31,11 +27,4 @@ export function policyOf(job: Job__Output): RunPolicy {
   const placement = placementOf(job);
   if (placement !== undefined) policy.placement = placement;
   return policy;
-}
-
-function retryLaw({ law, delay, max_delay, delays }: RetryPolicy__Output): RetryLaw {
-  if (law === 'RETRY_LAW_LIST') return { law: 'LIST', delays };
-  if (law === 'RETRY_LAW_EXPONENTIAL')
-    return { law: 'EXPONENTIAL', delay: delay || defaultRetryDelayMs, maxDelay: max_delay || 3_600_000 };
-  return { law: 'FIXED', delay: delay || defaultRetryDelayMs };
 }

@@ -6,6 +6,7 @@
  * a full backlog, holds the watermark of that group only. A pass that finds nothing moves it in memory.
  */
 import { type Failure, failureInput } from '../../../shared/definitions/failure.js';
+import { shownState } from '../queue/stored-journal.js';
 import { messageOf } from '../../../shared/errors/lts-error.js';
 import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { FailureHandler__Output } from '../../../shared/grpc/generated/lts/v1/FailureHandler.js';
@@ -23,7 +24,7 @@ import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { Catalog, DocumentKind, Entry } from './catalog.js';
 
 export interface FailureHandlerDeps {
-  store: WithStatus<'findInstance' | 'listInstances'>;
+  store: WithStatus<'listChunks' | 'findInstance' | 'listInstances'>;
   catalog: Catalog;
   groups: Pick<OwnedGroups, 'partitions' | 'partitionOf'>;
   pipeline: Pick<CommitPipeline, 'barrier'>;
@@ -210,7 +211,7 @@ export class FailureHandlers {
       attempt: run.attempts,
       message: run.message.slice(0, maxMessageLength),
       scheduled_time: run.scheduledAt,
-      ...runState,
+      ...(await shownState(store, { id: run.id, runState })),
       ...(handler.undoes && { undoes: true }),
     };
     const { payload, content_type, ext_params, trace_parent, trace_state, limit_key } = job;

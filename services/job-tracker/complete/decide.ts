@@ -1,9 +1,9 @@
 import { maxSleepMs } from '../../../shared/job/run-state.js';
+import { retryDelay } from '../../../shared/job/ends/retry-delay.js';
 import type { AttemptOutcome } from '../store/instance-state.js';
 import { isLastWait, onlyWaits, withLastWait, withOnlyWaits, withoutOnlyWaits } from '../store/only-waits.js';
 import type { RunPolicy } from '../store/queue-rows.js';
 import type { Finish } from '../store/transitions.js';
-import { retryDelay } from './retry-delay.js';
 
 /** The facts of a run that the decision depends on. */
 export interface FinishedRun {

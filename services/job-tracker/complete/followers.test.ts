@@ -34,6 +34,7 @@ function open(schedules: Record<string, Job>): {
         findJobs: async (wanted) => wanted.map(() => Buffer.alloc(0)),
         listByIds: async () => ({ rows: [], nextBefore: undefined }),
         listPartOutlines: () => Promise.resolve([]),
+        listChunks: () => Promise.resolve([]),
         findStates: async () => [],
         listAttempts: async () => [],
         findLastRuns: async () => undefined,

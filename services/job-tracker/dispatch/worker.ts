@@ -1,4 +1,5 @@
 import type { Hello__Output } from '../../../shared/grpc/generated/lts/v1/Hello.js';
+import { chunksTag } from '../store/journal-store.js';
 import type { TakeTasksRequest__Output } from '../../../shared/grpc/generated/lts/v1/TakeTasksRequest.js';
 import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 import { amountsOf } from '../../../shared/job/resources.js';
@@ -35,7 +36,9 @@ const maxStrays = 20_000;
 
 const builtIn: ReadonlySet<string> = new Set(Object.values(builtInTypes));
 
-type Offer = Pick<Hello__Output, 'types' | 'tags' | 'resources' | 'kept_endings'>;
+type Offer = Pick<Hello__Output, 'types' | 'tags' | 'resources' | 'kept_endings'> & {
+  journal_chunks?: boolean | undefined;
+};
 
 /** One process of a TaskTracker, as the owner knows it. It has a session, or its grace time runs. */
 export class Worker {
@@ -124,6 +127,7 @@ export class Worker {
       coordinator,
       is_new: isNew,
       kept_endings,
+      journal_chunks,
     }: Hello__Output,
     address: string,
   ): void {
@@ -137,7 +141,7 @@ export class Worker {
       release: release.slice(0, maxNameLength),
       address,
     };
-    this.#offers({ types, tags, resources, kept_endings });
+    this.#offers({ types, tags, resources, kept_endings, journal_chunks });
     this.runsShards = shards || shardsOnly;
     this.cutsJobs = shards;
     this.cutTypes = new Set(cutTypes);
@@ -162,9 +166,9 @@ export class Worker {
     return true;
   }
 
-  #offers({ types, tags, resources, kept_endings: obeysKeptEndings }: Offer): void {
+  #offers({ types, tags, resources, kept_endings: obeysKeptEndings, journal_chunks: readsChunks }: Offer): void {
     this.types = new Set(types);
-    this.tags = new Set(obeysKeptEndings ? [...tags, keptEndingsTag] : tags);
+    this.tags = new Set(tags.concat(obeysKeptEndings ? keptEndingsTag : [], readsChunks ? chunksTag : []));
     this.offer = new Map(amountsOf(resources).map(([name, amount]) => [name, { amount, text: resources[name] ?? '' }]));
   }
 

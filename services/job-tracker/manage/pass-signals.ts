@@ -1,4 +1,5 @@
 import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
+import type { SendMessage } from '../store/journal-store.js';
 import { liveStates } from '../../../shared/job/run-states.js';
 import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Clock } from '../../../shared/time/clock.js';
@@ -107,11 +108,15 @@ export async function storeSignal(
   return outcome;
 }
 
-export function commit<T extends Save | Signal | See | Rest>(
+export function commit<T extends Save | Signal | SendMessage | See | Rest>(
   { pipeline }: Pick<PassDeps, 'pipeline'>,
   t: T,
 ): Promise<OutcomeOf<T>> {
-  const bytes = ('value' in t ? t.value.length : 0) + 256;
+  const chunks = (t.kind === 'save' && t.journal?.chunks) || [];
+  const bytes = chunks.reduce(
+    (sum, each) => sum + each.records.length + each.results.length,
+    ('value' in t ? t.value.length : 0) + 256,
+  );
   return new Promise((resolve, reject) =>
     pipeline.add(t, (outcome, error) => (error === undefined ? resolve(outcome) : reject(error)), bytes),
   );

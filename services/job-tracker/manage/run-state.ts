@@ -1,4 +1,5 @@
 import type { StartCheck } from '../../../shared/access/job-rights.js';
+import type { JournalChange } from '../store/journal-store.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
@@ -21,13 +22,17 @@ import { commit, type PassDeps, passOn, storeSignal } from './pass-signals.js';
 
 export type RunStateDeps = FindDeps &
   PassDeps & {
-    view: Pick<ClusterView, 'older'>;
+    view: Pick<ClusterView, 'older' | 'versions'>;
     /** The check of the jobs that the caller may start. */
     checkStart?: StartCheck | undefined;
   };
 
-/** Stores the checkpoint of an attempt. Throws ATTEMPT_OVER unless the store has it as the current one. */
-export async function saveCheckpoint(deps: RunStateDeps, request: SaveCheckpointRequest__Output): Promise<void> {
+/** Stores the checkpoint of an attempt. Returns false if a save before it is lost. Throws ATTEMPT_OVER unless it is the current attempt. */
+export async function saveCheckpoint(
+  deps: RunStateDeps,
+  request: SaveCheckpointRequest__Output,
+  journal?: JournalChange,
+): Promise<boolean> {
   const { instance_id: id, node_group: nodeGroup, fencing_token: fence, sequence, value } = request;
   groupCheck(nodeGroup, 'node_group');
   if (!isId(id)) refuse('instance_id', id, 'use that of the task');
@@ -39,21 +44,31 @@ export async function saveCheckpoint(deps: RunStateDeps, request: SaveCheckpoint
   requireConfirmed(deps.groups, deps.groups.executions.get(id));
   if (request.last_part && (await hasLostPart(deps, id, request.last_part)))
     throw new LtsError('ATTEMPT_OVER', `cannot save a checkpoint: ${lostPartsText}`);
-  const { isCurrent } = await commit(deps, { kind: 'save', partition, nodeGroup, id, fence, sequence, value });
+  const { isCurrent, hasGap } = await commit(deps, {
+    kind: 'save',
+    partition,
+    nodeGroup,
+    id,
+    fence,
+    sequence,
+    value,
+    journal,
+  });
   if (!isCurrent)
     throw new LtsError(
       'ATTEMPT_OVER',
       `cannot save a checkpoint: the attempt is not the current one of run ${id} in group ${nodeGroup}`,
     );
   const execution = deps.groups.executions.get(id);
-  if (execution?.fence !== fence) return;
+  if (hasGap || execution?.fence !== fence) return !hasGap;
   execution.hasProgressed = true;
   execution.retriesStep = mayRetryStep(value);
   if (value.startsWith(journalPrefix)) execution.lostTimes = 0;
+  return true;
 }
 
-/** Stores a signal in a run, and passes it on to its parts. Returns the id of the run. */
-export async function signalJob(deps: RunStateDeps, request: SignalJobRequest__Output): Promise<string> {
+/** Checks a signal or message, and returns its run, which may have ended. */
+export async function findReceiver(deps: RunStateDeps, request: SignalJobRequest__Output): Promise<InstanceRow> {
   const { node_group: group, task_id: taskId, name, value } = request;
   groupCheck(group, 'node_group');
   signalNameCheck(false)(name, 'name');
@@ -64,14 +79,24 @@ export async function signalJob(deps: RunStateDeps, request: SignalJobRequest__O
   const { id } = row;
   if (row.nodeGroup !== group)
     throw new LtsError('INSTANCE_NOT_FOUND', `group ${group} has no instance ${id}; check the id and the group`);
-  const refusal = (why: string): LtsError => new LtsError('NOT_CHANGEABLE', `run ${id} ${why}`);
-  if (row.endedAt > 0) throw refusal(`has ended ${row.state}; it takes no signal`);
+  if (row.endedAt > 0) return row;
   // The caller probably means the earlier run.
   if (row.blocked || (request.instance_id === '' && row.dueAt === heldUntil))
-    throw refusal(`waits behind another run of task ${taskId || row.taskId}; name that one by its id`);
-  const job = jobOf(row);
-  deps.checkStart?.(job);
+    throw new LtsError(
+      'NOT_CHANGEABLE',
+      `run ${id} waits behind another run of task ${taskId || row.taskId}; name that one by its id`,
+    );
+  deps.checkStart?.(jobOf(row));
   await requireStartAround(deps, row);
+  return row;
+}
+
+/** Stores a signal in a run, and passes it on to its parts. Returns the id of the run. */
+export async function signalJob(deps: RunStateDeps, request: SignalJobRequest__Output): Promise<string> {
+  const row = await findReceiver(deps, request);
+  const [{ name, value }, { id }, job] = [request, row, jobOf(row)];
+  const refusal = (why: string): LtsError => new LtsError('NOT_CHANGEABLE', `run ${id} ${why}`);
+  if (row.endedAt > 0) throw refusal(`has ended ${row.state}; it takes no signal`);
   if (job.wait && awaitedSignal(job.wait) !== name)
     throw refusal(job.wait.signal ? `waits for the signal ${job.wait.signal}, not ${name}` : 'waits for no signal');
 
@@ -83,7 +108,7 @@ export async function signalJob(deps: RunStateDeps, request: SignalJobRequest__O
   if (result === 'full' && !isTaken)
     throw new LtsError(
       'INVALID_ARGUMENT',
-      `run ${id} has no room for the signal ${name}; a run can have ${maxSignals} signals with 64 KiB together`,
+      `run ${id} has no room for the signal ${name}; a run can have ${maxSignals} signals with 64 KiB together, so send messages to a durable run`,
     );
   return id;
 }

@@ -149,7 +149,9 @@ export class CommitPipeline {
   add<T extends Transition>(
     transition: T,
     settle: Settle<T>,
-    bytes = transition.kind === 'admit' ? transition.job.length : smallBytes,
+    bytes = transition.kind === 'admit'
+      ? transition.job.length + (transition.runState?.earlier?.bytes ?? 0)
+      : smallBytes,
     nodeGroup = groupOf(transition),
   ): void {
     const bundle = this.#bundleOf(transition);

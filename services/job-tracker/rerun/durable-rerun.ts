@@ -11,7 +11,7 @@ import {
   obstacleAt,
   partsObstacle,
   partsWaitPrefix,
-  readJournal,
+  unsavedStepOf,
 } from '../../../shared/workflow/journal.js';
 import { obstacle, type PlanRow } from '../../../shared/rerun/plan.js';
 import type { InstanceRow } from '../store/status-store.js';
@@ -76,13 +76,12 @@ export function durableRerunOf(
 }
 
 /** Returns why the durable runner of a workflow's step cannot go on where it has failed. */
-export function durableObstacles({ runState }: InstanceRow): PlanRow[] {
-  const journal = readJournal(runState?.checkpoint);
+export function durableObstacles(journal: Journal | undefined): PlanRow[] {
   return journal
     ? [...stepObstacle(journal, blockedStepOf(journal)), ...obstacle('CHANGED', partsObstacle(journal))]
     : [];
 }
 
 function stepObstacle(journal: Journal, name: string | undefined): PlanRow[] {
-  return obstacle(name === journal.unsaved ? 'REPEATS' : 'CHANGED', obstacleAt(journal, name));
+  return obstacle(name === unsavedStepOf(journal) ? 'REPEATS' : 'CHANGED', obstacleAt(journal, name));
 }

@@ -1,5 +1,6 @@
 /* Finds the reasons for which a retry that keeps work could build on work that was undone, or repeat work that is done. */
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import { journalOf } from '../queue/stored-journal.js';
 import { cutBatchPart } from './repeated-code.js';
 import { batchOf } from '../../../shared/workflow/batches.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
@@ -150,7 +151,7 @@ export async function reviewStep(store: ObstacleStore, id: string, current: Curr
     const there = await runElsewhere(store, row);
     return there ? reviewStep(store, there.id, current) : [];
   }
-  if (!job.workflow) return [...durableObstacles(row), ...(await runnerObstacles(store, row))];
+  if (!job.workflow) return [...durableObstacles(await journalOf(store, row)), ...(await runnerObstacles(store, row))];
   const { resumed, later, unknown } = await stepsOf(store, row, null, current);
   const reviews = [unknown ? gapObstacle : []];
   for (const [name, inner] of resumed)

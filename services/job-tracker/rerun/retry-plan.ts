@@ -1,4 +1,5 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
+import { journalOf } from '../queue/stored-journal.js';
 import { isCompletedWithoutParts } from '../../../shared/job/ends/end-cause.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
@@ -55,7 +56,7 @@ export async function planRetry(
   const around = await enclosingRunOf(store, row);
   const rows = await repeatedWork(store, row, request.only_failed);
   rows.push(...remark('NOTE', around && (await aloneWarning(store, around))));
-  const journal = readJournal(row.runState?.checkpoint);
+  const journal = await journalOf(store, row);
   const hasSteps = journal !== undefined;
   const keeps = (request.only_failed || choosesSteps(request)) && (hasSteps || (await canGoOn(store, row, job)));
   if (!keeps) return { again: { repeats: '', rerun: null }, rows: rows.concat(await wholeRun(store, row, request)) };

@@ -1,10 +1,11 @@
 /* Lists the work that a retry keeps and runs. It decides nothing, and names only work of the retry's own group. */
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import { journalOf } from '../queue/stored-journal.js';
 import { isCutOff } from './repeated-code.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 import { type Fate, forceReasonsOf, listed, type PlanRow } from '../../../shared/rerun/plan.js';
-import { batchWaitPrefix, isFailure, partsWaitPrefix, readJournal } from '../../../shared/workflow/journal.js';
+import { batchWaitPrefix, isFailure, partsWaitPrefix } from '../../../shared/workflow/journal.js';
 import { numberForm } from '../../../shared/workflow/part-id.js';
 import type { BegunStep } from '../../../shared/workflow/plan-steps.js';
 import { remainingSteps } from '../../../shared/workflow/predict-steps.js';
@@ -60,7 +61,7 @@ export class WorkRows {
     const whole = within ? [] : listed('RUNS', 'run', [run.taskId]);
     if (job.workflow) return proxiedStep(job) ? whole : this.#steps(run, within, rerun, job);
     const parts = await this.#parts(run, within);
-    const saved = [...this.#checkpoint(run, within, rerun), ...parts];
+    const saved = [...(await this.#checkpoint(run, within, rerun)), ...parts];
     const isExplained = this.#found.some((row) => row.fate === 'PLAN_FATE_UNCERTAIN' && !row.force_reason);
     const cut = parts.length > 0 || isExplained ? [] : cutOff([run], '');
     if (saved.length === 0) return [...whole, ...cut];
@@ -100,11 +101,15 @@ export class WorkRows {
     return step && step.type !== builtInTypes.workflow ? this.#parts(step, within, 'RUNS') : [];
   }
 
-  #checkpoint({ state, runState, taskId }: InstanceRow, within: string, rerun: Rerun | null): PlanRow[] {
+  async #checkpoint(
+    { id, state, runState, taskId }: InstanceRow,
+    within: string,
+    rerun: Rerun | null,
+  ): Promise<PlanRow[]> {
     if (state === 'SUCCEEDED' || !runState?.checkpoint) return [];
     // A forced retry may begin without it.
     const fate = forceReasonsOf(this.#found).includes('REPEATS') ? 'UNCERTAIN' : this.#kept;
-    const journal = readJournal(runState.checkpoint);
+    const journal = await journalOf(this.#store, { id, runState });
     if (!journal) return listed(fate, 'checkpoint', [within || taskId]);
     const [kept, running]: [string[], string[]] = [[], []];
     for (const entry of journal.entries) {

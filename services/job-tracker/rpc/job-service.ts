@@ -1,4 +1,6 @@
 import type { UntypedHandleCall } from '@grpc/grpc-js';
+import { listMessages, type MessageDeps, sendMessage } from '../manage/messages.js';
+import { type JournalDeps, readChunks, saveJournals } from '../manage/journals.js';
 import type { ReceivedOf, ReplyOf } from '../../../shared/grpc/methods.js';
 import { withListedPeriods } from '../status/repairs/listed-periods.js';
 import { originOf, startCheckOf } from '../../../shared/access/passed-caller.js';
@@ -15,7 +17,7 @@ import { cancelMany, type CancelManyDeps } from '../manage/cancel-many.js';
 import { type ChangeDeps, changeWorkflow, requireNoRelease } from '../rerun/change-workflow.js';
 import { retryMany, type RetryDeps } from '../rerun/retry-many.js';
 import { runNow, type RunNowDeps } from '../manage/run-now.js';
-import { type RunStateDeps, saveCheckpoint, signalJob } from '../manage/run-state.js';
+import { saveCheckpoint, signalJob } from '../manage/run-state.js';
 import { choosesSteps } from '../rerun/rerun-of.js';
 import { toInstance } from '../status/instance-views.js';
 import { restKey } from '../manage/rest-key.js';
@@ -26,7 +28,8 @@ import { eraseJobs, type EraseRequestDeps } from '../erase/erase-request.js';
 export type JobDeps = RetryDeps &
   CancelManyDeps &
   ChangeDeps &
-  RunStateDeps &
+  JournalDeps &
+  MessageDeps &
   BatchDeps &
   EraseRequestDeps &
   RunNowDeps & {
@@ -72,11 +75,16 @@ export function jobService(handlers: Handlers, deps: JobDeps): Record<string, Un
     SignalJob: async (request, call) => ({
       instance_id: await signalJob({ ...deps, checkStart: startCheckOf(call) }, request),
     }),
+    SendMessage: (request, call) => sendMessage({ ...deps, checkStart: startCheckOf(call) }, request),
+    ListMessages: (request) => listMessages(deps, request),
+    SaveJournals: (request) => saveJournals(deps, request),
+    ReadJournal: (request) => readChunks(deps, request),
     EraseJobs: (request, call) => eraseJobs(deps, request, startCheckOf(call)),
     RunNow: (request, call) => runNow(deps, request, startCheckOf(call)),
     RetryJobs: (request, call) => retryJobs(deps, request, call),
   });
-  return { ...deps.submitStreams.handlers(handlers, submit), ...changes };
+  const saveStream = deps.submitStreams.saveHandler(handlers, (request) => saveJournals(deps, request));
+  return { ...deps.submitStreams.handlers(handlers, submit), ...changes, SaveStream: saveStream };
 }
 
 async function retryJobs(

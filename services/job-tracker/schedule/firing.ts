@@ -267,7 +267,10 @@ export class Firing {
         fired(stored, error);
         for (const again of this.#waiting.splice(0)) again();
       },
-      runs.reduce((bytes, { job }) => bytes + (job?.length ?? 0), bytesOf(fire)),
+      runs.reduce(
+        (bytes, { job, runState }) => bytes + (job?.length ?? 0) + (runState?.earlier?.bytes ?? 0),
+        bytesOf(fire),
+      ),
     );
   }
 

@@ -1,4 +1,5 @@
 import { invalidField, LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
+import { shownState } from '../queue/stored-journal.js';
 import { RepairedRuns } from './repairs/repaired-runs.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { GetInstanceRequest__Output } from '../../../shared/grpc/generated/lts/v1/GetInstanceRequest.js';
@@ -26,7 +27,14 @@ export type Target = Pick<GetInstanceRequest__Output, 'instance_id' | 'task_id' 
 
 export interface FindDeps {
   store: WithStatus<
-    'findInstance' | 'findSchedule' | 'listInstances' | 'findJobs' | 'listByIds' | 'isIgnored' | 'findStates'
+    | 'findInstance'
+    | 'findSchedule'
+    | 'listInstances'
+    | 'findJobs'
+    | 'listByIds'
+    | 'isIgnored'
+    | 'findStates'
+    | 'listChunks'
   >;
   searches: Searches;
   ownership: Ownership;
@@ -57,7 +65,7 @@ export async function getInstance(deps: WaitDeps, request: GetInstanceRequest__O
   if (request.without_payload) withoutPayload(instance);
   else if (row.runState !== undefined && (row.state !== 'SUCCEEDED' || row.unseenSignals || row.runState.checkpoint))
     instance.run_state = {
-      ...row.runState,
+      ...(await shownState(store, row)),
       unseen_signals: row.unseenSignals ?? [],
       signal_times: row.signalTimes ?? {},
     };

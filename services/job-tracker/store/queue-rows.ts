@@ -1,4 +1,5 @@
 import type { GroupLimits } from './group-limits.js';
+import type { RetryLaw } from '../../../shared/job/ends/retry-delay.js';
 import type { KeyLimits } from './key-store.js';
 import type { PlacementRule } from './placement-rule.js';
 
@@ -84,13 +85,6 @@ export interface Inherited {
 
 /** Identifies the work of a part in all runs of a chain: its name, if that is no position. The run's own key is empty. */
 export type PartKey = string | readonly [adder: PartKey, position: number, content: string, canMove: boolean];
-
-/** Delays of retries, in milliseconds. `jitter` is the share by which each may be shortened. */
-export type RetryLaw = { jitter?: number } & (
-  | { law: 'FIXED'; delay: number }
-  | { law: 'EXPONENTIAL'; delay: number; maxDelay: number }
-  | { law: 'LIST'; delays: number[] }
-);
 
 /** An instance that is due and waits for a worker. */
 export interface ReadyRow extends ReadyKey {

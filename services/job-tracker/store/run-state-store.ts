@@ -12,6 +12,8 @@
  * active replacement of the schedule makes it due again.
  */
 
+import type { EarlierJournal, JournalChange } from './journal-store.js';
+
 /** Due time of a parked sleeper. It follows `heldUntil` and `heldByKeyUntil`. */
 export const parkedUntil = 8_640_000_000_000_002;
 
@@ -19,6 +21,8 @@ export interface RunState {
   /** Empty means none. */
   checkpoint: string;
   signals: Record<string, string>;
+  /** Only in the state of a new run. */
+  earlier?: EarlierJournal;
 }
 
 /** Stores a checkpoint, if the attempt with this fence is the current one and has not saved with this number or a higher one. */
@@ -30,12 +34,15 @@ export interface Save {
   fence: number;
   sequence: number;
   value: string;
+  journal?: JournalChange | undefined;
 }
 
 export interface SaveOutcome {
   kind: 'save';
   /** False if the attempt is not the current one. */
   isCurrent: boolean;
+  /** Set if the save on which this one builds is missing. */
+  hasGap?: true;
 }
 
 /** Stores a signal in the current instance of a task, and makes it due if it sleeps. */
@@ -63,6 +70,11 @@ export interface SignalOutcome {
   result: (typeof signalResults)[number];
   /** `known`: the stored value. */
   value?: string | undefined;
+}
+
+/** `known`: the run, live or ended, has this name and id. `full`: it has too many unread messages. */
+export interface MessageOutcome extends Pick<SignalOutcome, 'result'> {
+  kind: 'message';
 }
 
 /** Removes names from the `unseenSignals` of a run, live or ended. A stored signal adds its name there. */

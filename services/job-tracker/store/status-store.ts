@@ -1,4 +1,5 @@
 import type { HookMark } from '../../../shared/shards/hook-mark.js';
+import type { JournalQueries } from './journal-store.js';
 import type { EndCause } from '../../../shared/job/ends/end-cause.js';
 import type { GroupChoice } from './group-choice.js';
 import type { AttemptOutcome, InstanceState } from './instance-state.js';
@@ -12,7 +13,7 @@ import type { ScheduleQueries } from './schedule-store.js';
 import type { QueuePlace } from '../../../shared/grpc/pages.js';
 
 /** Reads for status calls. They run beside the commits on their own snapshot and never delay them. */
-export interface StatusStore extends ScheduleQueries, KeyQueries {
+export interface StatusStore extends JournalQueries, ScheduleQueries, KeyQueries {
   /** Finds an instance by id, or the newest one of a task with its runs. Live instances come before ended ones. */
   findInstance(target: InstanceTarget): Promise<InstanceRow | undefined>;
   /**
@@ -166,6 +167,8 @@ export interface InstanceRow {
   limitKey?: string | undefined;
   /** Whether its policy has the mark of `only-waits.ts`. */
   onlyWaits?: true | undefined;
+  /** Whether the run has the mark of `journal-store.ts`. */
+  demandsChunks?: true | undefined;
   /** Whether the instance is due and held by its key. `dueAt` is then its first due time. */
   heldByKey?: true | undefined;
   /** Whether it has slept and waits for the resume of its schedule. `dueAt` is then its first due time. */

@@ -1,10 +1,11 @@
 import type { Limit, LimitOutcome } from './group-limits.js';
+import type { SendMessage } from './journal-store.js';
 import type { EndCause } from '../../../shared/job/ends/end-cause.js';
 import type { AttemptOutcome, FinalState } from './instance-state.js';
 import type { HeldRun, Hurry, HurryOutcome, LimitKey, Rest } from './key-store.js';
 import type { EndedQueued, NewlyReady, RunPolicy, WorkerIdentity } from './queue-rows.js';
 import type { RequestKey } from './request-store.js';
-import type { RunState, Save, SaveOutcome, See, Signal, SignalOutcome } from './run-state-store.js';
+import type { MessageOutcome, RunState, Save, SaveOutcome, See, Signal, SignalOutcome } from './run-state-store.js';
 import type {
   Alter,
   AlterOutcome,
@@ -39,6 +40,7 @@ export type Transition =
   | Rest
   | Save
   | Signal
+  | SendMessage
   | See;
 
 /** Step 1: accepts a job. */
@@ -200,6 +202,7 @@ export interface Outcomes {
   rest: { kind: 'rest' };
   save: SaveOutcome;
   signal: SignalOutcome;
+  message: MessageOutcome;
   see: { kind: 'see' };
 }
 

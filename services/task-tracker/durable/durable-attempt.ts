@@ -1,31 +1,35 @@
 import { AsyncLocalStorage, type AsyncResource } from 'node:async_hooks';
+import type { StepPolicy } from './step-options.js';
+import { type Quota, RunLimits, tooManySteps } from './run-limits.js';
+import { spanOf, type WaitOrder, Waits } from './waits.js';
 import { setMaxListeners } from 'node:events';
 import { messageOf } from '../../../shared/errors/lts-error.js';
 import { maxSleepMs } from '../../../shared/job/run-state.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
-import { hasFailedParts, type JournalEntry, partsWaitPrefix } from '../../../shared/workflow/journal.js';
+import {
+  hasFailedParts,
+  isFailure,
+  type Journal,
+  type JournalEntry,
+  partsWaitPrefix,
+} from '../../../shared/workflow/journal.js';
 import type { JobContext } from '../run/job-context.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
-import type { RunnerContext } from '../run/runner.js';
 import { endingOf } from '../run/settle.js';
 import { JournalWriter } from './journal-writer.js';
 import { type ListedPart, StepPhases, unconfirmedStepError } from '../parts/frozen-wait/step-phases.js';
 import { tryStep } from './try-step.js';
-import { type ReceivedSignal, type StepContext, StepFailed } from './types.js';
+import { type StepContext, StepFailed } from './types.js';
 import { PromiseUse } from './promise-use.js';
 import { WatchedSignal } from './watched-signal.js';
 
-interface StepOrder {
+interface StepOrder extends StepPolicy {
   work: (step: StepContext) => unknown;
-  retries: number;
-  delayMs: number;
-  signal?: AbortSignal | undefined;
   /** The async context of the call. */
   scope: AsyncResource;
 }
 
-/** A step, or a wait whose `until` counts only the first time. */
-export type Order = StepOrder | { signals: readonly string[]; until: number };
+export type Order = StepOrder | WaitOrder;
 
 /** A call of the runner that has not got its result. */
 interface Call {
@@ -33,6 +37,9 @@ interface Call {
   order: Order;
   /** Number of the entries that the runner had seen when it called. */
   seen: number;
+  /** Number of the failures among them. */
+  seenFailures: number;
+  quota: Quota;
   isBusy: boolean;
   failedParts?: number;
   /** Set once the function of the step has added or awaited parts. */
@@ -67,12 +74,15 @@ export class DurableAttempt {
   phase = 0;
   /** Whether two steps have been open at once. A wait for parts counts as one. */
   hasBranches = false;
-  readonly #context: RunnerContext;
+  readonly #context: JobContext;
   readonly #clock: Clock;
   readonly #journal: JournalWriter;
-  readonly #beganAt: number;
+  readonly #waits: Waits;
+  readonly #limits: RunLimits;
+  readonly #names = new Set<string>();
   readonly #open = new Map<string, Call>();
   readonly #seen: JournalEntry[] = [];
+  readonly #seenFailures: JournalEntry[] = [];
   /** The uses of the calls that `#seen` has ended. */
   readonly #endedUses: (PromiseUse | undefined)[] = [];
   /** Errors of steps. One is unhandled unless the runner awaits it, and has got it before its end. */
@@ -82,15 +92,12 @@ export class DurableAttempt {
   #stop: End | undefined;
   #finish: ((end: End) => void) | undefined;
   #isScheduled = false;
-  /** Whether an awaited signal has come that only the next attempt gets. */
-  #hasNewSignal = false;
-  #reading: Promise<string[]> | undefined;
   #holds = 0;
   #timer: Timer | undefined;
 
-  constructor(context: RunnerContext, clock: Clock) {
-    [this.#context, this.#clock, this.#beganAt] = [context, clock, context.now()];
-    this.#journal = new JournalWriter(context);
+  constructor(context: JobContext, clock: Clock, stored: Journal | undefined) {
+    [this.#context, this.#clock, this.#journal] = [context, clock, new JournalWriter(context, stored)];
+    [this.#waits, this.#limits] = [new Waits(context, this.#journal), new RunLimits(this.entries)];
     // Each running step listens.
     setMaxListeners(0, context.signal);
     this.abort = new WatchedSignal(context.signal, () => this.#stepAround()?.name);
@@ -119,6 +126,11 @@ export class DurableAttempt {
     return this.#stepAround() !== undefined;
   }
 
+  /** Whether an earlier attempt has run the present code. */
+  get isReplaying(): boolean {
+    return this.#journal.isReplaying && !this.isInStep;
+  }
+
   get hasRunnerEnded(): boolean {
     return this.#end !== undefined;
   }
@@ -142,7 +154,7 @@ export class DurableAttempt {
 
   /** Adds parts outside of steps. Like a step, they may make up for the failed parts that the runner has seen. */
   addParts<T>(add: () => Promise<T>, name = 'addParts'): Promise<T> {
-    const failures = this.#seen.filter(hasFailedParts);
+    const failures = this.#seenFailures.filter(hasFailedParts);
     return this.hold(failures.length === 0 ? add() : this.#journal.beforeStep(name, failures).then(add));
   }
 
@@ -169,7 +181,7 @@ export class DurableAttempt {
     });
   }
 
-  /** Takes a call of `step`, `sleep` or `waitFor`. A wrong one fails the run. */
+  /** Takes a call of `step`, `sleep`, `waitFor` or `receive`. A wrong one fails the run. */
   call(name: string, orderOf: () => Order): Promise<unknown> {
     const use = new PromiseUse(() => this.#schedule());
     const result = new Promise((resolve, reject) => {
@@ -185,6 +197,8 @@ export class DurableAttempt {
           name,
           order: this.#checked(name, orderOf()),
           seen: this.#seen.length,
+          seenFailures: this.#seenFailures.length,
+          quota: this.#limits.count(),
           isBusy: false,
           use,
           settle,
@@ -215,13 +229,9 @@ export class DurableAttempt {
     const around = this.#stepAround();
     if (around !== undefined)
       throw new Error(`${name} is called inside step ${around.name}; call steps, sleeps and waits outside of steps`);
-    if (this.#open.has(name) || this.#seen.some((entry) => entry.name === name))
-      throw new Error(`two steps are named ${name}; in a loop, add the item to the name`);
-    for (const { name: taker, signals, value } of 'signals' in order ? this.#seen : []) {
-      const taken = signals && (value as ReceivedSignal | undefined)?.name;
-      if (taken && 'signals' in order && order.signals.includes(taken))
-        throw new Error(`${name} waits for the signal ${taken}, which ${taker} has taken; use another name each time`);
-    }
+    if (this.#names.has(name)) throw new Error(`two steps are named ${name}; in a loop, add the item to the name`);
+    this.#names.add(name);
+    if ('signals' in order) this.#waits.check(name, order);
     return order;
   }
 
@@ -245,26 +255,21 @@ export class DurableAttempt {
     if (this.#holds > 0) return;
     const { signal, now } = this.#context;
     if (signal.aborted) this.#stop ??= { error: signal.reason };
-    const isElsewhere = !isOverdue && !this.#end && ![...this.#open.values()].some(({ use }) => use.isPending);
-    const result = this.#stop === undefined ? this.#nextResult() : undefined;
+    const isElsewhere = !isOverdue && !this.#end && !this.#awaitsCall();
+    const result =
+      this.#stop === undefined ? this.#journal.nextResult((name) => this.#open.get(name)?.isBusy === false) : undefined;
     if (result && isElsewhere) return this.#awaitOtherWork();
     if (result && this.#deliver(result)) return this.#schedule();
     const calls = this.#liveCalls(isElsewhere);
+    const loading = this.#waits.load(waitsOf(calls));
+    if (loading) return void this.hold(loading.catch((error: Error) => this.fail(error)));
     const due = calls.filter(({ isBusy }) => !isBusy).map((call) => ({ call, at: this.#dueAt(call) }));
-    // A signal that comes during an attempt is seen only by the next, and must not lose to a deadline here.
-    const awaitsSignal = calls.some(({ order }) => 'signals' in order && order.signals.length > 0);
     const time = now();
-    const holdsSteps =
-      this.#hasNewSignal ||
-      // A refund must not overtake the charge beside the step that has failed.
-      [...this.#open.values()].some((call) => call.isBusy && call.use.leftBy === 'all') ||
-      calls.some((call) => 'signals' in call.order && (call.isBusy || this.#dueAt(call) <= time));
-    for (const { call, at } of due.sort((a, b) => a.at - b.at || 0)) {
-      // A step with parts is tried again in a new attempt, which replays its waits.
-      if ((holdsSteps || call.phases) && 'work' in call.order) continue;
-      const isDue = at <= (awaitsSignal && 'signals' in call.order ? this.#beganAt : time);
-      if (isDue || this.#journal.find(call.name) === undefined) void this.#advance(call, isDue);
-    }
+    this.#beginDue(
+      calls,
+      due.sort((a, b) => a.at - b.at || 0),
+      time,
+    );
     const isBusy = [...this.#open.values()].some((call) => call.isBusy);
     const [first] = due;
     if (isBusy) {
@@ -277,6 +282,32 @@ export class DurableAttempt {
     if (end === undefined) return this.#limitGivenUp();
     this.#finish?.(end);
     this.#finish = undefined;
+  }
+
+  #awaitsCall(): boolean {
+    for (const { use } of this.#open.values()) if (use.isPending) return true;
+    return false;
+  }
+
+  #beginDue(calls: readonly Call[], due: readonly { call: Call; at: number }[], time: number): void {
+    const waits = waitsOf(calls);
+    // A signal that comes during an attempt is seen only by the next, and must not lose to a deadline here.
+    const waitTime = waits.some(({ signals }) => signals.length > 0) ? this.#waits.beganAt : time;
+    const holdsSteps =
+      this.#waits.hasNewSignal ||
+      // A refund must not overtake the charge beside the step that has failed.
+      [...this.#open.values()].some((call) => call.isBusy && call.use.leftBy === 'all') ||
+      calls.some((call) => 'signals' in call.order && (call.isBusy || this.#dueAt(call) <= time));
+    let news: Promise<boolean> | undefined;
+    for (const { call, at } of due) {
+      // A step with parts is tried again in a new attempt, which replays its waits.
+      if ((holdsSteps || call.phases) && 'work' in call.order) continue;
+      const isDue = at <= ('work' in call.order ? time : waitTime);
+      // A message is taken only if it is the runner's next result. Otherwise it could lose a race, and be lost.
+      if (isDue && 'receives' in call.order && this.#journal.nextResult((name) => this.#open.has(name))) return;
+      if (isDue || this.#journal.find(call.name) === undefined)
+        void this.#advance(call, isDue, () => (news ??= this.#waits.hasNews(waits)));
+    }
   }
 
   #awaitOtherWork(): void {
@@ -295,12 +326,12 @@ export class DurableAttempt {
     const end = this.#end;
     const handlesFailure = ({ order, seen }: Call): boolean => 'work' in order && Boolean(this.#seen[seen - 1]?.error);
     const calls = this.#wanted()
-      .filter(({ order, use }) => !('work' in order && use.leftBy))
+      .filter(({ order, use }) => ('receives' in order ? use.isPending : !('work' in order && use.leftBy)))
       .filter((call) => end === undefined || ('error' in end && handlesFailure(call)));
     // A wait that extends a stored one is part of the replay.
     const isReplay = ({ name }: Call): boolean => name.startsWith(partsWaitPrefix) && name.includes('.');
     const goesOn = calls.some((call) => ('work' in call.order ? !isReplay(call) : !isElsewhere));
-    const skipped = (goesOn || (end && 'value' in end)) && this.#journal.skipped(this.#seen);
+    const skipped = (goesOn || (end && 'value' in end)) && this.#journal.skipped;
     if (skipped) {
       const message = `the runner goes on without step ${skipped}, which has run and may have undone earlier work; let the code reach it first, and retry with --only-failed`;
       this.#stop ??= { error: new DoNotRetry(message) };
@@ -345,12 +376,6 @@ export class DurableAttempt {
     );
   }
 
-  #nextResult(): JournalEntry | undefined {
-    return this.#journal.entries.find(
-      ({ name, until }) => until === undefined && this.#open.get(name)?.isBusy === false,
-    );
-  }
-
   #deliver(entry: JournalEntry): boolean {
     // The error may come from missing results, so no `catch` must act on it.
     if (entry.error && this.#journal.unconfirmedPhaseOf(entry.name) > 0) {
@@ -359,6 +384,10 @@ export class DurableAttempt {
       return false;
     }
     this.#seen.push(entry);
+    if (isFailure(entry)) this.#seenFailures.push(entry);
+    this.#journal.delivered(entry);
+    this.#waits.see(entry);
+    this.#limits.see(entry);
     this.phase = Math.max(this.phase, entry.phase ?? 0);
     this.#endedUses.push(this.#open.get(entry.name)?.use);
     this.#open.get(entry.name)?.settle(entry);
@@ -366,30 +395,18 @@ export class DurableAttempt {
   }
 
   #dueAt({ name, order }: Call): number {
-    const until = this.#journal.find(name)?.until;
-    if ('work' in order) return until ?? 0;
-    return Math.min((until ?? order.until) || Infinity, ...order.signals.map((each) => this.#arrivalOf(each)));
+    return 'work' in order ? (this.#journal.find(name)?.until ?? 0) : this.#waits.dueAt(name, order);
   }
 
-  #arrivalOf(signal: string): number {
-    if (this.#context.signals[signal] === undefined) return Infinity;
-    return Math.min((this.#context as Partial<JobContext>).arrivalOf?.(signal) ?? 0, this.#beganAt);
-  }
-
-  /** Returns the first listed signal that came before the deadline of a wait. */
-  #signalOf(wait: string, order: Exclude<Order, StepOrder>): ReceivedSignal | undefined {
-    const deadline = (this.#journal.find(wait)?.until ?? order.until) || this.#beganAt;
-    const name = order.signals.find((each) => this.#arrivalOf(each) <= deadline);
-    return name === undefined ? undefined : { name, value: this.#context.signals[name] ?? '' };
-  }
-
-  async #advance(call: Call, isDue: boolean): Promise<void> {
+  /** @param hasNews asks whether a wait is over, which then goes before a step */
+  async #advance(call: Call, isDue: boolean, hasNews: () => Promise<boolean>): Promise<void> {
     const { name, order } = call;
     call.isBusy = true;
     try {
-      if ('work' in order) await this.#try(call, order);
-      else if (isDue) await this.#journal.record({ name, signals: order.signals, value: this.#signalOf(name, order) });
-      else await this.#journal.record({ name, ...order });
+      if (call.quota === 'beyond') await this.#journal.record({ name, error: tooManySteps });
+      else if ('work' in order) await ((await hasNews()) ? undefined : this.#try(call, order));
+      else if (isDue) await this.#waits.end(name, order, (value) => this.#limits.book(value, call.quota));
+      else await this.#waits.begin(name, order);
     } catch (error) {
       this.#stop ??= { error };
     }
@@ -399,34 +416,29 @@ export class DurableAttempt {
 
   async #try(call: Call, order: StepOrder): Promise<void> {
     const { name } = call;
-    await this.#lookForSignals();
-    if (this.#hasNewSignal) return;
-    const key = await this.#journal.beforeStep(name, this.#seen.slice(0, call.seen));
+    const key = await this.#journal.beforeStep(name, this.#seenFailures.slice(0, call.seenFailures));
     if (order.signal?.aborted) return;
     const work = (signal: AbortSignal): unknown =>
       order.scope.runInAsyncScope(() => runningStep.run(call, order.work, { key, signal }));
-    const tries = this.#journal.find(name)?.tries ?? 0;
-    let entry = await tryStep(this.#context, this.abort, { ...order, name, work, tries });
+    const [earlier, beganAt] = [this.#journal.find(name), this.#context.now()];
+    const tries = earlier?.tries ?? 0;
+    let entry = await tryStep(this.#context, this.abort, { ...order, name, work, tries, key, clock: this.#clock });
+    const overLimit = this.#limits.book(entry.value, call.quota);
+    if (overLimit) entry = { name, error: overLimit, tries: tries + 1, isUnsaved: true };
     if (call.phases?.replay.hasRefused || (!entry.error && this.#journal.unconfirmedPhaseOf(name) > 0)) {
       const error = new DoNotRetry(unconfirmedStepError(name));
       this.#stop ??= { error };
       if (this.#journal.unconfirmedPhaseOf(name) === 0) await this.#journal.markReplay(name, 1);
       entry = { name, error: { message: error.message }, tries: tries + 1 };
     }
+    if (tries > 0) entry.tries ??= tries;
+    entry.span = spanOf(earlier, beganAt, this.#context.now());
     if (call.phases && this.phase > 0) entry.phase = this.phase;
     const { failedParts } = call;
     await this.#journal.record(failedParts ? { ...entry, sawFailedParts: true, failedParts } : entry);
   }
+}
 
-  /** Asks the tracker for the signals of open waits. Steps that begin together share one call. */
-  async #lookForSignals(): Promise<void> {
-    const awaited = this.#wanted().flatMap(({ order }) => ('signals' in order ? order.signals : []));
-    if (awaited.length === 0) return;
-    const { calls, signal, instanceId, job } = this.#context as JobContext;
-    this.#reading ??= calls
-      .call(signal, 'AdminService/GetInstance', { instance_id: instanceId, node_group: job.nodeGroup })
-      .then(({ instance }) => Object.keys(instance?.run_state?.signals ?? {}))
-      .finally(() => (this.#reading = undefined));
-    if ((await this.#reading).some((name) => awaited.includes(name))) this.#hasNewSignal = true;
-  }
+function waitsOf(calls: readonly Call[]): WaitOrder[] {
+  return calls.flatMap(({ order }) => ('signals' in order ? order : []));
 }

@@ -1,6 +1,11 @@
 import { capText } from '../../../shared/text/cap-text.js';
+import type { DecodedJob } from '../run/decoded-job.js';
+import { timedOut } from '../../../shared/job/failure-output.js';
+import { retryDelay } from '../../../shared/job/ends/retry-delay.js';
+import type { StepPolicy } from './step-options.js';
+import type { Clock, Timer } from '../../../shared/time/clock.js';
 import { delayOf } from '../../../shared/time/relative-time.js';
-import type { JournalEntry } from '../../../shared/workflow/journal.js';
+import type { JournalEntry, StepError } from '../../../shared/workflow/journal.js';
 import { isError, messageOfError } from '../run/error-text.js';
 import { completed } from '../run/lazy-result.js';
 import { DoNotRetry, Outcome, Postpone, RetryLater } from '../run/outcome.js';
@@ -9,13 +14,14 @@ import type { RunnerContext } from '../run/runner.js';
 import { endingOf, returnedAfterAbort } from '../run/settle.js';
 import { WatchedSignal } from './watched-signal.js';
 
-export interface StepTry {
+export interface StepTry extends StepPolicy {
   name: string;
   work: (signal: AbortSignal) => unknown;
   /** Number of the tries that have failed. */
   tries: number;
-  retries: number;
-  delayMs: number;
+  /** The idempotency key, from which the jitter follows. */
+  key: string;
+  clock: Clock;
 }
 
 const maxErrorBytes = 1_000;
@@ -31,7 +37,7 @@ export async function tryStep(context: RunnerContext, outer: WatchedSignal, step
   const own = new WatchedSignal(context.signal, () => name);
   let ending: unknown;
   try {
-    const value = await completed(step.work(own.signal));
+    const value = await withinTimeout(step, own);
     ending = endingOf(value);
     if (ending === undefined && value instanceof Outcome) return { name, value: value.message };
     if (ending === undefined && !own.isSeenBy(name) && !outer.isSeenBy(name)) {
@@ -48,8 +54,44 @@ export async function tryStep(context: RunnerContext, outer: WatchedSignal, step
   return entryOfFailure(context, step, ending);
 }
 
-function entryOfFailure({ now, log }: RunnerContext, step: StepTry, ending: unknown): JournalEntry {
-  const { name, retries, delayMs } = step;
+/** At the timeout the step's signal aborts, and its function is no longer awaited. */
+async function withinTimeout({ work, timeoutMs, clock }: StepTry, own: WatchedSignal): Promise<unknown> {
+  if (!timeoutMs) return completed(work(own.signal));
+  let timer: Timer | undefined;
+  const timeout = new Promise<never>((_, reject) => {
+    timer = clock.after(timeoutMs, () => {
+      const error = new Error(`${timedOut(timeoutMs)}, the execution_timeout of the step`);
+      reject(Object.assign(error, { name: 'TimeoutError', code: 'STEP_TIMEOUT', stack: error.message }));
+      own.cancel(error);
+    });
+  });
+  try {
+    return await Promise.race([completed(work(own.signal)), timeout]);
+  } finally {
+    timer?.cancel();
+  }
+}
+
+/** A job that runs at most once tries a step again only if the step says so. */
+function defaultRetries(job: RunnerContext['job']): number {
+  const { on_worker_loss: onLoss, max_retry_times: retries } = (job as DecodedJob).fields;
+  return onLoss === 'ON_WORKER_LOSS_FAIL' && retries === 0 ? 0 : 3;
+}
+
+function causeOf(ending: unknown): Pick<StepError, 'cause'> {
+  if (!isError(ending)) return {};
+  const cap = (text: unknown, bytes: number): string => capText(String(text), bytes).text;
+  return {
+    cause: {
+      name: cap(ending.name, 200),
+      message: cap(ending.message, maxErrorBytes),
+      stack: cap(ending.stack, 2 * maxErrorBytes),
+    },
+  };
+}
+
+function entryOfFailure({ now, log, job }: RunnerContext, step: StepTry, ending: unknown): JournalEntry {
+  const { name, retries = defaultRetries(job) } = step;
   const outcome = ending instanceof Outcome ? ending : undefined;
   const isPostponed = ending instanceof Postpone || outcome?.outcome === 'ATTEMPT_OUTCOME_SLEEPS';
   const text = outcome?.message ?? messageOfError(ending);
@@ -60,10 +102,14 @@ function entryOfFailure({ now, log }: RunnerContext, step: StepTry, ending: unkn
     ...((typeof code === 'string' || Number.isFinite(code)) && { code: code as string | number }),
   };
   const tries = step.tries + (isPostponed ? 0 : 1);
-  if (ending instanceof DoNotRetry || outcome?.outcome === 'ATTEMPT_OUTCOME_FAILED' || tries > retries)
-    return { name, error, tries };
+  const isFinal = ending instanceof DoNotRetry || outcome?.outcome === 'ATTEMPT_OUTCOME_FAILED';
+  if (!isFinal && tries > retries && step.retries === undefined)
+    error.message += ` (try ${tries} was the last; for more, set max_retry_times in the options of step or durable)`;
+  if (isFinal || tries > retries) return { name, error: { ...error, ...causeOf(ending) }, tries };
   const at = ending instanceof Postpone || ending instanceof RetryLater ? ending.at : outcome?.retryAt;
-  const afterMs = at ? (delayOf(ending as object, at) ?? at - now()) : delayMs;
+  const afterMs = at
+    ? (delayOf(ending as object, at) ?? at - now())
+    : retryDelay(step.law, Math.max(tries, 1), step.key);
   const isLater = ending instanceof RetryLater || outcome?.outcome === 'ATTEMPT_OUTCOME_LATER';
   return { name, error, tries, until: now() + afterMs, ...(isLater && { isLater }) };
 }

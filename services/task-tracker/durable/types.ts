@@ -1,4 +1,6 @@
 import { shareClass } from '../../../shared/errors/share-class.js';
+import type { JobInput } from '../../../shared/job/new-job.js';
+import type { StepError } from '../../../shared/workflow/journal.js';
 import type { Duration } from '../../../shared/job/new-fields.js';
 import { DoNotRetry, type Outcome, type RetryWhen } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
@@ -16,16 +18,26 @@ export type AsJson<T> = T extends { toJSON(): infer Json }
 export interface StepContext {
   /** Idempotency key: a UUID, the same for each try and for a retry of the run with `only_failed`. */
   readonly key: string;
-  /** Signal that aborts when the attempt should stop. */
+  /** Signal that aborts when the attempt should stop, and at the timeout of the step. */
   readonly signal: AbortSignal;
 }
 
-/** Options of a step. */
-export interface StepOptions {
+/** Settings of a step, or of all steps of a runner. */
+export interface StepSettings {
   /** Number of further tries after an error. Default 3, or 0 if the job has `on_worker_loss: FAIL` and no retries. */
+  max_retry_times?: number | undefined;
+  /** Delays before further tries, as for a job. Default: 30 s each. */
+  retry_policy?: JobInput['retry_policy'];
+  /** Time after which a try fails with the code STEP_TIMEOUT, and its signal aborts. Default 0: none. */
+  execution_timeout?: Duration | undefined;
+  /** Short for `max_retry_times`. */
   retries?: number | undefined;
-  /** Pause before each further try. Default 30 s. */
+  /** Short for a `retry_policy` with this delay. */
   delay?: Duration | undefined;
+}
+
+/** Options of a step. */
+export interface StepOptions extends StepSettings {
   /** Gives the step up: after the abort no try begins, and its promise stays unsettled. A running try completes. */
   signal?: AbortSignal | undefined;
 }
@@ -36,6 +48,14 @@ export interface ReceivedSignal<Name extends string = string> {
   value: string;
 }
 
+/** A message that a run has received. */
+export interface ReceivedMessage<Name extends string = string> extends ReceivedSignal<Name> {
+  id: string;
+}
+
+/** A Date, a time in ISO 8601 with its offset, or milliseconds or a duration such as '7d' from now. */
+type Until = RetryWhen | (string & {});
+
 /** The context of a durable runner. Each step, sleep and wait needs a name of its own within the run. */
 export interface DurableContext extends Omit<RunnerContext, 'save' | 'checkpoint' | 'signals'> {
   /** Runs the function until it has succeeded once, and resolves with its stored result. Rejects with StepFailed. */
@@ -44,14 +64,23 @@ export interface DurableContext extends Omit<RunnerContext, 'save' | 'checkpoint
     work: (step: StepContext) => Result,
     options?: StepOptions,
   ) => Promise<Awaited<Result> extends infer Value ? (Value extends Outcome ? string : AsJson<Value>) : never>;
-  /** Resolves at a Date, or after milliseconds or a duration such as '7d'. The run needs no worker meanwhile. */
-  readonly sleep: (name: string, until: RetryWhen) => Promise<void>;
+  /** Resolves at a Date or an ISO time, or after milliseconds or a duration such as '7d'. The run needs no worker meanwhile. */
+  readonly sleep: (name: string, until: Until) => Promise<void>;
   /** Resolves with the first listed signal that the run has, or with undefined at the timeout. Default: no timeout. */
   readonly waitFor: <Name extends string>(
     name: string,
     signals: readonly Name[],
-    timeout?: RetryWhen,
+    timeout?: Until,
   ) => Promise<ReceivedSignal<Name> | undefined>;
+  /** Takes the oldest unread message with one of these names, or resolves with undefined at the timeout. Default: no timeout. */
+  readonly receive: {
+    <Name extends string>(name: string, messages: Name | readonly Name[]): Promise<ReceivedMessage<Name>>;
+    <Name extends string>(
+      name: string,
+      messages: Name | readonly Name[],
+      timeout: Until | undefined,
+    ): Promise<ReceivedMessage<Name> | undefined>;
+  };
 }
 
 /** Error of a step that has failed for good. It is the same in each attempt, and fails the run unless it is caught. */
@@ -60,12 +89,15 @@ export class StepFailed extends DoNotRetry {
   readonly step: string;
   /** The `code` of the step's error, if it had one. */
   readonly code: string | number | undefined;
+  /** A copy of the step's error, with its name, message, stack and code. */
+  declare cause?: Error;
 
-  constructor(step: string, { message, code }: { message: string; code?: string | number }) {
+  constructor(step: string, { message, code, cause }: StepError) {
     super(`step ${step} failed: ${message}`);
     this.name = 'StepFailed';
     this.step = step;
     this.code = code;
+    if (cause) this.cause = Object.assign(new Error(cause.message), cause, code !== undefined && { code });
   }
 }
 shareClass(StepFailed, 'StepFailed');

@@ -32,6 +32,11 @@ export class WatchedSignal {
     return this.#seenBy.has(step) || this.#seenBy.has(undefined);
   }
 
+  /** Aborts only this copy. */
+  cancel(reason: Error): void {
+    this.#controller.abort(reason);
+  }
+
   close(): void {
     this.#source.removeEventListener('abort', this.#abort);
   }

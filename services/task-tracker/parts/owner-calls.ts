@@ -1,4 +1,6 @@
 import { fromGrpcError } from '../../../shared/errors/grpc-status.js';
+import type { JournalSave } from '../../../shared/grpc/generated/lts/v1/JournalSave.js';
+import { isInProcess } from '../../../shared/grpc/in-process.js';
 import { type Reason, reasons } from '../../../shared/errors/reasons.js';
 import type { Raw } from '../../../shared/grpc/contract.js';
 import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.js';
@@ -103,7 +105,7 @@ export class OwnerCalls {
       signal.throwIfAborted();
       try {
         const send = (): Promise<unknown> => this.#send({ name, request });
-        const isRead = name.startsWith('AdminService/') || name === 'JobService/ReadBatch';
+        const isRead = name.startsWith('AdminService/') || /^JobService\/(Read|List)/.test(name);
         const response = (await (isRead ? this.#reads.run(send, signal) : send())) as ResponseOf<Name>;
         check?.(response);
         return response;
@@ -141,15 +143,28 @@ export class OwnerCalls {
     if (known !== undefined && (known !== silent || this.#isClosed)) return known;
     void known?.then((replaced) => replaced.retire());
     this.connecting++;
-    const connection = connect(address, this.#access, known !== undefined).finally(() => this.connecting--);
+    const connection = connect(address, this.#access, known !== undefined, this.clock).finally(() => this.connecting--);
     this.#open.set(address, connection);
     return connection;
   }
 }
 
-/** Estimates the size of a request by its parts or its checkpoint. */
-function payloadBytes({ jobs = [], value = '' }: { jobs?: Uint8Array[]; value?: string }): number {
-  return jobs.reduce((sum, job) => sum + job.length, value.length);
+/** Estimates the size of a request by its parts, its checkpoint or its journals. */
+function payloadBytes({
+  jobs = [],
+  value = '',
+  saves = [],
+}: {
+  jobs?: Uint8Array[];
+  value?: string;
+  saves?: JournalSave[];
+}): number {
+  const texts = saves.flatMap(({ value = '', chunks = [], received = [] }) => [
+    value,
+    ...chunks.flatMap(({ records = '', results = '' }) => [records, results]),
+    ...received.flatMap(({ name = '', message_id = '' }) => [name, message_id]),
+  ]);
+  return [...jobs, ...texts].reduce((sum, { length }) => sum + length, value.length);
 }
 
 /**
@@ -157,24 +172,33 @@ function payloadBytes({ jobs = [], value = '' }: { jobs?: Uint8Array[]; value?: 
  *
  * @param isOwn whether to avoid the connection that the clients of this process share
  */
-async function connect(address: string, access: string | undefined, isOwn: boolean): Promise<Connection> {
-  const [{ rawContract }, { openClient, openStreamClient }, { answerOf, startCall }] = await Promise.all([
-    import('../../../shared/grpc/contract.js'),
-    import('../../../shared/grpc/channel.js'),
-    import('../../../shared/grpc/unary-call.js'),
-  ]);
+async function connect(address: string, access: string | undefined, isOwn: boolean, clock: Clock): Promise<Connection> {
+  const [{ rawContract }, { openClient, openStreamClient }, { answerOf, startCall }, { SaveFrames }] =
+    await Promise.all([
+      import('../../../shared/grpc/contract.js'),
+      import('../../../shared/grpc/channel.js'),
+      import('../../../shared/grpc/unary-call.js'),
+      import('./save-frames.js'),
+    ]);
   const client = (isOwn ? openStreamClient : openClient)(rawContract.JobService, address, access);
+  const frames = new SaveFrames(client, clock, isInProcess(address));
+  const close = (): void => {
+    frames.close();
+    client.close();
+  };
   // Each open call uses the connection, and so does its owner until it retires it.
   let users = 1;
   const release = (): void => {
-    if (--users === 0) client.close();
+    if (--users === 0) close();
   };
   return {
     send: (call, deadline) => {
       users++;
+      if (call.name === 'JobService/SaveJournals')
+        return frames.send(call.request as never, payloadBytes(call.request), deadline).finally(release);
       return answerOf((answer) => startCall(client, { ...call, hasRawJobs: true }, deadline, answer)).finally(release);
     },
     retire: release,
-    close: () => client.close(),
+    close,
   };
 }

@@ -6,10 +6,14 @@ import type { OwnerCalls } from '../parts/owner-calls.js';
 
 type AttemptName = Pick<SaveCheckpointRequest, 'instance_id' | 'node_group' | 'fencing_token'>;
 
+/** Sends a checkpoint. `next` makes a request for it, each time with a new sequence. */
+export type SendCheckpoint = (signal: AbortSignal, next: () => SaveCheckpointRequest) => Promise<unknown>;
+
 /** Saves the checkpoints of one attempt. One call is in flight, and of the values that wait for it the newest is sent. */
 export class Checkpoints {
+  /** A durable run replaces it. */
+  send: SendCheckpoint;
   readonly #attempt: AttemptName;
-  readonly #calls: Pick<OwnerCalls, 'call'>;
   readonly #closed = new AbortController();
   #sequence = 0;
   #value: string | undefined;
@@ -22,7 +26,7 @@ export class Checkpoints {
   constructor(attempt: AttemptName, calls: Pick<OwnerCalls, 'call'>, replayMark = '') {
     this.#replayMark = replayMark;
     this.#attempt = attempt;
-    this.#calls = calls;
+    this.send = (signal, next) => calls.call(signal, 'JobService/SaveCheckpoint', next());
   }
 
   /** Resolves when this value or a newer one is stored. Throws for a value that is too large or no JSON. */
@@ -79,7 +83,6 @@ export class Checkpoints {
     this.#isQueued = false;
     const own = (this.#value ?? '') + this.#replayMark;
     const value = Buffer.byteLength(own) + this.#mark.length > maxStateBytes ? own : own + this.#mark;
-    const request = { ...this.#attempt, sequence: ++this.#sequence, value };
-    await this.#calls.call(this.#closed.signal, 'JobService/SaveCheckpoint', request);
+    await this.send(this.#closed.signal, () => ({ ...this.#attempt, sequence: ++this.#sequence, value }));
   }
 }

@@ -38,6 +38,8 @@ export function messageOfError(error: unknown): string {
   if (!isError(error)) return typeof error === 'string' ? error : `thrown: ${messageOfValue(error)}`;
   const all = new Set<unknown>([error]);
   for (const each of all) {
+    // Its message has that of its cause.
+    if (isError(each) && each.name === 'StepFailed') continue;
     // Sequelize and TypeORM have names of their own for the cause.
     const { cause, errors, original, driverError } = (isError(each) ? each : {}) as Record<string, unknown>;
     for (const inner of [

@@ -11,7 +11,7 @@ import type { TraceContext } from '../../../shared/trace/trace-context.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 import { RunParts } from '../parts/run-parts.js';
 import type { ReportBuffer } from '../report/report-buffer.js';
-import { Checkpoints } from './checkpoints.js';
+import { Checkpoints, type SendCheckpoint } from './checkpoints.js';
 import { guardedInputs } from './guarded-inputs.js';
 import type { Run } from './run.js';
 import { RunLog } from './run-log.js';
@@ -182,6 +182,10 @@ export class JobContext implements RunnerContext {
     await this.save(value);
     this.#firstCheckpoint = this.#checkpointText;
     this.#hasSaved = false;
+  }
+
+  sendCheckpointsWith(send: SendCheckpoint): void {
+    this.#checkpoints().send = send;
   }
 
   /** The mark that an earlier attempt of a run with shards has stored. */

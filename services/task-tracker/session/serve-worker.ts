@@ -114,6 +114,7 @@ function open(settings: ThreadSettings, clock: Clock, post: Post, log: Logger): 
       cut_types: [...settings.cutTypes],
       workflows: true,
       kept_endings: true,
+      journal_chunks: true,
       ...(settings.coordinator && { coordinator: settings.coordinator }),
       host: hostname(),
       pid: process.pid,

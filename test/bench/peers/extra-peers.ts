@@ -5,8 +5,8 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { packageRoot } from '../../../shared/package-root.js';
 
-const packages = ['bullmq@6.9.0', 'pg-boss@12.40.0'];
-const folder = join(packageRoot, 'node_modules/.cache', packages.join('-'));
+const packages = ['bullmq@6.9.0', 'pg-boss@12.40.0', '@dbos-inc/dbos-sdk@5.3.0'];
+const folder = join(packageRoot, 'node_modules/.cache', packages.join('-').replace('/', '-'));
 
 export function installExtraPeers(): void {
   if (existsSync(join(folder, 'package-lock.json'))) return;

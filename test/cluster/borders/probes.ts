@@ -27,6 +27,8 @@ const effective: Partial<Record<MethodName, object>> = {
   'JobService/ChangeWorkflow': { change: 'WORKFLOW_CHANGE_STEP_SUCCEEDED', step: 'first' },
   'JobService/PreviewStepRetry': { step: 'first', force: true },
   'JobService/SignalJob': { name: 'paid', value: 'chosen' },
+  'JobService/SendMessage': { name: 'paid', value: 'chosen' },
+  'JobService/ReadJournal': { first: 1, last: 1, with_results: true },
   'JobService/RestKey': { fencing_token: 1, delay: 1 },
   'JobService/ReadBatch': { fencing_token: 1, batch: 'chosen' },
   'JobService/PlaceShards': { fencing_token: 1 },

@@ -1,4 +1,5 @@
 import { mkdtempSync, rmSync } from 'node:fs';
+import { chunk, message, saveJournal } from './journals.js';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Database from 'better-sqlite3';
@@ -59,6 +60,8 @@ async function contentOf(store: QueueStore): Promise<unknown> {
     jobs: await Promise.all(rows.map(({ id }) => store.status.findInstance({ id }))),
     attempts: await Promise.all(rows.map(({ id }) => store.status.listAttempts(id))),
     logs: await Promise.all(rows.map(({ id }) => store.status.listLogs(id, 0, 0, 100))),
+    chunks: await Promise.all(rows.map(({ id }) => store.status.listChunks(id, 1, 9, true))),
+    messages: await Promise.all(rows.map(({ id }) => store.status.listMessages(id, [], 0, 9))),
     schedules: await store.status.listSchedules({ nodeGroup: '', state: undefined, after: undefined, limit: 100 }),
     lastRuns: await store.status.findLastRuns((await store.status.findSchedule('group', 'fires'))?.sched ?? 0),
     pastPeriods: await store.status.listPastPeriods(undefined, 100),
@@ -76,7 +79,9 @@ it('the copy has schedules, waiting jobs, owed results, limits, ended jobs and t
   const open = await OpenStore.of(connect());
   const owing = { needFeedback: true, submitNodeGroup: 'clients' };
   const done = admit({ taskId: 'done', ...owing });
-  await open.one(finish(await open.running(done)));
+  const doneSeq = await open.running(done);
+  const change = { chunks: [chunk(1)], received: [{ name: 'item', message_id: 'read' }] };
+  await open.commit([message(done.id, 'unread'), saveJournal(done.id, 1, '', change), finish(doneSeq)]);
   await open.store.appendLogs('group', [
     { id: done.id, attempt: 1, at: t0, level: 'INFO', text: 'a line', truncated: false },
   ]);

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe } from 'vitest';
+import { journals } from './journals.js';
 import type { MakeFixture, StoreFixture } from './fixture.js';
 import { admission } from './admission.js';
 import { alters } from './alters.js';
@@ -95,6 +96,10 @@ export function queueStoreConformance(name: string, make: MakeFixture): void {
     });
     describe('checkpoints, signals and sleep', () => {
       runStates(current);
+    });
+
+    describe('journals', () => {
+      journals(current);
     });
     describe('keys', () => {
       keys(current);

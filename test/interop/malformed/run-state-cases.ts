@@ -53,6 +53,44 @@ export const runStateRpcs: Record<string, RequestRpc> = {
       refused('a negative index', { ...rest, shards: [{ index: -1 }] }, /index is -1/),
     ],
   },
+  'JobService/SaveJournals': {
+    type: 'SaveJournalsRequest',
+    valid: () => ({ ...run, saves: [save] }),
+    cases: [
+      refused('nothing', {}, /node_group is ""/),
+      refused('1,001 saves', { ...run, saves: Array.from({ length: 1_001 }, () => save) }, /saves is "?1001/),
+    ],
+  },
+  'JobService/ReadJournal': {
+    type: 'ReadJournalRequest',
+    valid: () => ({ ...run, first: 1, last: 2 }),
+    code: status.NOT_FOUND,
+    cases: [
+      refused('nothing', {}, /first is 0/),
+      refused('a negative end', { ...run, first: 1, last: -1 }, /last is -1/),
+    ],
+  },
+  'JobService/ListMessages': {
+    type: 'ListMessagesRequest',
+    valid: () => run,
+    code: status.NOT_FOUND,
+    cases: [
+      refused('nothing', {}, /instance_id/),
+      refused('a name with a space', { ...run, names: ['a b'] }, /names.* is "a b"/),
+      refused('a token of no reply', { ...run, page_token: '-1' }, /page_token is/),
+    ],
+  },
+  'JobService/SendMessage': {
+    type: 'SendMessageRequest',
+    valid: () => signal,
+    code: status.NOT_FOUND,
+    cases: [
+      refused('nothing', {}, /node_group is ""/),
+      refused('no name', { ...signal, name: '' }, /name is ""/),
+      refused('an id with NUL', { ...signal, message_id: 'a\0b' }, /message_id is/),
+      refused('a value of 64 KiB and two bytes', { ...signal, value: tooLarge }, /value is "?65538 bytes long/),
+    ],
+  },
   'JobService/SignalJob': {
     type: 'SignalJobRequest',
     valid: () => signal,

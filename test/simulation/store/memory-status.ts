@@ -1,4 +1,7 @@
-import { keptStateOf } from './run-states.js';
+import { keptStateOf, unreadOf } from './run-states.js';
+import { page as pageOfRows } from '../../../services/job-tracker/store/page.js';
+import type { JournalChunk } from '../../../shared/workflow/journal-chunks.js';
+import { chunksPerPage, demandsChunks, type MessageRow } from '../../../services/job-tracker/store/journal-store.js';
 import { demandsPeriods } from '../../../services/job-tracker/store/placement-rule.js';
 import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
 import { partIds } from '../../../shared/workflow/part-id.js';
@@ -246,6 +249,32 @@ export class MemoryStatus implements StatusStore {
     });
   }
 
+  listChunks(id: string, first: number, last: number, withResults: boolean): Promise<JournalChunk[]> {
+    return this.#run('listChunks', ({ tables }) => {
+      const found = Object.values(tables.byId.get(id)?.kept?.chunks ?? {}).filter(
+        ({ number }) => number >= first && number <= last,
+      );
+      return pageOfRows(
+        found.map((each) => (withResults ? each : { ...each, results: '' })),
+        chunksPerPage,
+        (each) => each.records + each.results,
+      ).rows;
+    });
+  }
+
+  listMessages(
+    id: string,
+    names: readonly string[],
+    after: number,
+    limit: number,
+  ): Promise<{ rows: MessageRow[]; full: boolean }> {
+    const isWanted = ({ name, number }: MessageRow): boolean =>
+      number > after && (names.length === 0 || names.includes(name));
+    return this.#run('listMessages', ({ tables }) =>
+      pageOfRows(unreadOf(tables.byId.get(id)).filter(isWanted), limit, ({ value }) => value),
+    );
+  }
+
   lastLogLine(id: string, attempt: number, skipped: number, lastLine?: number): Promise<number> {
     return this.#run('lastLogLine', ({ tables }) => {
       const rows = (tables.logs.get(id) ?? []).slice(0, lastLine);
@@ -390,6 +419,7 @@ function instanceRow(row: Row, job: Buffer | undefined): InstanceRow {
     ...(row.policy.step && { step: true }),
     ...(row.policy.erased && { erased: true }),
     ...(row.policy.placement?.onlyWaits && { onlyWaits: true }),
+    ...(demandsChunks(row.policy.placement) && { demandsChunks: true }),
     createdAt,
     ...dueOf(dueAt, scheduledAt),
     ...namesOf(key, scheduledAt),

@@ -1,4 +1,6 @@
 import { timeOfId } from '../../../shared/ids.js';
+import type { MessageRow } from '../../../services/job-tracker/store/journal-store.js';
+import type { JournalChunk } from '../../../shared/workflow/journal-chunks.js';
 import type { EndCause } from '../../../shared/job/ends/end-cause.js';
 import type { RequestRow } from '../../../services/job-tracker/store/request-store.js';
 import type { AttemptOutcome, FinalState } from '../../../services/job-tracker/store/instance-state.js';
@@ -71,6 +73,9 @@ export interface Row extends Answered {
 export interface KeptState {
   checkpoint?: string | undefined;
   signals?: Record<string, string>;
+  chunks?: Record<number, JournalChunk>;
+  /** By name and id. Null once received. */
+  messages?: Record<string, MessageRow | null>;
   lastSave?: number;
   hasUnseen?: boolean;
   unseen?: string[];

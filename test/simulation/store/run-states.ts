@@ -1,6 +1,10 @@
 import { journalPrefix } from '../../../shared/workflow/journal.js';
+import { policyOf } from '../../../services/job-tracker/store/common/policy-text.js';
+import { maxUnreadMessages } from '../../../shared/job/run-state.js';
+import type { MessageRow, SendMessage } from '../../../services/job-tracker/store/journal-store.js';
 import { signalRefusal } from '../../../services/job-tracker/store/common/run-state-columns.js';
 import type {
+  MessageOutcome,
   RunState,
   Save,
   SaveOutcome,
@@ -10,13 +14,13 @@ import type {
 } from '../../../services/job-tracker/store/run-state-store.js';
 import { heldUntil } from '../../../services/job-tracker/store/schedule-store.js';
 import { noteKey, runs } from './changes.js';
-import type { Row, Tables } from './rows.js';
+import type { KeptState, Row, Tables } from './rows.js';
 
 /*
  * Checkpoints, signals and sleep.
  */
 
-function liveRow(tables: Tables, { id, partition, nodeGroup }: Save | Signal): Row | undefined {
+function liveRow(tables: Tables, { id, partition, nodeGroup }: Save | Signal | SendMessage): Row | undefined {
   const row = tables.live.get(tables.byId.get(id)?.seq ?? -1);
   return row?.partition === partition && row.nodeGroup === nodeGroup ? row : undefined;
 }
@@ -24,8 +28,19 @@ function liveRow(tables: Tables, { id, partition, nodeGroup }: Save | Signal): R
 export function save(tables: Tables, t: Save): SaveOutcome {
   const row = liveRow(tables, t);
   if (row === undefined || !runs(row) || row.fence !== t.fence) return { kind: 'save', isCurrent: false };
-  if (t.sequence > (row.kept?.lastSave ?? 0))
-    row.kept = { ...row.kept, lastSave: t.sequence, checkpoint: t.value || undefined };
+  const [{ journal }, { lastSave = 0, checkpoint, chunks, messages } = {}] = [t, row.kept];
+  if (t.sequence > lastSave) {
+    if (journal && journal.buildsOn > lastSave) return { kind: 'save', isCurrent: true, hasGap: true };
+    row.kept = { ...row.kept, lastSave: t.sequence, checkpoint: t.value || (journal && checkpoint) };
+    if (journal?.policy) Object.assign(row, { policy: policyOf(journal.policy) });
+    if (journal?.chunks.length)
+      row.kept.chunks = { ...chunks, ...Object.fromEntries(journal.chunks.map((each) => [each.number, each])) };
+    if (journal?.received.length)
+      row.kept.messages = {
+        ...messages,
+        ...Object.fromEntries(journal.received.map((each) => [`${each.name} ${each.message_id}`, null])),
+      };
+  }
   if (t.value.startsWith(journalPrefix)) row.lostTimes = 0;
   return { kind: 'save', isCurrent: true };
 }
@@ -59,4 +74,39 @@ export function see(tables: Tables, { id, nodeGroup, names }: See): { kind: 'see
 /** Returns the member for an outcome or a row. */
 export function keptStateOf({ kept: { checkpoint = '', signals } = {} }: Row): { runState?: RunState } {
   return checkpoint === '' && signals === undefined ? {} : { runState: { checkpoint, signals: { ...signals } } };
+}
+
+export function unreadOf(row: Row | undefined): MessageRow[] {
+  return Object.values(row?.kept?.messages ?? {}).flatMap((each) => each ?? []);
+}
+
+export function sendMessage(tables: Tables, t: SendMessage): MessageOutcome {
+  const { kind, name, value, at } = t;
+  const [any, row, key] = [tables.byId.get(t.id), liveRow(tables, t), `${name} ${t.messageId}`];
+  if (any?.nodeGroup === t.nodeGroup && any.kept?.messages?.[key] !== undefined) return { kind, result: 'known' };
+  if (row === undefined || row.state === 'BLOCKED') return { kind, result: 'refused' };
+  const unread = unreadOf(row);
+  if (unread.length >= maxUnreadMessages) return { kind, result: 'full' };
+  const message = { number: (unread.at(-1)?.number ?? 0) + 1, name, message_id: t.messageId, value, at };
+  row.kept = { signals: {}, ...row.kept, hasUnseen: true, messages: { ...row.kept?.messages, [key]: message } };
+  if (!row.kept.isAsleep || row.state !== 'WAITING' || row.dueAt <= at || row.dueAt >= heldUntil)
+    return { kind, result: 'stored' };
+  row.dueAt = at;
+  noteKey(tables, row);
+  return { kind, result: 'woke' };
+}
+
+/** Returns the state with which a new run begins. */
+export function firstState(tables: Tables, state: RunState | undefined): KeptState | undefined {
+  if (state?.earlier === undefined) return state;
+  const { chunks, messages } = tables.byId.get(state.earlier.id)?.kept ?? {};
+  const isEmpty = !chunks && !messages && !state.checkpoint && Object.keys(state.signals).length === 0;
+  return isEmpty
+    ? undefined
+    : {
+        checkpoint: state.checkpoint || undefined,
+        signals: state.signals,
+        ...(chunks && { chunks }),
+        ...(messages && { messages }),
+      };
 }

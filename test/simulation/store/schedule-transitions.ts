@@ -12,6 +12,7 @@ import {
   type Release,
   type ReleaseOutcome,
 } from '../../../services/job-tracker/store/schedule-store.js';
+import { firstState } from './run-states.js';
 import type { Cancel, CancelOutcome, RefusedOutcome } from '../../../services/job-tracker/store/transitions.js';
 import { newSeries, oneTime, replacedSeries } from '../../../services/job-tracker/store/ran-record.js';
 import { isGuarded, type TaskKey } from '../../../services/job-tracker/store/task-key.js';
@@ -159,7 +160,7 @@ function makeRun(
   run: FireRun,
 ): FireOutcome['runs'][number] {
   const row = newRun(tables, { ...schedule, policy: run.policy ?? schedule.policy }, at, run, run.job ?? schedule.job);
-  row.kept = run.runState;
+  row.kept = firstState(tables, run.runState);
   keep(tables, row);
   tables.tasks.set(taskKey({ nodeGroup: row.nodeGroup, taskId: row.key }), { current: row, next: undefined });
   if (run.counts && from !== undefined)

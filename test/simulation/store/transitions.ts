@@ -38,7 +38,7 @@ import { areTooMany, endRuns } from './end-runs.js';
 import { giveTurns, hurry, limitKey, rest, startInKey } from './keys.js';
 import { attemptOf, newlyReady, type Row, type Tables, taskKey } from './rows.js';
 import { withRequest } from './requests.js';
-import { keptStateOf, save, see, signal } from './run-states.js';
+import { keptStateOf, save, see, sendMessage, signal, firstState } from './run-states.js';
 import { alter, cancelSchedule, enroll, fire, release } from './schedule-transitions.js';
 import { parkedUntil } from '../../../services/job-tracker/store/run-state-store.js';
 import { erasedJob, isErasedJob } from '../../../services/job-tracker/store/common/erased-job.js';
@@ -82,6 +82,8 @@ export function applyTransition(tables: Tables, t: Transition): Outcome {
       return rest(tables, t);
     case 'hurry':
       return hurry(tables, t);
+    case 'message':
+      return sendMessage(tables, t);
     case 'see':
       return see(tables, t);
     case 'save':
@@ -104,6 +106,7 @@ function admit(tables: Tables, t: Admit): AdmitOutcome {
   if (!tables.groups.has(t.nodeGroup)) tables.groups.set(t.nodeGroup, { partition: t.partition, limits: undefined });
   const task = tables.tasks.get(taskKey(t));
   const row = newRow(tables.lastSeq + 1, t);
+  row.kept = firstState(tables, t.runState);
   const schedule = tables.schedules.get(taskKey(t));
   if (schedule !== undefined && t.sameTypeOnly && schedule.type !== t.type) return typeClash(t, schedule);
   if (schedule !== undefined) return ignore(tables, t, row, schedule.id);
@@ -185,7 +188,6 @@ function newRow(seq: number, t: Admit): Row {
     records: [],
     message: '',
     outcome: undefined,
-    kept: t.runState,
   };
 }
 

@@ -1,7 +1,15 @@
 import { type ArgumentSpec, command, type CommandSet } from '../../command.js';
 import { submitOptions } from '../../job-input/submit-options.js';
 import { runOptions } from '../../options/common-options.js';
-import { cancelOptions, eraseOptions, listJobsOptions, logsOptions, retryOptions, signalOptions } from './options.js';
+import {
+  cancelOptions,
+  eraseOptions,
+  listJobsOptions,
+  logsOptions,
+  retryOptions,
+  messageOptions,
+  signalOptions,
+} from './options.js';
 
 const instanceId: ArgumentSpec = {
   name: 'instance-id',
@@ -109,6 +117,15 @@ export const jobCommands: CommandSet = {
       ],
       exits: ['notFound'],
       handler: async () => (await import('./signal-job.js')).signalJob,
+    }),
+    command({
+      path: ['job', 'message'],
+      description: 'Sends a message to a live durable run, which receives those of a name in order, each once.',
+      arguments: [instanceId, { name: 'name', required: false, description: 'Name of the message. Required.' }],
+      options: messageOptions,
+      examples: ['lts job message --task-id cart-7 --group shop item --value tea --message-id click-1'],
+      exits: ['notFound'],
+      handler: async () => (await import('./signal-job.js')).sendMessage,
     }),
     command({
       path: ['job', 'logs'],

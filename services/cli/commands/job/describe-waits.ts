@@ -1,4 +1,8 @@
 import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
+import type { RunMessage__Output } from '../../../../shared/grpc/generated/lts/v1/RunMessage.js';
+import { toLtsError } from '../../../../shared/errors/lts-error.js';
+import { unreadMessages } from '../../../../shared/workflow/unread-messages.js';
+import { wholeJournal } from '../../../../shared/workflow/journal-chunks.js';
 import type { Wait__Output } from '../../../../shared/grpc/generated/lts/v1/Wait.js';
 import { decisionSignal, readDecision } from '../../../../shared/job/run-state.js';
 import { detailOfEntry, type JournalEntry, readJournal, stateOfEntry } from '../../../../shared/workflow/journal.js';
@@ -40,17 +44,56 @@ export function waitEntries({ instance_id: id, job, state, due_at, message, run_
 function stepEntry(entry: JournalEntry, hasEnded: boolean): Entry {
   const state = hasEnded && entry.until !== undefined ? 'ABANDONED' : stateOfEntry(entry);
   const until = entry.until && !hasEnded ? ` until ${formatTime(entry.until)}` : '';
-  const detail = oneLine(detailOfEntry(entry));
+  const detail = (entry.receives && entry.until !== undefined ? 'the message ' : '') + oneLine(detailOfEntry(entry));
   return [`step ${entry.name}`, `${state}${until}${detail && `: ${detail}`}`];
 }
 
-/** Returns the checkpoint or the durable steps, and the signals of a run. */
-export function stateEntries({ run_state: state, ended_at: endedAt }: Instance__Output): Entry[] {
-  const steps = readJournal(state?.checkpoint)?.entries.map((entry) => stepEntry(entry, endedAt > 0));
+/** What a durable run has besides its instance. */
+export interface DurableState {
+  /** Long results of a journal beyond 64 KiB are truncated. */
+  durable_steps?: JournalEntry[];
+  unread_messages?: RunMessage__Output[];
+}
+
+export async function readDurableState(
+  target: Target,
+  { instance_id, run_state: state }: Instance__Output,
+): Promise<DurableState> {
+  if (!state) return {};
+  const stored = readJournal(state.checkpoint);
+  const journal =
+    stored &&
+    (await wholeJournal(
+      stored,
+      async (first, last) => (await target.call('JobService/ReadJournal', { instance_id, first, last })).chunks,
+    ));
+  const messages = await unreadMessages(
+    (request) => target.call('JobService/ListMessages', request),
+    instance_id,
+  ).catch((error: unknown) => {
+    if (toLtsError(error).reason === 'UNSUPPORTED') return [];
+    throw error;
+  });
+  return {
+    ...(journal && { durable_steps: journal.entries }),
+    ...(messages.length > 0 && { unread_messages: messages }),
+  };
+}
+
+/** Returns the checkpoint or the durable steps, the signals and the unread messages of a run. */
+export function stateEntries(
+  { run_state: state, ended_at: endedAt }: Instance__Output,
+  durable: DurableState,
+): Entry[] {
+  const steps = durable.durable_steps?.map((entry) => stepEntry(entry, endedAt > 0));
   const signals = Object.entries(state?.signals ?? {}).filter(([name]) => name !== decisionSignal);
   return [
     ...(steps ?? [['checkpoint', state?.checkpoint ?? ''] satisfies Entry]),
     ...signals.map(([name, value]): Entry => [`signal ${name}`, oneLine(value) || '(no value)']),
+    ...(durable.unread_messages ?? []).map(({ name, value }): Entry => [
+      `unread message ${name}`,
+      oneLine(value) || '(no value)',
+    ]),
     ['unseen signals', state?.unseen_signals.filter((name) => name !== decisionSignal).join(', ') ?? ''],
   ];
 }

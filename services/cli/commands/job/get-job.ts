@@ -7,7 +7,15 @@ import { type ListedStep, listSteps } from '../../../../shared/workflow/list-ste
 import type { ClientHandler } from '../../command.js';
 import type { runOptions } from '../../options/common-options.js';
 import { describeWork } from '../../output/describe-work.js';
-import { decisionText, describeWaitingSteps, stateEntries, waitEntries, waitsOfSteps } from './describe-waits.js';
+import {
+  decisionText,
+  describeWaitingSteps,
+  type DurableState,
+  readDurableState,
+  stateEntries,
+  waitEntries,
+  waitsOfSteps,
+} from './describe-waits.js';
 import { firstParts } from './first-parts.js';
 import { instanceName, periodOf, readAttempts, readInstance, stateOf } from '../../runs/instances.js';
 import { formatRows } from '../../output/columns.js';
@@ -21,15 +29,18 @@ export const getJob: ClientHandler<ValuesOf<typeof runOptions>> = async ({ args,
   const hasParts = steps.length === 0 && !output.isJson;
   const parts = hasParts ? await firstParts(target, instance.instance_id) : undefined;
   const waits = output.isJson ? [] : await describeWaitingSteps(target, instance, steps);
-  output.data({ instance, attempts, ...(steps.length > 0 && { steps: steps.map(withoutDepth) }) }, () =>
-    [
-      describe(instance),
-      attempts.length === 0 ? undefined : formatRows(attemptRows(attempts)),
-      steps.length === 0 ? parts : formatSteps(steps, instance),
-      ...waits,
-    ]
-      .filter((section) => section !== undefined)
-      .join('\n\n'),
+  const durable = await readDurableState(target, instance);
+  output.data(
+    { instance, attempts, ...(output.isJson && durable), ...(steps.length > 0 && { steps: steps.map(withoutDepth) }) },
+    () =>
+      [
+        describe(instance, durable),
+        attempts.length === 0 ? undefined : formatRows(attemptRows(attempts)),
+        steps.length === 0 ? parts : formatSteps(steps, instance),
+        ...waits,
+      ]
+        .filter((section) => section !== undefined)
+        .join('\n\n'),
   );
   return 'ok';
 };
@@ -53,7 +64,7 @@ function withoutDepth({ depth: _depth, ...step }: ListedStep): Omit<ListedStep, 
   return step;
 }
 
-function describe(instance: Instance__Output): string {
+function describe(instance: Instance__Output, durable: DurableState): string {
   const { job } = instance;
   const trace = traceOfJob(job ?? {});
   return formatRecord([
@@ -72,7 +83,7 @@ function describe(instance: Instance__Output): string {
     ['repaired', instance.repaired ? 'yes' : ''],
     ['message', job?.wait?.approval && decisionText(instance.message) ? '' : instance.message],
     ...waitEntries(instance),
-    ...stateEntries(instance),
+    ...stateEntries(instance, durable),
     ['priority', job?.priority ?? 100],
     ['key', job?.limit_key ?? ''],
     ['start within', job?.start_within ? roughDuration(job.start_within) : ''],

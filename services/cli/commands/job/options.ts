@@ -126,3 +126,12 @@ export const signalOptions = {
   ...runOptions,
   value: { schema: verbatim({ max: 65_536 }), description: 'Value of the signal, such as JSON. At most 64 KiB.' },
 } as const;
+
+export const messageOptions = {
+  ...runOptions,
+  value: { ...signalOptions.value, description: 'Value of the message, such as JSON. At most 64 KiB.' },
+  messageId: {
+    schema: verbatim({ max: 128 }),
+    description: 'The run ignores a further message with this name and id. Default: a new id.',
+  },
+} as const;

@@ -101,7 +101,8 @@ function addressOfChanged({ method = '', target = '', node_group: group = '' }: 
   if (method.endsWith('Schedule') || method === 'SubmitJob')
     return method === 'DeleteSchedule' ? undefined : scheduleAddress(group, target);
   const isId = /^[0-9a-f]{8}-[0-9a-f-]{27}$/.test(target);
-  return isId && ['CancelJob', 'RetryJobs', 'EraseJobs', 'RunNow', 'SignalJob', 'ChangeWorkflow'].includes(method)
+  return isId &&
+    ['CancelJob', 'RetryJobs', 'EraseJobs', 'RunNow', 'SignalJob', 'SendMessage', 'ChangeWorkflow'].includes(method)
     ? runAddress(target)
     : undefined;
 }

@@ -39,6 +39,7 @@ export const enAudit = {
     RetryJobs: words('Run again', 'ran again', 'run again', jobs),
     EraseJobs: words('Erase runs', 'erased', 'erase', jobs),
     RunNow: words('Run a job now', 'moved', 'move', (what) => `${jobs(what)} ahead`),
+    SendMessage: words('Send a message', 'sent a message to', 'send a message to', jobs),
     SignalJob: words('Send a signal', 'signalled', 'signal', jobs),
     ChangeWorkflow: words('Approve, reject or change a step', 'decided about', 'decide about', jobs),
     SubmitJob: words('Make a schedule', 'made', 'make', schedule),

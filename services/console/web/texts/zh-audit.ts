@@ -22,6 +22,7 @@ export const zhAudit = {
     RetryJobs: words('重新运行', '重新运行', jobs),
     EraseJobs: words('擦除运行内容', '擦除', jobs),
     RunNow: words('立即运行任务', '提前', jobs),
+    SendMessage: words('发送消息', '发送', (what) => `消息给${jobs(what)}`),
     SignalJob: words('发送信号', '发送', (what) => `信号给${jobs(what)}`),
     ChangeWorkflow: words('审批或处理步骤', '处理', jobs),
     SubmitJob: words('新建定时计划', '新建', schedule),

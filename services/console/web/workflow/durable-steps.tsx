@@ -1,31 +1,125 @@
 import type { JSX } from 'preact';
-import { detailOfEntry, type Journal, stateOfEntry } from '../../../../shared/workflow/journal.js';
+import { useState } from 'preact/hooks';
+import { detailOfEntry, type JournalEntry, stateOfEntry } from '../../../../shared/workflow/journal.js';
+import { errorText } from '../components/dialog.js';
+import { isLive } from '../components/run-table.js';
 import { Block, Time } from '../components/text.js';
+import { formatDuration, shortened } from '../format.js';
+import { prettyJson } from '../payload.js';
+import { num, type Run } from '../state/calls.js';
+import { now } from '../state/time.js';
 import { waitTexts } from '../texts/wait-texts.js';
+import { SendButtons } from './run-messages.js';
+import { readResult, useJournal } from './use-journal.js';
 
-/** Lists the steps, sleeps and waits of a durable run. */
-export function DurableSteps({ journal, isLive }: { journal: Journal; isLive: boolean }): JSX.Element {
+const stepsPerPage = 100;
+const colours: Record<string, string> = {
+  SUCCEEDED: 'succeeded',
+  FAILED: 'failed',
+  TIMED_OUT: 'ready',
+  RETRYING: 'ready',
+};
+
+/** The steps, sleeps and waits of a durable run on one axis of time. Open ones come last, so they are always shown. */
+export function DurableSteps({ run }: { run: Run }): JSX.Element {
   const words = waitTexts();
+  const { entries, failure } = useJournal(run.instance_id ?? '', run.run_state?.checkpoint ?? '');
+  const [limit, setLimit] = useState(stepsPerPage);
+  const open = entries.filter(({ until }) => until !== undefined);
+  const shown = [...entries.filter(({ until }) => until === undefined), ...open].slice(-limit);
+  const times = shown.flatMap(({ span, until }) =>
+    span ? [span[0], until === undefined ? span[0] + span[1] : num(run.ended_at) || now.value] : [],
+  );
+  const [from, to] = [Math.min(...times), Math.max(...times)];
   return (
-    <div>
+    <section class="durable-steps">
       <h2>{words.durableSteps}</h2>
-      <dl class="pairs">
-        {journal.entries.map((entry) => (
-          <div key={entry.name}>
-            <dt>{entry.name}</dt>
-            <dd>
-              {words.stepStates[isLive || entry.until === undefined ? stateOfEntry(entry) : 'ABANDONED']}
-              {isLive && entry.until ? (
-                <>
-                  {' '}
-                  · {words.until} <Time at={entry.until} />
-                </>
-              ) : null}
-              {detailOfEntry(entry) && <Block text={detailOfEntry(entry)} />}
-            </dd>
-          </div>
+      {failure && <p role="alert">{failure}</p>}
+      {isLive(run) && <SendButtons run={run} waits={open} />}
+      {entries.length > limit && (
+        <button type="button" onClick={() => setLimit(limit * 3)}>
+          {words.showEarlier(entries.length - limit)}
+        </button>
+      )}
+      <ol aria-label={words.durableSteps}>
+        {shown.map((entry) => (
+          <Step key={entry.name} run={run} entry={entry} axis={[from, to]} />
         ))}
-      </dl>
-    </div>
+      </ol>
+      {times.length > 0 && (
+        <div class="axis" aria-hidden="true">
+          <Time at={from} />
+          <Time at={to} />
+        </div>
+      )}
+    </section>
+  );
+}
+
+function Step({
+  run,
+  entry,
+  axis: [from, to],
+}: {
+  run: Run;
+  entry: JournalEntry;
+  axis: [number, number];
+}): JSX.Element {
+  const words = waitTexts();
+  const { name, span, until, error, receives } = entry;
+  const state = until === undefined || isLive(run) ? stateOfEntry(entry) : 'ABANDONED';
+  const tries = (entry.tries ?? 0) + (error ? 0 : 1);
+  const ms = span && (until === undefined ? span[1] : to - span[0]);
+  const share = (part = 0): string => `${(99 * part) / Math.max(to - from, 1)}%`;
+  return (
+    <li>
+      <div>
+        <strong>{name}</strong>
+        <p class={state === 'FAILED' ? 'state-failed' : 'soft'}>
+          {words.stepStates[state === 'WAITING' && receives ? 'RECEIVING' : state]}
+          {tries > 1 && ` · ${words.tries(tries)}`}
+          {ms !== undefined && ` · ${formatDuration(ms)}`}
+          {isLive(run) && until ? (
+            <>
+              {' '}
+              · {words.until} <Time at={until} />
+            </>
+          ) : null}
+        </p>
+      </div>
+      <div>
+        {span && (
+          <div
+            class={`bar state-${colours[state] ?? 'waiting'}`}
+            style={{ marginInlineStart: share(span[0] - from), inlineSize: share(ms) }}
+          />
+        )}
+        <Detail key={`${state} ${tries}`} id={run.instance_id ?? ''} entry={entry} />
+      </div>
+    </li>
+  );
+}
+
+/** The beginning of a result or error, which opens to all of it. */
+function Detail({ id, entry }: { id: string; entry: JournalEntry }): JSX.Element {
+  const [whole, setWhole] = useState<string>();
+  const [text, stack] = [detailOfEntry(entry), entry.error?.cause?.stack];
+  if (text.length <= 200 && !stack) return <code>{text}</code>;
+  const load = async (): Promise<string> => (entry.chunk === undefined ? (stack ?? text) : readResult(id, entry));
+  return (
+    <details
+      onToggle={({ currentTarget: { open } }) =>
+        open &&
+        void load().then(
+          (each) => setWhole(prettyJson(each) ?? each),
+          (error: unknown) => setWhole(errorText(error)),
+        )
+      }
+    >
+      <summary title={waitTexts().showResult}>
+        <code>{shortened(text, 200)}</code>
+      </summary>
+      {whole !== undefined && <Block text={whole} />}
+    </details>
   );
 }

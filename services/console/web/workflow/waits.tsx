@@ -1,4 +1,5 @@
 import type { JSX } from 'preact';
+import { UnreadMessages } from './run-messages.js';
 import { type Decision, decisionSignal, readDecision } from '../../../../shared/workflow/decision.js';
 import { readJournal } from '../../../../shared/workflow/journal.js';
 import { ask } from '../components/dialog.js';
@@ -141,18 +142,27 @@ async function confirmDecision(run: Run, wait: Wait, name: string, choice: 'appr
   });
 }
 
-/** Shows the checkpoint and the signals of a run. Only viewers who may see payloads get them. */
+/** Shows the steps, messages, checkpoint and signals of a run. Only viewers who may see payloads get them. */
 export function RunState({ run }: { run: Run }): JSX.Element | null {
-  const { run_state: state } = run;
-  const journal = readJournal(state?.checkpoint);
+  const { run_state: state, instance_id: id = '' } = run;
+  if (!state) return null;
+  const isDurable = readJournal(state.checkpoint) !== undefined;
+  return (
+    <>
+      {isDurable && <DurableSteps key={`steps ${id}`} run={run} />}
+      <UnreadMessages key={id} id={id} />
+      <StoredValues state={state} checkpoint={isDurable ? '' : (state.checkpoint ?? '')} />
+    </>
+  );
+}
+
+function StoredValues({ state, checkpoint }: { state: Run['run_state']; checkpoint: string }): JSX.Element | null {
   const words = waitTexts();
   const signals = Object.entries(state?.signals ?? {}).filter(([name]) => name !== decisionSignal);
-  const checkpoint = state?.checkpoint ?? '';
   if (checkpoint === '' && signals.length === 0) return null;
   return (
     <section class="details">
-      {journal && <DurableSteps journal={journal} isLive={isLive(run)} />}
-      {checkpoint !== '' && !journal && (
+      {checkpoint !== '' && (
         <div>
           <h2>{words.checkpoint}</h2>
           <Block text={prettyJson(checkpoint) ?? checkpoint} />

@@ -43,6 +43,7 @@ function resultsOf(parts: readonly Job[], state: InstanceRow['state'] = 'SUCCEED
       },
       findStates: () => Promise.resolve([]),
       listPartOutlines: () => Promise.resolve([]),
+      listChunks: () => Promise.resolve([]),
       listAttempts: () => Promise.resolve([]),
       listByIds: () => Promise.resolve({ rows, nextBefore: undefined }),
       findJobs: ([id = '']) => Promise.resolve([rowOf({ id })?.job ?? Buffer.alloc(0)]),

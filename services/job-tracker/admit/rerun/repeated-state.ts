@@ -1,8 +1,11 @@
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import { ruleForChunks } from '../../store/journal-store.js';
+import { chunkBytesOf } from '../../queue/stored-journal.js';
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
 import { batchOf } from '../../../../shared/workflow/batches.js';
 import { hasParts, partPages } from '../../queue/part-pages.js';
+import type { Inherited, RunPolicy } from '../../store/queue-rows.js';
 import type { RunState } from '../../store/run-state-store.js';
 import type { InstanceRow, WithStatus } from '../../store/status-store.js';
 
@@ -34,12 +37,26 @@ export async function repeatedState(
  * Returns the state that a run without success leaves to its repetition. A wait leaves none, so a decision serves once.
  * A runner that has added parts leaves no checkpoint: it would not add them again, and succeed without them. The
  * worker's `resume-earlier.ts` takes over both. A step with another payload begins anew, as one that has succeeded does.
+ * Chunks and messages are copied in any case.
  */
 export async function stateLeftBy(
-  { runState, state, endedAt, type }: InstanceRow,
+  { id, runState, state, endedAt, type, demandsChunks }: InstanceRow,
   losesCheckpoint: () => Promise<boolean>,
 ): Promise<RunState | undefined> {
   if (runState === undefined || endedAt === 0 || state === 'SUCCEEDED' || type === builtInTypes.wait) return undefined;
-  if (runState.checkpoint !== '' && type !== builtInTypes.workflow && !(await losesCheckpoint())) return runState;
-  return Object.keys(runState.signals).length > 0 ? { ...runState, checkpoint: '' } : undefined;
+  if (type === builtInTypes.workflow)
+    return Object.keys(runState.signals).length > 0 ? { ...runState, checkpoint: '' } : undefined;
+  const checkpoint = runState.checkpoint === '' || (await losesCheckpoint()) ? '' : runState.checkpoint;
+  return { ...runState, checkpoint, earlier: { id, bytes: demandsChunks && chunkBytesOf({ id, runState }) } };
+}
+
+/** Returns the policy of a retry: with what it inherits, and with the mark of a journal that has chunks. */
+export function policyOfRetry(
+  policy: RunPolicy,
+  state: RunState | undefined,
+  inherited: Inherited | undefined,
+): RunPolicy {
+  const marked =
+    state?.earlier?.bytes === undefined ? policy : { ...policy, placement: ruleForChunks(policy.placement) };
+  return inherited ? { ...marked, inherited } : marked;
 }

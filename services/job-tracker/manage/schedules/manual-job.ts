@@ -3,7 +3,7 @@ import type { WorkerPin__Output } from '../../../../shared/grpc/generated/lts/v1
 import { refuse } from '../../../../shared/job/field-checks.js';
 import { inheritedBy } from '../../admit/rerun/inherited.js';
 import { placementOf } from '../../admit/placement-of.js';
-import { repeatedState } from '../../admit/rerun/repeated-state.js';
+import { policyOfRetry, repeatedState } from '../../admit/rerun/repeated-state.js';
 import type { OwedStore } from '../../queue/rerun/owed-parts.js';
 import type { RunPolicy } from '../../store/queue-rows.js';
 import { mayRun } from '../../dispatch/choose-worker.js';
@@ -54,8 +54,8 @@ export async function takenOver(
   if (given === undefined) return {};
   const job = { ...given, node_group: nodeGroup };
   const runState = await repeatedState(store, job);
-  const inherited = await inheritedBy(store, job, runState);
-  return { runState, ...(inherited && { policy: { ...policy, inherited } }) };
+  const own = policyOfRetry(policy, runState, await inheritedBy(store, job, runState));
+  return { runState, ...(own !== policy && { policy: own }) };
 }
 
 /**

@@ -11,7 +11,7 @@ import { isCut, mayHaveCutHook } from './cut-hooks.js';
 import { hasParts, partPages } from '../part-pages.js';
 
 export type ObstacleStore = WithStatus<
-  'findInstance' | 'listByIds' | 'findJobs' | 'listAttempts' | 'findStates' | 'listPartOutlines'
+  'findInstance' | 'listByIds' | 'findJobs' | 'listAttempts' | 'findStates' | 'listPartOutlines' | 'listChunks'
 >;
 
 /** Number of parts from which reading them all in pages is cheaper. */

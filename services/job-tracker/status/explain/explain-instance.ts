@@ -1,4 +1,5 @@
 import { neverAt } from '../../../../shared/schedule/never.js';
+import { ruleForChunks } from '../../store/journal-store.js';
 import type { ExplainInstanceResponse } from '../../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.js';
 import type { WaitCause } from '../../../../shared/grpc/generated/lts/v1/WaitCause.js';
 import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.js';
@@ -166,7 +167,8 @@ export async function explainInstance(
   return { instance_id: instance.id, state: `INSTANCE_STATE_${instance.state}`, causes };
 }
 
-function placementOfRun({ job, onlyWaits }: InstanceRow): PlacementRule | undefined {
-  const rule = job && placementOf(readGivenFields(job));
+function placementOfRun({ job, onlyWaits, demandsChunks }: InstanceRow): PlacementRule | undefined {
+  const given = job && placementOf(readGivenFields(job));
+  const rule = demandsChunks ? ruleForChunks(given) : given;
   return onlyWaits ? markedRule(rule) : rule;
 }

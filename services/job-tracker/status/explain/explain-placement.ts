@@ -1,4 +1,5 @@
 import type { WaitCause } from '../../../../shared/grpc/generated/lts/v1/WaitCause.js';
+import { chunksTag } from '../../store/journal-store.js';
 import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
 import { capabilityTags } from '../../../../shared/job/job-tree.js';
 import { secretOfTag } from '../../../../shared/secrets/references.js';
@@ -89,7 +90,7 @@ function whichTagsLack(tags: readonly string[], workers: readonly Worker[]): str
   const none = 'no connected worker that may run the job';
   const lack = (some: readonly string[]): boolean =>
     !workers.some((worker) => some.every((tag) => worker.tags.has(tag)));
-  const given = tags.filter((tag) => !capabilityTags.includes(tag) && tag !== keptEndingsTag);
+  const given = tags.filter((tag) => !capabilityTags.includes(tag) && tag !== keptEndingsTag && tag !== chunksTag);
   const own = given.filter((tag) => secretOfTag(tag) === undefined);
   if (lack(own))
     return `${none} has ${own.length === 1 ? 'the tag' : 'all of the tags'} ${named(own)}; start one with --tags ${own.join(',')}`;
@@ -97,6 +98,8 @@ function whichTagsLack(tags: readonly string[], workers: readonly Worker[]): str
   if (lack(given))
     return `${none} has ${secrets.length === 1 ? `the secret ${named(secrets)}; add it` : `all of the secrets ${named(secrets)}; add them`} to the file of --secrets of a worker, and restart that`;
   const needed = tags.filter((tag) => capabilityTags.includes(tag));
+  if (tags.includes(chunksTag) && lack([...given, chunksTag]))
+    return `${none} can read its durable steps; start a worker of the library for Node.js, 0.24.0 or newer`;
   if (!lack([...given, ...needed]) && tags.includes(keptEndingsTag))
     return `the runner has returned and must not be called again, and ${none} can wait for its parts without it (kept_endings); start a worker of the library for Node.js or Python, 0.23.0 or newer`;
   const advice = workers.some(({ polls }) => polls)

@@ -1,4 +1,5 @@
 import { hostname } from 'node:os';
+import { chunksTag } from '../../store/journal-store.js';
 import type { Member } from '../../../../shared/registry/registry.js';
 import { capabilityTags } from '../../../../shared/job/job-tree.js';
 import { formatAmount } from '../../../../shared/job/resources.js';
@@ -71,7 +72,9 @@ export function toNode(worker: Worker, directory: WorkerDirectory, clock: Clock)
     version: worker.info.version,
     pid: worker.info.pid,
     host: worker.info.host,
-    tags: [...worker.tags].filter((tag) => !capabilityTags.includes(tag) && tag !== keptEndingsTag),
+    tags: [...worker.tags].filter(
+      (tag) => !capabilityTags.includes(tag) && tag !== keptEndingsTag && tag !== chunksTag,
+    ),
     resources: [...worker.offer].map(([name, { text }]) => ({
       name,
       offered: text,

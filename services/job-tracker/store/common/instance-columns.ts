@@ -1,4 +1,5 @@
 import { unconfirmedPhaseIn, withoutMarks } from '../../../../shared/workflow/replay-mark.js';
+import { demandsChunks } from '../journal-store.js';
 import { demandsPeriods } from '../placement-rule.js';
 import { endCauseOf } from '../../../../shared/job/ends/older-ends.js';
 import { outcomeOf } from './codes.js';
@@ -69,6 +70,7 @@ export function toInstanceRow(
   if (data.signalTimes) row.signalTimes = JSON.parse(data.signalTimes) as Record<string, number>;
   if (data.job !== null) row.limitKey = policy.limitKey;
   if (policy.placement?.onlyWaits) row.onlyWaits = true;
+  if (demandsChunks(policy.placement)) row.demandsChunks = true;
   if (policy.placement && demandsPeriods(policy.placement)) row.mayHavePeriod = true;
   if (data.isAsleep) row.isAsleep = true;
   const hookMark = data.checkpoint && hookMarkIn(data.checkpoint);

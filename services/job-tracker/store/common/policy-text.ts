@@ -1,5 +1,6 @@
 import { ruleOf } from '../placement-rule.js';
-import type { RetryLaw, RunPolicy } from '../queue-rows.js';
+import type { RetryLaw } from '../../../../shared/job/ends/retry-delay.js';
+import type { RunPolicy } from '../queue-rows.js';
 
 const defaults: RunPolicy = Object.freeze({ maxRetryTimes: 0, timeoutMs: 0, maxLost: 3, failOnLoss: false });
 

@@ -172,6 +172,29 @@ export const copiedTables: readonly CopiedTable[] = [
     select: `SELECT uuid(i.id), l.line, l.attempt, l.at, l.level, l.truncated, l.text FROM log l JOIN instance i ON i.seq = l.seq`,
   },
   {
+    name: 'chunk',
+    columns: [
+      ['id', 'uuid'],
+      ['number', 'int'],
+      ['records', 'text'],
+      ['results', 'text'],
+    ],
+    select: 'SELECT uuid(i.id), c.number, c.records, c.results FROM chunk c JOIN instance i ON i.seq = c.seq',
+  },
+  {
+    name: 'message',
+    columns: [
+      ['id', 'uuid'],
+      ['name', 'text'],
+      ['message_id', 'text'],
+      ['number', 'int'],
+      ['at', 'bigint'],
+      ['value', 'text'],
+    ],
+    select:
+      'SELECT uuid(i.id), m.name, m.message_id, m.number, m.at, m.value FROM message m JOIN instance i ON i.seq = m.seq',
+  },
+  {
     // The current instance of each task, and the next one, which is blocked behind it.
     name: 'live',
     columns: [

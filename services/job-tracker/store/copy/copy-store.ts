@@ -14,7 +14,7 @@ import { type CopiedTable, copiedTables } from './copied-tables.js';
 
 type Database = ReturnType<typeof openForReading>;
 
-/** Maximum number of rows in one statement, and approximate maximum size of their jobs. */
+/** Maximum number of rows in one statement, and approximate maximum size of their values. */
 const maxRows = 2_000;
 const maxBytes = 8 * 1024 * 1024;
 /** Owed results are numbered in steps of one commit. See lts.commit. */
@@ -184,7 +184,7 @@ async function copyTable(
   for (const row of db.prepare<[], unknown[]>(select).raw().iterate()) {
     row.forEach((value, i) => {
       values[i]?.push(value);
-      if (Buffer.isBuffer(value)) bytes += value.length;
+      if (Buffer.isBuffer(value) || typeof value === 'string') bytes += value.length;
     });
     count++;
     if (values[0]?.length === maxRows || bytes > maxBytes) await send();

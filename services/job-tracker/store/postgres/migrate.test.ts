@@ -46,6 +46,7 @@ const frozen: Record<string, string> = {
   '0037_end_cause.sql': 'f01ec97fbec9f68091e770eacc7bfdc7b04ad23cef21a67379d04c5808f913f5',
   '0038_paused_until.sql': '46adffc44d15c8a557bd21c9a99998ce18d7701af8fb9bfcd790d6da786e8625',
   '0039_group_retention.sql': '5c2c82b021b75275ca4f9664ffb4e10d5192a02c312a28728fd5f9b160ef2291',
+  '0040_journals.sql': 'e9832574242fe1bcb760125bce7040d4bb24e244ac2dadeaa5785a918554e997',
 };
 
 describe('the migrations of PostgreSQL', () => {

@@ -13,6 +13,7 @@
  * deadline the outcome is unknown. functions/commit/commit.sql describes the part that runs in the server.
  */
 import type { RegistryKind } from '../../../../shared/registry/registry.js';
+import { journalReads } from './reads/journal-reads.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import { type Clock, systemClock } from '../../../../shared/time/clock.js';
 import type { AuditStore } from '../audit-store.js';
@@ -150,6 +151,7 @@ class PostgresStore implements QueueStore {
     ...methodsOf(new InstanceReads(this.#read)),
     ...this.#feedback,
     ...this.#queues,
+    ...journalReads(this.#read),
     ...bindAll(this.#read, {
       listSchedules,
       listNextSchedules,

@@ -40,6 +40,7 @@ const frozen: Record<string, string> = {
   '0030_end_cause.sql': '3c70b2b125be52e9bb5769dda22224434d10205b9eb367603adca77ddc024021',
   '0031_paused_until.sql': 'f36cafc02323e72b5a084560b3af6a34d54051495bb6911b855458ef541543d6',
   '0032_group_retention.sql': 'dfa0562a80cd2e2e26cbd518e5bdb74b55143aea57b8e3c1d20595035d205c15',
+  '0033_journals.sql': '6190100c315e653308f30a919b9006804898eedea3ba1fbaf41ccf40c311c987',
 };
 
 describe('the migrations', () => {

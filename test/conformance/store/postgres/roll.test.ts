@@ -191,7 +191,7 @@ it('upgrades the schema of version 0.1: its data stays, and its trackers can sti
   const next = fixture.connect(ofRelease);
   await next.open();
   expect(await formerAdmit(during)).toMatchObject([{ what: 1 }]);
-  expect(await fixture.sql('SELECT lts.make_partitions(0, 0) AS made')).toEqual([{ made: 4 }]);
+  expect(await fixture.sql('SELECT lts.make_partitions(0, 0) AS made')).toEqual([{ made: 6 }]);
   const open = await OpenStore.of(next, { ...owner, nodeId: 'next' });
   for (const id of [old, during])
     expect(await next.status.findInstance({ id })).toMatchObject({ state: 'READY', nodeGroup: 'g' });

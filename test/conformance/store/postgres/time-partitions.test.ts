@@ -1,4 +1,5 @@
 import { randomFillSync } from 'node:crypto';
+import { chunk, message, saveJournal } from '../journals.js';
 import pg from 'pg';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { partIdOf } from '../../../../shared/workflow/part-id.js';
@@ -136,9 +137,20 @@ describe('the days of the histories', () => {
     await fresh.destroy();
   });
 
+  it.each([
+    [1, 0],
+    [70, 6],
+  ])('keep the messages and %i MB of chunks of a live run, and move only few', async (count, left) => {
+    const { live } = await aDay();
+    await open.one(message(live, 'a'));
+    for (let n = 1; n <= count; n++) await open.one(saveJournal(live, n, 'x', { chunks: [chunk(n, 'x'.repeat(1e6))] }));
+    expect(await open.store.purge(noon + 13 * 3_600_000, 1_000)).toBe(298);
+    expect([(await tables()).length, await rows('chunk'), await rows('message')]).toEqual([left, count, 1]);
+  });
+
   it('are dropped as a whole with all that belongs to them, except live runs and those that ended later', async () => {
     const { live, late, gone } = await aDay();
-    expect(await tables()).toHaveLength(4);
+    expect(await tables()).toHaveLength(6);
     expect(await open.store.purge(noon + 13 * 3_600_000, 10)).toBe(298);
     expect(await tables()).toEqual([]);
     expect(await open.stateOf(gone)).toBeUndefined();
@@ -164,7 +176,7 @@ describe('the days of the histories', () => {
   it('stay until they are over, even if all their runs have ended', async () => {
     await aDay();
     await open.store.purge(noon + 3_600_000, 10);
-    expect(await tables()).toHaveLength(4);
+    expect(await tables()).toHaveLength(6);
   });
 
   it('with many live instances lose few ended ones row by row, and many at once', async () => {
@@ -175,7 +187,7 @@ describe('the days of the histories', () => {
     const parts = await endParts((await aDay()).live, 3);
     expect(await open.store.purge(noon + dayMs, 150)).toBe(150);
     expect(await open.store.purge(noon + dayMs, 1_000)).toBe(148);
-    expect(await tables()).toHaveLength(4);
+    expect(await tables()).toHaveLength(6);
     expect(await open.stateOf(waiting[0]?.id ?? '')).toBe('WAITING');
     expect(await open.load(0)).toMatchObject({ groups: [{ waiting: 5_001 }] });
 
@@ -189,7 +201,7 @@ describe('the days of the histories', () => {
     const other = fixture.connect();
     await other.open();
     expect(await other.purge(noon + dayMs, 10)).toBe(5_200);
-    expect([await tables(), await rows(`instance_${date}`)]).toEqual([expect.objectContaining({ length: 4 }), 5_006]);
+    expect([await tables(), await rows(`instance_${date}`)]).toEqual([expect.objectContaining({ length: 6 }), 5_006]);
     expect(await open.stateOf(waiting[5_000]?.id ?? '')).toBe('WAITING');
     expect(await open.load(0)).toMatchObject({ groups: [{ waiting: 5_001 }], executing: [{}] });
     expect(await open.store.status.listFeedback('clients', false, 10)).toHaveLength(1);
@@ -219,7 +231,7 @@ describe('the days of the histories', () => {
     await reader.query(`BEGIN; SELECT * FROM lts.instance_${date} LIMIT 1`);
     const [deleted] = await Promise.all([open.store.purge(noon + dayMs, 10), open.admitted({ taskId: 'meanwhile' })]);
     expect(deleted).toBe(0);
-    expect(await tables()).toHaveLength(4);
+    expect(await tables()).toHaveLength(6);
     await reader.end();
     // Another tracker, or this one at its next check, drops the time partition.
     const other = fixture.connect();
@@ -245,7 +257,7 @@ describe('the days of the histories', () => {
     const day = { name: date, from: noon - dayMs / 2, to: noon + dayMs / 2 };
     expect(await dropTimePartition(meddled, day, noon + dayMs)).toBe('busy');
     await connection.close();
-    expect(await tables()).toHaveLength(4);
+    expect(await tables()).toHaveLength(6);
     expect(await open.stateOf(late.id)).toBe('EXECUTING');
   });
 

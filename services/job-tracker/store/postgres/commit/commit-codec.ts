@@ -1,4 +1,5 @@
 import type { WorkerIdentity } from '../../queue-rows.js';
+import type { SendMessage } from '../../journal-store.js';
 import type { EndCause } from '../../../../../shared/job/ends/end-cause.js';
 import type { CommitBatch } from '../../queue-store.js';
 import type { RunState, Save, See, Signal } from '../../run-state-store.js';
@@ -52,6 +53,8 @@ export const aloneCodes = {
   see: 16,
   rest: 17,
   addRequests: 18,
+  saveJournal: 19,
+  message: 20,
 } as const;
 const { CLIENT_MADE_ID, REPLACES, FROM_FAILSTORE, IGNORES, SAME_TYPE_ONLY, WANTS_JOB, REASSIGNS } = sqlCodes;
 
@@ -175,6 +178,7 @@ export class BatchPacker {
         return this.#single(ord, aloneCodes.hurry, t.partition, this.#group(t.nodeGroup, -1), t.at, 0, t.id, '');
       case 'save':
       case 'signal':
+      case 'message':
       case 'see':
         return this.#addOfState(t, ord);
       case 'late':
@@ -204,9 +208,13 @@ export class BatchPacker {
     }
   }
 
-  #addOfState(t: Save | Signal | See, ord: number): void {
-    const place = [ord, aloneCodes[t.kind], t.partition, this.#group(t.nodeGroup, -1)] as const;
-    if (t.kind === 'save') this.#single(...place, t.fence, t.sequence, t.id, t.value);
+  #addOfState(t: Save | Signal | See | SendMessage, ord: number): void {
+    const kind = t.kind === 'save' && t.journal ? 'saveJournal' : t.kind;
+    const place = [ord, aloneCodes[kind], t.partition, this.#group(t.nodeGroup, -1)] as const;
+    if (t.kind === 'message') this.#single(...place, t.at, 0, JSON.stringify([t.id, t.name, t.messageId]), t.value);
+    else if (t.kind === 'save' && t.journal)
+      this.#single(...place, t.fence, t.sequence, t.id + t.value, JSON.stringify(t.journal));
+    else if (t.kind === 'save') this.#single(...place, t.fence, t.sequence, t.id, t.value);
     else if (t.kind === 'see') this.#single(...place, 0, 0, t.id, t.names.join(' '));
     else this.#single(...place, t.at, Number(t.endsWait), `${t.id} ${t.name}`, t.value);
   }
@@ -277,7 +285,7 @@ export class BatchPacker {
   }
 
   #addState({ partition, nodeGroup }: Pick<Fire, 'partition' | 'nodeGroup'>, id: string, state: RunState): void {
-    const columns = JSON.stringify(runStateColumns(state));
+    const columns = JSON.stringify({ ...runStateColumns(state), earlier: state.earlier?.id });
     this.#single(0, aloneCodes.addState, partition, this.#group(nodeGroup, -1), 0, 0, id, columns);
   }
 

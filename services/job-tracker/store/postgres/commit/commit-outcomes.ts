@@ -71,6 +71,7 @@ export const outcomeKinds = [
   'runState',
   'saved',
   'signalled',
+  'messaged',
 ] as const;
 
 const kindOf = ({ what }: OutcomeRow): (typeof outcomeKinds)[number] | undefined => outcomeKinds[what - 1];
@@ -188,7 +189,9 @@ class Outcomes {
       case 'runState':
         return this.#change(ord, runStateOf({ checkpoint: name, signals: row.policy }));
       case 'saved':
-        return this.#put(ord, { kind: 'save', isCurrent: true });
+        return this.#put(ord, { kind: 'save', isCurrent: true, ...(numbers.length > 0 && { hasGap: true }) });
+      case 'messaged':
+        return this.#put(ord, { kind: 'message', result: signalResults[numbers[0] ?? 0] ?? 'refused' });
       case 'signalled':
         return this.#put(ord, {
           kind: 'signal',
@@ -334,7 +337,8 @@ function nothing(t: Transition): Outcome | undefined {
     case 'save':
       return { kind: 'save', isCurrent: false };
     case 'signal':
-      return { kind: 'signal', result: 'refused' };
+    case 'message':
+      return { kind: t.kind, result: 'refused' };
     case 'fire':
       return { kind: 'fire', applied: false, again: false, runs: [] };
     case 'alter':

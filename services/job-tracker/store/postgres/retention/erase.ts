@@ -18,6 +18,7 @@ const readSql = `SELECT id, i.job, i.policy, e.checkpoint, e.message, e.end_caus
   FROM lts.instance i JOIN lts.ended e USING (id) WHERE i.id = ANY ($1::uuid[]) AND e.id = ANY ($1)`;
 
 const eraseSql = `WITH feedback AS (DELETE FROM lts.feedback WHERE id = ANY ($1::uuid[])), log AS (DELETE FROM lts.log WHERE id = ANY ($1)),
+  chunk AS (DELETE FROM lts.chunk WHERE id = ANY ($1)), message AS (DELETE FROM lts.message WHERE id = ANY ($1)),
   n AS (SELECT * FROM json_to_recordset($2) r (id uuid, job text, policy text, checkpoint text, end_cause smallint, causes json)),
   attempt AS (UPDATE lts.attempt a SET message = '', late_message = NULL, end_cause = coalesce((n.causes ->> a.attempt::text)::smallint, a.end_cause)
     FROM n WHERE a.id = ANY ($1) AND a.id = n.id),

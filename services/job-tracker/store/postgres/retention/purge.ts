@@ -32,6 +32,7 @@ const minId = '00000000-0000-0000-0000-000000000000';
 
 /** Deletes ended runs. Their rows no longer change, so the tables can be cleaned one after the other. */
 export const deleteSql = `WITH feedback AS (DELETE FROM lts.feedback WHERE id = ANY ($1::uuid[])), log AS (DELETE FROM lts.log WHERE id = ANY ($1::uuid[])),
+    chunk AS (DELETE FROM lts.chunk WHERE id = ANY ($1)), message AS (DELETE FROM lts.message WHERE id = ANY ($1)),
     attempt AS (DELETE FROM lts.attempt WHERE id = ANY ($1::uuid[])), instance AS (DELETE FROM lts.instance WHERE id = ANY ($1::uuid[])),
     ended AS (DELETE FROM lts.ended WHERE id = ANY ($1::uuid[]) RETURNING 1)
   SELECT count(*) AS gone FROM ended`;

@@ -2,6 +2,7 @@ import type { Connection } from '../connections/connection.js';
 import { partsOf, stayIn } from './kept-parts.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 import {
+  hasLargeJournals,
   isTransient,
   lockHistories,
   lockTimeout,
@@ -10,7 +11,7 @@ import {
   tables,
 } from './time-partitions.js';
 
-/** The three histories in which waiting instances have no rows. */
+/** The histories in which waiting instances have no rows, unless they have a state. */
 const ofBegun = tables.filter((table) => table !== 'instance');
 
 /**
@@ -46,9 +47,15 @@ export async function renewTimePartition(
     await run(`SET LOCAL lock_timeout = '${lockTimeout}'`);
     await run(lockHistories);
     const begun = await run<{ id: string }>(
-      `SELECT n.id FROM lts.instance_${name}_new n LEFT JOIN lts.live l ON l.seq = n.seq WHERE l.attempts IS DISTINCT FROM 0 LIMIT ${maxMovedRuns + 1}`,
+      `SELECT n.id FROM lts.instance_${name}_new n LEFT JOIN lts.live l ON l.seq = n.seq WHERE l.attempts IS DISTINCT FROM 0 OR l.signals IS NOT NULL LIMIT ${maxMovedRuns + 1}`,
     );
-    const isTooMuch = begun.length > maxMovedRuns;
+    const isTooMuch =
+      begun.length > maxMovedRuns ||
+      (await hasLargeJournals(
+        connection,
+        partition,
+        begun.map(({ id }) => id),
+      ));
     if (isTooMuch || (await last()) !== seen) {
       await run('ROLLBACK');
       return isTooMuch ? 'alive' : 'busy';

@@ -20,12 +20,13 @@ const minPartitionsInLimit = 20;
 const minAheadMs = 5 * minuteMs;
 
 /** The histories. Each is partitioned into time partitions by id. */
-export const tables = ['log', 'attempt', 'ended', 'instance'] as const;
+export const tables = ['chunk', 'message', 'log', 'attempt', 'ended', 'instance'] as const;
 /**
  * Maximum number of instances that move from a time partition to the default partitions. With more the time partition
  * stays.
  */
 export const maxMovedRuns = 5_000;
+const maxMovedBytes = 64 * 1024 * 1024;
 /** Maximum time that dropping a time partition waits for the lock of the histories, since commits wait behind it. */
 export const lockTimeout = '200ms';
 export const lockHistories = `LOCK TABLE ${tables.map((table) => `ONLY lts.${table}`).join(', ')} IN ACCESS EXCLUSIVE MODE`;
@@ -122,8 +123,9 @@ export async function dropTimePartition(
   try {
     const seen = await inspect(connection, partition, before);
     if (seen.wanted.length > maxMovedRuns) return seen.alive > maxMovedRuns || before === undefined ? 'alive' : 'busy';
-    await connection.query(`BEGIN; SET LOCAL lock_timeout = '${lockTimeout}'`, undefined);
     const wanted = [...new Set([...seen.wanted, ...kept])];
+    if (await hasLargeJournals(connection, partition, wanted)) return 'alive';
+    await connection.query(`BEGIN; SET LOCAL lock_timeout = '${lockTimeout}'`, undefined);
     const isDropped = await drop(connection, partition, { ...seen, wanted });
     await connection.query(isDropped ? 'COMMIT' : 'ROLLBACK', undefined);
     return isDropped ? seen.ended - seen.keptCount - (wanted.length - seen.wanted.length) : 'busy';
@@ -132,6 +134,21 @@ export async function dropTimePartition(
     await connection.query('ROLLBACK', undefined);
     return 'busy';
   }
+}
+
+/** Whether commits would wait too long for a move of the chunks and messages of these runs. */
+export async function hasLargeJournals(
+  connection: Session,
+  { name }: TimePartition,
+  ids: readonly string[],
+): Promise<boolean> {
+  const { rows } = await connection.query<{ bytes: number | null }>(
+    `SELECT sum(bytes) AS bytes FROM (
+       SELECT octet_length(records) + octet_length(results) AS bytes FROM lts.chunk_${name} WHERE id = ANY ($1::uuid[])
+       UNION ALL SELECT 100 + coalesce(octet_length(value), 0) FROM lts.message_${name} WHERE id = ANY ($1)) r`,
+    [ids],
+  );
+  return (rows[0]?.bytes ?? 0) > maxMovedBytes;
 }
 
 interface Seen {

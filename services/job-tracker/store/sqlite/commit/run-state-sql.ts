@@ -12,7 +12,7 @@ export interface RunMarks {
 
 /** The statements for checkpoints, signals and sleep. */
 export interface RunStateSql {
-  stored: Statement<[seq: number], RunStateColumns & { isAsleep: number }>;
+  stored: Statement<[seq: number], RunStateColumns & { isAsleep: number; lastSave: number }>;
   marks: Statement<[seq: number], RunMarks>;
   handOver: Statement<[seq: number]>;
   setDueBy: Statement<[seq: number, dueBy: number]>;
@@ -21,6 +21,8 @@ export interface RunStateSql {
   forgetLosses: Statement<[seq: number]>;
   save: Statement<[seq: number, sequence: number, checkpoint: string]>;
   signal: Statement<[{ seq: number; signals: string; name: string; at: number }]>;
+  /** Returns whether the run sleeps. */
+  noteMessage: Statement<[seq: number], number>;
   /** For the live and for the ended run. The names are a JSON list. */
   see: Statement<[names: string, seq: number]>[];
   /** Returns whether the run has an unseen signal. */
@@ -34,7 +36,9 @@ export interface RunStateSql {
 export function prepareRunStateSql(db: Database): RunStateSql {
   return {
     forgetLosses: db.prepare('UPDATE executing SET lost_times = 0 WHERE seq = ? AND lost_times > 0'),
-    stored: db.prepare('SELECT is_asleep AS isAsleep, signals, checkpoint FROM run_state WHERE seq = ?'),
+    stored: db.prepare(
+      'SELECT is_asleep AS isAsleep, last_save AS lastSave, signals, checkpoint FROM run_state WHERE seq = ?',
+    ),
     marks: db.prepare(
       'SELECT is_asleep AS isAsleep, is_handed_over AS isHandedOver, due_by AS dueBy FROM run_state WHERE seq = ?',
     ),
@@ -56,6 +60,12 @@ export function prepareRunStateSql(db: Database): RunStateSql {
        ON CONFLICT DO UPDATE SET has_unseen = 1, signals = @signals, unseen = json_insert(coalesce(unseen, '[]'), '$[#]', @name),
          signal_times = json_patch(coalesce(signal_times, '{}'), excluded.signal_times)`,
     ),
+    noteMessage: db
+      .prepare<[number], number>(
+        `INSERT INTO run_state (seq, has_unseen, signals) VALUES (?, 1, '{}')
+         ON CONFLICT DO UPDATE SET has_unseen = 1, signals = coalesce(signals, '{}') RETURNING is_asleep`,
+      )
+      .pluck(),
     see: ['run_state', 'ended'].map((table) =>
       db.prepare<[string, number]>(
         `UPDATE ${table} SET unseen = (SELECT json_group_array(value) FROM json_each(unseen) WHERE value NOT IN (SELECT value FROM json_each(?)))

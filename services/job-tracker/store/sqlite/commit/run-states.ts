@@ -1,6 +1,8 @@
 import { journalPrefix } from '../../../../../shared/workflow/journal.js';
+import type { SendMessage } from '../../journal-store.js';
+import { addMessage, copyJournal, hasMessage, storeChange } from '../journals.js';
 import { runStateColumns, runStateOf, signalRefusal } from '../../common/run-state-columns.js';
-import type { RunState, Save, SaveOutcome, See, Signal, SignalOutcome } from '../../run-state-store.js';
+import type { MessageOutcome, RunState, Save, SaveOutcome, See, Signal, SignalOutcome } from '../../run-state-store.js';
 import { heldUntil } from '../../schedule-store.js';
 import { moveWaiting } from './queued.js';
 import { factsOf, freshFactsOf, type WriterState } from './writer-state.js';
@@ -8,7 +10,9 @@ import { factsOf, freshFactsOf, type WriterState } from './writer-state.js';
 /** Stores the state with which a new run begins, if it has one. */
 export function addState(w: WriterState, seq: number, state: RunState | undefined): void {
   if (state === undefined) return;
-  w.states.add.run({ seq, ...runStateColumns(state) });
+  const columns = runStateColumns(state);
+  if (state.earlier && copyJournal(w.db, seq, state.earlier.id)) columns.signals ??= '{}';
+  w.states.add.run({ seq, ...columns });
   w.hasStates = 1;
 }
 
@@ -16,7 +20,15 @@ export function addState(w: WriterState, seq: number, state: RunState | undefine
 export function save(w: WriterState, t: Save): SaveOutcome {
   const seq = seqOf(w, t);
   if (seq === undefined || w.states.hasFence.get(seq, t.fence) === undefined) return { kind: 'save', isCurrent: false };
-  w.states.save.run(seq, t.sequence, t.value);
+  const { journal } = t;
+  const stored = journal && w.states.stored.get(seq);
+  const lastSave = stored?.lastSave ?? 0;
+  if (journal && t.sequence > lastSave) {
+    if (journal.buildsOn > lastSave) return { kind: 'save', isCurrent: true, hasGap: true };
+    storeChange(w.db, seq, journal);
+    if (journal.policy) w.sql.setPolicy.run(journal.policy, seq);
+  }
+  w.states.save.run(seq, t.sequence, t.value || (stored?.checkpoint ?? ''));
   if (t.value.startsWith(journalPrefix)) w.states.forgetLosses.run(seq);
   w.hasStates = 1;
   return { kind: 'save', isCurrent: true };
@@ -30,15 +42,34 @@ export function signal(w: WriterState, t: Signal): SignalOutcome {
   if (facts === undefined || task?.seq !== seq) return { kind: 'signal', result: 'refused' };
   const stored = w.states.stored.get(seq);
   const signals = runStateOf(stored).runState?.signals ?? {};
-  const { dueAt } = facts;
-  const notDue = dueAt > t.at && dueAt < heldUntil ? w.sql.waitingCounts.get(t.partition, dueAt, seq) : undefined;
-  const refusal = signalRefusal(t, signals, notDue !== undefined);
+  const notDue = isNotDue(w, seq, facts.dueAt, t);
+  const refusal = signalRefusal(t, signals, notDue);
   if (refusal !== undefined) return refusal;
   w.states.signal.run({ seq, name: t.name, at: t.at, signals: JSON.stringify({ ...signals, [t.name]: t.value }) });
   w.hasStates = 1;
-  if (notDue === undefined || !(t.endsWait || stored?.isAsleep)) return { kind: 'signal', result: 'stored' };
+  if (!notDue || !(t.endsWait || stored?.isAsleep)) return { kind: 'signal', result: 'stored' };
   moveWaiting(w, seq, facts, t.at);
   return { kind: 'signal', result: 'woke' };
+}
+
+/** Stores a message, and makes its run due if it sleeps. */
+export function sendMessage(w: WriterState, t: SendMessage): MessageOutcome {
+  const found = w.sql.seqById.get(t.id);
+  const seq = found !== undefined && found.groupId === w.names.knownGroup(t.nodeGroup) ? found.seq : -1;
+  if (hasMessage(w.db, seq, t)) return { kind: 'message', result: 'known' };
+  const facts = freshFactsOf(w, seq, t.partition);
+  if (facts === undefined || w.sql.task.get(facts.groupId, facts.taskId)?.seq !== seq)
+    return { kind: 'message', result: 'refused' };
+  if (!addMessage(w.db, seq, t)) return { kind: 'message', result: 'full' };
+  w.hasStates = 1;
+  const isAsleep = w.states.noteMessage.get(seq) === 1;
+  if (!isAsleep || !isNotDue(w, seq, facts.dueAt, t)) return { kind: 'message', result: 'stored' };
+  moveWaiting(w, seq, facts, t.at);
+  return { kind: 'message', result: 'woke' };
+}
+
+function isNotDue(w: WriterState, seq: number, dueAt: number, { at, partition }: Signal | SendMessage): boolean {
+  return dueAt > at && dueAt < heldUntil && w.sql.waitingCounts.get(partition, dueAt, seq) !== undefined;
 }
 
 export function see(w: WriterState, t: See): { kind: 'see' } {

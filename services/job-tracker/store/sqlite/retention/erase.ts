@@ -25,7 +25,7 @@ const attemptsSql = 'SELECT seq, attempt, message, end_cause FROM attempt WHERE 
 const eraseAttemptSql = `UPDATE attempt SET message = '', late_message = NULL, end_cause = @end_cause WHERE seq = @seq AND attempt = @attempt`;
 const eraseSqls = [
   `DELETE FROM feedback WHERE (client_id, dead, owed) IN (${owedOf} WHERE e.seq = @seq)`,
-  'DELETE FROM log WHERE seq = @seq',
+  ...['chunk', 'message', 'log'].map((table) => `DELETE FROM ${table} WHERE seq = @seq`),
   `UPDATE ended SET message = '', late_message = NULL, signals = NULL, unseen = NULL, checkpoint = @checkpoint, end_cause = @end_cause WHERE seq = @seq`,
   'UPDATE instance SET job = @job, policy = @policy WHERE seq = @seq',
 ];

@@ -236,7 +236,7 @@ function keptRuns(
 }
 
 const inRange = 'seq > @from AND seq <= @to';
-const runTables = ['log', 'attempt', 'ended_late', 'instance', 'ended'];
+const runTables = ['chunk', 'message', 'log', 'attempt', 'ended_late', 'instance', 'ended'];
 
 /** Marks a range as removed, except for live runs and those in `outlived`. */
 export function passRange(db: Database, from: number, to: number): void {

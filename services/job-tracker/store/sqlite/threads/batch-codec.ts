@@ -53,6 +53,7 @@ const kinds = [
   'save',
   'signal',
   'see',
+  'message',
 ] as const;
 const kindCodes = Object.fromEntries(kinds.map((kind, code) => [kind, code])) as Record<Transition['kind'], number>;
 
@@ -140,6 +141,7 @@ export class BatchPacker {
       case 'rest':
       case 'save':
       case 'signal':
+      case 'message':
       case 'see':
         // These are rare, so they need no columns.
         this.#strings.push(JSON.stringify(t));
@@ -299,6 +301,7 @@ export class BatchReader {
       case 'rest':
       case 'save':
       case 'signal':
+      case 'message':
       case 'see':
         return JSON.parse(this.text()) as Transition;
       case 'late': {

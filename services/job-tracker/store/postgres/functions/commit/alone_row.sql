@@ -9,7 +9,7 @@ CREATE OR REPLACE FUNCTION lts.alone_row(p_alone bigint[], p_row int) RETURNS TA
 ) LANGUAGE sql IMMUTABLE AS $$
   SELECT
     p_alone[(p_row - 1) * 6 + 1] AS ord,
-    (ARRAY['cancelId', 'cancelTask', 'promote', 'late', 'limit', 'enrolls', 'fires', 'alter', 'release', 'endRuns', 'limitKey', 'hurry', 'save', 'signal', 'addState', 'see', 'rest', 'addRequests'])[p_alone[(p_row - 1) * 6 + 2]] AS kind,
+    (ARRAY['cancelId', 'cancelTask', 'promote', 'late', 'limit', 'enrolls', 'fires', 'alter', 'release', 'endRuns', 'limitKey', 'hurry', 'save', 'signal', 'addState', 'see', 'rest', 'addRequests', 'saveJournal', 'message'])[p_alone[(p_row - 1) * 6 + 2]] AS kind,
     p_alone[(p_row - 1) * 6 + 3]::int AS part,
     p_alone[(p_row - 1) * 6 + 4] AS group_index,
     p_alone[(p_row - 1) * 6 + 5] AS first_number,

@@ -63,6 +63,13 @@ BEGIN
       RETURN QUERY SELECT * FROM lts.hurry(t.ord, t.part, t.group_id, p_id => v_text::uuid, p_at => t.first_number);
     WHEN 'save' THEN
       RETURN QUERY SELECT * FROM lts.save(t.ord, t.part, t.group_id, p_id => v_text::uuid, p_fence => t.first_number, p_sequence => t.second_number, p_value => v_more);
+    WHEN 'saveJournal' THEN
+      -- v_text: the id, followed by the checkpoint.
+      RETURN QUERY SELECT * FROM lts.save_journal(t.ord, t.part, t.group_id,
+        p_id => left(v_text, 36)::uuid, p_fence => t.first_number, p_sequence => t.second_number, p_value => substr(v_text, 37), p_change => v_more::jsonb);
+    WHEN 'message' THEN
+      RETURN QUERY SELECT * FROM lts.send_message(t.ord, t.part, t.group_id,
+        p_id => (v_text::json ->> 0)::uuid, p_name => v_text::json ->> 1, p_message_id => v_text::json ->> 2, p_value => v_more, p_at => t.first_number);
     WHEN 'signal' THEN
       -- v_text: the id and the name, with a space between them.
       RETURN QUERY SELECT * FROM lts.signal(t.ord, t.part, t.group_id,
@@ -71,6 +78,9 @@ BEGIN
       -- Follows the admit or fire of its run. If that was a repeated one, the run has a state already or has begun.
       UPDATE lts.live SET checkpoint = v_more::json ->> 'checkpoint', signals = (v_more::json ->> 'signals')::jsonb
       WHERE seq = (SELECT seq FROM lts.instance WHERE id = v_text::uuid) AND group_id + 0 = t.group_id AND attempts = 0 AND checkpoint IS NULL AND signals IS NULL;
+      IF FOUND AND v_more::json ->> 'earlier' IS NOT NULL THEN
+        PERFORM lts.copy_journal(v_text::uuid, (v_more::json ->> 'earlier')::uuid);
+      END IF;
     WHEN 'addRequests' THEN
       PERFORM lts.add_requests(v_text::json);
     WHEN 'see' THEN

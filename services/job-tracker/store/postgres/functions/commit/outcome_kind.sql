@@ -31,6 +31,7 @@ CREATE OR REPLACE FUNCTION lts.outcome_kind(p_name text) RETURNS int LANGUAGE sq
     'hurried', -- numbers: seq, the placement that it has left
     'runState', -- name: the checkpoint; policy: the signals
     'saved',
-    'signalled' -- numbers: the result; name: the known value
+    'signalled', -- numbers: the result; name: the known value
+    'messaged' -- numbers: the result
   ], p_name)
 $$;

@@ -1,4 +1,4 @@
--- A time partition ("stretch" in stored names) has one table in each of the four histories, so that a store that keeps an hour need not
+-- A time partition ("stretch" in stored names) has one table in each of the six histories, so that a store that keeps an hour need not
 -- keep a day. One of a whole day (UTC) is named by its date, any other one by its beginning: 20261219 and 20261219_0310.
 --
 -- Creates the missing tables of one time partition, and returns their number. Rows of its period that are already in the default partition
@@ -12,7 +12,7 @@ DECLARE
   v_name text;
   v_made int := 0;
 BEGIN
-  FOREACH v_table IN ARRAY ARRAY['instance', 'ended', 'attempt', 'log'] LOOP
+  FOREACH v_table IN ARRAY ARRAY['instance', 'ended', 'attempt', 'log', 'chunk', 'message'] LOOP
     v_name := v_table || '_' || to_char(v_begin, CASE WHEN from_at % v_day_ms = 0 AND to_at = from_at + v_day_ms THEN 'YYYYMMDD' ELSE 'YYYYMMDD_HH24MI' END);
     CONTINUE WHEN to_regclass('lts.' || v_name) IS NOT NULL;
     BEGIN

@@ -1,0 +1,79 @@
+/* Signals and messages to a durable run. */
+import type { JSX } from 'preact';
+import type { JournalEntry } from '../../../../shared/workflow/journal.js';
+import { ask } from '../components/dialog.js';
+import { Block, Time } from '../components/text.js';
+import { call } from '../state/call.js';
+import { num, type Run } from '../state/calls.js';
+import { useWatch } from '../state/live.js';
+import { newId } from '../state/new-id.js';
+import { denialReason } from '../state/session.js';
+import { waitTexts } from '../texts/wait-texts.js';
+
+/** A button for each signal and message that the run waits for, or the role that the viewer lacks for them. */
+export function SendButtons({ run, waits }: { run: Run; waits: readonly JournalEntry[] }): JSX.Element | null {
+  const words = waitTexts();
+  const choices = new Map(
+    waits.flatMap(({ signals = [], receives = false }) =>
+      signals.map((name) => [(receives ? words.sendMessage : words.sendSignal)(name), { name, receives }] as const),
+    ),
+  );
+  if (choices.size === 0) return null;
+  const denial = denialReason('JobService/SignalJob', run.job?.node_group);
+  if (denial !== undefined) return <p class="hint">{denial}</p>;
+  return (
+    <div class="buttons">
+      {[...choices].map(([title, { name, receives }]) => (
+        <button key={title} type="button" onClick={() => askValue(run, title, name, receives)}>
+          {title}…
+        </button>
+      ))}
+    </div>
+  );
+}
+
+function askValue(run: Run, title: string, name: string, isMessage: boolean): void {
+  const words = waitTexts();
+  const request = { node_group: run.job?.node_group ?? '', instance_id: run.instance_id ?? '', name, value: '' };
+  // A second click after a lost reply sends the same message.
+  const id = newId();
+  ask({
+    title,
+    body: (
+      <label class="wide">
+        <span>{words.value}</span>
+        <textarea name="value" rows={4} onInput={(event) => (request.value = event.currentTarget.value)} />
+      </label>
+    ),
+    button: words.send,
+    run: async () => {
+      await (isMessage
+        ? call('JobService/SendMessage', { ...request, message_id: id })
+        : call('JobService/SignalJob', request));
+      return { text: words.sent };
+    },
+  });
+}
+
+/** The oldest messages that a run has not received. */
+export function UnreadMessages({ id }: { id: string }): JSX.Element | null {
+  const { messages = [], next_page_token: more } =
+    useWatch('JobService/ListMessages', { instance_id: id, page_size: 20 }).data ?? {};
+  if (messages.length === 0) return null;
+  return (
+    <section>
+      <h2>{waitTexts().unreadMessages}</h2>
+      <dl class="pairs">
+        {messages.map(({ name, message_id: key, value, at }) => (
+          <div key={`${name} ${key}`}>
+            <dt>
+              {name} · <Time at={num(at)} />
+            </dt>
+            <dd>{value && <Block text={value} />}</dd>
+          </div>
+        ))}
+      </dl>
+      {more && <p class="hint">{waitTexts().moreMessages}</p>}
+    </section>
+  );
+}

@@ -1,0 +1,77 @@
+/*
+ * The chunks of a journal and the messages of a run. They stay as long as the run's log, and a retry begins with a copy.
+ *
+ * A message wakes its run as a signal does, and gives it a state, if only an empty one. The save that journals a message drops
+ * its value; its id stays, against duplicates.
+ *
+ * The first chunk sets a mark in the run's placement rule. Like that of `only-waits.ts`, it demands a tag that only a tracker
+ * gives, here to the workers that set `journal_chunks`.
+ */
+import type { JournalChunk } from '../../../shared/workflow/journal-chunks.js';
+import { type PlacementRule, ruleOf, type StoredRule } from './placement-rule.js';
+
+export const chunksTag: string = 'lts.can:journal-chunks';
+
+/** The further content of the save of a journal. An empty checkpoint beside it keeps the stored one. */
+export interface JournalChange {
+  /** The save changes nothing unless the attempt has stored one with this sequence. */
+  buildsOn: number;
+  /** Each replaces the stored chunk of its number. */
+  chunks: JournalChunk[];
+  received: Pick<MessageRow, 'name' | 'message_id'>[];
+  /** The text of the run's new policy. */
+  policy?: string | undefined;
+}
+
+/** The run whose chunks and messages a retry gets. */
+export interface EarlierJournal {
+  id: string;
+  /** Approximate size of the chunks. Undefined if the run lacks the mark. */
+  bytes?: number | undefined;
+}
+
+/** Stores a message in the current instance of a task, and makes it due if it sleeps. */
+export interface SendMessage {
+  kind: 'message';
+  partition: number;
+  nodeGroup: string;
+  id: string;
+  name: string;
+  messageId: string;
+  value: string;
+  at: number;
+}
+
+export interface MessageRow {
+  /** Position among the messages of the run. */
+  number: number;
+  name: string;
+  message_id: string;
+  value: string;
+  at: number;
+}
+
+/** Each read returns at most a page. */
+export interface JournalQueries {
+  listChunks(id: string, first: number, last: number, withResults: boolean): Promise<JournalChunk[]>;
+  /** Lists unread messages after a number, oldest first. No names means all. */
+  listMessages(
+    id: string,
+    names: readonly string[],
+    after: number,
+    limit: number,
+  ): Promise<{ rows: MessageRow[]; full: boolean }>;
+}
+
+export const chunksPerPage = 1_000;
+
+export function demandsChunks(placement: PlacementRule | undefined): boolean {
+  return placement?.tags?.includes(chunksTag) === true;
+}
+
+/** Returns the rule with the mark. Its tag comes first, because `withoutOnlyWaits` removes the last. */
+export function ruleForChunks(placement: PlacementRule | undefined): PlacementRule {
+  if (placement && demandsChunks(placement)) return placement;
+  const rule = JSON.parse(placement?.text ?? '{}') as StoredRule;
+  return ruleOf(JSON.stringify({ ...rule, tags: [chunksTag, ...(rule.tags ?? [])] }));
+}

@@ -1,0 +1,26 @@
+import type { JournalChunk } from '../../../../../shared/workflow/journal-chunks.js';
+import { chunksPerPage, type JournalQueries, type MessageRow } from '../../journal-store.js';
+import { page } from '../../page.js';
+import type { RunStatement } from '../connections/ordered-calls.js';
+import { byteLimited } from './page-bytes.js';
+
+const chunksSql = `SELECT number, records, results FROM (${byteLimited(
+  `SELECT number, records, CASE WHEN $4 THEN results ELSE '' END AS results FROM lts.chunk
+   WHERE id = $1 AND number BETWEEN $2 AND $3 ORDER BY number LIMIT ${chunksPerPage}`,
+  ['records', 'results'],
+  'number',
+)}) c ORDER BY number`;
+
+const messagesSql = `SELECT number, name, message_id, value, at FROM (${byteLimited(
+  `SELECT * FROM lts.message WHERE id = $1 AND ($2::text[] = '{}' OR name = ANY ($2)) AND number > $3 ORDER BY number LIMIT $4`,
+  'value',
+  'number',
+)}) m ORDER BY number`;
+
+export function journalReads(read: RunStatement): JournalQueries {
+  return {
+    listChunks: async (...values) => (await read<JournalChunk>(chunksSql, values)).rows,
+    listMessages: async (id, names, after, limit) =>
+      page((await read<MessageRow>(messagesSql, [id, names, after, limit])).rows, limit, ({ value }) => value),
+  };
+}

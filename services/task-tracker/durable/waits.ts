@@ -1,0 +1,114 @@
+import type { JournalEntry, StepError } from '../../../shared/workflow/journal.js';
+import type { JobContext } from '../run/job-context.js';
+import { Inbox } from './inbox.js';
+import type { JournalWriter } from './journal-writer.js';
+import type { ReceivedMessage, ReceivedSignal } from './types.js';
+
+/** A sleep, or a wait for signals or messages. Its `until` counts only the first time. */
+export type WaitOrder = Required<Pick<JournalEntry, 'signals' | 'until'>> & Pick<JournalEntry, 'receives'>;
+
+/** Decides when and how the waits of one attempt end. */
+export class Waits {
+  readonly beganAt: number;
+  /** Whether an awaited signal has come that only the next attempt gets. */
+  hasNewSignal = false;
+  readonly #context: JobContext;
+  readonly #journal: JournalWriter;
+  readonly #inbox: Inbox;
+  /** The wait that has taken each signal. */
+  readonly #takers = new Map<string, string>();
+
+  constructor(context: JobContext, journal: JournalWriter) {
+    [this.#context, this.#journal, this.#inbox, this.beganAt] = [context, journal, new Inbox(context), context.now()];
+  }
+
+  /** Notes an entry that the runner gets. */
+  see({ name, signals, receives, value }: JournalEntry): void {
+    if (signals && value && !receives) this.#takers.set((value as ReceivedSignal).name, name);
+  }
+
+  check(name: string, { signals, receives }: WaitOrder): void {
+    const taken = !receives && signals.find((each) => this.#takers.has(each));
+    if (taken)
+      throw new Error(
+        `${name} waits for the signal ${taken}, which ${this.#takers.get(taken)} has taken; for many of one name, use receive`,
+      );
+  }
+
+  /** Reads the messages without which these waits cannot be decided. Undefined if all are known. */
+  load(orders: readonly WaitOrder[]): Promise<void> | undefined {
+    const lists = orders.flatMap(({ signals, receives }) => (receives && !this.#inbox.knows(signals) ? [signals] : []));
+    return lists.length > 0 ? this.#inbox.load(lists) : undefined;
+  }
+
+  /** Asks the tracker whether one of these waits is over. */
+  async hasNews(orders: readonly WaitOrder[]): Promise<boolean> {
+    const lists = orders.flatMap(({ signals, receives }) => (receives ? [signals] : []));
+    const awaited = orders.flatMap(({ signals, receives }) => (receives ? [] : signals));
+    if (lists.length > 0) await this.#inbox.load(lists);
+    if (awaited.length > 0) {
+      const { calls, signal, instanceId, job } = this.#context;
+      const { instance } = await calls.call(signal, 'AdminService/GetInstance', {
+        instance_id: instanceId,
+        node_group: job.nodeGroup,
+      });
+      this.hasNewSignal ||= awaited.some((name) => Object.hasOwn(instance?.run_state?.signals ?? {}, name));
+    }
+    return this.hasNewSignal || lists.some((names) => this.#inbox.first(names));
+  }
+
+  dueAt(name: string, order: WaitOrder): number {
+    const arrivals = order.receives
+      ? [this.#messageArrival(order)]
+      : order.signals.map((each) => this.#signalArrival(each));
+    return Math.min(this.#deadline(name, order) || Infinity, ...arrivals);
+  }
+
+  begin(name: string, order: WaitOrder): Promise<void> {
+    return this.#journal.record({ name, ...order, span: this.#span(name) });
+  }
+
+  /**
+   * Ends a wait that is due: with the first listed signal, or the oldest message, that came before its deadline.
+   *
+   * @param book returns an error if the run has no room for a value
+   */
+  end(name: string, order: WaitOrder, book: (value: unknown) => StepError | undefined): Promise<void> {
+    const { until: _until, ...entry } = { name, ...order, span: this.#span(name) };
+    const deadline = this.#deadline(name, order) || this.beganAt;
+    const signal = !order.receives && order.signals.find((each) => this.#signalArrival(each) <= deadline);
+    if (signal)
+      return this.#journal.record({ ...entry, value: { name: signal, value: this.#context.signals[signal] ?? '' } });
+    const message = order.receives && this.#messageArrival(order) <= deadline && this.#inbox.first(order.signals);
+    if (!message) return this.#journal.record(entry);
+    const value: ReceivedMessage = { name: message.name, value: message.value, id: message.message_id };
+    const error = book(value);
+    if (error) return this.#journal.record({ ...entry, error });
+    this.#inbox.take(message);
+    return this.#journal.record({ ...entry, value }, { name: value.name, message_id: value.id });
+  }
+
+  #span(name: string): [number, number] {
+    return spanOf(this.#journal.find(name), this.#context.now(), this.#context.now());
+  }
+
+  #deadline(name: string, order: WaitOrder): number {
+    return this.#journal.find(name)?.until ?? order.until;
+  }
+
+  #signalArrival(signal: string): number {
+    if (this.#context.signals[signal] === undefined) return Infinity;
+    return Math.min((this.#context as Partial<JobContext>).arrivalOf?.(signal) ?? 0, this.beganAt);
+  }
+
+  #messageArrival({ signals }: WaitOrder): number {
+    const message = this.#inbox.first(signals);
+    return message ? Math.min(message.at, this.beganAt) : Infinity;
+  }
+}
+
+/** Returns the span of an entry that replaces an earlier one, or else has begun at a time. */
+export function spanOf(earlier: JournalEntry | undefined, beganAt: number, now: number): [number, number] {
+  const from = earlier?.span?.[0] ?? beganAt;
+  return [from, Math.max(now - from, 0)];
+}
