@@ -313,7 +313,7 @@ function commitListener(deps: TrackerDeps): CommitListener {
     queuedEnded: (id) => wake(deps.runParts.runOf(id)),
     stepEnded: (...end) => announceStep(groups, directory, ...end),
     attemptEnded: (execution, isRetried) => {
-      if (isRetried) directory.ofGroup(execution.nodeGroup).failed(execution);
+      directory.ofGroup(execution.nodeGroup)[isRetried ? 'failed' : 'passed'](execution);
       directory.ended(execution);
       deps.problems.attemptEnded(execution, isRetried);
       const { parent, step, origin } = execution.policy;

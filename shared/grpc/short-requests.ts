@@ -33,8 +33,8 @@ export function expandRequest(
   const { job, jobs, instance_id: id } = typesOf(rpc.name).request.fields;
   const jobField = job ?? jobs;
   if (jobField !== undefined) return withSchedules(rpc, request, jobField.id, deps.newId);
-  // Reads find a run without its group, and an `idField` names no existing run.
-  if (id === undefined || rpc.effect === 'read' || rpc.idField !== undefined) return request;
+  // Reads find a run without its group, and the id of a new run names no existing one.
+  if (id === undefined || rpc.effect === 'read' || rpc.idField === 'instance_id') return request;
   const message = decoded(rpc, request);
   const isIdAlone = textIn(message, 'instance_id') !== '' && textIn(message, rpc.scope.group) === '';
   return isIdAlone ? withGroup(deps, rpc, request, caller) : request;

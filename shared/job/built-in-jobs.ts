@@ -31,11 +31,12 @@ export const builtInFields: Record<Exclude<BuiltInField, 'workflow' | 'wait'>, F
         : refuse(field, value, 'give a text of at most 256 KiB without NUL'),
     arguments: argumentsCheck,
     environment: secrets(/^[^=\0]+$/, 'a name of 1 to 128 bytes without =', /\0/),
-    folder: matching(/^\/[^\0]{0,1023}$/, 'give an absolute path, such as /opt/jobs', true),
+    folder: text(1_024),
     user: matching(/^[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}$/, 'give the name of a user', true),
     encoding: encodingCheck,
     plain_variables: listOf(text(128), 64),
-    archive_url: urlCheck('give an address without a password, such as a signed one'),
+    archive_url: urlCheck('give the password in archive_headers, as Authorization'),
+    archive_headers: secrets(tokenForm, 'the name of a header'),
     archive_sha256: matching(/^[0-9a-f]{64}$/i, 'give the 64 hexadecimal digits that sha256sum prints', true),
   }),
   web_call: message({
@@ -86,10 +87,16 @@ export function checkBuiltIn(job: Job | Job__Output): void {
       refuse(`script.plain_variables[${index}]`, undefined, 'give only the name of a variable of script.environment');
   if (script?.archive_url && !script.archive_sha256)
     refuse('script.archive_sha256', '', 'give the SHA-256 of the archive');
-  if (script?.archive_sha256 && !script.archive_url)
+  if ((script?.archive_sha256 || Object.keys(script?.archive_headers ?? {}).length > 0) && !script?.archive_url)
     refuse('script.archive_url', '', 'give the address of the archive');
-  if (script?.archive_url && script.folder)
-    refuse('script.folder', script.folder, 'the script runs in its archive; leave it out');
+  if (script?.archive_url && /^\/|(?:^|\/)\.\.(?:\/|$)/.test(script.folder ?? ''))
+    refuse(
+      'script.folder',
+      script.folder,
+      'the script runs in its archive; give a folder inside that, such as app-1.0',
+    );
+  if (script?.folder && !script.archive_url && !script.folder.startsWith('/'))
+    refuse('script.folder', script.folder, 'give an absolute path, such as /opt/jobs');
   if (job.stream) refuse('stream', job.stream, `only a runner can be a stream, and the job has ${name}`);
   if (webCall && !webCall.url) refuse('web_call.url', webCall.url ?? '', 'give the address to call');
   if (grpcCall && !grpcCall.address) refuse('grpc_call.address', grpcCall.address ?? '', 'give host:port');
@@ -113,7 +120,11 @@ export function mapSecrets<T extends Job | Job__Output>(
     Object.fromEntries(
       Object.entries(values).map(([name, value]) => [
         name,
-        change(value, `${prefix}${field}.${name}`, script?.plain_variables?.includes(name) === true),
+        change(
+          value,
+          `${prefix}${field}.${name}`,
+          field === 'script.environment' && script?.plain_variables?.includes(name) === true,
+        ),
       ]),
     );
   return {
@@ -121,7 +132,13 @@ export function mapSecrets<T extends Job | Job__Output>(
     ...(workflow && {
       workflow: withJobs(workflow, (each, name) => mapSecrets(each, change, `${prefix}workflow.${name}.`)),
     }),
-    ...(script && { script: { ...script, environment: changed('script.environment', script.environment) } }),
+    ...(script && {
+      script: {
+        ...script,
+        environment: changed('script.environment', script.environment),
+        ...(script.archive_headers && { archive_headers: changed('script.archive_headers', script.archive_headers) }),
+      },
+    }),
     ...(webCall && { web_call: { ...webCall, headers: changed('web_call.headers', webCall.headers) } }),
     ...(grpcCall && { grpc_call: { ...grpcCall, metadata: changed('grpc_call.metadata', grpcCall.metadata) } }),
   };

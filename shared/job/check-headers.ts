@@ -10,12 +10,13 @@ export const metadataForm = /^[\x20-\x7e]*$/;
  * Refuses headers and metadata that cannot be sent as they are, also in steps. Earlier releases accepted them, so stored
  * jobs are exempt until they run. Throws INVALID_ARGUMENT.
  */
-export function checkHeaders(job: Pick<Job, 'web_call' | 'grpc_call' | 'workflow'>, prefix = ''): void {
-  if (job.web_call) {
-    const headers = job.web_call.headers ?? {};
-    checkValues(headers, `${prefix}web_call.headers`, headerForm, 'Latin-1; percent-encode others');
+export function checkHeaders(job: Pick<Job, 'script' | 'web_call' | 'grpc_call' | 'workflow'>, prefix = ''): void {
+  const headers = job.web_call?.headers ?? job.script?.archive_headers;
+  if (headers) {
+    const field = prefix + (job.web_call ? 'web_call.headers' : 'script.archive_headers');
+    checkValues(headers, field, headerForm, 'Latin-1; percent-encode others');
     const duplicate = repeatedHeader(Object.keys(headers));
-    if (duplicate !== undefined) refuse(`a name in ${prefix}web_call.headers`, duplicate, repeatedHeaderRule);
+    if (duplicate !== undefined) refuse(`a name in ${field}`, duplicate, repeatedHeaderRule);
   }
   if (job.grpc_call)
     checkValues(

@@ -53,7 +53,7 @@ const refused: [name: string, job: unknown, ...words: string[]][] = [
   ['an unknown order', { ...minimalJob, placement: { order: 'BEST' } }, 'placement.order is "BEST"', 'LEAST_LOADED'],
   ['a node as a text', { ...minimalJob, placement: { nodes: 'a' } }, 'placement.nodes is "a"', 'list'],
   ['an empty tag', { ...minimalJob, placement: { tags: ['gpu', ''] } }, 'placement.tags[1]'],
-  ['a text as priority', { ...minimalJob, priority: '5' }, 'priority is "5"', 'whole number'],
+  ['a text as priority', { ...minimalJob, priority: 'high' }, 'priority is "high"', 'whole number'],
   ['a fraction as priority', { ...minimalJob, priority: 1.5 }, 'priority is 1.5'],
   ['a priority beyond 32 bits', { ...minimalJob, priority: 2 ** 31 }, 'priority is 2147483648'],
   ['NaN as trigger_time', { ...minimalJob, trigger_time: Number.NaN }, 'trigger_time is NaN'],

@@ -16,7 +16,7 @@ const timeOfDay = matching(timeOfDayForm, 'give HH:MM or HH:MM:SS', false);
 
 /** Checks of the fields that make a job a schedule, each by itself. */
 export const scheduleChecks = {
-  cron_expression: matching(cronForm, 'give a cron expression of at most 256 printable ASCII characters', true),
+  cron_expression: cronCheck,
   cron_dialect: oneOf(cronDialects, 'CRON_DIALECT_'),
   time_zone: matching(zoneForm, 'give an IANA time zone such as Europe/Berlin', true),
   dst_gap: oneOf(['SKIP', 'RUN_BEFORE', 'RUN_AFTER'], 'DST_GAP_POLICY_'),
@@ -49,4 +49,15 @@ export function isSchedule({
   repeat_interval?: unknown;
 }): boolean {
   return (expression ?? '') !== '' || Number(interval ?? 0) > 0;
+}
+
+const cronTextCheck = matching(cronForm, 'give a cron expression of at most 256 printable ASCII characters', true);
+
+function cronCheck(value: unknown, field: string): unknown {
+  return cronTextCheck(joinedCron(value), field);
+}
+
+/** Joins a list of expressions. An empty one stays, because it must not turn a schedule into a job that runs at once. */
+export function joinedCron(value: unknown): unknown {
+  return Array.isArray(value) && value.every((each) => typeof each === 'string') ? value.join('; ') || value : value;
 }

@@ -15,17 +15,18 @@ export function checkSecrets(job: AnyJob): void {
   if (secrets.length === 0) return;
   if (!script && !webCall && !grpcCall)
     refuse('secrets', secrets, job.workflow ? 'give them to the steps' : 'only scripts and calls can have secrets');
-  const url = webCall?.url ?? '';
+  const url = webCall?.url ?? script?.archive_url ?? '';
   const { host = '', hash = '' } = URL.canParse(url) ? new URL(url) : {};
   const closed = {
     'script.text': script?.text ?? '',
     'script.arguments': script?.arguments?.join('\n') ?? '',
-    'the host or fragment of web_call.url': host + hash,
+    [`the host or fragment of ${script ? 'script.archive_url' : 'web_call.url'}`]: host + hash,
   };
   for (const [field, text] of Object.entries(closed))
     for (const name of referencesIn(text))
       refuse(`a part of ${field}`, `{{secret.${name}}}`, `a reference can only stand in ${referencePlaces}`);
   const texts = [url, ...Object.values(script?.environment ?? webCall?.headers ?? grpcCall?.metadata ?? {})];
+  texts.push(...Object.values(script?.archive_headers ?? {}));
   const used = texts.flatMap(referencesIn);
   for (const name of used)
     if (!secrets.includes(name)) refuse('a reference', `{{secret.${name}}}`, `secrets lacks ${name}; add it there`);

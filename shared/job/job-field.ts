@@ -67,7 +67,7 @@ export interface LaterMember {
   /** First release whose JobTrackers know the member. */
   since: string;
   /** The values that are new. Default: all but the empty one. */
-  values?: readonly unknown[];
+  values?: readonly unknown[] | RegExp;
   /** The capability of the worker that splits the job into shards, or runs its workflow. Unset if it may drop the member. */
   capability?: string;
 }

@@ -68,6 +68,12 @@ export function retryPolicyCheck(value: unknown, field: string): unknown {
 const titleCheck = matching(/^[^\p{Cc}\p{Zl}\p{Zp}]{1,200}$/u, 'give one line of at most 200 characters', true);
 
 const int32 = 2 ** 31;
+const wholePriority = whole(-int32, int32 - 1, '');
+
+function priorityCheck(value: unknown, field: string): unknown {
+  return wholePriority(typeof value === 'string' && /^-?\d+$/.test(value) ? Number(value) : value, field);
+}
+
 /** Maximum nesting depth of workflows. */
 const maxWorkflowDepth = 8;
 
@@ -101,6 +107,7 @@ const inputField = { ...rootField, kind: 'identity', form: 'text', since: '0.24.
 /** A member that decides which steps or shards begin, and when. */
 export const flowMember = { since: '0.20.0', capability: 'flow' } as const;
 const laterFlowMember = { since: '0.23.0', capability: 'flow2' } as const;
+const archiveMember = { since: '0.24.0', capability: 'archive-options' } as const;
 const allocationMember = { since: '0.23.0', capability: 'allocation' } as const;
 
 const withHiddenQuery = (url: string): string => url.replace(/([?#]).+/s, `$1${hiddenValue}`);
@@ -129,7 +136,7 @@ export const jobFields: JobFields = {
   payload_text: { ...inputField, check: unconvertedText, inSteps: 'own' },
   content_type: { ...contentField, check: shortText, form: 'text' },
   ext_params: { ...contentField, check: params, form: 'params', inSteps: 'merged', hide: () => ({}) },
-  priority: { ...attemptField, check: whole(-int32, int32 - 1, ''), form: 'number', inShards: false },
+  priority: { ...attemptField, check: priorityCheck, form: 'number', inShards: false },
   trigger_time: {
     ...rootField,
     check: time,
@@ -229,7 +236,12 @@ export const jobFields: JobFields = {
     ...contentField,
     check: builtInFields.script,
     form: 'message',
-    laterMembers: { plain_variables: { since: '0.23.0' }, archive_url: { since: '0.23.0', capability: 'archive' } },
+    laterMembers: {
+      plain_variables: { since: '0.23.0' },
+      archive_url: { since: '0.23.0', capability: 'archive' },
+      archive_headers: archiveMember,
+      folder: { ...archiveMember, values: /^[^/]/ },
+    },
     hide: (script) => ({
       ...script,
       ...(script.plain_variables?.length && {

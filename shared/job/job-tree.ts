@@ -87,9 +87,10 @@ function setMembers(job: AnyJob): (LaterMember & { name: string })[] {
   );
 }
 
-function hasMember(value: unknown, path: readonly string[], wanted?: readonly unknown[]): boolean {
+function hasMember(value: unknown, path: readonly string[], wanted?: LaterMember['values']): boolean {
   const [name, ...rest] = path;
-  if (name === undefined && wanted !== undefined) return wanted.includes(value);
+  if (name === undefined && wanted !== undefined)
+    return wanted instanceof RegExp ? typeof value === 'string' && wanted.test(value) : wanted.includes(value);
   if (name === undefined || isEmptyValue(value)) return !isEmptyValue(value);
   if (Array.isArray(value)) return value.some((each) => hasMember(each, path, wanted));
   return hasMember((value as Record<string, unknown>)[name], rest, wanted);

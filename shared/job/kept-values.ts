@@ -13,13 +13,14 @@ export function withSecretsOf<T extends AnyJob>(job: T, known: AnyJob, prefix = 
   const { script, web_call: webCall, grpc_call: grpcCall, workflow } = job;
   if (!script && !webCall && !grpcCall && !workflow) return job;
   const hasMoved = isMoved || (job.node_group ?? '') !== (known.node_group ?? '');
-  const kept = (field: string, values: Texts = {}, stored: Texts = {}): Texts => {
+  const kept = (field: string, values: Texts = {}, stored: Texts = {}, [to, from]: AnyJob[] = []): Texts => {
     const real = (name: string, value: string): string => {
       if (value !== hiddenValue || !Object.hasOwn(stored, name)) return value;
-      if (script?.plain_variables?.includes(name) && !known.script?.plain_variables?.includes(name))
+      if (!to && script?.plain_variables?.includes(name) && !known.script?.plain_variables?.includes(name))
         refuse(`${prefix}${field}.${name}`, value, 'the variable becomes plain, so give the value again');
-      if (!hasMoved && receiverOf(job, known) === receiverOf(known, known)) return stored[name] ?? value;
-      const what = hasMoved ? 'group' : script ? 'program or script' : 'address';
+      if (!hasMoved && receiverOf(to ?? job, from ?? known) === receiverOf(from ?? known, from ?? known))
+        return stored[name] ?? value;
+      const what = hasMoved ? 'group' : script && !to ? 'program or script' : 'address';
       return refuse(`${prefix}${field}.${name}`, value, `the ${what} changes, so give the value again`);
     };
     return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, real(name, value)]));
@@ -34,6 +35,14 @@ export function withSecretsOf<T extends AnyJob>(job: T, known: AnyJob, prefix = 
       script: {
         ...script,
         environment: kept('script.environment', script.environment, known.script?.environment),
+        ...(script.archive_headers && {
+          archive_headers: kept(
+            'script.archive_headers',
+            script.archive_headers,
+            known.script?.archive_headers,
+            [job, known].map(archiveCallOf),
+          ),
+        }),
         // The mark goes with its variable.
         ...(script.plain_variables && {
           plain_variables: script.plain_variables.filter((name) => Object.hasOwn(script.environment ?? {}, name)),
@@ -63,6 +72,10 @@ function receiverOf({ script, web_call: webCall, grpc_call: grpcCall }: AnyJob, 
     return JSON.stringify([URL.canParse(url) ? new URL(url).origin : url, host]);
   }
   return JSON.stringify([grpcCall?.address?.toLowerCase(), grpcCall?.plain_text === true]);
+}
+
+function archiveCallOf({ script }: AnyJob): AnyJob {
+  return { web_call: { url: script?.archive_url ?? '', headers: script?.archive_headers ?? {} } };
 }
 
 function hostIn(headers: Texts = {}): string | undefined {

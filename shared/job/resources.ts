@@ -11,7 +11,12 @@ export type Amounts = readonly (readonly [name: string, amount: number])[];
 
 const maxNames = 8;
 const nameForm = /^[A-Za-z][\w./-]{0,63}$/;
-const amountForm = new RegExp(String.raw`^(\d{1,13})(?:\.(\d{1,3}))?(${Object.keys(sizeUnits).join('|')})?$`);
+/** With the spellings of Kubernetes, such as 512Mi and 512M. */
+const units: Record<string, number> = {
+  ...sizeUnits,
+  ...Object.fromEntries(Object.entries(sizeUnits).map(([unit, bytes]) => [unit.slice(0, -1), bytes])),
+};
+const amountForm = new RegExp(String.raw`^(\d{1,13})(?:\.(\d{1,3}))?(${Object.keys(units).join('|')})$`);
 /** Maximum amount in thousandths. It is below 2^53. */
 const maxAmount = 8 * sizeUnits.TiB * 1_000;
 
@@ -19,7 +24,7 @@ function parseAmount(text: string): number | undefined {
   const match = amountForm.exec(text);
   if (match === null) return undefined;
   const [, whole = '', decimals = '', unit = 'B'] = match;
-  const amount = Number(whole + decimals.padEnd(3, '0')) * sizeUnits[unit as keyof typeof sizeUnits];
+  const amount = Number(whole + decimals.padEnd(3, '0')) * (units[unit] as number);
   return amount <= maxAmount ? amount : undefined;
 }
 
@@ -56,8 +61,8 @@ export function amountsOf(resources: Readonly<Record<string, string>>): Amounts 
  * @param sample another amount of the resource. The result has a unit only if this has one
  */
 export function formatAmount(amount: number, sample: string): string {
-  const units = sample.endsWith('B') && amount > 0 ? Object.entries(sizeUnits) : [['', 1] as const];
-  return units
+  const choices = /\D$/.test(sample) && amount > 0 ? Object.entries(sizeUnits) : [['', 1] as const];
+  return choices
     .filter(([, bytes]) => amount % bytes === 0)
     .map(([unit, bytes]) => `${amount / bytes / 1_000}${unit}`)
     .reduce((shortest, text) => (text.length < shortest.length ? text : shortest));

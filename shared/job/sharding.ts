@@ -1,4 +1,5 @@
 import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.js';
+import type { ShardAllocation__Output } from '../grpc/generated/lts/v1/ShardAllocation.js';
 import type { Sharding } from '../grpc/generated/lts/v1/Sharding.js';
 import { flag, listOf, message, oneOf, refuse, whole } from './field-checks.js';
 
@@ -23,6 +24,13 @@ export function shardCount({ count, parameters }: Sharding): number {
   return count || (parameters?.length ?? 0);
 }
 
+/** Loads alone mean BALANCED. */
+export function allocationOf({ allocation = anyWorker, loads = [] }: Sharding): ShardAllocation__Output {
+  return allocation === anyWorker && loads.length > 0
+    ? 'SHARD_ALLOCATION_BALANCED'
+    : (allocation as ShardAllocation__Output);
+}
+
 /** Returns the load of a shard. */
 export function loadOf({ loads = [] }: Sharding, index: number): number {
   return loads[index] ?? loads.at(-1) ?? 1;
@@ -35,19 +43,18 @@ export function checkSharding(job: Job | Job__Output): void {
   const { parameters = [], disabled = [], loads = [] } = sharding;
   const count = shardCount(sharding);
   if (parent && !parent.step) refuse('sharding', sharding, 'a part cannot have shards');
-  const isAllocated = (sharding.allocation ?? anyWorker) !== anyWorker;
+  const isAllocated = allocationOf(sharding) !== anyWorker;
   if (sharding.broadcast && (count > 0 || disabled.length > 0 || isAllocated))
     refuse('sharding.broadcast', true, 'leave the other fields of sharding out, except max_parallel');
-  if (loads.length > 0 && !isAllocated) refuse('sharding.loads', loads, 'give an allocation, such as BALANCED');
   if (count > 0 && loads.length > count)
     refuse('sharding.loads', loads, `there are ${count} shards; give no more loads than shards`);
   if (sharding.allocation === 'SHARD_ALLOCATION_CUSTOM' && (job.script || job.web_call || job.grpc_call))
     refuse('sharding.allocation', 'CUSTOM', 'only a runner can have an allocation function');
-  const mayPrefer = sharding.allocation === 'SHARD_ALLOCATION_BALANCED' && placement?.only_nodes !== true;
+  const mayPrefer = allocationOf(sharding) === 'SHARD_ALLOCATION_BALANCED' && placement?.only_nodes !== true;
   if (isAllocated && !mayPrefer && (placement?.nodes ?? []).length > 0)
     refuse(
       'sharding.allocation',
-      sharding.allocation,
+      allocationOf(sharding),
       'choose the workers by tags or not_nodes, not by placement.nodes; BALANCED also takes preferred ones',
     );
   if (count === 0) {

@@ -1,4 +1,5 @@
 import { type DescField, type DescMessage, ScalarType } from '@bufbuild/protobuf';
+import { joinedCron } from '../job/check-schedule.js';
 import { LtsError } from '../errors/lts-error.js';
 import { withBuiltInType } from '../job/built-in-jobs.js';
 import { refuse } from '../job/field-checks.js';
@@ -37,6 +38,7 @@ function hasMembers(json: unknown): json is Members {
 
 function expandJob(given: Members): Members {
   const job = withPayload(withDelay(withTimes(given)) as Members);
+  if (job['cron_expression']) job['cron_expression'] = joinedCron(job['cron_expression']);
   withBuiltInType(job);
   return job;
 }

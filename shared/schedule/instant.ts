@@ -1,4 +1,4 @@
-const isoForm = /^(\d{4}-\d{2}-\d{2})(?:T\d{2}:\d{2}(?::\d{2}(?:\.\d{1,9})?)?(?:Z|[+-]\d{2}:?\d{2}))?$/i;
+const isoForm = /^(\d{4}-\d{2}-\d{2})(?:[T ]\d{2}:\d{2}(?::\d{2}(?:\.\d{1,9})?)?(?:Z|[+-]\d{2}:?\d{2}))?$/i;
 
 /**
  * Parses ISO 8601 with Z or an offset, a date (its midnight in UTC), or milliseconds since 1970. Returns undefined for
@@ -13,7 +13,7 @@ export function parseInstant(value: string | number): number | undefined {
   const date = isoForm.exec(value)?.[1];
   // Date.parse reads the 30th of February as the 2nd of March.
   if (date === undefined || formatInstant(Date.parse(date))?.slice(0, 10) !== date) return undefined;
-  const instant = Date.parse(value.toUpperCase());
+  const instant = Date.parse(value.toUpperCase().replace(' ', 'T'));
   return Number.isNaN(instant) ? undefined : instant;
 }
 

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { stream } from '../../services/task-tracker/index.js';
 import { played } from '../kit/played.js';
@@ -32,5 +33,53 @@ it.each(['empty', 'low'] as const)(
     await expect(lts.client.schedules.update({ ...name, stream: { windows: ['night'] } })).rejects.toThrow(
       'stream.windows[0]',
     );
+  },
+);
+
+it.each([{}, { sharding: { count: 1 } }])(
+  'an update reaches a stream that never ends, in the same attempt: %j',
+  async (job) => {
+    const [open, done, limits, attempts] = [new Set<number>(), [] as number[], [] as number[], new Set<string>()];
+    let [busy, peak] = [0, 0];
+    const runner = stream({
+      fetch: ({ instanceId, attempt }, { limit }) => (
+        attempts.add(instanceId + attempt),
+        limits.push(limit),
+        [...open].slice(0, limit)
+      ),
+      async process(item) {
+        peak = Math.max(peak, ++busy);
+        await setImmediate();
+        busy--;
+        done.push(item);
+        open.delete(item);
+      },
+      ...({ idle: 'wait', idleMs: 30_000, threads: 2, fetchSize: 5 } as const),
+    });
+    const lts = await played({ workers: { g: runner } });
+    const name = { node_group: 'g', task_id: 'ship' };
+    await lts.client.submit({ ...name, cron_expression: '@never', ...job });
+    await lts.client.schedules.trigger(name);
+    const round = async (settings?: object): Promise<unknown[]> => {
+      if (settings) await lts.client.schedules.update({ ...name, stream: settings });
+      peak = 0;
+      for (let n = 0; n < 10; n++) open.add(done.length + n);
+      await lts.advance('2m');
+      return [limits.at(-1), peak];
+    };
+    const rounds = [
+      await round(),
+      await round({ threads: 4, fetch_size: 8 }),
+      await round({ threads: 1, fetch_size: 3 }),
+    ];
+    expect([rounds, done, attempts.size]).toEqual([
+      [
+        [5, 2],
+        [8, 4],
+        [3, 1],
+      ],
+      Array.from({ length: 30 }, (_, n) => n),
+      1,
+    ]);
   },
 );

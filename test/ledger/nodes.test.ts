@@ -111,7 +111,7 @@ it.each<[JobInput['placement'], RegExp]>([
   [{ order: 'FIRST' }, /ab/],
   [{ order: 'FIRST', wait: true }, /aa/],
   [{ order: 'HASH' }, /aa|bb/],
-  [{ nodes: ['b'] }, /bb/],
+  [{ nodes: ['b'] }, /ba/],
   [{ not_nodes: ['a'] }, /bb/],
 ])('a job with the placement %j and its retry run on %s', async (placement, nodes) => {
   const fleet = await Fleet.open();
@@ -177,4 +177,41 @@ describe('a manual run that names its node', () => {
     await fleet.submit('t', { cron_expression: '@never', ...job });
     await expect(fleet.do(fleet.stage.client.schedules.trigger({ ...name, node_id }))).rejects.toThrow(text);
   });
+});
+
+it.each<[Partial<JobInput>, string]>([
+  [{ placement: { order: 'FIRST' } }, 'abc'],
+  [{ placement: { order: 'FIRST', nodes: ['a'] } }, 'abc'],
+  [{ placement: { order: 'FIRST', nodes: ['a', 'b'], only_nodes: true } }, 'abab'],
+  [{ sharding: { count: 1, allocation: 'AVERAGE' } }, 'aaaa'],
+])('the retries of %j go to %s if only c works', async (job, nodes) => {
+  const fleet = await Fleet.open();
+  for (const node of 'abc') await fleet.start(node);
+  fleet.broken.add('a').add('b');
+  await fleet.submit('t', { ...retried, max_retry_times: 3, ...job });
+  await fleet.stage.advance(5 * minuteMs);
+  expect(fleet.ran()).toEqual({ t: nodes });
+});
+
+it('a broadcast says that a shard has lost its worker', async () => {
+  const fleet = await Fleet.open();
+  const { stage } = fleet;
+  await fleet.start('a');
+  const doomed = await stage.startWorker('g', (host) => ({ nodeId: 'b', runners: () => host.spend(60 * minuteMs) }));
+  await stage.settle();
+  const id = await fleet.submit('t', { sharding: { broadcast: true } });
+  await stage.kill(doomed);
+  await stage.advance(5 * minuteMs);
+  expect((await fleet.do(stage.client.get(id))).message).toContain('1 (b): its worker was lost while it ran');
+});
+
+it('loads alone balance the shards, and a schedule with @reboot can start them', async () => {
+  const fleet = await Fleet.open();
+  await fleet.start('a');
+  await fleet.stage.advance(2 * minuteMs);
+  await fleet.submit('t', { cron_expression: '0 2 29 2 *', sharding: { count: 4, loads: [3, 1] } });
+  await fleet.submit('start', { ...reboot, followers: ['t'] });
+  await fleet.start('b');
+  await fleet.stage.advance(minuteMs);
+  expect(fleet.ran()).toEqual({ start: 'b', t: expect.stringMatching(/^(abbb|baaa)$/) });
 });

@@ -26,6 +26,7 @@ const scriptOptions: readonly Option[] = [
   'outputEncoding',
   'archive',
   'archiveHash',
+  'archiveHeader',
 ];
 const callOptions: readonly Option[] = ['method', 'header', 'connectTimeout', 'responseTimeout'];
 const webCallOptions: readonly Option[] = ['url', 'expectStatus', 'expectText', 'maxRedirects', ...callOptions];
@@ -103,6 +104,7 @@ function scriptOf(options: BuiltInOptions): Script {
     user: options.runAs,
     archive_url: options.archive,
     archive_sha256: options.archiveHash,
+    archive_headers: options.archiveHeader && headersOf(options.archiveHeader, false),
     encoding: options.outputEncoding,
   });
 }

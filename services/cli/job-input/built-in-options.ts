@@ -1,6 +1,10 @@
 import { bool, duration, int, list, path, text, verbatim } from '../../../shared/config/kinds.js';
 import { secretNameForm, secretNameRule } from '../../../shared/secrets/references.js';
 
+const headerList = list(verbatim({ pattern: /^[^:\s]+:/, form: 'name: value', word: 'name: value', max: 8_400 }), {
+  commas: false,
+});
+
 const nameValueList = list(verbatim({ pattern: /^[^=]+=/, form: 'name=value', word: 'name=value', max: 8_400 }), {
   commas: false,
 });
@@ -26,13 +30,18 @@ export const builtInOptions = {
   },
   folder: {
     schema: text({ word: 'folder' }),
-    description: 'Working folder of the program on the worker. Default: the home folder of its user.',
+    description:
+      'Working folder of the program on the worker, or in its --archive. Default: the home folder of its user.',
   },
   archive: {
     schema: text({ word: 'url', max: 8_192 }),
     description: 'Address of a tar or tar.gz file that the worker unpacks as the working folder. Needs --archive-hash.',
   },
   archiveHash: { schema: text({ word: 'sha256' }), description: 'SHA-256 of --archive, as sha256sum prints it.' },
+  archiveHeader: {
+    schema: headerList,
+    description: 'Header of the request for --archive. Can be repeated. Lists of jobs hide the value.',
+  },
   runAs: {
     schema: text({ word: 'user' }),
     description: 'User on the worker that runs the program. Default: the user of the worker.',
@@ -51,9 +60,7 @@ export const builtInOptions = {
       'Method of --url, such as PUT (default: POST with a payload, otherwise GET), or of --grpc, such as billing.v1.Invoices/Send.',
   },
   header: {
-    schema: list(verbatim({ pattern: /^[^:\s]+:/, form: 'name: value', word: 'name: value', max: 8_400 }), {
-      commas: false,
-    }),
+    schema: headerList,
     description: 'Header of --url, or metadata of --grpc. Can be repeated. Lists of jobs hide the value.',
   },
   expectStatus: {

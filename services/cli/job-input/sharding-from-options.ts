@@ -9,13 +9,11 @@ type ShardingOptions = ValuesOf<typeof shardingOptions>;
 
 /** Builds the sharding of a new job, or undefined if the options have none. Throws UsageError. */
 export function shardingFromOptions(options: ShardingOptions): Sharding | undefined {
-  const { shards, allocation, broadcast, maxParallel, loads } = options;
-  if (loads !== undefined && allocation === undefined)
-    throw new UsageError('--loads needs --allocation, such as balanced');
+  const { shards, broadcast, maxParallel } = options;
   const sharding = givenSharding(options);
   if (sharding === undefined || shards !== undefined || broadcast === true) return sharding;
   if (maxParallel !== undefined) throw new UsageError('--max-parallel needs --shards or --broadcast');
-  throw new UsageError('--disabled-shards and --allocation need --shards, with all shards of the job');
+  throw new UsageError('--loads, --disabled-shards and --allocation need --shards, with all shards of the job');
 }
 
 /** Returns the members of the sharding that the options give, or undefined if they give none. Throws UsageError. */

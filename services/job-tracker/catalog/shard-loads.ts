@@ -15,7 +15,7 @@ import { isId } from '../../../shared/ids.js';
 import { isSchedule } from '../../../shared/job/check-schedule.js';
 import { listOf, message, refuse, shortText, whole } from '../../../shared/job/field-checks.js';
 import { groupCheck } from '../../../shared/job/job-names.js';
-import { loadOf, maxShards } from '../../../shared/job/sharding.js';
+import { allocationOf, loadOf, maxShards } from '../../../shared/job/sharding.js';
 import { balanceShards, eligibleNodes, type LoadedShard } from '../../../shared/shards/balance-shards.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
@@ -129,7 +129,7 @@ export class ShardLoads {
     for (const [taskId, nodes] of stored) {
       const row = await this.#deps.store.status.findSchedule(nodeGroup, taskId);
       const job = row?.job && decodeJob(row.job);
-      if (job?.sharding && (job.sharding.broadcast || job.sharding.allocation !== 'SHARD_ALLOCATION_UNSPECIFIED'))
+      if (job?.sharding && (job.sharding.broadcast || allocationOf(job.sharding) !== 'SHARD_ALLOCATION_UNSPECIFIED'))
         schedules.set(taskId, placedJob(job, nodes, row?.state === 'ACTIVE'));
     }
     [loads.schedules, loads.readAt] = [schedules, this.#deps.clock.monotonic()];
@@ -153,7 +153,7 @@ export class ShardLoads {
   }
 }
 
-const isBalanced = ({ sharding }: Job__Output): boolean => sharding?.allocation === 'SHARD_ALLOCATION_BALANCED';
+const isBalanced = ({ sharding }: Job__Output): boolean => allocationOf(sharding ?? {}) === 'SHARD_ALLOCATION_BALANCED';
 
 function placedJob(job: Job__Output, nodes: ShardNodes, counts: boolean): PlacedJob {
   const shards = nodes.map(([index, node]) => ({ index, node, load: loadOf(job.sharding ?? {}, index) }));

@@ -114,12 +114,6 @@ export function mayRun(
   );
 }
 
-/** Whether the rule lets a retry go to this worker in place of the node on which it has failed. */
-export function isAlternative(rule: PlacementRule | undefined, failedNode: string, worker: Worker): boolean {
-  if (worker.identity.nodeId === failedNode || rule?.order === 'HASH') return false;
-  return rule?.nodes?.includes(failedNode) !== true || isPreferred(rule, worker);
-}
-
 /** Whether a shared coordinator has no room for the job. Steps always fit, or its runs could never end. */
 export function isAtRunLimit(
   { workflows, cut, inner }: StoredRule,

@@ -3,7 +3,7 @@ import { type LossRisk, riskOf } from '../queue/loss-risk.js';
 import type { Execution } from '../queue/owned-groups.js';
 import { type Demanding, type PlacementRule, readDemand } from '../store/placement-rule.js';
 import type { ReadyRow } from '../store/queue-rows.js';
-import { chooseWorker, claimableWorkers, isAlternative } from './choose-worker.js';
+import { chooseWorker, claimableWorkers } from './choose-worker.js';
 import { type EndStart, NodeUsage } from './node-usage.js';
 import { Separation } from './separation.js';
 import type { Worker } from './worker.js';
@@ -30,8 +30,8 @@ export class GroupWorkers {
   readonly separation: Separation;
   #order: Worker[] = [];
   #next = 0;
-  /** The node of the failed attempt of each run that waits for its retry, oldest first. */
-  readonly #failedNodes = new Map<string, string>();
+  /** The nodes on which each retried run has failed. Runs and nodes are oldest first. */
+  readonly #failedNodes = new Map<string, readonly string[]>();
 
   /** Whether some worker runs only certain types. */
   selective = false;
@@ -148,31 +148,36 @@ export class GroupWorkers {
 
   /** Remembers the node of an attempt whose run is retried. */
   failed({ id, worker }: Execution): void {
-    this.#failedNodes.set(id, worker.nodeId);
+    const others = this.#failedNodes.get(id)?.filter((node) => node !== worker.nodeId) ?? [];
+    this.#failedNodes.set(id, [...others, worker.nodeId]);
     if (this.#failedNodes.size > maxFailedNodes)
       this.#failedNodes.delete(this.#failedNodes.keys().next().value as string);
   }
 
+  /** Forgets the failures of a run whose attempt is not retried. */
+  passed({ id }: Execution): void {
+    this.#failedNodes.delete(id);
+  }
+
   /** Takes the worker that starts the job. Without a placement, workers take turns. A retry prefers another node. */
   take(job: Demanding & { id?: string }, risk?: LossRisk): Taken | undefined {
-    const failedNode = this.#failedNodes.size === 0 ? undefined : this.#failedNodes.get(job.id ?? '');
-    const taken = risk === undefined ? this.#takeAvoiding(job, failedNode) : this.#takeApart(job, risk, failedNode);
-    if (taken !== undefined && failedNode !== undefined) this.#failedNodes.delete(job.id ?? '');
-    return taken;
+    const failed = this.#failedNodes.size === 0 ? undefined : this.#failedNodes.get(job.id ?? '');
+    return risk === undefined ? this.#takeAvoiding(job, failed) : this.#takeApart(job, risk, failed);
   }
 
-  #takeAvoiding(job: Demanding, failedNode: string | undefined, allows?: Allows): Taken | undefined {
-    if (failedNode === undefined) return this.#take(job, allows);
-    const isOther: Allows = (worker) =>
-      isAlternative(job.policy.placement, failedNode, worker) && allows?.(worker) !== false;
-    return this.#take(job, isOther) ?? this.#take(job, allows);
+  /** A job that waits for its node, as an allocated shard does, takes no other. The order HASH keeps a key on its node. */
+  #takeAvoiding(job: Demanding, failed: readonly string[] | undefined, allows?: Allows): Taken | undefined {
+    if (failed === undefined || job.policy.placement?.order === 'HASH') return this.#take(job, allows);
+    const without = (nodes: readonly string[]): Taken | undefined =>
+      this.#take(job, (worker) => !nodes.includes(worker.identity.nodeId) && allows?.(worker) !== false);
+    return without(failed) ?? without(failed.slice(-1)) ?? this.#take(job, allows);
   }
 
-  #takeApart(job: Demanding, risk: LossRisk, failedNode: string | undefined): Taken | undefined {
+  #takeApart(job: Demanding, risk: LossRisk, failed: readonly string[] | undefined): Taken | undefined {
     const { separation } = this;
     const taken =
-      this.#takeAvoiding(job, failedNode, (worker) => separation.isClear(risk, worker)) ??
-      this.#takeAvoiding(job, failedNode, (worker) => separation.allows(risk, worker));
+      this.#takeAvoiding(job, failed, (worker) => separation.isClear(risk, worker)) ??
+      this.#takeAvoiding(job, failed, (worker) => separation.allows(risk, worker));
     if (taken === undefined) return undefined;
     const endApart = separation.begin(risk, taken.worker);
     const end: EndStart = (started) => {

@@ -1,4 +1,6 @@
 import { invalidField, LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
+import { isSchedule } from '../../../shared/job/check-schedule.js';
+import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 import { shownState } from '../queue/stored-journal.js';
 import { RepairedRuns } from './repairs/repaired-runs.js';
 import { quoted } from '../../../shared/errors/quoted.js';
@@ -74,8 +76,17 @@ export async function getInstance(deps: WaitDeps, request: GetInstanceRequest__O
   const leftOut = execution && (await leftOutAtWait(store, execution, request.ended_wait));
   return {
     instance: { ...instance, ...steps, retried_as: retry?.id ?? '' },
+    ...(request.with_schedule_stream && (await scheduleStreamOf(store, row))),
     ...(leftOut && { left_out_parts: leftOut.message, left_out_cause: leftOut.endCause ?? 'END_CAUSE_ORDINARY' }),
   };
+}
+
+async function scheduleStreamOf({ status }: FindDeps['store'], row: InstanceRow): Promise<GetInstanceResponse> {
+  const isShard = row.job && readGivenFields(row.job).shard;
+  const run = isShard && row.parent ? await status.findInstance({ id: row.parent }) : row;
+  const schedule =
+    run?.job && isSchedule(readGivenFields(run.job)) && (await status.findSchedule(run.nodeGroup, run.taskId));
+  return schedule && schedule.job ? { schedule_stream: readGivenFields(schedule.job).stream ?? {} } : {};
 }
 
 /** Returns the runs for the streams that wait for them. */

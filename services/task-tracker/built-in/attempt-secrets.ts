@@ -30,6 +30,8 @@ export class AttemptSecrets {
   /** Masks these secrets, and those that the job itself contains. */
   readonly mask: Mask;
   readonly #secrets: readonly ReadSecret[];
+  /** The secrets of a script's variables, and of a call or the request for an archive. */
+  readonly #uses: Record<'program' | 'server', readonly ReadSecret[]>;
   readonly #log: RunnerLog;
 
   /**
@@ -39,6 +41,15 @@ export class AttemptSecrets {
   constructor({ job, log }: RunnerContext, known: Secrets) {
     this.#log = log;
     this.#secrets = (job.secrets ?? []).map((name) => read(name, known));
+    const { script } = job;
+    const usedIn = (...texts: string[]): ReadSecret[] =>
+      this.#secrets.filter(({ name }) => texts.flatMap(referencesIn).includes(name));
+    this.#uses = script?.archive_url
+      ? {
+          program: usedIn(...Object.values(script.environment)),
+          server: usedIn(script.archive_url, ...Object.values(script.archive_headers)),
+        }
+      : { program: this.#secrets, server: this.#secrets };
     for (const { name, value } of this.#secrets)
       if (value.length < minSecretCharacters) log.warn(`secret ${name} is too short to be masked`);
     this.mask = new Mask([...this.#secrets.flatMap(({ value }) => formsOf(value)), ...plainSecretForms(job)]);
@@ -66,7 +77,7 @@ export class AttemptSecrets {
 
   /** Throws DoNotRetry unless the program of the script is among those of each secret. */
   requireProgram(program: string, isAmong: (programs: readonly string[]) => boolean): void {
-    for (const { name, programs } of this.#secrets)
+    for (const { name, programs } of this.#uses.program)
       if (!isAmong(programs))
         throw new DoNotRetry(
           `secret ${name} is not for ${program}; --secrets gives it the programs ${shown(programs)}`,
@@ -79,13 +90,25 @@ export class AttemptSecrets {
    * @param sent address of a redirect, if the server gets nothing else. Only the secrets in it are checked
    */
   requireTarget(server: Destination & { addresses: readonly string[] }, sent?: string): void {
-    for (const { name, value, targets } of this.#secrets) {
+    for (const { name, value, targets } of this.#uses.server) {
       if (sent !== undefined && new Mask(formsOf(value)).hide(sent) === sent) continue;
       if (!new Targets(targets).has(server, server.addresses))
         throw new DoNotRetry(
           `secret ${name} is not for ${server.host}:${server.port}; --secrets gives it the targets ${shown(targets)}`,
         );
     }
+  }
+
+  /** Like `requireTarget`, for a web request or one of its redirects. */
+  requireWebTarget(
+    server: Parameters<AttemptSecrets['requireTarget']>[0],
+    first: URL,
+    url: URL,
+    headers: Readonly<Record<string, string>>,
+  ): void {
+    this.requireTarget(server, url.origin === first.origin ? undefined : url.href);
+    // A shared reverse proxy passes a request on to the site that this header names.
+    if (headers['host'] !== undefined) this.requireTarget({ ...server, host: headers['host'].replace(/:\d+$/, '') });
   }
 
   #replace(text: string, place: string, encode: (secret: ReadSecret) => string): string {

@@ -19,6 +19,7 @@ const maxForms = 1_000;
  */
 export function plainSecretForms({ script, webCall, grpcCall }: RunnerJob): string[] {
   const entries = Object.entries(script?.environment ?? webCall?.headers ?? grpcCall?.metadata ?? {});
+  entries.push(...Object.entries(script?.archive_headers ?? {}));
   const named = entries.filter(([name]) => secretName.test(name));
   const parts = [
     ...entries.flatMap(([, value]) => urlPasswordsIn(value)),

@@ -1,6 +1,8 @@
 import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
+import { sourceOf } from './archives/download.js';
 import { once } from 'node:events';
-import { closeSync, existsSync } from 'node:fs';
+import { closeSync, existsSync, statSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { hostEnvironment } from '../../../shared/config/host-environment.js';
@@ -92,7 +94,11 @@ export function scriptRunner(
     };
     if (!script.archive_url) return runIn(script.folder || (existsSync(user.home) ? user.home : '/'));
     if (archives === undefined) throw new DoNotRetry('this worker may not fetch archives; it has no --allow-archives');
-    return archives.use(script, context, runIn);
+    return archives.use(sourceOf(script, secrets), context, (root) => {
+      if (!statSync(join(root, script.folder), { throwIfNoEntry: false })?.isDirectory())
+        throw new DoNotRetry(`the archive has no folder ${script.folder}`);
+      return runIn(join(root, script.folder));
+    });
   });
 }
 

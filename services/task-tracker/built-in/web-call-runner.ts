@@ -42,12 +42,7 @@ export function webCallRunner(routes: Routes, clock: Clock, known: Secrets = noS
     for (let followed = 0; ; followed++) {
       const began = clock.monotonic();
       const { url, method, headers } = request;
-      const check = (route: Route): void => {
-        secrets.requireTarget(route, url.origin === first.url.origin ? undefined : url.href);
-        // A shared reverse proxy passes a request on to the site that this header names.
-        if (headers['host'] !== undefined)
-          secrets.requireTarget({ ...route, host: headers['host'].replace(/:\d+$/, '') });
-      };
+      const check = (route: Route): void => secrets.requireWebTarget(route, first.url, url, headers);
       const response = await send(request, { routes, check, clock, call, signal: context.signal });
       const { status, location } = response;
       context.log.info(

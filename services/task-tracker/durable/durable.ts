@@ -76,7 +76,7 @@ function logOf({ log }: RunnerContext, attempt: DurableAttempt): RunnerLog {
 function timeOf({ now }: RunnerContext, when: unknown, field: string): number {
   if (when instanceof Date && when.getTime() > 0) return when.getTime();
   if (typeof when !== 'string' || !/^\d{4}-/.test(when)) return now() + delayMsOf(when, field);
-  const time = /T/i.test(when) && parseInstant(when);
+  const time = /[T ]/i.test(when) && parseInstant(when);
   return time || refuse(field, when, 'give the time and its zone, such as 2027-03-01T09:00:00Z');
 }
 

@@ -6,7 +6,7 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { fieldsWhere } from '../../../shared/job/job-fields.js';
 import type { NewPlacement } from '../../../shared/job/new-fields.js';
 import type { Sharding__Output } from '../../../shared/grpc/generated/lts/v1/Sharding.js';
-import { shardCount } from '../../../shared/job/sharding.js';
+import { allocationOf, shardCount } from '../../../shared/job/sharding.js';
 import { counted } from '../../../shared/text/counted.js';
 import { firstOf, maxErrorCharacters } from '../report/first-of.js';
 import { Outcome } from '../run/outcome.js';
@@ -31,7 +31,7 @@ const shardsWaitNumber = 1_000_000;
 /** Runs a job with shards: adds them as parts, and ends with one result for all of them. */
 export async function runShards(context: ShardedContext, job: Job__Output, steps: ShardSteps): Promise<unknown> {
   const { parts, attempt } = context;
-  const sharding = job.sharding as Sharding__Output;
+  const sharding = { ...(job.sharding as Sharding__Output), allocation: allocationOf(job.sharding ?? {}) };
   const needsWorkers = dependsOnNodes(sharding);
   // If the shards depend only on the job, reading one of them is enough.
   const limit = needsWorkers ? Number.POSITIVE_INFINITY : 1;
@@ -51,7 +51,10 @@ export async function runShards(context: ShardedContext, job: Job__Output, steps
   const workers = needsWorkers ? await fittingWorkers(context) : [];
   const isBalanced = sharding.allocation === 'SHARD_ALLOCATION_BALANCED';
   const last = isBalanced ? await previousNodes(context, workers) : undefined;
-  let added = planShards(job, { workers, known, earlier: needsWorkers ? earlier : [], last: last ?? new Map() });
+  let added = planShards(
+    { ...job, sharding },
+    { workers, known, earlier: needsWorkers ? earlier : [], last: last ?? new Map() },
+  );
   if (sharding.allocation === 'SHARD_ALLOCATION_CUSTOM' && added.length > 0) {
     const nodes = await customNodes(steps.allocate, context, { sharding, shards: [...known, ...added], workers });
     added = added.map((shard) => ({ ...shard, node: nodes.get(shard.index) }));
@@ -150,16 +153,19 @@ async function broadcastHooks(
   const nodes = new Map(shards.map(({ index, parameter }) => [String(index), parameter]));
   const cancelled = new Set<string>();
   const poll = async (): Promise<boolean> => {
-    const waiting: { id: string; node: string }[] = [];
-    for await (const { instance_id: id, job: part } of parts.list(['INSTANCE_STATE_WAITING', 'INSTANCE_STATE_READY'])) {
+    const waiting: { id: string; node: string; text: string }[] = [];
+    for await (const { instance_id: id, job: part, ...run } of parts.list([
+      'INSTANCE_STATE_WAITING',
+      'INSTANCE_STATE_READY',
+    ])) {
       const node = nodes.get(part?.task_id ?? '');
-      if (node !== undefined && !takenOver.has(part?.task_id)) waiting.push({ id, node });
+      if (node !== undefined && !takenOver.has(part?.task_id)) waiting.push({ id, node, text: awayTextOf(run) });
     }
     if (waiting.length === 0) return false;
     const presentNodes = new Set((await fittingWorkers(context)).map(({ nodeId }) => nodeId));
-    for (const { id } of waiting.filter(({ node }) => !presentNodes.has(node))) {
+    for (const { id, text } of waiting.filter(({ node }) => !presentNodes.has(node))) {
       cancelled.add(id);
-      await parts.cancel(id, awayText, 'END_CAUSE_WORKER_AWAY');
+      await parts.cancel(id, text, 'END_CAUSE_WORKER_AWAY');
     }
     return true;
   };
@@ -170,6 +176,11 @@ async function broadcastHooks(
     part.attempt === 0 &&
     (endCauseOf(part) === 'END_CAUSE_WORKER_AWAY' || cancelled.has(part.instance_id));
   return { poll, isSkipped, counts: (part) => needsAll || !isSkipped(part) };
+}
+
+function awayTextOf({ attempt, lost_times: losses }: Pick<Instance__Output, 'attempt' | 'lost_times'>): string {
+  if (losses > 0) return 'its worker was lost while it ran';
+  return attempt > 0 ? 'begun, but not finished, because the worker is away or may not run the job' : awayText;
 }
 
 /** Fields that a shard inherits from its job. The rest applies to the run as a whole. */

@@ -30,7 +30,11 @@ const maxSleepMs = 60_000;
  * the run holds only its items and those in progress.
  */
 export class StreamRun {
-  readonly #stream: CheckedStream;
+  /** May call `update`. */
+  beforeStep: (() => Promise<void> | undefined) | undefined;
+  #stream: CheckedStream;
+  /** The threads that have not ended. */
+  readonly #threads = new Set<{ ended?: Promise<void> }>();
   readonly #context: RunnerContext;
   readonly #clock: Clock;
   #pool: readonly Entry[] = [];
@@ -67,7 +71,8 @@ export class StreamRun {
   async run(): Promise<string> {
     const { signal } = this.#context;
     signal.addEventListener('abort', () => this.#wake?.(), { once: true });
-    await Promise.all(Array.from({ length: this.#stream.threads }, () => this.#work()));
+    this.update(this.#stream);
+    for (const { ended } of this.#threads) await ended;
     await this.#step;
     if (signal.aborted) throw this.#abortedBy(signal.reason);
     if (this.#fatal !== undefined) throw this.#fatal.error;
@@ -75,6 +80,16 @@ export class StreamRun {
     const errors = [...this.#failed.values()].map((failure) => failure.text);
     const text = [this.#counts, ...firstOf(errors)].join('\n');
     throw this.#isRetryable ? new Error(text) : new DoNotRetry(text);
+  }
+
+  /** Applies settings to the items and fetches that have not begun. */
+  update(stream: CheckedStream): void {
+    this.#stream = stream;
+    for (let count = this.#threads.size; count < stream.threads; count++) {
+      const thread: { ended?: Promise<void> } = {};
+      this.#threads.add(thread);
+      thread.ended = this.#work(thread);
+    }
   }
 
   /** Whether the run pauses, with no item in progress. */
@@ -94,21 +109,22 @@ export class StreamRun {
     return error;
   }
 
-  async #work(): Promise<void> {
+  async #work(thread: object): Promise<void> {
     for (;;) {
-      const entries = await this.#next();
+      const entries = await this.#next(thread);
       if (entries.length === 0) return;
       await this.#process(entries);
     }
   }
 
-  /** Returns the next items for a thread. Empty at the end of the run. */
-  async #next(): Promise<readonly Entry[]> {
-    while (!this.#isOver && !this.#context.signal.aborted) {
+  /** Returns the next items for a thread. Empty at its end. */
+  async #next(thread: object): Promise<readonly Entry[]> {
+    while (!this.#isOver && !this.#context.signal.aborted && this.#threads.size <= this.#stream.threads) {
       const sleepMs = this.#stream.opensIn(this.#clock.now());
       if (sleepMs === 0 && this.#taken < this.#pool.length) return this.#take();
       await this.#begin(sleepMs);
     }
+    this.#threads.delete(thread);
     return [];
   }
 
@@ -127,7 +143,10 @@ export class StreamRun {
 
   async #advance(sleepMs: number): Promise<void> {
     try {
-      if (sleepMs > 0) await this.#sleep(sleepMs);
+      const reading = this.beforeStep?.();
+      // The threads then choose the step again.
+      if (reading) await reading;
+      else if (sleepMs > 0) await this.#sleep(sleepMs);
       else if (this.#stream.refill === 'empty' && this.#inProgress.size > 0) await this.#pause(maxSleepMs);
       else if (this.#stream.pauseMs > 0 && this.#pool.length > 0) await this.#pauseAfterItems();
       else await this.#fetch();

@@ -1,4 +1,5 @@
 import { systemClock } from '../../../shared/time/clock.js';
+import { scheduleUpdates } from './schedule-updates.js';
 import type { JobContext } from '../run/job-context.js';
 import type { Runner } from '../run/runner.js';
 import { checkStream, type StreamOptions, withJobSettings } from './stream-options.js';
@@ -21,6 +22,9 @@ export function stream<Item>(options: StreamOptions<Item>): Runner {
     // Hooks and tests may pass a context of their own.
     const own = context as Partial<JobContext>;
     const run = new StreamRun(withJobSettings(checked, own.job?.stream), context, own.clock ?? systemClock);
+    // Any other stream gets an update with its next run.
+    if (checked.idle === 'wait' && own.hasCalls && own.scheduled)
+      run.beforeStep = scheduleUpdates(own as JobContext, checked, (changed) => run.update(changed));
     own.idleWhen?.(() => run.isIdle);
     return run.run();
   };

@@ -12,7 +12,7 @@ export function withTimes(job: object, fields: readonly string[] = timeFields): 
   for (const field of fields) {
     const value = converted[field];
     if (typeof value !== 'string' || !/^\d{4}-/.test(value)) continue;
-    const time = /T/i.test(value) ? parseInstant(value) : undefined;
+    const time = /[T ]/i.test(value) ? parseInstant(value) : undefined;
     if (time === undefined)
       throw new LtsError(
         'INVALID_ARGUMENT',

@@ -1,5 +1,6 @@
 /** Finds settings that are valid but do not do what their author expects. Former releases accept them, so they get a warning. */
 import { isEmptyValue } from '../../grpc/empty-value.js';
+import { shardCount } from '../sharding.js';
 import type { Step } from '../../grpc/generated/lts/v1/Step.js';
 import { declaredUndoes } from '../../workflow/undoes.js';
 import type { AnyJob, JobFieldName } from '../job-field.js';
@@ -44,6 +45,10 @@ function collect(job: AnyJob, { limitMs, key }: Around, warn: Warn): void {
     );
   if (job.sharding && Number(job.start_within))
     warn('start_within only limits when the job is cut into shards, which may start later');
+  if (job.sharding?.loads?.[1] && shardCount(job.sharding) === 0)
+    warn(
+      `sharding.loads has ${job.sharding.loads.length} entries, but without count there is one shard for each worker`,
+    );
   if (job.submit_node_group && !job.need_feedback) warn('submit_node_group has no effect without need_feedback');
   if (job.ignore_on_exist && (job.cron_expression || Number(job.repeat_interval)))
     warn('ignore_on_exist has no effect on a schedule; its runs follow blocking_policy');

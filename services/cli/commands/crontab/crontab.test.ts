@@ -110,7 +110,7 @@ describe('an entry of a crontab', () => {
   it.each([
     ['0 0 3 * * * /opt/job', 'five time fields, so the command begins with *'],
     ['0 0 3 ? * MON-FRI /opt/job', 'begins with MON-FRI'],
-    ['0 3 * * * www-data /opt/job', 'www-data is no program on this host; if it is the user'],
+    ['0 3 * * * www-data /opt/job', 'begins with www-data; if that is the user'],
     ['0 3 * * * deploy cd /srv && make', 'import with --system'],
     ['0 3 * * * tar cf /b/$(date +%F).tar /a', 'the command ends at %'],
     ['0 3 * * * /opt/job > /dev/null 2>&1 &', 'the final & is left out'],
@@ -129,6 +129,8 @@ describe('an entry of a crontab', () => {
       'find . -exec rm {} \\; 2>&1',
       'echo \\&',
       'certbot renew',
+      'not-installed-here /opt/job',
+      'if cd /srv; then make; fi',
       `curl 'http://shop/?a&b' "http://shop/?a&b" >&2 # this & that`,
     ];
     const text = `MAILTO=""\n${commands.map((command) => `@daily ${command}`).join('\n')}`;

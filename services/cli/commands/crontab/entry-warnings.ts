@@ -1,30 +1,25 @@
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { cronDefaults, hasBackground, withoutFinalAmpersand } from './job-from-entry.js';
 import { type CronEntry, hasNoBreakSpace } from './read-crontab.js';
 
 /** Pattern of a sixth time field: the weekday of an expression with seconds, or a year. */
 const timeField = /^(?:[\d*?,/#L-]|sun|mon|tue|wed|thu|fri|sat)+$/i;
-/** Shell built-ins and keywords that a path or another command can follow. */
-const shellWords = new Set(['cd', 'command', 'eval', 'exec', 'if', 'source', 'time', 'until', 'while']);
+/** A usual system account, or a word before `cd`. The programs of this host say nothing about those of the agent. */
+const userColumn =
+  /^(?:(?:www-data|nobody|daemon|apache|ubuntu|ec2-user)\s|(?!(?:if|while|until|time|command|builtin|eval)\s)[a-z_][\w-]*\s+cd\s)/;
 
 /** Returns warnings for an entry that probably does not do what its author expects. */
 export function warningsOf({ command, text, user, variables, schedule }: CronEntry): string[] {
   const [first = '', second = ''] = command.split(/[ \t]+/);
-  const { PATH: path = cronDefaults.PATH, SHELL: shell = cronDefaults.SHELL } = variables;
-  const isCommand = (word: string): boolean =>
-    word.startsWith('/') ||
-    shellWords.has(word) ||
-    (word !== '' && path.split(':').some((folder) => existsSync(join(folder, word))));
+  const { SHELL: shell = cronDefaults.SHELL } = variables;
   const warnings: [applies: boolean, text: string][] = [
     [
       schedule === '@reboot',
-      '@reboot runs at each start of an agent, not of its host: also after an update of the agent, and on one that has started within the last minute',
+      '@reboot runs at each start of an agent, not of its host: also after an update of the agent, and on one that has started within the last minute. A daemon that it starts is stopped when the run ends, so use a service manager for that',
     ],
     [timeField.test(first) && second !== '', `cron has five time fields, so the command begins with ${first}`],
     [
-      user === '' && /^[a-z_][\w-]*$/.test(first) && !timeField.test(first) && !isCommand(first) && isCommand(second),
-      `${first} is no program on this host; if it is the user of the entry, import with --system`,
+      user === '' && userColumn.test(command),
+      `the command begins with ${first}; if that is the user of the entry, import with --system`,
     ],
     [
       text.replaceAll('\\%', '%') !== command,

@@ -60,8 +60,34 @@ const backup = '0 3 * * * /opt/backup.sh --full\n';
 describe('lts import crontab', () => {
   it('takes @reboot, and says how it differs', async () => {
     const { ids, err } = await imported('@reboot /opt/warm.sh\n', 'boot');
-    expect(err).toContain('each start of an agent, not of its host');
+    expect(err).toMatch(/each start of an agent, not of its host.*daemon/);
+    expect((await run('import', 'crontab', file, '--group', 'boot')).out).not.toContain('9999');
     expect((await scheduleOf(ids[0] ?? '', 'boot')).job?.cron_expression).toBe('@reboot');
+  });
+
+  it('lets new entries overlap, and keeps the policy of stored ones', async () => {
+    const [id = ''] = (await imported(backup, 'overlap')).ids;
+    const relies = async (): Promise<boolean> => (await scheduleOf(id, 'overlap')).job?.rely_on_prev_cycle ?? true;
+    expect(await relies()).toBe(false);
+    await run('schedule', 'update', '--task-id', id, '--group', 'overlap', '--clear', 'rely');
+    expect([(await imported(backup, 'overlap')).changes, await relies()]).toEqual([['UNCHANGED'], true]);
+    expect([(await imported(backup.replace('3', '4'), 'overlap')).changes, await relies()]).toEqual([
+      ['CHANGED'],
+      true,
+    ]);
+  });
+
+  it('can be exported and applied elsewhere, and names the values that stay hidden', async () => {
+    const [id = ''] = (await imported(`PATH=/opt/bin\n${backup}`, 'source')).ids;
+    const { out, err } = await run('export', '--group', 'source');
+    writeFileSync(file, out.replaceAll('source', 'copy'));
+    expect([err, (await run('apply', file)).code]).toEqual(['', 0]);
+    expect((await scheduleOf(id, 'copy')).job?.script?.environment).toEqual({ PATH: '/opt/bin', SHELL: '/bin/sh' });
+    await imported(`DB=hunter2\n${backup}`, 'source');
+    expect(await run('export', '--group', 'source')).toMatchObject({
+      out: expect.not.stringContaining('hunter2'),
+      err: expect.stringContaining('fill in script.environment.DB'),
+    });
   });
 
   it('prints rules for MAILTO that lts apply takes', async () => {

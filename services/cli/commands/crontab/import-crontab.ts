@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process';
+import { neverAt } from '../../../../shared/schedule/never.js';
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import { LtsError, messageOf } from '../../../../shared/errors/lts-error.js';
 import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
@@ -180,7 +181,7 @@ function nextFireOf(job: Job): string {
   const now = systemClock.now();
   const plan = planOf(job, now);
   const next = plan && timetableOf(plan, spreadOf(job.node_group ?? '', job.task_id ?? '')).next(now);
-  return next === undefined ? '' : (formatInstant(next) ?? '');
+  return next === undefined || next === neverAt ? '' : (formatInstant(next) ?? '');
 }
 
 /** Creates and updates the schedules, and records the outcome in each line. */

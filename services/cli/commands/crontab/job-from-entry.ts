@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { isReboot } from '../../../../shared/schedule/never.js';
 import { basename } from 'node:path';
 import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import { newId } from '../../../../shared/ids.js';
@@ -19,6 +20,8 @@ export interface ImportSettings {
 export const cronDefaults = { PATH: '/usr/bin:/bin:/usr/sbin:/sbin', SHELL: '/bin/sh' } as const;
 /** Variables that cron derives from the user, ignoring the crontab. */
 const userVariables = new Set(['LOGNAME', 'USER']);
+/** Variables that cron and the locale define. Any other may be a secret. */
+const plainVariable = /^(?:PATH|SHELL|HOME|MAILTO|MAILFROM|CRON_TZ|RANDOM_DELAY|CONTENT_TYPE|TZ|LANG|LC_[A-Z]+)$/;
 export const taskIdPrefix = 'cron:';
 
 /** Job fields that the crontab controls. Users may set all others on the schedule. */
@@ -30,6 +33,7 @@ export const crontabFields: readonly string[] = [
   'script.program',
   'script.arguments',
   'script.environment',
+  'script.plain_variables',
   'script.folder',
   'script.user',
 ];
@@ -51,12 +55,14 @@ export function jobFromEntry(entry: CronEntry, place: ImportSettings): Job {
       program: shell,
       arguments: ['-c', `${hasBackground(command, shell) ? 'trap wait EXIT; ' : ''}${withoutFinalAmpersand(command)}`],
       environment,
+      plain_variables: Object.keys(environment).filter((name) => plainVariable.test(name)),
       folder: home,
       user: user || place.user,
     },
     cron_expression: schedule,
     cron_dialect: 'UNIX',
     time_zone: zone,
+    ...(!isReboot(schedule) && { rely_on_prev_cycle: false }),
     ...(place.node === undefined ? {} : { placement: { nodes: [place.node], only_nodes: true } }),
   });
 }

@@ -7,8 +7,15 @@ import { crontabFields } from './job-from-entry.js';
 
 /** Returns the schedule's job with the crontab-controlled fields taken from `job`. */
 export function withCrontabFields({ job: stored }: Schedule__Output, job: Job): Job {
-  const { placement: _placement, ...own } = job;
-  return { ...(stored as Job), payload: Buffer.alloc(0), ...own, script: { ...stored?.script, ...job.script } };
+  const { placement: _placement, rely_on_prev_cycle: _overlap, ...own } = job;
+  const { environment = {}, plain_variables: plain = [] } = job.script ?? {};
+  const names = new Set([...(stored?.script?.plain_variables ?? []), ...plain]);
+  const script = {
+    ...stored?.script,
+    ...job.script,
+    plain_variables: [...names].filter((name) => Object.hasOwn(environment, name)),
+  };
+  return { ...(stored as Job), payload: Buffer.alloc(0), ...own, script };
 }
 
 /** Creates schedules. Returns the error of each job, if any. */

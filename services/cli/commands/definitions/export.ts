@@ -1,4 +1,7 @@
 import { GroupSet } from '../../../../shared/access/group-set.js';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import { hiddenValue } from '../../../../shared/job/hidden-value.js';
+import { secretsOf } from '../../../../shared/job/built-in-jobs.js';
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import type { Values } from '../../../../shared/job/field-checks.js';
@@ -58,10 +61,7 @@ export const exportDefinitions: ClientHandler<ValuesOf<typeof exportOptions>> = 
       ...(state === 'SCHEDULE_STATE_SUSPENDED' && { suspended: true }),
     });
     if (job?.calendar) calendars.push({ name: job.calendar.name, namespace: namespaceOf(job.node_group) });
-    if (job && job.repeat_count > 0 && fires > 0)
-      output.message(
-        `warning: ${job.node_group}/${job.task_id} has had ${fires} of its ${job.repeat_count} runs; a copy of it counts from 0, so lower its repeat_count`,
-      );
+    if (job) warnOfCopy(job, fires, output);
   }
   const definitions = {
     ...(groups.length > 0 ? { groups } : {}),
@@ -145,4 +145,12 @@ function shortEntry(namespace: string, { groupField: field }: NamedKind, entry: 
   const short = (value: unknown): unknown =>
     Array.isArray(value) ? value.map(short) : withoutNamespace(namespace, value as string);
   return { ...entry, name: short(entry['name']), [field]: short(entry[field]) };
+}
+
+function warnOfCopy(job: Job__Output, fires: number, output: Output): void {
+  const warn = (text: string): void => output.message(`warning: ${job.node_group}/${job.task_id} ${text}`);
+  if (job.repeat_count > 0 && fires > 0)
+    warn(`has had ${fires} of its ${job.repeat_count} runs; a copy of it counts from 0, so lower its repeat_count`);
+  const hidden = [...secretsOf(job)].flatMap(([path, value]) => (value === hiddenValue ? path : []));
+  if (hidden.length > 0) warn(`has hidden values; to apply it elsewhere, fill in ${hidden.join(', ')}`);
 }

@@ -1,4 +1,5 @@
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import { allocationOf, shardCount } from '../../../../shared/job/sharding.js';
 import { counted } from '../../../../shared/text/counted.js';
 import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
 import { shiftOf } from '../../../../shared/schedule/calendar-plan.js';
@@ -23,6 +24,9 @@ export function describeSchedule(schedule: Schedule__Output): string {
     ['owner', schedule.owner],
     ['type', job?.type ?? ''],
     ['does', job === null ? '' : describeWork(job)],
+    ['archive', job?.script?.archive_url ? `${job.script.archive_url}, SHA-256 ${job.script.archive_sha256}` : ''],
+    ['shards', job?.sharding ? shardsText(job.sharding) : ''],
+    ['stream', job?.stream ? streamText(job.stream) : ''],
     ['state', scheduleState(schedule)],
     ['params', formatParams(job?.ext_params)],
     ['fires', firesAt(job)],
@@ -65,6 +69,39 @@ export function describeSchedule(schedule: Schedule__Output): string {
 function fireTime(at: number, zone: string): string {
   if (at === 0 || zone === '') return formatTime(at);
   return `${formatLocal(at, zoneOf(zone).at(at).offset)}  ${formatInstant(at) ?? ''}`;
+}
+
+function shardsText(sharding: NonNullable<Job__Output['sharding']>): string {
+  const { broadcast, parameters, disabled, loads, max_parallel: limit } = sharding;
+  const allocation = allocationOf(sharding);
+  return [
+    broadcast ? 'broadcast' : shardCount(sharding) || 'one for each worker',
+    parameters.map((text, index) => `${index}=${text}`).join(', '),
+    disabled.length > 0 && `disabled ${disabled.join(',')}`,
+    allocation !== 'SHARD_ALLOCATION_UNSPECIFIED' && shortName(allocation, 'SHARD_ALLOCATION'),
+    loads.length > 0 && `loads ${loads.join(',')}`,
+    limit && `at most ${limit} at a time`,
+  ]
+    .filter(Boolean)
+    .join('; ');
+}
+
+function streamText({
+  threads,
+  fetch_size: size,
+  pause,
+  windows,
+  time_zone: zone,
+}: NonNullable<Job__Output['stream']>): string {
+  return [
+    threads && counted(threads, 'thread'),
+    size && `fetch size ${size}`,
+    pause !== undefined && `pause ${formatDuration(pause)}`,
+    ...windows,
+    zone,
+  ]
+    .filter(Boolean)
+    .join('; ');
 }
 
 function periodText({ unit, offset, length, from, until }: NonNullable<Job__Output['data_period']>): string {

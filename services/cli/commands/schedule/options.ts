@@ -50,6 +50,7 @@ export const clearable = {
   stream: 'stream',
   archive: 'script.archive_url',
   'archive-hash': 'script.archive_sha256',
+  'archive-header': 'script.archive_headers',
   followers: 'followers',
   'follows-all': 'follows_all',
   dialect: 'cron_dialect',

@@ -159,6 +159,7 @@ export const jobTable: readonly Field[] = [
     ['script.encoding', 'text', { applies: is('_kind', 'script') }],
     ['script.archive_url', 'text', { ...wide, applies: is('_kind', 'script') }],
     ['script.archive_sha256', 'text', { ...wide, applies: is('_kind', 'script'), matters: has('script.archive_url') }],
+    ['script.archive_headers', 'pairs', { applies: is('_kind', 'script'), matters: has('script.archive_url') }],
   ]),
   ...section('options', is('_kind', 'web_call'), [
     ['web_call.expected_text', 'exact'],
@@ -219,7 +220,7 @@ export const jobTable: readonly Field[] = [
     ['sharding.disabled', 'wholes', { applies: isSplit }],
     ['sharding.parameters', 'texts', { applies: isSplit }],
     ['sharding.allocation', 'choice', { applies: isSplit }],
-    ['sharding.loads', 'wholes', { applies: isSplit, matters: has('sharding.allocation') }],
+    ['sharding.loads', 'wholes', { applies: isSplit }],
     ['sharding.max_parallel', 'whole', { applies: not(is('_shards', 'none')) }],
   ]),
   ...section('stream', is('_kind', 'runner'), [

@@ -110,6 +110,7 @@ export const enForms = {
     'script.folder': ['Working folder', 'Home folder of the user'],
     'script.user': ['User', 'That of the worker'],
     'script.encoding': ['Encoding of the output', 'utf-8'],
+    'script.archive_headers': ['Headers for the archive'],
     'script.archive_url': ['Archive to run in', 'None', 'URL of a tar or tar.gz file. The worker must allow the host'],
     'script.archive_sha256': ['SHA-256 of the archive'],
     'web_call.url': ['URL', '', 'Such as https://billing.example.com/close. The worker must allow the host'],

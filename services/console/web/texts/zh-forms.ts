@@ -108,6 +108,7 @@ export const zhForms = {
     'script.folder': ['工作目录', '用户的主目录'],
     'script.user': ['运行用户', '与执行节点相同'],
     'script.encoding': ['输出编码', 'utf-8'],
+    'script.archive_headers': ['压缩包的请求头'],
     'script.archive_url': ['运行所用的压缩包', '无', 'tar 或 tar.gz 文件的 URL。执行节点必须允许该主机'],
     'script.archive_sha256': ['压缩包的 SHA-256'],
     'web_call.url': ['URL', '', '例如 https://billing.example.com/close，主机须经执行节点允许'],

@@ -1,7 +1,6 @@
 import { EventEmitter, once } from 'node:events';
 import { join } from 'node:path';
 import type { Routes } from '../../../../shared/calls/routes.js';
-import type { Script__Output } from '../../../../shared/grpc/generated/lts/v1/Script.js';
 import { formatAmount } from '../../../../shared/job/resources.js';
 import type { Clock } from '../../../../shared/time/clock.js';
 import { Semaphore } from '../../../../shared/semaphore.js';
@@ -9,7 +8,7 @@ import { DoNotRetry } from '../../run/outcome.js';
 import type { RunnerContext } from '../../run/runner.js';
 import { RunFailed } from '../run-failed.js';
 import { isOwn, newCacheFolder, removeFolder } from './cache-folder.js';
-import { download } from './download.js';
+import { download, type Source } from './download.js';
 import { inspect, removeUnpacked, unpack } from './unpack.js';
 
 interface CachedArchive {
@@ -42,16 +41,14 @@ export class ArchiveCache {
   }
 
   /** Calls `work` with a new folder that has the files of a script's archive. Throws DoNotRetry if it is refused. */
-  async use<T>(script: Script__Output, attempt: Attempt, work: (folder: string) => Promise<T>): Promise<T> {
-    const [url, sha256] = [new URL(script.archive_url), script.archive_sha256.toLowerCase()];
-    // With the server in the key, the cache does not decide whether a job is allowed.
-    const key = `${url.origin} ${sha256}`;
+  async use<T>(source: Source, attempt: Attempt, work: (folder: string) => Promise<T>): Promise<T> {
+    const { key } = source;
     const archive = this.#archives.get(key) ?? { bytes: 0, unpackedBytes: 0, users: 0, fetching: new Semaphore(1) };
     this.#archives.delete(key);
     this.#archives.set(key, archive);
     archive.users++;
     try {
-      const file = await archive.fetching.run(() => this.#fetch(archive, url, sha256, attempt), attempt.signal);
+      const file = await archive.fetching.run(() => this.#fetch(archive, source, attempt), attempt.signal);
       const bytes = archive.unpackedBytes;
       await this.#reserve(bytes, 1, attempt);
       try {
@@ -67,7 +64,7 @@ export class ArchiveCache {
   }
 
   /** Fetches and checks the archive unless it is there. Returns its path. */
-  async #fetch(archive: CachedArchive, url: URL, sha256: string, { signal, log }: Attempt): Promise<string> {
+  async #fetch(archive: CachedArchive, source: Source, { signal, log }: Attempt): Promise<string> {
     // The host may clean its temporary folder.
     if (archive.folder !== undefined && isOwn(join(archive.folder, 'archive'))) return join(archive.folder, 'archive');
     this.#clear(archive);
@@ -79,7 +76,7 @@ export class ArchiveCache {
       archive.bytes += bytes;
     };
     try {
-      await download({ url, sha256, file, reserve }, this.#routes, this.#clock, signal);
+      await download({ ...source, file, reserve }, this.#routes, this.#clock, signal);
       archive.unpackedBytes = await inspect(file, (bytes) => this.#checkSize(archive.bytes + bytes));
       return file;
     } catch (error) {

@@ -20,7 +20,10 @@ import { builtInRunners } from '../built-in-runners.js';
 
 const files = new Map<string, Buffer>();
 let fetches = 0;
-const server = createServer(({ url = '' }, response) => {
+const server = createServer(({ url = '', headers }, response) => {
+  if (url.startsWith('/private/') && headers.authorization !== 'Bearer open-sesame')
+    return void response.writeHead(401).end();
+  url = url.replace('/private', '');
   if (url.startsWith('/to/')) return void response.writeHead(302, { location: url.slice(4) }).end();
   fetches++;
   response.writeHead(files.has(url) ? 200 : 404).end(files.get(url));
@@ -164,4 +167,48 @@ it('gives hidden variables to no other archive', () => {
   expect(() => withSecretsOf({ script: changed }, { script: { ...app, environment: { KEY: 'k' } } })).toThrow(
     'give the value again',
   );
+});
+
+it('runs in a folder of the archive, and in none outside it', async () => {
+  expect(await agent()({ ...app, folder: 'bin' }, 'ls')).toContain('run');
+  await expect(agent()({ ...app, folder: 'name' })).rejects.toThrow('has no folder name');
+  for (const folder of ['/tmp', 'bin/../..'])
+    await expect(agent()({ ...app, folder })).rejects.toThrow('a folder inside');
+});
+
+it('names a zip file', async () => {
+  await expect(agent()(served(Buffer.from('PK\u0003\u0004'.padEnd(600))))).rejects.toThrow('is a zip file');
+});
+
+it('sends a secret only to its target, and gives neither it nor the cached archive to others', async () => {
+  const seen: unknown[] = [];
+  const other = createServer(
+    ({ url = '', headers }, response) => (seen.push(headers.authorization), response.end(files.get(url))),
+  );
+  await once(other.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void other.close());
+  const otherHost = `127.0.0.1:${(other.address() as AddressInfo).port}`;
+  const secrets = new Map([['repo', { targets: [host], programs: [], read: (): string => 'open-sesame' }]]);
+  const deps = { secrets, connections: [], clock: systemClock, archiveCacheBytes: 2 ** 20, enforceMemory: false };
+  const runner = builtInRunners({ ...shells, archives: [host, otherHost] }, deps)['lts.script'];
+  const archive_headers = { Authorization: 'Bearer {{secret.repo}}' };
+  const run = async (base: string, more: Script = {}, names = ['repo']): Promise<unknown> => {
+    const script = {
+      ...app,
+      program: 'sh',
+      text: 'bin/run',
+      archive_url: `http://${base}/${app.archive_sha256}`,
+      archive_headers,
+      ...more,
+    };
+    return runner?.(contextOf({ script, secrets: names }));
+  };
+  expect(await run(`${host}/private`)).toBe('shop');
+  await expect(run(`${host}/private`, { archive_headers: {} }, [])).rejects.toThrow('status 401');
+  await expect(run(host, { environment: { A: '{{secret.repo}}' } })).rejects.toThrow('is not for sh');
+  await expect(run(otherHost)).rejects.toThrow(`is not for ${otherHost}`);
+  expect([
+    await run(`${host}/to/http://${otherHost}`, { archive_headers: { ...archive_headers, Accept: '*/*' } }),
+    seen,
+  ]).toEqual(['shop', [undefined]]);
 });

@@ -1,15 +1,36 @@
 import { createHash } from 'node:crypto';
+import type { Script__Output } from '../../../../shared/grpc/generated/lts/v1/Script.js';
+import { referencesIn } from '../../../../shared/secrets/references.js';
+import { requireSendable } from '../sendable-headers.js';
+import type { AttemptSecrets } from '../attempt-secrets.js';
 import { writeFile } from 'node:fs/promises';
 import { connectTo, redirectStatuses, sendRequest } from '../../../../shared/calls/http-request.js';
-import type { Routes } from '../../../../shared/calls/routes.js';
+import type { Route, Routes } from '../../../../shared/calls/routes.js';
 import type { Clock } from '../../../../shared/time/clock.js';
 import { DoNotRetry } from '../../run/outcome.js';
 import { withTimeLimit } from '../call-time.js';
 import { RunFailed } from '../run-failed.js';
 
-export interface Download {
+/** The request for an archive, with its secrets filled in. */
+export interface Source {
   url: URL;
+  headers: Record<string, string>;
   sha256: string;
+  secrets: AttemptSecrets;
+  /** With server and login in it, the cache does not decide whether a job may have the archive. */
+  key: string;
+}
+
+export function sourceOf(script: Script__Output, secrets: AttemptSecrets): Source {
+  requireSendable({ script });
+  const filled = Object.entries(secrets.fill('headers', script.archive_headers));
+  const headers = Object.fromEntries(filled.map(([name, value]) => [name.toLowerCase(), value]));
+  const [url, sha256] = [secrets.fillUrl(script.archive_url), script.archive_sha256.toLowerCase()];
+  const key = JSON.stringify([referencesIn(script.archive_url).length > 0 ? url.href : url.origin, headers, sha256]);
+  return { url, headers, sha256, secrets, key };
+}
+
+export interface Download extends Source {
   file: string;
   /** Called before bytes are written. Resolves when there is room for them. */
   reserve: (bytes: number, signal: AbortSignal) => Promise<void>;
@@ -22,11 +43,13 @@ const downloadTimeoutMs = 600_000;
 /** Saves an archive as a file. Throws DoNotRetry if it has another hash. Messages leave out the query, which may be a secret. */
 export async function download(wanted: Download, routes: Routes, clock: Clock, signal: AbortSignal): Promise<void> {
   await withTimeLimit({ clock, signal, limitMs: downloadTimeoutMs, what: 'fetching the archive' }, async (limited) => {
-    for (let [url, followed] = [wanted.url, 0]; followed <= maxRedirects; followed++) {
+    for (let [url, headers, followed] = [wanted.url, wanted.headers, 0]; followed <= maxRedirects; followed++) {
+      if (url.origin !== wanted.url.origin) headers = {};
+      const check = (route: Route): void => wanted.secrets.requireWebTarget(route, wanted.url, url, headers);
       const limit = { clock, signal: limited, limitMs: connectTimeoutMs, what: `connecting to ${url.host}` };
-      const socket = await withTimeLimit(limit, (connecting) => connectTo(url, routes, connecting));
+      const socket = await withTimeLimit(limit, (connecting) => connectTo(url, routes, connecting, check));
       try {
-        const request = { url, method: 'GET', headers: { 'user-agent': 'lts' }, body: Buffer.alloc(0) };
+        const request = { url, method: 'GET', headers: { 'user-agent': 'lts', ...headers }, body: Buffer.alloc(0) };
         const response = await sendRequest(request, socket, limited);
         const {
           statusCode: status = 0,

@@ -19,6 +19,8 @@ const maxDecompressionRatio = 1_100;
  */
 export async function inspect(file: string, checkSize: (bytes: number) => void): Promise<number> {
   let bytes = 0;
+  for await (const start of createReadStream(file, { end: 3, encoding: 'hex' }))
+    if (start === '504b0304') throw new DoNotRetry('the archive is a zip file; pack it as tar or tar.gz');
   const { Parser } = await import('tar');
   const source = createReadStream(file);
   const folders = new Set(['.']);
