@@ -6,6 +6,7 @@ export const mapFields: ReadonlySet<string> = new Set([
   'inputs',
   'environment',
   'headers',
+  'archive_headers',
   'metadata',
   'resources',
 ]);

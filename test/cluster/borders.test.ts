@@ -33,7 +33,14 @@ let before: unknown;
 beforeAll(async () => {
   await scene.start();
   things = await scene.foreignThings();
-  things.runs.push((await scene.stay(foreign, `${marker}-running`)).instance_id);
+  const running = await scene.stay(foreign, `${marker}-running`);
+  things.runs.push(running.instance_id);
+  const saves = [{ ...running, sequence: 1, chunks: [{ number: 1, records: marker }] }];
+  await answerText(scene.addresses.tracker, await scene.token('work'), 'JobService/SaveJournals', {
+    node_group: foreign,
+    saves,
+  });
+  await scene.admin('JobService/SendMessage', { instance_id: running.instance_id, name: 'a', value: marker });
   before = await scene.othersState();
 });
 afterAll(() => scene.stop());

@@ -31,7 +31,7 @@ it('takes ordinary spellings, applies them again unchanged, and shows stream and
 `,
   );
   await suite.lts('apply', file);
-  expect(await suite.lts('apply', file)).toContain('UNCHANGED');
+  expect(await suite.lts('apply', file)).toContain('1 entry is as the files say');
   expect(await shown('a')).toMatch(/2; BALANCED; loads 5,1.*3 threads; pause 2s.*2090-03-04T15:30.*2090-03-05T03:00/s);
   const { job } = await suite.client.schedules.get({ node_group: 'g', task_id: 'a' });
   expect([job?.priority, amountsOf(resourcesCheck(job?.placement?.resources, ''))]).toEqual([
@@ -84,7 +84,10 @@ it('shows an archive, and keeps its hidden header only for the same server', asy
     );
   await move('http://127.0.0.1:1/v2.tgz');
   await expect(
-    suite.client.schedules.update({ ...name, script: { archive_url: 'http://127.0.0.1:2/v3.tgz' } }),
+    suite.client.schedules.update({
+      ...name,
+      script: { ...script, archive_headers: { Token: '(hidden)' }, archive_url: 'http://127.0.0.1:2/v3.tgz' },
+    }),
   ).rejects.toThrow('the address changes');
   expect(await shown('packed')).toContain('v2.tgz');
   const needsUpdate = (more: object): boolean =>

@@ -201,7 +201,7 @@ it('a broadcast says that a shard has lost its worker', async () => {
   await stage.settle();
   const id = await fleet.submit('t', { sharding: { broadcast: true } });
   await stage.kill(doomed);
-  await stage.advance(5 * minuteMs);
+  for (let minute = 0; minute < 5; minute++) await stage.advance(minuteMs);
   expect((await fleet.do(stage.client.get(id))).message).toContain('1 (b): its worker was lost while it ran');
 });
 

@@ -17,7 +17,7 @@ from ._values import Json, encode, plain
 # Half of what nginx accepts by default.
 MAX_CALL_BYTES = 500_000
 _METHODS_WITH_ID = ("TriggerSchedule", "TriggerOnNode", "BackfillSchedule", "UpdateSchedule")
-_TEXT_MAPS = ("ext_params", "environment", "headers", "metadata", "inputs", "resources")
+_TEXT_MAPS = ("ext_params", "environment", "headers", "archive_headers", "metadata", "inputs", "resources")
 
 
 def new_id() -> str:

@@ -60,7 +60,8 @@ function normalizeValues(value: unknown, { name, depth, isPayload, keepsHidden }
   if (typeof value !== 'object' || value === null) return;
   if (depth > maxDepth) throw new LtsError('INVALID_ARGUMENT', `it ${tooDeepMessage}`);
   const members = value as Record<string, unknown>;
-  const hasSecrets = keepsHidden && !isPayload && ['environment', 'headers', 'metadata'].includes(name);
+  const hasSecrets =
+    keepsHidden && !isPayload && ['environment', 'headers', 'archive_headers', 'metadata'].includes(name);
   for (const key in members) {
     const member = members[key];
     const isInPayload = isPayload || key === 'payload_json';

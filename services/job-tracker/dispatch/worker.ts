@@ -1,5 +1,4 @@
 import type { Hello__Output } from '../../../shared/grpc/generated/lts/v1/Hello.js';
-import { chunksTag } from '../store/journal-store.js';
 import type { TakeTasksRequest__Output } from '../../../shared/grpc/generated/lts/v1/TakeTasksRequest.js';
 import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 import { amountsOf } from '../../../shared/job/resources.js';
@@ -7,7 +6,7 @@ import { isId, timeOfId } from '../../../shared/ids.js';
 import type { Timer } from '../../../shared/time/clock.js';
 import type { Execution } from '../queue/owned-groups.js';
 import { keptEndingsTag } from '../store/only-waits.js';
-import type { StoredRule } from '../store/placement-rule.js';
+import { chunksTag, type StoredRule } from '../store/placement-rule.js';
 import type { WorkerIdentity } from '../store/queue-rows.js';
 import { leaseMsOf } from './poll-incarnation.js';
 import { WorkerExecutions } from './worker-executions.js';

@@ -1,5 +1,6 @@
 /* Serves the saves and reads of the journals of durable runs. */
 import { LtsError } from '../../../shared/errors/lts-error.js';
+import { chunksTag, ruleForChunks } from '../store/placement-rule.js';
 import { maxChunks } from '../../../shared/workflow/journal-chunks.js';
 import type { JournalAnswer } from '../../../shared/grpc/generated/lts/v1/JournalAnswer.js';
 import type { JournalSave__Output } from '../../../shared/grpc/generated/lts/v1/JournalSave.js';
@@ -12,7 +13,7 @@ import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import { requireVersion } from '../lead/require-updated.js';
 import { findInstance } from '../status/find-instance.js';
 import { policyText } from '../store/common/policy-text.js';
-import { chunksTag, type JournalChange, ruleForChunks } from '../store/journal-store.js';
+import type { JournalChange } from '../store/journal-store.js';
 import { type RunStateDeps, saveCheckpoint } from './run-state.js';
 
 export type JournalDeps = RunStateDeps & { directory: Pick<WorkerDirectory, 'ofGroup'> };

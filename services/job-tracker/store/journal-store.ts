@@ -8,9 +8,6 @@
  * gives, here to the workers that set `journal_chunks`.
  */
 import type { JournalChunk } from '../../../shared/workflow/journal-chunks.js';
-import { type PlacementRule, ruleOf, type StoredRule } from './placement-rule.js';
-
-export const chunksTag: string = 'lts.can:journal-chunks';
 
 /** The further content of the save of a journal. An empty checkpoint beside it keeps the stored one. */
 export interface JournalChange {
@@ -64,14 +61,3 @@ export interface JournalQueries {
 }
 
 export const chunksPerPage = 1_000;
-
-export function demandsChunks(placement: PlacementRule | undefined): boolean {
-  return placement?.tags?.includes(chunksTag) === true;
-}
-
-/** Returns the rule with the mark. Its tag comes first, because `withoutOnlyWaits` removes the last. */
-export function ruleForChunks(placement: PlacementRule | undefined): PlacementRule {
-  if (placement && demandsChunks(placement)) return placement;
-  const rule = JSON.parse(placement?.text ?? '{}') as StoredRule;
-  return ruleOf(JSON.stringify({ ...rule, tags: [chunksTag, ...(rule.tags ?? [])] }));
-}

@@ -127,3 +127,17 @@ export function readDemand(demand: string): Demanding {
 export function demandsPeriods(rule: PlacementRule | undefined): boolean {
   return rule?.text.includes('"lts.can:period"') === true;
 }
+
+/** The mark of a run whose journal has chunks. See `journal-store.ts`. */
+export const chunksTag: string = 'lts.can:journal-chunks';
+
+export function demandsChunks(placement: PlacementRule | undefined): boolean {
+  return placement?.tags?.includes(chunksTag) === true;
+}
+
+/** Returns the rule with the mark. Its tag comes first, because `withoutOnlyWaits` removes the last. */
+export function ruleForChunks(placement: PlacementRule | undefined): PlacementRule {
+  if (placement && demandsChunks(placement)) return placement;
+  const rule = JSON.parse(placement?.text ?? '{}') as StoredRule;
+  return ruleOf(JSON.stringify({ ...rule, tags: [chunksTag, ...(rule.tags ?? [])] }));
+}

@@ -33,7 +33,7 @@ const effective: Partial<Record<MethodName, object>> = {
   'JobService/ReadBatch': { fencing_token: 1, batch: 'chosen' },
   'JobService/PlaceShards': { fencing_token: 1 },
   'ScheduleService/TriggerOnNode': { node_id: `${marker}-node` },
-  'JobService/SaveCheckpoint': { fencing_token: 1, sequence: 1, value: 'chosen' },
+  'JobService/SaveCheckpoint': { fencing_token: 1, sequence: 2, value: 'chosen' },
   'TaskService/TakeTasks': { node_id: 'chosen', types: ['default'], wait: 0 },
   'TaskService/ExtendTask': { ...polledAttempt, progress: 0.5 },
   'TaskService/EndTask': { ...polledAttempt, outcome: 'ATTEMPT_OUTCOME_FAILED', message: 'chosen' },

@@ -1,10 +1,7 @@
 import { beforeEach, expect, it } from 'vitest';
+import { ruleForChunks } from '../../../services/job-tracker/store/placement-rule.js';
 import { policyText } from '../../../services/job-tracker/store/common/policy-text.js';
-import {
-  type JournalChange,
-  ruleForChunks,
-  type SendMessage,
-} from '../../../services/job-tracker/store/journal-store.js';
+import { type JournalChange, type SendMessage } from '../../../services/job-tracker/store/journal-store.js';
 import type { Save } from '../../../services/job-tracker/store/run-state-store.js';
 import { derivedId, newId } from '../../../shared/ids.js';
 import type { JournalChunk } from '../../../shared/workflow/journal-chunks.js';

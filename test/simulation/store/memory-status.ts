@@ -1,8 +1,8 @@
 import { keptStateOf, unreadOf } from './run-states.js';
 import { page as pageOfRows } from '../../../services/job-tracker/store/page.js';
 import type { JournalChunk } from '../../../shared/workflow/journal-chunks.js';
-import { chunksPerPage, demandsChunks, type MessageRow } from '../../../services/job-tracker/store/journal-store.js';
-import { demandsPeriods } from '../../../services/job-tracker/store/placement-rule.js';
+import { chunksPerPage, type MessageRow } from '../../../services/job-tracker/store/journal-store.js';
+import { demandsChunks, demandsPeriods } from '../../../services/job-tracker/store/placement-rule.js';
 import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
 import { partIds } from '../../../shared/workflow/part-id.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';

@@ -141,7 +141,7 @@ describe('lts import crontab', () => {
     expect(await imported(backup, 'old', '--node', 'web-1')).toMatchObject({ ids: [id], changes: ['CHANGED'] });
     expect((await scheduleOf(id, 'old')).job).toMatchObject({
       placement: { nodes: ['web-1'] },
-      script: { environment: { SHELL: '(hidden)' } },
+      script: { environment: { SHELL: '/bin/sh' } },
     });
   });
 

@@ -1,5 +1,5 @@
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { ruleForChunks } from '../../store/journal-store.js';
+import { ruleForChunks } from '../../store/placement-rule.js';
 import { chunkBytesOf } from '../../queue/stored-journal.js';
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';

@@ -1,5 +1,4 @@
 import { neverAt } from '../../../../shared/schedule/never.js';
-import { ruleForChunks } from '../../store/journal-store.js';
 import type { ExplainInstanceResponse } from '../../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.js';
 import type { WaitCause } from '../../../../shared/grpc/generated/lts/v1/WaitCause.js';
 import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.js';
@@ -12,7 +11,7 @@ import type { WorkerDirectory } from '../../dispatch/worker-directory.js';
 import type { Ownership } from '../../lead/ownership.js';
 import type { OwnedGroups } from '../../queue/owned-groups.js';
 import { markedRule } from '../../store/only-waits.js';
-import type { PlacementRule } from '../../store/placement-rule.js';
+import { ruleForChunks, type PlacementRule } from '../../store/placement-rule.js';
 import type { QueueStore } from '../../store/queue-store.js';
 import type { ScheduleRow } from '../../store/schedule-store.js';
 import type { StoreHealth } from '../../store/store-health.js';

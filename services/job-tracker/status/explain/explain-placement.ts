@@ -1,5 +1,4 @@
 import type { WaitCause } from '../../../../shared/grpc/generated/lts/v1/WaitCause.js';
-import { chunksTag } from '../../store/journal-store.js';
 import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
 import { capabilityTags } from '../../../../shared/job/job-tree.js';
 import { secretOfTag } from '../../../../shared/secrets/references.js';
@@ -9,7 +8,7 @@ import { claimableWorkers, firstNode, isAtRunLimit, isFull, mayRun } from '../..
 import type { GroupWorkers } from '../../dispatch/group-workers.js';
 import type { Worker } from '../../dispatch/worker.js';
 import { keptEndingsTag } from '../../store/only-waits.js';
-import type { PlacementRule, StoredRule } from '../../store/placement-rule.js';
+import { chunksTag, type PlacementRule, type StoredRule } from '../../store/placement-rule.js';
 import { explainResources, whichOfferLacks } from './explain-resources.js';
 
 /** Maximum nodes that an explanation names. */

@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import { chunksTag } from '../../store/journal-store.js';
+import { chunksTag } from '../../store/placement-rule.js';
 import type { Member } from '../../../../shared/registry/registry.js';
 import { capabilityTags } from '../../../../shared/job/job-tree.js';
 import { formatAmount } from '../../../../shared/job/resources.js';

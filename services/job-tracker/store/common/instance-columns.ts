@@ -1,6 +1,5 @@
 import { unconfirmedPhaseIn, withoutMarks } from '../../../../shared/workflow/replay-mark.js';
-import { demandsChunks } from '../journal-store.js';
-import { demandsPeriods } from '../placement-rule.js';
+import { demandsChunks, demandsPeriods } from '../placement-rule.js';
 import { endCauseOf } from '../../../../shared/job/ends/older-ends.js';
 import { outcomeOf } from './codes.js';
 import { hookMarkIn } from '../../../../shared/shards/hook-mark.js';

@@ -1,17 +1,6 @@
 import { heldUntil } from '../schedule-store.js';
-
-/**
- * A column of a PostgreSQL table: the type in which it is sent, and the stored expression if it differs from the value.
- */
-export type Column = readonly [name: string, type: string, stored?: string];
-
-/** One PostgreSQL table and the query for its rows in an SQLite store. */
-export interface CopiedTable {
-  name: string;
-  columns: readonly Column[];
-  /** Selects the columns in their order. `uuid` and `part_of` are functions of copy-store.ts. */
-  select: string;
-}
+import type { CopiedTable } from './copied-table.js';
+import { accessTables } from './access-tables.js';
 
 const ofGroup = 'JOIN node_group g ON g.group_id = i.group_id';
 /** PostgreSQL keeps the submission of a live schedule outside the table of instances. */
@@ -376,72 +365,7 @@ export const copiedTables: readonly CopiedTable[] = [
     select: `SELECT f.owed, f.next_at, uuid(i.id), f.client_id, part_of(g.name), f.deliveries, f.dead, f.last_error
       FROM feedback f JOIN instance i ON i.seq = f.seq ${ofGroup}`,
   },
-  {
-    // The records are numbered again, in their order.
-    name: 'audit',
-    columns: [
-      ['at', 'bigint'],
-      ['jobs', 'bigint'],
-      ...(
-        [
-          'caller',
-          'via',
-          'address',
-          'method',
-          'node_group',
-          'target',
-          'old_value',
-          'new_value',
-          'reason',
-          'message',
-        ] as const
-      ).map((name) => [name, 'text'] as const),
-    ],
-    select: `SELECT at, jobs, caller, via, address, method, node_group, target, old_value, new_value, reason, message FROM audit ORDER BY seq`,
-  },
-  {
-    name: 'revoked',
-    columns: [
-      ['name', 'text'],
-      ['token_id', 'text'],
-      ['revoked_at', 'bigint'],
-    ],
-    select: 'SELECT name, token_id, revoked_at FROM revoked',
-  },
-  {
-    name: 'login_user',
-    columns: [
-      ['name', 'text'],
-      ['password', 'text'],
-      ['roles', 'text'],
-      ['stamp', 'text'],
-      ['created_at', 'bigint'],
-      ['changed_at', 'bigint'],
-    ],
-    select: 'SELECT name, password, roles, stamp, created_at, changed_at FROM login_user',
-  },
-  {
-    name: 'login_session',
-    columns: [
-      ['id', 'text'],
-      ['name', 'text'],
-      ['address', 'text'],
-      ['device', 'text'],
-      ['stamp', 'text'],
-      ['created_at', 'bigint'],
-      ['used_at', 'bigint'],
-      ['ends_at', 'bigint'],
-    ],
-    select: 'SELECT id, name, address, device, stamp, created_at, used_at, ends_at FROM login_session',
-  },
-  {
-    name: 'login_key',
-    columns: [
-      ['id', 'int'],
-      ['key', 'text'],
-    ],
-    select: 'SELECT id, key FROM login_key',
-  },
+  ...accessTables,
   {
     name: 'catalog',
     columns: [

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import type { CopiedTable } from './copied-table.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import { idFromBytes } from '../../../../shared/ids.js';
 import { partitionOf } from '../../../../shared/partition.js';
@@ -10,7 +11,7 @@ import { onConnection, openStore, type Wanted as WantedPostgres } from '../postg
 import { replaceRegistry } from '../postgres/registry/stored-registry.js';
 import { openForReading, openForWriting } from '../sqlite/database.js';
 import { LockWait } from '../sqlite/lock-wait.js';
-import { type CopiedTable, copiedTables } from './copied-tables.js';
+import { copiedTables } from './copied-tables.js';
 
 type Database = ReturnType<typeof openForReading>;
 

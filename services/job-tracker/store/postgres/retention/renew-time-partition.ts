@@ -49,18 +49,12 @@ export async function renewTimePartition(
     const begun = await run<{ id: string }>(
       `SELECT n.id FROM lts.instance_${name}_new n LEFT JOIN lts.live l ON l.seq = n.seq WHERE l.attempts IS DISTINCT FROM 0 OR l.signals IS NOT NULL LIMIT ${maxMovedRuns + 1}`,
     );
-    const isTooMuch =
-      begun.length > maxMovedRuns ||
-      (await hasLargeJournals(
-        connection,
-        partition,
-        begun.map(({ id }) => id),
-      ));
+    const ids: [string[]] = [begun.map(({ id }) => id)];
+    const isTooMuch = begun.length > maxMovedRuns || (await hasLargeJournals(connection, partition, ...ids));
     if (isTooMuch || (await last()) !== seen) {
       await run('ROLLBACK');
       return isTooMuch ? 'alive' : 'busy';
     }
-    const ids = [begun.map(({ id }) => id)];
     // A run may have been erased since it was copied.
     await run(
       `UPDATE lts.instance_${name}_new n SET job = i.job, policy = i.policy FROM lts.instance_${name} i
