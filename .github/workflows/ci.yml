@@ -27,6 +27,9 @@ jobs:
           persist-credentials: false
       # For grpcurl, which Debian does not have.
       - uses: mamba-org/setup-micromamba@v2
+      # Debian's Go is older than the library needs.
+      - uses: actions/setup-go@v5
+        with: { go-version: stable, cache: false }
       - run: .ci/run
 
   # Not part of .ci/run, which must also pass with a registry mirror that serves no advisories.

@@ -54,6 +54,8 @@ jobs:
         run: echo "$MAMBA_ROOT_PREFIX/envs/deploy/bin" >> "$GITHUB_PATH"
       - if: matrix.part != 'deploy'
         uses: mamba-org/setup-micromamba@v2
+      - uses: actions/setup-go@v5
+        with: { go-version: stable, cache: false }
       # Each night plays other seeds. The log names the first.
       - run: npm run test:long -- "$PART" --from "$((GITHUB_RUN_NUMBER * 5000 + 1))"
         env:
@@ -71,6 +73,8 @@ jobs:
         with:
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@v2
+      - uses: actions/setup-go@v5
+        with: { go-version: stable, cache: false }
       - run: .ci/run
 
   postgres:

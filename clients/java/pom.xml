@@ -119,8 +119,8 @@
             <artifactId>maven-javadoc-plugin</artifactId>
             <version>3.12.0</version>
             <configuration>
-              <doclint>all,-missing</doclint>
-              <sourcepath>${project.build.sourceDirectory}</sourcepath>
+              <!-- The comments of the stubs are plain text. -->
+              <doclint>none</doclint>
               <detectOfflineLinks>false</detectOfflineLinks>
             </configuration>
             <executions><execution><goals><goal>jar</goal></goals></execution></executions>

@@ -18,6 +18,7 @@ import { imports } from './scenarios/imports.js';
 import { latency } from './scenarios/latency.js';
 import { application, backlog, manyWorkers, results } from './scenarios/loads.js';
 import { pollers } from './scenarios/pollers.js';
+import { java } from './scenarios/java.js';
 import { python } from './scenarios/python.js';
 import { retention } from './scenarios/retention.js';
 import { rules } from './scenarios/rules.js';
@@ -38,6 +39,7 @@ const scenarios: Record<ScenarioName, (options: Options) => Promise<Report>> = {
   waiting,
   sleepers,
   pollers,
+  java,
   python,
   growth,
   retention,

@@ -29,12 +29,15 @@ final class DeclaredSchedules {
   private final LtsProperties settings;
   private final List<NewJob> jobs;
   private final String owner;
+  /** Without any, the start does not wait for the scheduler. */
+  private final boolean hasAnnotations;
   private Thread retries;
 
   DeclaredSchedules(Client client, LtsProperties settings, Environment environment, List<RunnerMethod> methods) {
     this.client = client;
     this.settings = settings;
     jobs = methods.stream().filter(method -> method.schedule != null).flatMap(method -> jobOf(method, environment).stream()).toList();
+    hasAnnotations = methods.stream().anyMatch(method -> method.schedule != null);
     var name = environment.getProperty("spring.application.name", "");
     // The prefix keeps the schedules that the application declares with the client under its plain name.
     var usual = "spring/" + URLEncoder.encode(name, StandardCharsets.UTF_8).replaceAll("[%+*]", "_");
@@ -45,7 +48,7 @@ final class DeclaredSchedules {
   /** Throws a refusal, which fails the start of the application. During an outage it goes on in the background. */
   void start() {
     if (owner.isEmpty()) return;
-    if (!jobs.isEmpty() && apply()) {
+    if (hasAnnotations && apply()) {
       if (failure != null) throw failure;
       return;
     }

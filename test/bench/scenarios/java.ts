@@ -1,0 +1,81 @@
+import { spawn } from 'node:child_process';
+import { cpSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { JobClient } from '../../../services/job-client/index.js';
+import { TaskTracker } from '../../../services/task-tracker/index.js';
+import { packageRoot } from '../../../shared/package-root.js';
+import { systemClock } from '../../../shared/time/clock.js';
+import { classPathOf, compileJava, javaProgram } from '../../clients/java/jars.js';
+import { eventually } from '../../kit/eventually.js';
+import { median } from '../frame/statistics.js';
+import type { Options } from '../options.js';
+import { startPollServers } from '../ours/poll-servers.js';
+import { type Report, table } from '../report.js';
+import { ratioRange, whole } from './numbers.js';
+
+const slots = 64;
+/** Rounds that are not counted, while the JVM and the servers compile their code. */
+const warmUps = 2;
+
+/** The number of starts, and the time from the first to the last. */
+interface Drained {
+  starts: number;
+  ms: number;
+}
+
+/** Measures the Java worker against the stream of Node.js, in alternating rounds. */
+export async function java(options: Options): Promise<Report> {
+  const { store, jobs, rounds } = options;
+  const classes = mkdtempSync(join(tmpdir(), 'lts-java-'));
+  cpSync(join(packageRoot, 'test/bench/java'), classes, { recursive: true });
+  await compileJava(classes);
+  const servers = await startPollServers(options);
+  const client = new JobClient({ gateway: servers.gateway, submitTimeout: 120_000 });
+  const words = ['-cp', classPathOf(classes), 'Drain', servers.gateway];
+  const jvm = spawn(javaProgram(), words, { stdio: ['pipe', 'pipe', 'inherit'] });
+  const lines = createInterface(jvm.stdout)[Symbol.asyncIterator]();
+  const inJava = async (group: string): Promise<Drained> => {
+    jvm.stdin.write(`${group} ${jobs} ${slots}\n`);
+    const [starts, nanos] = String((await lines.next()).value).split(' ');
+    return { starts: Number(starts), ms: Number(nanos) / 1e6 };
+  };
+  const workers = [
+    { name: 'Node.js', drain: (group: string) => inNode(servers.tracker, group, jobs), rates: [] as number[] },
+    { name: 'Java', drain: inJava, rates: [] as number[] },
+  ];
+  try {
+    for (let round = 0; round < warmUps + rounds; round++)
+      for (const { name, drain, rates } of workers) {
+        const group = `${name}-${round}`;
+        await client.submitMany(Array.from({ length: jobs }, (_, n) => ({ task_id: `t${n}`, node_group: group })));
+        const { starts, ms } = await drain(group);
+        if (starts !== jobs) throw new Error(`${name} has started ${starts} attempts for ${jobs} jobs`);
+        if (round >= warmUps) rates.push((1_000 * jobs) / ms);
+      }
+  } finally {
+    jvm.kill('SIGKILL');
+    await client.close();
+    await servers.stop();
+    rmSync(classes, { recursive: true });
+  }
+  const rows = workers.map(({ name, rates }) => ({ name, rate: median(rates), rates }));
+  const cells = rows.map(({ name, rate, rates }) => [name, whole(rate), ratioRange(rates, rows[0]?.rates ?? [])]);
+  const title = `java: ${store}; ${whole(jobs)} empty jobs, ${slots} slots; medians of ${rounds} rounds`;
+  return {
+    text: `${title}\n${table(['', 'jobs/s', 'of the stream'], cells)}`,
+    json: { scenario: 'java', store, jobs, workers: rows },
+    fault: undefined,
+  };
+}
+
+async function inNode(tracker: string, nodeGroup: string, jobs: number): Promise<Drained> {
+  const times: number[] = [];
+  const runners = (): void => void times.push(systemClock.monotonic());
+  const worker = new TaskTracker({ trackers: [tracker], nodeGroup, runners, workThreads: slots, dataDir: false });
+  await worker.start();
+  await eventually(() => times.length >= jobs, { timeoutMs: 1_200_000, everyMs: 50 });
+  await worker.drain();
+  return { starts: times.length, ms: (times.at(-1) ?? 0) - (times[0] ?? 0) };
+}

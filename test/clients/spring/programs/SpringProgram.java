@@ -1,0 +1,34 @@
+import com.google.gson.Gson;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.Objects;
+import lts.*;
+import lts.spring.*;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+
+/** The test program of the conformance suite on the starter. Its actions are those of java/TestProgram.java. */
+@ImportAutoConfiguration(LtsAutoConfiguration.class)
+public class SpringProgram {
+  public static void main(String[] args) throws Exception {
+    var options = TestProgram.options = new Gson().fromJson(args[1], TestProgram.Options.class);
+    var works = args[0].equals("work");
+    var context = SpringApplication.run(SpringProgram.class, "--lts.gateway=" + options.address(), "--lts.group=" + options.group(),
+        "--lts.access=" + Objects.toString(options.access(), ""), "--lts.timeout=3m", "--spring.application.name=conformance",
+        "--lts.worker.enabled=" + works, "--lts.worker.slots=" + options.slots(),
+        "--lts.worker.lease=" + options.lease() + "ms", "--lts.worker.grace=" + options.grace() + "ms");
+    if (works) return;
+    var job = new Gson().fromJson(new String(System.in.readAllBytes(), StandardCharsets.UTF_8), TestProgram.Submission.class);
+    context.getBean(LtsJobs.class).submit(NewJob.of(job.node_group(), job.type()).taskId(job.task_id()).payload(job.payload()));
+  }
+
+  @LtsRunner("echo")
+  Object echo(JobContext job) {
+    return TestProgram.done(TestProgram.note("start", job), HexFormat.of().formatHex(job.payload()));
+  }
+
+  @LtsRunner("obey")
+  Object obey(TestProgram.Action action, JobContext job) throws Exception {
+    return TestProgram.obey(TestProgram.note("start", job), action);
+  }
+}

@@ -1,0 +1,69 @@
+import java.time.*;
+import java.util.*;
+import java.util.concurrent.Flow;
+import java.util.stream.Stream;
+import lts.spring.*;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.core.NestedExceptionUtils;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.support.CronExpression;
+
+/**
+ * Starts and closes an application for each line of its input, which has the name of a bean class and arguments, separated by
+ * semicolons. It prints the error, or the next times that Spring has for the property "cron".
+ */
+public class Starts {
+  static class Scheduled {
+    @LtsRunner("report") @LtsSchedule(cron = "${cron}", zone = "GMT+8", retries = 2, timeout = "1m", shards = 2) void run() {}
+  }
+
+  static class Plain {
+    @LtsRunner("plain") void run() {}
+  }
+
+  static class Reactive {
+    @LtsRunner Flow.Publisher<String> run() {
+      return null;
+    }
+  }
+
+  static class Unawaited {
+    @LtsRunner @Async void run() {}
+  }
+
+  static class Hidden {
+    @LtsRunner private void run() {}
+  }
+
+  static class TwoPayloads {
+    @LtsRunner void run(String one, String other) {}
+  }
+
+  static class Twice extends Plain {
+    @LtsRunner("plain") void again() {}
+  }
+
+  static class NoRunner {
+    @LtsSchedule(cron = "@daily") void run() {}
+  }
+
+  public static void main(String[] args) {
+    for (var lines = new Scanner(System.in); lines.hasNextLine(); ) {
+      var words = lines.nextLine().split(";");
+      String outcome;
+      try (var context = new SpringApplicationBuilder(Class.forName("Starts$" + words[0]), LtsAutoConfiguration.class)
+          .properties(args).run(words)) {
+        outcome = "started" + timesOf(context.getEnvironment().getProperty("cron", "-"));
+      } catch (Exception error) {
+        outcome = NestedExceptionUtils.getMostSpecificCause(error).getMessage();
+      }
+      System.out.println("> " + outcome);
+    }
+  }
+
+  static String timesOf(String cron) {
+    if (cron.equals("-")) return "";
+    var times = Stream.iterate(ZonedDateTime.parse("2030-01-01T00:00:01+08:00"), CronExpression.parse(cron)::next);
+    return " " + times.skip(1).limit(12).map(ZonedDateTime::toInstant).toList();
+  }
+}

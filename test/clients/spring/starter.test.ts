@@ -1,0 +1,163 @@
+// System parts: javac, maven.
+import { cpSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import type { NewJob } from '../../../services/job-client/index.js';
+import { packageRoot } from '../../../shared/package-root.js';
+import { eventually } from '../../kit/eventually.js';
+import { lts } from '../../kit/lts.js';
+import { blocksOf } from '../../rules/blocks.js';
+import { FaultyProxy } from '../conformance/faulty-proxy.js';
+import { Server } from '../conformance/server.js';
+import { describeConformance } from '../conformance/suite.js';
+import { buildTimeoutMs, compileJava, javaWith } from '../java/jars.js';
+import { Program } from '../programs.js';
+
+const server = new Server();
+const classes = join(server.folder, 'classes');
+
+beforeAll(async () => {
+  cpSync(join(packageRoot, 'test/clients/spring/programs'), classes, { recursive: true });
+  cpSync(join(packageRoot, 'test/clients/java/TestProgram.java'), join(classes, 'TestProgram.java'));
+  for (const { file, text } of blocksOf('docs/guides/coming-from.md'))
+    if (file?.endsWith('.java')) writeFileSync(join(classes, file), text);
+  await compileJava(classes, 'spring-boot-starter');
+  await server.start();
+}, buildTimeoutMs);
+afterAll(() => server.close());
+
+function java(...args: string[]): Program {
+  const [command, ...flags] = javaWith(classes, 'spring-boot-starter');
+  return new Program(command, [...flags, ...args]);
+}
+
+function features(group: string, gateway: string, timeout: string): Program {
+  const settings = [`gateway=${gateway}`, `group=${group}`, `timeout=${timeout}`, 'owner=app', 'worker.grace=3m'];
+  return java('Features', ...settings.map((setting) => `--lts.${setting}`));
+}
+
+/** Returns a function that starts and closes one application of Starts.java, and resolves with its outcome. */
+function starts(group: string): (...words: string[]) => Promise<string> {
+  const settings = [`lts.gateway=${server.addresses.grpc}`, `lts.group=${group}`, 'lts.timeout=3m'];
+  const program = java('Starts', ...settings, 'spring.application.name=my shop');
+  return (...words) => {
+    program.output = '';
+    program.child.stdin?.write(`${words.join(';')}\n`);
+    return eventually(() => /^> (.*)\n/m.exec(program.output)?.[1]);
+  };
+}
+
+async function schedulesOf(group: string): Promise<Record<string, unknown>[]> {
+  const { schedules } = await server.client.schedules.list({ node_group: group });
+  return schedules.map(({ job }) => ({ ...job }));
+}
+
+it('runs annotated methods from the readiness of the application until before its pools stop', async () => {
+  const job = (type: string): NewJob & { task_id: string } => ({ node_group: 'features', task_id: type, type });
+  const run = async (type: string, fields: Partial<NewJob> = {}): Promise<string> =>
+    (await server.client.run({ ...job(type), ...fields })).message;
+  const early = run('open', { task_id: 'early' });
+  const application = features('features', server.addresses.grpc, '3m');
+  expect(await Promise.race([early, application.result()])).toBe('true');
+
+  expect(application.output).not.toContain('lazy bean created');
+  expect([await run('lazy'), await run('scoped'), await run('scoped')]).toEqual(['', '1', '1']);
+  expect(await run('async')).toMatch(/^task-/);
+  expect(await run('jackson', { payload: '[{"dry_run":true}]' })).toBe('{"dry_run":true}');
+  expect(await run('', { task_id: 'two' })).toBe('others');
+  await run('send');
+  await application.says('result one sent');
+
+  const { instance_id: id, message } = await server.client.run(job('logs'));
+  const names = { 'lts.run': id, 'lts.task': 'logs', 'lts.type': 'logs', 'lts.attempt': '1' };
+  expect(JSON.parse(message)).toEqual({ ...names, hook: 'logs' });
+  const line = await eventually(async () => (await server.client.logs({ node_group: 'features', task_id: 'logs' }))[0]);
+  expect(line).toMatchObject({ text: 'low stock', level: 'LOG_LEVEL_WARN' });
+
+  // The examples of "Coming from".
+  expect(await run('settle', { payload: 'days=1' })).toBe('settled days=1');
+  expect(await run('', { task_id: 'close-orders', ext_params: { shop: '11' } })).toBe('closed in 11');
+  await expect(run('', { task_id: 'close-orders' })).rejects.toThrow('no shop');
+  await application.says('lts.attempt[keyValue(lts.group=features),keyValue(lts.type=default)] lts.DoNotRetry');
+
+  const sharding = { count: 2 };
+  const cut = await server.client.run({ ...job('default'), task_id: 'one', payload: 'shard', sharding });
+  const { instances } = await server.client.list({ parent: cut.instance_id });
+  expect(instances.map((shard) => shard.message)).toEqual(['one shard', 'one shard']);
+  await expect(run('lazy', { sharding })).rejects.toThrow('shard');
+  await application.says('would do the whole work in each shard');
+
+  const last = run('last');
+  await application.says('last job runs');
+  application.child.kill('SIGTERM');
+  expect(await last).toMatch(/^true task-/);
+  await application.exited;
+});
+
+it('starts without a gateway, is unhealthy meanwhile, and applies its schedules later', async () => {
+  const proxy = new FaultyProxy();
+  proxy.fault = 503;
+  onTestFinished(() => proxy.close());
+  const application = features('outage', await proxy.start(server.addresses.grpc, true), '2s');
+  const reports = (status: string): Promise<unknown> => {
+    application.output = '';
+    return eventually(() => application.child.stdin?.write('is \n') && application.output.includes(`is ${status}`), {
+      everyMs: 200,
+    });
+  };
+  await reports('DOWN');
+  proxy.fault = undefined;
+  await reports('UP');
+  expect(await schedulesOf('outage')).toMatchObject([{ task_id: 'open' }]);
+  proxy.fault = 503;
+  await reports('DOWN');
+});
+
+it('refuses at the start what cannot work', async () => {
+  const start = starts('refused');
+  const daily = '--cron=@daily';
+  for (const [cause = '', ...words] of [
+    ['is reactive', 'Reactive'],
+    ['has @Async', 'Unawaited'],
+    ['is private', 'Hidden'],
+    ['only one payload', 'TwoPayloads'],
+    ['both run the type plain', 'Twice'],
+    ['lacks @LtsRunner', 'NoRunner'],
+    ['lts.gateway is missing', 'Plain', '--lts.gateway='],
+    ['lts.group is missing', 'Plain', '--lts.group='],
+    ['6 fields', 'Scheduled', '--cron=0 3 * * *'],
+    ['MON#1', 'Scheduled', '--cron=0 0 9 1-7 * MON'],
+    ['INVALID_ARGUMENT', 'Scheduled', '--cron=0 0 0 30 2 *'],
+    ['needs spring.application.name', 'Scheduled', daily, '--spring.application.name='],
+    ['started', 'Plain', '--spring.application.name='],
+  ])
+    expect(await start(...words)).toContain(cause);
+});
+
+it("gives schedules Spring's times, and deletes only those that their owner has dropped", async () => {
+  const start = starts('times');
+  const days = ['? * 1-5', '* * */2', '? * 7-2', '* * 5L', '? * 1#2', 'L-2 * ?', 'LW * *', '1/1 * sun', '1,L */2 *'];
+  for (const cron of [...days.map((day) => `0 0 9 ${day}`), '0 0/90 */5 * * ?', '@weekly']) {
+    const outcome = await start('Scheduled', `--cron=${cron}`, '--lts.revision=2');
+    const [job = {}] = await schedulesOf('times');
+    const dialect = String(job['cron_dialect']).replace('CRON_DIALECT_', '').replace('UNSPECIFIED', 'AUTO');
+    const rule = ['--cron', String(job['cron_expression']), '--dialect', dialect, '--zone', String(job['time_zone'])];
+    const { out } = await lts(['schedule', 'preview', ...rule, '--from', '2030-01-01T00:00:01+08:00', '--count', '12']);
+    expect([cron, outcome]).toEqual([cron, `started [${out.match(/\S+\dZ/g)?.join(', ')}]`]);
+  }
+  for (const other of ['revision=1', 'owner=other', 'namespace=test', 'worker.enabled=false']) {
+    const revision = other.startsWith('revision') ? [] : ['--lts.revision=3'];
+    expect(await start('Scheduled', '--cron=-', `--lts.${other}`, ...revision)).toBe('started');
+  }
+  const fields = { task_id: 'report', max_retry_times: 2, execution_timeout: 60_000, sharding: { count: 2 } };
+  expect((await server.client.schedules.get({ node_group: 'times', task_id: 'report' })).job).toMatchObject(fields);
+  await start('Scheduled', '--cron=-', '--lts.revision=3');
+  expect(await schedulesOf('times')).toEqual([]);
+});
+
+describeConformance({
+  name: 'Spring',
+  program: () => [...javaWith(classes, 'spring-boot-starter'), 'SpringProgram'],
+  transport: 'grpc',
+  abilities: ['outcomes', 'checkpoints', 'inputs', 'logs', 'periods', 'tls', 'submit', 'slots', 'grace', 'abandons'],
+});
