@@ -18,7 +18,7 @@ import { imports } from './scenarios/imports.js';
 import { latency } from './scenarios/latency.js';
 import { application, backlog, manyWorkers, results } from './scenarios/loads.js';
 import { pollers } from './scenarios/pollers.js';
-import { java } from './scenarios/java.js';
+import { go, java } from './scenarios/libraries.js';
 import { python } from './scenarios/python.js';
 import { retention } from './scenarios/retention.js';
 import { rules } from './scenarios/rules.js';
@@ -40,6 +40,7 @@ const scenarios: Record<ScenarioName, (options: Options) => Promise<Report>> = {
   sleepers,
   pollers,
   java,
+  go,
   python,
   growth,
   retention,

@@ -106,8 +106,8 @@ test('sleepers: what waiting costs, and that all workflows outlive their worker'
   expect(lastLine(stdout)).toMatchObject({ workflows: 20, succeeded: 20, costs: [cost, cost, cost, cost] });
 });
 
-test('java: the worker and the stream run each job once', async () => {
-  const { code, stdout, stderr } = await bench(['--scenario', 'java', '--jobs', '200', '--rounds', '1', '--json']);
+test.each(['java', 'go'])('%s: the worker and the stream run each job once', async (scenario) => {
+  const { code, stdout, stderr } = await bench(['--scenario', scenario, '--jobs', '200', '--rounds', '1', '--json']);
   expect({ code, stderr }).toMatchObject({ code: 0 });
   expect(lastLine(stdout)).toMatchObject({ workers: [{ rate: positive }, { rate: positive }] });
 });

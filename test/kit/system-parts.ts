@@ -203,7 +203,8 @@ export const systemParts = {
   new_python: {
     title: 'Python 3.12 or newer, with venv',
     findIn: working('python3', '-c', 'import ensurepip, sys; assert sys.version_info >= (3, 12)'),
-    folders: [join(homedir(), '.pyenv/versions/*/bin')],
+    folders: [join(homedir(), '.pyenv/versions/*/bin'), join(condaPrefix, 'bin')],
+    condaPackage: 'python=3.13',
     packages: { dnf: 'python3', brew: 'python' },
     otherwise: 'pyenv install 3.13',
     longOnly: true,

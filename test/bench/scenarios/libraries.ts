@@ -9,6 +9,7 @@ import { packageRoot } from '../../../shared/package-root.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { classPathOf, compileJava, javaProgram } from '../../clients/java/jars.js';
 import { eventually } from '../../kit/eventually.js';
+import { go as runGo } from '../../kit/go.js';
 import { median } from '../frame/statistics.js';
 import type { Options } from '../options.js';
 import { startPollServers } from '../ours/poll-servers.js';
@@ -25,25 +26,41 @@ interface Drained {
   ms: number;
 }
 
-/** Measures the Java worker against the stream of Node.js, in alternating rounds. */
-export async function java(options: Options): Promise<Report> {
-  const { store, jobs, rounds } = options;
-  const classes = mkdtempSync(join(tmpdir(), 'lts-java-'));
-  cpSync(join(packageRoot, 'test/bench/java'), classes, { recursive: true });
-  await compileJava(classes);
+/** Builds a library's program in a folder, and returns its command line. */
+type Build = (folder: string) => Promise<[string, ...string[]]>;
+
+export function java(options: Options): Promise<Report> {
+  return againstStream(options, 'Java', async (folder) => {
+    cpSync(join(packageRoot, 'test/bench/java'), folder, { recursive: true });
+    await compileJava(folder);
+    return [javaProgram(), '-cp', classPathOf(folder), 'Drain'];
+  });
+}
+
+export function go(options: Options): Promise<Report> {
+  return againstStream(options, 'Go', async (folder) => {
+    await runGo('build', '-o', join(folder, 'drain'), join(packageRoot, 'test/bench/go/drain.go'));
+    return [join(folder, 'drain')];
+  });
+}
+
+/** Measures a library's worker against the stream of Node.js, in alternating rounds. */
+async function againstStream(options: Options, language: string, build: Build): Promise<Report> {
+  const { scenario, store, jobs, rounds } = options;
+  const folder = mkdtempSync(join(tmpdir(), `lts-${scenario}-`));
+  const [command, ...words] = await build(folder);
   const servers = await startPollServers(options);
   const client = new JobClient({ gateway: servers.gateway, submitTimeout: 120_000 });
-  const words = ['-cp', classPathOf(classes), 'Drain', servers.gateway];
-  const jvm = spawn(javaProgram(), words, { stdio: ['pipe', 'pipe', 'inherit'] });
-  const lines = createInterface(jvm.stdout)[Symbol.asyncIterator]();
-  const inJava = async (group: string): Promise<Drained> => {
-    jvm.stdin.write(`${group} ${jobs} ${slots}\n`);
+  const child = spawn(command, [...words, servers.gateway], { stdio: ['pipe', 'pipe', 'inherit'] });
+  const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
+  const inChild = async (group: string): Promise<Drained> => {
+    child.stdin.write(`${group} ${jobs} ${slots}\n`);
     const [starts, nanos] = String((await lines.next()).value).split(' ');
     return { starts: Number(starts), ms: Number(nanos) / 1e6 };
   };
   const workers = [
     { name: 'Node.js', drain: (group: string) => inNode(servers.tracker, group, jobs), rates: [] as number[] },
-    { name: 'Java', drain: inJava, rates: [] as number[] },
+    { name: language, drain: inChild, rates: [] as number[] },
   ];
   try {
     for (let round = 0; round < warmUps + rounds; round++)
@@ -55,17 +72,17 @@ export async function java(options: Options): Promise<Report> {
         if (round >= warmUps) rates.push((1_000 * jobs) / ms);
       }
   } finally {
-    jvm.kill('SIGKILL');
+    child.kill('SIGKILL');
     await client.close();
     await servers.stop();
-    rmSync(classes, { recursive: true });
+    rmSync(folder, { recursive: true });
   }
   const rows = workers.map(({ name, rates }) => ({ name, rate: median(rates), rates }));
   const cells = rows.map(({ name, rate, rates }) => [name, whole(rate), ratioRange(rates, rows[0]?.rates ?? [])]);
-  const title = `java: ${store}; ${whole(jobs)} empty jobs, ${slots} slots; medians of ${rounds} rounds`;
+  const title = `${scenario}: ${store}; ${whole(jobs)} empty jobs, ${slots} slots; medians of ${rounds} rounds`;
   return {
     text: `${title}\n${table(['', 'jobs/s', 'of the stream'], cells)}`,
-    json: { scenario: 'java', store, jobs, workers: rows },
+    json: { scenario, store, jobs, workers: rows },
     fault: undefined,
   };
 }
