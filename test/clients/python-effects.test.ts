@@ -54,6 +54,15 @@ it.each([
   expect((await suite.client.list(work)).instances).toHaveLength(1);
 });
 
+it('a message whose reply is lost is stored once', async () => {
+  const id = await suite.submit('t', { node_group: 'inbox' });
+  const [proxy, url] = await droppingProxy();
+  const caller = program(`say(client.call('JobService/SendMessage', dict(instance_id='${id}', name='paid')))`, url);
+  await eventually(() => proxy.hits > 1);
+  proxy.fault = undefined;
+  expect(await caller.result()).toContain("'duplicate': True");
+});
+
 it.each(['python/light_task_scheduler/_jobs.py', 'java/core/src/main/java/lts/RequestIds.java'])(
   '%s knows each method that needs an id',
   (file) => {

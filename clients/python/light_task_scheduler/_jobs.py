@@ -33,11 +33,13 @@ def with_ids(method: str, request: Json) -> Json:
         return {**request, "job": _with_id(request["job"])}
     if name == "SubmitJobs" and "jobs" in request:
         return {**request, "jobs": [_with_id(job) for job in request["jobs"]]}
+    if name == "SendMessage":
+        return _with_id(request, "message")
     return _with_id(request) if name in _METHODS_WITH_ID else request
 
 
-def _with_id(fields: Json) -> Json:
-    key = "instanceId" if "instanceId" in fields else "instance_id"
+def _with_id(fields: Json, kind: str = "instance") -> Json:
+    key = f"{kind}Id" if f"{kind}Id" in fields else f"{kind}_id"
     # A part is identified by its name.
     return fields if fields.get(key) or fields.get("parent") else {**fields, key: new_id()}
 
