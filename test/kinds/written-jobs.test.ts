@@ -1,5 +1,6 @@
 /** Jobs in the spellings of other tools, and what the command shows of them. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { type Ended, lts } from '../kit/lts.js';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
@@ -67,28 +68,10 @@ it('shows an archive, and keeps its hidden header only for the same server', asy
   });
   expect(await shown('packed')).toMatch(/archive\W+http:.*v1.tgz, SHA-256 a{64}/);
   expect((await suite.client.schedules.get(name)).job?.script?.archive_headers).toEqual({ Token: '(hidden)' });
-  const move = (url: string): Promise<string> =>
-    suite.lts(
-      'schedule',
-      'update',
-      '--group',
-      'g',
-      '--task-id',
-      'packed',
-      '--program',
-      'sh',
-      '--archive',
-      url,
-      '--archive-hash',
-      'b'.repeat(64),
-    );
-  await move('http://127.0.0.1:1/v2.tgz');
-  await expect(
-    suite.client.schedules.update({
-      ...name,
-      script: { ...script, archive_headers: { Token: '(hidden)' }, archive_url: 'http://127.0.0.1:2/v3.tgz' },
-    }),
-  ).rejects.toThrow('the address changes');
+  const line = `schedule update --group g --task-id packed --program sh --archive-hash ${'b'.repeat(64)} --archive`;
+  const move = (url: string): Promise<Ended> => lts([...line.split(' '), url, '--target', suite.address]);
+  expect((await move('http://127.0.0.1:1/v2.tgz')).code).toBe(0);
+  expect((await move('http://127.0.0.1:2/v3.tgz')).err).toContain('the address changes');
   expect(await shown('packed')).toContain('v2.tgz');
   const needsUpdate = (more: object): boolean =>
     demandedCapabilities({ script: { ...script, ...more } }).includes('lts.can:archive-options');

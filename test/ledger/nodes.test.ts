@@ -1,5 +1,6 @@
 /** Runs that belong on one worker, or on another one. */
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { eventually } from '../kit/eventually.js';
 import type { JobInput } from '../../services/job-client/index.js';
 import { TaskTracker } from '../../services/task-tracker/index.js';
 import { newId } from '../../shared/ids.js';
@@ -201,8 +202,9 @@ it('a broadcast says that a shard has lost its worker', async () => {
   await stage.settle();
   const id = await fleet.submit('t', { sharding: { broadcast: true } });
   await stage.kill(doomed);
-  for (let minute = 0; minute < 5; minute++) await stage.advance(minuteMs);
-  expect((await fleet.do(stage.client.get(id))).message).toContain('1 (b): its worker was lost while it ran');
+  // The run looks for absent workers in real time.
+  const message = await eventually(async () => (await stage.advance(minuteMs), await fleet.do(stage.client.get(id))).message);
+  expect(message).toContain('1 (b): its worker was lost while it ran');
 });
 
 it('loads alone balance the shards, and a schedule with @reboot can start them', async () => {
