@@ -1,4 +1,4 @@
-// System parts: bubblewrap.
+// System parts: bwrap.
 /** The recipe of the manual for an isolated script. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,5 +1,6 @@
 // System parts: none.
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { ServiceProcess } from '../kit/service-process.js';
 import { eventually } from '../kit/eventually.js';
 import { storesFor } from '../kit/sized.js';
 import { stateOf, Suite } from './suite.js';
@@ -68,6 +69,16 @@ describe.each(storesFor('sqlite'))('on %s,', (store) => {
       await suite.startWorker('b2', { nodeGroup: node_group });
       expect(await suite.retryFailed(run)).toMatchObject({ message: '2 of 2 shards succeeded' });
       expect(witness.units('machines')).toEqual(['0', '1', '1']);
+    });
+
+    it('says that a shard has lost its worker', async () => {
+      const line = `agent --group lost --trackers ${suite.trackerAddress} --allow-programs sh --node-id`;
+      const agents = ['l1', 'l2'].map((id) => new ServiceProcess([...line.split(' '), id, '--data-dir', suite.folder]));
+      onTestFinished(() => agents.forEach((agent) => agent.kill()));
+      await eventually(async () => (await suite.lts('node', 'list')).match(/\bl[12]\b/g)?.length === 2);
+      const script = { program: 'sh', text: `if [ $PPID = ${agents[1]?.pid} ]; then kill -9 $PPID; fi` };
+      const run = await suite.run('lost', { node_group: 'lost', script, sharding: { broadcast: true } });
+      expect(run.message).toContain('1 (l2): its worker was lost while it ran');
     });
 
     it('fails if a person cancels a shard that waits for a slot', async () => {

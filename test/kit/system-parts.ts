@@ -149,13 +149,6 @@ export const systemParts = {
     findIn: file('tinyproxy'),
     packages: { ...everywhere('tinyproxy'), 'apt-get': 'tinyproxy-bin' },
   },
-  bubblewrap: {
-    title: 'bubblewrap',
-    findIn: file('bwrap'),
-    packages: { 'apt-get': 'bubblewrap', dnf: 'bubblewrap' },
-    otherwise: linuxOnly,
-    longOnly: true,
-  },
   redis: {
     title: 'Redis',
     findIn: file('redis-server'),

@@ -1,6 +1,5 @@
 /** Runs that belong on one worker, or on another one. */
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { eventually } from '../kit/eventually.js';
 import type { JobInput } from '../../services/job-client/index.js';
 import { TaskTracker } from '../../services/task-tracker/index.js';
 import { newId } from '../../shared/ids.js';
@@ -192,19 +191,6 @@ it.each<[Partial<JobInput>, string]>([
   await fleet.submit('t', { ...retried, max_retry_times: 3, ...job });
   await fleet.stage.advance(5 * minuteMs);
   expect(fleet.ran()).toEqual({ t: nodes });
-});
-
-it('a broadcast says that a shard has lost its worker', async () => {
-  const fleet = await Fleet.open();
-  const { stage } = fleet;
-  await fleet.start('a');
-  const doomed = await stage.startWorker('g', (host) => ({ nodeId: 'b', runners: () => host.spend(60 * minuteMs) }));
-  await stage.settle();
-  const id = await fleet.submit('t', { sharding: { broadcast: true } });
-  await stage.kill(doomed);
-  // The run looks for absent workers in real time.
-  const message = await eventually(async () => (await stage.advance(minuteMs), await fleet.do(stage.client.get(id))).message);
-  expect(message).toContain('1 (b): its worker was lost while it ran');
 });
 
 it('loads alone balance the shards, and a schedule with @reboot can start them', async () => {

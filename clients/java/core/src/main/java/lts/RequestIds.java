@@ -16,6 +16,8 @@ final class RequestIds {
     if (request instanceof SubmitJobRequest one) return (Q) one.toBuilder().setJob(addTo(one.getJob())).build();
     if (request instanceof SubmitJobsRequest many)
       return (Q) many.toBuilder().clearJobs().addAllJobs(many.getJobsList().stream().map(RequestIds::addTo).toList()).build();
+    if (request instanceof SendMessageRequest sent && sent.getMessageId().isEmpty())
+      return (Q) sent.toBuilder().setMessageId(NewJob.newId()).build();
     // A part is identified by its name.
     if (!TYPES_WITH_ID.contains(request.getClass()) || request instanceof Job job && job.hasParent()) return request;
     var message = (Message) request;
