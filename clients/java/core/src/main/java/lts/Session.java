@@ -33,6 +33,8 @@ final class Session {
   private static final long LOG_WAIT_MS = 2_000;
   /** Time after the grace time in which runners stop and results are delivered. */
   private static final long LEAVE_MS = 10_000;
+  /** Time after a start in which results wait for those of the other new attempts, so that short jobs share a call. */
+  private static final long GATHER_MS = 3;
   private static final long TICK_MS = 100;
 
   /** The first refusal of a poll. */
@@ -51,6 +53,9 @@ final class Session {
   private final List<Thread> loops = new ArrayList<>();
   private final Set<HeldAttempt> held = new LinkedHashSet<>();
   private int reserved;
+  /** The attempts of the last reply, and their start. */
+  private List<HeldAttempt> newest = List.of();
+  private long newestAt;
   private volatile long stoppedAt = -1;
 
   Session(Client client, Settings settings) {
@@ -96,7 +101,7 @@ final class Session {
     List<HeldAttempt> ends;
     int count;
     synchronized (this) {
-      while ((ends = nextEnds()).isEmpty()) wait();
+      while ((ends = nextEnds()).isEmpty() || isGathering()) wait(ends.isEmpty() ? 0 : 1);
       // Each lost reply would cost further tasks their leases, so a repeated call takes none.
       count = ends.stream().allMatch(attempt -> attempt.tries == 0) ? reserve(ends.size()) : 0;
       ends.forEach(attempt -> attempt.tries++);
@@ -111,6 +116,10 @@ final class Session {
         Log.write(Level.WARNING, "the result of " + attempt + " came after its lease, so the job may run again");
     }
     Exchange.requireAnswered(answers);
+  }
+
+  private boolean isGathering() {
+    return Time.now() - newestAt < GATHER_MS && newest.stream().anyMatch(attempt -> attempt.end() == null);
   }
 
   private List<HeldAttempt> nextEnds() {
@@ -148,8 +157,10 @@ final class Session {
       synchronized (this) {
         for (int at = 0; at < ends.size(); at++) ends.get(at).isReleased = !reply.getEnds(at).getError().getRetryable();
         held.removeIf(attempt -> attempt.isReleased);
-        for (var task : reply.getTasksList()) held.add(new HeldAttempt(task, leasedAt));
+        newest = reply.getTasksList().stream().map(task -> new HeldAttempt(task, leasedAt)).toList();
+        held.addAll(newest);
         startRunners();
+        newestAt = Time.now();
       }
       return reply.getEndsList();
     } finally {
