@@ -140,6 +140,12 @@ const rows: RpcRows = {
   'TaskService/ExchangeTasks': { ...workRow, isPoll: true, timeoutMs: 3_000 },
   'FeedbackService/WatchFeedback': { roles: ['submit'], scope: 'stream', effect: 'upkeep', route: 'both' },
   'FeedbackService/WatchResults': { roles: clientRoles, scope: 'stream', effect: 'read', route: 'both' },
+  'FeedbackService/TakeFeedback': {
+    roles: ['submit'],
+    scope: { group: 'submit_node_group' },
+    effect: 'upkeep',
+    route: 'owner',
+  },
   'FeedbackService/AckFeedback': {
     roles: ['submit'],
     scope: { group: 'submit_node_group' },

@@ -121,7 +121,7 @@ function addWatches(
   const ends = new EndStreams(runs, deps.clock, log);
   ends.addTo(server, handlers);
   const results = new ResultStreams(runs, (group, watcher) => watchTrackers(deps, group, watcher), deps.clock, log);
-  const { AckFeedback: _forwarded, ...streams } = contract.FeedbackService.service;
+  const { AckFeedback: _ack, TakeFeedback: _take, ...streams } = contract.FeedbackService.service;
   server.addService(streams, { ...relays.service(handlers), WatchResults: results.handler(handlers) });
   return [ends, results];
 }

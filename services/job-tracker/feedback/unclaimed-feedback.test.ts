@@ -47,6 +47,15 @@ it('reports a group without a receiver once after five minutes, and again only a
   expect(told).toHaveLength(2);
 });
 
+it('reports no group whose results are being taken', async () => {
+  const clock = new VirtualClock();
+  let owed = 20;
+  const status = { countFeedback: () => Promise.resolve([{ submitNodeGroup: 'polled', owed: owed--, dead: 0 }]) };
+  const unclaimed = new UnclaimedFeedback({ status }, { hasReceiver: () => false }, clock, silentLogger);
+  for (let minutes = 0; minutes < 10; minutes++) await unclaimed.check().then(() => clock.advance(minute));
+  expect(unclaimed.all()).toEqual([]);
+});
+
 it('forgets its reports when another tracker takes over', async () => {
   const clock = new VirtualClock();
   const counts = [{ submitNodeGroup: 'lonely', owed: 5, dead: 0 }];

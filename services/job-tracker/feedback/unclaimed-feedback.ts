@@ -81,6 +81,8 @@ export class UnclaimedFeedback {
         logged: false,
       };
       this.#groups.set(submitNodeGroup, known);
+      // A receiver that polls is not connected.
+      if (count < known.owed && !known.logged) known.begunAt = now;
       known.owed = count;
       if (known.logged || now - known.begunAt < toleratedMs) continue;
       known.logged = true;

@@ -1,4 +1,7 @@
 import type { ServerDuplexStream, UntypedHandleCall } from '@grpc/grpc-js';
+import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
+import { ackFeedback } from '../feedback/ack-feedback.js';
+import { type PollDeps, PolledFeedback } from '../feedback/polled-feedback.js';
 import { requireGroup } from '../../../shared/access/group-guard.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { FeedbackHello__Output } from '../../../shared/grpc/generated/lts/v1/FeedbackHello.js';
@@ -40,6 +43,15 @@ export function feedbackService(handlers: Handlers, deps: FeedbackDeps): Record<
       openReceiver(call, deps),
     ) as unknown as UntypedHandleCall,
   };
+}
+
+/** Serves the receivers without a stream. */
+export function feedbackCalls(handlers: Handlers, deps: PollDeps): Record<string, UntypedHandleCall> {
+  const polled = new PolledFeedback(deps);
+  return unaryHandlers<'FeedbackService'>(handlers, {
+    AckFeedback: (request) => ackFeedback(deps, request),
+    TakeFeedback: (request) => polled.take(request).then((row) => (row ? { result: toJobResult(row) } : {})),
+  });
 }
 
 function openReceiver(call: FeedbackCall, deps: FeedbackDeps): void {

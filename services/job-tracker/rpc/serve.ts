@@ -16,15 +16,13 @@ import { adminService } from './admin-service.js';
 import { alertService } from './alert-service.js';
 import { catalogService } from './catalog-service.js';
 import { clusterService } from './cluster-service.js';
-import { feedbackService } from './feedback-service.js';
+import { feedbackCalls, feedbackService } from './feedback-service.js';
 import { jobService } from './job-service.js';
 import { scheduleService } from './schedule-service.js';
 import { statisticsService } from './statistics-service.js';
 import { taskService } from './task-service.js';
 import { userService } from './user-service.js';
 import { workerService } from './worker-service.js';
-import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
-import { ackFeedback } from '../feedback/ack-feedback.js';
 
 const services = servedBy('tracker');
 
@@ -54,7 +52,7 @@ export function serve(
   server.addService(rawContract.TaskService.service, taskService(handlers, all));
   server.addService(contract.FeedbackService.service, {
     ...feedbackService(handlers, all),
-    ...unaryHandlers<'FeedbackService'>(handlers, { AckFeedback: (request) => ackFeedback(deps, request) }),
+    ...feedbackCalls(handlers, deps),
     WatchResults: deps.resultStreams.handler(handlers),
   });
   server.addService(contract.ClusterService.service, clusterService(handlers, deps.view, deps.clock, log));

@@ -163,11 +163,14 @@ apply(2, 'a'); apply(1, 'b'); apply(9, 'b', 'test'); apply(2, 'a'); apply(3, 'b'
 
   it('acknowledge a result only after its handler has returned, and hold up none behind a failed one', async () => {
     command('results', 'shop:app');
+    const shortLease = `sys.modules['light_task_scheduler._app.feedback']._RESULT_LEASE_MS = 500`;
     const dies = `
+import sys; ${shortLease}
 for run in [double.using(result_to='py').submit(n) for n in range(40)]: run.result()
 app.receive('py', lambda result: os._exit(0))`;
     await script('results', dies).result();
     const code = `
+import sys; ${shortLease}
 logging.disable()
 seen, done, stop = set(), [], threading.Event()
 def handle(result):
@@ -178,6 +181,23 @@ def handle(result):
 app.receive('py', handle, stop)
 print(sorted(done) == list(range(0, 80, 2)), app.client.call('AdminService/ListFeedback', dict(submit_node_group='py')))`;
     expect(await lines('results', code)).toEqual(['True {}']);
+  });
+
+  it('give each result to one of several receivers', async () => {
+    command('shared', 'shop:app');
+    const code = `
+for run in [double.using(result_to='both').submit(n) for n in range(20)]: run.result()
+done, stop, meeting = [], threading.Event(), threading.Barrier(2)
+def handle(result):
+    meeting.wait()
+    done.append(int(result['message']))
+    if len(done) >= 20: stop.set()
+other = threading.Thread(target=app.receive, args=('both', handle, stop))
+other.start()
+app.receive('both', handle, stop)
+other.join()
+print(sorted(done) == list(range(0, 40, 2)))`;
+    expect(await lines('shared', code)).toEqual(['True']);
   });
 });
 

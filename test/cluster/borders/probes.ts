@@ -29,6 +29,7 @@ const effective: Partial<Record<MethodName, object>> = {
   'JobService/SignalJob': { name: 'paid', value: 'chosen' },
   'JobService/SendMessage': { name: 'paid', value: 'chosen' },
   'JobService/ReadJournal': { first: 1, last: 1, with_results: true },
+  'FeedbackService/TakeFeedback': { lease: 1 },
   'JobService/RestKey': { fencing_token: 1, delay: 1 },
   'JobService/ReadBatch': { fencing_token: 1, batch: 'chosen' },
   'JobService/PlaceShards': { fencing_token: 1 },

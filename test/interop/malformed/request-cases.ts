@@ -703,6 +703,14 @@ export const requestRpcs: Record<string, RequestRpc> = {
       missing('an unknown run', { instance_id: unknownId }),
     ],
   },
+  'FeedbackService/TakeFeedback': {
+    type: 'TakeFeedbackRequest',
+    valid: () => ({ submit_node_group: 'hostile', lease: 1 }),
+    cases: [
+      refused('nothing', {}, /submit_node_group/),
+      refused('a negative lease', { submit_node_group: 'g', lease: -1 }, /lease is -1/),
+    ],
+  },
   'FeedbackService/AckFeedback': {
     type: 'AckFeedbackRequest',
     valid: (id) => ({ submit_node_group: 'hostile', feedback_id: id }),
