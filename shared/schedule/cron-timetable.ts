@@ -60,6 +60,8 @@ export class CronTimetable implements Timetable {
 
   next(from: number): number | undefined {
     let instant = Math.max(from, 0);
+    // The match beyond the previous period. With W, a search from another time of day would find another one.
+    let ahead: number | undefined;
     for (;;) {
       const period = this.#zone.at(instant);
       if (
@@ -69,11 +71,12 @@ export class CronTimetable implements Timetable {
       )
         return period.start;
       const { low, high } = this.#localBounds(period, instant);
-      const local = this.#nextLocal(low);
+      const local = ahead !== undefined && ahead >= low ? ahead : this.#nextLocal(low);
       if (local !== undefined && local < high) return local - period.offset;
       const beforeGap = this.#fireBeforeGap(period, instant);
       if (beforeGap !== undefined) return beforeGap;
       const repeats = period.end + period.after < low;
+      ahead = repeats ? undefined : local;
       if (repeats) instant = period.end;
       else if (local === undefined) return undefined;
       else instant = Math.max(period.end, local - searchMarginMs);

@@ -31,6 +31,8 @@ export function nextNearest(fields: CronFields, { plain, named }: NearestWeekday
     let chosen =
       namedDay === 0 ? 0 : nearestWeekday(namedDay, monthLength(year, month), weekdayOf(beforeFirst + namedDay));
     if ((beforeFirst + chosen) * dayMs + time * 1_000 < earliest) chosen = 0;
+    // The first time of a replacing Monday must also be found from that day, because trackers look it up again.
+    if (time === nextTimeOfDay(fields, 0) && dayFrom(daysOfMonth(fields.days, year, month), day) === day) chosen = day;
     if (plainDay !== 0 && (chosen === 0 || plainDay < chosen)) {
       chosen = plainDay;
       if (chosen !== day) {

@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { packageRoot } from '../package-root.js';
 import { cron } from './cron.js';
 
-function fires(expression: string, from: string, count: number): string[] {
-  const timetable = cron({ expression, dialect: 'QUARTZ', zone: '', gap: 'DEFAULT', overlap: 'DEFAULT', spread: '' });
+function fires(expression: string, from: string, count: number, zone = ''): string[] {
+  const timetable = cron({ expression, dialect: 'QUARTZ', zone, gap: 'DEFAULT', overlap: 'DEFAULT', spread: '' });
   const found: string[] = [];
   for (
     let next = timetable.next(Date.parse(from));
@@ -132,6 +132,20 @@ describe('an expression in dialect QUARTZ', () => {
       '2026-08-14T18:00:00Z',
       '2026-09-15T09:00:00Z',
       '2026-09-15T18:00:00Z',
+    ]);
+  });
+
+  it.each([
+    ['9W', '2026-08-10T09:00:00Z'],
+    ['1W', '2026-08-03T09:00:00Z'],
+  ])('finds the first time of %s from the Monday that replaces it', (day, time) => {
+    expect(fires(`0 0 9,18 ${day} * ?`, time, 1)).toEqual([time]);
+  });
+
+  it('keeps all times of a W day after a clock change', () => {
+    expect(fires('0 0 9,18 15W * ?', '2026-03-17T00:00:00Z', 2, 'Europe/Berlin')).toEqual([
+      '2026-04-15T07:00:00Z',
+      '2026-04-15T16:00:00Z',
     ]);
   });
 
