@@ -22,7 +22,7 @@ export interface Bridge {
   process: ServiceProcess;
 }
 
-/** A process of package-executor.ts. */
+/** A process of package-executor.ts or JavaExecutor.java. */
 export interface PackageExecutor {
   nodeId: string;
   port: number;
@@ -31,18 +31,22 @@ export interface PackageExecutor {
   signal(signal: 'SIGKILL' | 'SIGTERM'): Promise<void>;
 }
 
-/** Starts an executor of the package, and resolves when the bridge has answered its registration. */
+export type CommandLine = readonly [string, ...string[]];
+
+const npmExecutor: CommandLine = [process.execPath, fileURLToPath(new URL('package-executor.js', import.meta.url))];
+
+/** Starts an executor, and resolves at its first output. The npm package has registered by then. */
 export async function startPackageExecutor(
   folder: string,
   app: string,
   bridge: string,
   givenPort?: number,
+  [program, ...words]: CommandLine = npmExecutor,
 ): Promise<PackageExecutor> {
   const port = givenPort ?? (await lastingPort());
   const cwd = join(folder, `executor-${port}`);
   mkdirSync(cwd, { recursive: true });
-  const main = fileURLToPath(new URL('package-executor.js', import.meta.url));
-  const child = spawn(process.execPath, [main, bridge, app, `${port}`, token], {
+  const child = spawn(program, [...words, bridge, app, `${port}`, token], {
     cwd,
     env: {},
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -90,9 +94,14 @@ export class XxlFixture {
     return { name, process, address: await process.address() };
   }
 
-  /** Starts an executor of the package, and resolves when it is a worker. */
-  async startPackage(app: string, { address }: Bridge, givenPort?: number): Promise<PackageExecutor> {
-    const executor = await startPackageExecutor(this.cluster.folder, app, address, givenPort);
+  /** Starts an executor of the package or of `command`, and resolves when it is a worker. */
+  async startPackage(
+    app: string,
+    { address }: Bridge,
+    givenPort?: number,
+    command?: CommandLine,
+  ): Promise<PackageExecutor> {
+    const executor = await startPackageExecutor(this.cluster.folder, app, address, givenPort, command);
     this.#packageExecutors.push(executor);
     await this.online(app, executor.nodeId);
     return executor;
