@@ -99,6 +99,8 @@ function mapCalendarInterval(entry: Entry, trigger: Row, detail: Row): void {
       cron_dialect: 'QUARTZ',
       time_zone: zone,
       dst_gap: detail.flag('bool_prop_2') ? 'SKIP' : undefined,
+      // Java keeps the offset when it adds days, and takes standard time when it adds months.
+      dst_overlap: unit === 'MONTH' || unit === 'YEAR' ? 'SECOND' : undefined,
     });
     entry.note(`its interval of ${step} ${unit} becomes a cron expression`);
   }
