@@ -114,3 +114,51 @@ it('parts and steps get only the messages that name them', async () => {
   await lts.settle();
   expect(effects).toEqual(['own', 'own']);
 });
+
+it('a retry keeps a timeout after which a message was received', async () => {
+  let isFixed = false;
+  const { lts, after, retry } = await saga(async ({ receive }) => {
+    const got = (await receive('first', 'item', '1m')) ?? (await receive('second', 'item'));
+    return isFixed ? got.value : Promise.reject(new Error('a bug'));
+  });
+  await after('1h');
+  await lts.client.messages.send(task, 'item', 'tea');
+  await after('1s');
+  isFixed = true;
+  await retry();
+  expect(await after('1s')).toBe('SUCCEEDED tea');
+});
+
+it('raced receives get the messages of an attempt in their order, and none after its deadline', async () => {
+  let isSent = false;
+  const { lts, effects, after } = await saga(async ({ receive, step, now }, _, done) => {
+    const end = await step('end', () => new Date(now() + 1_000));
+    await step('slow', () => done.push('slow') && eventually(() => isSent));
+    const got = [(await receive('bid', 'a', end))?.name ?? 'none'];
+    for (const n of [1, 2, 3]) got.push((await Promise.race([receive(`b${n}`, 'b'), receive(`a${n}`, 'a')])).name);
+    return got.join();
+  });
+  await eventually(() => effects.length > 0);
+  await lts.advance('2s', { whileRunning: true });
+  for (const name of 'abab') await lts.client.messages.send(task, name);
+  isSent = true;
+  expect(await after('1s')).toBe('SUCCEEDED none,a,b,a');
+  expect((await lts.client.logs(task)).map(({ text }) => text)).toEqual([expect.stringContaining('unread messages')]);
+});
+
+it.each(['message', 'sleep'])('a %s wins a race with a running step', async (winner) => {
+  const { lts, effects, after } = await saga(async ({ receive, sleep, step }, call, done) => {
+    const slow = step('slow', () => done.push('slow') && eventually(() => done.length > 1)).then(() => 'step');
+    await call(
+      await Promise.race([
+        slow,
+        receive('stop', 'stop').then(() => 'message'),
+        sleep('limit', '1m').then(() => 'sleep'),
+      ]),
+    );
+  });
+  await eventually(() => effects.length > 0);
+  await (winner === 'sleep' ? lts.advance('2m', { whileRunning: true }) : lts.client.messages.send(task, 'stop'));
+  await eventually(() => effects.length > 1);
+  expect([await after('1s'), effects, await lts.client.logs(task)]).toEqual(['SUCCEEDED', ['slow', winner], []]);
+});

@@ -1,5 +1,6 @@
 /** Timeouts, retries, errors, times and logs of durable steps. */
 import { setTimeout } from 'node:timers/promises';
+import { eventually } from '../kit/eventually.js';
 import { expect, it } from 'vitest';
 import { runOnce } from '../../services/embedded/testing.js';
 import { durable, type StepFailed, type StepSettings } from '../../services/task-tracker/index.js';
@@ -41,6 +42,15 @@ it('a timeout fails a try that hangs, and aborts its signal; another step can do
     { execution_timeout: 20, max_retry_times: 0 },
   );
   expect((await runOnce(runner, job)).message).toBe('["STEP_TIMEOUT",true,"done"]');
+});
+
+it('the timeout of a step follows the time of a test', async () => {
+  const { lts, effects, after } = await saga(({ step }, _, done) =>
+    step('hangs', () => new Promise(() => done.push('began')), { execution_timeout: '1h', retries: 0 }),
+  );
+  await eventually(() => effects.length > 0);
+  await lts.advance('2h', { whileRunning: true });
+  expect(await after('1s')).toMatch(/^FAILED .*execution_timeout of the step/);
 });
 
 it('the cause of StepFailed has the name and stack of the error, also in a replay', async () => {

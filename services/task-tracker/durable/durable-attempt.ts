@@ -1,7 +1,7 @@
-import { AsyncLocalStorage, type AsyncResource } from 'node:async_hooks';
-import type { StepPolicy } from './step-options.js';
-import { type Quota, RunLimits, tooManySteps } from './run-limits.js';
-import { spanOf, type WaitOrder, Waits } from './waits.js';
+import { AsyncLocalStorage } from 'node:async_hooks';
+import type { Call, Order, StepOrder } from './call.js';
+import { RunLimits, tooManySteps } from './run-limits.js';
+import { spanOf, type WaitCall, Waits } from './waits.js';
 import { setMaxListeners } from 'node:events';
 import { messageOf } from '../../../shared/errors/lts-error.js';
 import { maxSleepMs } from '../../../shared/job/run-state.js';
@@ -19,39 +19,17 @@ import { endingOf } from '../run/settle.js';
 import { JournalWriter } from './journal-writer.js';
 import { type ListedPart, StepPhases, unconfirmedStepError } from '../parts/frozen-wait/step-phases.js';
 import { tryStep } from './try-step.js';
-import { type StepContext, StepFailed } from './types.js';
+import { StepFailed } from './types.js';
 import { PromiseUse } from './promise-use.js';
 import { WatchedSignal } from './watched-signal.js';
-
-interface StepOrder extends StepPolicy {
-  work: (step: StepContext) => unknown;
-  /** The async context of the call. */
-  scope: AsyncResource;
-}
-
-export type Order = StepOrder | WaitOrder;
-
-/** A call of the runner that has not got its result. */
-interface Call {
-  name: string;
-  order: Order;
-  /** Number of the entries that the runner had seen when it called. */
-  seen: number;
-  /** Number of the failures among them. */
-  seenFailures: number;
-  quota: Quota;
-  isBusy: boolean;
-  failedParts?: number;
-  /** Set once the function of the step has added or awaited parts. */
-  phases?: StepPhases;
-  use: PromiseUse;
-  settle: (entry: JournalEntry) => void;
-}
 
 type End = { value: unknown } | { error: unknown };
 
 /** Time for other work of a runner whose open calls are given up or not awaited. After it, it must be awaiting one of them. */
 const otherWorkTimeoutMs = 60_000;
+
+/** Interval at which a run looks for awaited messages while a step runs. */
+const messagePollMs = 1_000;
 
 /** The step whose function is running. */
 const runningStep = new AsyncLocalStorage<Call>();
@@ -94,6 +72,7 @@ export class DurableAttempt {
   #isScheduled = false;
   #holds = 0;
   #timer: Timer | undefined;
+  #messagePoll: Timer | undefined;
 
   constructor(context: JobContext, clock: Clock, stored: Journal | undefined) {
     [this.#context, this.#clock, this.#journal] = [context, clock, new JournalWriter(context, stored)];
@@ -252,6 +231,7 @@ export class DurableAttempt {
   #turn(isOverdue = false): void {
     this.#isScheduled = false;
     this.#timer?.cancel();
+    this.#messagePoll?.cancel();
     if (this.#holds > 0) return;
     const { signal, now } = this.#context;
     if (signal.aborted) this.#stop ??= { error: signal.reason };
@@ -275,6 +255,8 @@ export class DurableAttempt {
     if (isBusy) {
       const next = due.find(({ at }) => at > time)?.at ?? Infinity;
       if (next < Infinity) this.#timer = this.#clock.after(next - time, () => this.#schedule(), { exact: true });
+      if (calls.some(({ order }) => 'receives' in order))
+        this.#messagePoll = this.#clock.after(messagePollMs, () => (this.#waits.expire(), this.#schedule()));
       return;
     }
     if (first && isElsewhere) return this.#awaitOtherWork();
@@ -291,8 +273,7 @@ export class DurableAttempt {
 
   #beginDue(calls: readonly Call[], due: readonly { call: Call; at: number }[], time: number): void {
     const waits = waitsOf(calls);
-    // A signal that comes during an attempt is seen only by the next, and must not lose to a deadline here.
-    const waitTime = waits.some(({ signals }) => signals.length > 0) ? this.#waits.beganAt : time;
+    const waitTime = Math.min(this.#waits.knownUntil, time);
     const holdsSteps =
       this.#waits.hasNewSignal ||
       // A refund must not overtake the charge beside the step that has failed.
@@ -405,7 +386,10 @@ export class DurableAttempt {
     try {
       if (call.quota === 'beyond') await this.#journal.record({ name, error: tooManySteps });
       else if ('work' in order) await ((await hasNews()) ? undefined : this.#try(call, order));
-      else if (isDue) await this.#waits.end(name, order, (value) => this.#limits.book(value, call.quota));
+      else if (isDue)
+        await this.#waits.end(name, order, this.#seenFailures.slice(0, call.seenFailures), (value) =>
+          this.#limits.book(value, call.quota),
+        );
       else await this.#waits.begin(name, order);
     } catch (error) {
       this.#stop ??= { error };
@@ -439,6 +423,6 @@ export class DurableAttempt {
   }
 }
 
-function waitsOf(calls: readonly Call[]): WaitOrder[] {
-  return calls.flatMap(({ order }) => ('signals' in order ? order : []));
+function waitsOf(calls: readonly Call[]): WaitCall[] {
+  return calls.filter((call): call is Call & WaitCall => 'signals' in call.order);
 }

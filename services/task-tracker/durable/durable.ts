@@ -1,4 +1,6 @@
 import { AsyncResource } from 'node:async_hooks';
+import { endingOf } from '../run/settle.js';
+import { warnOfUnread } from './inbox.js';
 import { parseInstant } from '../../../shared/schedule/instant.js';
 import { loadJournal } from './journal-calls.js';
 import { type StepPolicy, stepPolicyOf } from './step-options.js';
@@ -13,7 +15,8 @@ import type { JobContext } from '../run/job-context.js';
 import { completed } from '../run/lazy-result.js';
 import { DoNotRetry, type Outcome } from '../run/outcome.js';
 import type { RunnerContext, RunnerLog } from '../run/runner.js';
-import { DurableAttempt, type Order } from './durable-attempt.js';
+import type { Order } from './call.js';
+import { DurableAttempt } from './durable-attempt.js';
 import { DurableParts, keepSeenFailures } from './durable-parts.js';
 import type { DurableContext, StepContext, StepSettings } from './types.js';
 import { durableBatches } from './durable-batches.js';
@@ -58,6 +61,8 @@ export function durable<Result, Leading extends unknown[] = []>(
       await requireEarlierRuns(context as JobContext, fields);
     const given = args.with(at, contextOf(context, attempt, policy)) as [...Leading, DurableContext];
     const result = await attempt.run(async () => completed(body(...given)));
+    if (endingOf(result) === undefined && attempt.entries.some(({ receives }) => receives))
+      await warnOfUnread(context as JobContext);
     keepSeenFailures(context as JobContext, attempt.entries);
     return result as Awaited<Result>;
   };

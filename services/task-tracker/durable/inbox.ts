@@ -1,4 +1,5 @@
 import type { RunMessage__Output as Message } from '../../../shared/grpc/generated/lts/v1/RunMessage.js';
+import { maxSignals } from '../../../shared/job/run-state.js';
 import type { JobContext } from '../run/job-context.js';
 import { whenUpdated } from './journal-calls.js';
 
@@ -7,8 +8,9 @@ const keyOf = ({ name, message_id: id }: Message): string => `${name} ${id}`;
 /** The unread messages of a run, as far as its attempt has read them. One that comes later ends the next sleep at once. */
 export class Inbox {
   readonly #context: JobContext;
-  /** The oldest messages for each list of names. */
-  readonly #pages = new Map<string, Message[]>();
+  /** The oldest messages with some names. One read for all awaited names keeps their order. */
+  #page: { names: string; messages: Message[] } | undefined;
+  #readAt = 0;
   /** The store lists a message until its save, and again after a rewind. */
   readonly #taken = new Set<string>();
 
@@ -16,37 +18,52 @@ export class Inbox {
     this.#context = context;
   }
 
-  knows(names: readonly string[]): boolean {
-    return this.#pages.has(names.join());
+  /** Time up to which the messages are known. */
+  get readAt(): number {
+    return this.#readAt;
   }
 
-  first(names: readonly string[]): Message | undefined {
-    return this.#pages.get(names.join())?.[0];
+  knows(names: readonly string[]): boolean {
+    return this.#page?.names === names.join();
+  }
+
+  /** Returns the oldest message with one of these names, and its position. */
+  first(names: readonly string[]): (Message & { position: number }) | undefined {
+    const position = this.#page?.messages.findIndex(({ name }) => names.includes(name)) ?? -1;
+    const message = this.#page?.messages[position];
+    // The clock of the store may be ahead.
+    return message && { ...message, at: Math.min(message.at, this.#readAt), position };
   }
 
   take(message: Message): void {
     this.#taken.add(keyOf(message));
-    for (const [names, page] of this.#pages) {
-      const left = this.#untaken(page);
-      if (left.length > 0) this.#pages.set(names, left);
-      else if (page.length > 0) this.#pages.delete(names);
-    }
+    if (this.#page) this.#page.messages = this.#page.messages.filter((each) => keyOf(each) !== keyOf(message));
+    this.expire();
   }
 
-  /** Reads the oldest messages for some lists of names. */
-  async load(lists: readonly (readonly string[])[]): Promise<void> {
-    const { calls, signal, instanceId: instance_id } = this.#context;
-    const read = async (key: string, page_token = ''): Promise<void> => {
-      const request = { instance_id, names: key.split(','), page_token };
-      const reply = await whenUpdated(this.#context, () => calls.call(signal, 'JobService/ListMessages', request));
-      const page = this.#untaken(reply.messages);
-      if (page.length === 0 && reply.next_page_token !== '') return read(key, reply.next_page_token);
-      this.#pages.set(key, page);
-    };
-    await Promise.all([...new Set(lists.map((names) => names.join()))].map((key) => read(key)));
+  /** Forgets that there was no message. */
+  expire(): void {
+    if (this.#page?.messages.length === 0) this.#page = undefined;
   }
 
-  #untaken(page: readonly Message[]): Message[] {
-    return page.filter((each) => !this.#taken.has(keyOf(each)));
+  async load(names: readonly string[], page_token = ''): Promise<void> {
+    const { calls, signal, now, instanceId: instance_id } = this.#context;
+    const [request, readAt] = [{ instance_id, names: names.length > maxSignals ? [] : [...names], page_token }, now()];
+    const reply = await whenUpdated(this.#context, () => calls.call(signal, 'JobService/ListMessages', request));
+    const messages = reply.messages.filter((each) => names.includes(each.name) && !this.#taken.has(keyOf(each)));
+    if (messages.length === 0 && reply.next_page_token !== '') return this.load(names, reply.next_page_token);
+    [this.#page, this.#readAt] = [{ names: names.join(), messages }, readAt];
   }
+}
+
+/** Warns in the log of a run that is about to succeed without some of its messages. */
+export async function warnOfUnread({ calls, clock, log, instanceId: instance_id }: JobContext): Promise<void> {
+  // The result must not wait for a tracker that is away.
+  const limit = new AbortController();
+  const read = calls
+    .call(limit.signal, 'JobService/ListMessages', { instance_id, page_size: 1 })
+    .catch(() => undefined);
+  const reply = await Promise.race([read, clock.sleep(5_000, limit.signal).catch(() => undefined)]);
+  limit.abort();
+  if (reply?.messages.length) log.warn(`the run ends with unread messages; see: lts job get ${instance_id}`);
 }

@@ -133,11 +133,16 @@ export class JournalWriter {
     return this.#journal.mayChangeParts?.includes(step) ?? false;
   }
 
-  /** Stores what a retry must know even if the step crashes the worker, and returns its idempotency key. */
-  async beforeStep(name: string, seen: readonly JournalEntry[]): Promise<string> {
+  /** Notes for the next save that a call builds on these failures. Returns whether it is the first for any. */
+  follow(seen: readonly JournalEntry[], name: string): boolean {
     const failures = seen.filter(isUnfollowedFailure);
     for (const failure of failures) this.#log.append({ name: failure.name, change: { followedBy: name } });
-    if (failures.length > 0 || this.#ready === undefined) this.#ready = this.#save({}, `step ${name} cannot begin`);
+    return failures.length > 0;
+  }
+
+  /** Stores what a retry must know even if the step crashes the worker, and returns its idempotency key. */
+  async beforeStep(name: string, seen: readonly JournalEntry[]): Promise<string> {
+    if (this.follow(seen, name) || this.#ready === undefined) this.#ready = this.#save({}, `step ${name} cannot begin`);
     await this.#ready;
     return derivedId(`${this.#journal.key}/${name}`, timeOfId(this.#journal.key));
   }

@@ -59,11 +59,15 @@ async function withinTimeout({ work, timeoutMs, clock }: StepTry, own: WatchedSi
   if (!timeoutMs) return completed(work(own.signal));
   let timer: Timer | undefined;
   const timeout = new Promise<never>((_, reject) => {
-    timer = clock.after(timeoutMs, () => {
-      const error = new Error(`${timedOut(timeoutMs)}, the execution_timeout of the step`);
-      reject(Object.assign(error, { name: 'TimeoutError', code: 'STEP_TIMEOUT', stack: error.message }));
-      own.cancel(error);
-    });
+    timer = clock.after(
+      timeoutMs,
+      () => {
+        const error = new Error(`${timedOut(timeoutMs)}, the execution_timeout of the step`);
+        reject(Object.assign(error, { name: 'TimeoutError', code: 'STEP_TIMEOUT', stack: error.message }));
+        own.cancel(error);
+      },
+      { exact: true },
+    );
   });
   try {
     return await Promise.race([completed(work(own.signal)), timeout]);

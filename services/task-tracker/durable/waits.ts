@@ -7,9 +7,20 @@ import type { ReceivedMessage, ReceivedSignal } from './types.js';
 /** A sleep, or a wait for signals or messages. Its `until` counts only the first time. */
 export type WaitOrder = Required<Pick<JournalEntry, 'signals' | 'until'>> & Pick<JournalEntry, 'receives'>;
 
+export interface WaitCall {
+  name: string;
+  order: WaitOrder;
+}
+
+function messageNames(calls: readonly WaitCall[]): string[] {
+  return [...new Set(calls.flatMap(({ order }) => (order.receives ? order.signals : [])))];
+}
+
 /** Decides when and how the waits of one attempt end. */
 export class Waits {
-  readonly beganAt: number;
+  /** Time up to which the open waits can be decided. A signal that comes during an attempt is seen only by the next. */
+  knownUntil = Infinity;
+  readonly #beganAt: number;
   /** Whether an awaited signal has come that only the next attempt gets. */
   hasNewSignal = false;
   readonly #context: JobContext;
@@ -19,7 +30,7 @@ export class Waits {
   readonly #takers = new Map<string, string>();
 
   constructor(context: JobContext, journal: JournalWriter) {
-    [this.#context, this.#journal, this.#inbox, this.beganAt] = [context, journal, new Inbox(context), context.now()];
+    [this.#context, this.#journal, this.#inbox, this.#beganAt] = [context, journal, new Inbox(context), context.now()];
   }
 
   /** Notes an entry that the runner gets. */
@@ -36,16 +47,27 @@ export class Waits {
   }
 
   /** Reads the messages without which these waits cannot be decided. Undefined if all are known. */
-  load(orders: readonly WaitOrder[]): Promise<void> | undefined {
-    const lists = orders.flatMap(({ signals, receives }) => (receives && !this.#inbox.knows(signals) ? [signals] : []));
-    return lists.length > 0 ? this.#inbox.load(lists) : undefined;
+  load(calls: readonly WaitCall[]): Promise<void> | undefined {
+    const [names, { readAt }, now] = [messageNames(calls), this.#inbox, this.#context.now()];
+    const awaitsSignal = calls.some(({ order }) => !order.receives && order.signals.length > 0);
+    this.knownUntil = awaitsSignal ? this.#beganAt : names.length > 0 ? readAt : Infinity;
+    if (names.length === 0) return void this.expire();
+    const hasPassed = calls
+      .map(({ name, order }) => this.#deadline(name, order))
+      .some((at) => at > readAt && at <= now);
+    return hasPassed || !this.#inbox.knows(names) ? this.#inbox.load(names) : undefined;
+  }
+
+  /** Lets the next `load` look for new messages. */
+  expire(): void {
+    this.#inbox.expire();
   }
 
   /** Asks the tracker whether one of these waits is over. */
-  async hasNews(orders: readonly WaitOrder[]): Promise<boolean> {
-    const lists = orders.flatMap(({ signals, receives }) => (receives ? [signals] : []));
-    const awaited = orders.flatMap(({ signals, receives }) => (receives ? [] : signals));
-    if (lists.length > 0) await this.#inbox.load(lists);
+  async hasNews(waits: readonly WaitCall[]): Promise<boolean> {
+    const names = messageNames(waits);
+    const awaited = waits.flatMap(({ order }) => (order.receives ? [] : order.signals));
+    if (names.length > 0) await this.#inbox.load(names);
     if (awaited.length > 0) {
       const { calls, signal, instanceId, job } = this.#context;
       const { instance } = await calls.call(signal, 'AdminService/GetInstance', {
@@ -54,7 +76,7 @@ export class Waits {
       });
       this.hasNewSignal ||= awaited.some((name) => Object.hasOwn(instance?.run_state?.signals ?? {}, name));
     }
-    return this.hasNewSignal || lists.some((names) => this.#inbox.first(names));
+    return this.hasNewSignal || this.#inbox.first(names) !== undefined;
   }
 
   dueAt(name: string, order: WaitOrder): number {
@@ -71,20 +93,31 @@ export class Waits {
   /**
    * Ends a wait that is due: with the first listed signal, or the oldest message, that came before its deadline.
    *
+   * @param failures those that the runner had seen at its call
    * @param book returns an error if the run has no room for a value
    */
-  end(name: string, order: WaitOrder, book: (value: unknown) => StepError | undefined): Promise<void> {
+  end(
+    name: string,
+    order: WaitOrder,
+    failures: readonly JournalEntry[],
+    book: (value: unknown) => StepError | undefined,
+  ): Promise<void> {
     const { until: _until, ...entry } = { name, ...order, span: this.#span(name) };
-    const deadline = this.#deadline(name, order) || this.beganAt;
+    const deadline = this.#deadline(name, order) || Number.MAX_VALUE;
     const signal = !order.receives && order.signals.find((each) => this.#signalArrival(each) <= deadline);
     if (signal)
       return this.#journal.record({ ...entry, value: { name: signal, value: this.#context.signals[signal] ?? '' } });
-    const message = order.receives && this.#messageArrival(order) <= deadline && this.#inbox.first(order.signals);
-    if (!message) return this.#journal.record(entry);
+    const message = order.receives && this.#inbox.first(order.signals);
+    if (!message || message.at > deadline) return this.#journal.record(entry);
     const value: ReceivedMessage = { name: message.name, value: message.value, id: message.message_id };
     const error = book(value);
     if (error) return this.#journal.record({ ...entry, error });
     this.#inbox.take(message);
+    // A retry that waited again in place of an earlier timeout might never reach this message.
+    this.#journal.follow(
+      failures.filter(({ signals }) => signals),
+      name,
+    );
     return this.#journal.record({ ...entry, value }, { name: value.name, message_id: value.id });
   }
 
@@ -98,12 +131,13 @@ export class Waits {
 
   #signalArrival(signal: string): number {
     if (this.#context.signals[signal] === undefined) return Infinity;
-    return Math.min((this.#context as Partial<JobContext>).arrivalOf?.(signal) ?? 0, this.beganAt);
+    return Math.min((this.#context as Partial<JobContext>).arrivalOf?.(signal) ?? 0, this.#beganAt);
   }
 
   #messageArrival({ signals }: WaitOrder): number {
     const message = this.#inbox.first(signals);
-    return message ? Math.min(message.at, this.beganAt) : Infinity;
+    // The fraction keeps the order within a millisecond.
+    return message ? Math.min(message.at, this.knownUntil) - 1 + message.position / 1_000 : Infinity;
   }
 }
 

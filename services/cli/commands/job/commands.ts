@@ -20,7 +20,7 @@ const instanceId: ArgumentSpec = {
 /** `lts job`: commands on single jobs and their runs. */
 export const jobCommands: CommandSet = {
   nouns: {
-    job: 'Jobs: submit, get, list, cancel, retry, erase, run-now, signal, logs, explain.',
+    job: 'Jobs: submit, get, list, cancel, retry, erase, run-now, signal, message, logs, explain.',
   },
   commands: [
     command({
