@@ -51,7 +51,10 @@ export class Waits {
     const [names, { readAt }, now] = [messageNames(calls), this.#inbox, this.#context.now()];
     const awaitsSignal = calls.some(({ order }) => !order.receives && order.signals.length > 0);
     this.knownUntil = awaitsSignal ? this.#beganAt : names.length > 0 ? readAt : Infinity;
-    if (names.length === 0) return void this.expire();
+    if (names.length === 0) {
+      this.expire();
+      return undefined;
+    }
     const hasPassed = calls
       .map(({ name, order }) => this.#deadline(name, order))
       .some((at) => at > readAt && at <= now);
