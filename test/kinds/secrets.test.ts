@@ -185,15 +185,14 @@ describe.each(storesFor('sqlite'))('secrets on %s', (store) => {
     const task = ['--task-id', 'nightly', '--group', 'demo'];
     const call = ['--url', `http://${echo.web}/200`, '--header', `Authorization: Bearer ${reference}`];
     await command('job', 'submit', ...task, '--cron', '0 3 1 1 *', '--secret', 'pay', ...call);
-    const file = save('export.yaml', await command('export', '--group', 'demo'));
+    const exported = async () => (await lts(['export', '--group', 'demo', '--target', gateway])).out;
+    const file = save('export.yaml', await exported());
     expect(readFileSync(file, 'utf8')).toContain(`Bearer ${reference}`);
     expect(await command('apply', file)).toMatch(/is as the files say/);
     await command('schedule', 'delete', ...task);
     expect(await command('apply', file)).toMatch(/created/i);
     await command('schedule', 'update', ...task, '--set-header', `X-A: a=${reference}`);
-    expect(await command('apply', save('again.yaml', await command('export', '--group', 'demo')))).toMatch(
-      /is as the files say/,
-    );
+    expect(await command('apply', save('again.yaml', await exported()))).toMatch(/is as the files say/);
     expect(await command('schedule', 'update', ...task, '--secret', 'other')).toContain('secrets lacks pay');
     await command('schedule', 'trigger', ...task);
     await eventually(() => echo.received.at(-1)?.includes(`"x-a":"a=${marker}`));

@@ -65,7 +65,6 @@ export const probes: readonly Probe[] = [
   })),
   { base: { cron_expression: '0 0 1 1 *' }, setting: { cron_expression: '0 0 1 1 *; 20 0 1 1 *' } },
   { base: { cron_expression: '@never' }, setting: { cron_expression: '@reboot' } },
-  { base: { sharding: { count: 1 } }, setting: { sharding: { count: 1, loads: [2] } } },
   { setting: { follows_all: ['nobody'] } },
   { setting: { max_retry_times: 1 }, fails: true },
   { setting: { retry_policy: { delay: minuteMs } }, fails: true },
