@@ -7,7 +7,7 @@
 export interface StepError {
   message: string;
   code?: string | number;
-  /** What the function has thrown, if this was its last try. */
+  /** The error that the function has thrown, if this was its last try. */
   cause?: { name: string; message: string; stack: string };
 }
 

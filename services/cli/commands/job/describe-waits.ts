@@ -48,7 +48,7 @@ function stepEntry(entry: JournalEntry, hasEnded: boolean): Entry {
   return [`step ${entry.name}`, `${state}${until}${detail && `: ${detail}`}`];
 }
 
-/** What a durable run has besides its instance. */
+/** The data of a durable run that is stored outside its instance. */
 export interface DurableState {
   /** Long results of a journal beyond 64 KiB are truncated. */
   durable_steps?: JournalEntry[];
