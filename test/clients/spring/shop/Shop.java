@@ -54,14 +54,16 @@ public class Shop {
       case "nested" -> {
         var nested = new TransactionTemplate(new JdbcTransactionManager(context.getBean(DataSource.class)));
         nested.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
-        nested.executeWithoutResult(outer -> {
+        var call = io.grpc.Context.current().withCancellation();
+        call.run(() -> nested.executeWithoutResult(outer -> {
           jobs.submitAfterCommit(NewJob.of("nested", "kept"));
           nested.executeWithoutResult(inner -> {
             jobs.submitAfterCommit(NewJob.of("nested", "dropped"));
             inner.setRollbackOnly();
           });
           Thread.currentThread().interrupt();
-        });
+          call.cancel(null);
+        }));
         yield Thread.interrupted();
       }
       default -> transaction.execute(status -> {

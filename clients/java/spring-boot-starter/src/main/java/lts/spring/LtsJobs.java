@@ -1,5 +1,6 @@
 package lts.spring;
 
+import io.grpc.Context;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -68,7 +69,8 @@ public class LtsJobs {
       if (result.isCancelled()) return;
       try {
         Assert.state(status == STATUS_COMMITTED, "it is unknown whether the transaction has committed");
-        result.complete(submitUninterrupted());
+        // The transaction has committed, so the cancellation of a gRPC call that it serves must not cancel the submit.
+        Context.current().fork().run(() -> result.complete(submitUninterrupted()));
       } catch (RuntimeException error) {
         LOG.error("a job of submitAfterCommit may be lost", error);
         result.completeExceptionally(error);
