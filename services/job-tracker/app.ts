@@ -170,7 +170,7 @@ async function open(
   const store = await createStore(config, deps, onRefused);
   const access = await accessOf(config);
   const tracker = new Tracker({
-    config: { ...config, partitions: partitionsOf(config) },
+    config: { ...config, partitions: partitionsOf(config), grace: config.lostAfter ?? config.grace },
     store,
     registry,
     spread: config.store === 'postgres',

@@ -127,10 +127,14 @@ export const jobTrackerSettings = defineSettings(
       description:
         'Number of partitions, fixed when the store is created and the same for every tracker of the cluster. Default: 1 with sqlite, 64 with postgres.',
     },
+    lostAfter: {
+      schema: duration({ min: 100 }),
+      description: 'How long the attempts of a worker are kept after its stream is lost. Default: 15s, or --grace.',
+    },
     grace: {
       schema: duration({ min: 100 }),
       default: '15s',
-      description: 'Grace time: how long the attempts of a worker are kept after its stream is lost.',
+      description: 'Older name of --lost-after, which takes precedence.',
     },
     pingInterval: {
       schema: duration({ min: 50 }),

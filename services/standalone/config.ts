@@ -87,10 +87,11 @@ export const standaloneSettings = defineSettings(
     diskReserve: tracker.diskReserve,
     lockWait: tracker.lockWait,
     pingInterval: tracker.pingInterval,
+    lostAfter: tracker.lostAfter,
+    shutdownGrace: taskTrackerSettings.fields.shutdownGrace,
     grace: {
       schema: tracker.grace.schema,
-      description:
-        'Grace time. Sets how long the attempts of a worker are kept after its stream is lost (default: 15s), and how long runs may continue at shutdown before they are aborted (default: 10s).',
+      description: 'Older name that sets both --lost-after and --shutdown-grace, which take precedence.',
     },
     stopWait: taskTrackerSettings.fields.stopWait,
     maxBlocked: taskTrackerSettings.fields.maxBlocked,

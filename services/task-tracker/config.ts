@@ -36,7 +36,7 @@ export const taskTrackerSettings = defineSettings(
       schema: bool(),
       default: false,
       description:
-        'For development: restarts when a file that the runners import changes. The default of --grace is then 1s.',
+        'For development: restarts when a file that the runners import changes. The default of --shutdown-grace is then 1s.',
     },
     trackers: {
       schema: list(address()),
@@ -122,10 +122,14 @@ export const taskTrackerSettings = defineSettings(
       default: '64MiB',
       description: 'Maximum size of these stored results and log lines.',
     },
+    shutdownGrace: {
+      schema: duration({ min: 0 }),
+      description: 'Maximum time that runs may continue at shutdown before they are aborted. Default: 10s, or --grace.',
+    },
     grace: {
       schema: duration({ min: 0 }),
       default: '10s',
-      description: 'Maximum time that runs may continue at shutdown before they are aborted.',
+      description: 'Older name of --shutdown-grace, which takes precedence.',
     },
     stopWait: {
       schema: duration({ min: 0 }),

@@ -119,7 +119,7 @@ function workerOptions(config: XxlBridgeConfig, log: Logger): ExecutorDeps['work
     tags,
     dataDir,
     failStoreBytes: config.failStoreSize,
-    graceMs: config.grace,
+    graceMs: config.shutdownGrace ?? config.grace,
     stopWaitMs: config.stopWait,
     log,
   };

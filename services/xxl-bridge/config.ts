@@ -72,6 +72,7 @@ export const xxlBridgeSettings = defineSettings(
     insecure: worker.insecure,
     dataDir: worker.dataDir,
     failStoreSize: { ...worker.failStoreSize, description: 'Maximum size of these for each executor.' },
+    shutdownGrace: worker.shutdownGrace,
     grace: worker.grace,
     answerWait: {
       schema: duration(),

@@ -7,6 +7,9 @@
 {{- if and .Values.access.enabled .Values.autoscaling.enabled (not .Values.monitoring.enabled) }}
 {{- fail "with access, autoscaling needs monitoring.enabled: without it, the pods serve no metrics" }}
 {{- end }}
+{{- if hasKey .Values.settings "LTS_SHUTDOWN_GRACE" }}
+{{- fail "set graceSeconds of the workers in place of settings.LTS_SHUTDOWN_GRACE, because Kubernetes must know it too" }}
+{{- end }}
 {{- $running := lookup "v1" "ConfigMap" .Release.Namespace "lts-settings" }}
 {{- if and .Values.access.enabled $running (not (dig "data" "LTS_ACCESS" "" $running)) (not (hasKey .Values.settings "LTS_ACCEPT_PLAIN_TEXT")) }}
 {{- fail "access would cut off the running workers, whose jobs would run twice; add settings.LTS_ACCEPT_PLAIN_TEXT=true, and remove it when all pods are replaced" }}
@@ -18,7 +21,7 @@
 {{- fail (printf "workers: the name %s is taken or invalid; give the entry a name of up to 52 of a-z 0-9 -" $name) }}
 {{- end }}
 {{- $worker := mergeOverwrite (deepCopy $.Values.workerDefaults) . }}
-{{- range $variable, $value := dict "LTS_GRACE" "graceSeconds" "LTS_WORK_THREADS" "workThreads" "LTS_GROUP" "group" }}
+{{- range $variable, $value := dict "LTS_GRACE" "graceSeconds" "LTS_SHUTDOWN_GRACE" "graceSeconds" "LTS_WORK_THREADS" "workThreads" "LTS_GROUP" "group" }}
 {{- if hasKey $worker.settings $variable }}
 {{- fail (printf "workers: set %s of %s in place of %s, because Kubernetes must know it too" $value $name $variable) }}
 {{- end }}
