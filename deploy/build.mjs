@@ -75,16 +75,32 @@ function removeOrphans() {
 /**
  * Simplifies the declarations for TypeScript 5, which targets ES5 by default and then refuses `#private` even there.
  * Exports all interfaces: with `declaration: true`, an application's compiler must name each type that it infers. It
- * reaches their files through `./dist/*.js` of package.json, which has only types.
+ * reaches their files through `./dist/*.js` of package.json, which has only types. Returns the files that the exports
+ * of the package reach.
  */
 function simplifyDeclarations() {
-  for (const path of ['services', 'shared'].flatMap((name) => filesIn(join(root, 'dist', name)))) {
-    if (!path.endsWith('.d.ts')) continue;
+  const entries = Object.values(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).exports);
+  const reached = new Set(entries.filter((entry) => entry.require).map(({ types }) => join(root, types.default)));
+  for (const path of reached) {
     const text = readFileSync(path, 'utf8');
     const simplified = text
       .replace(/^( +)#private;$/gm, '$1private readonly _private;')
       .replace(/^interface /gm, 'export $&');
     if (simplified !== text) writeFileSync(path, simplified);
+    for (const [, name] of text.matchAll(/(?:from |import ?\(?)['"](\.[^'"]+)\.js['"]/g))
+      reached.add(join(dirname(path), `${name}.d.ts`));
+  }
+  return reached;
+}
+
+/** Removes output that the package does not need: other declarations, and source maps, since it has no sources. */
+function removeUnneeded(declarations) {
+  for (const path of ['services', 'shared'].flatMap((name) => filesIn(join(root, 'dist', name)))) {
+    if (path.endsWith('.d.ts') && !declarations.has(path)) rmSync(path);
+    if (!path.endsWith('.js.map') || path.endsWith('.test.js.map')) continue;
+    const script = path.slice(0, -'.map'.length);
+    writeFileSync(script, readFileSync(script, 'utf8').replace(/\/\/# sourceMappingURL=\S+\s*$/, ''));
+    rmSync(path);
   }
 }
 
@@ -106,7 +122,7 @@ export function build() {
   copyFileSync(join(root, 'shared/on-demand.cjs'), join(root, 'dist/shared/on-demand.cjs'));
   if (!runNode([join(root, 'deploy/commonjs.mjs')])) return false;
   removeOrphans();
-  simplifyDeclarations();
+  removeUnneeded(simplifyDeclarations());
   mkdirSync(dirname(stampFile), { recursive: true });
   writeFileSync(stampFile, built);
   return true;

@@ -51,7 +51,18 @@ async function copyModule(name) {
   await Promise.all([...source.matchAll(relativeImport)].map(([, path]) => copyModule(join(dirname(name), path))));
 }
 
+/**
+ * Writes the declaration for `require`, which re-exports that of the ES module. A copy would make each class two
+ * incompatible types in a program with both formats. `module: node16` reports the re-export, but resolves it.
+ */
+function writeDeclaration({ types, default: original }) {
+  const path = relative(dirname(types.require), original).replaceAll('\\', '/');
+  writeFileSync(join(root, types.require), `// @ts-ignore TS1479\nexport * from '${path}';\n`);
+}
+
 rmSync(copy, { recursive: true, force: true });
 const entries = Object.values(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).exports);
-await Promise.all(entries.filter((entry) => entry.require).map((entry) => copyModule(relative('dist', entry.default))));
+const libraries = entries.filter((entry) => entry.require);
+await Promise.all(libraries.map((entry) => copyModule(relative('dist', entry.default))));
+for (const entry of libraries) writeDeclaration(entry);
 writeFileSync(join(copy, 'package.json'), '{ "type": "commonjs" }\n');

@@ -1,5 +1,5 @@
 // System parts: none.
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildSync } from 'esbuild';
@@ -53,4 +53,30 @@ it('other versions of Node.js and bundlers load the ES modules, so that a progra
     metafile: true,
   });
   expect(Object.keys(metafile.inputs).filter((name) => name.includes('dist/commonjs/s'))).toEqual([]);
+});
+
+it('compiles under module: node16, with the same types for require and import', () => {
+  const compilerOptions = {
+    ...{ module: 'node16', target: 'es2022', strict: true, noEmit: true },
+    ...{ typeRoots: [join(packageRoot, 'node_modules/@types')], types: ['node'] },
+  };
+  project.write({
+    'tsconfig.json': JSON.stringify({ compilerOptions, files: ['make.cts', 'use.mts'] }),
+    'make.cts': `import { JobClient } from 'light-task-scheduler/client';
+      export { Scheduler } from 'light-task-scheduler/embedded';
+      export { jobType } from 'light-task-scheduler/job-type';
+      export { testScheduler } from 'light-task-scheduler/testing';
+      export { TaskTracker } from 'light-task-scheduler/worker';
+      export const client = new JobClient({ gateway: 'localhost:7400' });
+      // @ts-expect-error
+      export const wrong: number = client;`,
+    'use.mts': `import type { JobClient } from 'light-task-scheduler/client';
+      import { client } from './make.cjs';
+      export const same: JobClient = client;`,
+  });
+  const compiler = join(packageRoot, 'node_modules/typescript/bin/tsc');
+  expect(spawnSync(process.execPath, [compiler], { cwd: project.folder, encoding: 'utf8' })).toMatchObject({
+    status: 0,
+    stdout: '',
+  });
 });

@@ -113,6 +113,7 @@ describe('npm install', () => {
     for (const [type, ...options] of [
       ['commonjs', '--module', 'commonjs'],
       ['commonjs', '--module', 'commonjs', '--target', 'es2016'],
+      ['commonjs', '--module', 'node16'],
       ['commonjs', '--module', 'nodenext'],
       ['module', '--module', 'nodenext'],
       ['module', '--module', 'esnext', '--moduleResolution', 'bundler', '--target', 'es2022'],

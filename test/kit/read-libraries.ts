@@ -5,7 +5,7 @@ import { API, type Checker, type Symbol as TypeSymbol } from 'typescript/unstabl
 
 interface Manifest {
   name: string;
-  exports: Record<string, string | { types: string }>;
+  exports: Record<string, string | { types: string | { default: string } }>;
 }
 
 /** Calls `read` with the exports of each library of a built checkout, as the compiler sees them in the .d.ts files. */
@@ -14,9 +14,10 @@ export function readLibraries<T>(
   read: (library: string, exports: readonly TypeSymbol[], checker: Checker) => T,
 ): T[] {
   const { name, exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Manifest;
-  const doors = Object.entries(exports).flatMap(([path, target]): [string, string][] =>
-    typeof target === 'string' || path.includes('*') ? [] : [[join(name, path), join(root, target.types)]],
-  );
+  const doors = Object.entries(exports).flatMap(([path, target]): [string, string][] => {
+    if (typeof target === 'string' || path.includes('*')) return [];
+    return [[join(name, path), join(root, typeof target.types === 'string' ? target.types : target.types.default)]];
+  });
   const folder = mkdtempSync(join(tmpdir(), 'lts-exports-'));
   const project = join(folder, 'tsconfig.json');
   const compilerOptions = {

@@ -6,7 +6,6 @@ import { contractPage } from './contract-page.js';
 import { libraryPages } from './library-pages.js';
 import { linksIn } from './markdown.js';
 import { pageNames, readPage } from './pages.js';
-import { sized } from '../kit/sized.js';
 
 it('the reference of the libraries and of the contract equals what the code says; after a change: npm run docs', () => {
   const pages = [contractPage(), ...libraryPages()];
@@ -14,7 +13,7 @@ it('the reference of the libraries and of the contract equals what the code says
   for (const [name, text] of pages) expect(readPage(name)).toBe(text);
 });
 
-it.runIf(sized(0, 1))('the installed package has every page, and every file to which a page links', () => {
+it('the package has all pages and what they link to, but no site, source map or internal declaration', () => {
   const json = execFileSync('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], {
     cwd: packageRoot,
     encoding: 'utf8',
@@ -31,4 +30,11 @@ it.runIf(sized(0, 1))('the installed package has every page, and every file to w
   );
   expect(targets.length).toBeGreaterThan(100);
   expect([...new Set([...pages, ...targets])].filter((path) => !isPacked(path))).toEqual([]);
+
+  const paths = files.map(({ path }) => path);
+  expect(paths).toContain('dist/services/job-client/index.d.ts');
+  const unneeded = /^docs\/site\/|\.map$|^dist\/services\/(cli|console)\/.*\.d\.ts$/;
+  expect(paths.filter((path) => unneeded.test(path))).toEqual([]);
+  const scripts = paths.filter((path) => /^dist\/.*\.js$/.test(path));
+  expect(scripts.filter((path) => /^\/\/# sourceMappingURL=/m.test(readPage(path)))).toEqual([]);
 });
