@@ -6,6 +6,9 @@ updates:
     groups:
       compatible:
         update-types: [minor, patch]
+  - package-ecosystem: npm
+    directory: /docs/site
+    schedule: { interval: monthly }
   - package-ecosystem: github-actions
     directory: /
     schedule: { interval: monthly }

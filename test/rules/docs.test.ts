@@ -28,7 +28,7 @@ const entries = [
       (entry) => `${relative(packageRoot, join(entry.parentPath, entry.name))}${entry.isDirectory() ? '/' : ''}`,
     ),
   ]),
-];
+].filter((entry) => !entry.includes('/node_modules/'));
 const withSlash = entries.map((entry) => `/${entry}`);
 
 const all = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map((match) => match[1] ?? '');

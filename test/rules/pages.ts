@@ -6,7 +6,7 @@ import { packageRoot } from '../../shared/package-root.js';
 export const pageNames: readonly string[] = [
   'README.md',
   ...readdirSync(join(packageRoot, 'docs'), { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith('.md'))
+    .filter((name) => name.endsWith('.md') && !name.startsWith('site/'))
     .toSorted()
     .map((name) => `docs/${name}`),
   'CONTRIBUTING.md',
