@@ -1,4 +1,4 @@
-// Generates clients/go/ltspb: the messages of the calls that the Go module makes. Needs Go.
+// Generates clients/go/ltspb, or the folder in its argument: the messages of the calls that the Go module makes. Needs Go.
 // They get a protobuf package of their own, because a Go program that links two copies of one message panics, and
 // applications may generate the whole contract too.
 import { execFileSync } from 'node:child_process';
@@ -27,7 +27,7 @@ try {
     writeFileSync(join(copy, 'ltspb', name), text);
   }
   const local = ['go', 'run', 'google.golang.org/protobuf/cmd/protoc-gen-go'];
-  const plugins = [{ local, out: 'ltspb', opt: `module=${goPackage}` }];
+  const plugins = [{ local, out: process.argv[2] ?? 'ltspb', opt: `module=${goPackage}` }];
   const template = JSON.stringify({ version: 'v2', clean: true, inputs: [{ directory: copy, types }], plugins });
   execFileSync(join(root, 'node_modules/.bin/buf'), ['generate', '--template', template], { cwd: module });
 } finally {

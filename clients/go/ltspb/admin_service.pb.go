@@ -44,9 +44,11 @@ type GetInstanceRequest struct {
 	// its attempt, from 1. Asks for `left_out_parts`. Servers before 0.23.0 ignore it.
 	EndedWait int32 `protobuf:"varint,8,opt,name=ended_wait,json=endedWait,proto3" json:"ended_wait,omitempty"`
 	// request_id of the job, with node_group. It takes precedence over instance_id and task_id.
-	RequestId     string `protobuf:"bytes,9,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	RequestId string `protobuf:"bytes,9,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// Internal. Asks for `schedule_stream`. Since 0.24.0.
+	WithScheduleStream *bool `protobuf:"varint,10,opt,name=with_schedule_stream,json=withScheduleStream,proto3,oneof" json:"with_schedule_stream,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *GetInstanceRequest) Reset() {
@@ -142,6 +144,13 @@ func (x *GetInstanceRequest) GetRequestId() string {
 	return ""
 }
 
+func (x *GetInstanceRequest) GetWithScheduleStream() bool {
+	if x != nil && x.WithScheduleStream != nil {
+		return *x.WithScheduleStream
+	}
+	return false
+}
+
 // The instance that was found.
 type GetInstanceResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -151,9 +160,12 @@ type GetInstanceResponse struct {
 	// it repeats had with that `wait_number` or a lower one. Otherwise empty.
 	LeftOutParts string `protobuf:"bytes,2,opt,name=left_out_parts,json=leftOutParts,proto3" json:"left_out_parts,omitempty"`
 	// Internal. With `left_out_parts`: the cause of that failure. Since 0.24.0.
-	LeftOutCause  *EndCause `protobuf:"varint,3,opt,name=left_out_cause,json=leftOutCause,proto3,enum=ltspb.EndCause,oneof" json:"left_out_cause,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	LeftOutCause *EndCause `protobuf:"varint,3,opt,name=left_out_cause,json=leftOutCause,proto3,enum=ltspb.EndCause,oneof" json:"left_out_cause,omitempty"`
+	// Internal. The present `stream` of the live schedule of the run, or of the run of a shard. Unset if there is no such
+	// schedule.
+	ScheduleStream *StreamSettings `protobuf:"bytes,4,opt,name=schedule_stream,json=scheduleStream,proto3,oneof" json:"schedule_stream,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *GetInstanceResponse) Reset() {
@@ -207,11 +219,18 @@ func (x *GetInstanceResponse) GetLeftOutCause() EndCause {
 	return EndCause_END_CAUSE_UNSPECIFIED
 }
 
+func (x *GetInstanceResponse) GetScheduleStream() *StreamSettings {
+	if x != nil {
+		return x.ScheduleStream
+	}
+	return nil
+}
+
 var File_ltspb_admin_service_proto protoreflect.FileDescriptor
 
 const file_ltspb_admin_service_proto_rawDesc = "" +
 	"\n" +
-	"\x19ltspb/admin_service.proto\x12\x05ltspb\x1a\x14ltspb/instance.proto\"\xaa\x02\n" +
+	"\x19ltspb/admin_service.proto\x12\x05ltspb\x1a\x14ltspb/instance.proto\x1a\x0fltspb/job.proto\"\xfa\x02\n" +
 	"\x12GetInstanceRequest\x12\x1f\n" +
 	"\vinstance_id\x18\x01 \x01(\tR\n" +
 	"instanceId\x12\x17\n" +
@@ -226,12 +245,17 @@ const file_ltspb_admin_service_proto_rawDesc = "" +
 	"\n" +
 	"ended_wait\x18\b \x01(\x05R\tendedWait\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\t \x01(\tR\trequestId\"\xb7\x01\n" +
+	"request_id\x18\t \x01(\tR\trequestId\x125\n" +
+	"\x14with_schedule_stream\x18\n" +
+	" \x01(\bH\x00R\x12withScheduleStream\x88\x01\x01B\x17\n" +
+	"\x15_with_schedule_stream\"\x90\x02\n" +
 	"\x13GetInstanceResponse\x12+\n" +
 	"\binstance\x18\x01 \x01(\v2\x0f.ltspb.InstanceR\binstance\x12$\n" +
 	"\x0eleft_out_parts\x18\x02 \x01(\tR\fleftOutParts\x12:\n" +
-	"\x0eleft_out_cause\x18\x03 \x01(\x0e2\x0f.ltspb.EndCauseH\x00R\fleftOutCause\x88\x01\x01B\x11\n" +
-	"\x0f_left_out_causeB Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
+	"\x0eleft_out_cause\x18\x03 \x01(\x0e2\x0f.ltspb.EndCauseH\x00R\fleftOutCause\x88\x01\x01\x12C\n" +
+	"\x0fschedule_stream\x18\x04 \x01(\v2\x15.ltspb.StreamSettingsH\x01R\x0escheduleStream\x88\x01\x01B\x11\n" +
+	"\x0f_left_out_causeB\x12\n" +
+	"\x10_schedule_streamB Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
 
 var (
 	file_ltspb_admin_service_proto_rawDescOnce sync.Once
@@ -251,15 +275,17 @@ var file_ltspb_admin_service_proto_goTypes = []any{
 	(*GetInstanceResponse)(nil), // 1: ltspb.GetInstanceResponse
 	(*Instance)(nil),            // 2: ltspb.Instance
 	(EndCause)(0),               // 3: ltspb.EndCause
+	(*StreamSettings)(nil),      // 4: ltspb.StreamSettings
 }
 var file_ltspb_admin_service_proto_depIdxs = []int32{
 	2, // 0: ltspb.GetInstanceResponse.instance:type_name -> ltspb.Instance
 	3, // 1: ltspb.GetInstanceResponse.left_out_cause:type_name -> ltspb.EndCause
-	2, // [2:2] is the sub-list for method output_type
-	2, // [2:2] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	4, // 2: ltspb.GetInstanceResponse.schedule_stream:type_name -> ltspb.StreamSettings
+	3, // [3:3] is the sub-list for method output_type
+	3, // [3:3] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_ltspb_admin_service_proto_init() }
@@ -268,6 +294,8 @@ func file_ltspb_admin_service_proto_init() {
 		return
 	}
 	file_ltspb_instance_proto_init()
+	file_ltspb_job_proto_init()
+	file_ltspb_admin_service_proto_msgTypes[0].OneofWrappers = []any{}
 	file_ltspb_admin_service_proto_msgTypes[1].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

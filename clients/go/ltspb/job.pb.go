@@ -2367,7 +2367,8 @@ type Script struct {
 	// Environment variables in addition to those that every script gets. Maximum 64, with names up to 128 bytes and
 	// values up to 8,192 bytes. Lists of jobs hide the values.
 	Environment map[string]string `protobuf:"bytes,4,rep,name=environment,proto3" json:"environment,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// Working folder on the worker, as an absolute path. Default: the home folder of the user.
+	// Working folder on the worker, as an absolute path. Default: the home folder of the user. With archive_url it is a
+	// relative path in the archive, since 0.24.0.
 	Folder string `protobuf:"bytes,5,opt,name=folder,proto3" json:"folder,omitempty"`
 	// User on the worker that runs the program. Default: the user of the worker.
 	User string `protobuf:"bytes,6,opt,name=user,proto3" json:"user,omitempty"`
@@ -2381,8 +2382,11 @@ type Script struct {
 	ArchiveUrl string `protobuf:"bytes,9,opt,name=archive_url,json=archiveUrl,proto3" json:"archive_url,omitempty"`
 	// SHA-256 of that file, as 64 hexadecimal digits. Required with archive_url.
 	ArchiveSha256 string `protobuf:"bytes,10,opt,name=archive_sha256,json=archiveSha256,proto3" json:"archive_sha256,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// Headers of the request for the archive, as in WebCall. They and the path or query of archive_url can refer to secrets.
+	// Since 0.24.0.
+	ArchiveHeaders map[string]string `protobuf:"bytes,11,rep,name=archive_headers,json=archiveHeaders,proto3" json:"archive_headers,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Script) Reset() {
@@ -2483,6 +2487,13 @@ func (x *Script) GetArchiveSha256() string {
 		return x.ArchiveSha256
 	}
 	return ""
+}
+
+func (x *Script) GetArchiveHeaders() map[string]string {
+	if x != nil {
+		return x.ArchiveHeaders
+	}
+	return nil
 }
 
 // An HTTP request that a worker sends. Each attempt has the id of the run in the header Idempotency-Key, and its
@@ -2709,7 +2720,8 @@ type Sharding struct {
 	// Maximum number of shards that have been added and not ended, up to 1,000. Further shards are added as these end, in
 	// the order of their indexes. 0 means no limit. Only workers with the tag lts.can:flow split such a job.
 	MaxParallel int32 `protobuf:"varint,6,opt,name=max_parallel,json=maxParallel,proto3" json:"max_parallel,omitempty"`
-	// Load of each shard, in order, from 1 to 1,000,000. Further shards have the last one. Default 1. Needs an allocation.
+	// Load of each shard, in order, from 1 to 1,000,000. Further shards have the last one. Default 1.
+	// Without an allocation they mean BALANCED, since 0.24.0.
 	// Only workers with the tag lts.can:allocation split a job with loads or with CUSTOM.
 	Loads         []int32 `protobuf:"varint,7,rep,packed,name=loads,proto3" json:"loads,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3712,7 +3724,7 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"from_steps\x18\x01 \x03(\tR\tfromSteps\x12'\n" +
 	"\x0fsucceeded_steps\x18\x02 \x03(\tR\x0esucceededSteps\x12#\n" +
 	"\rskipped_steps\x18\x03 \x03(\tR\fskippedSteps\x12$\n" +
-	"\rresumed_steps\x18\xe8\a \x03(\tR\fresumedSteps\"\x8f\x03\n" +
+	"\rresumed_steps\x18\xe8\a \x03(\tR\fresumedSteps\"\x9e\x04\n" +
 	"\x06Script\x12\x18\n" +
 	"\aprogram\x18\x01 \x01(\tR\aprogram\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x1c\n" +
@@ -3725,8 +3737,12 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"\varchive_url\x18\t \x01(\tR\n" +
 	"archiveUrl\x12%\n" +
 	"\x0earchive_sha256\x18\n" +
-	" \x01(\tR\rarchiveSha256\x1a>\n" +
+	" \x01(\tR\rarchiveSha256\x12J\n" +
+	"\x0farchive_headers\x18\v \x03(\v2!.ltspb.Script.ArchiveHeadersEntryR\x0earchiveHeaders\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1aA\n" +
+	"\x13ArchiveHeadersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xed\x02\n" +
 	"\aWebCall\x12\x10\n" +
@@ -3923,7 +3939,7 @@ func file_ltspb_job_proto_rawDescGZIP() []byte {
 }
 
 var file_ltspb_job_proto_enumTypes = make([]protoimpl.EnumInfo, 14)
-var file_ltspb_job_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_ltspb_job_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_ltspb_job_proto_goTypes = []any{
 	(FailureAction)(0),     // 0: ltspb.FailureAction
 	(EdgeWhen)(0),          // 1: ltspb.EdgeWhen
@@ -3966,9 +3982,10 @@ var file_ltspb_job_proto_goTypes = []any{
 	nil,                    // 38: ltspb.Job.ExtParamsEntry
 	nil,                    // 39: ltspb.Job.InputsEntry
 	nil,                    // 40: ltspb.Script.EnvironmentEntry
-	nil,                    // 41: ltspb.WebCall.HeadersEntry
-	nil,                    // 42: ltspb.GrpcCall.MetadataEntry
-	nil,                    // 43: ltspb.Placement.ResourcesEntry
+	nil,                    // 41: ltspb.Script.ArchiveHeadersEntry
+	nil,                    // 42: ltspb.WebCall.HeadersEntry
+	nil,                    // 43: ltspb.GrpcCall.MetadataEntry
+	nil,                    // 44: ltspb.Placement.ResourcesEntry
 }
 var file_ltspb_job_proto_depIdxs = []int32{
 	38, // 0: ltspb.Job.ext_params:type_name -> ltspb.Job.ExtParamsEntry
@@ -4005,21 +4022,22 @@ var file_ltspb_job_proto_depIdxs = []int32{
 	1,  // 31: ltspb.Edge.when:type_name -> ltspb.EdgeWhen
 	23, // 32: ltspb.Edge.conditions:type_name -> ltspb.Condition
 	40, // 33: ltspb.Script.environment:type_name -> ltspb.Script.EnvironmentEntry
-	41, // 34: ltspb.WebCall.headers:type_name -> ltspb.WebCall.HeadersEntry
-	42, // 35: ltspb.GrpcCall.metadata:type_name -> ltspb.GrpcCall.MetadataEntry
-	2,  // 36: ltspb.Sharding.allocation:type_name -> ltspb.ShardAllocation
-	3,  // 37: ltspb.Placement.order:type_name -> ltspb.NodeOrder
-	43, // 38: ltspb.Placement.resources:type_name -> ltspb.Placement.ResourcesEntry
-	4,  // 39: ltspb.DataPeriod.unit:type_name -> ltspb.PeriodUnit
-	5,  // 40: ltspb.CalendarUse.shift:type_name -> ltspb.CalendarShift
-	10, // 41: ltspb.MisfirePolicy.action:type_name -> ltspb.MisfireAction
-	11, // 42: ltspb.BlockingPolicy.strategy:type_name -> ltspb.BlockingStrategy
-	12, // 43: ltspb.RetryPolicy.law:type_name -> ltspb.RetryLaw
-	44, // [44:44] is the sub-list for method output_type
-	44, // [44:44] is the sub-list for method input_type
-	44, // [44:44] is the sub-list for extension type_name
-	44, // [44:44] is the sub-list for extension extendee
-	0,  // [0:44] is the sub-list for field type_name
+	41, // 34: ltspb.Script.archive_headers:type_name -> ltspb.Script.ArchiveHeadersEntry
+	42, // 35: ltspb.WebCall.headers:type_name -> ltspb.WebCall.HeadersEntry
+	43, // 36: ltspb.GrpcCall.metadata:type_name -> ltspb.GrpcCall.MetadataEntry
+	2,  // 37: ltspb.Sharding.allocation:type_name -> ltspb.ShardAllocation
+	3,  // 38: ltspb.Placement.order:type_name -> ltspb.NodeOrder
+	44, // 39: ltspb.Placement.resources:type_name -> ltspb.Placement.ResourcesEntry
+	4,  // 40: ltspb.DataPeriod.unit:type_name -> ltspb.PeriodUnit
+	5,  // 41: ltspb.CalendarUse.shift:type_name -> ltspb.CalendarShift
+	10, // 42: ltspb.MisfirePolicy.action:type_name -> ltspb.MisfireAction
+	11, // 43: ltspb.BlockingPolicy.strategy:type_name -> ltspb.BlockingStrategy
+	12, // 44: ltspb.RetryPolicy.law:type_name -> ltspb.RetryLaw
+	45, // [45:45] is the sub-list for method output_type
+	45, // [45:45] is the sub-list for method input_type
+	45, // [45:45] is the sub-list for extension type_name
+	45, // [45:45] is the sub-list for extension extendee
+	0,  // [0:45] is the sub-list for field type_name
 }
 
 func init() { file_ltspb_job_proto_init() }
@@ -4040,7 +4058,7 @@ func file_ltspb_job_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ltspb_job_proto_rawDesc), len(file_ltspb_job_proto_rawDesc)),
 			NumEnums:      14,
-			NumMessages:   30,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,6 +1,6 @@
 // System parts: go.
 import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { packageRoot } from '../../../shared/package-root.js';
 import { version } from '../../../shared/version.js';
@@ -8,6 +8,7 @@ import { Suite } from '../../kinds/suite.js';
 import { eventually } from '../../kit/eventually.js';
 import { go, goFolder } from '../../kit/go.js';
 import { lastingPort } from '../../kit/ports.js';
+import { systemPart } from '../../kit/system-parts.js';
 import { describeConformance } from '../conformance/suite.js';
 import { Program } from '../programs.js';
 
@@ -35,6 +36,15 @@ it('the Go module passes go vet and gofmt, marks its stubs, and has the version 
     expect(read(`ltspb/${name}`)).toMatch(/^\/\/ Code generated .* DO NOT EDIT\.$/m);
   expect(read('doc.go')).toContain(`Version = "${version}"`);
   expect(read('LICENSE')).toBe(read('../../LICENSE'));
+}, 900_000);
+
+it('the stubs of the Go module are those of the contract; after a change: npm run proto:go', async () => {
+  const fresh = join(suite.folder, 'ltspb');
+  const path = `${dirname(systemPart('go'))}${delimiter}${process.env['PATH']}`;
+  await new Program(process.execPath, [join(packageRoot, 'deploy/go-stubs.mjs'), fresh], { PATH: path }).result();
+  const filesOf = (folder: string): string[][] =>
+    readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'utf8')]);
+  expect(filesOf(join(goFolder, 'ltspb'))).toEqual(filesOf(fresh));
 }, 900_000);
 
 it('the Go module passes its own tests under the race detector', async () => {
