@@ -113,6 +113,7 @@ it('has typed jobs, mappers, hooks, traces, batches, namespaces and a context fo
     'apply [a DEFINITION_OUTCOME_CREATED]',
     'apply [a DEFINITION_OUTCOME_DELETED, b DEFINITION_OUTCOME_CREATED]',
     'unit [a{p=1}Optional[7]]',
+    'unit-equal [true, false]',
     'unit-stop CancellationException',
   ]);
   const words = ['schedule', 'list', '--group', 'test:typed', '-o', 'json', '--target', server.addresses.grpc];

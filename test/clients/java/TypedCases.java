@@ -32,6 +32,7 @@ public class TypedCases extends ClientCases {
       test.context().save(7);
       test.context().log(test.context().json(String.class) + test.context().params() + test.context().checkpoint(Integer.class));
       print("unit", test::logs);
+      print("unit-equal", () -> List.of(ACT.job("a").equals(ACT.job("a")), ACT.job("a").equals(ACT.job("b"))));
       test.stop();
       print("unit-stop", test.context()::stopped);
     }

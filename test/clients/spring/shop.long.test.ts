@@ -107,8 +107,10 @@ it.each([
   expect([await ask(old, 'count 0'), await ask(old, 'health 0')]).toEqual(['1', 'UP {}']);
   await ask(old, 'abort 99');
   expect([await ask(old, 'refused 0'), await ask(old, 'nested 0')]).toEqual(['true', 'true']);
-  expect(old.output).toContain('a job of submitAfterCommit may be lost');
+  expect(old.output).toContain('a job of submitAfterCommit may be lost: NewJob[group=no group, type=t]');
   expect((await server.client.list({ node_group: 'nested' })).instances).toMatchObject([{ job: { type: 'kept' } }]);
+  await ask(old, 'listen 0');
+  expect((await server.client.list({ node_group: 'listener' })).instances).toMatchObject([{ job: { type: 'mail' } }]);
 
   // While the test has the lock, runners wait in JDBC, which ignores interrupts.
   await sql.query(`create function hold() returns trigger language plpgsql as

@@ -79,7 +79,7 @@ class App:
     def receive(self, group: str, handler: Callable[[Json], object], stop: threading.Event | None = None) -> None:
         """Handles the results of jobs with `result_to=group` until `stop`, or on the main thread SIGTERM or SIGINT.
 
-        A result is acknowledged after its handler has returned. Two receivers of a group may get the same results.
+        A result is acknowledged after its handler has returned. The receivers of a group share its results.
         """
         Receiver(self.client, group, handler, stop or threading.Event(), None).run()
 

@@ -17,6 +17,8 @@ import org.springframework.context.annotation.*;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.stereotype.Component;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.event.TransactionalEventListener;
 import org.springframework.transaction.support.TransactionTemplate;
 import reactor.core.publisher.Mono;
 
@@ -28,6 +30,28 @@ public class Shop {
   static class Reactive {
     @LtsRunner Mono<String> run() {
       return Mono.empty();
+    }
+  }
+
+  record Placed() {}
+
+  @Component
+  record Listener(Mails mails) {
+    @TransactionalEventListener void onCommit(Placed event) {
+      mails.send();
+    }
+  }
+
+  @Component
+  static class Mails {
+    private final LtsJobs jobs;
+
+    Mails(LtsJobs jobs) {
+      this.jobs = jobs;
+    }
+
+    @Transactional public void send() {
+      jobs.submitAfterCommit(NewJob.of("listener", "mail"));
     }
   }
 
@@ -51,6 +75,10 @@ public class Shop {
         yield indicator.getClass().getInterfaces()[0].getMethod("health").invoke(indicator);
       }
       case "refused" -> transaction.execute(status -> jobs.submitAfterCommit(NewJob.of("no group", "t"))).isCompletedExceptionally();
+      case "listen" -> transaction.execute(status -> {
+        context.publishEvent(new Placed());
+        return true;
+      });
       case "nested" -> {
         var nested = new TransactionTemplate(new JdbcTransactionManager(context.getBean(DataSource.class)));
         nested.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Consumer;
 import lts.proto.CronDialect;
@@ -128,6 +129,24 @@ public final class NewJob {
     var fields = job.toBuilder();
     change.accept(fields);
     return new NewJob(fields.build(), delay, fields.getPayload() == job.getPayload() ? value : null);
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof NewJob that && job.equals(that.job) && Objects.equals(delay, that.delay) && Objects.equals(value, that.value);
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(job, delay, value);
+  }
+
+  /** Names the job without its payload, which may be confidential. */
+  @Override
+  public String toString() {
+    var task = job.getTaskId().isEmpty() ? "" : ", taskId=" + job.getTaskId();
+    var request = job.getRequestId().isEmpty() ? "" : ", requestId=" + job.getRequestId();
+    return "NewJob[group=" + job.getNodeGroup() + ", type=" + job.getType() + task + request + "]";
   }
 
   Job fields() {

@@ -39,7 +39,7 @@ public class LtsJobs {
   public CompletableFuture<SubmitResult> submitAfterCommit(NewJob job) {
     if (!TransactionSynchronizationManager.isSynchronizationActive() || !TransactionSynchronizationManager.isActualTransactionActive())
       return CompletableFuture.completedFuture(submit(job));
-    var deferred = new DeferredSubmit(client.prepare(job));
+    var deferred = new DeferredSubmit(job, client.prepare(job));
     TransactionSynchronizationManager.registerSynchronization(deferred);
     return deferred.result;
   }
@@ -47,9 +47,12 @@ public class LtsJobs {
   private static final class DeferredSubmit implements TransactionSynchronization {
     final CompletableFuture<SubmitResult> result = new CompletableFuture<>();
     private final Set<Object> laterSavepoints = new HashSet<>();
+    private final NewJob job;
     private final Supplier<SubmitResult> submit;
+    private boolean hasCommitted;
 
-    DeferredSubmit(Supplier<SubmitResult> submit) {
+    DeferredSubmit(NewJob job, Supplier<SubmitResult> submit) {
+      this.job = job;
       this.submit = submit;
     }
 
@@ -63,16 +66,22 @@ public class LtsJobs {
       if (!laterSavepoints.contains(savepoint)) result.cancel(false);
     }
 
+    /** A method that an after-commit listener calls joins the ended transaction. Spring calls this, and then reports an unknown status. */
+    @Override
+    public void afterCommit() {
+      hasCommitted = true;
+    }
+
     @Override
     public void afterCompletion(int status) {
       if (status == STATUS_ROLLED_BACK) result.cancel(false);
       if (result.isCancelled()) return;
       try {
-        Assert.state(status == STATUS_COMMITTED, "it is unknown whether the transaction has committed");
+        Assert.state(hasCommitted || status == STATUS_COMMITTED, "it is unknown whether the transaction has committed");
         // The transaction has committed, so the cancellation of a gRPC call that it serves must not cancel the submit.
         Context.current().fork().run(() -> result.complete(submitUninterrupted()));
       } catch (RuntimeException error) {
-        LOG.error("a job of submitAfterCommit may be lost", error);
+        LOG.error("a job of submitAfterCommit may be lost: {}", job, error);
         result.completeExceptionally(error);
       }
     }
