@@ -24,9 +24,19 @@ const all = [...new Set(examples.map(({ page }) => page))].filter(
 const firstPages = [
   'README.md',
   'docs/guides/getting-started.md',
+  'docs/guides/processes.md',
+  'docs/guides/retries.md',
+  'docs/guides/delays.md',
+  'docs/guides/unique-jobs.md',
+  'docs/guides/timeouts.md',
+  'docs/guides/limits.md',
+  'docs/guides/schedules.md',
+  'docs/guides/parts.md',
+  'docs/guides/results.md',
+  'docs/guides/shutdown.md',
+  'docs/guides/testing.md',
   'docs/guides/jobs.md',
   'docs/guides/reruns.md',
-  'docs/guides/schedules.md',
   'docs/guides/schedules-in-code.md',
 ];
 const pages = sized(firstPages, all);
