@@ -35,7 +35,7 @@ export interface TaskTrackerOptions {
   archiveCacheBytes?: number;
   /** Stops a script that uses more than the resource `memory` that it has booked. Only on Linux. Default false. */
   enforceMemory?: boolean;
-  /** Path of a YAML file that gives targets of calls their own authority, client certificate or proxy: see docs/guides/calls.md. */
+  /** Path of a YAML file that gives targets of calls their own authority, client certificate or proxy: see docs/reference/calls.md. */
   connections?: string;
   /** Path of a YAML file with the secrets to which scripts and calls may refer: see docs/guides/secrets.md. */
   secrets?: string;

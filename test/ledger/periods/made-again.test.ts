@@ -234,7 +234,7 @@ describe('a schedule that is made again', () => {
   it('warns of the open period when it becomes a follower', async () => {
     await office.until('02-01');
     const { warnings } = await office.update({ cron_expression: '@never' });
-    expect(warnings).toEqual([expect.stringMatching(/only leaders.*2091-02-01/)]);
+    expect(warnings).toEqual([expect.stringMatching(/only upstream schedules.*2091-02-01/)]);
   });
 
   it('names the time that a replacement leaves out', async () => {
@@ -253,7 +253,7 @@ describe('a schedule that is made again', () => {
 });
 
 describe('a monthly follower of a weekly leader', () => {
-  const openJanuary = /unless a leader starts it again for the period of 2091-01/;
+  const openJanuary = /unless an upstream schedule starts it again for the period of 2091-01/;
   const leader = { task_id: 'load', cron_expression: '0 9 * * THU', followers: ['bill'] };
   beforeEach(async () => {
     await office.until('02-01');

@@ -30,7 +30,7 @@ export function editWarnings(
   if (isFollower) {
     if (before.slots?.kind !== kindOf(rule)) return [otherBounds];
     const owed = before.next(now)?.slots.filter((slot) => firstTimeFor(rule, slot) <= now) ?? [];
-    return owed.length === 0 ? [] : [`only leaders start it now; ${triggerAdvice(rule, owed)}`];
+    return owed.length === 0 ? [] : [`only upstream schedules start it now; ${triggerAdvice(rule, owed)}`];
   }
   if (ledger === undefined || !after.isOncePerPeriod) return ['the new times can give a period several runs'];
   const warnings: string[] = [];
@@ -63,5 +63,5 @@ export function triggerAdvice(rule: PeriodRule, slots: readonly number[]): strin
   const names = times.map((time) => nameOfPeriod(rule, time)).join(', ');
   const more =
     slots.length > times.length ? `; at least ${slots.length - times.length} later periods are open too` : '';
-  return `unless a leader starts it again for the period of ${names}, run "lts schedule trigger" with --at ${times.map(formatInstant).join(', then ')}${more}`;
+  return `unless an upstream schedule starts it again for the period of ${names}, run "lts schedule trigger" with --at ${times.map(formatInstant).join(', then ')}${more}`;
 }
