@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"reflect"
 	"sync"
 	"time"
 
@@ -98,6 +99,9 @@ func (a *Attempt) Save(value any) error {
 
 // Checkpoint reads the last saved value of the run into a pointer. Without one, it changes nothing.
 func (a *Attempt) Checkpoint(into any) error {
+	if target := reflect.ValueOf(into); target.Kind() != reflect.Pointer || target.IsNil() {
+		return &json.InvalidUnmarshalError{Type: reflect.TypeOf(into)}
+	}
 	a.mutex.Lock()
 	text := a.checkpoint
 	a.mutex.Unlock()

@@ -3,6 +3,7 @@ package lts
 import (
 	"time"
 
+	"google.golang.org/protobuf/proto"
 	"light-task-scheduler/lts/ltspb"
 )
 
@@ -12,9 +13,14 @@ type Option func(*ltspb.Job)
 // Retries allows so many further attempts after an error. The default is none.
 func Retries(count int) Option { return func(j *ltspb.Job) { j.MaxRetryTimes = int32(count) } }
 
-// RetryDelay sets the pause before each retry. The default is 30 s.
+// RetryDelay sets the pause before each retry, or the first one of a backoff. The default is 30 s.
 func RetryDelay(delay time.Duration) Option {
-	return func(j *ltspb.Job) { j.RetryPolicy = &ltspb.RetryPolicy{Delay: milliseconds(max(delay, 1))} }
+	return func(j *ltspb.Job) {
+		policy := &ltspb.RetryPolicy{}
+		proto.Merge(policy, j.RetryPolicy)
+		policy.Delay = milliseconds(max(delay, 1))
+		j.RetryPolicy = policy
+	}
 }
 
 // Timeout limits each attempt. It is the deadline of the handler's context.

@@ -107,6 +107,12 @@ func TestSubmit(t *testing.T) {
 	}
 }
 
+func TestRetryDelayKeepsTheBackoff(t *testing.T) {
+	job := &ltspb.Job{RetryPolicy: &ltspb.RetryPolicy{Law: ltspb.RetryLaw_RETRY_LAW_EXPONENTIAL}}
+	lts.RetryDelay(time.Second)(job)
+	equal(t, []any{job.RetryPolicy.Law, job.RetryPolicy.Delay}, "[RETRY_LAW_EXPONENTIAL 1000]")
+}
+
 func TestRefusals(t *testing.T) {
 	t.Parallel()
 	_, err := lts.NewClient("http://"+os.Getenv("GATEWAY"), lts.ClientOptions{})
@@ -267,6 +273,7 @@ func TestNewTestJob(t *testing.T) {
 	job, saved := lts.NewTestJob([]int{7}), 0
 	equal(t, errors.Join(echo(ctx, job), job.Save(3), job.Checkpoint(&saved)), "<nil>")
 	equal(t, []any{job.Result(), saved, job.Number, job.Shard.Count}, "[[7] 3 1 1]")
+	contains(t, job.Checkpoint(saved), "non-pointer")
 }
 
 func TestStubsLeaveTheContractsNamesFree(t *testing.T) {

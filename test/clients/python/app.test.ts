@@ -95,6 +95,7 @@ for call in (lambda: copy.submit([Line('x', now)]), lambda: copy.submit(), lambd
     const run = await suite.run('right', { ...work, payload });
     expect(run.message).toBe('[{"total":"12345678901234567890.10","at":"2026-03-01T08:00:00.120000Z"}]');
     expect(await suite.lts('job', 'logs', run.instance_id)).toContain('copies 1 lines');
+    expect((await suite.run('empty', { ...work, payload: '{"lines":null}' })).message).toBe('[]');
     const wrong = await suite.run('wrong', { ...work, payload: '{"lines":7}' });
     expect([stateOf(wrong), wrong.attempt, wrong.message]).toEqual(['FAILED', 1, ...having('lines is 7')]);
   });
@@ -119,7 +120,8 @@ print(fails(current_job))`;
 shards = []
 shard = app.job('shard', shards=3)(lambda: shards.append(current_job().shard.index))
 parent = app.job('parent', fields=dict(trace_parent='${trace}'))(lambda: later.submit().instance_id)
-later = pid.using(task_id='t', delay='1h', priority=3, retries=2, retry_delay='5s', timeout='1m', limit_key='k')
+later = pid.using(task_id='t', delay='1h', priority=3, retries=2, timeout='1m', limit_key='k')
+later = later.using(fields=dict(retry_policy=dict(law='EXPONENTIAL'))).using(retry_delay='5s')
 threading.Thread(target=app.worker(shards=True).run, daemon=True).start()
 first, second = parent.submit().result(), later.submit()
 print(second.is_duplicate, second.instance_id == first, fails(lambda: double.using(task_id='t').submit(1)))
@@ -129,7 +131,7 @@ print(sorted(shards))`;
     expect((await suite.client.get({ task_id: 't', node_group: 'options' })).job).toMatchObject({
       priority: 3,
       max_retry_times: 2,
-      retry_policy: { delay: 5_000 },
+      retry_policy: { law: 'RETRY_LAW_EXPONENTIAL', delay: 5_000 },
       execution_timeout: 60_000,
       limit_key: 'k',
       trace_parent: trace,
@@ -245,6 +247,28 @@ asyncio.run(main())`;
       '7 True True',
       expect.stringMatching(/^{} .*CANCEL_OUTCOME_CANCELLED/),
     ]);
+  });
+
+  it('starts a whole application in a unit test, and sends nothing', async () => {
+    const code = `
+import inspect
+client = app.client
+@app.job('async')
+async def twice(n: int) -> int: return 2 * n
+twice.using(every='1h').schedule(1)
+async def main():
+    await app.aapply('unit', 1)
+    async with app.worker():
+        receiver = asyncio.create_task(app.areceive('unit', print))
+        await twice.asubmit(await twice(2))
+        await client.asubmit(node_group='unit', type='direct')
+        client.submit_many([dict(node_group='unit', type='many')])
+        receiver.cancel()
+        await asyncio.wait([receiver])
+with app.testing() as submitted: asyncio.run(main())
+print(*(job['type'] for job in submitted), submitted[0]['payload'], inspect.iscoroutinefunction(twice.__call__))
+print(client.call('AdminService/ListInstances', dict(node_group='unit')), client.call('ScheduleService/ListSchedules', dict(node_group='unit')))`;
+    expect(await lines('unit', code)).toEqual(["async direct many {'n': 4} True", '{} {}']);
   });
 
   it('learns of a refused worker', async () => {

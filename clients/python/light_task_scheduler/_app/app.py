@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import inspect
 import threading
 from collections.abc import Coroutine, Iterator
 from typing import TYPE_CHECKING, Any, Callable, Protocol, overload
@@ -15,7 +16,7 @@ from .._values import Json
 from .._worker import Worker
 from .context import job_scope
 from .feedback import Receiver
-from .job import Arguments, Job, Result
+from .job import Arguments, AsyncJob, Job, Result
 from .options import JobOptions, fields_of
 from .recording import RecordingClient
 from .schedules import apply_schedules
@@ -53,7 +54,7 @@ class App:
             raise TypeError('declare a schedule after its job, as in job.using(cron="0 3 * * *").schedule()')
 
         def register(function: Any) -> Any:
-            job: Any = Job(self, function, fields)
+            job: Any = (AsyncJob if inspect.iscoroutinefunction(function) else Job)(self, function, fields)
             self._runners[job_type] = job._perform
             return job
 
@@ -96,10 +97,6 @@ class App:
     @contextlib.contextmanager
     def testing(self, *, attempt: int = 1, checkpoint: object = None) -> Iterator[list[Json]]:
         """Records submitted jobs instead of sending them, and gives direct calls a `current_job()`."""
-        real, recorder = self.client, RecordingClient()
-        self.client = recorder
-        try:
-            with job_scope(recorder.new_task(self.group, attempt, checkpoint)):
-                yield recorder.jobs
-        finally:
-            self.client = real
+        recorder = RecordingClient()
+        with recorder.replacing(self.client), job_scope(recorder.new_task(self.group, attempt, checkpoint)):
+            yield recorder.jobs

@@ -11,7 +11,7 @@ import sys
 import types
 import typing
 import uuid
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from datetime import date, datetime, time as time_of_day, timedelta
 from decimal import Decimal
 from enum import Enum
@@ -49,13 +49,40 @@ def write_typed(value: Any, path: str) -> Any:
     if isinstance(value, timedelta):
         return f"{'-' * (value.days < 0)}PT{abs(value).total_seconds():f}".rstrip("0").rstrip(".") + "S"
     if hasattr(type(value), "model_dump"):
-        value = value.model_dump(mode="json", by_alias=True, round_trip=True)
+        options = dict(mode="json", by_alias=True, round_trip=True)
+        value = _without_unset_nulls(value.model_dump(**options), value.model_dump(**options, exclude_unset=True))
     try:
         return convert(value, path, write_typed, lambda key, at: plain_key(write_typed(key, at), at))
     except TypeError as error:
         if isinstance(error, UnfinishedWork) or not hasattr(type(value), "__get_pydantic_core_schema__"):
             raise
         return sys.modules["pydantic"].TypeAdapter(type(value)).dump_python(value, mode="json")
+
+
+def _without_unset_nulls(whole: Any, given: Any) -> Any:
+    """Keeps unset fields of a model unset, for partial updates. Other defaults are written: they may be generated."""
+    if isinstance(whole, list) and isinstance(given, list) and len(whole) == len(given):
+        return [_without_unset_nulls(*pair) for pair in zip(whole, given)]
+    if isinstance(whole, dict) and isinstance(given, dict):
+        kept = [key for key in whole if key in given or whole[key] is not None]
+        return {key: _without_unset_nulls(whole[key], given.get(key)) for key in kept}
+    return whole
+
+
+def changed_models(sent: Any, read: Any, path: str, in_model: bool = False) -> Iterator[str]:
+    """Yields the paths at which models of Pydantic differ after they were written and read."""
+    if hasattr(type(read), "model_fields") and hasattr(type(sent), "model_fields"):
+        if type(sent) is not type(read):
+            yield f"{path} as {type(read).__name__}"
+        else:
+            for name in type(read).model_fields:
+                yield from changed_models(getattr(sent, name, None), getattr(read, name, None), f"{path}.{name}", True)
+    elif isinstance(sent, (list, tuple, dict)) and type(sent) is type(read) and len(sent) == len(read):
+        pairs = zip(sent.values(), read.values()) if isinstance(sent, dict) else zip(sent, read)
+        for pair in pairs:
+            yield from changed_models(*pair, f"{path}[]", in_model)
+    elif in_model and (sent == read) is False:
+        yield f"{path} with another value"
 
 
 def read_typed(hint: Any, value: Any, path: str) -> Any:
@@ -67,6 +94,9 @@ def read_typed(hint: Any, value: Any, path: str) -> Any:
         return read_typed(hint.__supertype__, value, path)
     if kind in (typing.Union, getattr(types, "UnionType", typing.Union)):
         return _read_union(args, value, path)
+    if value is None and kind in (list, Sequence, dict, Mapping):
+        # Go writes an empty slice or map as null.
+        return {} if kind in (dict, Mapping) else []
     if kind is typing.Literal:
         for each in args:
             if write_typed(each, path) == value:

@@ -82,7 +82,7 @@ class Job(Generic[Arguments, Returned, Result]):
     def using(self, **options: Unpack[JobOptions]) -> Job[Arguments, Returned, Result]:
         """Returns a copy with further options."""
         job = copy.copy(self)
-        job._fields = {**self._fields, **fields_of(options)}
+        job._fields = fields_of(options, self._fields)
         return job
 
     def submit(self, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> Run[Result]:
@@ -116,6 +116,13 @@ class Job(Generic[Arguments, Returned, Result]):
         except (TypeError, ValueError) as error:
             raise DoNotRetry(f"the payload does not fit {self._fields['type']}: {error}") from error
         return self._signature.write_result(call_job(task, self._function, (), arguments))
+
+
+class AsyncJob(Job[Any, Any, Any]):
+    """The job of an async function. Frameworks await a callable only if its `__call__` is a coroutine function."""
+
+    async def __call__(self, /, *args: Any, **kwargs: Any) -> Any:
+        return await self._function(*args, **kwargs)
 
 
 def call_job(task: Task, function: Callable[..., object], args: Any, kwargs: Json) -> object:

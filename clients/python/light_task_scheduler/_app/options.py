@@ -35,8 +35,8 @@ _FIELD_NAMES = dict(
 )  # fmt: skip
 
 
-def fields_of(options: Mapping[str, Any]) -> Json:
-    fields: Json = {}
+def fields_of(options: Mapping[str, Any], defaults: Mapping[str, Any] | None = None) -> Json:
+    fields: Json = dict(defaults or {})
     for name, value in options.items():
         if name not in JobOptions.__annotations__:
             raise TypeError(f"{name} is no option; use fields= or one of {', '.join(JobOptions.__annotations__)}")
@@ -48,5 +48,8 @@ def fields_of(options: Mapping[str, Any]) -> Json:
             "result_to": {"need_feedback": True, "submit_node_group": value},
             "fields": value,
         }
-        fields.update(compound.get(name, {_FIELD_NAMES.get(name, name): value}))
+        for field, given in compound.get(name, {_FIELD_NAMES.get(name, name): value}).items():
+            # retry_delay and shards set one member of a field, and `fields` the others.
+            is_shared = field in ("retry_policy", "sharding") and isinstance(given, Mapping)
+            fields[field] = {**(fields.get(field) or {}), **given} if is_shared else given
     return fields

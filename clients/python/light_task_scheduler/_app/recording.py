@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import time
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from .._client import Client
@@ -11,9 +13,17 @@ from .._jobs import new_id, new_job
 from .._task import Task
 from .._values import Json
 
+_IDLE_METHODS = (
+    "JobService/SaveCheckpoint",
+    "ScheduleService/ListAppliedGroups",
+    "ScheduleService/ApplyDefinitions",
+    "TaskService/ExchangeTasks",
+    "FeedbackService/TakeFeedback",
+)
+
 
 class RecordingClient(Client):
-    """Accepts jobs and checkpoints without a server."""
+    """Accepts jobs, checkpoints and schedules without a server. Workers and receivers get nothing from it."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -27,10 +37,25 @@ class RecordingClient(Client):
         self.jobs.append(job)
         return reply
 
+    def submit_many(self, jobs: Iterable[Mapping[str, Any]], *, timeout: float | None = None) -> list[Json]:
+        return [self.submit(**job) for job in jobs]
+
     def call(self, method: str, request: Json, *, retry_for: float | None = None, timeout: float | None = None) -> Json:
-        if method != "JobService/SaveCheckpoint":
+        if method not in _IDLE_METHODS:
             raise RuntimeError(f"app.testing() only records jobs, and has no server for {method}")
+        if "poll" in request:
+            time.sleep(0.05)
         return {}
+
+    @contextlib.contextmanager
+    def replacing(self, client: Client) -> Iterator[None]:
+        """Takes over the calls of the client object itself, since the application may use it directly too."""
+        former = client.__dict__
+        client.__dict__ = {**former, "submit": self.submit, "submit_many": self.submit_many, "call": self.call}
+        try:
+            yield
+        finally:
+            client.__dict__ = former
 
     def new_task(self, group: str, attempt: int, checkpoint: object) -> Task:
         task: Json = dict(instance_id=new_id(), attempt=attempt, fencing_token=attempt, job={"node_group": group})

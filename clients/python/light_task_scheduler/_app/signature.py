@@ -11,7 +11,7 @@ from functools import cached_property
 from typing import Any, Callable
 
 from .._values import Json, encode
-from .codec import parse_exactly, read_typed, write_typed
+from .codec import changed_models, parse_exactly, read_typed, write_typed
 
 
 class JobSignature:
@@ -28,9 +28,11 @@ class JobSignature:
         """Returns the payload, once it has been read as the worker will read it."""
         given = self._signature.bind(*args, **kwargs).arguments
         payload = encode({name: write_typed(value, name) for name, value in given.items()})
-        self.read_arguments(payload)
+        read = self.read_arguments(payload)
         if b'"**********"' in payload:
             warnings.warn("a secret of Pydantic reaches the job as asterisks; let the job look it up", stacklevel=4)
+        elif change := next((each for name in given for each in changed_models(given[name], read[name], name)), ""):
+            warnings.warn(f"the job gets {change}, because its model reads its own JSON differently", stacklevel=4)
         return payload
 
     def read_arguments(self, payload: bytes) -> Json:
