@@ -53,6 +53,15 @@ function keepBraces(markdown) {
   markdown.render = (source, env) => render(source, env).replaceAll('{{', '{<!---->{');
 }
 
+/**
+ * The pages lie outside this package, where Vite finds no Vue. Node.js does, when it renders them from here.
+ * @type {import('vitepress').Plugin}
+ */
+const siteVue = {
+  name: 'site-vue',
+  resolveId: (id, _importer, { ssr }) => (ssr && /^vue(\/|$)/.test(id) ? { id, external: true } : null),
+};
+
 export default defineConfig({
   title: 'LTS over gRPC',
   description: 'A distributed job scheduler',
@@ -70,8 +79,7 @@ export default defineConfig({
     sidebar: sidebar(),
     search: { provider: 'local' },
   },
-  // The pages lie outside this package, from where Vue cannot be resolved.
-  vite: { resolve: { alias: { 'vue/server-renderer': join(site, 'node_modules/vue/server-renderer/index.mjs') } } },
+  vite: { plugins: [siteVue], build: { chunkSizeWarningLimit: 2_000 } },
   // VitePress only logs an error of a page, and writes that page without its content.
   transformHtml(html, _file, { page }) {
     if (page !== '404.md' && !html.includes('<h1')) throw new Error(`${page} has not been rendered`);
