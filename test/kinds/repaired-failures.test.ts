@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { DoNotRetry, type Runner } from '../../services/task-tracker/index.js';
 import { eventually } from '../kit/eventually.js';
+import { lts as runCommand } from '../kit/lts.js';
 import { Suite } from './suite.js';
 
 const suite = new Suite();
@@ -58,4 +59,16 @@ it("a workflow shows its step's error, and the logs of nested steps and of those
   const { instances } = await suite.client.list({ node_group: 'shop', parent: again.instance_id });
   for (const { instance_id, job } of instances)
     expect(/^kept /m.test(await lts(`job get ${instance_id}`))).toBe(job?.task_id === 'pack');
+});
+
+it('the log of a run names those of its failed shards', async () => {
+  const { instance_id } = await suite.run('cut', {
+    node_group: 'mail',
+    payload: 'disk is full',
+    sharding: { count: 2 },
+  });
+  const { err } = await runCommand(['job', 'logs', instance_id, '--target', suite.address]);
+  const commands = err.match(/job logs \S+/g) ?? [];
+  expect(commands).toHaveLength(2);
+  for (const line of commands) await eventually(async () => (await lts(line)).includes('working on disk is full'));
 });

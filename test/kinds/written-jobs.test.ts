@@ -68,11 +68,13 @@ it('shows an archive, and keeps its hidden header only for the same server', asy
   });
   expect(await shown('packed')).toMatch(/archive\W+http:.*v1.tgz, SHA-256 a{64}/);
   expect((await suite.client.schedules.get(name)).job?.script?.archive_headers).toEqual({ Token: '(hidden)' });
-  const line = `schedule update --group g --task-id packed --program sh --archive-hash ${'b'.repeat(64)} --archive`;
+  const line = `schedule update --group g --task-id packed --archive-hash ${'b'.repeat(64)} --archive`;
   const move = (url: string): Promise<Ended> => lts([...line.split(' '), url, '--target', suite.address]);
   expect((await move('http://127.0.0.1:1/v2.tgz')).code).toBe(0);
   expect((await move('http://127.0.0.1:2/v3.tgz')).err).toContain('the address changes');
   expect(await shown('packed')).toContain('v2.tgz');
+  await suite.lts(...'schedule update --group g --task-id packed --clear archive'.split(' '));
+  expect((await suite.client.schedules.get(name)).job?.script).toMatchObject({ program: 'sh', archive_url: '' });
   const needsUpdate = (more: object): boolean =>
     demandedCapabilities({ script: { ...script, ...more } }).includes('lts.can:archive-options');
   expect([{}, { folder: 'app' }, { archive_headers: { A: 'b' } }].map(needsUpdate)).toEqual([false, true, true]);

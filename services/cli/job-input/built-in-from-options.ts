@@ -16,7 +16,7 @@ type BuiltInOptions = ValuesOf<typeof builtInOptions>;
 type Option = keyof BuiltInOptions;
 
 /** Options of each kind of built-in job. */
-const scriptOptions: readonly Option[] = [
+export const scriptOptions: readonly Option[] = [
   'program',
   'script',
   'arg',

@@ -110,6 +110,7 @@ describe('an entry of a crontab', () => {
   it.each([
     ['0 0 3 * * * /opt/job', 'five time fields, so the command begins with *'],
     ['0 0 3 ? * MON-FRI /opt/job', 'begins with MON-FRI'],
+    ['0 3 * * * postgres /usr/bin/vacuumdb -a', 'begins with postgres; if that is the user'],
     ['0 3 * * * www-data /opt/job', 'begins with www-data; if that is the user'],
     ['0 3 * * * deploy cd /srv && make', 'import with --system'],
     ['0 3 * * * tar cf /b/$(date +%F).tar /a', 'the command ends at %'],

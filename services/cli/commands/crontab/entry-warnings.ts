@@ -5,7 +5,7 @@ import { type CronEntry, hasNoBreakSpace } from './read-crontab.js';
 const timeField = /^(?:[\d*?,/#L-]|sun|mon|tue|wed|thu|fri|sat)+$/i;
 /** A usual system account, or a word before `cd`. The programs of this host say nothing about those of the agent. */
 const userColumn =
-  /^(?:(?:www-data|nobody|daemon|apache|ubuntu|ec2-user)\s|(?!(?:if|while|until|time|command|builtin|eval)\s)[a-z_][\w-]*\s+cd\s)/;
+  /^(?:(?:www-data|nobody|daemon|apache|ubuntu|ec2-user)\s|(?:postgres|mysql|deploy)\s+\/|(?!(?:if|while|until|time|command|builtin|eval)\s)[a-z_][\w-]*\s+cd\s)/;
 
 /** Returns warnings for an entry that probably does not do what its author expects. */
 export function warningsOf({ command, text, user, variables, schedule }: CronEntry): string[] {

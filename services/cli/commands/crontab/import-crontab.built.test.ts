@@ -69,7 +69,8 @@ describe('lts import crontab', () => {
     const [id = ''] = (await imported(backup, 'overlap')).ids;
     const relies = async (): Promise<boolean> => (await scheduleOf(id, 'overlap')).job?.rely_on_prev_cycle ?? true;
     expect(await relies()).toBe(false);
-    await run('schedule', 'update', '--task-id', id, '--group', 'overlap', '--clear', 'rely');
+    expect((await scheduleOf(id, 'overlap')).job?.blocking_policy).toMatchObject({ limit: 5 });
+    await run('schedule', 'update', '--task-id', id, '--group', 'overlap', '--clear', 'rely,blocking');
     expect([(await imported(backup, 'overlap')).changes, await relies()]).toEqual([['UNCHANGED'], true]);
     expect([(await imported(backup.replace('3', '4'), 'overlap')).changes, await relies()]).toEqual([
       ['CHANGED'],

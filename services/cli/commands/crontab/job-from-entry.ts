@@ -38,6 +38,9 @@ export const crontabFields: readonly string[] = [
   'script.user',
 ];
 
+/** Maximum overlapping runs of an entry. Without it, all times of an agent's outage would run at its return. */
+const maxLiveRuns = 5;
+
 /**
  * Builds the schedule that runs an entry in its shell, with its environment. Throws INVALID_ARGUMENT and CRON_INVALID.
  */
@@ -62,7 +65,7 @@ export function jobFromEntry(entry: CronEntry, place: ImportSettings): Job {
     cron_expression: schedule,
     cron_dialect: 'UNIX',
     time_zone: zone,
-    ...(!isReboot(schedule) && { rely_on_prev_cycle: false }),
+    ...(!isReboot(schedule) && { rely_on_prev_cycle: false, blocking_policy: { limit: maxLiveRuns } }),
     ...(place.node === undefined ? {} : { placement: { nodes: [place.node], only_nodes: true } }),
   });
 }

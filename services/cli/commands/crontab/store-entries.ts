@@ -7,7 +7,7 @@ import { crontabFields } from './job-from-entry.js';
 
 /** Returns the schedule's job with the crontab-controlled fields taken from `job`. */
 export function withCrontabFields({ job: stored }: Schedule__Output, job: Job): Job {
-  const { placement: _placement, rely_on_prev_cycle: _overlap, ...own } = job;
+  const { placement: _placement, rely_on_prev_cycle: _overlap, blocking_policy: _limit, ...own } = job;
   const { environment = {}, plain_variables: plain = [] } = job.script ?? {};
   const names = new Set([...(stored?.script?.plain_variables ?? []), ...plain]);
   const script = {

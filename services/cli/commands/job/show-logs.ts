@@ -1,4 +1,7 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
+import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
+import type { Output } from '../../output/output.js';
+import type { Target } from '../../target.js';
 import { StepLogs } from './step-logs.js';
 import { LogReader } from './log-reader.js';
 import { systemClock } from '../../../../shared/time/clock.js';
@@ -9,6 +12,20 @@ import { hasEnded, instanceName, readInstance } from '../../runs/instances.js';
 
 const followPollMs = 500;
 const lateLinesMs = 200;
+const maxNamedParts = 5;
+
+/** Points to the logs of a failed run's shards and parts, which hold its cause. */
+async function nameFailedParts(run: Instance__Output, target: Target, output: Output): Promise<void> {
+  if (run.state !== 'INSTANCE_STATE_FAILED' || run.job?.workflow) return;
+  const { instances } = await target.call('AdminService/ListInstances', {
+    node_group: run.job?.node_group ?? '',
+    parent: run.instance_id,
+    states: ['INSTANCE_STATE_FAILED', 'INSTANCE_STATE_LOST'],
+    page_size: maxNamedParts,
+  });
+  for (const { instance_id, job } of instances)
+    output.message(`${job?.task_id} has failed, and has its own log: lts job logs ${instance_id}`);
+}
 
 /** lts job logs: prints the log of a run, oldest line first. With -o json it prints JSON lines. */
 export const showLogs: ClientHandler<ValuesOf<typeof logsOptions>> = async ({ args, options, target, output }) => {
@@ -29,6 +46,7 @@ export const showLogs: ClientHandler<ValuesOf<typeof logsOptions>> = async ({ ar
         output.message(
           `there is no attempt ${options.attempt}: the job has had ${counted(instance.attempt, 'attempt')}`,
         );
+      await nameFailedParts(instance, target, output);
       return 'ok';
     }
     await systemClock.sleep(followPollMs);

@@ -8,12 +8,14 @@ import { systemClock } from '../../../../shared/time/clock.js';
 import type { ClientHandler } from '../../command.js';
 import { clearable, type updateOptions } from './options.js';
 import { describeSchedule } from './describe-schedule.js';
+import { scriptOptions } from '../../job-input/built-in-from-options.js';
 import { jobFromOptions } from '../../job-input/job-from-options.js';
 import { givenSharding } from '../../job-input/sharding-from-options.js';
 import { droppedValues, mergesValues, withMergedValues } from './named-values.js';
 import { scheduleIn, scheduleName } from './schedule-call.js';
 import { liveSchedule } from './schedule-changes.js';
 import { requireTrackersFor } from '../../require-trackers.js';
+import type { Target } from '../../target.js';
 import { UsageError } from '../../usage-error.js';
 
 type UpdateOptions = ValuesOf<typeof updateOptions>;
@@ -21,8 +23,9 @@ type UpdateOptions = ValuesOf<typeof updateOptions>;
 /** lts schedule update: changes only the given options. */
 export const updateSchedule: ClientHandler<UpdateOptions> = async ({ options, target, output }) => {
   const name = scheduleName(options);
-  const change = changeOf(options);
+  const change = changeOf({ ...options, program: options.program ?? (await storedProgram(options, target)) });
   const cleared = (options.clear ?? []).map(clearedField);
+  if (cleared.includes(clearable.archive)) cleared.push(clearable['archive-hash'], clearable['archive-header']);
   // Any member of the sharding would give a schedule without shards one for each worker.
   const needsShards =
     options.shards === undefined &&
@@ -54,6 +57,12 @@ export const updateSchedule: ClientHandler<UpdateOptions> = async ({ options, ta
     output.message(dropped);
   return 'ok';
 };
+
+/** Returns the program of the schedule if the options change its script without naming one. */
+async function storedProgram(options: UpdateOptions, target: Target): Promise<string | undefined> {
+  if (options.script !== undefined || scriptOptions.every((name) => options[name] === undefined)) return undefined;
+  return (await liveSchedule(scheduleName(options), target))?.job?.script?.program;
+}
 
 /** Returns the job field for an option of --clear. Throws UsageError. */
 function clearedField(option: string): string {

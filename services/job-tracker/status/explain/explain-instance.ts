@@ -117,7 +117,10 @@ export function explainSchedule(
             message: `schedule ${taskId} waits for the end of its current run, from which its next time counts`,
           }
         : nextAt === neverAt
-          ? { reason: 'WAIT_REASON_NOT_DUE', message: `schedule ${taskId} starts only as a follower or by hand` }
+          ? {
+              reason: 'WAIT_REASON_NOT_DUE',
+              message: `schedule ${taskId} has no times: it starts as a follower, by hand, or with @reboot when a worker with its runner starts`,
+            }
           : {
               reason: 'WAIT_REASON_NOT_DUE',
               message: `schedule ${taskId} fires next in ${roughDuration(Math.max(nextAt - now, 0))}`,
