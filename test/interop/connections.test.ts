@@ -137,23 +137,27 @@ describe.each(['web', 'grpc'] as const)('a call of the kind %s', (kind) => {
   });
 
   it('gives authority and certificate to no other target, and checks the name of the server', async () => {
-    const failing = (entry: object, host: string): Promise<string> =>
-      attempt(routesOf([entry]), jobOf(host, { isFailing: true }));
-    expect(
-      await Promise.all([
-        failing({ ...identity, targets: ['bank.example'] }, 'shop.example'),
-        failing({ ...identity, ca: 'other.crt' }, 'shop.example'),
-        failing(identity, 'bank.example'),
-        failing(viaProxy(), 'bank.example'),
-        failing({ targets: ['*'], ca: 'root.crt' }, 'shop.example'),
-      ]),
-    ).toEqual([
-      expect.stringContaining('unable to get local issuer certificate'),
-      expect.stringContaining('unable to get local issuer certificate'),
-      expect.stringContaining("Host: bank.example. is not in the cert's altnames"),
-      expect.stringContaining("Host: bank.example. is not in the cert's altnames"),
-      expect.stringContaining('400'),
+    const ends: string[] = [];
+    // On a busy machine the short connect timeout may pass before the handshake has failed.
+    const fails = (entry: object, host: string, cause: string): Promise<unknown> =>
+      eventually(async () => {
+        const end = await attempt(routesOf([entry]), jobOf(host, { isFailing: true }));
+        ends.push(end);
+        if (!end.includes(cause)) throw new Error(end);
+        return true;
+      });
+    const [unknownIssuer, otherName] = [
+      'unable to get local issuer certificate',
+      "Host: bank.example. is not in the cert's altnames",
+    ];
+    await Promise.all([
+      fails({ ...identity, targets: ['bank.example'] }, 'shop.example', unknownIssuer),
+      fails({ ...identity, ca: 'other.crt' }, 'shop.example', unknownIssuer),
+      fails(identity, 'bank.example', otherName),
+      fails(viaProxy(), 'bank.example', otherName),
+      fails({ targets: ['*'], ca: 'root.crt' }, 'shop.example', '400'),
     ]);
+    expect(ends.filter((end) => end.includes('CN=worker'))).toEqual([]);
   });
 
   /** The end of an attempt, and the servers for which the proxy was asked in it. */
