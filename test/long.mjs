@@ -69,17 +69,17 @@ const parts = {
     run: tests(...files.postgres),
   },
   kills: {
-    checks: '300 kills of trackers while 500 schedules fire every second: each time runs once',
+    checks: 'kills of trackers while 500 schedules fire every second: each time runs once',
     minutes: 16,
     run: script('cluster/kills/main.js', '--kills', '300'),
   },
   simulate: {
-    checks: '5,000 seeds of a whole cluster in virtual time',
+    checks: 'seeds of a whole cluster in virtual time',
     minutes: 120,
     run: script('simulation/main.js', '--seeds', '5000'),
   },
   ledger: {
-    checks: '2,000 random applications do the same work with deployments, restarts and retries as without',
+    checks: 'random applications do the same work with deployments, restarts and retries as without',
     minutes: 30,
     run: script('ledger/main.js', '--seeds', '2000'),
   },
@@ -111,19 +111,33 @@ const parts = {
   },
 };
 
+/** The run for a release has all parts but the benchmarks, some of them smaller, so that it fits into three hours. */
+const { timers: _timers, peers: _peers, ...releaseParts } = parts;
+for (const [name, minutes, ...smaller] of [
+  ['chaos', 13, '--minutes', '10'],
+  ['chaos-registry', 7, '--minutes', '5'],
+  ['chaos-sqlite', 9, '--minutes', '5'],
+  ['kills', 6, '--kills', '100'],
+  ['simulate', 12, '--seeds', '500'],
+  ['ledger', 8, '--seeds', '500'],
+]) {
+  // The last value of an option counts.
+  releaseParts[name] = { ...parts[name], minutes, run: [...parts[name].run, ...smaller] };
+}
+
 const usage = `npm run test:long [-- PART… | core [PATH…] | --slice K/8]
 
-  PART           only these parts (default: all, one after the other)
+  PART           only these parts, in full size (default: the run for a release)
   core [PATH…]   after a change of the core: 300 seeds, 5 minutes of chaos, and the long files with PATH in their path
   --slice K/8    every eighth of the long files, from the Kth on
-  --from SEED    the first seed of simulate and ledger (default 1)
-  --list         what the parts check and about how long each takes on two cores
+  --from SEED    the first seed of simulate and ledger (default: a new one each day)
+  --list         what the parts check, and about how long each takes on two cores: in full, and for a release
   --json         the names of the parts, as JSON
 `;
 
 const options = {
   slice: { type: 'string' },
-  from: { type: 'string', default: '1' },
+  from: { type: 'string', default: String(Math.floor(Date.now() / 86_400_000) * 5_000 + 1) },
   list: { type: 'boolean' },
   json: { type: 'boolean' },
   help: { type: 'boolean', short: 'h' },
@@ -152,7 +166,7 @@ function choose(words, slice) {
   if (words[0] === 'core') return coreParts(words.slice(1));
   const unknown = words.find((name) => !Object.hasOwn(parts, name));
   if (unknown !== undefined) throw new Error(`there is no part ${unknown}; there are ${Object.keys(parts).join(', ')}`);
-  return words.length === 0 ? parts : Object.fromEntries(words.map((name) => [name, parts[name]]));
+  return words.length === 0 ? releaseParts : Object.fromEntries(words.map((name) => [name, parts[name]]));
 }
 
 function table(rows) {
@@ -172,7 +186,12 @@ function main() {
   if (values.help) return void process.stdout.write(usage);
   if (values.json) return void process.stdout.write(`${JSON.stringify(Object.keys(parts))}\n`);
   if (values.list) {
-    const rows = Object.entries(parts).map(([name, { checks, minutes }]) => [name, `${minutes} min`, checks]);
+    const rows = Object.entries(parts).map(([name, { checks, minutes }]) => [
+      name,
+      `${minutes} min`,
+      `${releaseParts[name]?.minutes ?? 0} min`,
+      checks,
+    ]);
     return void process.stdout.write(`${table(rows)}\n`);
   }
   const chosen = choose(positionals, values.slice);
