@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { Client, status } from '@grpc/grpc-js';
 import { JobClient } from '../../services/job-client/index.js';
 import { TaskTracker, type TaskTrackerOptions } from '../../services/task-tracker/index.js';
+// A worker loads this at its first call. The played time would not wait for that read from the disk.
+import '../../services/task-tracker/parts/save-frames.js';
 import { openClient } from '../../shared/grpc/channel.js';
 import { methodNamed } from '../../shared/grpc/contract.js';
 import type { WorkResponse__Output } from '../../shared/grpc/generated/lts/v1/WorkResponse.js';
