@@ -191,7 +191,7 @@ it('restores a version with its hidden values, and says that they have changed',
   const { instance_id: id } = await suite.client.schedules.trigger(nameOf('dump'));
   expect((await suite.ended(id)).state).toBe('INSTANCE_STATE_SUCCEEDED');
   expect(await desk.exported('dump')).toEqual(first);
-  expect(await page.locator('.versions').textContent()).toContain('script.environment.DBchanged');
+  await page.locator('.versions', { hasText: 'script.environment.DBchanged' }).waitFor();
   await expect(
     post(desk.url, 'ScheduleService/UpdateSchedule', { ...nameOf('dump'), restore_version: 99 }),
   ).rejects.toThrow('no earlier version 99');

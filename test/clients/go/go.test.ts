@@ -1,6 +1,8 @@
 // System parts: go.
+import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
+import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { packageRoot } from '../../../shared/package-root.js';
 import { version } from '../../../shared/version.js';
@@ -41,7 +43,9 @@ it('the Go module passes go vet and gofmt, marks its stubs, and has the version 
 it('the stubs of the Go module are those of the contract; after a change: npm run proto:go', async () => {
   const fresh = join(suite.folder, 'ltspb');
   const path = `${dirname(systemPart('go'))}${delimiter}${process.env['PATH']}`;
-  await new Program(process.execPath, [join(packageRoot, 'deploy/go-stubs.mjs'), fresh], { PATH: path }).result();
+  await promisify(execFile)(process.execPath, [join(packageRoot, 'deploy/go-stubs.mjs'), fresh], {
+    env: { ...process.env, PATH: path },
+  });
   const filesOf = (folder: string): string[][] =>
     readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'utf8')]);
   expect(filesOf(join(goFolder, 'ltspb'))).toEqual(filesOf(fresh));
