@@ -47,7 +47,7 @@ export const usage = `npm run bench -- --scenario NAME [options]
   --schedules N     schedules (default 1000000; timers only)
   --minutes N       how long fires, the full load or open pages are watched, such as 10 or 0.5 (default 1; timers, retention, console, rules and sleepers)
   --payload N       bytes of payload per job (default 100; application 2048)
-  --rounds N        rounds; medians are shown (default 3; groups, failover, pollers and retention 1; growth, timers and waiting have one)
+  --rounds N        rounds; medians are shown (default 3 where --peers applies and for console, 15 for imports and embedded, else 1; growth, timers and waiting have one)
   --peers           the same work on graphile-worker, tuned, and on BullMQ, synced, alternating round by round
                     (timers: after it, as many schedules as they take; results: only BullMQ; application on
                     PostgreSQL: also BullMQ 6 and pg-boss, which are installed for it)
