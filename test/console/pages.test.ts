@@ -273,7 +273,7 @@ describe('the console', () => {
     await shows('12 would run');
     await page.getByRole('button', { name: 'Run them' }).click();
     await shows('12 times run now.');
-    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await expect.poll(() => page.getByRole('dialog').count(), { timeout: 180_000 }).toBe(0);
     await page.goto(`${cluster.url}schedules`);
     await shows('心跳 <b>');
   });

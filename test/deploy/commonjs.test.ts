@@ -71,8 +71,7 @@ it('compiles under module: node16, with the same types for require and import', 
       // @ts-expect-error
       export const wrong: number = client;`,
     'use.mts': `import type { JobClient } from 'light-task-scheduler/client';
-      import { client } from './make.cjs';
-      export const same: JobClient = client;`,
+      export const same: JobClient = (await import(${JSON.stringify('./make.cjs')})).client;`,
   });
   const compiler = join(packageRoot, 'node_modules/typescript/bin/tsc');
   expect(spawnSync(process.execPath, [compiler], { cwd: project.folder, encoding: 'utf8' })).toMatchObject({

@@ -1,4 +1,4 @@
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -25,7 +25,7 @@ beforeAll(() => {
   mkdirSync(join(project.folder, 'docs/guides'));
   const pages = ['README', 'ARCHITECTURE', 'CHANGELOG', 'CONTRIBUTING', 'SECURITY', 'docs/README'];
   project.write(Object.fromEntries(pages.map((name) => [`${name}.md`, `# ${name}\n`])));
-  expect(npm('ci', '--no-audit', '--no-fund')).toMatchObject({ status: 0 });
+  execFileSync('npm', ['ci', '--no-audit', '--no-fund'], { cwd: site, env: npmEnv });
 });
 afterAll(() => project.remove());
 

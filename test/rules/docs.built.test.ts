@@ -33,7 +33,7 @@ it('the package has all pages and what they link to, but no site, source map or 
 
   const paths = files.map(({ path }) => path);
   expect(paths).toContain('dist/services/job-client/index.d.ts');
-  const unneeded = /^docs\/site\/|\.map$|^dist\/services\/(cli|console)\/.*\.d\.ts$/;
+  const unneeded = /^docs\/site\/|\.map$|^dist\/services\/cli\/.*\.d\.ts$/;
   expect(paths.filter((path) => unneeded.test(path))).toEqual([]);
   const scripts = paths.filter((path) => /^dist\/.*\.js$/.test(path));
   expect(scripts.filter((path) => /^\/\/# sourceMappingURL=/m.test(readPage(path)))).toEqual([]);

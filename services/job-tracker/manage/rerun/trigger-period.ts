@@ -133,10 +133,7 @@ export async function planTrigger(
       work.flatMap((each) =>
         listed(fateOf(each, period), 'period', [each.period], { text: workWarning(each, period) }),
       ),
-      remark(
-        'NOTE',
-        isForLeader && `this is the run for the period of ${period}, so no upstream schedule starts another`,
-      ),
+      remark('NOTE', isForLeader && `this run counts for ${period}, so no upstream schedule starts another`),
       againAt
         ? listed('NOTE', 'period', [period], {
             text: `the period of ${period} runs again at ${formatInstant(againAt)}, because this run is ahead of its time`,
