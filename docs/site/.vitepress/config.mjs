@@ -59,6 +59,7 @@ function keepBraces(markdown) {
  */
 const siteVue = {
   name: 'site-vue',
+  enforce: 'pre',
   resolveId: (id, _importer, { ssr }) => (ssr && /^vue(\/|$)/.test(id) ? { id, external: true } : null),
 };
 
