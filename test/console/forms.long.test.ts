@@ -35,7 +35,7 @@ it('makes a variable plain only with its value, and then changes and tries the s
     script: { text: 'echo "in $REGION"', environment: { REGION: 'eu' }, plain_variables: ['REGION'] },
   });
   const file = join(suite.folder, 'exported.yaml');
-  writeFileSync(file, await suite.lts('export'));
+  writeFileSync(file, await suite.exported());
   expect(await suite.lts('apply', file)).toContain('entries are as the files say');
 });
 

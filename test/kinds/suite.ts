@@ -140,6 +140,11 @@ export class Suite {
     const { out, err } = await lts([...words, '--target', this.#services.address]);
     return out + err;
   }
+
+  /** Returns the file that `lts export` prints, without its warnings. */
+  async exported(): Promise<string> {
+    return (await lts(['export', '--target', this.#services.address])).out;
+  }
 }
 
 export function stateOf({ state }: Instance): string {

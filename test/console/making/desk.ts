@@ -51,7 +51,7 @@ export class Desk {
 
   /** Returns a schedule as `lts export` prints it. */
   async exported(task: string): Promise<Exported | undefined> {
-    const { jobs } = parse(await this.suite.lts('export')) as { jobs: Exported[] };
+    const { jobs } = parse(await this.suite.exported()) as { jobs: Exported[] };
     return jobs.find((job) => job['task_id'] === task);
   }
 }

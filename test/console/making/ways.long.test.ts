@@ -67,7 +67,7 @@ it.each<[string, string[], Typed, object]>([
   await button(page, 'Save').click();
   await page.waitForURL(`**/${task}-form`);
   const file = join(suite.folder, 'exported.yaml');
-  writeFileSync(file, (await suite.lts('export')).replace(`${task}-form`, `${task}-file`));
+  writeFileSync(file, (await suite.exported()).replace(`${task}-form`, `${task}-file`));
   await suite.lts('apply', file);
   expect(await suite.lts('apply', file)).toContain('entries are as the files say');
   for (const each of [task, `${task}-form`, `${task}-file`]) expect(await desk.exported(each)).toMatchObject(expected);
