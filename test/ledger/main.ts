@@ -1,5 +1,7 @@
 // `npm run ledger`: plays many seeds, or one application as a failure has printed it.
+import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
+import { shareSeeds } from '../kit/share-seeds.js';
 import type { Application } from './application.js';
 import { check, checkSeed } from './check-seed.js';
 
@@ -7,12 +9,16 @@ const { values } = parseArgs({
   options: {
     from: { type: 'string', default: '1' },
     seeds: { type: 'string', default: '200' },
+    processes: { type: 'string', default: String(availableParallelism()) },
     application: { type: 'string' },
   },
 });
 const [from, seeds] = [Number(values.from), Number(values.seeds)];
-if (!Number.isInteger(from) || !Number.isInteger(seeds) || seeds < 1)
-  throw new Error('--from and --seeds take whole numbers');
+const processes = Math.min(Number(values.processes), seeds);
+if (![from, seeds, processes].every(Number.isInteger) || processes < 1)
+  throw new Error('--from, --seeds and --processes take whole numbers');
+if (values.application === undefined && processes > 1)
+  process.exit(await shareSeeds(import.meta.url, from, seeds, processes));
 
 let failures = 0;
 const report = (failure: string): void => {
@@ -25,5 +31,7 @@ else
     const failure = await checkSeed(seed).catch(String);
     if (failure !== undefined) report(`seed ${seed}: ${failure}`);
   }
-process.stdout.write(`${failures} failures\n`);
+process.stdout.write(
+  `${values.application === undefined ? `${seeds} seeds from ${from}, ` : ''}${failures} failures\n`,
+);
 process.exitCode = Number(failures > 0);

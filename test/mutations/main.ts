@@ -1,7 +1,8 @@
-import { spawnSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import Table from 'cli-table3';
 import { packageRoot } from '../../shared/package-root.js';
 import { type Mutant, mutants } from './mutants.js';
@@ -23,7 +24,7 @@ function copy(): string {
 }
 
 /** Whether the test of a guard passes in that copy. A timeout counts as a failure. */
-function green(folder: string, { proof }: Mutant): boolean {
+async function green(folder: string, { proof }: Mutant): Promise<boolean> {
   const { project, test, name } = proof;
   const args = [
     join(packageRoot, 'node_modules/vitest/vitest.mjs'),
@@ -35,18 +36,19 @@ function green(folder: string, { proof }: Mutant): boolean {
     test,
     '-t',
     name,
+    '--bail=1',
   ];
-  const { status, stdout } = spawnSync(process.execPath, args, {
+  const { stdout } = await promisify(execFile)(process.execPath, args, {
     cwd: folder,
     encoding: 'utf8',
     timeout: timeoutMs,
     env: { ...process.env, TESTS_IN_FULL: '1' },
-  });
+  }).catch(() => ({ stdout: '' }));
   // At least one test must have passed, since a name without a test would always succeed.
-  return status === 0 && /Tests .*[1-9]\d* passed/.test(stdout);
+  return /Tests .*[1-9]\d* passed/.test(stdout);
 }
 
-function judge(folder: string, mutant: Mutant, isGreenWithout: boolean): Verdict {
+async function judge(folder: string, mutant: Mutant, isGreenWithout: boolean): Promise<Verdict> {
   const file = join(folder, mutant.file);
   const whole = readFileSync(file, 'utf8');
   if (whole.split(mutant.from).length !== 2) return 'DOES NOT APPLY';
@@ -56,7 +58,7 @@ function judge(folder: string, mutant: Mutant, isGreenWithout: boolean): Verdict
       file,
       whole.replace(mutant.from, () => mutant.to),
     );
-    return green(folder, mutant) ? 'SURVIVED' : 'caught';
+    return (await green(folder, mutant)) ? 'SURVIVED' : 'caught';
   } finally {
     writeFileSync(file, whole);
   }
@@ -68,7 +70,7 @@ const usage = `npm run mutations [-- WORD]
 `;
 
 /** The exit code: 0 all caught, 1 not all, 2 bad arguments. */
-function main(args: readonly string[]): number {
+async function main(args: readonly string[]): Promise<number> {
   const [word = '', ...more] = args;
   if (word === '--help' || word === '-h') {
     process.stdout.write(usage);
@@ -83,25 +85,31 @@ function main(args: readonly string[]): number {
   return 2;
 }
 
-function play(chosen: readonly Mutant[]): number {
-  const folder = copy();
-  const table = new Table({ head: ['guard', 'without it', 'by'], style: { head: [], border: [] } });
-  let bad = 0;
-  try {
-    const untouched = new Map<string, boolean>();
-    for (const mutant of chosen) {
-      const key = JSON.stringify(mutant.proof);
-      if (!untouched.has(key)) untouched.set(key, green(folder, mutant));
-      const verdict = judge(folder, mutant, untouched.get(key) ?? false);
-      if (verdict !== 'caught') bad++;
-      process.stderr.write(`${verdict}: ${mutant.guard}\n`);
-      table.push([mutant.guard, verdict, mutant.proof.name]);
+/** Judges the mutants in parallel, with one copy of the package for each processor. */
+async function play(chosen: readonly Mutant[]): Promise<number> {
+  const pending = chosen.values();
+  const untouched = new Map<string, Promise<boolean>>();
+  const verdicts = new Map<Mutant, Verdict>();
+  const work = async (): Promise<void> => {
+    const folder = copy();
+    try {
+      for (const mutant of pending) {
+        const key = JSON.stringify(mutant.proof);
+        const isGreen = untouched.get(key) ?? green(folder, mutant);
+        untouched.set(key, isGreen);
+        const verdict = await judge(folder, mutant, await isGreen);
+        verdicts.set(mutant, verdict);
+        process.stderr.write(`${verdict}: ${mutant.guard}\n`);
+      }
+    } finally {
+      rmSync(folder, { recursive: true });
     }
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  };
+  await Promise.all(Array.from({ length: Math.min(availableParallelism(), chosen.length) }, work));
+  const table = new Table({ head: ['guard', 'without it', 'by'], style: { head: [], border: [] } });
+  table.push(...chosen.map((mutant) => [mutant.guard, verdicts.get(mutant), mutant.proof.name]));
   process.stdout.write(`${table.toString()}\n`);
-  return bad === 0 ? 0 : 1;
+  return chosen.every((mutant) => verdicts.get(mutant) === 'caught') ? 0 : 1;
 }
 
-process.exitCode = main(process.argv.slice(2));
+process.exitCode = await main(process.argv.slice(2));

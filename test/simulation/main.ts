@@ -1,9 +1,7 @@
-import { fork } from 'node:child_process';
-import { once } from 'node:events';
 import { availableParallelism } from 'node:os';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { failRun, readArguments } from '../kit/read-arguments.js';
+import { shareSeeds } from '../kit/share-seeds.js';
 import { type Run, simulate } from './simulate.js';
 
 const usage = `npm run simulate -- [--seeds N] [--from S] [--processes P] | --seed S [--verbose]
@@ -40,24 +38,9 @@ async function main(): Promise<number> {
     process.stderr.write(usage);
     return 2;
   }
-  if (Math.min(processes, count) > 1) return share(from, count, Math.min(processes, count));
+  if (Math.min(processes, count) > 1) return shareSeeds(import.meta.url, from, count, Math.min(processes, count));
   const write = values.verbose ? (line: string): void => void process.stdout.write(`${line}\n`) : undefined;
   return play(from, count, write);
-}
-
-/** Shares the seeds among processes. Each prints what it has found. */
-async function share(from: number, count: number, processes: number): Promise<number> {
-  // The same signal reaches the others, and they say how far they have come.
-  process.on('SIGINT', () => undefined);
-  const codes = await Promise.all(
-    Array.from({ length: processes }, async (_, i) => {
-      const [first, next] = [i, i + 1].map((part) => from + Math.floor((part * count) / processes)) as [number, number];
-      const args = ['--from', String(first), '--seeds', String(next - first), '--processes', '1'];
-      const [code] = (await once(fork(fileURLToPath(import.meta.url), args), 'exit')) as [number | null];
-      return code ?? 1;
-    }),
-  );
-  return Math.max(...codes);
 }
 
 async function play(from: number, count: number, write: ((line: string) => void) | undefined): Promise<number> {
