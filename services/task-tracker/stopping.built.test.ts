@@ -262,6 +262,19 @@ describe('a worker that drains', () => {
     await expect(worker.closed).resolves.toBeUndefined();
   });
 
+  it('does not warn of a task that crosses its goodbye', async () => {
+    const tracker = await fakeTracker();
+    const warnings: string[] = [];
+    const log: Logger = { ...silentLogger, warn: (event) => void warnings.push(event) };
+    const worker = await startWorker(tracker, () => 'ran', { log });
+    const { session } = tracker;
+    const late = taskOf({});
+    session.stream.on('data', () => session.goodbye && session.tasks([late]));
+    await worker.drain();
+    await eventually(() => session.sent === 1);
+    expect(warnings).not.toContain('failstore.left');
+  });
+
   it('aborts runs that do not finish in time', async () => {
     const tracker = await fakeTracker();
     const worker = await startWorker(tracker, untilAborted);

@@ -22,8 +22,11 @@ export interface LeaveLimits {
  *
  * Goodbye says that nothing is owed, so it is only said when everything was acked. Otherwise the stream just ends: what
  * is owed lies in the FailStore, and the tracker's grace time runs.
+ *
+ * Returns the number of attempts that arrived after the Goodbye. The tracker takes them back by itself. Their results
+ * ("had not begun") are stored all the same, in case it dies first.
  */
-export async function leave(node: WorkerNode, limits: LeaveLimits, clock: Clock): Promise<void> {
+export async function leave(node: WorkerNode, limits: LeaveLimits, clock: Clock): Promise<number> {
   node.stopTaking();
   // Waiting runs continue on another worker, where they find their parts.
   const stopWaiting = (): void => node.abortAll('shutdown', node.waiting.takeUnstopped());
@@ -48,12 +51,14 @@ export async function leave(node: WorkerNode, limits: LeaveLimits, clock: Clock)
   await waitUntil(node, () => delivered() || (hasNoOwner() && !awaitsOwner()), limits.deliverMs, clock);
   const session = node.link.owned;
   node.link.stop();
-  if (session !== undefined && node.results.unacked === 0) {
+  const saysGoodbye = session !== undefined && node.results.unacked === 0;
+  if (saysGoodbye) {
     node.resign();
     session.leave();
     await waitUntil(node, () => session.closed, goodbyeTimeoutMs, clock);
   }
   node.close();
+  return saysGoodbye ? node.results.unacked : 0;
 }
 
 /** Waits for a condition. Resolves with whether it came true in time. */

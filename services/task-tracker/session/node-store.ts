@@ -23,7 +23,8 @@ export interface NodeStore {
   predecessors: () => readonly string[];
   /** Keeps taking over what ended processes have left in the data folder. */
   keepTakingOver(clock: Clock, onTaken: (afterSeq: number) => void): { close(): void };
-  close(): void;
+  /** Warns of undelivered entries, except those of `afterGoodbye` attempts: see `leave`. */
+  close(afterGoodbye?: number): void;
 }
 
 /** Opens the store of a node. Throws the errors of openFailStore. */
@@ -47,9 +48,9 @@ export function openNodeStore(settings: ThreadSettings, log: Logger): NodeStore 
     lines: new FailStoreLines(store, maxLineBytes, log),
     predecessors: () => store.predecessors,
     keepTakingOver: (clock, onTaken) => keepTakingOver(store, clock, onTaken),
-    close: () => {
+    close: (afterGoodbye = 0) => {
       const { entries, dead } = store.counts;
-      if (entries > 0) log.warn('failstore.left', { entries, dead, folder: resolve(store.folder) });
+      if (entries > afterGoodbye) log.warn('failstore.left', { entries, dead, folder: resolve(store.folder) });
       store.close();
     },
   };

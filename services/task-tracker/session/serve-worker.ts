@@ -59,10 +59,10 @@ function serve(settings: ThreadSettings, clock: Clock, post: Post): ServedWorker
   const withoutDisk = (): HealthSocket | undefined => (settings.coordinator ? undefined : reportToProbes(state));
   const self = dataDir === false ? withoutDisk() : openHealthSocket({ dataDir, service: 'task-tracker', state, log });
   let ended: Promise<void> | undefined;
-  const end = (): Promise<void> => {
+  const end = (afterGoodbye = 0): Promise<void> => {
     takingOver.close();
     self?.close();
-    return (ended ??= stop());
+    return (ended ??= stop(afterGoodbye));
   };
   post({ kind: 'ready', nodeId, incarnation: settings.incarnation });
   return {
@@ -71,7 +71,7 @@ function serve(settings: ThreadSettings, clock: Clock, post: Post): ServedWorker
       leaving = true;
       takingOver.close();
       const limits = { graceMs: message.graceMs, deliverMs: settings.deliverMs };
-      const failed = (error: unknown): void => log.error('process.failed', { what: 'leaving', error });
+      const failed = (error: unknown): undefined => void log.error('process.failed', { what: 'leaving', error });
       void leave(node, limits, clock)
         .catch(failed)
         .then(end)
@@ -91,7 +91,7 @@ interface OpenWorker {
   store: NodeStore;
   node: WorkerNode;
   owners: ClusterWatcher;
-  stop: () => Promise<void>;
+  stop: (afterGoodbye: number) => Promise<void>;
 }
 
 function open(settings: ThreadSettings, clock: Clock, post: Post, log: Logger): OpenWorker {
@@ -133,9 +133,9 @@ function open(settings: ThreadSettings, clock: Clock, post: Post, log: Logger): 
     clock,
     log,
   });
-  const stop = async (): Promise<void> => {
+  const stop = async (afterGoodbye: number): Promise<void> => {
     const closing = close();
-    store.close();
+    store.close(afterGoodbye);
     await closing;
   };
   return { store, node, owners, stop };
