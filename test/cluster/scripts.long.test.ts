@@ -21,7 +21,9 @@ beforeAll(async () => {
   await suite.says(tracker);
   const trackers = tracker.exec(suite.output)?.[1] ?? '';
   const lists = ['--allow-programs', 'sh,true', '--grace', '0s', '--data-dir', join(folder, 'agent')];
-  agent = new ServiceProcess(['agent', '--group', 'ops', '--trackers', trackers, '--work-threads', '8', ...lists]);
+  const args = ['agent', '--group', 'ops', '--trackers', trackers, '--work-threads', '8', ...lists];
+  // Scripts inherit TMPDIR. It tells their files and processes from those of other tests.
+  agent = new ServiceProcess(args, { TMPDIR: folder });
   await agent.says('"stream":"Work"');
 });
 
@@ -40,7 +42,8 @@ function peakBytes(): number {
 function leftOver(): string[] {
   return readdirSync('/proc').filter((pid) => {
     try {
-      return /^\d+$/.test(pid) && readFileSync(`/proc/${pid}/environ`, 'latin1').includes('JOB_RUN=');
+      const environment = /^\d+$/.test(pid) ? readFileSync(`/proc/${pid}/environ`, 'latin1') : '';
+      return environment.includes('JOB_RUN=') && environment.includes(`TMPDIR=${folder}`);
     } catch {
       return false;
     }
@@ -75,7 +78,7 @@ describe('an agent', () => {
     const failed = await lts(['job', 'list', '--group', 'ops', '--state', 'FAILED,LOST', '-o', 'json'], { env });
     expect(JSON.parse(failed.out)).toEqual([]);
     expect(leftOver()).toEqual([]);
-    expect(readdirSync(tmpdir()).filter((name) => name.startsWith('lts-script-'))).toEqual([]);
+    expect(readdirSync(folder).filter((name) => name.startsWith('lts-script-'))).toEqual([]);
   });
 
   it('takes little memory for 1 GB of output, in long lines, in short ones and in none', async () => {
