@@ -98,6 +98,7 @@ describe('schedules', () => {
     await rowOf(page, /Failing.*moody/).waitFor();
     expect(await page.locator('[data-row] a.main').allTextContents()).toEqual([
       'moody',
+      'load-orders',
       'compare-prices',
       'sales-report',
       'publish-catalogue',

@@ -55,7 +55,12 @@ it('has two days of history after a start that was killed, and keeps them over a
     const found = (await json<{ kind: string }[]>(target, 'problem', 'list')).map(({ kind }) => kind);
     return found.filter((kind) => kind === 'NO_WORKER').length === 1 && found;
   });
-  expect(kinds.filter((kind) => kind !== 'TRACKER_SLOW')).toEqual(['NO_WORKER', 'SCHEDULE_FAILING', 'APPROVAL_WAITS']);
+  expect(kinds.filter((kind) => kind !== 'TRACKER_SLOW')).toEqual([
+    'NO_WORKER',
+    'PERIOD_OPEN',
+    'SCHEDULE_FAILING',
+    'APPROVAL_WAITS',
+  ]);
 });
 
 it('runs with an access folder', async () => {
