@@ -122,7 +122,7 @@ const columns = (
     title,
     cell: (run) => (
       <a class="main" href={runAddress(run.instance_id ?? '')}>
-        {nameOf(run)} <PeriodTag run={run} /> {nameOf === nameOfTask && !run.period && <Title job={run.job} />}
+        {nameOf(run)} {run.period ? <PeriodTag run={run} /> : nameOf === nameOfTask && <Title job={run.job} />}
       </a>
     ),
   },

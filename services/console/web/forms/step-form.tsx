@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { Icon } from '../components/icon.js';
+import { changeTexts } from '../texts/change-texts.js';
 import { f } from '../texts/form-texts.js';
 import { t } from '../texts/texts.js';
 import { waitsFor } from '../workflow/shown-steps.js';
@@ -27,7 +28,7 @@ export function StepForm({ base, steps, remove }: StepProps & { remove: () => vo
       <div class="section-head">
         <h2>{f.step}</h2>
         <button type="button" class="small" onClick={remove}>
-          {f.removeStep}
+          {changeTexts.removeStep}
         </button>
       </div>
       <div class="inputs">
@@ -36,7 +37,7 @@ export function StepForm({ base, steps, remove }: StepProps & { remove: () => vo
         {valueAt(step, 'job._kind') === 'workflow' && (
           <div class="buttons wide">
             <button type="button" onClick={() => (open(`${inner}.0.`), focusInput(inner))}>
-              {f.innerSteps(listAt(draft, inner).length)}
+              {changeTexts.innerSteps(listAt(draft, inner).length)}
             </button>
           </div>
         )}
@@ -72,7 +73,7 @@ function Edges({ base, steps }: StepProps): JSX.Element {
           <button
             type="button"
             class="quiet icon-only"
-            aria-label={f.removeBefore(nameOf(steps, key))}
+            aria-label={changeTexts.removeBefore(nameOf(steps, key))}
             onClick={() => (set(base, withoutEdge(step, key as string)), focusInput(path))}
           >
             <Icon name="cross" />
@@ -82,8 +83,8 @@ function Edges({ base, steps }: StepProps): JSX.Element {
         </div>
       ))}
       {others.length > 0 && (
-        <select aria-label={f.addBefore} value="" onChange={(event) => add(event.currentTarget.value)}>
-          <option value="">{f.addBefore}…</option>
+        <select aria-label={changeTexts.addBefore} value="" onChange={(event) => add(event.currentTarget.value)}>
+          <option value="">{changeTexts.addBefore}…</option>
           {others.map((each) => (
             <option key={keyOf(each)} value={keyOf(each)}>
               {nameOf(steps, keyOf(each))}
@@ -124,7 +125,7 @@ function Conditions({ path }: { path: string }): JSX.Element {
       ))}
       <button type="button" class="small wide" onClick={add}>
         <Icon name="plus" />
-        {f.addCondition}
+        {changeTexts.addCondition}
       </button>
     </>
   );

@@ -1,6 +1,7 @@
 import type { JSX } from 'preact';
 import { ask } from '../components/dialog.js';
 import { Icon } from '../components/icon.js';
+import { changeTexts } from '../texts/change-texts.js';
 import { f } from '../texts/form-texts.js';
 import { t } from '../texts/texts.js';
 import { Steps } from '../workflow/steps-view.js';
@@ -28,9 +29,9 @@ export function WorkflowForm(): JSX.Element {
   };
   const askRemove = (key: string): void =>
     ask({
-      title: f.removeTitle(name),
+      title: changeTexts.removeTitle(name),
       body: <Removal steps={steps} step={current ?? {}} />,
-      button: f.removeStep,
+      button: changeTexts.removeStep,
       isDangerous: true,
       run: () => remove(key),
     });
@@ -64,7 +65,7 @@ export function WorkflowForm(): JSX.Element {
           remove={() => askRemove(keyOf(current))}
         />
       ) : (
-        <p class="card step-form hint">{f.stepsHelp}</p>
+        <p class="card step-form hint">{changeTexts.stepsHelp}</p>
       )}
     </>
   );
@@ -102,16 +103,16 @@ function StepButtons({ path, index, outer }: { path: string; index: number; oute
       {current && (
         <button type="button" onClick={() => add(index)}>
           <Icon name="plus" />
-          <span>{f.addAfter(nameOf(steps, keyOf(current)))}</span>
+          <span>{changeTexts.addAfter(nameOf(steps, keyOf(current)))}</span>
         </button>
       )}
       <button type="button" onClick={() => add()}>
         <Icon name="plus" />
-        {current ? f.addFirst : f.addStep}
+        {current ? changeTexts.addFirst : changeTexts.addStep}
       </button>
       {outer !== '' && (
         <button type="button" onClick={() => (open(outer), focusInput(`${outer}name`))}>
-          {f.outerSteps}
+          {changeTexts.outerSteps}
         </button>
       )}
     </div>

@@ -1,4 +1,4 @@
-/** English texts of the questions before changes, and of the forms of the catalog. They are loaded with those. */
+/** English texts of the questions before changes, the step editor and the catalog's forms. They load with those. */
 export const enChanges = {
   againTitle: (task: string): string => `Run ${task} again?`,
   repeatsSuccess: 'This run has succeeded. All its work is done a second time.',
@@ -84,4 +84,15 @@ export const enChanges = {
   runGrid: 'Over time',
   longest: (duration: string): string => `up to ${duration}`,
   gridHelp: 'The shading of a cell is its duration, compared with the longest in its row.',
+  stepsHelp: 'Each step is a job of its own: a runner, a script, a call or a wait. Add the first one.',
+  addStep: 'Add a step',
+  addAfter: (step: string): string => `Add a step after ${step}`,
+  addFirst: 'Add one that begins at once',
+  removeStep: 'Remove the step',
+  removeTitle: (step: string): string => `Remove ${step}?`,
+  innerSteps: (count: number): string => `Open its steps (${count})`,
+  outerSteps: 'Back to the outer workflow',
+  addBefore: 'Add a step before it',
+  removeBefore: (step: string): string => `Does not wait for ${step}`,
+  addCondition: 'Add a condition on its result',
 };

@@ -1,6 +1,6 @@
 import type { enChanges } from './en-changes.js';
 
-/** Simplified Chinese texts of the questions before changes, and of the forms of the catalog. */
+/** Simplified Chinese texts of the questions before changes, the step editor and the catalog's forms. */
 export const zhChanges: typeof enChanges = {
   againTitle: (task) => `再次运行 ${task}？`,
   repeatsSuccess: '这次运行已经成功。它的全部工作将再执行一遍。',
@@ -82,4 +82,15 @@ export const zhChanges: typeof enChanges = {
   runGrid: '历次运行',
   longest: (duration) => `最长 ${duration}`,
   gridHelp: '单元格的阴影表示耗时，以该行最长的耗时为准。',
+  stepsHelp: '每个步骤都是一个单独的任务：处理函数、脚本、调用或等待。请添加第一个步骤。',
+  addStep: '添加步骤',
+  addAfter: (step) => `在 ${step} 之后添加步骤`,
+  addFirst: '添加立即开始的步骤',
+  removeStep: '删除该步骤',
+  removeTitle: (step) => `删除 ${step}？`,
+  innerSteps: (count) => `打开其步骤（${count}）`,
+  outerSteps: '返回外层工作流',
+  addBefore: '添加前置步骤',
+  removeBefore: (step) => `不等待 ${step}`,
+  addCondition: '添加对其结果的条件',
 };
