@@ -1,8 +1,9 @@
-import { Client } from '@grpc/grpc-js';
+import { Client, type ServiceError, status } from '@grpc/grpc-js';
 import { onTestFinished } from 'vitest';
 import { openClient } from '../../shared/grpc/channel.js';
 import type { ResponseOf } from '../../shared/grpc/methods.js';
 import { answerOf, startCall } from '../../shared/grpc/unary-call.js';
+import { systemClock } from '../../shared/time/clock.js';
 
 /** A task as the console's JSON has it. */
 export interface JsonTask {
@@ -63,7 +64,11 @@ export class Poller {
 /** Lets the jobs and shards of the types resize and crop succeed, by gRPC. Returns the growing list of their tasks. */
 export function pollUntilEnd(address: string, group: string, access?: string): string[] {
   const client = openClient(Client, address, access);
-  onTestFinished(() => client.close());
+  let isOver = false;
+  onTestFinished(() => {
+    isOver = true;
+    client.close();
+  });
   const done: string[] = [];
   const name = 'TaskService/ExchangeTasks';
   const exchange = async (ends: object[]): Promise<void> => {
@@ -73,12 +78,19 @@ export function pollUntilEnd(address: string, group: string, access?: string): s
       poll: { types: ['resize', 'crop'], shards: true, wait: 200 },
       ends,
     };
-    const reply = await answerOf((answer) => startCall(client, { name, request }, Infinity, answer));
+    const reply = await answerOf((answer) => startCall(client, { name, request }, Infinity, answer)).catch(
+      async (error: ServiceError) => {
+        // A tracker listens before it has loaded its partitions.
+        if (!isOver && error.code !== status.UNAVAILABLE) throw error;
+        await systemClock.sleep(50);
+      },
+    );
+    if (isOver) return undefined;
+    if (reply === undefined) return exchange(ends);
     const { tasks } = reply as ResponseOf<typeof name>;
     done.push(...tasks.map(({ job }) => job?.task_id ?? ''));
     return exchange(tasks.map((task) => ({ ...task, outcome: 'ATTEMPT_OUTCOME_SUCCESS' })));
   };
-  // The closed client ends the loop.
-  exchange([]).catch(() => undefined);
+  void exchange([]);
   return done;
 }
