@@ -8,7 +8,7 @@ export const windowBytes: number = 1024 * 1024;
 
 const keepalive: ChannelOptions = {
   'grpc.keepalive_time_ms': 5_000,
-  // A ping may wait behind a full window, which takes 8.4 s at 1 Mbit/s.
+  // A ping and its ack may each wait behind a full window, which takes 8.4 s in all at 2 Mbit/s.
   'grpc.keepalive_timeout_ms': 10_000,
   'grpc.keepalive_permit_without_calls': 1,
   'grpc.max_receive_message_length': maxMessageBytes,
