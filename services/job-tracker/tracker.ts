@@ -83,6 +83,7 @@ export class Tracker {
       dueTimer,
       scheduler,
       runParts,
+      this.deps.cancelledRuns,
       dispatcher,
       problems,
       alerts,

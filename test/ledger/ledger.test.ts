@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { durable, Outcome, type Runner } from '../../services/task-tracker/index.js';
 import { sized } from '../kit/sized.js';
-import { type Application, applicationOf, type Work } from './application.js';
+import { type Application, applicationOf, type RootJob, type Work } from './application.js';
 import { check, checkSeed, shrink } from './check-seed.js';
 import { violations } from './judge.js';
 import { Ledger } from './ledger.js';
@@ -26,6 +26,24 @@ it.each<Partial<Work>>([{}, { kind: 'items' }, { elsewhere: true }])(
     expect(await check({ jobs, events: [], actions: [{ kind: 'cancel', at: 0, job: 'j0', worker: 0 }] })).toEqual([]);
   },
 );
+
+const slowStep: Work = { name: 'j0.0', kind: 'runner', lines: ['effect', 'effect', 'effect'], onAbort: 'ignore' };
+
+it.each<[string, Partial<RootJob>]>([
+  ['step', { steps: [slowStep] }],
+  ['items', { steps: [{ ...slowStep, kind: 'items' }] }],
+  ['nested step', { steps: [{ name: 'j0.0', kind: 'workflow', steps: [{ ...slowStep, name: 'j0.0.0' }] }] }],
+])('a restarted tracker holds the key of a run that was cancelled between two workers for its %s', async (_, run) => {
+  const application: Application = {
+    jobs: [
+      { name: 'j0', kind: 'workflow', ordered: true, at: 0, ...run },
+      { name: 'j1', kind: 'runner', lines: ['effect'], ordered: true, at: 0 },
+    ],
+    actions: [{ kind: 'cancel', at: 0, job: 'j0', worker: 0 }],
+    events: [{ kind: 'restart', at: 1, job: 'j0', worker: 0 }],
+  };
+  expect(await check(application)).toEqual([]);
+});
 
 it('a signal stays unseen if a part fails the run before its runner wakes on another worker', async () => {
   const lines: Work['lines'] = ['brokenParts', 'effect', 'effect', 'postpone'];

@@ -1,5 +1,6 @@
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
+import type { PartitionListener } from '../lead/ownership-ports.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import { jobOfProxy } from '../queue/proxies.js';
 import { mainKeyOf } from '../store/key-store.js';
@@ -10,7 +11,7 @@ type RunName = Pick<InstanceRow, 'id' | 'nodeGroup'>;
 
 export interface CancelledRunDeps {
   store: WithStatus<'findInstance'>;
-  groups: Pick<OwnedGroups, 'runningParts' | 'isOpen' | 'partitionOf'>;
+  groups: Pick<OwnedGroups, 'executions' | 'runningParts' | 'isOpen' | 'partitionOf'>;
   runParts: Pick<RunParts, 'cancelled'>;
   /** Cancels a job of any group. */
   cancel: (job: RunName) => Promise<void>;
@@ -22,10 +23,10 @@ const pollMs = 500;
 
 /**
  * Does for a run that is cancelled between two workers what its worker would do: cancels its job in another group, and
- * keeps its key until its work has stopped. That is only in memory. After a crash the key is free, and the job is
- * cancelled before its next attempt (`dispatch/task-signals.ts`).
+ * keeps its key until its work has stopped. That is only in memory. The next owner finds the run again by its parts on
+ * workers, but not by a job in another group: that one is cancelled before its next attempt (`dispatch/task-signals.ts`).
  */
-export class CancelledRuns {
+export class CancelledRuns implements PartitionListener {
   readonly #deps: CancelledRunDeps;
   /** The ends of the holds by group and key. The empty key stands for runs that are still being read. */
   readonly #holds = new Map<string, Promise<unknown>>();
@@ -41,15 +42,32 @@ export class CancelledRuns {
       const run = await store.status.findInstance({ id });
       const job = jobOfProxy(run);
       if (job !== undefined) await cancel(job);
-      if (hasEnded && run?.limitKey)
-        this.#hold(`${nodeGroup}\n${mainKeyOf(run.limitKey)}`, () => this.#stopped(run, job));
+      if (hasEnded && run !== undefined) this.#holdKey(run, job);
     });
+  }
+
+  /** Holds the keys of ended runs whose parts are still on workers. Call this before the partition is dispatched. */
+  adopted(partition: number): void {
+    const { store, groups } = this.#deps;
+    const groupsOfRuns = new Map<string, string>();
+    for (const { partition: own, nodeGroup, policy } of groups.executions.values())
+      if (own === partition && policy.parent !== undefined && !groups.executions.has(policy.parent))
+        groupsOfRuns.set(policy.parent, nodeGroup);
+    for (const [id, nodeGroup] of groupsOfRuns)
+      this.#hold(`${nodeGroup}\n`, async () => {
+        const run = await store.status.findInstance({ id });
+        if (run !== undefined && run.endedAt > 0) this.#holdKey(run, undefined);
+      });
   }
 
   /** Returns the end of a hold on the key, if there is one. It never rejects. */
   holdOn(nodeGroup: string, key: string): Promise<unknown> | undefined {
     if (this.#holds.size === 0) return undefined;
     return this.#holds.get(`${nodeGroup}\n${key}`) ?? this.#holds.get(`${nodeGroup}\n`);
+  }
+
+  #holdKey(run: InstanceRow, job: RunName | undefined): void {
+    if (run.limitKey) this.#hold(`${run.nodeGroup}\n${mainKeyOf(run.limitKey)}`, () => this.#stopped(run, job));
   }
 
   #hold(name: string, work: () => Promise<void>): void {
