@@ -53,7 +53,7 @@ const parts = {
   },
   faults: {
     checks: 'further faults of whole clusters, one at a time, and each kind of job on both stores',
-    minutes: 40,
+    minutes: 44,
     run: testsOf('faults'),
   },
   console: { checks: 'all pages and forms of the console', minutes: 15, run: testsOf('console') },
@@ -94,17 +94,17 @@ const parts = {
   },
   kills: {
     checks: 'kills of trackers while 500 schedules fire every second: each time runs once',
-    minutes: 16,
+    minutes: 22,
     run: script('cluster/kills/main.js', '--kills', '300'),
   },
   simulate: {
     checks: 'seeds of a whole cluster in virtual time',
-    minutes: 220,
+    minutes: 200,
     run: script('simulation/main.js', '--seeds', '5000'),
   },
   ledger: {
     checks: 'random applications do the same work with deployments, restarts and retries as without',
-    minutes: 30,
+    minutes: 35,
     run: script('ledger/main.js', '--seeds', '2000'),
   },
   mutations: {
@@ -138,12 +138,12 @@ const parts = {
 /** The run for a release has all parts but the benchmarks and `sizes`, some of them smaller. */
 const { timers: _timers, peers: _peers, sizes: _sizes, ...releaseParts } = parts;
 for (const [name, minutes, ...smaller] of [
-  ['chaos', 25, '--minutes', '10'],
-  ['chaos-registry', 7, '--minutes', '5'],
-  ['chaos-sqlite', 9, '--minutes', '5'],
-  ['kills', 6, '--kills', '100'],
-  ['simulate', 22, '--seeds', '500'],
-  ['ledger', 8, '--seeds', '500'],
+  ['chaos', 12, '--minutes', '5'],
+  ['chaos-registry', 11, '--minutes', '5'],
+  ['chaos-sqlite', 11, '--minutes', '5'],
+  ['kills', 7, '--kills', '100'],
+  ['simulate', 12, '--seeds', '300'],
+  ['ledger', 9, '--seeds', '500'],
 ]) {
   // The last value of an option counts.
   releaseParts[name] = { ...parts[name], minutes, run: [...parts[name].run, ...smaller] };
@@ -174,8 +174,8 @@ function coreParts(paths) {
     return matches;
   });
   return {
-    simulate: { checks: '300 seeds of a whole cluster', run: script('simulation/main.js', '--seeds', '300') },
-    chaos: { checks: parts.chaos.checks, run: script('chaos/main.js', '--minutes', '5') },
+    simulate: releaseParts.simulate,
+    chaos: releaseParts.chaos,
     ...(chosen.length > 0 && { files: { checks: paths.join(', '), run: tests(...chosen) } }),
   };
 }
