@@ -71,7 +71,10 @@ function serve(settings: ThreadSettings, clock: Clock, post: Post): ServedWorker
       leaving = true;
       takingOver.close();
       const limits = { graceMs: message.graceMs, deliverMs: settings.deliverMs };
-      const failed = (error: unknown): undefined => void log.error('process.failed', { what: 'leaving', error });
+      const failed = (error: unknown): number => {
+        log.error('process.failed', { what: 'leaving', error });
+        return 0;
+      };
       void leave(node, limits, clock)
         .catch(failed)
         .then(end)
