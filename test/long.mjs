@@ -138,11 +138,11 @@ const parts = {
 /** The run for a release has all parts but the benchmarks and `sizes`, some of them smaller. */
 const { timers: _timers, peers: _peers, sizes: _sizes, ...releaseParts } = parts;
 for (const [name, minutes, ...smaller] of [
-  ['chaos', 12, '--minutes', '5'],
+  ['chaos', 25, '--minutes', '10'],
   ['chaos-registry', 11, '--minutes', '5'],
   ['chaos-sqlite', 11, '--minutes', '5'],
   ['kills', 7, '--kills', '100'],
-  ['simulate', 12, '--seeds', '300'],
+  ['simulate', 20, '--seeds', '500'],
   ['ledger', 9, '--seeds', '500'],
 ]) {
   // The last value of an option counts.
@@ -174,8 +174,8 @@ function coreParts(paths) {
     return matches;
   });
   return {
-    simulate: releaseParts.simulate,
-    chaos: releaseParts.chaos,
+    simulate: { checks: '300 seeds of a whole cluster', run: script('simulation/main.js', '--seeds', '300') },
+    chaos: { checks: parts.chaos.checks, run: script('chaos/main.js', '--minutes', '5') },
     ...(chosen.length > 0 && { files: { checks: paths.join(', '), run: tests(...chosen) } }),
   };
 }
