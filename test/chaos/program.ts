@@ -18,6 +18,9 @@ export interface ProgramOptions {
   onDied: (how: string) => void;
 }
 
+/** By default V8 lets a heap grow to four times its live size, so that resident memory would mostly measure garbage. */
+const nodeFlags = ['--heap-growing-percent=50'];
+
 const started = new Set<Program>();
 process.on('exit', () => {
   for (const program of started) program.signal('SIGKILL');
@@ -60,7 +63,7 @@ export class Program {
     const path = join(this.#options.folder, `${this.name}-${++this.#starts}.log`);
     const log = openSync(path, 'a');
     const [script = '', ...args] = this.#options.command;
-    const child = spawn(process.execPath, [join(packageRoot, 'dist', script), ...args], {
+    const child = spawn(process.execPath, [...nodeFlags, join(packageRoot, 'dist', script), ...args], {
       cwd: packageRoot,
       env: { ...process.env, ...this.#clock?.env },
       stdio: ['ignore', log, log],
