@@ -23,13 +23,14 @@ function untilAborted({ signal }: RunnerContext): Promise<never> {
 }
 
 /** A worker in a process of its own, whose main thread may block. */
-function startWorkerInProcess(address: string, runners: string): ChildProcess {
+function startWorkerInProcess(address: string, runners: string, nodeFlags = ['--input-type=module']): ChildProcess {
   const place = folder();
   writeFileSync(join(place, 'runners.mjs'), runners);
   const library = new URL('index.js', import.meta.url).href;
   const code = `import { TaskTracker } from ${JSON.stringify(library)};
     await new TaskTracker({ trackers: ['${address}'], nodeGroup: 'g', runners: './runners.mjs', workThreads: 1, dataDir: '.' }).start();`;
-  return spawn(process.execPath, ['--input-type=module', '-e', code], { cwd: place, stdio: 'inherit' });
+  writeFileSync(join(place, 'worker.mjs'), code);
+  return spawn(process.execPath, [...nodeFlags, '-e', "import('./worker.mjs')"], { cwd: place, stdio: 'inherit' });
 }
 
 function block(ms: number): void {
@@ -348,6 +349,24 @@ describe('code that blocks its thread', () => {
 });
 
 describe('a runner with a thread of its own', () => {
+  it('runs in a process with V8 flags, and gets its loaders', async () => {
+    const tracker = await fakeTracker();
+    const loader = 'data:text/javascript,globalThis.loaded="by the loader"';
+    const worker = startWorkerInProcess(
+      tracker.address,
+      'export const runners = { default: { thread: true, run: () => globalThis.loaded } };',
+      ['--max-old-space-size=512', '--import', loader],
+    );
+    try {
+      await eventually(() => tracker.session.granted > 0);
+      tracker.session.tasks([taskOf({})]);
+      await eventually(() => tracker.results.length === 1);
+      expect(tracker.results).toMatchObject([{ outcome: 'ATTEMPT_OUTCOME_SUCCESS', message: 'by the loader' }]);
+    } finally {
+      worker.kill('SIGKILL');
+    }
+  });
+
   it('is interrupted if it returns because its worker shuts down', async () => {
     const file = join(folder(), 'runners.mjs');
     const run = `({ signal, log }) => new Promise((resolve) => { signal.onabort = () => resolve('half'); log.info('runs'); })`;

@@ -82,11 +82,11 @@ export class ThreadRunners {
 }
 
 /**
- * The Node.js flags of this process, whose loaders the runners may need. Flags with code for the command line are left
- * out.
+ * Undefined makes a thread inherit the flags of this process, whose loaders the runners may need. Node.js refuses V8
+ * flags in an explicit list, and cannot start a file with `--input-type`.
  */
-function loaderArguments(): string[] {
-  return process.execArgv.some((argument) => argument.startsWith('--input-type')) ? [] : process.execArgv;
+function loaderArguments(): string[] | undefined {
+  return process.execArgv.some((argument) => argument.startsWith('--input-type')) ? [] : undefined;
 }
 
 /** A run in a thread, awaited by the main thread. */
