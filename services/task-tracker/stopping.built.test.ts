@@ -23,14 +23,15 @@ function untilAborted({ signal }: RunnerContext): Promise<never> {
 }
 
 /** A worker in a process of its own, whose main thread may block. */
-function startWorkerInProcess(address: string, runners: string, nodeFlags = ['--input-type=module']): ChildProcess {
+function startWorkerInProcess(address: string, runners: string, nodeFlags?: string[]): ChildProcess {
   const place = folder();
   writeFileSync(join(place, 'runners.mjs'), runners);
   const library = new URL('index.js', import.meta.url).href;
   const code = `import { TaskTracker } from ${JSON.stringify(library)};
     await new TaskTracker({ trackers: ['${address}'], nodeGroup: 'g', runners: './runners.mjs', workThreads: 1, dataDir: '.' }).start();`;
   writeFileSync(join(place, 'worker.mjs'), code);
-  return spawn(process.execPath, [...nodeFlags, '-e', "import('./worker.mjs')"], { cwd: place, stdio: 'inherit' });
+  const args = nodeFlags === undefined ? ['--input-type=module', '-e', code] : [...nodeFlags, 'worker.mjs'];
+  return spawn(process.execPath, args, { cwd: place, stdio: 'inherit' });
 }
 
 function block(ms: number): void {
