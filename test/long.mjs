@@ -56,10 +56,10 @@ const parts = {
     minutes: 44,
     run: testsOf('faults'),
   },
-  console: { checks: 'all pages and forms of the console', minutes: 15, run: testsOf('console') },
+  console: { checks: 'all pages and forms of the console', minutes: 22, run: testsOf('console') },
   languages: {
     checks: 'the libraries for other languages, importers, malformed input, and all examples of the manual',
-    minutes: 25,
+    minutes: 26,
     run: testsOf('languages'),
   },
   rolling: {
@@ -74,17 +74,17 @@ const parts = {
   },
   install: {
     checks: 'npm install from a folder, a tarball and a git address, and the unit tests on each supported Node.js',
-    minutes: 12,
+    minutes: 15,
     run: testsOf('install'),
   },
   deploy: {
     checks: 'the image, Compose, the chart and the workflows, with their real tools from the PATH',
-    minutes: 10,
+    minutes: 8,
     run: testsOf('deploy'),
   },
   applications: {
     checks: 'NestJS with Jest, Next.js and the outbox with each ORM, installed from the packed file',
-    minutes: 8,
+    minutes: 3,
     run: testsOf('applications'),
   },
   postgres: {
@@ -109,12 +109,12 @@ const parts = {
   },
   mutations: {
     checks: 'each guard is removed once, and a test turns red',
-    minutes: 22,
+    minutes: 16,
     run: script('mutations/main.js'),
   },
   churn: {
     checks: 'workers and owners come and go over 30,000 jobs: nothing is lost, no memory, file or watch is kept',
-    minutes: 3,
+    minutes: 4,
     run: testsOf('churn'),
   },
   volume: {
