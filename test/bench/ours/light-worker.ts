@@ -46,10 +46,11 @@ export class LightWorker {
     });
   }
 
-  /** Resolves when its slots are granted. */
+  /** Resolves when its slots are granted, and rejects if its stream fails before that. */
   online(): Promise<void> {
-    return new Promise((resolve) => {
+    return new Promise((resolve, reject) => {
       this.#online = resolve;
+      this.#call.once('error', reject);
     });
   }
 
