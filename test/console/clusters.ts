@@ -7,6 +7,7 @@ import { type RunningStandalone, startStandalone } from '../../services/standalo
 import { standaloneSettings } from '../../services/standalone/config.js';
 import { loadSettings } from '../../shared/config/load-settings.js';
 import { silentLogger } from '../../shared/log/logger.js';
+import { eventually } from '../kit/eventually.js';
 
 /** A small cluster, for use in a browser. */
 export interface ConsoleCluster {
@@ -22,6 +23,8 @@ async function startCluster(start: typeof startStandalone, flags: Record<string,
   const free = { listen: '127.0.0.1:0', trackerListen: '127.0.0.1:0', consoleListen: '127.0.0.1:0' };
   const config = loadSettings(standaloneSettings, { flags: { ...free, dataDir, ...flags }, env: {} }).values;
   const suite = await start(config, { log: silentLogger });
+  // The tracker refuses streams until it is elected, and a light worker does not reconnect.
+  await eventually(() => /^lts_partitions_owned\S* [1-9]/m.test(suite.metrics()), { what: 'the tracker is elected' });
   const client = new JobClient({ gateway: suite.address, submitTimeout: 120_000 });
   return {
     suite,
