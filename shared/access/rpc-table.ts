@@ -138,6 +138,7 @@ const rows: RpcRows = {
   'TaskService/ExtendTask': workRow,
   'TaskService/EndTask': workRow,
   'TaskService/ExchangeTasks': { ...workRow, isPoll: true, timeoutMs: 3_000 },
+  'TaskService/LeaveGroup': { ...workRow, timeoutMs: 1_500 },
   'FeedbackService/WatchFeedback': { roles: ['submit'], scope: 'stream', effect: 'upkeep', route: 'both' },
   'FeedbackService/WatchResults': { roles: clientRoles, scope: 'stream', effect: 'read', route: 'both' },
   'FeedbackService/TakeFeedback': {
@@ -157,6 +158,12 @@ const rows: RpcRows = {
 
   'AdminService/GetInstance': { ...readRow, roles: clientRoles, scope: ofRun, waitField: 'wait' },
   'AdminService/WatchEnds': { roles: clientRoles, scope: 'stream', effect: 'read', route: 'both' },
+  'AdminService/PollRuns': {
+    ...readRow,
+    roles: clientRoles,
+    scope: { groups: 'node_groups', list: { instances: groupOfJob, refusals: forAll } },
+    waitField: 'wait',
+  },
   'AdminService/ListInstances': {
     ...readRow,
     roles: clientRoles,

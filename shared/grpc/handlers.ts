@@ -4,6 +4,7 @@ import type { CallerLimits } from '../access/caller-limits.js';
 import { type Caller, recordCaller } from '../access/caller.js';
 import { jobsIn } from '../access/call-records.js';
 import { type GroupGuard, onStreamRefused } from '../access/group-guard.js';
+import type { Rpc } from '../access/rpc-row.js';
 import { rpcAt } from '../access/rpc-table.js';
 import { LtsError, toLtsError } from '../errors/lts-error.js';
 import type { Logger } from '../log/logger.js';
@@ -214,11 +215,12 @@ function beginLimited(
 ): (() => void) | undefined {
   if (limits === undefined || caller === undefined || !isLimited(caller)) return undefined;
   const rpc = rpcAt(call.getPath());
-  return limits.begin(
-    caller.name,
-    rpc?.isPoll ? 'streams' : 'calls',
-    rpc?.effect === 'submit' ? jobsIn(call.request) : 0,
-  );
+  return limits.begin(caller.name, callKindOf(rpc), rpc?.effect === 'submit' ? jobsIn(call.request) : 0);
+}
+
+function callKindOf(rpc: Rpc | undefined): 'calls' | 'streams' | 'waits' {
+  if (rpc?.method === 'PollRuns') return 'waits';
+  return rpc?.isPoll ? 'streams' : 'calls';
 }
 
 function streamKindOf(call: IncomingCall): 'streams' | 'waits' {

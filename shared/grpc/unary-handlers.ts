@@ -1,12 +1,12 @@
-import type { UntypedHandleCall } from '@grpc/grpc-js';
-import type { Handlers, IncomingCall } from './handlers.js';
+import type { ServerUnaryCall, UntypedHandleCall } from '@grpc/grpc-js';
+import type { Handlers } from './handlers.js';
 import type { ReceivedOf, ReplyOf, ServiceName, UnaryName } from './methods.js';
 
 /** A function for each unary method of a service, so that a new method does not compile until it is served. */
 export type UnaryService<Service extends ServiceName, Except extends string = never> = {
   [Name in UnaryName as Name extends `${Service}/${infer Method}` ? Exclude<Method, Except> : never]: (
     request: ReceivedOf<Name>,
-    call: IncomingCall,
+    call: ServerUnaryCall<unknown, unknown>,
   ) => Promise<ReplyOf<Name>> | ReplyOf<Name>;
 };
 
@@ -15,7 +15,7 @@ export function unaryHandlers<Service extends ServiceName, Except extends string
   handlers: Handlers,
   service: UnaryService<Service, Except>,
 ): Record<string, UntypedHandleCall> {
-  const functions = service as Record<string, (request: unknown, call: IncomingCall) => unknown>;
+  const functions = service as Record<string, (request: unknown, call: unknown) => unknown>;
   return Object.fromEntries(
     Object.entries(functions).map(([method, handle]) => [method, handlers.unary(handle) as UntypedHandleCall]),
   );

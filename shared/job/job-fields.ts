@@ -212,6 +212,7 @@ export const jobFields: JobFields = {
     laterMembers: {
       max_parallel: flowMember,
       loads: allocationMember,
+      every_index: { since: '0.25.0', capability: 'every-index' },
       allocation: { ...allocationMember, values: ['SHARD_ALLOCATION_CUSTOM'] },
     },
   },

@@ -15,6 +15,7 @@ export const shardingCheck = message({
   allocation: oneOf(['AVERAGE', 'ODD_EVEN', 'ROTATED', 'CONTIGUOUS', 'BALANCED', 'CUSTOM'], 'SHARD_ALLOCATION_'),
   max_parallel: whole(0, maxShards, ''),
   loads: listOf(whole(1, 1_000_000, ''), maxShards),
+  every_index: flag,
 });
 
 export const shardCheck = message({ index: whole(0, maxShards - 1, ''), count: whole(1, maxShards, ''), parameter });
@@ -45,7 +46,9 @@ export function checkSharding(job: Job | Job__Output): void {
   if (parent && !parent.step) refuse('sharding', sharding, 'a part cannot have shards');
   const isAllocated = allocationOf(sharding) !== anyWorker;
   if (sharding.broadcast && (count > 0 || disabled.length > 0 || isAllocated))
-    refuse('sharding.broadcast', true, 'leave the other fields of sharding out, except max_parallel');
+    refuse('sharding.broadcast', true, 'leave the other fields of sharding out, except max_parallel and every_index');
+  if (sharding.every_index && !sharding.broadcast)
+    refuse('sharding.every_index', true, 'give it only with broadcast; other jobs with shards always run all of them');
   if (count > 0 && loads.length > count)
     refuse('sharding.loads', loads, `there are ${count} shards; give no more loads than shards`);
   if (sharding.allocation === 'SHARD_ALLOCATION_CUSTOM' && (job.script || job.web_call || job.grpc_call))

@@ -12,7 +12,7 @@ import { inNamespace, isInNamespace } from './names.js';
 /** The contract names all fields with groups alike, also those that no permission depends on. */
 const groupFieldForm = /(?:^|_)node_groups?$/;
 /** Fields whose messages name groups themselves. */
-const messageFields = new Set(['failure_handlers', 'poll', 'ends', 'extends']);
+const messageFields = new Set(['failure_handlers', 'poll', 'ends', 'extends', 'runs']);
 
 /**
  * Makes a call within a namespace: groups get their prefix, and lists and runs of other namespaces are left out. Rejects

@@ -15,6 +15,7 @@ describeConformance({
     'periods',
     'tls',
     'submit',
+    'waits',
     'slots',
     'grace',
     'older-server',

@@ -281,6 +281,23 @@ describe.each(nodes)('at the %s', (node) => {
     expect(await answers(`submit:${granted}`, '', things.runs.slice(0, 1))).toContain('NOT_PERMITTED');
     const read = await answers(`read:${granted}`, own, [id]);
     expect([read.includes('SUCCEEDED'), read.includes('hidden-4711')]).toEqual([true, false]);
+    const polled = async (role: string, node_group: string): Promise<string> => {
+      const request = { runs: [...things.runs, id].map((instance_id) => ({ instance_id, node_group })) };
+      return textOf([
+        await scene.call(scene.addresses[server], await scene.token(role), 'AdminService/PollRuns', request),
+      ]);
+    };
+    for (const group of [own, '']) {
+      const reply = await polled(`submit:${granted}`, group);
+      expect(reply.match(/INSTANCE_NOT_FOUND/g)).toHaveLength(new Set(things.runs).size);
+      expect([reply.includes('hidden-4711'), reply.includes(marker), reply.includes(foreign)]).toEqual([
+        true,
+        false,
+        false,
+      ]);
+    }
+    expect(await polled(`submit:${granted}`, foreign)).not.toContain(marker);
+    expect(await polled(`read:${granted}`, own)).not.toContain('hidden-4711');
   });
 
   it.each(['gateway', 'tracker'] as const)('shows a watcher at the %s what its roles allow', async (server) => {

@@ -81,7 +81,7 @@ describe('XXL-JOB', () => {
     expect(of('job 2').job).toMatchObject({
       type: 'xxl.glue',
       payload_json: { type: 'GLUE_SHELL', source: '#!/bin/sh\necho "$1"\n', param: 'x' },
-      sharding: { broadcast: true },
+      sharding: { broadcast: true, every_index: true },
       on_worker_loss: 'FAIL',
     });
     expect(timesOf(of('job 3'), 1).map((time) => (time - 1_798_311_603_000) % 7_000)).toEqual([0]);

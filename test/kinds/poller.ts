@@ -56,6 +56,10 @@ export class Poller {
     return this.call('TaskService/ExchangeTasks', { ...this.#node, ...request });
   }
 
+  leave(request: object = {}): Promise<object> {
+    return this.call('TaskService/LeaveGroup', { ...this.#node, ...request });
+  }
+
   named({ instance_id, attempt, fencing_token }: JsonTask): object {
     return { ...this.#node, instance_id, attempt, fencing_token };
   }

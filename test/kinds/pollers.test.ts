@@ -1,5 +1,6 @@
 // System parts: postgres.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { newId } from '../../shared/ids.js';
 import { eventually } from '../kit/eventually.js';
 import { Poller } from './poller.js';
 import { stateOf, Suite } from './suite.js';
@@ -33,6 +34,31 @@ describe.each(['sqlite', 'postgres'] as const)('a worker that polls with JSON on
     expect([stateOf(run), run.message]).toEqual(['SUCCEEDED', 'small']);
     expect(await suite.lts('job', 'logs', id)).toMatch(/opened\n.*WARN.*closed/);
     expect(await suite.lts('job', 'show', id)).not.toMatch(/\blate\b/i);
+  });
+
+  it('waits for the runs of several groups in one call', async () => {
+    type Answers = { instances?: { instance_id: string; message: string }[]; refusals?: object[] };
+    const me = poller('awaited');
+    const pollRuns = (runs: object[], wait: string): Promise<Answers> =>
+      me.call('AdminService/PollRuns', { runs, wait });
+    const awaited = { instance_id: await submit('awaited', { payload: 'cat.png' }), node_group: 'awaited' };
+    const idle = { instance_id: await submit('never-served') };
+    expect(await pollRuns([awaited, idle], '0s')).toEqual({});
+    const open = eventually(async () => (await pollRuns([awaited, idle], '10s')).instances);
+    await me.end(await me.take(), 'SUCCESS', { message: 'small' });
+    const { instance } = await me.call<{ instance: object }>('AdminService/GetInstance', {
+      ...awaited,
+      without_payload: true,
+    });
+    expect(await open).toEqual([instance]);
+    const ignored = { instance_id: newId() };
+    await submit('never-served', ignored);
+    const wrong = [{ instance_id: newId() }, { ...idle, node_group: 'awaited' }, ignored, { instance_id: '7' }];
+    const reasons = ['INSTANCE_NOT_FOUND', 'INSTANCE_NOT_FOUND', 'DUPLICATE_IGNORED', 'INVALID_ARGUMENT'];
+    expect(await pollRuns([awaited, ...wrong], '0s')).toMatchObject({
+      instances: [{ instance_id: awaited.instance_id, message: 'small' }],
+      refusals: wrong.map(({ instance_id }, at) => ({ instance_id, reason: reasons[at] })),
+    });
   });
 
   it('saves a checkpoint, sleeps until a signal, and learns of a cancel', async () => {

@@ -2721,8 +2721,8 @@ type Sharding struct {
 	// Shards that do not run, by their index from 0.
 	Disabled []int32 `protobuf:"varint,3,rep,packed,name=disabled,proto3" json:"disabled,omitempty"`
 	// Runs one shard on each worker that may run the job, with its node id as parameter. Of the other fields, only
-	// max_parallel can be set. A worker that leaves before its shard starts is skipped. The run fails instead if the
-	// placement names that worker with only_nodes, or if the run repeats another one.
+	// max_parallel and every_index can be set. Without every_index, a worker that leaves before its shard starts is
+	// skipped. The run fails instead if the placement names that worker with only_nodes, or if the run repeats another one.
 	Broadcast bool `protobuf:"varint,4,opt,name=broadcast,proto3" json:"broadcast,omitempty"`
 	// Strategy that assigns shards to workers. The shards of a lost worker move to the others. Unspecified means that the
 	// next free worker runs the next shard.
@@ -2733,7 +2733,11 @@ type Sharding struct {
 	// Load of each shard, in order, from 1 to 1,000,000. Further shards have the last one. Default 1.
 	// Without an allocation they mean BALANCED, since 0.24.0.
 	// Only workers with the tag lts.can:allocation split a job with loads or with CUSTOM.
-	Loads         []int32 `protobuf:"varint,7,rep,packed,name=loads,proto3" json:"loads,omitempty"`
+	Loads []int32 `protobuf:"varint,7,rep,packed,name=loads,proto3" json:"loads,omitempty"`
+	// Makes a broadcast run every shard: the shard of a worker that has left moves to another worker, with its parameter.
+	// Set it if the runner divides its work by the index and the count of its shard. Since 0.25.0. Only workers with the
+	// tag lts.can:every-index split such a job.
+	EveryIndex    *bool `protobuf:"varint,8,opt,name=every_index,json=everyIndex,proto3,oneof" json:"every_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2815,6 +2819,13 @@ func (x *Sharding) GetLoads() []int32 {
 		return x.Loads
 	}
 	return nil
+}
+
+func (x *Sharding) GetEveryIndex() bool {
+	if x != nil && x.EveryIndex != nil {
+		return *x.EveryIndex
+	}
+	return false
 }
 
 // One shard of a job.
@@ -3779,7 +3790,7 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"\x10response_timeout\x18\x06 \x01(\x03R\x0fresponseTimeout\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xeb\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa1\x02\n" +
 	"\bSharding\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\x05R\x05count\x12\x1e\n" +
 	"\n" +
@@ -3791,7 +3802,10 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"allocation\x18\x05 \x01(\x0e2\x16.ltspb.ShardAllocationR\n" +
 	"allocation\x12!\n" +
 	"\fmax_parallel\x18\x06 \x01(\x05R\vmaxParallel\x12\x14\n" +
-	"\x05loads\x18\a \x03(\x05R\x05loads\"Q\n" +
+	"\x05loads\x18\a \x03(\x05R\x05loads\x12$\n" +
+	"\vevery_index\x18\b \x01(\bH\x00R\n" +
+	"everyIndex\x88\x01\x01B\x0e\n" +
+	"\f_every_index\"Q\n" +
 	"\x05Shard\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x05R\x05index\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x05R\x05count\x12\x1c\n" +
@@ -4062,6 +4076,7 @@ func file_ltspb_job_proto_init() {
 	file_ltspb_job_proto_msgTypes[6].OneofWrappers = []any{}
 	file_ltspb_job_proto_msgTypes[7].OneofWrappers = []any{}
 	file_ltspb_job_proto_msgTypes[9].OneofWrappers = []any{}
+	file_ltspb_job_proto_msgTypes[14].OneofWrappers = []any{}
 	file_ltspb_job_proto_msgTypes[18].OneofWrappers = []any{}
 	file_ltspb_job_proto_msgTypes[20].OneofWrappers = []any{}
 	type x struct{}

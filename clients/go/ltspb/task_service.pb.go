@@ -83,7 +83,8 @@ func (StopReason) EnumDescriptor() ([]byte, []int) {
 	return file_ltspb_task_service_proto_rawDescGZIP(), []int{0}
 }
 
-// A poll. It describes its caller, who is listed as a node until it has had no poll and no attempt for a grace time.
+// A poll. It describes its caller, who is listed as a node until it calls LeaveGroup, or until it has had no poll and no
+// attempt for a grace time.
 type TakeTasksRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Group whose jobs the caller runs. Required.

@@ -7,6 +7,7 @@ const shardsOf = (...shards: string[]): unknown =>
     disabledShards: undefined,
     allocation: undefined,
     broadcast: undefined,
+    everyIndex: undefined,
     maxParallel: undefined,
     loads: undefined,
   });

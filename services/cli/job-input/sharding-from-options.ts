@@ -12,17 +12,19 @@ export function shardingFromOptions(options: ShardingOptions): Sharding | undefi
   const { shards, broadcast, maxParallel } = options;
   const sharding = givenSharding(options);
   if (sharding === undefined || shards !== undefined || broadcast === true) return sharding;
+  if (sharding.every_index) throw new UsageError('--every-index needs --broadcast');
   if (maxParallel !== undefined) throw new UsageError('--max-parallel needs --shards or --broadcast');
   throw new UsageError('--loads, --disabled-shards and --allocation need --shards, with all shards of the job');
 }
 
 /** Returns the members of the sharding that the options give, or undefined if they give none. Throws UsageError. */
 export function givenSharding(options: ShardingOptions): Sharding | undefined {
-  const { shards, disabledShards, allocation, broadcast, maxParallel, loads } = options;
+  const { shards, disabledShards, allocation, broadcast, everyIndex, maxParallel, loads } = options;
   if (broadcast === true && [shards, disabledShards, allocation, loads].some((given) => given !== undefined))
     throw new UsageError('give --broadcast or --shards, not both: with --broadcast, each worker has one shard');
   const members = definedFields({
     broadcast: broadcast || undefined,
+    every_index: everyIndex || undefined,
     max_parallel: maxParallel,
     loads,
     disabled: disabledShards,

@@ -191,6 +191,11 @@ export const shardingOptions = {
     schema: bool(),
     description: 'Runs the job once on every worker that may run it. The parameter of each shard is the node id.',
   },
+  everyIndex: {
+    schema: bool(),
+    description:
+      'With --broadcast: moves the shard of a worker that has left to another worker, so that every index runs.',
+  },
 } as const;
 
 /** Options that replace those in the code of a stream. */

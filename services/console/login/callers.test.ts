@@ -33,6 +33,7 @@ describe('the limits of a caller', () => {
       'TaskService/ExtendTask',
       'TaskService/EndTask',
       'TaskService/ExchangeTasks',
+      'TaskService/LeaveGroup',
     ];
     expect(Object.keys(limitsOf(callerWith('administer'))).filter((name) => !ofWorkers.includes(name))).toEqual([]);
     expect(limitsOf({ name: '', token: undefined, rights: undefined, key: '' })).toEqual({});

@@ -83,6 +83,12 @@ export class PollStream implements SessionStream {
     for (const poll of this.#polls) this.#close(poll, this.#take(poll));
   }
 
+  /** Ends the waits of the open polls, so that they are answered as soon as no start is being committed for them. */
+  endWaits(): void {
+    for (const poll of this.#polls) poll.isDue = true;
+    this.#settle();
+  }
+
   room(): void {
     this.#events.wantsMore();
   }

@@ -1,6 +1,7 @@
 import { fixedPeriodOf } from '../../../shared/calendar/data-period.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { decodeJob, encodeJob, readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
+import type { LeaveGroupRequest__Output } from '../../../shared/grpc/generated/lts/v1/LeaveGroupRequest.js';
 import type { TakeTasksRequest__Output } from '../../../shared/grpc/generated/lts/v1/TakeTasksRequest.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
@@ -17,6 +18,13 @@ export type PollRequest = Omit<TakeTasksRequest__Output, 'wait' | '_wait'> & { w
 
 /** Maximum numbers of open polls, and of callers. */
 export const pollLimits = { perGroup: 2_000, perTracker: 10_000 } as const;
+
+/** Time after a goodbye within which a poll of the same caller counts as sent before it. */
+const latePollsMs = 3_000;
+/** Time for which such a poll is held, so that a caller that has really come back does not poll in a tight loop. */
+const latePollHeldMs = 250;
+
+type Caller = Pick<LeaveGroupRequest__Output, 'node_group' | 'node_id' | 'process_id'>;
 
 interface PollingDeps {
   groups: OwnedGroups;
@@ -39,10 +47,18 @@ interface PollingDeps {
  * has arrived. Only the end of its lease takes an attempt from it (`leases.ts`). A task that has certainly not left is
  * given back as not begun. The worker gets no pings and is never master. It is forgotten after a grace time without
  * polls and attempts.
+ *
+ * A goodbye has two phases. After the first, the worker is leaving: it gets no tasks, and broadcasts do not count it.
+ * After the second, it is forgotten as soon as it has no attempts. Neither ends a lease. A poll may overtake a goodbye on
+ * its way, so only one that comes `latePollsMs` later brings the worker back.
  */
 export class PollingWorkers {
   readonly #deps: PollingDeps;
   readonly #streams = new Map<Worker, PollStream>();
+  /** Workers that have said that they make no further call. */
+  readonly #gone = new WeakSet<Worker>();
+  /** Monotonic times of the recent goodbyes, by `keyOf` their callers. */
+  readonly #leftAt = new Map<string, number>();
   readonly #polls = new Quota('open polls', 'poll with fewer threads, and for more tasks at a time');
   readonly #callers = new Quota('callers that poll', 'let each keep its node_id, types, tags and lease');
 
@@ -55,7 +71,13 @@ export class PollingWorkers {
     if (left.aborted) return [];
     this.#polls.add(request.node_group);
     try {
+      if (this.#hasJustLeft(request)) {
+        await this.#deps.clock.sleep(Math.min(request.wait, latePollHeldMs));
+        return [];
+      }
       const [worker, stream] = this.#join(request, address);
+      worker.leaving = false;
+      this.#gone.delete(worker);
       const { release, host, pid, version } = request;
       let workThreads = stream.wanted + request.max_tasks;
       for (const { finishing, waitsForParts } of worker.executions) if (!finishing && !waitsForParts) workThreads++;
@@ -68,21 +90,47 @@ export class PollingWorkers {
     }
   }
 
+  /** Takes the goodbye of a caller, in a group that is open here. */
+  leave(request: LeaveGroupRequest__Output): void {
+    const { directory, clock } = this.#deps;
+    // The first poll of a caller may still be on its way, so an unknown caller is noted too.
+    if (this.#leftAt.size < pollLimits.perTracker) this.#leftAt.set(keyOf(request), clock.monotonic());
+    for (const [worker, stream] of this.#streams) {
+      const { group, identity, processId } = worker;
+      if (group !== request.node_group || identity.nodeId !== request.node_id) continue;
+      if (processId !== request.process_id || stream.session.closed) continue;
+      if (request.gone) this.#gone.add(worker);
+      directory.slots(worker, 0, true);
+      stream.endWaits();
+      this.#forgetIfGone(worker, stream);
+    }
+  }
+
   /** Forgets the callers that are gone. Call this about every second. */
   sweep(): void {
+    const now = this.#deps.clock.monotonic();
+    for (const [worker, stream] of this.#streams) this.#forgetIfGone(worker, stream);
+    for (const [key, leftAt] of this.#leftAt) if (now - leftAt > latePollsMs) this.#leftAt.delete(key);
+  }
+
+  #hasJustLeft(caller: Caller): boolean {
+    const leftAt = this.#leftAt.size === 0 ? undefined : this.#leftAt.get(keyOf(caller));
+    return leftAt !== undefined && this.#deps.clock.monotonic() - leftAt <= latePollsMs;
+  }
+
+  #forgetIfGone(worker: Worker, { session, isIdle }: PollStream): void {
     const { directory, clock, graceMs, log } = this.#deps;
-    const now = clock.monotonic();
-    for (const [worker, { session, isIdle }] of this.#streams) {
-      if (!isIdle || worker.executions.size > 0) session.heardAt = now;
-      if (!session.closed && now - session.heardAt <= graceMs) continue;
-      this.#streams.delete(worker);
-      this.#callers.remove(worker.group);
-      if (session.closed) continue;
-      session.end();
-      directory.removePoller(worker);
-      const { nodeId, incarnation } = worker.identity;
-      log.info('worker.gone', { worker: nodeId, incarnation, group: worker.group, running: 0 });
-    }
+    const isBusy = !isIdle || worker.executions.size > 0;
+    if (isBusy) session.heardAt = clock.monotonic();
+    const isSilent = clock.monotonic() - session.heardAt > graceMs;
+    if (!session.closed && (isBusy || !(isSilent || this.#gone.has(worker)))) return;
+    this.#streams.delete(worker);
+    this.#callers.remove(worker.group);
+    if (session.closed) return;
+    session.end();
+    directory.removePoller(worker);
+    const { nodeId, incarnation } = worker.identity;
+    log.info('worker.gone', { worker: nodeId, incarnation, group: worker.group, running: 0 });
   }
 
   #join(request: PollRequest, address: string): [Worker, PollStream] {
@@ -123,13 +171,18 @@ export class PollingWorkers {
       if (execution === undefined)
         return !groups.partitions.has(task.partition ?? 0) && knownResultOf(task) === undefined;
       const known = execution.policy.parent === undefined ? undefined : knownResultOf(task);
-      if (execution.cancelling) directory.giveUp(execution);
+      const isUnwanted = execution.cancelling || worker.leaving;
+      if (isUnwanted) directory.giveUp(execution);
       else if (known !== undefined) this.#deps.repeated(execution, known);
       else leases.begin(execution);
-      return !execution.cancelling && known === undefined;
+      return !isUnwanted && known === undefined;
     };
     return new PollStream({ handOut, leftOver, wantsMore: () => directory.room(worker) }, clock);
   }
+}
+
+function keyOf({ node_group: group, node_id: nodeId, process_id: processId }: Caller): string {
+  return `${group} ${processId} ${nodeId}`;
 }
 
 /** Returns the result of a step or shard that must not run again. No caller is relied on to know that field. */

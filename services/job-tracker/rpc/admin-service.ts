@@ -6,7 +6,7 @@ import type { ListAttemptsRequest__Output } from '../../../shared/grpc/generated
 import type { RevokedTokens as RevokedTokensView } from '../../../shared/grpc/generated/lts/v1/RevokedTokens.js';
 import type { ListAttemptsResponse } from '../../../shared/grpc/generated/lts/v1/ListAttemptsResponse.js';
 import type { ResendFeedbackRequest__Output } from '../../../shared/grpc/generated/lts/v1/ResendFeedbackRequest.js';
-import type { Handlers } from '../../../shared/grpc/handlers.js';
+import { callerLeft, type Handlers } from '../../../shared/grpc/handlers.js';
 import type { ListNodesResponse } from '../../../shared/grpc/generated/lts/v1/ListNodesResponse.js';
 import type { ReceivedOf } from '../../../shared/grpc/methods.js';
 import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
@@ -37,6 +37,7 @@ import { listLogs } from '../status/list-logs.js';
 import { listQueues, type QueueDeps } from '../status/list-queues.js';
 import { listNodes, toNode, trackerFacts } from '../status/nodes/node-list.js';
 import type { RunEnds } from '../status/run-ends.js';
+import { pollRuns } from '../status/watches/poll-runs.js';
 import type { ProblemWatch } from '../problems/problem-watch.js';
 import type { LoginKeys } from '../users/login-keys.js';
 import { storedKeyOf } from '../store/key-store.js';
@@ -69,6 +70,7 @@ export function adminService(handlers: Handlers, deps: AdminDeps): Record<string
   const missing = (): string[] => deps.view.ownersBeside(deps.member()?.nodeId ?? '');
   return unaryHandlers<'AdminService'>(handlers, {
     GetInstance: async (request) => getInstance(deps, await deps.requestIds.resolve(request)),
+    PollRuns: (request, call) => pollRuns(deps, request, callerLeft(call)),
     ListInstances: (request) => listInstances(deps, request),
     ListAttempts: (request) => listAttempts(deps, request),
     ListLogs: (request) => listLogs(deps, request),

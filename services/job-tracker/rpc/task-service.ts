@@ -57,7 +57,16 @@ export function taskService(handlers: Handlers, deps: TaskDeps): Record<string, 
     },
   };
   return {
-    ...unaryHandlers<'TaskService', 'TakeTasks' | 'ExchangeTasks'>(handlers, reports),
+    ...unaryHandlers<'TaskService', 'TakeTasks' | 'ExchangeTasks'>(handlers, {
+      ...reports,
+      LeaveGroup: (request) => {
+        checkNode(request);
+        instanceIdCheck(request.process_id, 'process_id');
+        deps.ownership.require(request.node_group);
+        deps.pollers.leave(request);
+        return {};
+      },
+    }),
     TakeTasks: handlers.unary<TakeTasksRequest__Output, object>(async (request, call) => ({
       tasks: await take(request, call),
     })) as UntypedHandleCall,

@@ -59,7 +59,7 @@ export async function getInstance(deps: WaitDeps, request: GetInstanceRequest__O
       toLtsError(error).reason === 'INSTANCE_NOT_FOUND' &&
       (await store.status.isIgnored(id))
     )
-      throw new LtsError('DUPLICATE_IGNORED', `job ${id} was ignored: another job had its task_id; look up the task`);
+      throw ignoredDuplicate(id);
     throw error;
   });
   const retry = row.endedAt > 0 ? await store.status.findInstance({ id: retryIdOf(row) }) : undefined;
@@ -80,6 +80,11 @@ export async function getInstance(deps: WaitDeps, request: GetInstanceRequest__O
     ...(request.with_schedule_stream && (await scheduleStreamOf(store, row))),
     ...(leftOut && { left_out_parts: leftOut.message, left_out_cause: leftOut.endCause ?? 'END_CAUSE_ORDINARY' }),
   };
+}
+
+/** Returns the error for a caller that waits for a job which was ignored as a duplicate. */
+export function ignoredDuplicate(id: string): LtsError {
+  return new LtsError('DUPLICATE_IGNORED', `job ${id} was ignored: another job had its task_id; look up the task`);
 }
 
 async function scheduleStreamOf({ status }: FindDeps['store'], row: InstanceRow): Promise<GetInstanceResponse> {

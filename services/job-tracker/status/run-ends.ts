@@ -32,6 +32,8 @@ const idsPerSweep = 100;
 export class RunEnds {
   readonly #deps: RunEndsDeps;
   readonly #waiters = new Map<string, Set<Waiter>>();
+  /** Callbacks of `listen`, by the id of the run. */
+  readonly #listeners = new Map<string, Set<() => void>>();
   /** Ids to read, and whether their run has ended just now, so that it has no retry yet. */
   readonly #due = new Map<string, boolean>();
   #swept = this.#waiters.keys();
@@ -50,7 +52,20 @@ export class RunEnds {
     return { cancel: () => this.#remove(id, waiter) };
   }
 
+  /** Calls back whenever a commit of this tracker has ended one of the runs. Unlike `watch`, it reads nothing. */
+  listen(ids: readonly string[], onEnd: () => void): Timer {
+    for (const id of ids) this.#listeners.set(id, (this.#listeners.get(id) ?? new Set<() => void>()).add(onEnd));
+    const cancel = (): void => {
+      for (const id of ids) {
+        const listeners = this.#listeners.get(id);
+        if (listeners?.delete(onEnd) && listeners.size === 0) this.#listeners.delete(id);
+      }
+    };
+    return { cancel };
+  }
+
   ended(id: string): void {
+    if (this.#listeners.size > 0) for (const onEnd of this.#listeners.get(id) ?? []) onEnd();
     if (this.#waiters.has(id)) this.#check(id, true);
   }
 
@@ -106,8 +121,7 @@ export class RunEnds {
       const rows = await status.findInstances(ids);
       const mayBeRetried = (row: InstanceRow | undefined): row is InstanceRow =>
         row !== undefined && row.endedAt > 0 && !batch.get(row.id);
-      const retryIds = rows.filter(mayBeRetried).map(retryIdOf);
-      const retries = new Set(retryIds.length === 0 ? [] : (await status.findStates(retryIds)).map(({ id }) => id));
+      const retries = await retriesOf(this.#deps.store, rows.filter(mayBeRetried));
       for (const [i, id] of ids.splice(0, rows.length).entries()) this.#settle(id, rows[i], retries);
     }
   }
@@ -116,11 +130,7 @@ export class RunEnds {
     for (const waiter of this.#waiters.get(id) ?? []) {
       if (row?.nodeGroup !== waiter.group)
         this.#answer(id, waiter, new LtsError('INSTANCE_NOT_FOUND', `group ${waiter.group} has no instance ${id}`));
-      else if (row.endedAt > 0) {
-        const instance = withoutPayload(toInstance(row, this.#deps.groups));
-        if (retries.size > 0 && retries.has(retryIdOf(row))) instance.retried_as = retryIdOf(row);
-        this.#answer(id, waiter, instance);
-      }
+      else if (row.endedAt > 0) this.#answer(id, waiter, toEndedInstance(row, retries, this.#deps.groups));
     }
   }
 
@@ -133,4 +143,17 @@ export class RunEnds {
     const waiters = this.#waiters.get(id);
     if (waiters?.delete(waiter) && waiters.size === 0) this.#waiters.delete(id);
   }
+}
+
+/** Returns the ids of the runs that repeat these ended ones. */
+export async function retriesOf(store: WithStatus<'findStates'>, rows: readonly InstanceRow[]): Promise<Set<string>> {
+  const retries = rows.length === 0 ? [] : await store.status.findStates(rows.map(retryIdOf));
+  return new Set(retries.map(({ id }) => id));
+}
+
+/** Returns an ended run as a waiting caller gets it. `retries` comes from `retriesOf`. */
+export function toEndedInstance(row: InstanceRow, retries: ReadonlySet<string>, groups: OwnedGroups): Instance {
+  const instance = withoutPayload(toInstance(row, groups));
+  if (retries.size > 0 && retries.has(retryIdOf(row))) instance.retried_as = retryIdOf(row);
+  return instance;
 }

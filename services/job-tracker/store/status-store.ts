@@ -128,7 +128,7 @@ export interface PartOutline extends Pick<InstanceRow, 'seq' | 'id' | 'taskId' |
 }
 
 /** The state of an instance. */
-export interface KnownState extends Pick<InstanceRow, 'id' | 'createdAt' | 'state'> {}
+export interface KnownState extends Pick<InstanceRow, 'id' | 'nodeGroup' | 'createdAt' | 'state'> {}
 
 /** Selects an instance. */
 export type InstanceTarget = { id: string } | { taskId: string; nodeGroup: string };

@@ -42,7 +42,7 @@ export function planShards(
   { sharding, task_id: taskId, placement }: Pick<Job__Output, 'sharding' | 'task_id' | 'placement'>,
   { workers, known, earlier, last }: ShardPlanInputs,
 ): PlannedShard[] {
-  const { broadcast, parameters, disabled, allocation } = sharding as Sharding__Output;
+  const { broadcast, every_index: runsEveryIndex, parameters, disabled, allocation } = sharding as Sharding__Output;
   const nodes = ((broadcast && namedNodes(placement)) || workers.map(({ nodeId }) => nodeId)).toSorted();
   const count = (known[0] ?? earlier[0])?.count ?? (shardCount(sharding as Sharding__Output) || nodes.length);
   const missing = Array.from({ length: count }, (_, index) => index).filter(
@@ -54,7 +54,8 @@ export function planShards(
     const free = nodes.filter((node) => !taken.has(node));
     return missing.flatMap((index) => {
       const node = earlier.find((shard) => shard.index === index)?.parameter ?? free.shift();
-      return node === undefined ? [] : [{ index, count, parameter: node, node }];
+      if (node === undefined) return runsEveryIndex ? [{ index, count, parameter: '' }] : [];
+      return [{ index, count, parameter: node, node: node || undefined }];
     });
   }
   const allocated =

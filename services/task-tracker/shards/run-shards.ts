@@ -61,7 +61,7 @@ export async function runShards(context: ShardedContext, job: Job__Output, steps
   }
   if (added.some(({ node }) => node !== undefined)) added = await placeInGroup(context, added, last);
   const shards = [...known, ...added];
-  const hooks: ShardHooks = sharding.broadcast ? await broadcastHooks(context, job, shards, runId) : {};
+  const hooks: ShardHooks = bindsShards(sharding) ? await broadcastHooks(context, job, shards, runId) : {};
   const newParts = added.map((shard) => partOf(job, shard));
   const { max_parallel: maxParallel } = sharding;
   const names = new Set(shards.map(({ index }) => String(index)));
@@ -183,12 +183,19 @@ function awayTextOf({ attempt, lost_times: losses }: Pick<Instance__Output, 'att
   return attempt > 0 ? 'begun, but not finished, because the worker is away or may not run the job' : awayText;
 }
 
+/** Whether each shard may run only on the worker that it was made for. */
+function bindsShards({ broadcast, every_index: runsEveryIndex }: Sharding__Output): boolean {
+  return broadcast && !runsEveryIndex;
+}
+
 /** Fields that a shard inherits from its job. The rest applies to the run as a whole. */
 const inheritedFields = fieldsWhere(({ inShards }) => inShards);
 
 function partOf(job: Job__Output, { node, ...shard }: PlannedShard): NewPart & { shard: Shard } {
   const { placement, sharding } = job;
-  const isBound = sharding?.broadcast === true;
+  const isBound = sharding !== null && bindsShards(sharding);
+  // A placement cannot both prefer one node and allow only some others, and the job's own restriction matters more.
+  const keepsPlacement = node === undefined || (!isBound && namedNodes(placement) !== undefined);
   // Returns the placement on one node. The node is already chosen, so an order no longer applies.
   const onNode = (nodeId: string): NewPlacement => ({
     ...placement,
@@ -199,7 +206,7 @@ function partOf(job: Job__Output, { node, ...shard }: PlannedShard): NewPart & {
   });
   return {
     ...Object.fromEntries(inheritedFields.map((name) => [name, job[name]])),
-    placement: node === undefined ? placement : onNode(node),
+    placement: keepsPlacement ? placement : onNode(node),
     name: String(shard.index),
     shard,
   };

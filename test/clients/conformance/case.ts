@@ -15,6 +15,7 @@ export type Ability =
   | 'names'
   | 'batches'
   | 'submit-many'
+  | 'waits'
   /** Runs several jobs at once. */
   | 'slots'
   /** Stops its runners after the grace time, and gives their jobs back. */
@@ -43,6 +44,10 @@ export interface Setup {
   lease?: number;
   grace?: number;
   hasProxy?: boolean;
+  /** Whether a library with the transport `stream` connects to the gateway, and not to the tracker. */
+  usesGateway?: boolean;
+  /** Whether the worker reaches the server by a host name, which `Stage.hostName` can take away. */
+  hasHostName?: boolean;
   /** Whether the case starts the worker itself. */
   startsWorkerLater?: boolean;
   /** Gives the case a server of its own. */

@@ -4,6 +4,7 @@ import http2 from 'node:http2';
 import type { AddressInfo, Server, Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { unaryMethods } from '../../../shared/json-api/methods.js';
 
 /** `drop` passes calls on and loses their replies, `hang` never answers, and a number is the proxy's own status. */
 export type Fault = 'drop' | 'hang' | 404 | 413 | 500 | 503;
@@ -19,13 +20,15 @@ interface Call {
 
 const page = '<html>an error of the proxy</html>';
 
-/** A reverse proxy for JSON over HTTP/1 or unary gRPC over h2c, which fails on demand. */
+/** A reverse proxy for JSON over HTTP/1 or gRPC over h2c. Its unary calls fail on demand. */
 export class FaultyProxy {
   fault: Fault | undefined;
   /** Larger requests get a 413. The default is that of nginx. */
   maxBodyBytes = 1024 * 1024;
   /** Number of calls that have met a fault. */
   hits = 0;
+  /** Number of calls and streams that are open now. */
+  openCalls = 0;
   readonly #open = new Set<{ destroy(): void }>();
   #server: Server | undefined;
 
@@ -57,8 +60,14 @@ export class FaultyProxy {
     }
   }
 
+  #countUntilClose(call: http.ServerResponse | http2.ServerHttp2Stream): void {
+    this.openCalls++;
+    call.once('close', () => this.openCalls--);
+  }
+
   #jsonServer(target: string): Server {
     return http.createServer({ keepAliveTimeout: 600_000 }, (request, response) => {
+      this.#countUntilClose(response);
       void this.#serve({
         body: request,
         refuse: (status) => response.writeHead(status, { 'content-type': 'text/html' }).end(page),
@@ -79,6 +88,8 @@ export class FaultyProxy {
     const upstream = http2.connect(`http://${target}`).on('error', () => undefined);
     this.#open.add(upstream);
     return http2.createServer().on('stream', (stream: http2.ServerHttp2Stream, headers) => {
+      this.#countUntilClose(stream);
+      if (!unaryMethods.has(headers[':path'] ?? '')) return relayStream(stream, upstream.request(headers));
       const abort = (): void => void stream.destroy(new Error('dropped'));
       void this.#serve({
         body: stream.on('error', () => undefined),
@@ -101,4 +112,19 @@ export class FaultyProxy {
       });
     });
   }
+}
+
+/** Passes a streaming call on unchanged. */
+function relayStream(caller: http2.ServerHttp2Stream, server: http2.ClientHttp2Stream): void {
+  let trailers: http2.OutgoingHttpHeaders = {};
+  caller.on('error', () => undefined).once('close', () => server.close(http2.constants.NGHTTP2_CANCEL));
+  caller.once('wantTrailers', () => caller.sendTrailers(trailers)).pipe(server);
+  server.on('error', (error: Error) => caller.destroy(error));
+  server.once('trailers', (given: http2.IncomingHttpHeaders) => (trailers = given));
+  server.once('response', (head) => {
+    if (caller.destroyed) return;
+    const isWholeReply = 'grpc-status' in head;
+    caller.respond(head, { endStream: isWholeReply, waitForTrailers: !isWholeReply });
+    if (!isWholeReply) server.pipe(caller);
+  });
 }

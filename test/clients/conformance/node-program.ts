@@ -11,13 +11,15 @@ type Options = { address: string; group: string; effects: string; slots: number;
 type Action = { do: string; text: string; count: number; parts: Record<string, object>; wait?: boolean };
 
 const { address, group, effects, slots, grace, access } = JSON.parse(process.argv[3] ?? '') as Options;
+const connection = { trackers: [address], ...(access && { access }) };
 
 function note(event: string, { job, attempt }: RunnerContext): void {
   appendFileSync(effects, `${event} ${job.taskId} ${attempt}\n`);
 }
 
-async function hold(context: RunnerContext, signal?: AbortSignal): Promise<string> {
+async function hold(context: RunnerContext, signal?: AbortSignal, beforeTick?: () => Promise<void>): Promise<string> {
   while (!existsSync(`${effects}.${context.job.taskId}`)) {
+    await beforeTick?.();
     note('tick', context);
     await systemClock.sleep(100, signal);
   }
@@ -47,6 +49,27 @@ async function submitNames(client: JobClient, names: string[]): Promise<void> {
   writeFileSync(`${effects}.report`, report.join('\n'));
 }
 
+async function waitForMany(context: RunnerContext, count: number): Promise<string> {
+  const client = new JobClient({ ...connection, submitTimeout: 120_000 });
+  const idle = { node_group: `${group}-idle` };
+  const { taskId } = context.job;
+  const jobs = Array.from({ length: count }, (_, at) => ({
+    ...idle,
+    task_id: `${taskId}-${at}`,
+    ...returning(`${at}`),
+  }));
+  const runs = await client.submitMany(jobs);
+  const waits = runs.map(({ instance_id }) => client.wait({ ...idle, instance_id }));
+  await hold(context, context.signal, async () => {
+    const start = performance.now();
+    await client.submit({ ...idle, type: 'echo', task_id: `beside-${start}` });
+    appendFileSync(`${effects}.submits`, `${Math.round((performance.now() - start) * 1_000)}\n`);
+  });
+  const ends = await Promise.all(waits);
+  await client.close();
+  return String(ends.filter(({ message }, at) => message === `${at}`).length);
+}
+
 const actions: Record<string, (context: RunnerContext, action: Action) => unknown> = {
   return: (_, { text }) => text,
   throw: (_, { text, count }) => Promise.reject(new Error(text.repeat(count))),
@@ -59,6 +82,7 @@ const actions: Record<string, (context: RunnerContext, action: Action) => unknow
   input: ({ inputs }, { text }) => inputs[text],
   period: ({ period }) => `${period?.from.getTime()} ${period?.until.getTime()} ${period?.date}`,
   cut: () => cutText,
+  waits: (context, { count }) => waitForMany(context, count),
   signals: ({ signals }, { text }) =>
     text
       .split('\n')
@@ -92,11 +116,15 @@ function noted(run: Runner): Runner {
   };
 }
 
-const connection = { trackers: [address], ...(access && { access }) };
 if (process.argv[2] !== 'work') {
   const client = new JobClient({ ...connection, submitTimeout: 120_000 });
   const input = await json(process.stdin);
-  await (process.argv[2] === 'names' ? submitNames(client, input as string[]) : client.submit(input as NewJob));
+  if (process.argv[2] === 'names') await submitNames(client, input as string[]);
+  else
+    await client.submit(input as NewJob).catch(({ reason, message }: LtsError) => {
+      process.stdout.write(`refused ${reason}: ${message}\n`);
+      process.exitCode = 3;
+    });
   await client.close();
 } else {
   const runners = {

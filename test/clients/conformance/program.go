@@ -10,7 +10,10 @@ import (
 	"log"
 	"os"
 	"os/signal"
+	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -25,6 +28,8 @@ var options struct {
 	Slots                           int
 	Lease, Grace                    time.Duration
 }
+
+var client *lts.Client
 
 type action struct {
 	Do    string `json:"do"`
@@ -45,14 +50,44 @@ func note(event string, attempt *lts.Attempt) {
 	fmt.Fprintln(file, event, attempt.Fields.TaskId, attempt.Number)
 }
 
-func hold(ctx context.Context, attempt *lts.Attempt) (string, error) {
+func hold(ctx context.Context, attempt *lts.Attempt, beforeTick func()) (string, error) {
 	for ; ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
 		if _, err := os.Stat(options.Effects + "." + attempt.Fields.TaskId); err == nil {
 			return "released", nil
 		}
+		beforeTick()
 		note("tick", attempt)
 	}
 	return "", ctx.Err()
+}
+
+func waitForMany(ctx context.Context, job *lts.Job[action]) (string, error) {
+	idle := options.Group + "-idle"
+	var waits sync.WaitGroup
+	var rightResults atomic.Int64
+	for number := range job.Payload.Count {
+		text := strconv.Itoa(number)
+		taskID := lts.TaskID(job.Fields.TaskId + "-" + text)
+		run, err := lts.Define[action](idle, "obey").Submit(ctx, client, action{Do: "return", Text: text}, taskID)
+		check(err)
+		waits.Go(func() {
+			var result string
+			if client.Wait(ctx, run, &result) == nil && result == text {
+				rightResults.Add(1)
+			}
+		})
+	}
+	times, err := os.OpenFile(options.Effects+".submits", os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+	check(err)
+	defer times.Close()
+	_, err = hold(ctx, job.Attempt, func() {
+		start := time.Now()
+		_, err := lts.Define[[]byte](idle, "echo").Submit(ctx, client, nil)
+		check(err)
+		fmt.Fprintln(times, time.Since(start).Microseconds())
+	})
+	waits.Wait()
+	return fmt.Sprint(rightResults.Load()), err
 }
 
 func obey(ctx context.Context, job *lts.Job[action]) (string, error) {
@@ -93,15 +128,17 @@ func obey(ctx context.Context, job *lts.Job[action]) (string, error) {
 			job.Logger.Info(fmt.Sprintf("%d %s", number, text))
 		}
 		job.Progress(0.5, "")
+	case "waits":
+		return waitForMany(ctx, job)
 	case "block":
 		ctx = context.Background()
 	case "crash":
 		panic("crash")
 	}
-	return hold(ctx, job.Attempt)
+	return hold(ctx, job.Attempt, func() {})
 }
 
-func submitNames(ctx context.Context, client *lts.Client, names []string) (report []string) {
+func submitNames(ctx context.Context, names []string) (report []string) {
 	submit := func(group, text string, fields ...lts.Option) lts.Run {
 		run, err := lts.Define[action](group, "obey").Submit(ctx, client, action{Do: "return", Text: text}, fields...)
 		if refusal, ok := errors.AsType[*lts.Error](err); ok {
@@ -139,20 +176,25 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
 	check(json.Unmarshal([]byte(os.Args[2]), &options))
-	client, err := lts.NewClient(options.Address, lts.ClientOptions{Access: options.Access})
+	var err error
+	client, err = lts.NewClient(options.Address, lts.ClientOptions{Access: options.Access})
 	check(err)
 	echo := lts.Define[[]byte](options.Group, "echo")
 	if os.Args[1] == "submit" {
 		var job map[string]string
 		check(json.NewDecoder(os.Stdin).Decode(&job))
 		_, err := echo.Submit(ctx, client, []byte(job["payload"]), lts.TaskID(job["task_id"]))
+		if refusal, ok := errors.AsType[*lts.Error](err); ok && !refusal.Transient {
+			fmt.Println("refused " + refusal.Reason + ": " + refusal.Message)
+			os.Exit(3)
+		}
 		check(err)
 		return
 	}
 	if os.Args[1] == "names" {
 		var names []string
 		check(json.NewDecoder(os.Stdin).Decode(&names))
-		check(os.WriteFile(options.Effects+".report", []byte(strings.Join(submitNames(ctx, client, names), "\n")), 0o600))
+		check(os.WriteFile(options.Effects+".report", []byte(strings.Join(submitNames(ctx, names), "\n")), 0o600))
 		return
 	}
 	worker := lts.NewWorker(client, options.Group, lts.WorkerOptions{

@@ -7,9 +7,10 @@ import { lts } from '../../kit/lts.js';
 import { lastingPort } from '../../kit/ports.js';
 import { ServiceProcess } from '../../kit/service-process.js';
 import { buildRelease } from '../../upgrade/build-release.js';
+import { HostName } from './host-name.js';
 
-/** `older` is release 0.22.0. */
-export type ServerKind = 'plain' | 'tls' | 'older';
+/** `older` is release 0.22.0. `patient` waits an hour for a silent worker. */
+export type ServerKind = 'plain' | 'tls' | 'older' | 'patient';
 
 /** Returns the folder of that release. The first call blocks while it builds, so make it before any test runs. */
 export const olderRelease = (): string => buildRelease('f7e2bae0');
@@ -42,14 +43,16 @@ export class Server {
     const { json, grpc, stream } = this.addresses;
     const words = ['standalone', '--listen', grpc, '--tracker-listen', stream, '--console-listen', json];
     words.push('--data-dir', join(this.folder, 'data'), ...(this.access ? ['--access', this.access] : []));
+    if (kind === 'patient') words.push('--lost-after', '1h', '--allowed-hosts', HostName.text);
     this.#process = new ServiceProcess(words, {}, kind === 'older' ? olderRelease() : undefined);
     await this.#process.says('Ctrl+C');
   }
 
-  /** Runs a command, which must succeed. */
-  async lts(...words: string[]): Promise<void> {
-    const { code, err } = await lts([...words, '--target', this.addresses.grpc]);
+  /** Runs a command, which must succeed, and returns its output. */
+  async lts(...words: string[]): Promise<string> {
+    const { code, out, err } = await lts([...words, '--target', this.addresses.grpc]);
     if (code !== 0) throw new Error(err);
+    return out;
   }
 
   async kill(): Promise<void> {

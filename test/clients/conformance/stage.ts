@@ -7,6 +7,7 @@ import { systemClock } from '../../../shared/time/clock.js';
 import { eventually } from '../../kit/eventually.js';
 import type { Ability, Library, Setup } from './case.js';
 import { FaultyProxy } from './faulty-proxy.js';
+import { HostName } from './host-name.js';
 import type { Server } from './server.js';
 
 /** One line of the effects file. */
@@ -24,6 +25,7 @@ export class Stage {
   readonly server: Server;
   readonly group: string;
   readonly effectsFile: string;
+  readonly hostName: HostName | undefined;
   /** The end of what the programs have printed. */
   output = '';
   readonly #library: Library;
@@ -41,6 +43,7 @@ export class Stage {
     this.server = server;
     this.group = group;
     this.effectsFile = join(server.folder, group);
+    this.hostName = setup.hasHostName ? new HostName(this.effectsFile) : undefined;
   }
 
   get client(): JobClient {
@@ -49,8 +52,9 @@ export class Stage {
 
   async start(): Promise<void> {
     const { transport } = this.#library;
-    const target = this.server.addresses[transport];
-    const address = this.#setup.hasProxy ? await this.proxy.start(target, transport === 'grpc') : target;
+    const target = this.server.addresses[transport === 'stream' && this.#setup.usesGateway ? 'grpc' : transport];
+    const numeric = this.#setup.hasProxy ? await this.proxy.start(target, transport !== 'json') : target;
+    const address = this.hostName ? numeric.replace('127.0.0.1', HostName.text) : numeric;
     this.#address = transport === 'json' ? `${this.server.access ? 'https' : 'http'}://${address}` : address;
     writeFileSync(this.effectsFile, '');
     if (!this.#setup.startsWorkerLater) this.startWorker();
@@ -79,8 +83,8 @@ export class Stage {
   }
 
   /** Submits a job with the library. `members` is JSON text, so that numbers keep their form. */
-  async submitByProgram(task: string, members: string): Promise<void> {
-    await this.#runProgram('submit', `{"task_id":"${task}","node_group":"${this.group}",${members}}`);
+  async submitByProgram(task: string, members: string, { exitCode = 0 } = {}): Promise<void> {
+    await this.#runProgram('submit', `{"task_id":"${task}","node_group":"${this.group}",${members}}`, exitCode);
   }
 
   /** Runs the program in the mode `names`, and returns the lines of its report. */
@@ -185,11 +189,11 @@ export class Stage {
     return Array.from(lines, ([, event = '', task = '', attempt]) => ({ event, task, attempt: Number(attempt) }));
   }
 
-  async #runProgram(mode: 'submit' | 'names', input: string): Promise<void> {
+  async #runProgram(mode: 'submit' | 'names', input: string, exitCode = 0): Promise<void> {
     const child = this.#spawn(mode);
     child.stdin?.end(input);
     const [code] = await once(child, 'close');
-    if (code !== 0) throw new Error(`the submit has failed:\n${this.output}`);
+    if (code !== exitCode) throw new Error(`the submit has ended with the exit code ${String(code)}:\n${this.output}`);
   }
 
   #spawn(mode: 'work' | 'submit' | 'names'): ChildProcess {
@@ -204,7 +208,8 @@ export class Stage {
       grace,
       access,
     };
-    const [command = '', ...args] = this.#library.program();
+    const program = this.#library.program();
+    const [command = '', ...args] = this.hostName?.wrap(program) ?? program;
     const env = { PATH: process.env['PATH'], LC_ALL: 'C', ...this.#library.env };
     const child = spawn(command, [...args, mode, JSON.stringify(options)], { env, detached: true });
     for (const stream of [child.stdout, child.stderr])

@@ -12,7 +12,8 @@
  *   access    only with TLS: a folder with `ca.crt` and `token`
  *
  * `submit` reads one job as JSON from standard input, submits it and exits with 0. The job has `task_id`, `node_group`,
- * `type`, and `payload` as plain text. With the ability `json-jobs` it may have `payload_json` or `workflow` instead.
+ * `type`, and `payload` as plain text. With the ability `json-jobs` it may have `payload_json` or `workflow` instead. If the
+ * library refuses the job, the program prints "refused REASON: MESSAGE" and exits with 3.
  *
  * `names` [names] reads a JSON list of names from standard input, submits jobs of type `obey` that return a text, and writes
  * the lines of a report to EFFECTS.report. CUT is "Vielen Dank für alles " and the first half of 👍 in the language's encoding.
@@ -48,6 +49,10 @@
  *     signals  [names] returns the values of the signals that the lines of `text` name, joined by commas
  *     batches  [batches] runs a batch for each line of `text`, with that name and one part `member-NUMBER`, from 0, that returns
  *              the name. It returns the results of all batches, one a line
+ *     waits    [waits] submits `count` jobs of type `obey` to GROUP-idle with the worker's own client. They have the task ids
+ *              TASK_ID-NUMBER, from 0, and return their NUMBER. It begins to wait for all at once, and goes on as `hold`, but
+ *              before each tick submits a job of type `echo` to GROUP-idle, and appends the microseconds of that call as a
+ *              line to EFFECTS.submits. Once released, it returns the number of runs whose result is their own NUMBER
  *     period   [periods] returns "FROM UNTIL DATE" of its data period, the first two in milliseconds
  *
  * After each case, `Stage.judge` checks four rules: green only after the work, no two attempts at once, a finished result
@@ -61,9 +66,11 @@ import { nameCases } from './name-cases.js';
 import { runnerCases } from './runner-cases.js';
 import { olderRelease, Server } from './server.js';
 import { Stage } from './stage.js';
+import { transportCases } from './transport-cases.js';
 
 function applies({ needs = [], isLong, setup }: Case, { abilities, transport }: Library): boolean {
-  if ((isLong && sized(true, false)) || (setup?.hasProxy && transport === 'stream')) return false;
+  if (isLong && sized(true, false)) return false;
+  if (setup?.hasProxy && transport === 'stream' && !setup.usesGateway) return false;
   return needs.every((ability) => abilities.includes(ability));
 }
 
@@ -85,7 +92,9 @@ export function describeConformance(library: Library): void {
       await stage.start();
       return stage;
     };
-    const cases = [...faultCases, ...runnerCases, ...nameCases].filter((each) => applies(each, library));
+    const cases = [...transportCases, ...faultCases, ...runnerCases, ...nameCases].filter((each) =>
+      applies(each, library),
+    );
     if (cases.some(({ setup }) => setup?.server === 'older')) beforeAll(() => void olderRelease(), 900_000);
     beforeAll(() => usual.start());
     afterAll(async () => {

@@ -75,6 +75,7 @@ describeConformance({
     'periods',
     'tls',
     'submit',
+    'waits',
     'slots',
     'grace',
     'abandons',

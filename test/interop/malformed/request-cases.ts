@@ -564,6 +564,17 @@ export const requestRpcs: Record<string, RequestRpc> = {
     valid: target,
     cases: [...badTargets, refused('a negative wait', { instance_id: unknownId, wait: -1 }, /wait is -1/)],
   },
+  'AdminService/PollRuns': {
+    type: 'PollRunsRequest',
+    valid: () => ({ runs: [{ instance_id: unknownId }] }),
+    cases: [
+      taken('nothing', {}),
+      taken('an instance_id that is none', { runs: [{ instance_id: 'x' }] }),
+      taken('1,000 runs', { runs: Array(1_000).fill({ instance_id: unknownId }) }),
+      refused('1,001 runs', { runs: Array(1_001).fill({ instance_id: unknownId }) }, /runs is a list of 1001/),
+      refused('a negative wait', { wait: -1 }, /wait is -1/),
+    ],
+  },
   'AdminService/ExplainInstance': { type: 'ExplainInstanceRequest', valid: target, cases: badTargets },
   'AdminService/ListInstances': {
     type: 'ListInstancesRequest',

@@ -48,6 +48,16 @@ export const taskRpcs: Record<string, RequestRpc> = {
       refused('10,001 lines', { ...node, extends: [{ logs: Array(10_001).fill({ text: 'x' }) }] }, /10001 lines/),
     ],
   },
+  'TaskService/LeaveGroup': {
+    type: 'LeaveGroupRequest',
+    valid: () => ({ ...node, node_id: 'leaver' }),
+    cases: [
+      refused('nothing', {}, /node_group is ""/),
+      refused('no node_id', { ...node, node_id: '' }, /node_id is ""/),
+      refused('a process_id that is none', { ...node, process_id: '4711' }, /process_id is "4711"/),
+      taken('a caller that has never polled', { ...node, node_id: 'unknown', process_id: newId(), gone: true }),
+    ],
+  },
   'TaskService/ExtendTask': { type: 'ExtendTaskRequest', valid: () => attempt, cases: attemptCases(attempt) },
   'TaskService/EndTask': {
     type: 'EndTaskRequest',

@@ -32,7 +32,7 @@ const routes: Readonly<Record<string, { fields: FileJob; note?: string }>> = {
   LEAST_RECENTLY_USED: { fields: { placement: { order: 'LONGEST_UNUSED' } } },
   FAILOVER: { fields: { placement: { order: 'FIRST' } } },
   BUSYOVER: { fields: {}, note: 'BUSYOVER becomes the next free executor, and runs do not overlap on others' },
-  SHARDING_BROADCAST: { fields: { sharding: { broadcast: true } } },
+  SHARDING_BROADCAST: { fields: { sharding: { broadcast: true, every_index: true } } },
 };
 
 const blockingPolicies: Readonly<Record<string, object>> = {

@@ -78,6 +78,7 @@ function shardsText(sharding: NonNullable<Job__Output['sharding']>): string {
   const allocation = allocationOf(sharding);
   return [
     broadcast ? 'broadcast' : shardCount(sharding) || 'one for each worker',
+    sharding.every_index && 'every index runs',
     parameters.map((text, index) => `${index}=${text}`).join(', '),
     disabled.length > 0 && `disabled ${disabled.join(',')}`,
     allocation !== 'SHARD_ALLOCATION_UNSPECIFIED' && shortName(allocation, 'SHARD_ALLOCATION'),

@@ -47,6 +47,7 @@ export const clearable = {
   allocation: 'sharding.allocation',
   loads: 'sharding.loads',
   'max-parallel': 'sharding.max_parallel',
+  'every-index': 'sharding.every_index',
   stream: 'stream',
   archive: 'script.archive_url',
   'archive-hash': 'script.archive_sha256',

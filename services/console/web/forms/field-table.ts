@@ -221,6 +221,7 @@ export const jobTable: readonly Field[] = [
     ['sharding.parameters', 'texts', { applies: isSplit }],
     ['sharding.allocation', 'choice', { applies: isSplit }],
     ['sharding.loads', 'wholes', { applies: isSplit }],
+    ['sharding.every_index', 'flag', { applies: is('_shards', 'broadcast') }],
     ['sharding.max_parallel', 'whole', { applies: not(is('_shards', 'none')) }],
   ]),
   ...section('stream', is('_kind', 'runner'), [

@@ -177,6 +177,7 @@ export const enForms = {
     'sharding.disabled': ['Shards that do not run', 'None', 'From 0, such as 0, 3'],
     'sharding.parameters': ['Parameters of the shards'],
     'sharding.allocation': ['Workers of the shards'],
+    'sharding.every_index': ['Move the shard of a worker that has left to another worker'],
     'sharding.max_parallel': ['Shards at the same time', 'No limit'],
     'sharding.loads': ['Loads of the shards', '1 each', 'Such as 5, 1. Further shards have the last one'],
     'stream.threads': ['Items processed at a time', 'As in the code'],

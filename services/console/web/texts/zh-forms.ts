@@ -175,6 +175,7 @@ export const zhForms = {
     'sharding.disabled': ['不运行的分片', '无', '从 0 起，例如 0, 3'],
     'sharding.parameters': ['分片参数'],
     'sharding.allocation': ['分片的分配方式'],
+    'sharding.every_index': ['执行节点离开后，把它的分片转给其他节点'],
     'sharding.max_parallel': ['同时运行的分片数', '不限'],
     'sharding.loads': ['分片的负载', '每片为 1', '例如 5, 1。其余分片沿用最后一个值'],
     'stream.threads': ['同时处理的条数', '沿用代码'],

@@ -114,7 +114,8 @@ const outlinesSelect = `SELECT i.seq, i.id, i.task_id AS "taskId", i.type, i.pol
   LEFT JOIN LATERAL (SELECT state, checkpoint FROM lts.ended WHERE id = i.id AND id >= $1 AND id < $2 OFFSET 0) e ON true
   WHERE i.bytes < ${maxOutlineBytes} ORDER BY i.id DESC`;
 
-const statesSelect = `SELECT i.id, i.created_at AS "createdAt", coalesce(e.state, nullif(l.state, 0), ${stateCodes.WAITING}) AS state
+const statesSelect = `SELECT i.id, g.name AS "nodeGroup", i.created_at AS "createdAt",
+    coalesce(e.state, nullif(l.state, 0), ${stateCodes.WAITING}) AS state
   FROM lts.instance i ${joins} WHERE ${isInstance} AND i.id = ANY ($1::uuid[])`;
 
 const jobsSelect = byteLimited(
@@ -242,7 +243,7 @@ export class InstanceReads {
   }
 
   async findStates(ids: readonly string[]): Promise<KnownState[]> {
-    const { rows } = await this.#read<Pick<InstanceData, 'id' | 'createdAt' | 'state'>>(statesSelect, [ids]);
+    const { rows } = await this.#read<Pick<InstanceData, keyof KnownState>>(statesSelect, [ids]);
     return rows.map((row) => ({ ...row, state: stateOf(row.state) }));
   }
 

@@ -92,7 +92,7 @@ const outlinesSelect = `SELECT i.seq, i.id, i.task_id AS taskId, i.type, i.polic
   FROM instance i LEFT JOIN ended e ON e.seq = i.seq
   WHERE i.id >= unhex(@from, '-') AND i.id < unhex(@before, '-') AND ${isInstance} ORDER BY i.id DESC LIMIT ${maxOutlineRows}`;
 
-const statesSelect = `SELECT i.id, i.created_at AS createdAt, ${stateColumn} AS state
+const statesSelect = `SELECT i.id, g.name AS nodeGroup, i.created_at AS createdAt, ${stateColumn} AS state
   FROM json_each(?) v CROSS JOIN instance i ON i.id = unhex(v.value, '-') ${joins} WHERE ${isInstance}`;
 
 const jobsSelect = `SELECT coalesce(i.job, x'') FROM json_each(?) v LEFT JOIN instance i ON i.id = unhex(v.value, '-')`;
@@ -123,7 +123,7 @@ export class InstanceReads {
   readonly #fitting: Statement<[object], InstanceData>;
   readonly #byIds: Statement<[object], InstanceData>;
   readonly #outlines: Statement<[object], OutlineColumns & { id: Buffer; bytes: number }>;
-  readonly #states: Statement<[string], Pick<InstanceData, 'id' | 'createdAt' | 'state'>>;
+  readonly #states: Statement<[string], Pick<InstanceData, keyof KnownState>>;
   readonly #ignored: Statement<[string]>;
   readonly #jobs: Statement<[string], Buffer>;
   readonly #rangeEnd: Statement<[Buffer, Buffer, number], Buffer>;
@@ -282,7 +282,7 @@ export class InstanceReads {
 
   findStates(ids: readonly string[]): KnownState[] {
     const found = this.#states.all(JSON.stringify(ids));
-    return found.map(({ id, createdAt, state }) => ({ id: idFromBytes(id), createdAt, state: stateOf(state) }));
+    return found.map((row) => ({ ...row, id: idFromBytes(row.id), state: stateOf(row.state) }));
   }
 
   findJobs(ids: readonly string[]): Buffer[] {
