@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net"
+	"net/url"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -40,10 +41,30 @@ type ClientOptions struct {
 // Client calls one gateway, and turns to the next when that fails. It is safe for concurrent use.
 // Calls are repeated after transient errors until their context ends, or for 30 s if it has no deadline.
 type Client struct {
-	gateways []*grpc.ClientConn
+	gateways []gateway
 	current  atomic.Int64
 	isClosed atomic.Bool
 	log      *slog.Logger
+	ends     *endWatcher
+}
+
+// gateway has two connections, so that the calls of Client.Wait never queue before a submit or a lease.
+type gateway struct {
+	address      string
+	calls, waits *grpc.ClientConn
+}
+
+func newGateway(address string, dial []grpc.DialOption) (g gateway, err error) {
+	// This scheme looks the host up at each dial. The default one pauses for up to two minutes after failed lookups.
+	target := (&url.URL{Scheme: "passthrough", Path: "/" + address}).String()
+	g.address = address
+	if g.calls, err = grpc.NewClient(target, dial...); err != nil {
+		return g, err
+	}
+	if g.waits, err = grpc.NewClient(target, dial...); err != nil {
+		return g, errors.Join(err, g.calls.Close())
+	}
+	return g, nil
 }
 
 // NewClient takes the host:port of a gateway, or several with commas between them. It connects at the first call.
@@ -60,11 +81,12 @@ func NewClient(gateways string, options ClientOptions) (*Client, error) {
 		grpc.WithDisableServiceConfig(),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(128<<20)))
 	c := &Client{log: cmp.Or(options.Logger, slog.Default())}
+	c.ends = newEndWatcher(c)
 	for address := range strings.SplitSeq(strings.ReplaceAll(gateways, " ", ""), ",") {
 		if _, _, err := net.SplitHostPort(address); err != nil || strings.Contains(address, "/") {
 			return nil, errors.Join(fmt.Errorf("lts: %q is not the host:port of a gateway", address), c.Close())
 		}
-		gateway, err := grpc.NewClient(address, dial...)
+		gateway, err := newGateway(address, dial)
 		if err != nil {
 			return nil, errors.Join(err, c.Close())
 		}
@@ -77,7 +99,7 @@ func NewClient(gateways string, options ClientOptions) (*Client, error) {
 func (c *Client) Close() (err error) {
 	c.isClosed.Store(true)
 	for _, gateway := range c.gateways {
-		err = errors.Join(err, gateway.Close())
+		err = errors.Join(err, gateway.calls.Close(), gateway.waits.Close())
 	}
 	return err
 }
@@ -86,9 +108,14 @@ func (c *Client) Close() (err error) {
 func (c *Client) try(ctx context.Context, timeout time.Duration, method string, request, reply proto.Message) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	var trailer metadata.MD
 	index := c.current.Load()
-	if err := c.gateways[index].Invoke(ctx, method, request, reply, grpc.Trailer(&trailer)); err != nil {
+	return c.invoke(ctx, index, c.gateways[index].calls, method, request, reply)
+}
+
+// invoke makes a call on one of the connections of the gateway with this index.
+func (c *Client) invoke(ctx context.Context, index int64, on *grpc.ClientConn, method string, request, reply proto.Message) error {
+	var trailer metadata.MD
+	if err := on.Invoke(ctx, method, request, reply, grpc.Trailer(&trailer)); err != nil {
 		return c.failed(index, err, trailer)
 	}
 	return nil
@@ -99,7 +126,7 @@ func (c *Client) failed(index int64, cause error, trailer metadata.MD) error {
 	if c.isClosed.Load() {
 		return errors.New("lts: the client is closed")
 	}
-	err := errorOf(c.gateways[index].Target(), cause, trailer)
+	err := errorOf(c.gateways[index].address, cause, trailer)
 	if err.Transient {
 		c.current.CompareAndSwap(index, (index+1)%int64(len(c.gateways)))
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
@@ -36,6 +37,10 @@ var transientCodes = []codes.Code{
 
 func errorOf(address string, cause error, trailer metadata.MD) *Error {
 	failure, reason := status.Convert(cause), trailer.Get("lts-reason")
+	// The gateway's gRPC library refuses an oversized request by itself, and so without a reason.
+	if len(reason) == 0 && failure.Code() == codes.ResourceExhausted && strings.HasPrefix(failure.Message(), "Received message larger") {
+		return &Error{"INVALID_ARGUMENT", "the request is too large; a payload may have 1 MiB (" + failure.Message() + ")", false}
+	}
 	if len(reason) == 0 {
 		return &Error{"UNREACHABLE", "no gateway answers at " + address + ": " + failure.Message(), true}
 	}

@@ -39,7 +39,7 @@ func (c *Client) receiveStream(ctx context.Context, group string, handler func(c
 	streamCtx, cut := context.WithCancel(context.WithoutCancel(ctx))
 	defer cut()
 	index, duplex := c.current.Load(), &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}
-	stream, err := c.gateways[index].NewStream(streamCtx, duplex, "/lts.v1.FeedbackService/WatchFeedback")
+	stream, err := c.gateways[index].calls.NewStream(streamCtx, duplex, "/lts.v1.FeedbackService/WatchFeedback")
 	if err != nil {
 		return c.failed(index, err, nil)
 	}

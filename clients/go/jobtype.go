@@ -4,13 +4,14 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"reflect"
 	"slices"
 
 	"light-task-scheduler/lts/ltspb"
 )
 
 // JobType defines a job once, for its submitters and its workers. The payload T travels as JSON, or unchanged if it
-// is []byte.
+// is []byte. It may implement PayloadValidator.
 type JobType[T any] struct {
 	group, name string
 	defaults    []Option
@@ -52,6 +53,13 @@ func (t JobType[T]) Handle(w *Worker, handler func(context.Context, *Job[T]) err
 		if err := decode(attempt.Fields.Payload, &job.Payload); err != nil {
 			return DoNotRetry(fmt.Errorf("the payload does not fit %T: %w", job.Payload, err))
 		}
+		if len(attempt.Fields.Payload) == 0 && hasFields(reflect.TypeFor[T]()) {
+			attempt.Logger.Warn(fmt.Sprintf("lts: the job has no payload, so its payload is the zero value of %T; "+
+				"give that type a method ValidatePayload to refuse such a job", job.Payload))
+		}
+		if err := validate(&job.Payload); err != nil {
+			return DoNotRetry(err)
+		}
 		return handler(ctx, job)
 	}
 }
@@ -66,6 +74,9 @@ func (t JobType[T]) job(payload T, options []Option) (job *ltspb.Job, err error)
 	}
 	for _, option := range slices.Concat(t.defaults, options) {
 		option(job)
+	}
+	if err == nil {
+		err = validate(&payload)
 	}
 	return job, err
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"time"
 
 	"light-task-scheduler/lts/ltspb"
 )
@@ -43,13 +42,7 @@ func (c *Client) submit(ctx context.Context, job *ltspb.Job) (Run, error) {
 
 // Get returns a run in any state.
 func (c *Client) Get(ctx context.Context, run Run) (*ltspb.Instance, error) {
-	return c.get(ctx, run, 0)
-}
-
-func (c *Client) get(ctx context.Context, run Run, waitMs int32) (*ltspb.Instance, error) {
-	request := &ltspb.GetInstanceRequest{
-		InstanceId: run.ID, NodeGroup: run.group, RequestId: run.requestID, Wait: waitMs, WithoutPayload: waitMs > 0,
-	}
+	request := &ltspb.GetInstanceRequest{InstanceId: run.ID, NodeGroup: run.group, RequestId: run.requestID}
 	var reply ltspb.GetInstanceResponse
 	err := c.call(ctx, "/lts.v1.AdminService/GetInstance", request, &reply)
 	return reply.Instance, err
@@ -57,28 +50,23 @@ func (c *Client) get(ctx context.Context, run Run, waitMs int32) (*ltspb.Instanc
 
 // Wait waits for the end of a run, also through outages, and returns a RunError unless it has succeeded.
 // The result may be nil, a *string for the text, or any other pointer for its JSON.
+// All waits of a client share one stream, so thousands of them may be open at once.
 func (c *Client) Wait(ctx context.Context, run Run, result any) error {
-	for ctx.Err() == nil {
-		instance, err := c.get(ctx, run, 2_000)
-		switch {
-		case isTransient(err), run.isInFailStore && hasReason(err, "INSTANCE_NOT_FOUND"):
-			pause(ctx, 500*time.Millisecond)
-		case err != nil:
-			return err
-		case instance.GetState() == ltspb.InstanceState_INSTANCE_STATE_SUCCEEDED:
-			if instance.Truncated && result != nil {
-				return fmt.Errorf("lts: run %s has succeeded, but its result was truncated at 64 KiB", run.ID)
-			}
-			if text, ok := result.(*string); ok {
-				*text = instance.Message
-				return nil
-			}
-			return decode([]byte(instance.Message), result)
-		case instance.GetEndedAt() > 0:
-			return &RunError{instance}
-		}
+	instance, err := c.ends.await(ctx, run)
+	if err != nil {
+		return err
 	}
-	return ctx.Err()
+	if instance.State != ltspb.InstanceState_INSTANCE_STATE_SUCCEEDED {
+		return &RunError{instance}
+	}
+	if instance.Truncated && result != nil {
+		return fmt.Errorf("lts: run %s has succeeded, but its result was truncated at 64 KiB", run.ID)
+	}
+	if text, ok := result.(*string); ok {
+		*text = instance.Message
+		return nil
+	}
+	return decode([]byte(instance.Message), result)
 }
 
 // Cancel cancels a run. The outcome tells whether it had ended before.

@@ -10,6 +10,8 @@ import (
 	"light-task-scheduler/lts/ltspb"
 )
 
+const goodbyeTimeout = 2 * time.Second
+
 // session is one call of Worker.Run. The goroutine of run owns all its state, and others post events to it.
 type session struct {
 	WorkerOptions
@@ -47,6 +49,7 @@ func newSession(ctx context.Context, w *Worker, handlers map[string]Handler, off
 
 func (s *session) run(stop <-chan struct{}) error {
 	defer s.cancel()
+	defer s.sayGoodbye(true)
 	ticks := time.Tick(50 * time.Millisecond)
 	for !s.isClosing() || len(s.running)+len(s.ended)+len(s.lines)+s.asked > 0 {
 		s.sendEnds()
@@ -86,7 +89,14 @@ func (s *session) isClosing() bool { return !s.graceUntil.IsZero() }
 func (s *session) close() {
 	if !s.isClosing() {
 		s.graceUntil = time.Now().Add(max(s.Grace, 0))
+		go s.sayGoodbye(false)
 	}
+}
+
+// sayGoodbye tells the tracker that the worker stops, or that it is gone. After a failure, the tracker finds that out later.
+func (s *session) sayGoodbye(isGone bool) {
+	request := &ltspb.LeaveGroupRequest{NodeGroup: s.group, NodeId: s.NodeID, ProcessId: s.offer.ProcessId, Gone: isGone}
+	_ = s.client.try(s.ctx, goodbyeTimeout, "/lts.v1.TaskService/LeaveGroup", request, &ltspb.LeaveGroupResponse{})
 }
 
 func (s *session) leftBehind() (err error) {

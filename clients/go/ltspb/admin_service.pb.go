@@ -226,6 +226,236 @@ func (x *GetInstanceResponse) GetScheduleStream() *StreamSettings {
 	return nil
 }
 
+// Changes the runs that a stream waits for, at most 100,000 at a time.
+type WatchEndsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Runs to wait for, at most 1,000. One that the stream waits for already is ignored.
+	Runs []*AwaitedRun `protobuf:"bytes,1,rep,name=runs,proto3" json:"runs,omitempty"`
+	// Ids of runs that need no answer any more. They are removed before `runs` are added.
+	DroppedIds    []string `protobuf:"bytes,2,rep,name=dropped_ids,json=droppedIds,proto3" json:"dropped_ids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WatchEndsRequest) Reset() {
+	*x = WatchEndsRequest{}
+	mi := &file_ltspb_admin_service_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WatchEndsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WatchEndsRequest) ProtoMessage() {}
+
+func (x *WatchEndsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_admin_service_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WatchEndsRequest.ProtoReflect.Descriptor instead.
+func (*WatchEndsRequest) Descriptor() ([]byte, []int) {
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *WatchEndsRequest) GetRuns() []*AwaitedRun {
+	if x != nil {
+		return x.Runs
+	}
+	return nil
+}
+
+func (x *WatchEndsRequest) GetDroppedIds() []string {
+	if x != nil {
+		return x.DroppedIds
+	}
+	return nil
+}
+
+// A run whose end is awaited.
+type AwaitedRun struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Id of the run. Required.
+	InstanceId string `protobuf:"bytes,1,opt,name=instance_id,json=instanceId,proto3" json:"instance_id,omitempty"`
+	// Group of the run. If it is empty, the server looks it up, which is slower and needs 0.24.0.
+	NodeGroup     string `protobuf:"bytes,2,opt,name=node_group,json=nodeGroup,proto3" json:"node_group,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AwaitedRun) Reset() {
+	*x = AwaitedRun{}
+	mi := &file_ltspb_admin_service_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AwaitedRun) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AwaitedRun) ProtoMessage() {}
+
+func (x *AwaitedRun) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_admin_service_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AwaitedRun.ProtoReflect.Descriptor instead.
+func (*AwaitedRun) Descriptor() ([]byte, []int) {
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *AwaitedRun) GetInstanceId() string {
+	if x != nil {
+		return x.InstanceId
+	}
+	return ""
+}
+
+func (x *AwaitedRun) GetNodeGroup() string {
+	if x != nil {
+		return x.NodeGroup
+	}
+	return ""
+}
+
+// Answers for some runs. An empty one comes every 15 s, so that proxies keep the stream.
+type WatchEndsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Runs that have ended, as GetInstance returns them with without_payload.
+	Instances []*Instance `protobuf:"bytes,1,rep,name=instances,proto3" json:"instances,omitempty"`
+	// Runs that the stream does not wait for.
+	Refusals      []*RefusedWait `protobuf:"bytes,2,rep,name=refusals,proto3" json:"refusals,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WatchEndsResponse) Reset() {
+	*x = WatchEndsResponse{}
+	mi := &file_ltspb_admin_service_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WatchEndsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WatchEndsResponse) ProtoMessage() {}
+
+func (x *WatchEndsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_admin_service_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WatchEndsResponse.ProtoReflect.Descriptor instead.
+func (*WatchEndsResponse) Descriptor() ([]byte, []int) {
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *WatchEndsResponse) GetInstances() []*Instance {
+	if x != nil {
+		return x.Instances
+	}
+	return nil
+}
+
+func (x *WatchEndsResponse) GetRefusals() []*RefusedWait {
+	if x != nil {
+		return x.Refusals
+	}
+	return nil
+}
+
+// A run that a stream or a poll does not wait for.
+type RefusedWait struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Id of the run.
+	InstanceId string `protobuf:"bytes,1,opt,name=instance_id,json=instanceId,proto3" json:"instance_id,omitempty"`
+	// The stable reason, as in lts-reason: one of GetInstance, or TOO_MANY_CALLS beyond the number of runs or 16 MiB of
+	// unread answers.
+	Reason string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Human-readable explanation.
+	Message       string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RefusedWait) Reset() {
+	*x = RefusedWait{}
+	mi := &file_ltspb_admin_service_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RefusedWait) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RefusedWait) ProtoMessage() {}
+
+func (x *RefusedWait) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_admin_service_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RefusedWait.ProtoReflect.Descriptor instead.
+func (*RefusedWait) Descriptor() ([]byte, []int) {
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *RefusedWait) GetInstanceId() string {
+	if x != nil {
+		return x.InstanceId
+	}
+	return ""
+}
+
+func (x *RefusedWait) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *RefusedWait) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
 var File_ltspb_admin_service_proto protoreflect.FileDescriptor
 
 const file_ltspb_admin_service_proto_rawDesc = "" +
@@ -255,7 +485,25 @@ const file_ltspb_admin_service_proto_rawDesc = "" +
 	"\x0eleft_out_cause\x18\x03 \x01(\x0e2\x0f.ltspb.EndCauseH\x00R\fleftOutCause\x88\x01\x01\x12C\n" +
 	"\x0fschedule_stream\x18\x04 \x01(\v2\x15.ltspb.StreamSettingsH\x01R\x0escheduleStream\x88\x01\x01B\x11\n" +
 	"\x0f_left_out_causeB\x12\n" +
-	"\x10_schedule_streamB Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
+	"\x10_schedule_stream\"Z\n" +
+	"\x10WatchEndsRequest\x12%\n" +
+	"\x04runs\x18\x01 \x03(\v2\x11.ltspb.AwaitedRunR\x04runs\x12\x1f\n" +
+	"\vdropped_ids\x18\x02 \x03(\tR\n" +
+	"droppedIds\"L\n" +
+	"\n" +
+	"AwaitedRun\x12\x1f\n" +
+	"\vinstance_id\x18\x01 \x01(\tR\n" +
+	"instanceId\x12\x1d\n" +
+	"\n" +
+	"node_group\x18\x02 \x01(\tR\tnodeGroup\"r\n" +
+	"\x11WatchEndsResponse\x12-\n" +
+	"\tinstances\x18\x01 \x03(\v2\x0f.ltspb.InstanceR\tinstances\x12.\n" +
+	"\brefusals\x18\x02 \x03(\v2\x12.ltspb.RefusedWaitR\brefusals\"`\n" +
+	"\vRefusedWait\x12\x1f\n" +
+	"\vinstance_id\x18\x01 \x01(\tR\n" +
+	"instanceId\x12\x16\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x18\n" +
+	"\amessage\x18\x03 \x01(\tR\amessageB Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
 
 var (
 	file_ltspb_admin_service_proto_rawDescOnce sync.Once
@@ -269,23 +517,30 @@ func file_ltspb_admin_service_proto_rawDescGZIP() []byte {
 	return file_ltspb_admin_service_proto_rawDescData
 }
 
-var file_ltspb_admin_service_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_ltspb_admin_service_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_ltspb_admin_service_proto_goTypes = []any{
 	(*GetInstanceRequest)(nil),  // 0: ltspb.GetInstanceRequest
 	(*GetInstanceResponse)(nil), // 1: ltspb.GetInstanceResponse
-	(*Instance)(nil),            // 2: ltspb.Instance
-	(EndCause)(0),               // 3: ltspb.EndCause
-	(*StreamSettings)(nil),      // 4: ltspb.StreamSettings
+	(*WatchEndsRequest)(nil),    // 2: ltspb.WatchEndsRequest
+	(*AwaitedRun)(nil),          // 3: ltspb.AwaitedRun
+	(*WatchEndsResponse)(nil),   // 4: ltspb.WatchEndsResponse
+	(*RefusedWait)(nil),         // 5: ltspb.RefusedWait
+	(*Instance)(nil),            // 6: ltspb.Instance
+	(EndCause)(0),               // 7: ltspb.EndCause
+	(*StreamSettings)(nil),      // 8: ltspb.StreamSettings
 }
 var file_ltspb_admin_service_proto_depIdxs = []int32{
-	2, // 0: ltspb.GetInstanceResponse.instance:type_name -> ltspb.Instance
-	3, // 1: ltspb.GetInstanceResponse.left_out_cause:type_name -> ltspb.EndCause
-	4, // 2: ltspb.GetInstanceResponse.schedule_stream:type_name -> ltspb.StreamSettings
-	3, // [3:3] is the sub-list for method output_type
-	3, // [3:3] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	6, // 0: ltspb.GetInstanceResponse.instance:type_name -> ltspb.Instance
+	7, // 1: ltspb.GetInstanceResponse.left_out_cause:type_name -> ltspb.EndCause
+	8, // 2: ltspb.GetInstanceResponse.schedule_stream:type_name -> ltspb.StreamSettings
+	3, // 3: ltspb.WatchEndsRequest.runs:type_name -> ltspb.AwaitedRun
+	6, // 4: ltspb.WatchEndsResponse.instances:type_name -> ltspb.Instance
+	5, // 5: ltspb.WatchEndsResponse.refusals:type_name -> ltspb.RefusedWait
+	6, // [6:6] is the sub-list for method output_type
+	6, // [6:6] is the sub-list for method input_type
+	6, // [6:6] is the sub-list for extension type_name
+	6, // [6:6] is the sub-list for extension extendee
+	0, // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_ltspb_admin_service_proto_init() }
@@ -303,7 +558,7 @@ func file_ltspb_admin_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ltspb_admin_service_proto_rawDesc), len(file_ltspb_admin_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   2,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

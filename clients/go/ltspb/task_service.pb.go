@@ -819,6 +819,117 @@ func (x *ExchangeError) GetRetryable() bool {
 	return false
 }
 
+// The goodbye of a caller.
+type LeaveGroupRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Group, as in TakeTasks. Required.
+	NodeGroup string `protobuf:"bytes,1,opt,name=node_group,json=nodeGroup,proto3" json:"node_group,omitempty"`
+	// Name of the caller, as in TakeTasks. Required.
+	NodeId string `protobuf:"bytes,2,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	// As in TakeTasks, if the polls had one. Another process with the same `node_id` is not affected.
+	ProcessId string `protobuf:"bytes,3,opt,name=process_id,json=processId,proto3" json:"process_id,omitempty"`
+	// False while the caller still finishes its attempts: it is listed as DRAINING. True when it makes no further call:
+	// it is no longer listed once it has no attempt.
+	Gone          bool `protobuf:"varint,4,opt,name=gone,proto3" json:"gone,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LeaveGroupRequest) Reset() {
+	*x = LeaveGroupRequest{}
+	mi := &file_ltspb_task_service_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LeaveGroupRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LeaveGroupRequest) ProtoMessage() {}
+
+func (x *LeaveGroupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_task_service_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LeaveGroupRequest.ProtoReflect.Descriptor instead.
+func (*LeaveGroupRequest) Descriptor() ([]byte, []int) {
+	return file_ltspb_task_service_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *LeaveGroupRequest) GetNodeGroup() string {
+	if x != nil {
+		return x.NodeGroup
+	}
+	return ""
+}
+
+func (x *LeaveGroupRequest) GetNodeId() string {
+	if x != nil {
+		return x.NodeId
+	}
+	return ""
+}
+
+func (x *LeaveGroupRequest) GetProcessId() string {
+	if x != nil {
+		return x.ProcessId
+	}
+	return ""
+}
+
+func (x *LeaveGroupRequest) GetGone() bool {
+	if x != nil {
+		return x.Gone
+	}
+	return false
+}
+
+// Reply to a goodbye.
+type LeaveGroupResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LeaveGroupResponse) Reset() {
+	*x = LeaveGroupResponse{}
+	mi := &file_ltspb_task_service_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LeaveGroupResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LeaveGroupResponse) ProtoMessage() {}
+
+func (x *LeaveGroupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_task_service_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LeaveGroupResponse.ProtoReflect.Descriptor instead.
+func (*LeaveGroupResponse) Descriptor() ([]byte, []int) {
+	return file_ltspb_task_service_proto_rawDescGZIP(), []int{8}
+}
+
 var File_ltspb_task_service_proto protoreflect.FileDescriptor
 
 const file_ltspb_task_service_proto_rawDesc = "" +
@@ -900,7 +1011,15 @@ const file_ltspb_task_service_proto_rawDesc = "" +
 	"\rExchangeError\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x1c\n" +
-	"\tretryable\x18\x03 \x01(\bR\tretryable*s\n" +
+	"\tretryable\x18\x03 \x01(\bR\tretryable\"~\n" +
+	"\x11LeaveGroupRequest\x12\x1d\n" +
+	"\n" +
+	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x17\n" +
+	"\anode_id\x18\x02 \x01(\tR\x06nodeId\x12\x1d\n" +
+	"\n" +
+	"process_id\x18\x03 \x01(\tR\tprocessId\x12\x12\n" +
+	"\x04gone\x18\x04 \x01(\bR\x04gone\"\x14\n" +
+	"\x12LeaveGroupResponse*s\n" +
 	"\n" +
 	"StopReason\x12\x1b\n" +
 	"\x17STOP_REASON_UNSPECIFIED\x10\x00\x12\x19\n" +
@@ -921,7 +1040,7 @@ func file_ltspb_task_service_proto_rawDescGZIP() []byte {
 }
 
 var file_ltspb_task_service_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_ltspb_task_service_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_ltspb_task_service_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_ltspb_task_service_proto_goTypes = []any{
 	(StopReason)(0),               // 0: ltspb.StopReason
 	(*TakeTasksRequest)(nil),      // 1: ltspb.TakeTasksRequest
@@ -931,22 +1050,24 @@ var file_ltspb_task_service_proto_goTypes = []any{
 	(*ExchangeTasksResponse)(nil), // 5: ltspb.ExchangeTasksResponse
 	(*ExchangeAnswer)(nil),        // 6: ltspb.ExchangeAnswer
 	(*ExchangeError)(nil),         // 7: ltspb.ExchangeError
-	nil,                           // 8: ltspb.TakeTasksRequest.ResourcesEntry
-	(*LogLine)(nil),               // 9: ltspb.LogLine
-	(AttemptOutcome)(0),           // 10: ltspb.AttemptOutcome
-	(EndCause)(0),                 // 11: ltspb.EndCause
-	(*Task)(nil),                  // 12: ltspb.Task
+	(*LeaveGroupRequest)(nil),     // 8: ltspb.LeaveGroupRequest
+	(*LeaveGroupResponse)(nil),    // 9: ltspb.LeaveGroupResponse
+	nil,                           // 10: ltspb.TakeTasksRequest.ResourcesEntry
+	(*LogLine)(nil),               // 11: ltspb.LogLine
+	(AttemptOutcome)(0),           // 12: ltspb.AttemptOutcome
+	(EndCause)(0),                 // 13: ltspb.EndCause
+	(*Task)(nil),                  // 14: ltspb.Task
 }
 var file_ltspb_task_service_proto_depIdxs = []int32{
-	8,  // 0: ltspb.TakeTasksRequest.resources:type_name -> ltspb.TakeTasksRequest.ResourcesEntry
-	9,  // 1: ltspb.ExtendTaskRequest.logs:type_name -> ltspb.LogLine
-	10, // 2: ltspb.EndTaskRequest.outcome:type_name -> ltspb.AttemptOutcome
-	9,  // 3: ltspb.EndTaskRequest.logs:type_name -> ltspb.LogLine
-	11, // 4: ltspb.EndTaskRequest.end_cause:type_name -> ltspb.EndCause
+	10, // 0: ltspb.TakeTasksRequest.resources:type_name -> ltspb.TakeTasksRequest.ResourcesEntry
+	11, // 1: ltspb.ExtendTaskRequest.logs:type_name -> ltspb.LogLine
+	12, // 2: ltspb.EndTaskRequest.outcome:type_name -> ltspb.AttemptOutcome
+	11, // 3: ltspb.EndTaskRequest.logs:type_name -> ltspb.LogLine
+	13, // 4: ltspb.EndTaskRequest.end_cause:type_name -> ltspb.EndCause
 	1,  // 5: ltspb.ExchangeTasksRequest.poll:type_name -> ltspb.TakeTasksRequest
 	3,  // 6: ltspb.ExchangeTasksRequest.ends:type_name -> ltspb.EndTaskRequest
 	2,  // 7: ltspb.ExchangeTasksRequest.extends:type_name -> ltspb.ExtendTaskRequest
-	12, // 8: ltspb.ExchangeTasksResponse.tasks:type_name -> ltspb.Task
+	14, // 8: ltspb.ExchangeTasksResponse.tasks:type_name -> ltspb.Task
 	6,  // 9: ltspb.ExchangeTasksResponse.ends:type_name -> ltspb.ExchangeAnswer
 	6,  // 10: ltspb.ExchangeTasksResponse.extends:type_name -> ltspb.ExchangeAnswer
 	7,  // 11: ltspb.ExchangeTasksResponse.poll_error:type_name -> ltspb.ExchangeError
@@ -974,7 +1095,7 @@ func file_ltspb_task_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ltspb_task_service_proto_rawDesc), len(file_ltspb_task_service_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   8,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

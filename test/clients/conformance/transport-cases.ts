@@ -32,10 +32,14 @@ async function waitBesideWorker(stage: Stage): Promise<void> {
   // The first wait for a run may begin with a call of its own, so only the calm that follows is judged.
   expect(Math.min(...openCalls)).toBeLessThan(20);
   expect(await stage.run('beside', { do: 'return', text: 'ok' })).toBe('SUCCEEDED: ok');
+  await endWaits(stage, waitCount);
+}
+
+async function endWaits(stage: Stage, count: number): Promise<void> {
   const idleWorker = await startIdleWorker(stage);
   try {
     stage.release('waiter');
-    expect(await stage.ended('waiter')).toBe(`SUCCEEDED: ${waitCount}`);
+    expect(await stage.ended('waiter')).toBe(`SUCCEEDED: ${count}`);
     expect(stage.count('start', 'waiter')).toBe(1);
   } finally {
     await idleWorker.drain(0);
@@ -98,6 +102,18 @@ export const transportCases: readonly Case[] = [
     setup: { hasProxy: true, usesGateway: true },
     play: waitBesideWorker,
   },
+  ...(['restart', 'older'] as const).map((kind): Case => ({
+    name: `many waits end ${kind === 'older' ? 'on an older server' : 'after a restart of the server'}`,
+    needs: kind === 'older' ? ['waits', 'older-server'] : ['waits'],
+    isLong: true,
+    setup: { server: kind === 'older' ? 'older' : 'patient', usesGateway: true, lease: 600_000 },
+    play: async (stage) => {
+      await stage.begin('waiter', { do: 'waits', count: 300 });
+      await stage.ticks('waiter', ticksPerSecond);
+      if (kind === 'restart') await stage.server.kill().then(() => stage.server.launch());
+      await endWaits(stage, 300);
+    },
+  })),
   {
     name: 'a worker that stops is listed as draining, takes no further job, and is not listed after its exit',
     setup: { server: 'patient' },

@@ -55,8 +55,11 @@ it('the Go module passes its own tests under the race detector', async () => {
   const servers = { GATEWAY: suite.address, CLOSED: `127.0.0.1:${await lastingPort()}` };
   const output = await new Program(tests, ['-test.parallel=16', '-test.timeout=280s'], { ...env, ...servers }).result();
   expect(output).toContain('the handler still runs 5 s after the end of its context');
-  const logOf = async (task_id: string): Promise<string[]> =>
-    (await suite.client.logs({ task_id, node_group: 'TestNilAfterCancel' })).map(({ text }) => text);
+  const logOf = async (task_id: string, node_group = 'TestNilAfterCancel'): Promise<string[]> =>
+    (await suite.client.logs({ task_id, node_group })).map(({ text }) => text);
+  for (const type of ['number', 'fields'])
+    expect(await logOf('job', `TestNoPayload-${type}`)).toEqual([expect.stringContaining('the job has no payload')]);
+  for (const type of ['empty', 'bytes']) expect(await logOf('job', `TestNoPayload-${type}`)).toEqual([]);
   expect(await logOf('plain')).toEqual(['begun a=1 g.b=2']);
   expect(await logOf('cancelled')).toContainEqual(expect.stringContaining('returned nil after the end of its context'));
   await eventually(async () => !(await suite.lts('feedback', 'list', '--json')).includes('TestReceive'));

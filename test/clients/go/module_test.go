@@ -88,6 +88,70 @@ func TestPayloads(t *testing.T) {
 	contains(t, resultOf(kind.Submit(ctx, client, map[string]any{"a": strings.Repeat("é", 50_000)})), "was truncated")
 }
 
+type retention struct{ Days int }
+
+func (r retention) ValidatePayload() error {
+	if r.Days < 1 {
+		return errors.New("days must be at least 1")
+	}
+	return nil
+}
+
+// formerlyChecked has a method that applications had before the library knew of validation.
+type formerlyChecked struct{ Days int }
+
+func (formerlyChecked) Validate() error { return errors.New("not for the library") }
+
+// withoutPayload runs a job without a payload on a handler of T, in a group that is named after the test.
+func withoutPayload[T any](want string) func(*testing.T) {
+	return func(t *testing.T) {
+		group := strings.ReplaceAll(t.Name(), "/", "-")
+		worker := lts.NewWorker(client, group, lts.WorkerOptions{})
+		lts.Define[T](group, "job").Handle(worker, echo[T])
+		go worker.Run(t.Context())
+		contains(t, resultOf(lts.Define[[]byte](group, "job").Submit(ctx, client, nil, lts.TaskID("job"))), want)
+	}
+}
+
+func TestNoPayload(t *testing.T) {
+	t.Parallel()
+	t.Run("number", withoutPayload[int]("0"))
+	t.Run("fields", withoutPayload[formerlyChecked](`{"Days":0}`))
+	t.Run("empty", withoutPayload[struct{}]("{}"))
+	t.Run("bytes", withoutPayload[[]byte]("null"))
+	t.Run("checked", withoutPayload[retention]("FAILED: the payload is not a valid lts_test.retention: days must be"))
+	t.Run("pointer", withoutPayload[*retention]("FAILED: the payload is not a valid *lts_test.retention: it is nil"))
+}
+
+func TestValidatePayload(t *testing.T) {
+	t.Parallel()
+	kind, _ := serve(t, lts.WorkerOptions{}, echo[retention])
+	equal(t, resultOf(kind.Submit(ctx, client, retention{Days: 1})), `{"Days":1}`)
+	_, err := kind.Submit(ctx, client, retention{})
+	contains(t, err, "days must be at least 1")
+	_, err = client.Apply(ctx, t.Name(), 1, kind.Schedule("purge", retention{}, lts.Every(time.Hour)))
+	contains(t, err, "days must be at least 1")
+}
+
+func TestWaitsOfOneRun(t *testing.T) {
+	t.Parallel()
+	run := must(lts.Define[int](t.Name(), "job").Submit(ctx, client, 7))
+	results := make(chan string)
+	for _, name := range []lts.Run{run, run, {ID: run.ID}} {
+		go func() { results <- resultOf(name, nil) }()
+	}
+	brief, cancel := context.WithTimeout(ctx, 50*time.Millisecond)
+	defer cancel()
+	equal(t, client.Wait(brief, run, nil), "context deadline exceeded")
+	contains(t, client.Wait(ctx, lts.Run{ID: "0190c3a0-0000-7000-8000-000000000000"}, nil), "INSTANCE_NOT_FOUND")
+	contains(t, client.Wait(ctx, lts.Run{ID: "\xff"}, nil), "INVALID_ARGUMENT")
+	closing := must(lts.NewClient(os.Getenv("GATEWAY"), lts.ClientOptions{}))
+	time.AfterFunc(50*time.Millisecond, func() { closing.Close() })
+	contains(t, closing.Wait(ctx, run, nil), "the client is closed")
+	serve(t, lts.WorkerOptions{}, echo[int])
+	equal(t, []string{<-results, <-results, <-results}, "[7 7 7]")
+}
+
 func TestSubmit(t *testing.T) {
 	t.Parallel()
 	kind := lts.Define[int](t.Name(), "job", lts.Delay(time.Hour), lts.Priority(7))
