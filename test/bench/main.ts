@@ -28,6 +28,7 @@ import { throughput } from './scenarios/throughput.js';
 import { timers } from './scenarios/timers.js';
 import { sleepers } from './scenarios/sleepers.js';
 import { waiting } from './scenarios/waiting.js';
+import { waits } from './scenarios/waits.js';
 import { workflows } from './scenarios/workflows.js';
 
 const scenarios: Record<ScenarioName, (options: Options) => Promise<Report>> = {
@@ -37,6 +38,7 @@ const scenarios: Record<ScenarioName, (options: Options) => Promise<Report>> = {
   failover,
   timers,
   waiting,
+  waits,
   sleepers,
   pollers,
   java,

@@ -7,11 +7,24 @@ import type { LtsError } from '../../../shared/errors/lts-error.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { cutText } from '../../kit/real-names.js';
 
-type Options = { address: string; group: string; effects: string; slots: number; grace: number; access?: string };
+type Options = {
+  address: string;
+  group: string;
+  effects: string;
+  slots: number;
+  grace: number;
+  access?: string;
+  usesGateway?: boolean;
+};
 type Action = { do: string; text: string; count: number; parts: Record<string, object>; wait?: boolean };
 
-const { address, group, effects, slots, grace, access } = JSON.parse(process.argv[3] ?? '') as Options;
-const connection = { trackers: [address], ...(access && { access }) };
+const { address, group, effects, slots, grace, access, usesGateway } = JSON.parse(process.argv[3] ?? '') as Options;
+const security = access ? { access } : {};
+const clientOptions = {
+  ...(usesGateway ? { gateway: address } : { trackers: [address] }),
+  ...security,
+  submitTimeout: 120_000,
+};
 
 function note(event: string, { job, attempt }: RunnerContext): void {
   appendFileSync(effects, `${event} ${job.taskId} ${attempt}\n`);
@@ -50,7 +63,7 @@ async function submitNames(client: JobClient, names: string[]): Promise<void> {
 }
 
 async function waitForMany(context: RunnerContext, count: number): Promise<string> {
-  const client = new JobClient({ ...connection, submitTimeout: 120_000 });
+  const client = new JobClient(clientOptions);
   const idle = { node_group: `${group}-idle` };
   const { taskId } = context.job;
   const jobs = Array.from({ length: count }, (_, at) => ({
@@ -117,7 +130,7 @@ function noted(run: Runner): Runner {
 }
 
 if (process.argv[2] !== 'work') {
-  const client = new JobClient({ ...connection, submitTimeout: 120_000 });
+  const client = new JobClient(clientOptions);
   const input = await json(process.stdin);
   if (process.argv[2] === 'names') await submitNames(client, input as string[]);
   else
@@ -132,7 +145,8 @@ if (process.argv[2] !== 'work') {
     obey: noted((context) => actions[context.job.json<Action>().do]?.(context, context.job.json())),
   };
   await new TaskTracker({
-    ...connection,
+    trackers: [address],
+    ...security,
     nodeGroup: group,
     runners,
     workThreads: slots,

@@ -63,20 +63,26 @@ func hold(ctx context.Context, attempt *lts.Attempt, beforeTick func()) (string,
 
 func waitForMany(ctx context.Context, job *lts.Job[action]) (string, error) {
 	idle := options.Group + "-idle"
-	var waits sync.WaitGroup
+	var submits, waits sync.WaitGroup
 	var rightResults atomic.Int64
 	for number := range job.Payload.Count {
 		text := strconv.Itoa(number)
 		taskID := lts.TaskID(job.Fields.TaskId + "-" + text)
-		run, err := lts.Define[action](idle, "obey").Submit(ctx, client, action{Do: "return", Text: text}, taskID)
-		check(err)
+		submits.Add(1)
 		waits.Go(func() {
+			run, err := lts.Define[action](idle, "obey").Submit(ctx, client, action{Do: "return", Text: text}, taskID)
+			check(err)
+			submits.Done()
 			var result string
 			if client.Wait(ctx, run, &result) == nil && result == text {
 				rightResults.Add(1)
 			}
 		})
+		if number%100 == 99 {
+			submits.Wait()
+		}
 	}
+	submits.Wait()
 	times, err := os.OpenFile(options.Effects+".submits", os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	check(err)
 	defer times.Close()

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Instance, JobClient, NewJob } from '../../../services/job-client/index.js';
+import { TaskTracker } from '../../../services/task-tracker/index.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { eventually } from '../../kit/eventually.js';
 import type { Ability, Library, Setup } from './case.js';
@@ -114,6 +115,23 @@ export class Stage {
     writeFileSync(`${this.effectsFile}.${task}`, '');
   }
 
+  /** Runs the jobs that a runner with the action `waits` has submitted, and returns the end of that runner. */
+  async finishWaits(task: string): Promise<string> {
+    const worker = new TaskTracker({
+      trackers: [this.server.addresses.stream],
+      nodeGroup: `${this.group}-idle`,
+      runners: { obey: ({ job }) => job.json<{ text: string }>().text },
+      dataDir: false,
+    });
+    await worker.start();
+    this.release(task);
+    try {
+      return await this.ended(task);
+    } finally {
+      await worker.drain(0);
+    }
+  }
+
   /** Declares that a run must not succeed although its runner returns. */
   overrule(task: string): void {
     this.#overruled.add(task);
@@ -197,7 +215,7 @@ export class Stage {
   }
 
   #spawn(mode: 'work' | 'submit' | 'names'): ChildProcess {
-    const { slots = 2, lease = 60_000, grace = 600_000 } = this.#setup;
+    const { slots = 2, lease = 60_000, grace = 600_000, usesGateway } = this.#setup;
     const access = this.server.access && join(this.server.access, 'narrow');
     const options = {
       address: this.#address,
@@ -207,6 +225,7 @@ export class Stage {
       lease,
       grace,
       access,
+      ...(this.#library.transport === 'stream' && { usesGateway }),
     };
     const program = this.#library.program();
     const [command = '', ...args] = this.hostName?.wrap(program) ?? program;

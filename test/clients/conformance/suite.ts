@@ -4,6 +4,7 @@
  *
  * Command line: `PROGRAM MODE OPTIONS`, where MODE is `work`, `submit` or `names`. OPTIONS is one JSON object:
  *   address   the console's URL (json), or HOST:PORT of the gateway (grpc) or of the tracker (stream)
+ *   usesGateway   only for stream: true if the address is that of the gateway
  *   group     the node group
  *   effects   path of the effects file
  *   slots     number of jobs at once; a program without the ability `slots` may run one

@@ -1,6 +1,5 @@
 // Cases about a library's connections: many waits, a lost host name, an oversized request, and a clean stop.
 import { expect } from 'vitest';
-import { TaskTracker } from '../../../services/task-tracker/index.js';
 import { sized } from '../../kit/sized.js';
 import type { Case } from './case.js';
 import type { Stage } from './stage.js';
@@ -9,18 +8,6 @@ import type { Stage } from './stage.js';
 const waitCount = sized(300, 2_000);
 /** Ticks come every 100 ms of the worker's own time, so a stalled machine adds none. */
 const ticksPerSecond = 10;
-
-/** Starts the worker of the jobs that the action `waits` submits. */
-export async function startIdleWorker({ server, group }: Pick<Stage, 'server' | 'group'>): Promise<TaskTracker> {
-  const worker = new TaskTracker({
-    trackers: [server.addresses.stream],
-    nodeGroup: `${group}-idle`,
-    runners: { obey: ({ job }) => job.json<{ text: string }>().text },
-    dataDir: false,
-  });
-  await worker.start();
-  return worker;
-}
 
 async function waitBesideWorker(stage: Stage): Promise<void> {
   await stage.begin('waiter', { do: 'waits', count: waitCount });
@@ -36,14 +23,8 @@ async function waitBesideWorker(stage: Stage): Promise<void> {
 }
 
 async function endWaits(stage: Stage, count: number): Promise<void> {
-  const idleWorker = await startIdleWorker(stage);
-  try {
-    stage.release('waiter');
-    expect(await stage.ended('waiter')).toBe(`SUCCEEDED: ${count}`);
-    expect(stage.count('start', 'waiter')).toBe(1);
-  } finally {
-    await idleWorker.drain(0);
-  }
+  expect(await stage.finishWaits('waiter')).toBe(`SUCCEEDED: ${count}`);
+  expect(stage.count('start', 'waiter')).toBe(1);
 }
 
 async function loseHostName(stage: Stage): Promise<void> {
@@ -106,7 +87,7 @@ export const transportCases: readonly Case[] = [
     name: `many waits end ${kind === 'older' ? 'on an older server' : 'after a restart of the server'}`,
     needs: kind === 'older' ? ['waits', 'older-server'] : ['waits'],
     isLong: true,
-    setup: { server: kind === 'older' ? 'older' : 'patient', usesGateway: true, lease: 600_000 },
+    setup: { server: kind === 'older' ? 'older' : 'patient', lease: 600_000 },
     play: async (stage) => {
       await stage.begin('waiter', { do: 'waits', count: 300 });
       await stage.ticks('waiter', ticksPerSecond);
