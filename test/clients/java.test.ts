@@ -97,6 +97,7 @@ it('has typed jobs, mappers, hooks, traces, batches, namespaces and a context fo
     'bean {"total":"12345678901234567.10","at":"2026-01-31T10:00:00+01:00","paid":"1970-01-01T00:00:01.500Z"}',
     'number {"total":"0.10000000000000000001","at":null,"paid":null}',
     'finish INSTANCE_STATE_SUCCEEDED',
+    'notice JobFailedException',
     'leave JobFailedException',
     `trace 00-${'a'.repeat(32)}-${'b'.repeat(16)}-01`,
     'same-type SUBMIT_OUTCOME_DUPLICATE_IGNORED',

@@ -41,7 +41,8 @@ public class TypedCases extends ClientCases {
   static void runners(Client client) {
     var worker = new Worker(client, "typed").runner(ECHO, (order, job) -> order).voidRunner(ACT, (action, job) -> {
       if (action.equals("follow")) client.submit(NewJob.of("typed", "next").requestId("next"));
-      if (action.equals("finish")) while (!Thread.currentThread().isInterrupted()) java.util.concurrent.locks.LockSupport.park();
+      if (action.equals("finish")) job.markDone();
+      if (action.matches("finish|notice")) while (!Thread.currentThread().isInterrupted()) java.util.concurrent.locks.LockSupport.park();
       if (action.equals("leave")) while (!job.stopped()) java.util.concurrent.locks.LockSupport.park();
     });
     print("foreign", () -> worker.runner(JobType.of("other", "t", Void.class), (none, job) -> null));
@@ -49,7 +50,7 @@ public class TypedCases extends ClientCases {
     print("bean", () -> client.run(ECHO.job(new Order()), PATIENT).getMessage());
     var number = NewJob.of("typed", "echo").payload("{\"total\":0.10000000000000000001,\"at\":null,\"paid\":null}");
     print("number", () -> client.run(number, PATIENT).getMessage());
-    for (var action : List.of("finish", "leave"))
+    for (var action : List.of("finish", "notice", "leave"))
       print(action, () -> client.run(ACT.executionTimeout(Duration.ofSeconds(3)).job(action), PATIENT).getState());
     client.run(ACT.job("follow").trace("00-" + "a".repeat(32) + "-" + "b".repeat(16) + "-01", null), PATIENT);
     print("trace", () -> client.getByRequestId("typed", "next").getJob().getTraceParent());

@@ -35,7 +35,9 @@ final class HeldAttempt {
   /** Number of calls that have had the end. */
   int tries;
 
-  private Thread thread;
+  private RunnerThread thread;
+  /** Whether a call on the context has told the runner of the stop. */
+  private boolean isStopReported;
   private Stop stop;
   private long stoppedAt;
   private EndTaskRequest end;
@@ -54,15 +56,15 @@ final class HeldAttempt {
   void run(Runner runner, JobContext job) {
     synchronized (this) {
       if (end != null) return;
-      thread = Thread.currentThread();
+      thread = (RunnerThread) Thread.currentThread();
     }
     var outcome = Outcomes.of(ATTEMPT_OUTCOME_EXCEPTION, "the error of the runner cannot be described");
     try {
       outcome = Outcomes.perform(runner, job);
     } finally {
       synchronized (this) {
+        thread.reset();
         thread = null;
-        Thread.interrupted();
         var advice = job.hasReturned && stop != Stop.CANCELLED ? "; " + Outcomes.DONE_ADVICE : "";
         // A runner that has caught its interrupt looks like one that has finished, or has failed for good.
         finish(stop == null || job.isDone ? outcome : Outcomes.of(stop.outcome, stop.text + advice));
@@ -77,7 +79,7 @@ final class HeldAttempt {
     if (stop != null || end != null) return;
     stop = reason;
     stoppedAt = Time.now();
-    if (thread != null) thread.interrupt();
+    if (thread != null) thread.interruptAttempt();
     else finish(Outcomes.of(reason.outcome, reason.text).setNotBegun(reason.outcome == ATTEMPT_OUTCOME_INTERRUPTED));
   }
 
@@ -90,7 +92,7 @@ final class HeldAttempt {
       if (stop == null || stop == Stop.SHUTDOWN || end != null || Time.now() - stoppedAt < waitMs) return;
       place.setStackTrace(thread.getStackTrace());
       finish(Outcomes.of(stop.outcome, stop.text + ", but the runner ignores its interrupt and may still be running"));
-      thread.interrupt();
+      thread.interruptAttempt();
     }
     Log.write(Level.ERROR, this + " ignores its interrupt; its slot goes to another thread\n" + Outcomes.describe(place));
   }
@@ -98,6 +100,26 @@ final class HeldAttempt {
   /** Whether the runner can no longer prevent another attempt by finishing its work. */
   synchronized boolean isGivenUp() {
     return end != null || stop == Stop.CANCELLED || stop == Stop.LEASE_LOST;
+  }
+
+  /** Whether the scheduler no longer takes this attempt's checkpoints. */
+  synchronized boolean isOver() {
+    return end != null || stop == Stop.LEASE_LOST;
+  }
+
+  synchronized boolean mustStop() {
+    return stop != null || end != null;
+  }
+
+  /** Returns {@link #mustStop} to a caller that tells the runner, which has then noticed the stop. */
+  synchronized boolean reportStop() {
+    isStopReported = mustStop();
+    return isStopReported;
+  }
+
+  /** Whether the running runner has learned of a stop, from its thread or its context. */
+  synchronized boolean hasNoticedStop() {
+    return isStopReported || thread.hasNoticedInterrupt();
   }
 
   synchronized Stop stopReason() {

@@ -1,12 +1,12 @@
 package lts;
 
 import java.lang.reflect.Type;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import lts.proto.*;
 
@@ -17,26 +17,25 @@ public final class JobContext {
 
   static final ThreadLocal<JobContext> CURRENT = new ThreadLocal<>();
 
-  /** Whether the runner has returned {@link Done}. */
+  /** Whether the runner has returned, and that is a success also after an interrupt. */
   boolean isDone;
   /** Whether the runner has returned a plain result. */
   boolean hasReturned;
-  /** Whether the runner is that of a {@link JobType}, for which any return is a success. */
+  /** Whether the runner is that of a {@link JobType}, whose return is a success unless it has noticed a stop. */
   volatile boolean isTyped;
+  /** Whether {@link #markDone} was called. */
+  volatile boolean isMarkedDone;
 
   final HeldAttempt attempt;
+  final Checkpoints checkpoints;
   private final Codec codec;
-  private final Consumer<SaveCheckpointRequest> store;
   private final Consumer<LogLine> logs;
-  private final AtomicLong saves = new AtomicLong();
-  private volatile String checkpoint;
 
   JobContext(HeldAttempt attempt, Codec codec, Consumer<SaveCheckpointRequest> store, Consumer<LogLine> logs) {
     this.attempt = attempt;
     this.codec = codec;
-    this.store = store;
     this.logs = logs;
-    checkpoint = attempt.task.getRunState().getCheckpoint();
+    checkpoints = new Checkpoints(attempt, store);
   }
 
   /** The attempt whose runner has this thread. */
@@ -98,38 +97,37 @@ public final class JobContext {
     return Optional.of(new Period(from, Instant.ofEpochMilli(period.getUntil()), LocalDate.parse(period.getDate())));
   }
 
-  /** The last value that this or an earlier attempt has saved. */
+  /** The last value that this or an earlier attempt has saved, and that no rollback has dropped. */
   public <T> Optional<T> checkpoint(Class<T> type) {
     // A saved number would not be found again in a collection whose types are unknown.
     if (type.getTypeParameters().length > 0)
       throw new DoNotRetry(type.getSimpleName() + ".class lacks the types of its content; give a record or an array");
-    return Optional.ofNullable(mapper().read(checkpoint, type));
+    return Optional.ofNullable(mapper().read(checkpoints.latest(), type));
   }
 
-  /** Saves up to 64 KiB of JSON for later attempts. It waits out an outage for as long as the attempt has its lease. */
+  /**
+   * Saves up to 64 KiB of JSON for later attempts. It waits out an outage for as long as the attempt has its lease. Inside a
+   * transaction of Spring, the value is stored after the commit, and dropped by a rollback.
+   */
   public void save(Object value) {
-    var request = SaveCheckpointRequest.newBuilder()
-        .setNodeGroup(task().getJob().getNodeGroup())
-        .setInstanceId(task().getInstanceId())
-        .setFencingToken(task().getFencingToken())
-        .setSequence(saves.incrementAndGet())
-        .setValue(written(value));
-    if (request.getValueBytes().size() > 65_536) throw new DoNotRetry("the checkpoint has more than 64 KiB");
-    while (true) {
-      try {
-        store.accept(request.build());
-        checkpoint = request.getValue();
-        return;
-      } catch (LtsException error) {
-        if (error.reason().equals("ATTEMPT_OVER")) attempt.stop(HeldAttempt.Stop.LEASE_LOST);
-        if (!error.isTransient() || mustStop() || Thread.currentThread().isInterrupted()) throw error;
-      }
-    }
+    checkpoints.save(written(value));
+  }
+
+  /** Saves at once, also inside a transaction. It is for work that no rollback undoes, such as a sent mail. */
+  public void saveNow(Object value) {
+    checkpoints.saveNow(written(value));
+  }
+
+  /** Says that the work is complete, as {@link Done} does: a return is then a success, also after an interrupt. */
+  public void markDone() {
+    isMarkedDone = true;
   }
 
   private String written(Object value) {
     try {
-      return mapper().write(value, "checkpoint");
+      var text = mapper().write(value, "checkpoint");
+      if (text.getBytes(StandardCharsets.UTF_8).length > 65_536) throw new DoNotRetry("the checkpoint has more than 64 KiB");
+      return text;
     } catch (IllegalArgumentException error) {
       // A retry would repeat the work before the save, and fail in the same way.
       throw new DoNotRetry(error.getMessage());
@@ -154,24 +152,17 @@ public final class JobContext {
 
   /** Throws a CancellationException if the work must stop. It is for code that no interrupt reaches, such as JDBC. */
   public void throwIfStopped() {
-    if (mustStop()) throw new CancellationException(attempt + " must stop");
+    if (attempt.reportStop()) throw new CancellationException(attempt + " must stop");
   }
 
-  /**
-   * Whether the work must stop. In a typed or annotated runner it throws as {@link #throwIfStopped} does, because an early
-   * return would be a success.
-   */
+  /** Whether the work must stop. In a typed or annotated runner it throws as {@link #throwIfStopped} does. */
   public boolean stopped() {
-    if (!isTyped) return mustStop();
+    if (!isTyped) return attempt.reportStop();
     throwIfStopped();
     return false;
   }
 
   Json mapper() {
     return new Json(codec, isTyped);
-  }
-
-  private boolean mustStop() {
-    return attempt.stopReason() != null || attempt.end() != null;
   }
 }

@@ -5,13 +5,13 @@ import java.util.function.UnaryOperator;
 
 /** The name, payload class and settings of a job, shared by submitters and runners. It is immutable. */
 public final class JobType<T> {
-  /** A runner with a result. Any normal return is a success, and a returned future is awaited. */
+  /** A runner with a result. A return is a success unless it has noticed an interrupt. A returned future is awaited. */
   @FunctionalInterface
   public interface Handler<T> {
     Object run(T payload, JobContext job) throws Exception;
   }
 
-  /** A runner without a result. Any normal return is a success. */
+  /** A runner without a result. A return is a success unless it has noticed an interrupt. */
   @FunctionalInterface
   public interface VoidHandler<T> {
     void run(T payload, JobContext job) throws Exception;

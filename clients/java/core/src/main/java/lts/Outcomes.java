@@ -16,7 +16,9 @@ import lts.proto.LogLevel;
 /** Calls a runner, and turns what it returns or throws into an outcome. */
 final class Outcomes {
   static final String DONE_ADVICE =
-      "the runner has returned after an interrupt; if its work is complete, return new Done(result)";
+      "the runner has returned after an interrupt; if its work is complete, return new Done(result) or call job.markDone()";
+  static final String SLEEP_ADVICE =
+      "throw the Sleep after the transaction or inside @Transactional, and save work outside the database with job.saveNow";
 
   private Outcomes() {}
 
@@ -29,8 +31,8 @@ final class Outcomes {
           job.log(LogLevel.LOG_LEVEL_WARN, "the " + kind + " of step " + step + " in the inputs was truncated at 64 KiB");
       });
       var result = awaited(runner.run(job), job);
-      if (result instanceof Throwable error) return ofError(error);
-      if (job.isTyped || result instanceof Done) {
+      if (result instanceof Throwable error) return ofError(error, job);
+      if (result instanceof Done || job.isMarkedDone || job.isTyped && !job.attempt.hasNoticedStop()) {
         job.isDone = true;
         return ofResult(result instanceof Done done ? done.result() : result, job);
       }
@@ -38,7 +40,7 @@ final class Outcomes {
       if (Thread.interrupted()) return of(ATTEMPT_OUTCOME_EXCEPTION, DONE_ADVICE);
       return ofResult(result, job);
     } catch (Throwable error) {
-      return ofError(error);
+      return ofError(error, job);
     } finally {
       JobContext.CURRENT.remove();
     }
@@ -46,7 +48,8 @@ final class Outcomes {
 
   /** Returns the value of a future, or any other result as it is. */
   static Object awaited(Object result, JobContext job) throws Exception {
-    try {
+    var section = RunnerThread.enterLibrary();
+    try (section) {
       while (result instanceof Future || result instanceof CompletionStage)
         result = await(result instanceof CompletionStage<?> stage ? stage.toCompletableFuture() : (Future<?>) result, job);
       return result;
@@ -89,22 +92,33 @@ final class Outcomes {
       PendingWork.refuse(result, "result", 0);
       return of(ATTEMPT_OUTCOME_SUCCESS, result instanceof CharSequence ? result.toString() : job.mapper().write(result, "result"));
     } catch (DoNotRetry pending) {
-      return ofError(pending);
+      return ofError(pending, job);
     } catch (RuntimeException | StackOverflowError error) {
       // The work is done. toString() is no substitute: it may show members that the mapper hides.
-      var text = "the result is not stored: " + error;
-      job.log(LogLevel.LOG_LEVEL_WARN, text);
-      Log.write(System.Logger.Level.WARNING, job.attempt + ": " + text);
+      warn(job, "the result is not stored: " + error);
       return of(ATTEMPT_OUTCOME_SUCCESS, "");
     }
   }
 
-  private static EndTaskRequest.Builder ofError(Throwable error) {
+  private static EndTaskRequest.Builder ofError(Throwable error, JobContext job) {
     if ((error instanceof ExecutionException || error instanceof CompletionException) && error.getCause() != null)
-      return ofError(error.getCause());
+      return ofError(error.getCause(), job);
     if (error instanceof DoNotRetry) return of(ATTEMPT_OUTCOME_FAILED, error.getMessage());
     if (error instanceof RetryLater later) return of(ATTEMPT_OUTCOME_LATER, later.getMessage()).setDelay(later.delayMs);
-    if (error instanceof Sleep sleep) return of(ATTEMPT_OUTCOME_SLEEPS, sleep.getMessage()).setDelay(sleep.delayMs);
+    if (error instanceof Sleep sleep) return ofSleep(sleep, job);
     return of(ATTEMPT_OUTCOME_EXCEPTION, describe(error));
+  }
+
+  /** A sleep uses no retry, so without its checkpoint the run would repeat the same work for ever. */
+  private static EndTaskRequest.Builder ofSleep(Sleep sleep, JobContext job) {
+    var loss = job.checkpoints.loss();
+    if (loss.isPresent()) return of(ATTEMPT_OUTCOME_EXCEPTION, "the runner cannot sleep, because " + loss.get());
+    if (sleep.isRolledBack()) warn(job, "the Sleep has rolled back its transaction; " + SLEEP_ADVICE);
+    return of(ATTEMPT_OUTCOME_SLEEPS, sleep.getMessage()).setDelay(sleep.delayMs);
+  }
+
+  private static void warn(JobContext job, String text) {
+    job.log(LogLevel.LOG_LEVEL_WARN, text);
+    Log.write(System.Logger.Level.WARNING, job.attempt + ": " + text);
   }
 }

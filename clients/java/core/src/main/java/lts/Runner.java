@@ -1,6 +1,9 @@
 package lts;
 
-/** The code of a job type. Its thread is interrupted when the attempt must stop, and only {@link Done} is a success then. */
+/**
+ * The code of a job type. Its thread is interrupted when the attempt must stop. A return is then a success only with {@link Done}
+ * or {@link JobContext#markDone}.
+ */
 @FunctionalInterface
 public interface Runner {
   /**

@@ -49,7 +49,7 @@ final class Session {
   private final Exchange exchange;
   private final RunLogs logs;
   /** It has no limit of its own, so that an abandoned runner is replaced. */
-  private final ExecutorService executor = Executors.newCachedThreadPool(work -> thread("runner", true, work));
+  private final ExecutorService executor = Executors.newCachedThreadPool(RunnerThread::new);
   private final List<Thread> loops = new ArrayList<>();
   private final Set<HeldAttempt> held = new LinkedHashSet<>();
   private int reserved;

@@ -24,6 +24,7 @@ public final class Worker implements AutoCloseable {
   private final Map<String, Runner> runners = new LinkedHashMap<>();
   private final List<Hook> hooks = new ArrayList<>();
   private boolean hasShutdownHook = true;
+  private boolean succeedsAfterInterrupt;
   private int slots = 8;
   private long graceMs = 10_000;
   private long stopWaitMs;
@@ -44,7 +45,10 @@ public final class Worker implements AutoCloseable {
     return set(() -> runners.put(type, Objects.requireNonNull(runner)));
   }
 
-  /** Registers the code of a typed job. Any normal return is a success, also after an interrupt. */
+  /**
+   * Registers the code of a typed job. A return is a success, unless the runner has noticed the worker's interrupt. If its work
+   * is complete all the same, it returns {@link Done} or calls {@link JobContext#markDone}.
+   */
   @SuppressWarnings("unchecked")
   public <T> Worker runner(JobType<T> type, JobType.Handler<T> handler) {
     var name = type.template.fields().getType();
@@ -53,6 +57,7 @@ public final class Worker implements AutoCloseable {
       throw new IllegalArgumentException("the type " + name + " is of group " + group + ", but the worker of " + poll.getNodeGroup());
     return runner(name, job -> {
       job.isTyped = true;
+      if (succeedsAfterInterrupt) job.markDone();
       return handler.run((T) job.argument(type.payloadClass), job);
     });
   }
@@ -101,6 +106,11 @@ public final class Worker implements AutoCloseable {
   /** Time after which a runner that ignores its interrupt loses its slot. Default: the job's time limit, but at least 60 s. */
   public Worker stopWait(Duration length) {
     return set(() -> stopWaitMs = Limits.millis("stopWait", length));
+  }
+
+  /** Makes any return of a typed runner a success, also if it has noticed an interrupt. That was the rule of 0.24.0. */
+  public Worker succeedAfterInterrupt() {
+    return set(() -> succeedsAfterInterrupt = true);
   }
 
   /** Takes shards too. All runners must then honour {@link JobContext#shard}. */

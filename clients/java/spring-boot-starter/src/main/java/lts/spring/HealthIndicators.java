@@ -2,17 +2,30 @@ package lts.spring;
 
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Condition;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /** The health indicator "lts". Spring Boot 3 and 4 have its interface in different packages. */
 final class HealthIndicators {
   private HealthIndicators() {}
 
+  /** The rule of Spring Boot's ConditionalOnEnabledHealthIndicator, whose module an application with this indicator may lack. */
+  static class IsEnabled implements Condition {
+    @Override
+    public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+      var environment = context.getEnvironment();
+      var byDefault = environment.getProperty("management.health.defaults.enabled", Boolean.class, true);
+      return environment.getProperty("management.health.lts.enabled", Boolean.class, byDefault);
+    }
+  }
+
   @ConditionalOnClass(org.springframework.boot.actuate.health.HealthIndicator.class)
-  @ConditionalOnProperty(name = "management.health.lts.enabled", matchIfMissing = true)
+  @Conditional(IsEnabled.class)
   static class Boot3 {
     @Bean
     @ConditionalOnMissingBean(name = "ltsHealthIndicator")
@@ -26,7 +39,7 @@ final class HealthIndicators {
   }
 
   @ConditionalOnClass(HealthIndicator.class)
-  @ConditionalOnProperty(name = "management.health.lts.enabled", matchIfMissing = true)
+  @Conditional(IsEnabled.class)
   static class Boot4 {
     @Bean
     @ConditionalOnMissingBean(name = "ltsHealthIndicator")

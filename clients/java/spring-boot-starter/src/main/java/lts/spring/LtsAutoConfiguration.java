@@ -19,7 +19,8 @@ import org.springframework.context.annotation.Import;
     "org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration",
     "org.springframework.boot.jackson2.autoconfigure.Jackson2AutoConfiguration"})
 @EnableConfigurationProperties(LtsProperties.class)
-@Import({JacksonCodecs.Jackson3.class, JacksonCodecs.Jackson2.class, HealthIndicators.Boot3.class, HealthIndicators.Boot4.class})
+@Import({JacksonCodecs.Jackson3.class, JacksonCodecs.Jackson2.class, HealthIndicators.Boot3.class, HealthIndicators.Boot4.class,
+    SleepCommits.class})
 public class LtsAutoConfiguration {
   @Bean
   Observations ltsObservations(ObjectProvider<ObservationRegistry> registry) {

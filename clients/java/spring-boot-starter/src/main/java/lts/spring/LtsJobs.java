@@ -1,18 +1,13 @@
 package lts.spring;
 
-import io.grpc.Context;
-import java.util.HashSet;
-import java.util.Set;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import lts.Client;
-import lts.LtsException;
+import lts.Commits;
 import lts.NewJob;
 import lts.proto.SubmitResult;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.transaction.support.TransactionSynchronization;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.Assert;
 
 /** Submits jobs, at once or after the current transaction. The bean {@link Client} has all other calls. */
@@ -37,66 +32,20 @@ public class LtsJobs {
    * @return the result, complete when the transaction has ended, and cancelled after a rollback
    */
   public CompletableFuture<SubmitResult> submitAfterCommit(NewJob job) {
-    if (!TransactionSynchronizationManager.isSynchronizationActive() || !TransactionSynchronizationManager.isActualTransactionActive())
-      return CompletableFuture.completedFuture(submit(job));
-    var deferred = new DeferredSubmit(job, client.prepare(job));
-    TransactionSynchronizationManager.registerSynchronization(deferred);
-    return deferred.result;
-  }
-
-  private static final class DeferredSubmit implements TransactionSynchronization {
-    final CompletableFuture<SubmitResult> result = new CompletableFuture<>();
-    private final Set<Object> laterSavepoints = new HashSet<>();
-    private final NewJob job;
-    private final Supplier<SubmitResult> submit;
-    private boolean hasCommitted;
-
-    DeferredSubmit(NewJob job, Supplier<SubmitResult> submit) {
-      this.job = job;
-      this.submit = submit;
-    }
-
-    @Override
-    public void savepoint(Object savepoint) {
-      laterSavepoints.add(savepoint);
-    }
-
-    @Override
-    public void savepointRollback(Object savepoint) {
-      if (!laterSavepoints.contains(savepoint)) result.cancel(false);
-    }
-
-    /** A method that an after-commit listener calls joins the ended transaction. Spring calls this, and then reports an unknown status. */
-    @Override
-    public void afterCommit() {
-      hasCommitted = true;
-    }
-
-    @Override
-    public void afterCompletion(int status) {
-      if (status == STATUS_ROLLED_BACK) result.cancel(false);
+    if (!PendingCommit.isPossible()) return CompletableFuture.completedFuture(submit(job));
+    var submit = client.prepare(job);
+    var result = new CompletableFuture<SubmitResult>();
+    PendingCommit.register().whenComplete((none, failure) -> {
+      if (failure instanceof CancellationException) result.cancel(false);
       if (result.isCancelled()) return;
       try {
-        Assert.state(hasCommitted || status == STATUS_COMMITTED, "it is unknown whether the transaction has committed");
-        // The transaction has committed, so the cancellation of a gRPC call that it serves must not cancel the submit.
-        Context.current().fork().run(() -> result.complete(submitUninterrupted()));
+        Assert.state(failure == null, () -> failure.getMessage());
+        Commits.runUninterrupted(() -> result.complete(submit.get()));
       } catch (RuntimeException error) {
         LOG.error("a job of submitAfterCommit may be lost: {}", job, error);
         result.completeExceptionally(error);
       }
-    }
-
-    /** A runner can commit after its interrupt. Its work then counts, and so must its jobs. */
-    private SubmitResult submitUninterrupted() {
-      var wasInterrupted = Thread.interrupted();
-      try {
-        return submit.get();
-      } catch (LtsException error) {
-        if (!Thread.currentThread().isInterrupted()) throw error;
-        return submitUninterrupted();
-      } finally {
-        if (wasInterrupted) Thread.currentThread().interrupt();
-      }
-    }
+    });
+    return result;
   }
 }

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.convert.DurationUnit;
 import org.springframework.util.Assert;
@@ -45,6 +46,7 @@ public record LtsProperties(
    * @param lease Time after which the jobs of a dead worker run again
    * @param tags Tags for the placement of jobs
    * @param logs Whether the lines that runners write to Logback are copied to their runs
+   * @param succeedAfterInterrupt Whether any return of a runner is a success, also if it has noticed an interrupt
    */
   public record WorkerSettings(
       @DefaultValue("true") boolean enabled,
@@ -52,5 +54,14 @@ public record LtsProperties(
       @DefaultValue("10s") @DurationUnit(ChronoUnit.SECONDS) Duration grace,
       @DefaultValue("60s") @DurationUnit(ChronoUnit.SECONDS) Duration lease,
       @DefaultValue List<String> tags,
-      @DefaultValue("true") boolean logs) {}
+      @DefaultValue("true") boolean logs,
+      @DefaultValue("false") boolean succeedAfterInterrupt) {
+
+    @ConstructorBinding
+    public WorkerSettings {}
+
+    public WorkerSettings(boolean enabled, int slots, Duration grace, Duration lease, List<String> tags, boolean logs) {
+      this(enabled, slots, grace, lease, tags, logs, false);
+    }
+  }
 }

@@ -7,8 +7,9 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Makes a method of a bean the runner of a job type. It may take a payload and a {@link lts.JobContext}. Any normal return is
- * a success, and a returned future is awaited. Texts may have placeholders.
+ * Makes a method of a bean the runner of a job type. It may take a payload and a {@link lts.JobContext}. A return is a
+ * success, unless the method has noticed the worker's interrupt: see {@link lts.JobContext#markDone}. A returned future is awaited.
+ * Texts may have placeholders.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

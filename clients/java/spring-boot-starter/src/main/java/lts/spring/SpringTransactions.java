@@ -1,0 +1,17 @@
+package lts.spring;
+
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import lts.Transactions;
+import org.springframework.util.ClassUtils;
+
+/** Lets checkpoints follow Spring's transactions. The library finds this class as a service; applications do not use it. */
+public final class SpringTransactions implements Transactions {
+  private static final boolean HAS_SPRING_TX =
+      ClassUtils.isPresent("org.springframework.transaction.TransactionManager", SpringTransactions.class.getClassLoader());
+
+  @Override
+  public Optional<CompletableFuture<Void>> pendingCommit() {
+    return HAS_SPRING_TX && PendingCommit.isPossible() ? Optional.of(PendingCommit.shared()) : Optional.empty();
+  }
+}
