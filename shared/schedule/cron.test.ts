@@ -82,6 +82,11 @@ describe('an expression from elsewhere', () => {
     expect(() => fires(expression)).toThrow(refused(because));
     expect(fires(right)).not.toEqual([]);
   });
+
+  it('does not take an invalid expression with seconds for one of AWS, whose times differ', () => {
+    expect(() => fires('0 0 1,1-3 * * *')).toThrow(/cron expression/);
+    expect(() => fires('0 0 1,1-3 * * *')).not.toThrow(/AWS/);
+  });
 });
 
 describe('any dialect', () => {

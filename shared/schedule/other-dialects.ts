@@ -44,13 +44,19 @@ export function otherReadings(written: string, dialect: string): Reading[] {
   const fields = plain.split(' ');
   // Six fields are right for Quartz, so the error is elsewhere.
   if (dialect === 'QUARTZ') return readings;
-  if (fields.length === 6) readings.push(withYear(plain, 'it has five fields and a year, as AWS has them'));
+  if (fields.length === 6 && endsInYear(fields))
+    readings.push(withYear(plain, 'it has five fields and a year, as AWS has them'));
   if (fields.length > 5 && /^(?:[/~.$]|[a-z][\w-]{3})/iu.test(fields[5] ?? '') && !weekdays.test(fields[5] ?? ''))
     readings.push({
       expression: fields.slice(0, 5).join(' '),
       because: 'the rest of a line of a crontab, its user and command, is not part of the expression',
     });
   return readings;
+}
+
+/** Whether six fields cannot begin with the second: the hour is a day, the month is a weekday, or the weekday is a year. */
+function endsInYear([, , third = '', , fifth = '', sixth = '']: readonly string[]): boolean {
+  return /[?LW]/iu.test(third) || /\?|#|\dL/iu.test(fifth) || weekdays.test(fifth) || /^\d{4}/u.test(sixth);
 }
 
 /** Converts minute, hour, day, month, weekday and year to the order of Quartz, which begins with the second. */

@@ -42,6 +42,7 @@ const library: Library = {
     'abandons',
     'names',
     'submit-many',
+    'waits',
   ],
 };
 
@@ -88,6 +89,10 @@ it("runs the guide's worker of 15 lines and its client", async () => {
   worker.child.kill('SIGTERM');
   await worker.exited;
   expect(worker.output).toMatch(/runs \[charge\] of group shop[^]*has stopped/);
+});
+
+it.runIf(sized(false, true))("runs the guide's broadcast", async () => {
+  expect((await java('Sweep').result()).match(/(?<=^swept )\d/gm)).toEqual(['0', '1', '2', '3']);
 });
 
 it('has typed jobs, mappers, hooks, traces, batches, namespaces and a context for unit tests', async () => {
@@ -173,6 +178,8 @@ it('the client fails over, resends safely, declares schedules and names its erro
     'large INVALID_ARGUMENT',
     'nameless IllegalArgumentException',
     ...['CREATED', 'UNCHANGED', 'CHANGED'].map((outcome) => `schedule [DEFINITION_OUTCOME_${outcome}]`),
+    'unknown INSTANCE_NOT_FOUND',
+    'every-index true',
     'poll INVALID_ARGUMENT',
     'started {"a":"b"}',
   ]);

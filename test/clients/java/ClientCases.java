@@ -32,6 +32,9 @@ public class ClientCases {
         var nightly = job.taskId("nightly").cron("0 " + hour + " * * *", ZoneOffset.UTC);
         print("schedule", () -> client.schedule(nightly, "app", hour).getChangesList().stream().map(each -> each.getOutcome()).toList());
       }
+      print("unknown", () -> client.await(NewJob.newId(), patient));
+      var broadcast = client.submit(job.broadcastEveryIndex()).getInstanceId();
+      print("every-index", () -> client.get(broadcast).getJob().getSharding().getEveryIndex());
       print("poll", () -> {
         new Worker(client, "no group").runner("t", each -> null).run();
         return "returned";

@@ -7,6 +7,7 @@ import java.time.*;
 import java.util.*;
 import java.util.concurrent.*;
 import java.util.logging.Logger;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import lts.*;
 
@@ -33,8 +34,10 @@ public class TestProgram {
   }
 
   static final String CUT_TEXT = "Vielen Dank für alles 👍".substring(0, 23);
+  static final Duration PATIENT = Duration.ofMinutes(3);
   static final ExecutorService pool = Executors.newCachedThreadPool();
   static Options options;
+  static Client workerClient;
 
   public static void main(String[] args) throws IOException {
     options = new Gson().fromJson(args[1], Options.class);
@@ -42,13 +45,14 @@ public class TestProgram {
     try (var client = access == null ? new Client(options.address) : new Client(options.address, access)) {
       if (args[0].equals("submit")) {
         var job = new Gson().fromJson(new String(System.in.readAllBytes(), StandardCharsets.UTF_8), Submission.class);
-        client.withTimeout(Duration.ofMinutes(3)).submit(NewJob.of(job.node_group, job.type).taskId(job.task_id).payload(job.payload));
+        submitOrExit(() -> client.withTimeout(PATIENT).submit(NewJob.of(job.node_group, job.type).taskId(job.task_id).payload(job.payload)));
         return;
       }
       if (args[0].equals("names")) {
         submitNames(client.withTimeout(Duration.ofMinutes(3)));
         return;
       }
+      workerClient = client;
       Logger.getLogger("").addHandler(new RunLogHandler());
       new Worker(client, options.group)
           .slots(options.slots)
@@ -59,6 +63,16 @@ public class TestProgram {
           .runner("echo", job -> done(note("start", job), HexFormat.of().formatHex(job.payload())))
           .runner("obey", job -> obey(note("start", job), job.json(Action.class)))
           .run();
+    }
+  }
+
+  static void submitOrExit(Runnable submit) {
+    try {
+      submit.run();
+    } catch (LtsException error) {
+      if (error.isTransient()) throw error;
+      System.out.println("refused " + error.getMessage());
+      System.exit(3);
     }
   }
 
@@ -122,6 +136,7 @@ public class TestProgram {
         var period = job.period().orElseThrow();
         yield done(job, period.from().toEpochMilli() + " " + period.until().toEpochMilli() + " " + period.date());
       }
+      case "waits" -> waitForMany(job, action.count);
       default -> obeyInJava(job, action);
     };
   }
@@ -182,6 +197,27 @@ public class TestProgram {
       Thread.sleep(100);
     }
     return done(job, "released");
+  }
+
+  static Object waitForMany(JobContext job, int count) throws Exception {
+    var client = workerClient.withTimeout(PATIENT);
+    var idle = options.group + "-idle";
+    var taskId = job.task().getJob().getTaskId();
+    var jobs = IntStream.range(0, count).mapToObj(number -> returning(idle, "" + number).taskId(taskId + "-" + number)).toList();
+    var waits = client.submitMany(jobs).stream()
+        .map(run -> pool.submit(() -> client.await(run.getInstanceId(), Duration.ofHours(1)).getMessage()))
+        .toList();
+    while (!Files.exists(Path.of(options.effects + "." + taskId))) {
+      long start = System.nanoTime();
+      client.submit(NewJob.of(idle, "echo"));
+      var line = (System.nanoTime() - start) / 1_000 + "\n";
+      Files.writeString(Path.of(options.effects + ".submits"), line, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+      note("tick", job);
+      Thread.sleep(100);
+    }
+    int right = 0;
+    for (int number = 0; number < count; number++) if (waits.get(number).get().equals("" + number)) right++;
+    return done(job, right);
   }
 
   static Object block(JobContext job) {

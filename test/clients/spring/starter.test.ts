@@ -37,20 +37,33 @@ function features(group: string, gateway: string, timeout: string): Program {
   return java('Features', ...settings.map((setting) => `--lts.${setting}`));
 }
 
-/** Returns a function that starts and closes one application of Starts.java, and resolves with its outcome. */
+/**
+ * Returns a function that starts and closes one application of Starts.java, and resolves with its outcome and
+ * the warning of its schedule.
+ */
 function starts(group: string): (...words: string[]) => Promise<string> {
   const settings = [`lts.gateway=${server.addresses.grpc}`, `lts.group=${group}`, 'lts.timeout=3m'];
   const program = java('Starts', ...settings, 'spring.application.name=my shop');
-  return (...words) => {
+  return async (...words) => {
     program.output = '';
     program.child.stdin?.write(`${words.join(';')}\n`);
-    return eventually(() => /^> (.*)\n/m.exec(program.output)?.[1]);
+    const outcome = await eventually(() => /^> (.*)\n/m.exec(program.output)?.[1]);
+    return outcome + (/WARN.* the schedule ".*?(: .*)/.exec(program.output)?.[1] ?? '');
   };
 }
 
 async function schedulesOf(group: string): Promise<Record<string, unknown>[]> {
   const { schedules } = await server.client.schedules.list({ node_group: group });
   return schedules.map(({ job }) => ({ ...job }));
+}
+
+/** Returns the first times in 2030 of the only schedule of a group. */
+async function timesOf(group: string): Promise<string[]> {
+  const [job = {}] = await schedulesOf(group);
+  const dialect = String(job['cron_dialect']).replace('CRON_DIALECT_', '').replace('UNSPECIFIED', 'AUTO');
+  const rule = ['--cron', String(job['cron_expression']), '--dialect', dialect, '--zone', String(job['time_zone'])];
+  const { out } = await lts(['schedule', 'preview', ...rule, '--from', '2030-01-01T00:00:01+08:00', '--count', '12']);
+  return out.match(/\S+\dZ/g) ?? [];
 }
 
 it('runs annotated methods from the readiness of the application until before its pools stop', async () => {
@@ -127,12 +140,40 @@ it('refuses at the start what cannot work', async () => {
     ['lts.gateway is missing', 'Plain', '--lts.gateway='],
     ['lts.group is missing', 'Plain', '--lts.group='],
     ['6 fields', 'Scheduled', '--cron=0 3 * * *'],
+    ['set dialect = "quartz"', 'Scheduled', '--cron=0 0 3 * * ? *'],
+    ['give "spring" or "quartz"', 'Scheduled', daily, '--dialect=unix'],
     ['MON#1', 'Scheduled', '--cron=0 0 9 1-7 * MON'],
     ['INVALID_ARGUMENT', 'Scheduled', '--cron=0 0 0 30 2 *'],
     ['needs spring.application.name', 'Scheduled', daily, '--spring.application.name='],
     ['started', 'Plain', '--spring.application.name='],
   ])
     expect(await start(...words)).toContain(cause);
+});
+
+it('has a health indicator unless it or all indicators are switched off', async () => {
+  const start = starts('health');
+  const allOff = '--management.health.defaults.enabled=false';
+  expect(await start('Plain', allOff)).toBe('started without health');
+  expect(await start('Plain', allOff, '--management.health.lts.enabled=true')).toBe('started');
+  expect(await start('Plain', '--management.health.lts.enabled=false')).toBe('started without health');
+});
+
+it('warns of times that may be meant otherwise, and reads the dialect of Quartz', async () => {
+  const start = starts('dialects');
+  const firstTime = async (): Promise<string | undefined> => (await timesOf('dialects'))[0];
+  const weekly = '--cron=0 0 3 ? * 2';
+  expect(await start('Scheduled', weekly)).toContain(
+    'weekday 2 is TUESDAY here, as in Spring, but is MONDAY in Quartz',
+  );
+  // In Shanghai, 1 January 2030 is a Tuesday.
+  expect(await firstTime()).toBe('2029-12-31T19:00:00Z');
+  expect(await start('Scheduled', weekly, '--dialect=quartz')).toBe('started');
+  expect(await firstTime()).toBe('2030-01-06T19:00:00Z');
+  expect(await start('Scheduled', '--cron=0 15 10 ? * 6L 2031', '--dialect=quartz')).toBe('started');
+  expect(await firstTime()).toBe('2031-01-31T02:15:00Z');
+  for (const day of ['31W', 'L-30'])
+    expect(await start('Scheduled', `--cron=0 0 9 ${day} * *`)).toContain("some times differ from Spring's");
+  for (const days of ['? * TUE#2', '* * 2']) expect(await start('Scheduled', `--cron=0 0 3 ${days}`)).toMatch(/]$/);
 });
 
 it('fires schedules whose type or task id is any text', async () => {
@@ -151,13 +192,10 @@ it('fires schedules whose type or task id is any text', async () => {
 it("gives schedules Spring's times, and deletes only those that their owner has dropped", async () => {
   const start = starts('times');
   const days = ['? * 1-5', '* * */2', '? * 7-2', '* * 5L', '? * 1#2', 'L-2 * ?', 'LW * *', '1/1 * sun', '1,L */2 *'];
-  for (const cron of [...days.map((day) => `0 0 9 ${day}`), '0 0/90 */5 * * ?', '@weekly']) {
-    const outcome = await start('Scheduled', `--cron=${cron}`, '--lts.revision=2');
-    const [job = {}] = await schedulesOf('times');
-    const dialect = String(job['cron_dialect']).replace('CRON_DIALECT_', '').replace('UNSPECIFIED', 'AUTO');
-    const rule = ['--cron', String(job['cron_expression']), '--dialect', dialect, '--zone', String(job['time_zone'])];
-    const { out } = await lts(['schedule', 'preview', ...rule, '--from', '2030-01-01T00:00:01+08:00', '--count', '12']);
-    expect([cron, outcome]).toEqual([cron, `started [${out.match(/\S+\dZ/g)?.join(', ')}]`]);
+  days.push('* * MON#1,FRI#3', 'LW JAN/3 *', '1,1-3,L * *');
+  for (const cron of [...days.map((day) => `0 0 9 ${day}`), '0 0/90 */5 * * ?', '0 0 1,1-3 * * *', '@weekly']) {
+    const outcome = await start('Scheduled', `--cron=${cron}`, '--dialect=spring', '--lts.revision=2');
+    expect([cron, outcome]).toEqual([cron, `started [${(await timesOf('times')).join(', ')}]`]);
   }
   for (const other of ['revision=1', 'owner=other', 'namespace=test', 'worker.enabled=false']) {
     const revision = other.startsWith('revision') ? [] : ['--lts.revision=3'];
@@ -188,6 +226,7 @@ describe.runIf(sized(false, true))('with Spring', () => {
       'abandons',
       'names',
       'submit-many',
+      'waits',
     ],
   });
 });

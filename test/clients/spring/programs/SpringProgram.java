@@ -10,6 +10,10 @@ import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 /** The test program of the conformance suite on the starter. Its actions are those of java/TestProgram.java. */
 @ImportAutoConfiguration(LtsAutoConfiguration.class)
 public class SpringProgram {
+  SpringProgram(Client client) {
+    TestProgram.workerClient = client;
+  }
+
   public static void main(String[] args) throws Exception {
     var options = TestProgram.options = new Gson().fromJson(args[1], TestProgram.Options.class);
     var works = args[0].equals("work");
@@ -23,7 +27,8 @@ public class SpringProgram {
       return;
     }
     var job = new Gson().fromJson(new String(System.in.readAllBytes(), StandardCharsets.UTF_8), TestProgram.Submission.class);
-    context.getBean(LtsJobs.class).submit(NewJob.of(job.node_group(), job.type()).taskId(job.task_id()).payload(job.payload()));
+    var jobs = context.getBean(LtsJobs.class);
+    TestProgram.submitOrExit(() -> jobs.submit(NewJob.of(job.node_group(), job.type()).taskId(job.task_id()).payload(job.payload())));
   }
 
   @LtsRunner("echo")

@@ -15,7 +15,8 @@ import org.springframework.scheduling.support.CronExpression;
  */
 public class Starts {
   static class Scheduled {
-    @LtsRunner("report") @LtsSchedule(cron = "${cron}", zone = "GMT+8", retries = 2, timeout = "1m", shards = 2) void run() {}
+    @LtsRunner("report") @LtsSchedule(cron = "${cron}", dialect = "${dialect:}", zone = "GMT+8", retries = 2, timeout = "1m", shards = 2)
+    void run() {}
   }
 
   static class Named {
@@ -65,7 +66,9 @@ public class Starts {
       try (var context = new SpringApplicationBuilder(Class.forName("Starts$" + words[0]), LtsAutoConfiguration.class)
           .properties(args).run(words)) {
         if (context.getEnvironment().containsProperty("stay")) lines.nextLine();
-        outcome = "started" + timesOf(context.getEnvironment().getProperty("cron", "-"));
+        var isQuartz = context.getEnvironment().getProperty("dialect", "").equals("quartz");
+        outcome = "started" + timesOf(isQuartz ? "-" : context.getEnvironment().getProperty("cron", "-"));
+        if (!context.containsBean("ltsHealthIndicator")) outcome += " without health";
       } catch (Exception error) {
         outcome = NestedExceptionUtils.getMostSpecificCause(error).getMessage();
       }

@@ -46,13 +46,19 @@ public final class Access {
     return new Access(tls, null, token);
   }
 
-  ManagedChannel open(String address) {
+  /** Returns the address. Refuses a malformed one, and warns if the token would go there in plain text. */
+  String checked(String address) {
     if (!address.matches("[^/\\s]+:\\d+"))
       throw new IllegalArgumentException("\"" + address + "\" is not the host:port of a gateway, such as 127.0.0.1:7400");
     var isLoopback = address.matches("(?i)(localhost|127(\\.\\d+){3}|\\[::1]):\\d+");
     if (this != NONE && credentials instanceof InsecureChannelCredentials && !isLoopback)
       Log.write(Level.WARNING, "the token goes to " + address + " without TLS, so others can read it");
-    var builder = Grpc.newChannelBuilder("dns:///" + address.replace("[", "%5B").replace("]", "%5D"), credentials);
+    return address;
+  }
+
+  ManagedChannel open(String address) {
+    GrpcProviders.register();
+    var builder = Grpc.newChannelBuilder(HostResolver.SCHEME + ":///" + address.replace("[", "%5B").replace("]", "%5D"), credentials);
     if (serverName != null) builder.overrideAuthority(serverName);
     return builder.maxInboundMessageSize(64 << 20).directExecutor().build();
   }

@@ -126,7 +126,7 @@ public final class Client implements AutoCloseable {
 
   /**
    * Returns a run once it has SUCCEEDED; its message is the result. Throws {@link JobFailedException} for any other
-   * end. After the timeout it throws DEADLINE_PASSED, and the run continues.
+   * end. After the timeout it throws DEADLINE_PASSED, and the run continues. Any number of threads may wait at once.
    */
   public Instance await(String instanceId, Duration timeout) {
     return await(instanceId, Time.now() + Limits.millis("timeout", timeout));
@@ -263,17 +263,22 @@ public final class Client implements AutoCloseable {
   }
 
   private Instance await(String id, long until) {
-    var request = nameOf(id).setWithoutPayload(true);
+    var waits = gateways.waits();
+    // Only a poll resolves a provisional id, and refuses a run of another namespace before its end.
+    var needsPoll = gateways.storedJobs.containsKey(id) || !namespace.name().isEmpty();
+    var name = needsPoll ? null : AwaitedRun.newBuilder().setInstanceId(id).build();
     LtsException last = null;
     do {
       try {
         if (last != null) pause(100);
         last = null;
-        var client = until(until);
-        request.setWait((int) Math.min(2_000, client.timeoutMs / 3));
-        var run = client.call(AdminServiceGrpc.getGetInstanceMethod(), request.build()).getInstance();
+        var run = waits.next(name, until, waitMs -> poll(waits, id, waitMs, until));
+        if (run == null) continue;
         if (run.getState() == InstanceState.INSTANCE_STATE_SUCCEEDED) return run;
         if (run.getEndedAt() > 0) throw new JobFailedException(run);
+        name = AwaitedRun.newBuilder().setInstanceId(run.getInstanceId()).setNodeGroup(run.getJob().getNodeGroup()).build();
+      } catch (InterruptedException error) {
+        throw interrupted(error).about(id);
       } catch (LtsException error) {
         // A job in the FailStore of a gateway cannot be found before it is sent on.
         var mayCome = error.isTransient() || error.reason().equals("INSTANCE_NOT_FOUND") && gateways.storedJobs.containsKey(id);
@@ -282,6 +287,12 @@ public final class Client implements AutoCloseable {
       }
     } while (Time.now() < until);
     throw new LtsException("DEADLINE_PASSED", "run " + id + " has not ended in time; it continues", true, last).about(id);
+  }
+
+  private Instance poll(Waits waits, String id, int waitMs, long until) {
+    var client = new Client(waits.gateways, workers, codec, namespace, hooks, until(until).timeoutMs);
+    var request = nameOf(id).setWithoutPayload(true).setWait((int) Math.min(waitMs, client.timeoutMs / 3));
+    return client.call(AdminServiceGrpc.getGetInstanceMethod(), request.build()).getInstance();
   }
 
   private GetInstanceRequest.Builder nameOf(String id) {

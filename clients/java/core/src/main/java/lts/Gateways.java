@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import lts.proto.GetInstanceRequest;
 
 /** The connections to the gateways. Calls go to one of them until it fails. */
@@ -38,11 +39,24 @@ final class Gateways {
   private final List<ManagedChannel> channels;
   private final Access access;
   private final AtomicInteger current = new AtomicInteger();
+  private Waits waits;
 
   Gateways(String addresses, Access access) {
-    this.addresses = List.of(addresses.strip().split("\\s*,\\s*", -1));
+    this(Stream.of(addresses.strip().split("\\s*,\\s*", -1)).map(access::checked).toList(), access, 0);
+  }
+
+  private Gateways(List<String> addresses, Access access, int first) {
+    this.addresses = addresses;
     this.access = access;
-    channels = this.addresses.stream().map(access::open).toList();
+    current.set(first);
+    channels = addresses.stream().map(access::open).toList();
+  }
+
+  /** Opens the connections of the waits at their first use. */
+  synchronized Waits waits() {
+    if (channels.get(0).isShutdown()) throw new IllegalStateException("the client is closed");
+    if (waits == null) waits = new Waits(new Gateways(addresses, access, current.get()));
+    return waits;
   }
 
   /** Begins one try of a call. */
@@ -91,8 +105,9 @@ final class Gateways {
     }
   }
 
-  void close() {
+  synchronized void close() {
     channels.forEach(ManagedChannel::shutdownNow);
+    if (waits != null) waits.close();
   }
 
   private LtsException failed(int index, Status status, Metadata trailers) {

@@ -108,6 +108,11 @@ public final class NewJob {
     return with(fields -> fields.getShardingBuilder().setCount(count));
   }
 
+  /** Runs one shard for each worker. Every index runs: the shard of a worker that has left moves to another worker. */
+  public NewJob broadcastEveryIndex() {
+    return with(fields -> fields.getShardingBuilder().setBroadcast(true).setEveryIndex(true));
+  }
+
   /** Times for {@link Client#schedule}. */
   public NewJob cron(String expression, ZoneId zone) {
     if (expression.isBlank()) throw new IllegalArgumentException("the cron expression is empty");

@@ -10,12 +10,13 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import lts.HeldAttempt.Stop;
 import lts.proto.*;
 
 /**
  * A running worker. Polls, results, extensions and logs each have a thread with one call in flight, so that none waits
- * for another. A fifth thread makes no call: it stops runners in time, and ends the session.
+ * for another. A fifth thread stops runners in time, and ends the session.
  *
  * <p>An attempt has its slot until its end is answered. A call that may bring tasks reserves their slots first.
  */
@@ -36,6 +37,8 @@ final class Session {
   /** Time after a start in which results wait for those of the other new attempts, so that short jobs share a call. */
   private static final long GATHER_MS = 3;
   private static final long TICK_MS = 100;
+  /** Time that a goodbye may take, and so delay the stop. */
+  private static final long GOODBYE_MS = 500;
 
   /** The first refusal of a poll. */
   final CompletableFuture<LtsException> refusal = new CompletableFuture<>();
@@ -79,7 +82,9 @@ final class Session {
   }
 
   synchronized void stop() {
-    if (!isStopping()) stoppedAt = Time.now();
+    if (isStopping()) return;
+    stoppedAt = Time.now();
+    sayGoodbye(false);
   }
 
   private void poll() throws InterruptedException {
@@ -238,10 +243,24 @@ final class Session {
       var what = attempt.end() == null ? " ignores its interrupt" : " could not deliver its result";
       Log.write(Level.ERROR, attempt + what + "; it is lost when its lease ends");
     }
+    sayGoodbye(true).join();
     Log.write(Level.INFO, "worker " + settings.poll().getNodeId() + " has stopped");
     executor.shutdown();
     ended.complete(null);
     loops.forEach(Thread::interrupt);
+  }
+
+  /** Tries once, and ignores errors: without a goodbye, the worker is only listed longer. */
+  private CompletableFuture<?> sayGoodbye(boolean isGone) {
+    var poll = settings.poll();
+    var request = LeaveGroupRequest.newBuilder().setNodeGroup(poll.getNodeGroup()).setNodeId(poll.getNodeId());
+    request.setProcessId(poll.getProcessId()).setGone(isGone);
+    // The supplier of the token is the application's code, which must neither block nor fail the caller of stop().
+    return CompletableFuture.completedFuture(request.build())
+        .thenComposeAsync(goodbye -> client.gateways.send(TaskServiceGrpc.getLeaveGroupMethod(), goodbye, GOODBYE_MS),
+            work -> thread("goodbye", true, work).start())
+        .completeOnTimeout(null, GOODBYE_MS, TimeUnit.MILLISECONDS)
+        .exceptionally(ignored -> null);
   }
 
   private void addLoop(String name, Step step) {

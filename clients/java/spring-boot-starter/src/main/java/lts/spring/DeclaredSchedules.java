@@ -8,6 +8,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import lts.Client;
 import lts.LtsException;
 import lts.NewJob;
@@ -90,7 +91,10 @@ final class DeclaredSchedules {
       var job = NewJob.of(settings.group(), method.type).taskId(method.taskId.isEmpty() ? method.type : method.taskId);
       job = job.retries(schedule.retries()).executionTimeout(timeout);
       if (schedule.shards() > 0) job = job.shards(schedule.shards());
-      return Optional.of(SpringCron.addTo(job, cron, zone.isEmpty() ? ZoneId.systemDefault() : ZoneId.of(zone, ZoneId.SHORT_IDS)));
+      var dialect = environment.resolveRequiredPlaceholders(schedule.dialect());
+      var zoneId = zone.isEmpty() ? ZoneId.systemDefault() : ZoneId.of(zone, ZoneId.SHORT_IDS);
+      Consumer<String> warn = text -> LOG.warn("the schedule \"{}\" of {}: {}", cron, method, text);
+      return Optional.of(SpringCron.addTo(job, cron, dialect, zoneId, warn));
     } catch (IllegalArgumentException | DateTimeException error) {
       throw new IllegalStateException("the schedule of " + method + " is invalid: " + error.getMessage(), error);
     }

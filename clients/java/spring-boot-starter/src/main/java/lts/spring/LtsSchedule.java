@@ -14,6 +14,12 @@ public @interface LtsSchedule {
   /** An expression as for Spring's {@code @Scheduled}. "-" means no schedule. */
   String cron();
 
+  /**
+   * "quartz" for an expression from Quartz, XXL-JOB or ElasticJob: weekday 1 is Sunday, and a year may follow. "spring" for one in
+   * which 1 is Monday. The default reads as "spring", but warns of a weekday number beside a ?.
+   */
+  String dialect() default "";
+
   /** Time zone. Default: that of the JVM. */
   String zone() default "";
 
