@@ -5,6 +5,7 @@ import static lts.spring.CronField.*;
 import java.time.DayOfWeek;
 import java.time.ZoneId;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Consumer;
@@ -80,7 +81,10 @@ final class SpringCron {
       if (WEEKDAY.hasAll(plain)) return List.of("*");
       for (int day : WEEKDAY.valuesOf(plain)) items.add(DayOfWeek.of(day).name().substring(0, 3));
     }
-    items.addAll(itemsOf(field, ".*L"));
+    var lastWeekdays = new HashSet<List<Integer>>();
+    for (var item : itemsOf(field, ".*L")) {
+      if (lastWeekdays.add(WEEKDAY.valuesOf(item.replace("L", "")))) items.add(item);
+    }
     var fields = new ArrayList<>(itemsOf(field, ".*#.*"));
     if (!items.isEmpty()) fields.add(String.join(",", items));
     return fields;
@@ -102,7 +106,7 @@ final class SpringCron {
 
   private static void warnOfQuartzDays(String time, String day, Consumer<String> warn) {
     var hasSeveralTimes = !time.matches("\\d+ \\d+ \\d+");
-    if (EDGE_OF_MONTH.matcher(day).find() || hasSeveralTimes && day.contains("W"))
+    if (EDGE_OF_MONTH.matcher(day).find() || hasSeveralTimes && day.matches(".*\\dW.*"))
       warn.accept("the day " + day + " follows the rules of Quartz, so some times differ from Spring's; check them with"
           + " lts schedule preview, and set dialect = \"quartz\" to accept them");
   }
