@@ -10,7 +10,6 @@ import { eventually } from '../../kit/eventually.js';
 import type { Setup } from '../conformance/case.js';
 import { Server } from '../conformance/server.js';
 import { Stage } from '../conformance/stage.js';
-import { startIdleWorker } from '../conformance/transport-cases.js';
 import { buildTimeoutMs, compileJava, javaWith } from './jars.js';
 
 const server = new Server();
@@ -79,10 +78,7 @@ it('waits end behind a proxy that passes only unary calls, with few polls at a t
   await stage.begin('waiter', { do: 'waits', count: 300 });
   await eventually(() => polls.most > 0);
   await stage.ticks('waiter', 30);
-  const idleWorker = await startIdleWorker({ server, group: 'unary' });
-  onTestFinished(() => idleWorker.drain(0));
-  stage.release('waiter');
-  expect(await stage.ended('waiter')).toBe('SUCCEEDED: 300');
+  expect(await stage.finishWaits('waiter')).toBe('SUCCEEDED: 300');
   expect(polls.most).toBeLessThan(50);
 });
 
