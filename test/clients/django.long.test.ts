@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { packageRoot } from '../../shared/package-root.js';
-import { Suite } from '../kinds/suite.js';
+import { stateOf, Suite } from '../kinds/suite.js';
 import { startPostgres } from '../kit/postgres.js';
 import { systemPart } from '../kit/system-parts.js';
 import { exampleOf, Program, pythonFolder } from './programs.js';
@@ -69,4 +69,55 @@ worker.run()`;
   await runBoth(1);
   worker.child.kill('SIGTERM');
   await worker.result();
+});
+
+const allPages = [1, 2, 3, 4, 5];
+const rolledBackSleep = { state: 'FAILED', message: expect.stringContaining('raise Sleep after the block') };
+/** For each job of django/pages.py, the end of its run and the pages in the database. */
+const pageJobs: Record<string, { state?: string; message?: unknown; pages?: number[] }> = {
+  loop: { pages: allPages },
+  typed_loop: { pages: allPages },
+  asave: { pages: allPages },
+  async_loop: { pages: allPages },
+  save_now: { pages: [1, 2, 4, 5] },
+  decorated: { pages: allPages },
+  typed_decorated: { pages: allPages },
+  hooked: { pages: allPages },
+  sleep_after_block: { pages: allPages },
+  polls: { pages: [1] },
+  sleep_in_block: rolledBackSleep,
+  sleep_in_savepoint: rolledBackSleep,
+  ready_made_sleep: rolledBackSleep,
+  rollbacks: { message: '["savepoint","outer","outer","outer","now"]' },
+  refused_checkpoint: { state: 'FAILED', message: expect.stringContaining('INVALID_ARGUMENT'), pages: [1, 1] },
+};
+const printPages = `
+import json, django
+django.setup()
+from shop.models import Page
+print(json.dumps(list(Page.objects.order_by('number').values('run', 'number'))))`;
+
+it.each(['processes', 'threads'])('a checkpoint follows the transaction of Django, in %s', async (kind) => {
+  const postgres = await startPostgres();
+  onTestFinished(() => postgres.stop());
+  const folder = join(packageRoot, 'test/clients/django');
+  const env = { DJANGO_SETTINGS_MODULE: 'shop.settings', DATABASE_URL: postgres.url, URL: suite.consoleUrl };
+  const start = (...args: string[]): Program =>
+    new Program(systemPart('django'), ['-B', ...args], { ...env, PYTHONPATH: `${pythonFolder}:${folder}` });
+  await start('-m', 'django', 'migrate', '--run-syncdb').result();
+  start(join(folder, 'pages.py'), kind);
+  const work = { node_group: 'pages', max_retry_times: 1, retry_policy: { delay: 1 } };
+  const ids = new Map<string, string>();
+  for (const type of Object.keys(pageJobs)) ids.set(type, await suite.submit(type, { ...work, type }));
+  for (const [type, { state = 'SUCCEEDED', message = '', pages = [] }] of Object.entries(pageJobs)) {
+    const run = await suite.ended(ids.get(type) ?? '');
+    const rows = JSON.parse(await start('-c', printPages).result()) as { run: string; number: number }[];
+    const stored = rows.filter((row) => row.run === type).map((row) => row.number);
+    expect.soft([stateOf(run), run.message, stored], type).toEqual([state, message, pages]);
+  }
+  const logOf = (type: string): Promise<string> => suite.lts('job', 'logs', ids.get(type) ?? '');
+  expect(await logOf('loop')).toContain('save_now');
+  expect(await logOf('polls')).toContain('Sleep has rolled back');
+  expect(await logOf('save_now')).not.toContain('WARN');
+  for (const type of ['decorated', 'sleep_after_block']) expect(await logOf(type)).not.toContain('rolled back');
 });

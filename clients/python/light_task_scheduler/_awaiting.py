@@ -106,8 +106,9 @@ def _tracked_task(loop: asyncio.AbstractEventLoop, coroutine: Any, **options: An
 
 
 def _is_save(func: object) -> bool:
-    """Whether this is Task.save, as asyncio.to_thread wraps it."""
-    return isinstance(func, partial) and any(getattr(each, "__qualname__", "") == "Task.save" for each in func.args[:1])
+    """Whether this is Task.save or Task.save_now, as asyncio.to_thread wraps it."""
+    names = ("Task.save", "Task.save_now")
+    return isinstance(func, partial) and any(getattr(each, "__qualname__", "") in names for each in func.args[:1])
 
 
 def _tracked_call(default: Executor, executor: Executor | None, func: Any, *args: Any) -> asyncio.Future[Any]:

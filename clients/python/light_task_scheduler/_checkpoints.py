@@ -78,5 +78,5 @@ def written_checkpoint(value: object) -> str:
     except (TypeError, ValueError) as error:
         raise _UnsavableValue(f"the checkpoint is no JSON value: {error}") from error
     if read_checkpoint(text) != value:
-        warnings.warn("this checkpoint comes back with its keys as texts", stacklevel=3)
+        warnings.warn("this checkpoint comes back with its keys as texts", stacklevel=4)
     return text

@@ -14,7 +14,7 @@ from ._http import client_sockets
 from ._logs import logger
 
 
-def _django_connections() -> list[Any]:
+def django_connections() -> list[Any]:
     """Returns those of this thread."""
     connections = getattr(sys.modules.get("django.db"), "connections", None)
     return list(connections.all()) if connections and sys.modules["django.conf"].settings.configured else []
@@ -22,7 +22,7 @@ def _django_connections() -> list[Any]:
 
 def close_django_connections() -> None:
     """Call it before a fork. Django opens a new connection only after it has closed the old one itself."""
-    for each in _django_connections():
+    for each in django_connections():
         each.close()
         if hasattr(each, "close_pool"):
             each.close_pool()
@@ -30,7 +30,7 @@ def close_django_connections() -> None:
 
 def drop_broken_django_connections() -> None:
     """Django does this only around requests, and no hook reaches the threads that serve async runners."""
-    for each in _django_connections():
+    for each in django_connections():
         # A transaction must not go on over a new connection.
         if each.errors_occurred and each.connection is not None and each.autocommit and not each.in_atomic_block:
             each.errors_occurred = False

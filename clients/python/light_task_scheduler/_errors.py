@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import builtins
 import math
+from contextvars import ContextVar
 from datetime import timedelta
+from typing import Callable
 
 from ._values import Json
 
@@ -61,6 +64,12 @@ class Sleep(RetryLater):
 
     def __init__(self, seconds: float | timedelta | None = None, message: str = "asked to sleep") -> None:
         super().__init__(seconds, message)
+        if note := on_new_sleep.get():
+            note(self)
+
+
+#: Tells the running attempt of each Sleep that its runner creates.
+on_new_sleep: ContextVar[Callable[[Sleep], None] | None] = ContextVar("on_new_sleep", default=None)
 
 
 class Stopped(BaseException):
@@ -73,3 +82,13 @@ class BatchFailed(LtsError):
     def __init__(self, reason: str, message: str, status: int = 0, results: list[Json] | None = None) -> None:
         super().__init__(reason, message, status)
         self.results = results or []
+
+
+def deciding_error(error: BaseException) -> BaseException:
+    """Returns the member of an exception group, as a TaskGroup raises it, that chooses the outcome."""
+    if not isinstance(error, getattr(builtins, "BaseExceptionGroup", ())):
+        return error
+    members = [deciding_error(each) for each in getattr(error, "exceptions")]
+    if all(isinstance(each, RetryLater) for each in members):
+        return members[0]
+    return next((each for each in members if isinstance(each, DoNotRetry)), error)

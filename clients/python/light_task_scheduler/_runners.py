@@ -3,21 +3,21 @@
 from __future__ import annotations
 
 import asyncio
-import builtins
 import contextlib
 import traceback
 from collections import ChainMap
 from contextvars import copy_context
-from typing import Any, Callable, ContextManager
+from typing import Callable, ContextManager
 
 from ._awaiting import resolve
 from ._connections import drop_broken_django_connections
-from ._errors import DoNotRetry, RetryLater, Sleep, Stopped
+from ._errors import DoNotRetry, RetryLater, Sleep, Stopped, deciding_error, on_new_sleep
 from ._link import Emit, Link, current_link, interruption
 from ._logs import logger
 from ._own_tasks import package_of
 from ._results import result_text
 from ._task import Task
+from ._transactions import Surrounding
 from ._unawaited import watch_dropped_coroutines
 from ._values import Json, sendable, truncated_kind
 
@@ -63,7 +63,7 @@ class Runners:
         try:
             return task._parts.finish(task._parts.kept_ending() or self._success_or_sleep(task))
         except BaseException as raised:
-            error = _deciding_error(raised)
+            error = deciding_error(raised)
             if isinstance(error, DoNotRetry):
                 logger.error("run %s has failed: %s", task.instance_id, sendable(str(error)))
                 return {"outcome": "FAILED", "message": str(error)}
@@ -77,9 +77,12 @@ class Runners:
 
     def _success_or_sleep(self, task: Task) -> Json:
         try:
-            return {"outcome": "SUCCESS", "message": self._call(task)}
+            message = self._call(task)
+            task._transactions.raise_store_error()
+            return {"outcome": "SUCCESS", "message": message}
         except BaseException as raised:
-            error = _deciding_error(raised)
+            task._transactions.check_sleep(raised)
+            error = deciding_error(raised)
             if not isinstance(error, Sleep):
                 raise
             return {"outcome": "SLEEPS", "message": str(error), "delay": error.delay_ms}
@@ -87,18 +90,20 @@ class Runners:
     def _call(self, task: Task) -> str:
         """Calls the runner within its hooks. They see each failure, but cannot turn one into a success."""
         drop_broken_django_connections()
+        task._transactions.begin()
+        on_new_sleep.set(task._transactions.note_sleep)
         for name, result_of_step in task.job.get("inputs", {}).items():
             if kind := truncated_kind(result_of_step):
                 task.log(f"the {kind} of step {name} in the inputs was truncated at 64 KiB", "WARN")
         with contextlib.ExitStack() as hooks:
             hooks.callback(current_link.reset, current_link.set(task._link))
             for hook in self.around_hooks:
-                hooks.enter_context(_Unsuppressed(hook(task)))
+                hooks.enter_context(Surrounding(hook(task), task._transactions))
             runner = self.by_type[task.job.get("type") or "default"]
             task._link.runner_package = package_of(runner)
             try:
                 task._link.is_in_runner = True
-                result = resolve(runner(task), task._link)
+                result = resolve(task._transactions.call(runner, task), task._link)
             finally:
                 task._link.is_in_runner = False
             if task._link.saw_stop and not task._link.return_counts:
@@ -106,26 +111,3 @@ class Runners:
             task._link.require_awaited()
             text = result_text(result, task._link)
         return text
-
-
-class _Unsuppressed:
-    """A context manager that passes on each exception, even if the wrapped one swallows it."""
-
-    def __init__(self, wrapped: ContextManager[object]) -> None:
-        self._wrapped = wrapped
-
-    def __enter__(self) -> None:
-        self._wrapped.__enter__()
-
-    def __exit__(self, *failure: Any) -> None:
-        self._wrapped.__exit__(*failure)
-
-
-def _deciding_error(error: BaseException) -> BaseException:
-    """Returns the member of an exception group, as a TaskGroup raises it, that chooses the outcome."""
-    if not isinstance(error, getattr(builtins, "BaseExceptionGroup", ())):
-        return error
-    members = [_deciding_error(each) for each in getattr(error, "exceptions")]
-    if all(isinstance(each, RetryLater) for each in members):
-        return members[0]
-    return next((each for each in members if isinstance(each, DoNotRetry)), error)

@@ -8,6 +8,7 @@ import threading
 import time
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime, timezone
+from functools import partial
 from typing import Any, Dict, NamedTuple
 
 from ._awaiting import is_on_event_loop
@@ -18,6 +19,7 @@ from ._client import Client
 from ._errors import DoNotRetry
 from ._link import Link
 from ._parts import EndedParts, Parts
+from ._transactions import Transactions
 from ._values import Json, sendable, truncated_kind
 
 
@@ -104,10 +106,14 @@ class Task:
         self.signals: dict[str, str] = state.get("signals", {})
         self._node_id: str = node.get("node_id", "")
         self._has_retry: bool = task.get("retry_times", 0) < self.job.get("max_retry_times", 0)
-        self._parsed: list[Any] = []
+        # The checkpoint that was read last, by its JSON.
+        self._parsed: dict[str, Any] = {}
         self._lock = threading.Lock()
-        self._has_saved = False
+        self._save_count = 0
+        # Number of the newest save that has gone to the writer.
+        self._written_save = 0
         self._link = Link()
+        self._transactions = Transactions(self._link, self.job.get("type") or "default")
         if limit := int(self.job.get("execution_timeout", 0)):
             self._link.limit_at = time.monotonic() + limit / 1000
         self._writer = CheckpointWriter(client, self._link, node["node_group"], task)
@@ -133,16 +139,42 @@ class Task:
     def checkpoint(self) -> Any:
         """The last value that this attempt or an earlier one has saved, or None."""
         with self._lock:
-            self._parsed = self._parsed or [read_checkpoint(self._writer.text or "null")]
-            self._parts.replay.may_resume |= self._parsed[0] is not None and not self._has_saved
-            return self._parsed[0]
+            text = self._transactions.deferred_text() or self._writer.text or "null"
+            if text not in self._parsed:
+                self._parsed = {text: read_checkpoint(text)}
+            self._parts.replay.may_resume |= self._parsed[text] is not None and not self._save_count
+            return self._parsed[text]
 
     def save(self, value: object) -> None:
-        """Saves a JSON value of at most 64 KiB for later attempts. Raises ATTEMPT_OVER if another one has the run."""
+        """Saves a JSON value of at most 64 KiB for later attempts. Raises ATTEMPT_OVER if another one has the run.
+
+        Inside Django's `atomic()`, the value is stored after the commit, and dropped by a rollback.
+        """
+        number, text = self._begin_save(value)
+        if not self._transactions.defer(number, text, partial(self._store, number, text)):
+            self._store(number, text)
+
+    def save_now(self, value: object) -> None:
+        """Like `save`, but stores at once also inside a transaction. Use it for work that no rollback undoes."""
+        self._store(*self._begin_save(value))
+
+    def _begin_save(self, value: object) -> tuple[int, str]:
+        """Returns the number of the save, and the value as JSON."""
         with self._lock:
             self._parts.replay.check_save()
-            self._writer.text, self._parsed, self._has_saved = written_checkpoint(value), [], True
-            self._parts.replay.has_old_checkpoint = self._first_checkpoint not in ("null", self._writer.text)
+            text = written_checkpoint(value)
+            self._parsed = {}
+            self._save_count += 1
+            self._parts.replay.has_old_checkpoint = self._first_checkpoint not in ("null", text)
+            return self._save_count, text
+
+    def _store(self, number: int, text: str) -> None:
+        with self._lock:
+            # A deferred save must not replace a later one.
+            if number > self._written_save:
+                self._written_save = number
+                self._writer.text = text
+                self._transactions.forget_deferred(number)
         self._writer.store()
 
     def log(self, text: object, level: str = "INFO") -> None:

@@ -27,6 +27,7 @@ class JobContext:
         self.shard, self.inputs, self.signals = task.shard, task.inputs, task.signals
         self.log, self.progress, self.sleep = task.log, task.progress, task.sleep
         self.save, self.run_parts = task.save, task.run_parts
+        self.save_now = task.save_now
 
     @property
     def checkpoint(self) -> Any:

@@ -128,4 +128,10 @@ class AsyncJob(Job[Any, Any, Any]):
 def call_job(task: Task, function: Callable[..., object], args: Any, kwargs: Json) -> object:
     """Calls and awaits a function whose normal return is a success."""
     task._link.return_counts, task._link.runner_package = True, package_of(function)
-    return resolve(function(*args, **kwargs), task._link)
+    try:
+        result = resolve(task._transactions.call(function, *args, **kwargs), task._link)
+    except BaseException as raised:
+        task._transactions.check_sleep(raised)
+        raise
+    task._transactions.raise_store_error()
+    return result

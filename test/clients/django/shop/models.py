@@ -12,3 +12,8 @@ class Invoice(models.Model):
 
     order = models.IntegerField()
     backend = models.IntegerField(default=backend_pid)
+
+
+class Page(models.Model):
+    run = models.TextField()
+    number = models.IntegerField()

@@ -15,6 +15,7 @@ DATABASES = {
         "CONN_MAX_AGE": 600,
     }
 }
+DATABASES["other"] = dict(DATABASES["default"])
 INSTALLED_APPS = ["shop"]
 DEFAULT_AUTO_FIELD = "django.db.models.AutoField"
 SECRET_KEY = "only for tests"

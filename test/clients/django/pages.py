@@ -1,0 +1,142 @@
+"""Jobs that write pages in transactions. The argument is processes or threads. A row is its page's number."""
+
+import asyncio
+import os
+import sys
+from typing import Any, Callable
+
+import django
+from django.db import transaction
+from light_task_scheduler import App, Client, Sleep, Task, current_job
+
+django.setup()
+from shop.models import Page  # noqa: E402
+
+app = App(Client(os.environ["URL"]), "pages")
+worker = app.worker(**{sys.argv[1]: 2})
+READY_MADE_SLEEP = Sleep(0.001)
+
+
+def write(job: Any, page: int, database: str = "default") -> None:
+    Page.objects.using(database).create(run=job.job["type"], number=page)
+
+
+def next_page(job: Any) -> None:
+    page = job.checkpoint or 1
+    write(job, page)
+    job.save(page + 1)
+    assert job.checkpoint == page + 1
+    if page < 5:
+        raise Sleep(0.001)
+
+
+def loop(job: Any, save: Callable[[int], object]) -> None:
+    """Fails once, after it has saved page 3."""
+    for page in range(job.checkpoint or 1, 6):
+        with transaction.atomic():
+            write(job, page)
+            save(page + 1)
+            assert page != 3 or job.attempt > 1
+
+
+worker.runner("loop")(lambda task: loop(task, task.save))
+worker.runner("save_now")(lambda task: loop(task, task.save_now))
+app.job("typed_loop")(lambda: loop(current_job(), current_job().save))
+app.job("asave")(lambda: loop(current_job(), lambda page: asyncio.run(current_job().asave(page))))
+app.job("async_loop")(lambda: asyncio.to_thread(loop, current_job(), current_job().save))
+worker.runner("decorated")(transaction.atomic(next_page))
+app.job("typed_decorated")(transaction.atomic(using="other")(transaction.atomic(lambda: next_page(current_job()))))
+worker.runner("hooked")(next_page)
+
+
+@worker.around
+def in_transaction(task: Task) -> Any:
+    if task.job["type"] == "hooked":
+        with transaction.atomic():
+            yield
+    else:
+        yield
+
+
+@worker.runner("sleep_in_block")
+def sleep_in_block(task: Task) -> None:
+    with transaction.atomic():
+        next_page(task)
+
+
+@worker.runner("sleep_in_savepoint")
+@transaction.atomic
+def sleep_in_savepoint(task: Task) -> None:
+    task.save(2)
+    with transaction.atomic():
+        write(task, 1)
+        raise Sleep(0.001)
+
+
+@worker.runner("ready_made_sleep")
+def ready_made_sleep(task: Task) -> None:
+    with transaction.atomic():
+        write(task, 1)
+        task.save(2)
+        raise READY_MADE_SLEEP
+
+
+@worker.runner("sleep_after_block")
+def sleep_after_block(task: Task) -> None:
+    page = task.checkpoint or 1
+    try:
+        with transaction.atomic():
+            write(task, page)
+            task.save(page + 1)
+            assert task.attempt != 3
+    except AssertionError:
+        raise Sleep(0.001)
+    if page < 5:
+        raise Sleep(0.001)
+
+
+@worker.runner("polls")
+def polls(task: Task) -> None:
+    with transaction.atomic():
+        if task.attempt == 1:
+            raise Sleep(0.001)
+        write(task, 1)
+
+
+@worker.runner("rollbacks")
+def rollbacks(task: Task) -> object:
+    """Returns the checkpoints that it has read, and in the end the one that the server has."""
+    if task.attempt > 1:
+        return [*task.checkpoint["read"], task.checkpoint["last"]]
+    read = []
+    task.save("plain")
+    with transaction.atomic():
+        task.save("outer")
+        with transaction.atomic():
+            task.save("savepoint")
+            read.append(task.checkpoint)
+            transaction.set_rollback(True)
+        read.append(task.checkpoint)
+    for rolled_back in ("default", "other"):
+        with transaction.atomic(), transaction.atomic(using="other"):
+            task.save(rolled_back)
+            transaction.set_rollback(True, using=rolled_back)
+        read.append(task.checkpoint)
+    with transaction.atomic():
+        task.save("overtaken")
+        task.save_now({"read": read, "last": "now"})
+    with transaction.atomic():
+        with transaction.atomic(using="other"):
+            task.save({"read": read, "last": "half committed"})
+        transaction.set_rollback(True)
+    raise Sleep(0.001)
+
+
+@worker.runner("refused_checkpoint")
+def refused_checkpoint(task: Task) -> None:
+    with transaction.atomic():
+        task.save("x" * 100_000)
+        transaction.on_commit(lambda: write(task, 1))
+
+
+worker.run()
