@@ -194,12 +194,12 @@ export const systemParts = {
     longOnly: true,
   },
   new_python: {
-    title: 'Python 3.12 or newer, with venv',
-    findIn: working('python3', '-c', 'import ensurepip, sys; assert sys.version_info >= (3, 12)'),
+    title: 'Python 3.14 or newer, with venv',
+    findIn: working('python3', '-c', 'import ensurepip, sys; assert sys.version_info >= (3, 14)'),
     folders: [join(homedir(), '.pyenv/versions/*/bin'), join(condaPrefix, 'bin')],
-    condaPackage: 'python=3.13',
+    condaPackage: 'python=3.14',
     packages: { dnf: 'python3', brew: 'python' },
-    otherwise: 'pyenv install 3.13',
+    otherwise: 'pyenv install 3.14',
     longOnly: true,
   },
   django: {

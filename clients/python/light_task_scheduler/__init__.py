@@ -7,9 +7,9 @@
         return f"resized {file}"
 
     resize.submit("a.png")
-    app.worker(processes=4).run()
+    app.worker(threads=4).run()
 
-Durations of this module are seconds. In fields of jobs, give a timedelta or a text such as "30s": a number there is
+Every duration can be a text such as "30s", or a timedelta. A number is seconds, but in fields of jobs it is
 milliseconds, as in the contract.
 """
 

@@ -6,12 +6,12 @@ import importlib
 from argparse import ArgumentParser
 
 from . import App, LtsError, Worker
-from ._app.command import add_worker_flags, run_with_logs, worker_options
+from ._app.command import add_worker_flags, run_with_logs, set_up_logs, worker_options
 
 
 def main() -> None:
     parser = ArgumentParser("python -m light_task_scheduler", description="Runs jobs until SIGTERM or SIGINT.")
-    parser.add_argument("target", metavar="MODULE:NAME", help="an App, or a Worker with its own options and hooks")
+    parser.add_argument("target", metavar="MODULE:NAME", help="an App, or a Worker with its own options")
     add_worker_flags(parser)
     parser.add_argument("--owner", help="first apply the declared schedules under this name")
     parser.add_argument("--revision", type=int, help="number of the deployment, for --owner")
@@ -24,6 +24,7 @@ def main() -> None:
         try:
             worker = target.worker(**options)
             if flags.owner is not None:
+                set_up_logs()
                 target.apply(flags.owner, flags.revision)
         except (ValueError, LtsError) as error:
             raise SystemExit(error) from None
@@ -31,7 +32,7 @@ def main() -> None:
     elif isinstance(target, Worker) and not options and flags.owner is None:
         run_with_logs(target)
     else:
-        parser.error(f"{flags.target} must be an App, or a Worker without further flags")
+        parser.error(f"{flags.target} must be an App, or a Worker without further flags; an App takes hooks too")
 
 
 if __name__ == "__main__":

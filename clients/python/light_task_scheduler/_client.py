@@ -11,6 +11,7 @@ from collections import OrderedDict
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
+from ._durations import Duration, seconds_of
 from ._errors import BatchFailed, JobFailed, LtsError
 from ._http import CALL_TIMEOUT, Consoles, retry_pause
 from ._jobs import batches, is_schedule, new_job, with_ids
@@ -49,9 +50,10 @@ class Client:
         access: str | os.PathLike[str] | None = None,
         token: str | None = None,
         ca_file: str | os.PathLike[str] | None = None,
-        timeout: float = CALL_TIMEOUT,
+        timeout: Duration = CALL_TIMEOUT,
         namespace: str = "",
     ) -> None:
+        timeout = seconds_of(timeout)
         if not timeout > 0:
             raise ValueError("timeout must be above 0 seconds")
         self._consoles = Consoles(url, access, token, ca_file)
@@ -59,7 +61,7 @@ class Client:
         # Groups and request ids of the latest jobs that went to the FailStore of a gateway, by their provisional ids.
         self._stored: OrderedDict[str, Json] = OrderedDict()
 
-    def submit(self, *, timeout: float | None = None, **job: Any) -> Json:
+    def submit(self, *, timeout: Duration | None = None, **job: Any) -> Json:
         """Submits a job, and returns the result with `instance_id` and `outcome` once the job is durable.
 
         `payload` is text or bytes, and `payload_json` any JSON value. After an LtsError that `is_transient`, the job
@@ -74,7 +76,7 @@ class Client:
         self._note(job, result)
         return result
 
-    def submit_many(self, jobs: Iterable[Mapping[str, Any]], *, timeout: float | None = None) -> list[Json]:
+    def submit_many(self, jobs: Iterable[Mapping[str, Any]], *, timeout: Duration | None = None) -> list[Json]:
         """Submits jobs in batches, and returns their results in order. Raises BatchFailed unless all are durable."""
         written = [new_job(job) for job in jobs]
         results = [{"instance_id": job["instance_id"], "outcome": "SUBMIT_OUTCOME_REJECTED"} for job in written]
@@ -83,10 +85,11 @@ class Client:
             if refusal := broken_name_refusal(job):
                 result.update(reason="INVALID_ARGUMENT", message=refusal)
         valid_jobs = [job for job, result in zip(written, results) if "reason" not in result]
+        seconds = self._timeout if timeout is None else seconds_of(timeout)
         rest = iter([result for result in results if "reason" not in result])
         try:
             for batch in batches(valid_jobs, 1_000):
-                self._submit_batch(list(zip(batch, rest)), self._timeout if timeout is None else timeout)
+                self._submit_batch(list(zip(batch, rest)), seconds)
         except LtsError as error:
             raise BatchFailed(error.reason, error.message, error.status, results) from error
         if refused := [each for each in results if is_refused(each)]:
@@ -95,7 +98,7 @@ class Client:
             raise BatchFailed(refused[0].get("reason", "NOT_OWNER"), message, status, results)
         return results
 
-    def run(self, *, timeout: float | None = None, **job: Any) -> Json:
+    def run(self, *, timeout: Duration | None = None, **job: Any) -> Json:
         """Submits a job and waits for it, as `wait` does. Raises DUPLICATE_IGNORED if a job of its task waits."""
         if is_schedule(job):
             raise LtsError("INVALID_ARGUMENT", "a schedule has no end; submit it")
@@ -104,7 +107,7 @@ class Client:
             raise LtsError("DUPLICATE_IGNORED", f"{result.get('existing_instance_id')} has this task_id already")
         return self.wait(result["instance_id"], timeout)
 
-    def wait(self, instance_id: str, timeout: float | None = None) -> Json:
+    def wait(self, instance_id: str, timeout: Duration | None = None) -> Json:
         """Returns a run once it has SUCCEEDED; its `message` is the result. Raises JobFailed, or TimeoutError."""
         return self._wait(checked_id(instance_id), timeout, instance_id in self._stored)
 
@@ -129,16 +132,19 @@ class Client:
         """Cancels the run that was submitted with a `request_id`."""
         return self.call("JobService/CancelJob", {"node_group": node_group, "request_id": request_id})
 
-    def call(self, method: str, request: Json, *, retry_for: float | None = None, timeout: float | None = None) -> Json:
+    def call(
+        self, method: str, request: Json, *, retry_for: Duration | None = None, timeout: Duration | None = None
+    ) -> Json:
         """Calls any unary method, and repeats it after transient errors for `retry_for`. `timeout` limits one try."""
         body = encode(in_namespace(self._namespace, with_ids(method, request)))
-        until = time.monotonic() + (self._timeout if retry_for is None else retry_for)
+        retry_for = self._timeout if retry_for is None else seconds_of(retry_for)
+        until = time.monotonic() + retry_for
         # A console that hangs must leave time for another.
         longest = min((until - time.monotonic()) / min(self._consoles.count, 2), CALL_TIMEOUT)
         for failures in itertools.count():
             left = self._timeout if retry_for == 0 else max(min(until - time.monotonic(), longest), 0.05)
             try:
-                reply = self._consoles.post(method, body, left if timeout is None else timeout)
+                reply = self._consoles.post(method, body, left if timeout is None else seconds_of(timeout))
                 break
             except LtsError as error:
                 pause = retry_pause(failures)
@@ -149,11 +155,11 @@ class Client:
             require_own_run(self._namespace, reply["instance"])
         return reply
 
-    async def acall(self, method: str, request: Json, *, retry_for: float | None = None) -> Json:
+    async def acall(self, method: str, request: Json, *, retry_for: Duration | None = None) -> Json:
         """Like `call`, without blocking the event loop."""
         return await off_loop(lambda: self.call(method, request, retry_for=retry_for))
 
-    async def asubmit(self, *, timeout: float | None = None, **job: Any) -> Json:
+    async def asubmit(self, *, timeout: Duration | None = None, **job: Any) -> Json:
         """Like `submit`, without blocking the event loop."""
         return await off_loop(lambda: self.submit(timeout=timeout, **job))
 
@@ -189,7 +195,8 @@ class Client:
                 return
             time.sleep(pause)
 
-    def _wait(self, instance_id: str, timeout: float | None, is_stored: bool) -> Json:
+    def _wait(self, instance_id: str, timeout: Duration | None, is_stored: bool) -> Json:
+        timeout = None if timeout is None else seconds_of(timeout)
         until = math.inf if timeout is None else time.monotonic() + timeout
         while True:
             wait_ms = int(max(0.0, min(1.5, self._timeout / 2, until - time.monotonic())) * 1000)

@@ -5,9 +5,9 @@ from __future__ import annotations
 import builtins
 import math
 from contextvars import ContextVar
-from datetime import timedelta
 from typing import Callable
 
+from ._durations import Duration, seconds_of
 from ._values import Json
 
 
@@ -49,10 +49,9 @@ class DoNotRetry(Exception):
 class RetryLater(Exception):
     """Raise it in a runner to use a retry after `seconds`, or by the job's retry policy."""
 
-    def __init__(self, seconds: float | timedelta | None = None, message: str = "asked to run again later") -> None:
+    def __init__(self, seconds: Duration | None = None, message: str = "asked to run again later") -> None:
         super().__init__(message)
-        if isinstance(seconds, timedelta):
-            seconds = seconds.total_seconds()
+        seconds = None if seconds is None else seconds_of(seconds)
         # The time until a deadline is negative once that has passed.
         if seconds is not None and not seconds <= 366 * 86_400:
             raise ValueError(f"{seconds} seconds are not within 366 days")
@@ -62,7 +61,7 @@ class RetryLater(Exception):
 class Sleep(RetryLater):
     """Raise it in a runner to begin again after `seconds` or at a new signal, without using a retry."""
 
-    def __init__(self, seconds: float | timedelta | None = None, message: str = "asked to sleep") -> None:
+    def __init__(self, seconds: Duration | None = None, message: str = "asked to sleep") -> None:
         super().__init__(seconds, message)
         if note := on_new_sleep.get():
             note(self)
@@ -84,11 +83,17 @@ class BatchFailed(LtsError):
         self.results = results or []
 
 
+def members_of(error: BaseException) -> tuple[BaseException, ...]:
+    """Returns the members of an exception group, as a TaskGroup raises it. Other exceptions have none."""
+    is_group = isinstance(error, getattr(builtins, "BaseExceptionGroup", ()))
+    return tuple(getattr(error, "exceptions")) if is_group else ()
+
+
 def deciding_error(error: BaseException) -> BaseException:
-    """Returns the member of an exception group, as a TaskGroup raises it, that chooses the outcome."""
-    if not isinstance(error, getattr(builtins, "BaseExceptionGroup", ())):
+    """Returns the exception itself, or the member of a group that chooses the outcome."""
+    members = [deciding_error(each) for each in members_of(error)]
+    if not members:
         return error
-    members = [deciding_error(each) for each in getattr(error, "exceptions")]
     if all(isinstance(each, RetryLater) for each in members):
         return members[0]
     return next((each for each in members if isinstance(each, DoNotRetry)), error)

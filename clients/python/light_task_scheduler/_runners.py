@@ -7,11 +7,13 @@ import contextlib
 import traceback
 from collections import ChainMap
 from contextvars import copy_context
-from typing import Callable, ContextManager
+from itertools import chain
+from typing import Callable
 
 from ._awaiting import resolve
 from ._connections import drop_broken_django_connections
-from ._errors import DoNotRetry, RetryLater, Sleep, Stopped, deciding_error, on_new_sleep
+from ._errors import DoNotRetry, RetryLater, Sleep, Stopped, deciding_error, members_of, on_new_sleep
+from ._hooks import Hooks
 from ._link import Emit, Link, current_link, interruption
 from ._logs import logger
 from ._own_tasks import package_of
@@ -25,20 +27,19 @@ from ._values import Json, sendable, truncated_kind
 class Runners:
     """The code that a worker runs in its slots."""
 
-    def __init__(self) -> None:
+    def __init__(self, hooks: Hooks) -> None:
         self.by_type: ChainMap[str, Callable[[Task], object]] = ChainMap()
         self.loop: asyncio.AbstractEventLoop | None = None
-        self.start_hooks: list[Callable[[], object]] = []
-        self.around_hooks: list[Callable[[Task], ContextManager[object]]] = []
-        self.stop_hooks: list[Callable[[], object]] = []
+        #: The owners of hooks. Those of the first surround the others.
+        self.hooks = [hooks]
 
     def start(self) -> None:
-        for hook in self.start_hooks:
+        for hook in chain.from_iterable(each._start_hooks for each in self.hooks):
             resolve(hook(), Link(self.loop))
         watch_dropped_coroutines()
 
     def stop(self) -> None:
-        for hook in reversed(self.stop_hooks):
+        for hook in reversed([hook for each in self.hooks for hook in each._stop_hooks]):
             try:
                 resolve(hook(), Link(self.loop))
             except Exception:
@@ -63,17 +64,23 @@ class Runners:
         try:
             return task._parts.finish(task._parts.kept_ending() or self._success_or_sleep(task))
         except BaseException as raised:
-            error = deciding_error(raised)
-            if isinstance(error, DoNotRetry):
-                logger.error("run %s has failed: %s", task.instance_id, sendable(str(error)))
-                return {"outcome": "FAILED", "message": str(error)}
-            if isinstance(error, RetryLater):
-                return {"outcome": "LATER", "message": str(error), "delay": error.delay_ms}
-            if task._link.saw_stop:
-                return interruption(task._link.stop_reason)
-            logger.exception("attempt %d of run %s has raised an exception", task.attempt, task.instance_id)
-            # Lists show the first line of a message.
-            return {"outcome": "EXCEPTION", "message": f"{type(error).__name__}: {error}\n{traceback.format_exc()}"}
+            try:
+                return self._failure(task, deciding_error(raised))
+            finally:
+                _drop_tracebacks(raised)
+
+    def _failure(self, task: Task, error: BaseException) -> Json:
+        """Call it while the exception is being handled."""
+        if isinstance(error, DoNotRetry):
+            logger.error("run %s has failed: %s", task.instance_id, sendable(str(error)))
+            return {"outcome": "FAILED", "message": str(error)}
+        if isinstance(error, RetryLater):
+            return {"outcome": "LATER", "message": str(error), "delay": error.delay_ms}
+        if task._link.saw_stop:
+            return interruption(task._link.stop_reason)
+        logger.exception("attempt %d of run %s has raised an exception", task.attempt, task.instance_id)
+        # Lists show the first line of a message.
+        return {"outcome": "EXCEPTION", "message": f"{type(error).__name__}: {error}\n{traceback.format_exc()}"}
 
     def _success_or_sleep(self, task: Task) -> Json:
         try:
@@ -85,6 +92,7 @@ class Runners:
             error = deciding_error(raised)
             if not isinstance(error, Sleep):
                 raise
+            _drop_tracebacks(raised)
             return {"outcome": "SLEEPS", "message": str(error), "delay": error.delay_ms}
 
     def _call(self, task: Task) -> str:
@@ -97,7 +105,7 @@ class Runners:
                 task.log(f"the {kind} of step {name} in the inputs was truncated at 64 KiB", "WARN")
         with contextlib.ExitStack() as hooks:
             hooks.callback(current_link.reset, current_link.set(task._link))
-            for hook in self.around_hooks:
+            for hook in chain.from_iterable(each._around_hooks for each in self.hooks):
                 hooks.enter_context(Surrounding(hook(task), task._transactions))
             runner = self.by_type[task.job.get("type") or "default"]
             task._link.runner_package = package_of(runner)
@@ -111,3 +119,15 @@ class Runners:
             task._link.require_awaited()
             text = result_text(result, task._link)
         return text
+
+
+def _drop_tracebacks(raised: BaseException) -> None:
+    """Frees the runner's locals, such as an open transaction. A frame and its exception often refer to each other."""
+    pending: list[object] = [raised]
+    seen: set[int] = set()
+    while pending:
+        error = pending.pop()
+        if isinstance(error, BaseException) and id(error) not in seen:
+            seen.add(id(error))
+            BaseException.with_traceback(error, None)
+            pending += [error.__cause__, error.__context__, *members_of(error)]

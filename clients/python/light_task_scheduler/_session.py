@@ -76,6 +76,10 @@ class Session:
         self._poll_at = self._warn_at = 0.0
 
     @property
+    def pool(self) -> Pool:
+        return self._pool
+
+    @property
     def is_idle(self) -> bool:
         return not (self._pool.ended or self._trailing or self._asked)
 

@@ -16,6 +16,7 @@ from ._batches import run_batch
 from ._checkpoint_writer import CheckpointWriter
 from ._checkpoints import read_checkpoint, written_checkpoint
 from ._client import Client
+from ._durations import Duration, seconds_of
 from ._errors import DoNotRetry
 from ._link import Link
 from ._parts import EndedParts, Parts
@@ -116,7 +117,7 @@ class Task:
         self._transactions = Transactions(self._link, self.job.get("type") or "default")
         if limit := int(self.job.get("execution_timeout", 0)):
             self._link.limit_at = time.monotonic() + limit / 1000
-        self._writer = CheckpointWriter(client, self._link, node["node_group"], task)
+        self._writer = CheckpointWriter(client, self._link, self.job.get("node_group") or node["node_group"], task)
         self._first_checkpoint = self._writer.text or "null"
         self._parts = Parts(client, self._link, task, self._writer)
         self._parts.replay.has_old_checkpoint = self._first_checkpoint != "null"
@@ -197,9 +198,9 @@ class Task:
         self._link.saw_stop = bool(self._link.stop_reason)
         return self._link.saw_stop
 
-    def sleep(self, seconds: float) -> None:
+    def sleep(self, seconds: Duration) -> None:
         """Like time.sleep, but raises Stopped as soon as the attempt must stop."""
-        self._link.sleep(seconds)
+        self._link.sleep(seconds_of(seconds))
 
     def run_parts(self, name: str, parts: Iterable[Mapping[str, Any]]) -> EndedParts:
         """Runs parts, each with a `name` and the fields of a job, and waits for them without a slot.

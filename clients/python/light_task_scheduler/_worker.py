@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import inspect
 import mmap
 import os
 import signal
@@ -16,8 +15,10 @@ from functools import partial
 from typing import Any, Callable, TypeVar
 
 from ._client import Client
+from ._durations import Duration, seconds_of
 from ._exchange import Exchange
 from ._forker import Forker
+from ._hooks import Hooks
 from ._logs import logger
 from ._pool import STOP_TIMEOUT, Pool
 from ._processes import ProcessSlot, serve_slot
@@ -31,12 +32,11 @@ from ._threads import off_loop
 from ._values import Json
 
 _Runner = TypeVar("_Runner", bound="Callable[[Task], Any]")
-_Hook = TypeVar("_Hook", bound="Callable[[], object]")
 # Pause between two checks of leases, time limits and the shutdown.
 _TICK = 0.05
 
 
-class Worker:
+class Worker(Hooks):
     """Runs the jobs of one group in lasting `processes` or `threads`, by default 8 threads, and extends their leases.
 
     `lease` is the time after which the jobs of a dead worker run again, and `grace` the time that running jobs get at
@@ -54,9 +54,9 @@ class Worker:
         *,
         processes: int | None = None,
         threads: int | None = None,
-        lease: float = 60.0,
-        grace: float = 10.0,
-        stop_wait: float | None = None,
+        lease: Duration = 60.0,
+        grace: Duration = 10.0,
+        stop_wait: Duration | None = None,
         node_id: str | None = None,
         tags: Sequence[str] = (),
         resources: Mapping[str, object] | None = None,
@@ -72,14 +72,21 @@ class Worker:
             raise ValueError("this system cannot fork; use threads")
         if max_jobs_per_process is not None and (not processes or max_jobs_per_process < 1):
             raise ValueError("max_jobs_per_process needs processes, and must be at least 1")
-        self._client, self._group, self._node_id, self._grace = client, group, node_id, grace
+        super().__init__()
+        self._client = client
+        # Django's command may serve several groups. Each has its own slots.
+        self._groups = [group]
+        self._node_id = node_id
+        self._grace = seconds_of(grace)
         self._size, self._forks = sizes[0], processes is not None
         self._loop_per_slot, self._max_jobs = loop_per_slot, max_jobs_per_process
+        stop_wait = None if stop_wait is None else seconds_of(stop_wait)
         self._stop_wait = 2.0 if processes and stop_wait is None else stop_wait
         offered = {name: str(amount) for name, amount in (resources or {}).items()}
-        self._offer = {"tags": list(tags), "resources": offered, "shards": shards, "release": release}
-        self._offer["lease"] = round(lease * 1000) or 60_000
-        self._runners = Runners()
+        self._offer: Json = {"tags": list(tags), "resources": offered, "shards": shards, "release": release}
+        self._offer["lease"] = round(seconds_of(lease) * 1000) or 60_000
+        self._runners = Runners(self)
+        self._after_start: Callable[[], None] = lambda: None
         self._stop_flag: bytearray | mmap.mmap = bytearray(1)
         self._tick_at = 0.0
 
@@ -93,26 +100,6 @@ class Worker:
             return run
 
         return register
-
-    def on_start(self, hook: _Hook) -> _Hook:
-        """Registers a function that each process with runners calls before its first job. It may be async."""
-        self._runners.start_hooks.append(hook)
-        return hook
-
-    def on_stop(self, hook: _Hook) -> _Hook:
-        """Registers a function that each such process calls at its end, unless it is killed. It may be async."""
-        self._runners.stop_hooks.append(hook)
-        return hook
-
-    def around(self, hook: _Runner) -> _Runner:
-        """Registers a function that gets each task, and yields once for its runner or returns a context manager."""
-        if inspect.iscoroutinefunction(hook) or inspect.isasyncgenfunction(hook):
-            raise ValueError("an around hook cannot be async; a plain one also surrounds async runners")
-        enter: Callable[[Task], Any] = hook
-        if inspect.isgeneratorfunction(hook):
-            enter = contextlib.contextmanager(enter)
-        self._runners.around_hooks.append(enter)
-        return hook
 
     def run(self) -> None:
         """Works until stop(), or on the main thread until SIGTERM or SIGINT. Raises LtsError if polls are refused."""
@@ -129,7 +116,7 @@ class Worker:
             try:
                 self._run(lambda: started.set_result(None))
             except Exception as error:
-                logger.error("the worker of group %s has ended: %r", self._group, error)
+                logger.error("the worker of group %s has ended: %r", self._groups[0], error)
                 raise
 
         self._ended = off_loop(work)
@@ -148,34 +135,49 @@ class Worker:
         await self._ended
 
     def _run(self, on_started: Callable[[], None]) -> None:
-        node = {"node_group": self._group, "node_id": self._node_id or f"{socket.gethostname()[:100]}-{os.getpid()}"}
+        node_id = self._node_id or f"{socket.gethostname()[:100]}-{os.getpid()}"
+        nodes = [{"node_group": group, "node_id": node_id} for group in self._groups]
         types = list(self._runners.by_type)
+        offer: Json = {**self._offer, "types": types}
         with contextlib.ExitStack() as opened:
-            reactor, pool = self._open(node, opened)
+            reactor, new_pool = self._open(nodes[0], opened)
             on_started()
-            session = Session(reactor, Exchange(self._client, node), pool, {**self._offer, "types": types})
+            self._after_start()
+            sessions = [Session(reactor, Exchange(self._client, node), new_pool(), offer) for node in nodes]
             slots = f"{self._size} {'processes' if self._forks else 'threads'}"
             # SIGTERM comes twice if a service manager signals all processes, and a wrapper forwards it too.
             opened.enter_context(on_signals(self.stop, signal.SIGTERM))
             with on_signals(self.stop, signal.SIGINT):
-                logger.info("worker %s of group %s runs %s in %s", node["node_id"], self._group, types, slots)
-                while not (self._stop_flag[0] or session.refusal):
-                    self._turn(reactor, pool, session)
+                for group in self._groups:
+                    logger.info("worker %s of group %s runs %s in %s", node_id, group, types, slots)
+                while not (self._stop_flag[0] or any(each.refusal for each in sessions)):
+                    self._turn(reactor, sessions)
             # From here on, SIGINT has its former effect.
-            logger.info("worker %s stops; %d running jobs get %g s", node["node_id"], len(pool.running), self._grace)
-            pool.is_closing, pool.grace_until = True, time.monotonic() + self._grace
-            while (pool.slots or not session.is_idle) and time.monotonic() < pool.grace_until + 2 * STOP_TIMEOUT:
-                self._turn(reactor, pool, session)
-            for attempt in pool.ended:
+            self._shut_down(node_id, reactor, sessions)
+        for session in sessions:
+            if session.refusal:
+                raise session.refusal
+
+    def _shut_down(self, node_id: str, reactor: Reactor, sessions: list[Session]) -> None:
+        running = sum(len(each.pool.running) for each in sessions)
+        logger.info("worker %s stops; %d running jobs get %g s", node_id, running, self._grace)
+        grace_until = time.monotonic() + self._grace
+        for session in sessions:
+            session.pool.is_closing = True
+            session.pool.grace_until = grace_until
+        while time.monotonic() < grace_until + 2 * STOP_TIMEOUT:
+            if all(each.is_idle and not each.pool.slots for each in sessions):
+                break
+            self._turn(reactor, sessions)
+        for session in sessions:
+            for attempt in session.pool.ended:
                 logger.error("the result of run %s is lost, so it may run again", attempt.instance_id)
-        if session.refusal:
-            raise session.refusal
 
     def stop(self) -> None:
         """Takes no more jobs, and asks runners to stop after the grace time. Any thread or runner may call it."""
         self._stop_flag[0] = 1
 
-    def _open(self, node: Json, opened: contextlib.ExitStack) -> tuple[Reactor, Pool]:
+    def _open(self, node: Json, opened: contextlib.ExitStack) -> tuple[Reactor, Callable[[], Pool]]:
         task_of = partial(Task, self._client, node)
         if self._forks:
             # Shared memory, so that stop() also works in a runner's process.
@@ -185,19 +187,22 @@ class Worker:
             forker = opened.enter_context(contextlib.closing(Forker(partial(serve_slot, self._runners, task_of))))
             reactor = opened.enter_context(contextlib.closing(Reactor()))
             new_process = partial(ProcessSlot, forker, Lane(reactor), reactor)
-            return reactor, Pool(self._size, new_process, self._stop_wait, self._max_jobs)
+            return reactor, partial(Pool, self._size, new_process, self._stop_wait, self._max_jobs)
         self._runners.start()
         opened.callback(self._runners.stop)
         reactor = opened.enter_context(contextlib.closing(Reactor()))
         new_slot = partial(ThreadSlot, self._runners, task_of, reactor, self._loop_per_slot)
-        return reactor, Pool(self._size, new_slot, self._stop_wait)
+        return reactor, partial(Pool, self._size, new_slot, self._stop_wait)
 
-    def _turn(self, reactor: Reactor, pool: Pool, session: Session) -> None:
+    def _turn(self, reactor: Reactor, sessions: list[Session]) -> None:
         now = time.monotonic()
-        session.end_and_take(now)
+        for session in sessions:
+            session.end_and_take(now)
         if now >= self._tick_at:
             self._tick_at = now + _TICK
-            pool.supervise(now)
-            session.extend(now)
-            session.send_spares(now)
-        reactor.turn((session.gather_until if session.gather_until > now else self._tick_at) - now)
+            for session in sessions:
+                session.pool.supervise(now)
+                session.extend(now)
+                session.send_spares(now)
+        wake_at = min((each.gather_until for each in sessions if each.gather_until > now), default=self._tick_at)
+        reactor.turn(wake_at - now)

@@ -110,6 +110,56 @@ print(*submitted[0]['payload']['given'][0], *(str(each.message).split(',')[0] fo
   );
 });
 
+it('typed jobs take the deferred annotations and the aliases of the newest Python, with or without Pydantic', async () => {
+  const code = `
+import dataclasses, threading, typing
+from light_task_scheduler import App, Client
+if typing.TYPE_CHECKING: from reports import Report
+app = App(Client('${suite.consoleUrl}'), 'newest')
+type Ids = list[int]
+type Pairs[Value, Key] = dict[Key, Value]
+type Tree = Order | list[Tree]
+@app.job('later')
+def later(order: Order, others: list[Order] | None = None) -> Order: return order
+@app.job('report')
+def report() -> Report: return 7
+@app.job('aliases')
+def aliases(ids: Ids, pairs: Pairs[Order, int], tree: Tree) -> Tree: return [tree, pairs[ids[0]]]
+@dataclasses.dataclass
+class Order: ids: Ids
+worker = app.worker()
+thread = threading.Thread(target=worker.run)
+thread.start()
+try:
+    print(later.submit(Order([1]), [Order([])]).result(), report.submit().result())
+    print(aliases.submit([7], {7: Order([2])}, [[Order([3])]]).result())
+    aliases.submit(['x'], {}, [])
+except TypeError as error: print(error)
+finally: worker.stop()`;
+  const expected = `Order(ids=[1]) 7\n[[[Order(ids=[3])]], Order(ids=[2])]\nids[0] is 'x', which is no int\n`;
+  expect(await start(['-c', code]).result()).toBe(expected);
+  expect(await start(['-S', '-B', '-c', code], { PYTHONPATH: pythonFolder }).result()).toBe(expected);
+});
+
+it('a failed job leaves no transaction open that a local holds', async () => {
+  const postgres = await startPostgres();
+  onTestFinished(() => postgres.stop());
+  const code = `
+import gc, logging, psycopg, threading
+from light_task_scheduler import App, Client, current_job
+gc.disable(); logging.disable()
+app = App(Client('${suite.consoleUrl}'), 'locks')
+@app.job('locks', retries=1, retry_delay='1ms')
+def locks() -> str:
+    connection = psycopg.connect('${postgres.url}', options='-c lock_timeout=30s')
+    connection.execute('SELECT pg_advisory_xact_lock(7)')
+    assert current_job().attempt > 1
+    return 'locked'
+threading.Thread(target=app.worker().run, daemon=True).start()
+print(locks.submit().result())`;
+  expect(await start(['-c', code]).result()).toBe('locked\n');
+});
+
 const moreTasks = `
 from django.tasks import signals
 if Invoice.objects.count() == 0: print('a query at import')
@@ -123,6 +173,19 @@ def declines(context):
 @task
 async def counts(*, unit):
     return f'{await Invoice.objects.acount()} {unit}'
+from django.db import transaction
+from light_task_scheduler import Sleep, current_job
+from .models import Page
+@task
+@transaction.atomic
+def pages():
+    page = current_job().checkpoint or 1
+    Page.objects.create(number=page)
+    current_job().save(page + 1)
+    if page < 5: raise Sleep('1ms')
+@task
+def sleeps_in_block():
+    with transaction.atomic(): pages.func()
 `;
 const enqueues = `
 import asyncio, datetime as dt, time, django
@@ -146,7 +209,17 @@ assert [bill.get_result(each.id).status for each in waiting] == ['READY'] * 2
 assert (client.get(waiting[0].id)['job']['priority'], client.get(unknown)['state']) == (90, 'INSTANCE_STATE_READY')
 for wrong in ('nonsense', unknown):
     try: assert not bill.get_result(wrong)
-    except TaskResultDoesNotExist: pass`;
+    except TaskResultDoesNotExist: pass
+assert ended(sleeps_in_block.enqueue()).status == 'FAILED'
+assert ended(pages.enqueue()).status == 'SUCCESSFUL'
+assert sorted(page.number for page in Page.objects.all()) == [1, 2, 3, 4, 5]`;
+const billsInQueues = `
+import time, django
+django.setup()
+from shop.tasks import *
+for order, queue in enumerate(['default', 'mails'], 200): bill.using(queue_name=queue).enqueue(order)
+while Invoice.objects.filter(order__gte=200).count() < 2: time.sleep(0.1)
+Invoice.objects.filter(order__gte=200).delete()`;
 
 it('the backend for django.tasks runs the tasks that it has found, with a pool that was used before the fork', async () => {
   const postgres = await startPostgres();
@@ -164,6 +237,13 @@ it('the backend for django.tasks runs the tasks that it has found, with a pool t
   const started = 'started declines RUNNING';
   expect(output.match(/^\w+ declines \w+$/gm)).toEqual([started, started, started, 'finished declines FAILED']);
   expect(output).toContain('finished counts SUCCESSFUL');
+  expect(output).toContain('finished sleeps_in_block FAILED');
   expect(output).not.toContain('do not inherit');
+  for (const flags of ['--queue default --queue mails', '--queue default,mails --processes 1']) {
+    const both = start(['-m', 'django', 'lts_worker', ...flags.split(' ')], env);
+    await start(['-c', billsInQueues], env).result();
+    both.child.kill('SIGTERM');
+    expect(await both.result()).not.toMatch(/WARNING|ERROR/);
+  }
   await expect(start(['-m', 'django', 'lts_worker', '--queue', 'mail'], env).result()).rejects.toThrow("queue 'mail'");
 });

@@ -36,7 +36,7 @@ const having = (...texts: string[]): unknown[] => texts.map((text) => expect.str
 describe('typed jobs in Python', () => {
   it('run the examples of the guide, also with the single file', async () => {
     writeFileSync(join(suite.folder, 'jobs.py'), exampleOf('jobs.py', suite.consoleUrl));
-    const worker = command('', 'jobs:app --processes 4');
+    const worker = command('', 'jobs:app');
     for (const library of [pythonFolder, join(packageRoot, 'dist/python')]) {
       const code = exampleOf('test_jobs.py', '') + exampleOf('send.py', '');
       expect(await start('', ['-c', code], library).result()).toBe('sent order 7 to 2 people\n');
@@ -86,6 +86,82 @@ for call in (lambda: copy.submit([Line('x', now)]), lambda: copy.submit(), lambd
         'needs processes',
       ),
     );
+  });
+
+  it('warn if a value would arrive as another class or with other members, and only then', async () => {
+    const code = `
+import dataclasses, enum, uuid, warnings
+from typing import *
+record = lambda name, *fields, **options: dataclasses.make_dataclass(name, fields, frozen=True, **options)
+Created, Deleted = record('Created', ('id', int)), record('Deleted', ('id', int))
+Admin, Event = record('Admin', ('level', int), bases=(Created,)), Union[Created, Deleted]
+Box, Tagged = record('Box', ('event', Event)), record('Tagged', ('id', int), ('kind', Literal['tagged']))
+Stamped = record('Stamped', ('id', uuid.UUID, dataclasses.field(init=False, default_factory=uuid.uuid4)))
+Colour = enum.Enum('Colour', dict(RED='red'), type=str)
+cases = [(Event, Created(7), Deleted(7)), (Created, Created(7), Admin(7, 1)), (Box, Box(Created(7)), Box(Deleted(7))),
+  (dict[str, list[Event]], dict(a=[Created(7)]), dict(a=[Deleted(7)])), (set[Event], {Created(7)}, {Deleted(7)}),
+  (Union[Created, Tagged], Tagged(7, 'tagged'), Deleted(7)), (Optional[Stamped], None, Stamped()), (Any, [1.5], Created(7)),
+  (Union[str, Colour], 'red', Colour.RED), (dict, {'7': 1}, {7: 1}), (Union[float, list], 7, (7,))]
+for number, (hint, kept, changed) in enumerate(cases):
+    def take(value: hint): pass
+    job = app.job(f'take{number}')(take)
+    with app.testing(), warnings.catch_warnings(record=True) as warned:
+        job.submit(kept)
+        assert not warned, hint
+        job.submit(changed)
+    print(*(str(each.message).split(',')[0] for each in warned))
+@app.job('event', fields=dict(task_id='event'))
+def event() -> Event: return Deleted(7)
+threading.Thread(target=app.worker().run, daemon=True).start()
+event.submit().result()`;
+    const changes = ['value as Created', 'value as Created', 'value.event as Created', 'value[][] as Created'];
+    changes.push('value with another value', 'value as Created', 'value.id with another value', 'value as dict');
+    changes.push('value as str', 'a key of value as str', 'value as list');
+    expect(await lines('classes', code)).toEqual(changes.map((change) => `the job gets ${change}`));
+    expect(await suite.lts('job', 'logs', '--task-id', 'event', '--group', 'classes')).toContain('result as Created');
+  });
+
+  it('take a duration as a text or a timedelta wherever they take seconds', async () => {
+    const code = `
+import datetime as dt, time
+app.client = Client(os.environ['URL'], timeout='3m')
+@app.job('naps', retries=1)
+def naps() -> int:
+    current_job().sleep('1ms')
+    if current_job().attempt < 3: raise (Sleep, RetryLater)[current_job().attempt - 1]('1ms')
+    return current_job().attempt
+worker = app.worker(lease='1m', grace=dt.timedelta(seconds=1), stop_wait='1s')
+threading.Thread(target=worker.run, daemon=True).start()
+print(naps.submit().result('2m'), asyncio.run(naps.submit().aresult(dt.timedelta(minutes=2))))
+print(*(Sleep(each).delay_ms for each in ('1s', '1.5m', '2h', '1d', '20ms', 2, dt.timedelta(seconds=3))))
+print(fails(lambda: Sleep('soon')))
+print(fails(lambda: app.client.wait(app.client.submit(node_group='nobody', timeout='1m')['instance_id'], '10ms')))`;
+    expect(await lines('durations', code)).toEqual([
+      '3 3',
+      '1000 90000 7200000 86400000 20 2000 3000',
+      ...having(`'soon' is no duration`, 'not ended within 0.01 s'),
+    ]);
+  });
+
+  it('free the locals of a failed attempt before the next, without the garbage collector', async () => {
+    const code = `
+import gc, weakref
+gc.disable(); logging.disable()
+class Held: pass
+held = weakref.WeakSet()
+def fail(kind: str) -> int:
+    if current_job().attempt > 1: return len(held)
+    local = Held(); held.add(local)
+    if kind == 'sleep': raise Sleep(0.001)
+    try: raise KeyError()
+    except KeyError as error: kept = error
+    if kind == 'kept': raise kept
+    raise ValueError() from kept
+async def afail(kind: str) -> int: return fail(kind)
+jobs = [app.job(each.__name__, retries=1, retry_delay='1ms')(each) for each in (fail, afail)]
+threading.Thread(target=app.worker(threads=1).run, daemon=True).start()
+print(*(job.submit(kind).result() for job in jobs for kind in ('cause', 'kept', 'sleep')))`;
+    expect(await lines('frames', code)).toEqual(['0 0 0 0 0 0']);
   });
 
   it('read the payloads of other languages, and fail a wrong one without a retry', async () => {
@@ -148,6 +224,7 @@ def apply(revision, group, namespace=''):
 apply(2, 'a'); apply(1, 'b'); apply(9, 'b', 'test'); apply(2, 'a'); apply(3, 'b')`;
     expect(await lines('', code)).toEqual([
       'False a_CREATED',
+      'the schedules of shop stay as they are, because a revision above 1 was applied',
       'True',
       'False test:b_CREATED',
       'False a_UNCHANGED',
@@ -155,11 +232,25 @@ apply(2, 'a'); apply(1, 'b'); apply(9, 'b', 'test'); apply(2, 'a'); apply(3, 'b'
     ]);
     writeFileSync(
       join(suite.folder, 'timed.py'),
-      `${head}app.job('tick')(lambda n: print('tick', n)).using(every='1s').schedule(7)`,
+      `${head}app.job('tick')(lambda n: print('tick', n)).using(every='1s').schedule(7)
+app.on_start(lambda: print('start hook'))
+app.on_stop(lambda: print('stop hook'))
+@app.around
+def around(task): print('around', current_job().attempt); yield`,
     );
-    const worker = command('timed', 'timed:app --processes 1 --owner timed --revision 1');
-    await eventually(() => worker.output.split('tick 7').length > 2);
-    expect(worker.output).not.toContain('WARNING');
+    const forgetful = command('timed', 'timed:app');
+    await forgetful.says('the schedule tick is declared, but not applied');
+    forgetful.child.kill('SIGTERM');
+    await forgetful.result();
+    const worker = command('timed', 'timed:app --processes 1 --grace 30s --owner timed --revision 1');
+    await worker.says('tick 7');
+    worker.child.kill('SIGTERM');
+    expect(await worker.result()).toMatch(
+      /schedule tick of group timed: created[^]*start hook\naround 1\n[^]*stop hook/,
+    );
+    const later = command('timed', 'timed:app');
+    await eventually(() => later.output.split('tick 7').length > 2);
+    expect(worker.output + later.output).not.toContain('WARNING');
     await expect(command('timed', 'timed:pid').result()).rejects.toThrow('must be an App');
   });
 

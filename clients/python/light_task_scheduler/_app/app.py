@@ -7,9 +7,11 @@ import contextlib
 import inspect
 import threading
 from collections.abc import Coroutine, Iterator
+from functools import partial
 from typing import TYPE_CHECKING, Any, Callable, Protocol, overload
 
 from .._client import Client
+from .._hooks import Hooks
 from .._task import Task
 from .._threads import off_loop
 from .._values import Json
@@ -19,7 +21,7 @@ from .feedback import Receiver
 from .job import Arguments, AsyncJob, Job, Result
 from .options import JobOptions, fields_of
 from .recording import RecordingClient
-from .schedules import apply_schedules
+from .schedules import apply_schedules, warn_of_missing_schedules
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -37,13 +39,16 @@ class _JobDecorator(Protocol):
         ...
 
 
-class App:
-    """The jobs of one group. Submitters and workers import the same object."""
+class App(Hooks):
+    """The jobs and hooks of one group. Submitters and workers import the same object."""
 
     def __init__(self, client: Client, group: str) -> None:
+        super().__init__()
         self.client, self.group = client, group
         self._runners: dict[str, Callable[[Task], object]] = {}
         self._schedules: list[Json] = []
+        self._has_applied = False
+        self.around(job_scope)
 
     def job(self, job_type: str, **options: Unpack[JobOptions]) -> _JobDecorator:
         """Registers a function, which may be async. Its return is a success, and an exception uses a retry."""
@@ -61,10 +66,11 @@ class App:
         return register
 
     def worker(self, **options: Any) -> Worker:
-        """Returns a Worker with these options, for the jobs that are registered when it starts."""
+        """Returns a Worker with these options, for the jobs and hooks that are registered when it starts."""
         worker = Worker(self.client, self.group, **options)
         worker._runners.by_type.maps.append(self._runners)
-        worker.around(job_scope)
+        worker._runners.hooks.insert(0, self)
+        worker._after_start = self._check_schedules
         return worker
 
     def apply(self, owner: str, revision: int) -> Json:
@@ -72,7 +78,9 @@ class App:
 
         The revision starts at 1 and grows with each deployment. A lower one changes nothing.
         """
-        return apply_schedules(self.client, owner, revision, self._schedules)
+        result = apply_schedules(self.client, owner, revision, self._schedules)
+        self._has_applied = True
+        return result
 
     async def aapply(self, owner: str, revision: int) -> Json:
         return await off_loop(lambda: self.apply(owner, revision))
@@ -100,3 +108,8 @@ class App:
         recorder = RecordingClient()
         with recorder.replacing(self.client), job_scope(recorder.new_task(self.group, attempt, checkpoint)):
             yield recorder.jobs
+
+    def _check_schedules(self) -> None:
+        if self._schedules and not self._has_applied:
+            check = partial(warn_of_missing_schedules, self.client, self._schedules, lambda: self._has_applied)
+            threading.Thread(target=check, name="lts-schedules", daemon=True).start()

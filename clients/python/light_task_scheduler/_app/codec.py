@@ -11,7 +11,7 @@ import sys
 import types
 import typing
 import uuid
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from datetime import date, datetime, time as time_of_day, timedelta
 from decimal import Decimal
 from enum import Enum
@@ -69,27 +69,13 @@ def _without_unset_nulls(whole: Any, given: Any) -> Any:
     return whole
 
 
-def changed_models(sent: Any, read: Any, path: str, in_model: bool = False) -> Iterator[str]:
-    """Yields the paths at which models of Pydantic differ after they were written and read."""
-    if hasattr(type(read), "model_fields") and hasattr(type(sent), "model_fields"):
-        if type(sent) is not type(read):
-            yield f"{path} as {type(read).__name__}"
-        else:
-            for name in type(read).model_fields:
-                yield from changed_models(getattr(sent, name, None), getattr(read, name, None), f"{path}.{name}", True)
-    elif isinstance(sent, (list, tuple, dict)) and type(sent) is type(read) and len(sent) == len(read):
-        pairs = zip(sent.values(), read.values()) if isinstance(sent, dict) else zip(sent, read)
-        for pair in pairs:
-            yield from changed_models(*pair, f"{path}[]", in_model)
-    elif in_model and (sent == read) is False:
-        yield f"{path} with another value"
-
-
 def read_typed(hint: Any, value: Any, path: str) -> Any:
     """Returns a JSON value as the annotated type. Raises TypeError with the path of a member that does not fit."""
     kind, args = typing.get_origin(hint) or hint, typing.get_args(hint)
     if kind in (Any, object) or kind is type(value) and not args:
         return value
+    if type(kind).__name__ == "TypeAliasType":
+        return _read_alias(hint, value, path)
     if hasattr(hint, "__supertype__"):
         return read_typed(hint.__supertype__, value, path)
     if kind in (typing.Union, getattr(types, "UnionType", typing.Union)):
@@ -118,6 +104,24 @@ def read_typed(hint: Any, value: Any, path: str) -> Any:
         with contextlib.suppress(ValueError, ArithmeticError):
             return _read_single(hint, value, path)
     raise TypeError(f"{path} is {value!r:.80}, which is no {hint if args else getattr(hint, '__name__', hint)}")
+
+
+def _read_alias(hint: Any, value: Any, path: str) -> Any:
+    """Reads the type behind a `type` statement, which may have parameters."""
+    alias = typing.get_origin(hint) or hint
+    given = dict(zip(alias.__type_params__, typing.get_args(hint)))
+    target = alias.__value__
+    if isinstance(target, typing.TypeVar):
+        target = given.get(target, Any)
+    elif typing.get_origin(target) and (parameters := getattr(target, "__parameters__", ())):
+        target = target[tuple(given.get(each, Any) for each in parameters)]
+    try:
+        return read_typed(target, value, path)
+    except TypeError:
+        # Pydantic, if it is installed, also converts values such as "7" for an alias of int.
+        with contextlib.suppress(Exception):
+            return _read_single(hint, value, path)
+        raise
 
 
 def _read_union(hints: tuple[Any, ...], value: Any, path: str) -> Any:

@@ -5,17 +5,27 @@ from __future__ import annotations
 import logging
 from argparse import ArgumentParser
 
+from .._durations import seconds_of
 from .._errors import LtsError
 from .._logs import TaskLogHandler
 from .._values import Json
 from .._worker import Worker
 
+
+def duration(text: str) -> float:
+    """Reads a flag such as 30s, or a number of seconds. The error of argparse shows the name of this function."""
+    try:
+        return float(text)
+    except ValueError:
+        return seconds_of(text)
+
+
 _FLAGS: dict[str, Json] = {
     "processes": dict(type=int, help="number of processes that run jobs"),
     "threads": dict(type=int, help="number of threads, in place of processes (default 8)"),
     "max_jobs_per_process": dict(type=int, help="attempts after which a process is replaced"),
-    "grace": dict(type=float, help="seconds that running jobs get at a shutdown (default 10)"),
-    "lease": dict(type=float, help="seconds after which the jobs of a dead worker run again (default 60)"),
+    "grace": dict(type=duration, help="time that running jobs get at a shutdown (default 10s)"),
+    "lease": dict(type=duration, help="time after which the jobs of a dead worker run again (default 60s)"),
     "shards": dict(action="store_const", const=True, help="take shards; all jobs must honour theirs"),
 }
 
@@ -29,11 +39,15 @@ def worker_options(flags: Json) -> Json:
     return {name: flags[name] for name in _FLAGS if flags[name] is not None}
 
 
-def run_with_logs(worker: Worker) -> None:
-    """Runs a worker whose jobs' records also reach the logs of their runs."""
+def set_up_logs() -> None:
+    """Prints records, and sends those of jobs to the logs of their runs too."""
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s: %(message)s")
     if not any(isinstance(each, TaskLogHandler) for each in logging.root.handlers):
         logging.root.addHandler(TaskLogHandler())
+
+
+def run_with_logs(worker: Worker) -> None:
+    set_up_logs()
     try:
         worker.run()
     except LtsError as error:

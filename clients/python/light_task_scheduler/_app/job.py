@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, cast
 
 from .._awaiting import resolve
 from .._client import Client
+from .._durations import Duration, seconds_of
 from .._errors import DoNotRetry
 from .._jobs import is_schedule
 from .._own_tasks import package_of
@@ -45,14 +46,15 @@ class Run(Generic[Result]):
         self.is_duplicate: bool = reply["outcome"] == "SUBMIT_OUTCOME_DUPLICATE_IGNORED"
         self.instance_id: str = reply["existing_instance_id" if self.is_duplicate else "instance_id"]
 
-    def result(self, timeout: float | None = None) -> Result:
+    def result(self, timeout: Duration | None = None) -> Result:
         """Waits for the return value. Raises JobFailed, or TimeoutError after so many seconds."""
         run = self._client.wait(self.instance_id, timeout)
         if run.get("truncated"):
             raise ValueError(f"run {self.instance_id} has succeeded, but its result was truncated at 64 KiB")
         return cast(Result, self._signature.read_result(run["message"]))
 
-    async def aresult(self, timeout: float | None = None) -> Result:
+    async def aresult(self, timeout: Duration | None = None) -> Result:
+        timeout = None if timeout is None else seconds_of(timeout)
         until = math.inf if timeout is None else time.monotonic() + timeout
         while True:
             try:
@@ -115,7 +117,8 @@ class Job(Generic[Arguments, Returned, Result]):
             arguments = self._signature.read_arguments(task.payload)
         except (TypeError, ValueError) as error:
             raise DoNotRetry(f"the payload does not fit {self._fields['type']}: {error}") from error
-        return self._signature.write_result(call_job(task, self._function, (), arguments))
+        result = call_job(task, self._function, (), arguments)
+        return self._signature.write_result(result, functools.partial(task.log, level="WARN"))
 
 
 class AsyncJob(Job[Any, Any, Any]):

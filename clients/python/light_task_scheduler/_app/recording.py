@@ -9,12 +9,14 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from .._client import Client
+from .._durations import Duration
 from .._jobs import new_id, new_job
 from .._task import Task
 from .._values import Json
 
 _IDLE_METHODS = (
     "JobService/SaveCheckpoint",
+    "ScheduleService/GetSchedule",
     "ScheduleService/ListAppliedGroups",
     "ScheduleService/ApplyDefinitions",
     "TaskService/ExchangeTasks",
@@ -30,17 +32,19 @@ class RecordingClient(Client):
         #: The fields of each submitted job. A JSON `payload` is parsed.
         self.jobs: list[Json] = []
 
-    def submit(self, *, timeout: float | None = None, **job: Any) -> Json:
+    def submit(self, *, timeout: Duration | None = None, **job: Any) -> Json:
         reply = {"instance_id": new_job(job)["instance_id"], "outcome": "SUBMIT_OUTCOME_ACCEPTED"}
         if job.get("content_type") == "application/json" and "payload" in job:
             job["payload"] = json.loads(job["payload"])
         self.jobs.append(job)
         return reply
 
-    def submit_many(self, jobs: Iterable[Mapping[str, Any]], *, timeout: float | None = None) -> list[Json]:
+    def submit_many(self, jobs: Iterable[Mapping[str, Any]], *, timeout: Duration | None = None) -> list[Json]:
         return [self.submit(**job) for job in jobs]
 
-    def call(self, method: str, request: Json, *, retry_for: float | None = None, timeout: float | None = None) -> Json:
+    def call(
+        self, method: str, request: Json, *, retry_for: Duration | None = None, timeout: Duration | None = None
+    ) -> Json:
         if method not in _IDLE_METHODS:
             raise RuntimeError(f"app.testing() only records jobs, and has no server for {method}")
         if "poll" in request:

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, Callable
 
 from .._client import Client
+from .._errors import LtsError
 from .._jobs import written_job
+from .._logs import logger
 from .._namespace import in_namespace
 from .._values import Json
 
@@ -38,4 +40,30 @@ def apply_schedules(client: Client, owner: str, revision: int, schedules: list[J
     list_groups()
     send(set(own), revision=revision)
     send(list_groups() - set(own), revision=revision)
+    _log_applied(owner, revision, result)
     return result
+
+
+def _log_applied(owner: str, revision: int, result: Json) -> None:
+    for change in result["changes"]:
+        outcome = change["outcome"].removeprefix("DEFINITION_OUTCOME_").lower()
+        logger.info("%s %s of group %s: %s", change["kind"], change["name"], change["node_group"], outcome)
+    if result["superseded"]:
+        logger.warning("the schedules of %s stay as they are, because a revision above %d was applied", owner, revision)
+    else:
+        logger.info("revision %d of the schedules of %s is applied", revision, owner)
+
+
+def warn_of_missing_schedules(client: Client, schedules: list[Json], has_applied: Callable[[], bool]) -> None:
+    """Asks the server, because another process may have applied them."""
+    for job in schedules:
+        request = {"node_group": job["node_group"], "task_id": job["task_id"], "live_only": True}
+        try:
+            client.call("ScheduleService/GetSchedule", request)
+        except LtsError as error:
+            if error.is_transient or has_applied():
+                return
+            # The token of a worker may not read schedules.
+            state = "but not applied" if error.status == 404 else "and may not be applied"
+            advice = "call app.apply(owner, revision), or give the worker command --owner and --revision"
+            logger.warning("the schedule %s is declared, %s; %s", job["task_id"], state, advice)

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import contextlib
+import importlib
 import inspect
+import sys
 import types
 import typing
 import warnings
@@ -11,14 +13,24 @@ from functools import cached_property
 from typing import Any, Callable
 
 from .._values import Json, encode
-from .codec import changed_models, parse_exactly, read_typed, write_typed
+from .changes import changes_between
+from .codec import parse_exactly, read_typed, write_typed
+
+
+def _signature_of(function: Callable[..., object]) -> inspect.Signature:
+    """Since Python 3.14, annotations are evaluated here, and may name classes that do not exist yet."""
+    options: Json = {}
+    if sys.version_info >= (3, 14):
+        options["annotation_format"] = importlib.import_module("annotationlib").Format.FORWARDREF
+    return inspect.signature(function, **options)
 
 
 class JobSignature:
     """The payload is a JSON object with a member for each argument. Unknown members are ignored."""
 
     def __init__(self, function: Callable[..., object]) -> None:
-        self._signature = inspect.signature(function)
+        self._function = function
+        self._signature = _signature_of(function)
         self._globals = getattr(inspect.unwrap(function), "__globals__", {})
         for each in self._signature.parameters.values():
             if each.kind not in (each.POSITIONAL_OR_KEYWORD, each.KEYWORD_ONLY):
@@ -31,8 +43,8 @@ class JobSignature:
         read = self.read_arguments(payload)
         if b'"**********"' in payload:
             warnings.warn("a secret of Pydantic reaches the job as asterisks; let the job look it up", stacklevel=4)
-        elif change := next((each for name in given for each in changed_models(given[name], read[name], name)), ""):
-            warnings.warn(f"the job gets {change}, because its model reads its own JSON differently", stacklevel=4)
+        elif change := next((each for name in given for each in changes_between(given[name], read[name], name)), ""):
+            warnings.warn(f"the job gets {change}", stacklevel=4)
         return payload
 
     def read_arguments(self, payload: bytes) -> Json:
@@ -41,12 +53,20 @@ class JobSignature:
         self._signature.bind(**arguments)
         return arguments
 
-    def write_result(self, result: object) -> object:
+    def write_result(self, result: object, warn: Callable[[str], None]) -> object:
         """Returns JSON, or the text of a function with `-> str`. The worker handles values without a JSON form."""
-        if result is not None and self._result_hint is not str:
-            with contextlib.suppress(Exception):
-                return encode(write_typed(result, "result")).decode()
-        return result
+        if result is None or self._result_hint is str:
+            return result
+        try:
+            text = encode(write_typed(result, "result")).decode()
+        except Exception:
+            return result
+        # A result that does not fit its annotation raises in its reader, and must not fail finished work here.
+        with contextlib.suppress(Exception):
+            if self._result_hint is not Any:
+                if change := next(changes_between(result, self.read_result(text), "result"), ""):
+                    warn(f"the submitter gets {change}")
+        return text
 
     def read_result(self, text: str) -> Any:
         hint = self._result_hint
@@ -56,7 +76,7 @@ class JobSignature:
     @cached_property
     def _hints(self) -> Json:
         hints: Json = {}
-        for name, each in self._signature.parameters.items():
+        for name, each in _signature_of(self._function).parameters.items():
             hint = self._resolved(each.annotation)
             hints[name] = typing.Optional[hint] if each.default is None else hint
         return hints
@@ -64,7 +84,7 @@ class JobSignature:
     @cached_property
     def _result_hint(self) -> Any:
         try:
-            return self._resolved(self._signature.return_annotation)
+            return self._resolved(_signature_of(self._function).return_annotation)
         except Exception:
             # A type that is imported only for type checkers must not fail finished work.
             return Any
