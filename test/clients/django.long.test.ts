@@ -31,7 +31,7 @@ it.each(['processes', 'threads'])(
     const env = { PYTHONPATH, DJANGO_SETTINGS_MODULE: 'shop.settings', DATABASE_URL: postgres.url };
     const start = (...args: string[]): Program => new Program(systemPart('django'), ['-B', ...args], env);
     await start('-m', 'django', 'migrate', '--run-syncdb').result();
-    const worker = start('-c', exampleOf('django_worker.py', suite.consoleUrl).replace('processes=', `${kind}=`));
+    const worker = start('-c', exampleOf('django_worker.py', suite.consoleUrl).replace('threads=', `${kind}=`));
     expect(await start('-c', billing, suite.consoleUrl, '0', '0').result()).toMatch(/^300 [1-4]\n$/);
     expect(await suite.lts('job', 'logs', '--task-id', 'o7', '--group', 'shop')).toContain('billed order 7');
     await postgres.kill('SIGQUIT');

@@ -26,6 +26,7 @@ const abilities: Ability[] = [
   'slots',
   'grace',
   'older-server',
+  'waits',
 ];
 
 for (const kind of sized(['processes'], ['processes', 'threads']))

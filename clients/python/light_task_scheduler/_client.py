@@ -3,22 +3,26 @@
 from __future__ import annotations
 
 import itertools
-import math
 import os
 import time
 import warnings
 from collections import OrderedDict
 from collections.abc import Iterable, Mapping, Sequence
+from concurrent.futures import Future
 from typing import Any
 
 from ._durations import Duration, seconds_of
-from ._errors import BatchFailed, JobFailed, LtsError
+from ._errors import BatchFailed, LtsError
 from ._http import CALL_TIMEOUT, Consoles, retry_pause
 from ._jobs import batches, is_schedule, new_job, with_ids
 from ._namespace import check_namespace, in_namespace, require_own_run
 from ._texts import broken_name_refusal
 from ._threads import off_loop
 from ._values import Json, encode
+from ._waits import RunWait, Waits
+
+# The longest wait that PollRuns takes.
+_MAX_POLL_SECONDS = 10.0
 
 
 def is_refused(result: Json) -> bool:
@@ -60,6 +64,8 @@ class Client:
         self._timeout, self._namespace = timeout, check_namespace(namespace)
         # Groups and request ids of the latest jobs that went to the FailStore of a gateway, by their provisional ids.
         self._stored: OrderedDict[str, Json] = OrderedDict()
+        # By process id, because a fork does not copy the thread that serves them.
+        self._waits: dict[int, Waits] = {}
 
     def submit(self, *, timeout: Duration | None = None, **job: Any) -> Json:
         """Submits a job, and returns the result with `instance_id` and `outcome` once the job is durable.
@@ -109,7 +115,11 @@ class Client:
 
     def wait(self, instance_id: str, timeout: Duration | None = None) -> Json:
         """Returns a run once it has SUCCEEDED; its `message` is the result. Raises JobFailed, or TimeoutError."""
-        return self._wait(checked_id(instance_id), timeout, instance_id in self._stored)
+        future = self._begin_wait(instance_id, timeout)
+        try:
+            return future.result()
+        finally:
+            future.cancel()
 
     def get(self, instance_id: str) -> Json:
         """Returns a run. Fields with their default value are left out."""
@@ -195,22 +205,15 @@ class Client:
                 return
             time.sleep(pause)
 
-    def _wait(self, instance_id: str, timeout: Duration | None, is_stored: bool) -> Json:
-        timeout = None if timeout is None else seconds_of(timeout)
-        until = math.inf if timeout is None else time.monotonic() + timeout
-        while True:
-            wait_ms = int(max(0.0, min(1.5, self._timeout / 2, until - time.monotonic())) * 1000)
-            request = {**self._name(instance_id), "without_payload": True, "wait": wait_ms}
-            try:
-                instance: Json = self.call("AdminService/GetInstance", request, retry_for=0)["instance"]
-                if instance["state"] == "INSTANCE_STATE_SUCCEEDED":
-                    return {"message": "", **instance}
-                if "ended_at" in instance:
-                    raise JobFailed(instance)
-            except LtsError as error:
-                # A job in the FailStore of a gateway cannot be found before it is sent on.
-                if not (error.is_transient or is_stored and error.reason == "INSTANCE_NOT_FOUND"):
-                    raise
-                time.sleep(0.5)
-            if time.monotonic() >= until:
-                raise TimeoutError(f"run {instance_id} has not ended within {timeout} s; it continues")
+    def _begin_wait(self, instance_id: str, timeout: Duration | None) -> Future[Json]:
+        """Returns the future of `wait`. Its cancel ends the wait."""
+        name = self._name(instance_id)
+        # The id shares a call with others, which it must not spoil.
+        if not (isinstance(instance_id, str) and instance_id.isascii() and len(instance_id) <= 64):
+            raise LtsError("INVALID_ARGUMENT", "instance_id is invalid; use the text that submit gave", 400)
+        wait = RunWait(name, None if timeout is None else seconds_of(timeout), instance_id in self._stored)
+        pid = os.getpid()
+        if pid not in self._waits:
+            self._waits.setdefault(pid, Waits(min(_MAX_POLL_SECONDS, self._timeout / 2), bool(self._namespace)))
+        self._waits[pid].add(wait, lambda method, request: self.call(method, request, retry_for=0))
+        return wait.future

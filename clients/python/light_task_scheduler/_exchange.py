@@ -16,6 +16,8 @@ from ._values import Json
 VERSION = "0.25.0"
 # Time after which an older server is asked again, since it may have been updated.
 _FALLBACK_SECONDS = 30.0
+#: Longest time for which a goodbye may delay the stop.
+GOODBYE_TIMEOUT = 1.0
 
 
 class Exchange:
@@ -38,6 +40,9 @@ class Exchange:
             if kind in request:
                 return {kind: self._each(method, request[kind], timeout)}
         return self._post("TakeTasks", request["poll"], timeout)
+
+    def leave_group(self, is_gone: bool) -> Json:
+        return self._post("LeaveGroup", {"process_id": self._origin["process_id"], "gone": is_gone}, GOODBYE_TIMEOUT)
 
     def _combined(self, request: Json, timeout: float) -> Json:
         if poll := request.get("poll"):

@@ -14,7 +14,8 @@ import threading
 import time
 import warnings
 import weakref
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextvars import ContextVar
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -36,6 +37,63 @@ def _is_loopback(host: str) -> bool:
         return ipaddress.ip_address(host).is_loopback
     except ValueError:
         return host == "localhost"
+
+
+def _send_request(connection: http.client.HTTPConnection, path: str, body: bytes, headers: dict[str, str]) -> bool:
+    """Returns False if the server has closed the connection early. It may have refused the request for its size."""
+    if connection.sock is None:
+        connection.connect()
+    try:
+        connection.request("POST", path, body, headers)
+    except (ConnectionError, ssl.SSLEOFError):
+        return False
+    return True
+
+
+class CallInterrupted(Exception):
+    """Another thread has ended the wait for a reply."""
+
+
+class Interruption:
+    """Lets another thread end the calls that are made within `with`. They then raise CallInterrupted."""
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._socket: socket.socket | None = None
+        self._is_wanted = False
+
+    def __enter__(self) -> None:
+        self._token = _current_interruption.set(self)
+
+    def __exit__(self, *failure: object) -> None:
+        _current_interruption.reset(self._token)
+
+    def interrupt(self) -> None:
+        with self._lock:
+            self._is_wanted = True
+            if self._socket:
+                with contextlib.suppress(OSError):
+                    # The method of a TLS socket would also drop the state that the reader still uses.
+                    socket.socket.shutdown(self._socket, socket.SHUT_RDWR)
+
+    @contextlib.contextmanager
+    def reading(self, connection: http.client.HTTPConnection) -> Iterator[None]:
+        """Surrounds the wait for one reply. An interruption closes the connection."""
+        with self._lock:
+            self._socket = connection.sock
+        if self._is_wanted:
+            self.interrupt()
+        try:
+            yield
+        finally:
+            with self._lock:
+                self._socket = None
+                if self._is_wanted:
+                    connection.close()
+                    raise CallInterrupted()
+
+
+_current_interruption: ContextVar[Interruption | None] = ContextVar("current_interruption", default=None)
 
 
 class _ConsoleResponse(http.client.HTTPResponse):
@@ -92,10 +150,14 @@ class Consoles:
         url = self._urls[index]
         connection.response_class = _ConsoleResponse
         try:
-            connection.request("POST", f"{url.path.rstrip('/')}/lts.v1.{method}", body, headers)
+            is_sent = _send_request(connection, f"{url.path.rstrip('/')}/lts.v1.{method}", body, headers)
             client_sockets.add(connection.sock)
-            response = connection.getresponse()
-            status, text = response.status, response.read()
+            interruption = _current_interruption.get()
+            with interruption.reading(connection) if interruption else contextlib.nullcontext():
+                response = connection.getresponse()
+                status, text = response.status, response.read()
+            if not is_sent:
+                connection.close()
         except (OSError, http.client.HTTPException) as error:
             self._release(index, connection, has_failed=True)
             if isinstance(error, http.client.UnknownProtocol):

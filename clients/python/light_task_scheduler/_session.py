@@ -62,6 +62,7 @@ class Session:
         self._lease: float = offer["lease"] / 1000
         self._reactor = reactor
         self._lanes = [Lane(reactor) for _ in range(3)]
+        self._goodbye_lane = Lane(reactor)
         self._awaited: dict[str, _Call] = {}
         #: The refusal of a poll, which ends the worker.
         self.refusal: LtsError | None = None
@@ -82,6 +83,14 @@ class Session:
     @property
     def is_idle(self) -> bool:
         return not (self._pool.ended or self._trailing or self._asked)
+
+    @property
+    def is_saying_goodbye(self) -> bool:
+        return self._goodbye_lane.open_calls > 0
+
+    def say_goodbye(self, is_gone: bool) -> None:
+        """Makes one try. Without it, the server only lists the worker for longer, so errors are ignored."""
+        self._goodbye_lane.start(partial(self._exchange.leave_group, is_gone), lambda reply: None)
 
     def end_and_take(self, now: float) -> None:
         pool = self._pool

@@ -16,7 +16,7 @@ from typing import Any, Callable, TypeVar
 
 from ._client import Client
 from ._durations import Duration, seconds_of
-from ._exchange import Exchange
+from ._exchange import GOODBYE_TIMEOUT, Exchange
 from ._forker import Forker
 from ._hooks import Hooks
 from ._logs import logger
@@ -165,6 +165,7 @@ class Worker(Hooks):
         for session in sessions:
             session.pool.is_closing = True
             session.pool.grace_until = grace_until
+            session.say_goodbye(is_gone=False)
         while time.monotonic() < grace_until + 2 * STOP_TIMEOUT:
             if all(each.is_idle and not each.pool.slots for each in sessions):
                 break
@@ -172,6 +173,10 @@ class Worker(Hooks):
         for session in sessions:
             for attempt in session.pool.ended:
                 logger.error("the result of run %s is lost, so it may run again", attempt.instance_id)
+            session.say_goodbye(is_gone=True)
+        goodbye_until = time.monotonic() + GOODBYE_TIMEOUT
+        while any(each.is_saying_goodbye for each in sessions) and time.monotonic() < goodbye_until:
+            reactor.turn(_TICK)
 
     def stop(self) -> None:
         """Takes no more jobs, and asks runners to stop after the grace time. Any thread or runner may call it."""

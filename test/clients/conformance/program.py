@@ -73,6 +73,28 @@ def period(task: Task, action: Any) -> str:
     return f"{start.timestamp() * 1000:.0f} {until.timestamp() * 1000:.0f} {date}"
 
 
+def waits(task: Task, action: Any) -> str:
+    idle_job = App(client, f"{options['group']}-idle").job("obey")(obey)
+    names = [f"{task.job['task_id']}-{number}" for number in range(action["count"])]
+    runs = [idle_job.using(task_id=name).submit("return", str(number)) for number, name in enumerate(names)]
+
+    def pause_and_submit(seconds: float) -> None:
+        task.sleep(seconds)
+        began_at = time.perf_counter()
+        client.submit(node_group=f"{options['group']}-idle", type="echo")
+        with open(f"{options['effects']}.submits", "a", encoding="utf-8") as submits:
+            submits.write(f"{round((time.perf_counter() - began_at) * 1e6)}\n")
+
+    async def count_own_results() -> int:
+        results = [asyncio.create_task(run.aresult()) for run in runs]
+        await asyncio.sleep(0)
+        await asyncio.to_thread(pause_and_submit, 0)
+        await asyncio.to_thread(hold, task, pause_and_submit)
+        return sum([await result == str(number) for number, result in enumerate(results)])
+
+    return str(asyncio.run(count_own_results()))
+
+
 actions: dict[str, Callable[[Task, Any], object]] = {
     "return": lambda task, action: action.get("text"),
     "throw": lambda task, action: throw(ValueError(action["text"] * action["count"])),
@@ -91,6 +113,7 @@ actions: dict[str, Callable[[Task, Any], object]] = {
     "cut": lambda task, action: CUT_TEXT,
     "signals": lambda task, action: ",".join(task.signals[name] for name in action["text"].split("\n")),
     "batches": batches,
+    "waits": waits,
 }
 
 
@@ -152,7 +175,12 @@ def submit_names(group: str, names: list[str]) -> Iterator[str]:
 
 client = Client(options["address"], access=options.get("access"))
 if mode == "submit":
-    client.submit(**json.load(sys.stdin.buffer))
+    try:
+        client.submit(**json.load(sys.stdin.buffer))
+    except LtsError as refusal:
+        assert not refusal.is_transient, refusal
+        print(f"refused {refusal.reason}: {refusal.message}")
+        sys.exit(3)
 elif mode == "names":
     with open(f"{options['effects']}.report", "w", encoding="utf-8") as report:
         report.write("\n".join(submit_names(options["group"], json.load(sys.stdin.buffer))))

@@ -2,17 +2,16 @@
 
 from __future__ import annotations
 
+import asyncio
 import copy
 import functools
-import math
-import time
 import typing
 import warnings
 from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, cast
 
 from .._awaiting import resolve
 from .._client import Client
-from .._durations import Duration, seconds_of
+from .._durations import Duration
 from .._errors import DoNotRetry
 from .._jobs import is_schedule
 from .._own_tasks import package_of
@@ -47,28 +46,22 @@ class Run(Generic[Result]):
         self.instance_id: str = reply["existing_instance_id" if self.is_duplicate else "instance_id"]
 
     def result(self, timeout: Duration | None = None) -> Result:
-        """Waits for the return value. Raises JobFailed, or TimeoutError after so many seconds."""
-        run = self._client.wait(self.instance_id, timeout)
-        if run.get("truncated"):
-            raise ValueError(f"run {self.instance_id} has succeeded, but its result was truncated at 64 KiB")
-        return cast(Result, self._signature.read_result(run["message"]))
+        """Waits for the return value. Raises JobFailed, or TimeoutError after the timeout."""
+        return self._result_of(self._client.wait(self.instance_id, timeout))
 
     async def aresult(self, timeout: Duration | None = None) -> Result:
-        timeout = None if timeout is None else seconds_of(timeout)
-        until = math.inf if timeout is None else time.monotonic() + timeout
-        while True:
-            try:
-                # The waits are short, so that no thread stays after a cancel.
-                return await off_loop(lambda: self.result(min(1.5, until - time.monotonic())))
-            except TimeoutError:
-                if time.monotonic() >= until:
-                    raise TimeoutError(f"run {self.instance_id} has not ended within {timeout} s") from None
+        return self._result_of(await asyncio.wrap_future(self._client._begin_wait(self.instance_id, timeout)))
 
     def cancel(self) -> Json:
         return self._client.cancel(self.instance_id)
 
     async def acancel(self) -> Json:
         return await off_loop(self.cancel)
+
+    def _result_of(self, run: Json) -> Result:
+        if run.get("truncated"):
+            raise ValueError(f"run {self.instance_id} has succeeded, but its result was truncated at 64 KiB")
+        return cast(Result, self._signature.read_result(run["message"]))
 
 
 class Job(Generic[Arguments, Returned, Result]):
