@@ -214,6 +214,6 @@ class Client:
         wait = RunWait(name, None if timeout is None else seconds_of(timeout), instance_id in self._stored)
         pid = os.getpid()
         if pid not in self._waits:
-            self._waits.setdefault(pid, Waits(min(_MAX_POLL_SECONDS, self._timeout / 2), bool(self._namespace)))
+            self._waits.setdefault(pid, Waits(min(_MAX_POLL_SECONDS, self._timeout / 2), self._namespace))
         self._waits[pid].add(wait, lambda method, request: self.call(method, request, retry_for=0))
         return wait.future

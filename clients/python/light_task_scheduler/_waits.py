@@ -16,6 +16,7 @@ from typing import Callable
 
 from ._errors import JobFailed, LtsError
 from ._http import CallInterrupted, Interruption
+from ._namespace import require_own_run
 from ._values import Json
 
 #: Makes one try of a call.
@@ -73,9 +74,10 @@ class RunWait:
 class Waits:
     """The thread lives only while there are waits."""
 
-    def __init__(self, longest_poll: float, has_namespace: bool) -> None:
+    def __init__(self, longest_poll: float, namespace: str) -> None:
         self._longest_poll = longest_poll
-        self._scope: Json = {"node_groups": ["*"]} if has_namespace else {}
+        self._namespace = namespace
+        self._scope: Json = {"node_groups": [f"{namespace}:*"]} if namespace else {}
         self._changed = threading.Condition()
         # New waits come first, then those whose last call is the oldest.
         self._waits: OrderedDict[RunWait, None] = OrderedDict()
@@ -174,6 +176,10 @@ class Waits:
             if not is_older_server and error.reason in ("UNSUPPORTED", "OLDER_TRACKER"):
                 self._older_server_until = time.monotonic() + _RECHECK_SECONDS
                 return
+            # A token for a part of the namespace may not name all of it.
+            if error.reason == "NOT_PERMITTED" and self._scope:
+                self._scope = {}
+                return
             if error.status == 413 and len(batch) > 1:
                 self._batch_size = len(batch) // 2
                 return
@@ -203,7 +209,12 @@ class Waits:
         self._long_poll = None
         for instance in reply.get("instances", ()):
             for wait in waits_by_id.get(instance["instance_id"], ()):
-                wait.on_instance(instance)
+                try:
+                    require_own_run(self._namespace, instance)
+                except LtsError as hidden:
+                    wait.fail(hidden)
+                else:
+                    wait.on_instance(instance)
         provisional: list[RunWait] = []
         for refusal in reply.get("refusals", ()):
             error = LtsError(refusal["reason"], refusal["message"], _REFUSAL_STATUSES.get(refusal["reason"], 400))

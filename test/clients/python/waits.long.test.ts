@@ -1,5 +1,7 @@
 // System parts: python.
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { lts } from '../../kit/lts.js';
 import { olderRelease, Server } from '../conformance/server.js';
 import { type Program, python } from '../programs.js';
 
@@ -110,4 +112,36 @@ asyncio.run(main())`;
     program.child.stdin?.write('\n');
     expect(await program.result()).toBe('waiting True\n');
   });
+});
+
+it('the waits of Python interrupt a poll over TLS, in a namespace of which the token may read only a part', async () => {
+  const server = new Server('tls');
+  await server.start();
+  onTestFinished(() => server.close());
+  const access = join(server.folder, 'sender');
+  const authority = join(server.access ?? '', 'authority');
+  await lts([
+    'token',
+    'create',
+    '--authority',
+    authority,
+    '--name',
+    'a',
+    '--role',
+    'submit:test:mails',
+    '--out',
+    access,
+  ]);
+  const code = `
+import threading, time
+from light_task_scheduler import *
+client = Client('https://${server.addresses.json}', access='${access}', namespace='test')
+idle, ended = (client.submit(node_group='mails')['instance_id'] for _ in range(2))
+client.cancel(ended)
+threading.Thread(target=client.wait, args=(idle,), daemon=True).start()
+for _ in range(3):
+    time.sleep(0.3)
+    try: client.wait(ended)
+    except JobFailed as error: print(error.instance['state'])`;
+  expect(await python('-c', code).result()).toBe('INSTANCE_STATE_CANCELLED\n'.repeat(3));
 });
