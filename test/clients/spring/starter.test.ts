@@ -158,6 +158,19 @@ it('has a health indicator unless it or all indicators are switched off', async 
   expect(await start('Plain', '--management.health.lts.enabled=false')).toBe('started without health');
 });
 
+it.runIf(sized(false, true))('starts and saves checkpoints without spring-tx', async () => {
+  const [command, ...flags] = javaWith(classes, 'spring-boot-starter');
+  const withoutTransactions = flags.map((flag) => flag.replaceAll(/:[^:]*spring-(tx|jdbc)-[^:]*/g, ''));
+  const settings = [`--lts.gateway=${server.addresses.grpc}`, '--lts.group=bare', '--lts.timeout=3m'];
+  const program = new Program(command, [...withoutTransactions, 'Starts']);
+  program.child.stdin?.write(`${['Sleeper', '--stay', ...settings].join(';')}\n`);
+  const outcome = eventually(() => /^> .*/m.exec(program.output)?.[0]);
+  const run = server.client.run({ node_group: 'bare', task_id: 'sleeper', type: 'sleeper' });
+  expect(await Promise.race([run.then(({ message }) => message), outcome])).toBe('saved');
+  program.child.stdin?.write('\n');
+  expect(await outcome).toBe('> started');
+});
+
 it('warns of times that may be meant otherwise, and reads the dialect of Quartz', async () => {
   const start = starts('dialects');
   const firstTime = async (): Promise<string | undefined> => (await timesOf('dialects'))[0];

@@ -33,6 +33,15 @@ public class Starts {
     @LtsRunner("plain") void run() {}
   }
 
+  static class Sleeper {
+    @LtsRunner("sleeper") String run(lts.JobContext job) {
+      return job.checkpoint(String.class).orElseThrow(() -> {
+        job.save("saved");
+        return new lts.Sleep(Duration.ofMillis(1));
+      });
+    }
+  }
+
   static class Reactive {
     @LtsRunner Flow.Publisher<String> run() {
       return null;
