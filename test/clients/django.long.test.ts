@@ -72,7 +72,6 @@ worker.run()`;
 });
 
 const allPages = [1, 2, 3, 4, 5];
-const rolledBackSleep = { state: 'FAILED', message: expect.stringContaining('raise Sleep after the block') };
 /** For each job of django/pages.py, the end of its run and the pages in the database. */
 const pageJobs: Record<string, { state?: string; message?: unknown; pages?: number[] }> = {
   loop: { pages: allPages },
@@ -85,9 +84,10 @@ const pageJobs: Record<string, { state?: string; message?: unknown; pages?: numb
   hooked: { pages: allPages },
   sleep_after_block: { pages: allPages },
   polls: { pages: [1] },
-  sleep_in_block: rolledBackSleep,
-  sleep_in_savepoint: rolledBackSleep,
-  ready_made_sleep: rolledBackSleep,
+  sleep_in_block: { pages: allPages },
+  sleep_in_savepoint: { pages: allPages },
+  sleep_in_thread: { pages: allPages },
+  marked_for_rollback: { state: 'FAILED', message: expect.stringContaining('repeat the same work for ever') },
   rollbacks: { message: '["savepoint","outer","outer","outer","now"]' },
   refused_checkpoint: { state: 'FAILED', message: expect.stringContaining('INVALID_ARGUMENT'), pages: [1, 1] },
 };
@@ -117,7 +117,5 @@ it.each(['processes', 'threads'])('a checkpoint follows the transaction of Djang
   }
   const logOf = (type: string): Promise<string> => suite.lts('job', 'logs', ids.get(type) ?? '');
   expect(await logOf('loop')).toContain('save_now');
-  expect(await logOf('polls')).toContain('Sleep has rolled back');
-  expect(await logOf('save_now')).not.toContain('WARN');
-  for (const type of ['decorated', 'sleep_after_block']) expect(await logOf(type)).not.toContain('rolled back');
+  for (const type of ['save_now', 'polls']) expect(await logOf(type)).not.toContain('WARN');
 });

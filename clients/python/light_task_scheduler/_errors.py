@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import builtins
 import math
-from contextvars import ContextVar
-from typing import Callable
 
 from ._durations import Duration, seconds_of
 from ._values import Json
@@ -63,12 +61,6 @@ class Sleep(RetryLater):
 
     def __init__(self, seconds: Duration | None = None, message: str = "asked to sleep") -> None:
         super().__init__(seconds, message)
-        if note := on_new_sleep.get():
-            note(self)
-
-
-#: Tells the running attempt of each Sleep that its runner creates.
-on_new_sleep: ContextVar[Callable[[Sleep], None] | None] = ContextVar("on_new_sleep", default=None)
 
 
 class Stopped(BaseException):

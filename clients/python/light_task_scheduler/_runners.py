@@ -8,18 +8,17 @@ import traceback
 from collections import ChainMap
 from contextvars import copy_context
 from itertools import chain
-from typing import Callable
+from typing import Any, Callable, ContextManager
 
 from ._awaiting import resolve
 from ._connections import drop_broken_django_connections
-from ._errors import DoNotRetry, RetryLater, Sleep, Stopped, deciding_error, members_of, on_new_sleep
+from ._errors import DoNotRetry, RetryLater, Sleep, Stopped, deciding_error, members_of
 from ._hooks import Hooks
 from ._link import Emit, Link, current_link, interruption
 from ._logs import logger
 from ._own_tasks import package_of
 from ._results import result_text
 from ._task import Task
-from ._transactions import Surrounding
 from ._unawaited import watch_dropped_coroutines
 from ._values import Json, sendable, truncated_kind
 
@@ -99,19 +98,18 @@ class Runners:
         """Calls the runner within its hooks. They see each failure, but cannot turn one into a success."""
         drop_broken_django_connections()
         task._transactions.begin()
-        on_new_sleep.set(task._transactions.note_sleep)
         for name, result_of_step in task.job.get("inputs", {}).items():
             if kind := truncated_kind(result_of_step):
                 task.log(f"the {kind} of step {name} in the inputs was truncated at 64 KiB", "WARN")
         with contextlib.ExitStack() as hooks:
             hooks.callback(current_link.reset, current_link.set(task._link))
             for hook in chain.from_iterable(each._around_hooks for each in self.hooks):
-                hooks.enter_context(Surrounding(hook(task), task._transactions))
+                hooks.enter_context(_Unsuppressed(hook(task)))
             runner = self.by_type[task.job.get("type") or "default"]
             task._link.runner_package = package_of(runner)
             try:
                 task._link.is_in_runner = True
-                result = resolve(task._transactions.call(runner, task), task._link)
+                result = resolve(runner(task), task._link)
             finally:
                 task._link.is_in_runner = False
             if task._link.saw_stop and not task._link.return_counts:
@@ -119,6 +117,19 @@ class Runners:
             task._link.require_awaited()
             text = result_text(result, task._link)
         return text
+
+
+class _Unsuppressed:
+    """A context manager that passes on each exception, even if the wrapped one swallows it."""
+
+    def __init__(self, wrapped: ContextManager[object]) -> None:
+        self._wrapped = wrapped
+
+    def __enter__(self) -> None:
+        self._wrapped.__enter__()
+
+    def __exit__(self, *failure: Any) -> None:
+        self._wrapped.__exit__(*failure)
 
 
 def _drop_tracebacks(raised: BaseException) -> None:

@@ -177,15 +177,18 @@ from django.db import transaction
 from light_task_scheduler import Sleep, current_job
 from .models import Page
 @task
-@transaction.atomic
 def pages():
-    page = current_job().checkpoint or 1
-    Page.objects.create(number=page)
-    current_job().save(page + 1)
-    if page < 5: raise Sleep('1ms')
+    with transaction.atomic():
+        page = current_job().checkpoint or 1
+        Page.objects.create(number=page)
+        current_job().save(page + 1)
+        if page < 5: raise Sleep('1ms')
 @task
-def sleeps_in_block():
-    with transaction.atomic(): pages.func()
+@transaction.atomic
+def sleeps_in_vain():
+    current_job().save(2)
+    transaction.set_rollback(True)
+    raise Sleep('1ms')
 `;
 const enqueues = `
 import asyncio, datetime as dt, time, django
@@ -210,7 +213,7 @@ assert (client.get(waiting[0].id)['job']['priority'], client.get(unknown)['state
 for wrong in ('nonsense', unknown):
     try: assert not bill.get_result(wrong)
     except TaskResultDoesNotExist: pass
-assert ended(sleeps_in_block.enqueue()).status == 'FAILED'
+assert ended(sleeps_in_vain.enqueue()).status == 'FAILED'
 assert ended(pages.enqueue()).status == 'SUCCESSFUL'
 assert sorted(page.number for page in Page.objects.all()) == [1, 2, 3, 4, 5]`;
 const billsInQueues = `
@@ -237,7 +240,7 @@ it('the backend for django.tasks runs the tasks that it has found, with a pool t
   const started = 'started declines RUNNING';
   expect(output.match(/^\w+ declines \w+$/gm)).toEqual([started, started, started, 'finished declines FAILED']);
   expect(output).toContain('finished counts SUCCESSFUL');
-  expect(output).toContain('finished sleeps_in_block FAILED');
+  expect(output).toContain('finished sleeps_in_vain FAILED');
   expect(output).not.toContain('do not inherit');
   for (const flags of ['--queue default --queue mails', '--queue default,mails --processes 1']) {
     const both = start(['-m', 'django', 'lts_worker', ...flags.split(' ')], env);

@@ -6,6 +6,7 @@ import sys
 from typing import Any, Callable
 
 import django
+from asgiref.sync import sync_to_async
 from django.db import transaction
 from light_task_scheduler import App, Client, Sleep, Task, current_job
 
@@ -14,7 +15,6 @@ from shop.models import Page  # noqa: E402
 
 app = App(Client(os.environ["URL"]), "pages")
 worker = app.worker(**{sys.argv[1]: 2})
-READY_MADE_SLEEP = Sleep(0.001)
 
 
 def write(job: Any, page: int, database: str = "default") -> None:
@@ -67,18 +67,22 @@ def sleep_in_block(task: Task) -> None:
 @worker.runner("sleep_in_savepoint")
 @transaction.atomic
 def sleep_in_savepoint(task: Task) -> None:
-    task.save(2)
     with transaction.atomic():
-        write(task, 1)
-        raise Sleep(0.001)
+        next_page(task)
 
 
-@worker.runner("ready_made_sleep")
-def ready_made_sleep(task: Task) -> None:
+@app.job("sleep_in_thread")
+async def sleep_in_thread() -> None:
+    await sync_to_async(transaction.atomic(next_page))(current_job())
+
+
+@worker.runner("marked_for_rollback")
+def marked_for_rollback(task: Task) -> None:
     with transaction.atomic():
         write(task, 1)
         task.save(2)
-        raise READY_MADE_SLEEP
+        transaction.set_rollback(True)
+        raise Sleep(0.001)
 
 
 @worker.runner("sleep_after_block")
@@ -98,9 +102,10 @@ def sleep_after_block(task: Task) -> None:
 @worker.runner("polls")
 def polls(task: Task) -> None:
     with transaction.atomic():
-        if task.attempt == 1:
-            raise Sleep(0.001)
         write(task, 1)
+        if task.attempt == 1:
+            transaction.set_rollback(True)
+            raise Sleep(0.001)
 
 
 @worker.runner("rollbacks")

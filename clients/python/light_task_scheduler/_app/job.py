@@ -125,7 +125,7 @@ def call_job(task: Task, function: Callable[..., object], args: Any, kwargs: Jso
     """Calls and awaits a function whose normal return is a success."""
     task._link.return_counts, task._link.runner_package = True, package_of(function)
     try:
-        result = resolve(task._transactions.call(function, *args, **kwargs), task._link)
+        result = resolve(function(*args, **kwargs), task._link)
     except BaseException as raised:
         task._transactions.check_sleep(raised)
         raise
