@@ -36,8 +36,13 @@ public class SpringProgram {
     return TestProgram.done(TestProgram.note("start", job), HexFormat.of().formatHex(job.payload()));
   }
 
+  /** It swallows its interrupt, as everyday code does. No cancel, timeout, shutdown or lost lease may then end as a success. */
   @LtsRunner("obey")
   Object obey(TestProgram.Action action, JobContext job) throws Exception {
-    return TestProgram.obey(TestProgram.note("start", job), action);
+    try {
+      return TestProgram.obey(TestProgram.note("start", job), action);
+    } catch (InterruptedException stop) {
+      return "cut short";
+    }
   }
 }
