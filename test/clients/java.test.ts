@@ -39,6 +39,7 @@ const library: Library = {
     'slots',
     'grace',
     'older-server',
+    'older-server-waits',
     'abandons',
     'names',
     'submit-many',

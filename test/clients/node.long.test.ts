@@ -19,5 +19,6 @@ describeConformance({
     'slots',
     'grace',
     'older-server',
+    'older-server-waits',
   ],
 });

@@ -22,6 +22,8 @@ export type Ability =
   | 'grace'
   /** Works with servers that lack ExchangeTasks. */
   | 'older-server'
+  /** Its action `waits` works with such a server too. Python's does not, because its typed jobs need 0.23.0. */
+  | 'older-server-waits'
   /** Frees the slot of a runner that ignores a stop. */
   | 'abandons'
   /** Kills such a runner, with its child processes. */

@@ -85,7 +85,7 @@ export const transportCases: readonly Case[] = [
   },
   ...(['restart', 'older'] as const).map((kind): Case => ({
     name: `many waits end ${kind === 'older' ? 'on an older server' : 'after a restart of the server'}`,
-    needs: kind === 'older' ? ['waits', 'older-server'] : ['waits'],
+    needs: [kind === 'older' ? 'older-server-waits' : 'waits'],
     isLong: true,
     setup: { server: kind === 'older' ? 'older' : 'patient', lease: 600_000 },
     play: async (stage) => {
