@@ -1,3 +1,4 @@
+import type { Logger } from '../../shared/log/logger.js';
 import { isGood, type Member, type Registry } from '../../shared/registry/registry.js';
 import { Admission } from './admit/admission.js';
 import { RequestIds } from './admit/request-ids.js';
@@ -19,7 +20,7 @@ import { Enrollment } from './admit/enrollment.js';
 import { AttemptSettlement } from './complete/settle-attempt.js';
 import { SubmitStreams } from '../../shared/grpc/submit-streams.js';
 import { Followers } from './complete/followers.js';
-import { type CancelledRunDeps, CancelledRuns } from './complete/cancelled-runs.js';
+import { CancelledRuns } from './complete/cancelled-runs.js';
 import { RunParts } from './complete/run-parts.js';
 import { LogIntake } from './complete/take-logs.js';
 import { ResultIntake } from './complete/take-results.js';
@@ -92,84 +93,106 @@ export interface TrackerLife extends OwnershipEvents {
   membersChanged(): void;
 }
 
-/**
- * The components of a tracker, in the order of their creation. One that needs a later one reads it from here when it
- * calls it.
- */
-export interface TrackerDeps {
+/** The ports, the ownership of partitions, and the commit pipeline. */
+interface Foundation {
   cluster: string;
   /** Returns the member, or undefined until the tracker has joined the election. */
   member: () => Member | undefined;
   registry: Registry;
   store: QueueStore;
+  access: TrackerPorts['access'];
+  log: Logger;
   /** The clock for all due times and timestamps. */
   clock: StoreClock;
   groups: OwnedGroups;
   view: ClusterView;
+  repairs: Repairs;
+  searches: Searches;
   ownership: Ownership;
   rewinds: RewindWatch;
   membership: Membership;
   pipeline: CommitPipeline;
-  runEnds: RunEnds;
-  endStreams: EndStreams;
-  resultWatches: ResultWatches;
-  resultStreams: ResultStreams;
-  repairs: Repairs;
+}
 
+/** The components that know the workers and the receivers of results. */
+interface Peers {
   directory: WorkerDirectory;
   leases: Leases;
   pollers: PollingWorkers;
   delivery: FeedbackDelivery;
   clientMasters: ClientMasters;
-  follow: FollowCommits;
+}
+
+/** The components that take a run from ready to its result. */
+interface RunPath {
+  /** Live runs of schedules that limit them. */
+  guarded: GuardedRuns;
   counter: RunCounter;
   releases: Releases;
+  follow: FollowCommits;
   runParts: RunParts;
-  cancelledRuns: CancelledRuns;
-  submitStreams: SubmitStreams;
   dispatcher: Dispatcher;
   dueTimer: DueTimer;
   oldestReady: OldestReady;
+  repairLocks: RepairLocks;
+  logs: LogIntake;
   lost: LostAttempts;
   results: ResultIntake;
-  logs: LogIntake;
+}
 
+/** The components that tell waiting callers of ends and results. */
+interface Watches {
+  runEnds: RunEnds;
+  endStreams: EndStreams;
+  resultWatches: ResultWatches;
+  resultStreams: ResultStreams;
+}
+
+/** The components that accept, cancel and change jobs and schedules. */
+interface Intake {
+  submitStreams: SubmitStreams;
   disk: DiskGuard;
   backlog: Backlog;
-  searches: Searches;
-  /** Live runs of schedules that limit them. */
-  guarded: GuardedRuns;
+  catalog: Catalog;
+  calendars: Calendars;
   scheduler: Scheduler;
   admission: Admission;
   requestIds: RequestIds;
   cancellation: Cancellation;
   schedules: ScheduleControl;
+}
+
+/** The components that serve the other requests of clients, workers and operators. */
+interface Requests {
+  coordinators: SharedCoordinators;
   pastRetries: PastRetries;
-  repairLocks: RepairLocks;
   workerStarts: WorkerStarts;
   shardLoads: ShardLoads;
   limits: LimitSetting;
-  drained: DrainedNodes;
-  drain: NodeDrain;
-  catalog: Catalog;
-  coordinators: SharedCoordinators;
-  calendars: Calendars;
-  lastRuns: LastRuns;
   catalogRequests: CatalogRequests;
   definitions: Definitions;
   failureHandlers: FailureHandlers;
   signalRelay: SignalRelay;
+  cancelledRuns: CancelledRuns;
   audit: AuditTrail;
   revoked: RevokedTokens;
   users: Users;
+  drained: DrainedNodes;
+  drain: NodeDrain;
+}
 
+/** The components for retention and self-repair. */
+interface Upkeep {
   forecast: DiskForecast;
   openServers: OpenServers;
-  access: TrackerPorts['access'];
+  lastRuns: LastRuns;
   chores: StoreChores;
   unclaimed: UnclaimedFeedback;
   repair: SelfRepair;
+}
 
+/** The components that find problems, send notices and report metrics. */
+interface Monitoring {
   gateways: GatewayList;
   registryFaults: () => Map<string, string>;
   problems: ProblemWatch;
@@ -177,230 +200,299 @@ export interface TrackerDeps {
   metrics: TrackerMetrics;
 }
 
-/** Creates the components of a tracker. They start nothing by themselves. */
+type UpToRunPath = Foundation & Peers & RunPath;
+type UpToIntake = UpToRunPath & Watches & Intake;
+
+/** All components of a tracker. */
+export type TrackerDeps = UpToIntake & Requests & Upkeep & Monitoring;
+
+/**
+ * Returns all components. A callback uses it to reach a component that is created after its own. It throws while the
+ * tracker is being wired, so a constructor cannot keep a component that does not exist yet.
+ */
+export type Wired = () => TrackerDeps;
+
+/** Creates the components of a tracker. Each step gets those of the steps before it. None starts anything by itself. */
 export function wireTracker(ports: TrackerPorts, life: TrackerLife): TrackerDeps {
-  const { store, registry, config, access } = ports;
-  const deps = { cluster: config.cluster, member: life.member, registry, store, access } as TrackerDeps;
-  wireOwnership(deps, ports, life);
-  wireRuns(deps, ports, life);
-  wireRequests(deps, ports);
-  wireUpkeep(deps, ports);
-  wireAlerts(deps, ports, life);
-  deps.metrics = new TrackerMetrics({
-    ...deps,
-    problems: () => deps.problems.overview().problems.filter(isListed),
-    notifications: () => deps.alerts.sender.countsOf(deps.catalog.entries('channel').keys()),
-  });
-  return deps;
+  const wired: Wired = () => all;
+  const foundation = wireFoundation(ports, life, wired);
+  const withPeers = { ...foundation, ...wirePeers(foundation, ports, wired) };
+  const withRunPath = { ...withPeers, ...wireRunPath(withPeers, ports, wired) };
+  const withIntake = { ...withRunPath, ...wireWatches(withRunPath), ...wireIntake(withRunPath, ports, wired) };
+  const withRequests = { ...withIntake, ...wireRequests(withIntake, ports) };
+  const withUpkeep = { ...withRequests, ...wireUpkeep(withRequests, ports) };
+  const all: TrackerDeps = { ...withUpkeep, ...wireMonitoring(withUpkeep, ports, life) };
+  return all;
 }
 
-/** Creates the ownership of partitions and the commit pipeline. */
-function wireOwnership(deps: TrackerDeps, ports: TrackerPorts, life: TrackerLife): void {
-  const { config, store, registry, incarnation, log } = ports;
-  deps.clock = new StoreClock(ports.clock, (byMs) => life.clockJumped(byMs));
-  deps.groups = new OwnedGroups(config.readyInMemory, config.fewRows);
-  deps.view = new ClusterView();
-  deps.repairs = new Repairs(deps.clock, log);
-  deps.ownership = new Ownership({
+function wireFoundation(ports: TrackerPorts, life: TrackerLife, wired: Wired): Foundation {
+  const { config, store, registry, access, incarnation, log } = ports;
+  const clock = new StoreClock(ports.clock, (byMs) => life.clockJumped(byMs));
+  const groups = new OwnedGroups(config.readyInMemory, config.fewRows);
+  const view = new ClusterView();
+  const repairs = new Repairs(clock, log);
+  const searches = new Searches(clock);
+  const base = {
+    cluster: config.cluster,
+    member: life.member,
+    registry,
     store,
-    groups: deps.groups,
+    access,
+    log,
+    clock,
+    groups,
+    view,
+    repairs,
+    searches,
+  };
+  const ownership = new Ownership({
+    store,
+    groups,
     identity: { incarnation, pid: process.pid },
     // The map may still name this tracker, which has lost or released the partition.
     ownerOf: (partition) => {
-      const owner = deps.view.ownerOf(partition);
+      const owner = view.ownerOf(partition);
       return owner === life.member()?.address ? '' : owner;
     },
     isLive: (each) => life.isLive(each),
     reachesRegistry: () => isGood(registry.state),
     // Gathered lines and acks would otherwise reach the next owner a second time.
     flushed: async () => {
-      const settled = new Promise<void>((resolve) => deps.delivery.whenSettled(resolve));
-      await Promise.all([deps.pipeline.barrier(), deps.logs.flush(), settled]);
+      const { delivery, pipeline, logs } = wired();
+      const settled = new Promise<void>((resolve) => delivery.whenSettled(resolve));
+      await Promise.all([pipeline.barrier(), logs.flush(), settled]);
     },
-    outcomesApplied: () => deps.pipeline.outcomesApplied(),
-    checkRewind: (taken) => deps.rewinds.check(taken),
-    readCatalog: () => deps.catalog.refresh(),
+    outcomesApplied: () => wired().pipeline.outcomesApplied(),
+    checkRewind: (taken) => wired().rewinds.check(taken),
+    readCatalog: () => wired().catalog.refresh(),
     events: life,
     displaceAfterMs: config.sessionTimeout,
-    clock: deps.clock,
+    clock,
     log,
   });
-  const storeId = (): string => deps.ownership.storeId;
-  deps.rewinds = new RewindWatch({ ...deps, incarnation, storeId, onRewind: () => life.rewound(), log });
-  deps.membership = new Membership(ports, {
+  const storeId = (): string => ownership.storeId;
+  const rewinds = new RewindWatch({ ...base, incarnation, storeId, onRewind: () => life.rewound() });
+  const membership = new Membership(ports, {
     storeId,
-    hasWorkers: () => [...deps.directory.all()].some(({ session, polls }) => session !== undefined || polls),
+    hasWorkers: () => [...wired().directory.all()].some(({ session, polls }) => session !== undefined || polls),
     onChange: () => life.membersChanged(),
   });
-  const refusals = new LogThrottle(deps.clock);
-  deps.pipeline = new CommitPipeline(
+  return { ...base, ownership, rewinds, membership, pipeline: wirePipeline(ownership, clock, ports, wired) };
+}
+
+function wirePipeline(ownership: Ownership, clock: StoreClock, ports: TrackerPorts, wired: Wired): CommitPipeline {
+  const { config, store, log } = ports;
+  const refusals = new LogThrottle(clock);
+  return new CommitPipeline(
     store,
     {
-      epochOf: (partition) => deps.ownership.epochOf(partition),
-      notOwning: (partition) => deps.ownership.notOwning(partition),
-      onUnknown: (partitions, error) => deps.ownership.reload(partitions, error),
-      onFenced: (partitions) => deps.ownership.fenced(partitions),
+      epochOf: (partition) => ownership.epochOf(partition),
+      notOwning: (partition) => ownership.notOwning(partition),
+      onUnknown: (partitions, error) => ownership.reload(partitions, error),
+      onFenced: (partitions) => ownership.fenced(partitions),
       onRolledBack: (error) =>
         refusals.shouldLog(error.message) &&
         log.warn('store.failed', { operation: 'commit', reason: error.reason, why: error.message }),
-      onCommitted: () => deps.directory.flush(),
+      onCommitted: () => wired().directory.flush(),
     },
-    deps.clock,
+    clock,
     config.worthSending,
   );
 }
 
-/** Creates the components that take a run from ready to its result. */
-function wireRuns(deps: TrackerDeps, ports: TrackerPorts, life: TrackerLife): void {
-  const { config, store, log } = ports;
-  const { clock, groups, pipeline, repairs } = deps;
-  const joined = (): void => deps.workerStarts.check();
-  deps.directory = new WorkerDirectory(
+function wirePeers(deps: Foundation, { config }: TrackerPorts, wired: Wired): Peers {
+  const { store, groups, ownership, repairs, clock, log } = deps;
+  const joined = (): void => wired().workerStarts.check();
+  const directory = new WorkerDirectory(
     groups,
     {
-      slotsChanged: (name) => deps.dispatcher.slotsChanged(name),
-      lost: (execution) => deps.lost.lost(execution),
-      unstarted: (execution) => deps.lost.unstarted(execution),
-      left: (worker, graceful) => (worker.coordinator ? undefined : deps.problems.workerLeft(worker, graceful)),
+      slotsChanged: (name) => wired().dispatcher.slotsChanged(name),
+      lost: (execution) => wired().lost.lost(execution),
+      unstarted: (execution) => wired().lost.unstarted(execution),
+      left: (worker, graceful) => (worker.coordinator ? undefined : wired().problems.workerLeft(worker, graceful)),
       repaired: repairs.count,
       joined,
     },
     {
-      trackerId: () => life.member()?.nodeId ?? '',
-      storeId: () => deps.ownership.storeId,
-      isDrained: (nodeId) => deps.drained.has(nodeId),
+      trackerId: () => deps.member()?.nodeId ?? '',
+      storeId: () => ownership.storeId,
+      isDrained: (nodeId) => wired().drained.has(nodeId),
       graceMs: config.grace,
       pingIntervalMs: config.pingInterval,
     },
     clock,
     log,
   );
-  deps.leases = new Leases(config.grace, clock);
-  const repeated = (execution: Execution, result: string): void => deps.lost.repeated(execution, result);
-  deps.pollers = new PollingWorkers({ ...deps, repeated, joined, graceMs: config.grace, log });
-  deps.delivery = new FeedbackDelivery(store, groups, clock, log);
-  deps.clientMasters = new ClientMasters(groups, deps.delivery, config.grace, clock);
-  deps.guarded = new GuardedRuns((task) => deps.scheduler.runEnded(task));
-  deps.counter = new RunCounter({ store, groups, clock, log }, ports.incarnation);
-  deps.releases = new Releases({ store, clock, log });
-  deps.follow = new FollowCommits(groups, commitListener(deps));
-  deps.runParts = new RunParts(groups, () => deps.scheduler.ending, deps.follow, store, clock, config.maxParts);
-  deps.dispatcher = new Dispatcher(groups, deps.directory, pipeline, deps.follow, store, clock, deps.runParts);
-  deps.dueTimer = new DueTimer(groups, pipeline, deps.follow, clock, (group) =>
-    roomForKey(group, deps.directory.ofGroup(group.name).all),
-  );
-  deps.oldestReady = new OldestReady(groups, store);
-  deps.repairLocks = new RepairLocks();
-  deps.logs = new LogIntake(store, clock, log, deps.groups.executions);
-  const settlement = new AttemptSettlement({ ...deps, followers: wireFollowers(deps, ports) });
-  deps.lost = new LostAttempts(groups, settlement, deps.directory, deps.leases, clock, log);
-  deps.results = new ResultIntake(groups, pipeline, settlement, deps.directory, deps.lost, log);
+  const leases = new Leases(config.grace, clock);
+  const repeated = (execution: Execution, result: string): void => wired().lost.repeated(execution, result);
+  const pollers = new PollingWorkers({ ...deps, directory, leases, repeated, joined, graceMs: config.grace });
+  const delivery = new FeedbackDelivery(store, groups, clock, log);
+  const clientMasters = new ClientMasters(groups, delivery, config.grace, clock);
+  return { directory, leases, pollers, delivery, clientMasters };
 }
 
-function wireFollowers(deps: TrackerDeps, { store, log }: TrackerPorts): Followers {
-  return new Followers({
+function wireRunPath(deps: Foundation & Peers, { config, incarnation }: TrackerPorts, wired: Wired): RunPath {
+  const { store, groups, pipeline, directory, leases, clock, log } = deps;
+  const guarded = new GuardedRuns((task) => wired().scheduler.runEnded(task));
+  const counter = new RunCounter(deps, incarnation);
+  const releases = new Releases(deps);
+  const follow = new FollowCommits(groups, commitListener({ ...deps, guarded, counter }, wired));
+  const runParts = new RunParts(groups, () => wired().scheduler.ending, follow, store, clock, config.maxParts);
+  const signals: TaskSignalDeps = {
     store,
-    schedules: () => deps.schedules,
-    repairLocks: deps.repairLocks,
-    clock: deps.clock,
-    log,
-    onMissing: (node_group, subject, { id, taskId }) =>
-      deps.problems.followerMissed({ node_group, subject, instance_id: id, leader: taskId }),
+    groups,
+    see: ({ id, nodeGroup }, seen) => wired().signalRelay.send({ id, nodeGroup, seen }),
+    cancel: ({ id, nodeGroup }) => wired().signalRelay.send({ id, nodeGroup, cancel: true }),
+  };
+  const dispatcher = new Dispatcher({
+    ...deps,
+    follow,
+    runParts,
+    onSlotsLeft: (group) => wired().admission.held.slotsFreed(group),
+    holdOnKey: (nodeGroup, key) => wired().cancelledRuns.holdOn(nodeGroup, key),
+    stateForTask: (execution, job, own) => stateForTask(signals, execution, job, own),
   });
+  const dueTimer = new DueTimer(groups, pipeline, follow, clock, (group) =>
+    roomForKey(group, directory.ofGroup(group.name).all),
+  );
+  const oldestReady = new OldestReady(groups, store);
+  const repairLocks = new RepairLocks();
+  const logs = new LogIntake(store, clock, log, groups.executions);
+  const followers = new Followers({
+    ...deps,
+    repairLocks,
+    schedules: () => wired().schedules,
+    onMissing: (node_group, subject, { id, taskId }) =>
+      wired().problems.followerMissed({ node_group, subject, instance_id: id, leader: taskId }),
+  });
+  const path = { guarded, counter, releases, follow, runParts, dispatcher, dueTimer, oldestReady, repairLocks, logs };
+  const settlement = new AttemptSettlement({ ...deps, ...path, followers });
+  const lost = new LostAttempts(groups, settlement, directory, leases, clock, log);
+  return { ...path, lost, results: new ResultIntake(groups, pipeline, settlement, directory, lost, log) };
 }
 
-/** Creates the components that handle the requests of clients and users. */
-function wireRequests(deps: TrackerDeps, { config, registry, newId, log }: TrackerPorts): void {
-  deps.submitStreams = new SubmitStreams();
-  wireWatches(deps, log);
-  const { clock, groups, pipeline, ownership, follow, dispatcher, directory } = deps;
+function wireWatches(deps: UpToRunPath): Watches {
+  const { view, clock, log } = deps;
+  const runEnds = new RunEnds(deps);
+  const resultWatches = new ResultWatches(deps);
+  const runs = runSource({ ...deps, runEnds });
+  const watchGroup: WatchGroup = (group, watcher) =>
+    resultWatches.watch(group, watcher, view.ownersBeside(deps.member()?.nodeId ?? ''));
+  return {
+    runEnds,
+    resultWatches,
+    endStreams: new EndStreams(runs, clock, log),
+    resultStreams: new ResultStreams(runs, watchGroup, clock, log),
+  };
+}
+
+function wireIntake(earlier: UpToRunPath, { config, newId }: TrackerPorts, wired: Wired): Intake {
+  const { store, groups, ownership, pipeline, follow, runParts, clock, log } = earlier;
   const checkId: IdCheck = (id, now, mayBeAhead = false) =>
     checkIdTime(id, now, config.retention + clock.doubtedMs, mayBeAhead || clock.test !== undefined);
-  deps.disk = new DiskGuard(config.diskReserve, log);
-  deps.backlog = new Backlog(config.backlogLimit);
-  deps.searches = new Searches(clock);
-  deps.catalog = new Catalog(deps.store.catalog, clock);
-  deps.coordinators = new SharedCoordinators(deps);
-  deps.calendars = new Calendars({ ...deps, log });
+  const disk = new DiskGuard(config.diskReserve, log);
+  const backlog = new Backlog(config.backlogLimit);
+  const catalog = new Catalog(store.catalog, clock);
+  const calendars = new Calendars({ ...earlier, catalog });
+  const deps = { ...earlier, disk, backlog, catalog, calendars, checkId, newId };
   const onChanged: SchedulerDeps['onChanged'] = (row) => {
-    deps.workerStarts.scheduleChanged(row);
+    wired().workerStarts.scheduleChanged(row);
     for (const subject of row.policy.followers ?? [])
-      deps.problems.followerMissed({ node_group: row.nodeGroup, subject, instance_id: '', leader: row.taskId });
+      wired().problems.followerMissed({ node_group: row.nodeGroup, subject, instance_id: '', leader: row.taskId });
   };
-  deps.scheduler = new Scheduler({ ...deps, newId, log, onChanged });
-  const enrollment = new Enrollment(pipeline, deps.scheduler, clock);
-  deps.admission = new Admission({ ...deps, enrollment, checkId, newId, minStartRate: config.minStartRate });
-  deps.requestIds = new RequestIds(deps);
-  dispatcher.onSlotsLeft((group) => deps.admission.held.slotsFreed(group));
-  const releaseHeld = (nodeGroup: string): void => deps.admission.held.releaseGroup(groups.groups.get(nodeGroup));
-  deps.cancellation = new Cancellation(ownership, pipeline, follow, deps.scheduler, deps.runParts, clock, releaseHeld);
-  deps.schedules = new ScheduleControl({ ...deps, checkId, newId });
-  deps.pastRetries = new PastRetries(deps.store);
-  deps.workerStarts = new WorkerStarts({ ...deps, retentionMs: config.retention, log });
-  deps.shardLoads = new ShardLoads(deps);
-  deps.limits = new LimitSetting(deps);
-  deps.catalogRequests = new CatalogRequests(deps);
-  deps.definitions = new Definitions({ ...deps, newId });
-  deps.failureHandlers = new FailureHandlers({ ...deps, log });
-  deps.signalRelay = new SignalRelay(deps, log);
-  const cancel: CancelledRunDeps['cancel'] = ({ id, nodeGroup }) =>
-    deps.signalRelay.send({ id, nodeGroup, cancel: true });
-  deps.cancelledRuns = new CancelledRuns({ ...deps, cancel, log });
-  dispatcher.holdKeysWith((nodeGroup, key) => deps.cancelledRuns.holdOn(nodeGroup, key));
-  const signalDeps: TaskSignalDeps = {
-    store: deps.store,
-    groups,
-    see: ({ id, nodeGroup }, seen) => deps.signalRelay.send({ id, nodeGroup, seen }),
-    cancel,
+  const scheduler = new Scheduler({ ...deps, onChanged });
+  const enrollment = new Enrollment(pipeline, scheduler, clock);
+  const admission = new Admission({ ...deps, enrollment, minStartRate: config.minStartRate });
+  const releaseHeld = (nodeGroup: string): void => admission.held.releaseGroup(groups.groups.get(nodeGroup));
+  const cancellation = new Cancellation(ownership, pipeline, follow, scheduler, runParts, clock, releaseHeld);
+  return {
+    submitStreams: new SubmitStreams(),
+    disk,
+    backlog,
+    catalog,
+    calendars,
+    scheduler,
+    admission,
+    cancellation,
+    requestIds: new RequestIds({ ...deps, admission }),
+    schedules: new ScheduleControl({ ...deps, scheduler }),
   };
-  dispatcher.readSignalsWith((execution, job, own) => stateForTask(signalDeps, execution, job, own));
-  deps.audit = new AuditTrail({ ...deps, log });
-  deps.revoked = new RevokedTokens({ ...deps, log });
-  deps.users = wireUsers({ ...deps, log });
-  deps.drained = new DrainedNodes(registry, clock, log);
-  deps.drain = new NodeDrain(deps.drained, {
-    trackers: () => deps.view.assignment?.trackers ?? [],
-    workers: () => Array.from(directory.all(), (worker) => worker.identity.nodeId),
-  });
 }
 
-/** Creates the components for retention and self-repair. */
-function wireUpkeep(deps: TrackerDeps, { config, registry, log }: TrackerPorts): void {
-  const keeps = { retentionMs: config.retention, maxBytes: config.retentionSize };
-  deps.forecast = new DiskForecast({ ...deps, ...keeps, reserveBytes: config.diskReserve });
-  deps.openServers = new OpenServers(registry);
-  deps.lastRuns = new LastRuns({ ...deps, ...keeps });
-  deps.chores = new StoreChores({
+function wireRequests(deps: UpToIntake, { config, newId }: TrackerPorts): Requests {
+  const { store, registry, view, directory, clock, log } = deps;
+  const signalRelay = new SignalRelay(deps, log);
+  const catalogRequests = new CatalogRequests(deps);
+  const revoked = new RevokedTokens(deps);
+  const drained = new DrainedNodes(registry, clock, log);
+  return {
+    coordinators: new SharedCoordinators(deps),
+    pastRetries: new PastRetries(store),
+    workerStarts: new WorkerStarts({ ...deps, retentionMs: config.retention }),
+    shardLoads: new ShardLoads(deps),
+    limits: new LimitSetting(deps),
+    catalogRequests,
+    definitions: new Definitions({ ...deps, newId }),
+    failureHandlers: new FailureHandlers(deps),
+    signalRelay,
+    cancelledRuns: new CancelledRuns({
+      ...deps,
+      cancel: ({ id, nodeGroup }) => signalRelay.send({ id, nodeGroup, cancel: true }),
+    }),
+    audit: new AuditTrail({ ...deps, catalogRequests }),
+    revoked,
+    users: wireUsers({ ...deps, revoked }),
+    drained,
+    drain: new NodeDrain(drained, {
+      trackers: () => view.assignment?.trackers ?? [],
+      workers: () => Array.from(directory.all(), (worker) => worker.identity.nodeId),
+    }),
+  };
+}
+
+function wireUpkeep(deps: UpToIntake & Requests, { config }: TrackerPorts): Upkeep {
+  const { store, registry, groups, delivery, repairs, clock, log } = deps;
+  const retention = { retentionMs: config.retention, maxBytes: config.retentionSize };
+  const lastRuns = new LastRuns({ ...deps, ...retention });
+  const unclaimed = new UnclaimedFeedback(store, delivery, clock, log);
+  return {
+    forecast: new DiskForecast({ ...deps, ...retention, reserveBytes: config.diskReserve }),
+    openServers: new OpenServers(registry),
+    lastRuns,
+    chores: new StoreChores({
+      ...deps,
+      ...retention,
+      lastRuns,
+      auditMs: config.auditRetention,
+      isMine: () => groups.hasChores,
+    }),
+    unclaimed,
+    repair: new SelfRepair({ ...deps, unclaimed }, repairs),
+  };
+}
+
+function wireMonitoring(earlier: UpToIntake & Requests & Upkeep, ports: TrackerPorts, life: TrackerLife): Monitoring {
+  const { config, incarnation, newId, sendNotice, consoleUrl = () => '' } = ports;
+  const { catalog, view, failureHandlers, signalRelay, clock } = earlier;
+  const gateways = new GatewayList(clock);
+  const findRegistryFaults = (): Map<string, string> => registryFaults(catalog, view, clock.now());
+  const deps = { ...earlier, gateways, registryFaults: findRegistryFaults };
+  const problems = new ProblemWatch({
     ...deps,
-    ...keeps,
-    auditMs: config.auditRetention,
-    log,
-    isMine: () => deps.groups.hasChores,
+    stallMs: config.stallAfter,
+    graceMs: config.grace,
+    onRound: () => {
+      alerts.round();
+      void failureHandlers.pass();
+      void signalRelay.pass();
+    },
   });
-  deps.unclaimed = new UnclaimedFeedback(deps.store, deps.delivery, deps.clock, log);
-  deps.repair = new SelfRepair({ ...deps, log }, deps.repairs);
-}
-
-/** Creates the components that find problems and send notices. */
-function wireAlerts(deps: TrackerDeps, ports: TrackerPorts, life: TrackerLife): void {
-  const { config, incarnation, newId, log, sendNotice, consoleUrl = () => '' } = ports;
-  deps.gateways = new GatewayList(deps.clock);
-  deps.registryFaults = () => registryFaults(deps.catalog, deps.view, deps.clock.now());
-  deps.problems = new ProblemWatch({ ...deps, stallMs: config.stallAfter, graceMs: config.grace, log });
   const isLive = (each: string): boolean => life.isLive(each);
-  deps.alerts = new Alerts({ ...deps, incarnation, isLive, newId, sendNotice, consoleUrl, log });
-  deps.problems.onRound(() => {
-    deps.alerts.round();
-    void deps.failureHandlers.pass();
-    void deps.signalRelay.pass();
+  const alerts: Alerts = new Alerts({ ...deps, problems, incarnation, isLive, newId, sendNotice, consoleUrl });
+  const metrics = new TrackerMetrics({
+    ...deps,
+    problems: () => problems.overview().problems.filter(isListed),
+    notifications: () => alerts.sender.countsOf(catalog.entries('channel').keys()),
   });
-}
-
-function wireWatches(deps: TrackerDeps, log: TrackerPorts['log']): void {
-  deps.runEnds = new RunEnds(deps);
-  deps.resultWatches = new ResultWatches(deps);
-  const watchGroup: WatchGroup = (group, watcher) =>
-    deps.resultWatches.watch(group, watcher, deps.view.ownersBeside(deps.member()?.nodeId ?? ''));
-  deps.endStreams = new EndStreams(runSource(deps), deps.clock, log);
-  deps.resultStreams = new ResultStreams(runSource(deps), watchGroup, deps.clock, log);
+  return { gateways, registryFaults: findRegistryFaults, problems, alerts, metrics };
 }

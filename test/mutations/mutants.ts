@@ -171,7 +171,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     guard: 'an attempt is sent again by one send at a time',
-    file: `${tracker}/dispatch/dispatcher.ts`,
+    file: `${tracker}/dispatch/task-sender.ts`,
     from: ' || execution.resending',
     to: '',
     proof: unit('services/job-tracker/dispatch/dispatcher.test.ts', 'sends an attempt once'),

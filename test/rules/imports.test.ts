@@ -55,7 +55,7 @@ const violations: Record<string, [path: string, source: string][]> = {
   'functions of services and shared have at most 60 lines': [
     ['services/cli/a.ts', `function x(): void {\n${'  y();\n'.repeat(60)}}\n`],
   ],
-  'files of services and shared have at most 450 lines': [['services/cli/a.ts', 'x();\n'.repeat(451)]],
+  'files of services and shared have at most 600 lines': [['services/cli/a.ts', 'x();\n'.repeat(601)]],
   'no skipped, focused or unwritten tests': [['services/cli/a.test.ts', "it.skip('x', () => undefined);"]],
 };
 

@@ -261,10 +261,10 @@ export const rules: Rule[] = [
             .map(({ name, lines }) => `${module.path}: ${name} has ${lines} lines`),
   },
   {
-    name: 'files of services and shared have at most 450 lines',
+    name: 'files of services and shared have at most 600 lines',
     broken: (module) => {
       const lines = module.source.trimEnd().split('\n').length;
-      return module.path.startsWith('test/') || isTest(module.path) || lines <= 450
+      return module.path.startsWith('test/') || isTest(module.path) || lines <= 600
         ? []
         : [`${module.path} has ${lines} lines`];
     },

@@ -89,7 +89,7 @@ describe('Admission', () => {
     const outcomes = [
       ...(await admission.submit([job], false)),
       ...(await admission.submit([job], true)),
-      await admission.retry(job, newId(clock.now()), clock.now()),
+      await admission.rerun(job, newId(clock.now()), clock.now()),
     ].map(({ outcome, message = '' }) => `${outcome} ${message}`);
     expect(outcomes).toEqual([
       expect.stringMatching(/REJECTED trigger_time is 1700000000; that is in seconds/),

@@ -7,6 +7,9 @@ import type { EnrollOutcome } from '../store/schedule-store.js';
 import type { AdmitOutcome } from '../store/transitions.js';
 import { forgottenId } from './check-id.js';
 
+/** Sends the answer for one job of a batch. It is called exactly once. */
+export type Reply = (result: SubmitResult) => void;
+
 /** Makes the answer for a job that was not accepted. */
 export function refusal(id: string, error: LtsError): SubmitResult {
   const shown = error.reason === 'INTERNAL' ? 'internal error; see the log of the tracker' : error.message;

@@ -10,21 +10,22 @@ import type { ClusterView } from '../lead/cluster-view.js';
 import type { Ownership } from '../lead/ownership.js';
 import { keepsPartsSince } from '../lead/require-updated.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
-import type { GroupQueue, OwnedGroups } from '../queue/owned-groups.js';
+import type { OwnedGroups } from '../queue/owned-groups.js';
 import type { InstanceRow } from '../store/status-store.js';
 import type { Admit } from '../store/transitions.js';
-import { refusal, withWarnings } from './answers.js';
+import type { AdmitWriter } from './admit-writer.js';
+import { refusal, type Reply, withWarnings } from './answers.js';
 import { answerByName, inheritOrigin } from './batches/batch-parts.js';
 import type { IdCheck } from './check-id.js';
 import { earlySignal } from './early-signals.js';
 import { PaddedParts } from './padded-parts.js';
-import type { Findings, KnownResults, KnownResultStore } from './rerun/known-result.js';
+import { PolledParts } from './polled-parts.js';
+import { type KnownResults, type KnownResultStore, noFindings } from './rerun/known-result.js';
 import { takeOver } from './rerun/take-over.js';
+import { type CheckedSubmission, readSubmission, type SubmissionChecks } from './submission.js';
 import { type Adder, toPart, toPartOf } from './to-part.js';
 
-type Settle = (result: SubmitResult) => void;
-
-interface PartDeps {
+export interface PartAdmissionDeps {
   groups: OwnedGroups;
   pipeline: CommitPipeline;
   ownership: Ownership;
@@ -35,124 +36,146 @@ interface PartDeps {
   runParts: Pick<RunParts, 'added' | 'notStored' | 'hasRoom' | 'refusal'>;
 }
 
-/** The steps that parts share with other jobs. `Admission` has them. */
-interface JobSteps {
-  knownResults: KnownResults;
-  isOpen: (group: GroupQueue) => boolean;
-  store: (group: GroupQueue, part: Admit, settle: Settle) => void;
-  /** Stores a part that is only sent again, and refuses a new one. */
-  storeIfKnown: (group: GroupQueue, part: Admit, refusalOf: () => LtsError, settle: Settle) => void;
-}
-
-/** The values of a part that do not follow from its job. */
-interface PartSource {
+/** A part, with the values that do not follow from its job. */
+interface NewPart {
+  job: Job__Output;
+  bytes: Buffer;
   /** The run to which an operator adds it. Default: the attempt that its `parent` names. */
   adder?: Adder;
   /** Its id, if `PaddedParts` has chosen one. */
   id?: string | undefined;
 }
 
-/** Admits parts: gives each its id and what it takes over from earlier runs or signals, and counts it for its run. */
+/**
+ * Admits parts. A part passes up to three reads of the store, each only if it needs it:
+ * 1. A part from a worker that polls inherits some fields of its run (`polled-parts.ts`).
+ * 2. A name such as 0012 may have an id from an earlier release (`padded-parts.ts`).
+ * 3. A part of a rerun may keep an earlier result, and a wait may find that its signal has come already.
+ */
 export class PartAdmission {
-  readonly #deps: PartDeps;
-  readonly #jobs: JobSteps;
+  readonly #deps: PartAdmissionDeps;
+  readonly #checks: SubmissionChecks;
+  readonly #writer: AdmitWriter;
+  readonly #knownResults: KnownResults;
+  readonly #polledParts: PolledParts;
   readonly #paddedParts: PaddedParts;
   /** Admissions of parts that wait for a signal, from their search for an early one to their reply. */
   readonly #admittingWaits = new Set<Promise<void>>();
 
-  constructor(deps: PartDeps, jobs: JobSteps) {
+  constructor(deps: PartAdmissionDeps, checks: SubmissionChecks, writer: AdmitWriter, knownResults: KnownResults) {
     this.#deps = deps;
-    this.#jobs = jobs;
+    this.#checks = checks;
+    this.#writer = writer;
+    this.#knownResults = knownResults;
+    this.#polledParts = new PolledParts(deps.groups, deps.store);
     this.#paddedParts = new PaddedParts(deps);
   }
 
-  /** Admits a part that an attempt adds, after a read of the store if its name is padded. */
-  admit(job: Job__Output, bytes: Buffer, partition: number, now: number, settle: Settle): void {
-    const admit = (partition: number, now: number, id?: string): void => {
-      if (job.parent) inheritOrigin(job.parent, this.#deps.groups.executions.get(job.parent.instance_id));
-      if (job.wait?.signal) return this.#admitWait(job, bytes, settle, { id });
-      if (job.parent?.repeats || job.repeats) return void this.#admitKnownPart(job, bytes, settle, { id });
-      const part = toPart(job, bytes, partition, now, this.#deps.groups);
-      part.id = id ?? part.id;
-      this.#admitPart(part, now, settle);
-    };
-    const chosenId = this.#paddedParts.idOf(job);
-    if (chosenId === undefined) return admit(partition, now);
-    chosenId
-      .then((id) => admit(this.#deps.ownership.require(job.node_group), this.#deps.clock.now(), id))
-      .catch((error: unknown) => settle(refusal('', toLtsError(error))));
+  /** Admits a part that an attempt adds. */
+  admit(submission: CheckedSubmission, reply: Reply): void {
+    const completed = this.#polledParts.complete(submission.job, submission.bytes);
+    if (completed === undefined) return this.#chooseId(submission, reply);
+    completed
+      .then((bytes) => this.#chooseId(this.#checks.check(readSubmission(bytes, submission.fromFailStore)), reply))
+      .catch((error: unknown) => reply(refusal(submission.id, toLtsError(error))));
   }
 
-  /** Parts do not count against the backlog: their run would wait for itself. */
-  #admitPart(part: Admit, now: number, reply: Settle): void {
-    const byName = (answer: SubmitResult): void =>
-      void answerByName(
-        this.#deps.store,
-        this.#deps.groups.executions.get(part.policy.parent ?? ''),
-        part,
-        answer,
-      ).then(reply, (error: unknown) => reply(refusal(part.id, toLtsError(error))));
-    const settle = batchOf(part.policy) ? byName : reply;
-    // The id of a part is as old as its run, which keeps its parts. Only older trackers delete them earlier.
-    if (this.#deps.view.older.some(({ version }) => isOlder(version, keepsPartsSince)))
-      this.#deps.checkId(part.id, now);
-    const hasRoom = this.#deps.runParts.hasRoom(part);
-    this.#deps.runParts.added(part);
-    const group = this.#deps.groups.group(part.nodeGroup, part.partition);
-    if (hasRoom) return this.#jobs.store(group, part, settle);
-    const refusalOf = (): LtsError => {
-      this.#deps.runParts.notStored(part);
-      return this.#deps.runParts.refusal(part);
-    };
-    this.#jobs.storeIfKnown(group, part, refusalOf, settle);
-  }
-
-  /** Admits a part that an operator adds to a run between two workers. The caller checks afterwards that the run lives. */
+  /** See `Admission.addPartTo`. */
   addTo(run: InstanceRow, bytes: Buffer): Promise<SubmitResult> {
     const { root_run: root } = readJob(run.job ?? Buffer.alloc(0), true);
-    const [job, scheduledAt] = [readJob(bytes, true), root?.scheduled_time ?? (run.scheduledAt || run.createdAt)];
+    const job = readJob(bytes, true);
+    const scheduledAt = root?.scheduled_time ?? (run.scheduledAt || run.createdAt);
     const adder: Adder = { ...run, scheduledAt, policy: { limitKey: run.limitKey } };
-    return new Promise((resolve) => this.#admitWait(job, bytes, resolve, { adder }));
+    return new Promise((resolve) => this.#admitWait({ job, bytes, adder }, resolve));
   }
 
-  /** Resolves when the parts that may have missed a signal which is stored now are stored too, or refused. */
+  /** See `Admission.waitsAdmitted`. */
   async waitsAdmitted(): Promise<void> {
     await Promise.all(this.#admittingWaits);
   }
 
-  #admitWait(job: Job__Output, bytes: Buffer, settle: Settle, source: PartSource): void {
-    const admitting = new Promise<SubmitResult>(
-      (resolve) => void this.#admitKnownPart(job, bytes, resolve, source),
-    ).then((result) => {
+  #chooseId({ job, bytes, partition, now }: CheckedSubmission, reply: Reply): void {
+    const { ownership, clock } = this.#deps;
+    const chosenId = this.#paddedParts.idOf(job);
+    if (chosenId === undefined) return this.#admitWithId({ job, bytes }, partition, now, reply);
+    chosenId
+      .then((id) => this.#admitWithId({ job, bytes, id }, ownership.require(job.node_group), clock.now(), reply))
+      .catch((error: unknown) => reply(refusal('', toLtsError(error))));
+  }
+
+  #admitWithId(part: NewPart, partition: number, now: number, reply: Reply): void {
+    const { groups } = this.#deps;
+    const { job, bytes, id } = part;
+    if (job.parent) inheritOrigin(job.parent, groups.executions.get(job.parent.instance_id));
+    if (job.wait?.signal) return this.#admitWait(part, reply);
+    if (isOfRerun(job)) return void this.#admitAfterSearch(part, reply);
+    const admit = toPart(job, bytes, partition, now, groups);
+    admit.id = id ?? admit.id;
+    this.#write(admit, now, reply);
+  }
+
+  #admitWait(part: NewPart, reply: Reply): void {
+    const answered = new Promise<SubmitResult>((resolve) => void this.#admitAfterSearch(part, resolve));
+    const admitting = answered.then((result) => {
       this.#admittingWaits.delete(admitting);
-      settle(result);
+      reply(result);
     });
     this.#admittingWaits.add(admitting);
   }
 
   /** Admits a part with its result or state from an earlier run, or with its early signal. */
-  async #admitKnownPart(job: Job__Output, bytes: Buffer, settle: Settle, { adder, id }: PartSource): Promise<void> {
+  async #admitAfterSearch({ job, bytes, adder, id }: NewPart, reply: Reply): Promise<void> {
+    const { groups, ownership, store, clock } = this.#deps;
     try {
-      const group = this.#deps.groups.groups.get(job.node_group);
-      const findings: Findings = { warnings: [] };
-      const earlier = job.parent?.repeats || job.repeats ? await this.#jobs.knownResults.of(job, findings) : undefined;
-      const result = typeof earlier === 'string' ? earlier : await earlySignal(this.#deps.store, job);
-      if (group !== undefined && !this.#jobs.isOpen(group)) throw this.#deps.ownership.notOwner(group.name);
+      const group = groups.groups.get(job.node_group);
+      const findings = isOfRerun(job) ? await this.#knownResults.of(job) : noFindings;
+      const { known, earlierWait, warnings } = findings;
+      const result = known.kind === 'result' ? known.result : await earlySignal(store, job);
       // The group may have moved meanwhile, and the attempt may be over.
-      const now = this.#deps.clock.now();
-      const partition = this.#deps.ownership.require(job.node_group);
-      const part = adder
+      if (group !== undefined && !this.#writer.isOpen(group)) throw ownership.notOwner(group.name);
+      const now = clock.now();
+      const partition = ownership.require(job.node_group);
+      const admit = adder
         ? toPartOf(adder, job, bytes, partition, now, result)
-        : toPart(job, bytes, partition, now, this.#deps.groups, result);
-      part.id = id ?? part.id;
-      takeOver(part, earlier, findings);
-      const execution = findings.earlierWait
-        ? this.#deps.groups.executions.get(job.parent?.instance_id ?? '')
-        : undefined;
-      if (execution) execution.reachedWait = Math.max(execution.reachedWait ?? 0, findings.earlierWait ?? 0);
-      this.#admitPart(part, now, withWarnings(findings.warnings, settle));
+        : toPart(job, bytes, partition, now, groups, result);
+      admit.id = id ?? admit.id;
+      takeOver(admit, findings);
+      const attempt = groups.executions.get(job.parent?.instance_id ?? '');
+      if (attempt && earlierWait > 0) attempt.reachedWait = Math.max(attempt.reachedWait ?? 0, earlierWait);
+      this.#write(admit, now, withWarnings(warnings, reply));
     } catch (error) {
-      settle(refusal('', toLtsError(error)));
+      reply(refusal('', toLtsError(error)));
     }
   }
+
+  /** Parts count against the limit of their run, and not against the backlog: their run would wait for itself. */
+  #write(admit: Admit, now: number, reply: Reply): void {
+    const { groups, runParts, view, checkId } = this.#deps;
+    const answer = batchOf(admit.policy) ? this.#batchReply(admit, reply) : reply;
+    // The id of a part is as old as its run, which keeps its parts. Only older trackers delete them earlier.
+    if (view.older.some(({ version }) => isOlder(version, keepsPartsSince))) checkId(admit.id, now);
+    const hasRoom = runParts.hasRoom(admit);
+    runParts.added(admit);
+    const group = groups.group(admit.nodeGroup, admit.partition);
+    if (hasRoom) return this.#writer.write(group, admit, answer);
+    const refusalOf = (): LtsError => {
+      runParts.notStored(admit);
+      return runParts.refusal(admit);
+    };
+    void this.#writer.refuseUnlessStored(group, admit, refusalOf, answer);
+  }
+
+  /** Returns the reply for a part of a batch, which is identified by its name alone. */
+  #batchReply(admit: Admit, reply: Reply): Reply {
+    const { groups, store } = this.#deps;
+    return (result) => {
+      const attempt = groups.executions.get(admit.policy.parent ?? '');
+      const refuse = (error: unknown): void => reply(refusal(admit.id, toLtsError(error)));
+      answerByName(store, attempt, admit, result).then(reply, refuse);
+    };
+  }
+}
+
+function isOfRerun(job: Job__Output): boolean {
+  return Boolean(job.parent?.repeats || job.repeats);
 }

@@ -16,8 +16,8 @@ export class SignalRelay {
   readonly #log: Logger;
   #isPassing = false;
 
-  constructor(deps: SignalRelayDeps, log: Logger) {
-    this.#deps = deps;
+  constructor(deps: Omit<SignalRelayDeps, 'signalRelay'>, log: Logger) {
+    this.#deps = { ...deps, signalRelay: this };
     this.#log = log;
   }
 

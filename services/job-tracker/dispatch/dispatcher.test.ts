@@ -33,6 +33,12 @@ const row = (seq: number): ReadyRow => ({
 });
 
 const noParts = { check: () => undefined, hasParts: () => false, findParts: () => undefined };
+const plainJobs = {
+  runParts: noParts,
+  stateForTask: () => undefined,
+  holdOnKey: () => undefined,
+  onSlotsLeft: () => undefined,
+};
 const job = { type: 'default', policy };
 
 /** A dispatcher with one worker that always has free slots, on a store that accepts everything. */
@@ -98,7 +104,15 @@ class Fixture {
       dispatch: (group) => this.dispatcher.dispatch(group),
       sendTask: (...all) => this.dispatcher.sendTask(...all),
     });
-    this.dispatcher = new Dispatcher(this.groups, directory, pipeline, this.follow, store, this.clock, noParts);
+    this.dispatcher = new Dispatcher({
+      ...plainJobs,
+      groups: this.groups,
+      directory,
+      pipeline,
+      follow: this.follow,
+      store,
+      clock: this.clock,
+    });
     this.groups.adopt(
       { partition: 0, epoch: 1 },
       {
@@ -308,15 +322,15 @@ describe('Dispatcher of workers that run some types only', () => {
     };
     workers.add(worker([], 0));
     workers.add(worker(['mail'], 1));
-    const dispatcher = new Dispatcher(
+    const dispatcher = new Dispatcher({
+      ...plainJobs,
       groups,
-      { ofGroup: () => workers, touched: nothing, notSent: nothing } as unknown as WorkerDirectory,
+      directory: { ofGroup: () => workers, touched: nothing, notSent: nothing } as unknown as WorkerDirectory,
       pipeline,
-      followCommits(groups),
+      follow: followCommits(groups),
       store,
       clock,
-      noParts,
-    );
+    });
     dispatcher.dispatch(group);
     for (let i = 0; i < 50 && started.length === 0; i++) {
       await settle();
@@ -472,7 +486,16 @@ describe('Dispatcher that sends again', () => {
     } as unknown as WorkerDirectory;
     const searches: ((isKnown: boolean) => void)[] = [];
     const parts = { ...noParts, findParts: () => new Promise<boolean>((resolve) => searches.push(resolve)) };
-    const dispatcher = new Dispatcher(groups, directory, pipeline, followCommits(groups), store, clock, parts);
+    const dispatcher = new Dispatcher({
+      ...plainJobs,
+      groups,
+      directory,
+      pipeline,
+      follow: followCommits(groups),
+      store,
+      clock,
+      runParts: parts,
+    });
     groups.adopt(
       { partition: 0, epoch: 1 },
       {

@@ -1,35 +1,31 @@
-import { withoutMarks } from '../../../shared/workflow/replay-mark.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import { riskOf, type RunAtRisk } from '../queue/loss-risk.js';
 import { busyOf, type Execution, type GroupQueue, type OwnedGroups } from '../queue/owned-groups.js';
-import { keptEndingsTag } from '../store/only-waits.js';
 import { type Demanding, readDemand } from '../store/placement-rule.js';
 import type { ReadyRow, RunPolicy } from '../store/queue-rows.js';
 import type { RunState } from '../store/run-state-store.js';
-import type { WithStatus } from '../store/status-store.js';
 import { shiftClaiming } from './claiming-rows.js';
 import type { GroupWorkers } from './group-workers.js';
-import { keptEndingFor } from './kept-ending.js';
-import { isTooLate, type LateRunDeps, LateRuns } from './late-runs.js';
+import { type LateRunDeps, LateRuns } from './late-runs.js';
 import { hasPlacement, ReadyReads, type ReadyStore } from './ready-reads.js';
 import { Reservation } from './reservation.js';
-import type { Worker } from './worker.js';
+import { TaskSender, type TaskSenderDeps } from './task-sender.js';
 import type { WorkerDirectory } from './worker-directory.js';
-import type { WorkerSession } from './worker-session.js';
-import { withValidText } from '../../../shared/job/names/valid-text.js';
 
-/** The checks of parts and their runs before a start. `complete/run-parts.ts` implements them. */
-interface PartChecks {
-  check(place: Pick<Execution, 'partition' | 'nodeGroup'>, policy: RunPolicy): Promise<void> | undefined;
-  hasParts(runId: string): boolean;
-  findParts(execution: Execution): Promise<boolean> | undefined;
+export interface DispatcherDeps extends TaskSenderDeps {
+  follow: FollowCommits;
+  store: TaskSenderDeps['store'] & ReadyStore & LateRunDeps['store'];
+  runParts: TaskSenderDeps['runParts'] & {
+    /** Returns a promise if the run of a part must be read before the part may start. */
+    check(place: Pick<Execution, 'partition' | 'nodeGroup'>, policy: RunPolicy): Promise<void> | undefined;
+  };
+  /** Gets the slots that the ready runs of a group have left, for its held admits. */
+  onSlotsLeft: (group: GroupQueue) => void;
+  /** Returns a promise while a cancelled run still holds a key that the store has freed. */
+  holdOnKey: (nodeGroup: string, key: string) => Promise<unknown> | undefined;
 }
-
-/** See `stateForTask` of task-signals.ts. */
-type KeyHolds = (nodeGroup: string, key: string) => Promise<unknown> | undefined;
-type StateForTask = (execution: Execution, job: Buffer, own?: RunState) => Promise<RunState | undefined> | undefined;
 
 /** Pause of a group after the store refused a start. */
 const restMs = 500;
@@ -54,52 +50,30 @@ export class Dispatcher {
   readonly #pipeline: CommitPipeline;
   readonly #follow: FollowCommits;
   readonly #reads: ReadyReads;
-  readonly #store: WithStatus<'listAttempts'>;
+  readonly #sender: TaskSender;
   readonly #clock: Clock;
-  readonly #runParts: PartChecks;
+  readonly #runParts: DispatcherDeps['runParts'];
+  readonly #onSlotsLeft: DispatcherDeps['onSlotsLeft'];
+  readonly #holdOnKey: DispatcherDeps['holdOnKey'];
   readonly #resting = new Set<string>();
   /** Large groups whose slots have changed in this turn of the event loop. */
   readonly #changed = new Set<GroupQueue>();
   /** Groups with a timer for their rows aside. */
   readonly #retrying = new Set<GroupQueue>();
-  #onSlotsLeft: (group: GroupQueue) => void = () => undefined;
-  #stateForTask: StateForTask = () => undefined;
   #stopped = false;
-  #holdOn: KeyHolds = () => undefined;
 
-  constructor(
-    groups: OwnedGroups,
-    workers: WorkerDirectory,
-    pipeline: CommitPipeline,
-    follow: FollowCommits,
-    store: ReadyStore & LateRunDeps['store'] & WithStatus<'listAttempts'>,
-    clock: Clock,
-    runParts: PartChecks,
-  ) {
-    this.#groups = groups;
-    this.#workers = workers;
-    this.#pipeline = pipeline;
-    this.#follow = follow;
-    this.#reads = new ReadyReads(groups, store, clock, (group) => this.dispatch(group));
-    this.#store = store;
-    this.#clock = clock;
-    this.#runParts = runParts;
-    this.lateRuns = new LateRuns({ pipeline, follow, store, clock });
-  }
-
-  /** Sets the listener that gets the slots which the ready rows of a group with held admits have left. */
-  onSlotsLeft(listener: (group: GroupQueue) => void): void {
-    this.#onSlotsLeft = listener;
-  }
-
-  /** Sets the source of the signals of tasks. */
-  readSignalsWith(stateForTask: StateForTask): void {
-    this.#stateForTask = stateForTask;
-  }
-
-  /** Sets the source of the holds on keys that the store has freed too early. */
-  holdKeysWith(holdOn: KeyHolds): void {
-    this.#holdOn = holdOn;
+  constructor(deps: DispatcherDeps) {
+    this.#groups = deps.groups;
+    this.#workers = deps.directory;
+    this.#pipeline = deps.pipeline;
+    this.#follow = deps.follow;
+    this.#clock = deps.clock;
+    this.#runParts = deps.runParts;
+    this.#onSlotsLeft = deps.onSlotsLeft;
+    this.#holdOnKey = deps.holdOnKey;
+    this.#reads = new ReadyReads(deps.groups, deps.store, deps.clock, (group) => this.dispatch(group));
+    this.#sender = new TaskSender(deps);
+    this.lateRuns = new LateRuns(deps);
   }
 
   /** Prevents all further starts. */
@@ -130,7 +104,7 @@ export class Dispatcher {
     if (this.#groups.groups.get(group.name) !== group) return;
     const workers = this.#workers.ofGroup(group.name);
     for (const worker of workers.resending) {
-      this.#resend(worker);
+      this.#sender.sendAgain(worker);
       if (worker.resend.length === 0) workers.resending.delete(worker);
     }
     const refused = new Set<string>();
@@ -166,7 +140,7 @@ export class Dispatcher {
 
   /** Whether the key of the row is on hold. The row comes back afterwards. */
   #waitsForKey(group: GroupQueue, row: ReadyRow): boolean {
-    const hold = row.policy.limitKey === undefined ? undefined : this.#holdOn(group.name, row.policy.limitKey);
+    const hold = row.policy.limitKey === undefined ? undefined : this.#holdOnKey(group.name, row.policy.limitKey);
     void hold?.then(() => this.#rest(group, row, (wake) => wake()));
     return hold !== undefined;
   }
@@ -208,10 +182,11 @@ export class Dispatcher {
     const answers = new Map<string, boolean>();
     const canStart = (demand: string): boolean => {
       if (refused.has(demand)) return false;
-      let answer = answers.get(demand);
-      if (answer !== undefined) return answer;
+      const known = answers.get(demand);
+      if (known !== undefined) return known;
       const job = readDemand(demand);
-      answers.set(demand, (answer = workers.canStart(job)));
+      const answer = workers.canStart(job);
+      answers.set(demand, answer);
       // Each start moves the turn of a key, so others may be able to start afterwards.
       if (!answer && job.policy.placement?.key === undefined) refused.add(demand);
       return answer;
@@ -324,103 +299,8 @@ export class Dispatcher {
   }
 
   /** Sends the task of a stored attempt. */
-  sendTask(execution: Execution, { worker, session }: Reservation, job: Buffer, state?: RunState): void {
-    if (worker.hasStray(execution)) this.#workers.giveUp(execution);
-    else if (!session.closed && worker.session === session) this.#send(worker, execution, job, state);
-    else this.#workers.notSent(worker, execution);
-  }
-
-  /** A later attempt may not add its parts again, so its task must say whether there are any. */
-  #send(worker: Worker, execution: Execution, job: Buffer, state: RunState | undefined): void {
-    const session = worker.session as WorkerSession;
-    // Workers before 0.23.0 would take a mark for a part of the checkpoint.
-    if (state && !worker.tags.has(keptEndingsTag)) state = { ...state, checkpoint: withoutMarks(state.checkpoint) };
-    const found = execution.attempt > 1 ? this.#runParts.findParts(execution) : undefined;
-    const read = this.#stateForTask(execution, job, state)?.then(
-      (full) => ((state = full), true),
-      () => this.#clock.sleep(restMs).then(() => false),
-    );
-    let keptEnding: string | undefined;
-    const kept = execution.policy.placement?.onlyWaits
-      ? keptEndingFor(this.#store, execution).then(
-          (ending) => ((keptEnding = ending), true),
-          () => this.#clock.sleep(restMs).then(() => false),
-        )
-      : undefined;
-    if (found === undefined && read === undefined && kept === undefined)
-      return this.#write(session, execution, job, state);
-    execution.resending = true;
-    session.reserve(job.length);
-    void Promise.all([found, read, kept]).then((reads) => {
-      session.unreserve(job.length);
-      execution.resending = false;
-      if (this.#groups.executions.get(execution.id) !== execution || execution.finishing) return;
-      if (!reads.includes(false) && !session.closed && worker.session === session && !execution.cancelling)
-        this.#write(session, execution, job, state, keptEnding);
-      else this.#workers.notSent(worker, execution);
-      this.#workers.flush();
-    });
-  }
-
-  #write(
-    session: WorkerSession,
-    execution: Execution,
-    job: Buffer,
-    state: RunState | undefined,
-    keptEnding?: string,
-  ): void {
-    execution.onWorker = true;
-    session.task({
-      instance_id: execution.id,
-      attempt: execution.attempt,
-      partition: execution.partition,
-      epoch: this.#groups.partitions.get(execution.partition)?.epoch ?? 0,
-      // Releases up to 0.24.0 have stored broken texts.
-      job: withValidText(job),
-      scheduled_time: execution.policy.rootTime ?? execution.scheduledAt,
-      fencing_token: execution.fence,
-      retry_times: execution.retryTimes,
-      ...(execution.attempt > 1 && this.#runParts.hasParts(execution.id) && { has_parts: true }),
-      ...(state && { run_state: state }),
-      ...(execution.policy.inherited?.withheldCheckpoint && !state?.checkpoint && { withheld_checkpoint: true }),
-      ...(keptEnding !== undefined && { kept_ending: keptEnding }),
-    });
-    this.#workers.touched(session);
-  }
-
-  /**
-   * Sends attempts again that the store has given to the worker and the worker does not have. They keep their numbers.
-   */
-  #resend(worker: Worker): void {
-    const { session } = worker;
-    if (session === undefined) return;
-    while (worker.resend.length > 0 && (worker.ownCredits > 0 || worker.isBlocked)) {
-      const execution = worker.resend.shift() as Execution;
-      // If a commit for an earlier session is about to send it, the outcome of that commit puts it back here if needed.
-      if (!worker.executions.has(execution) || execution.finishing || execution.resending) continue;
-      if (worker.isBlocked || isTooLate(execution, this.#clock)) {
-        this.#workers.giveUp(execution);
-        continue;
-      }
-      execution.resending = true;
-      const bytes = this.#groups.groups.get(execution.nodeGroup)?.largeJobBytes ?? 0;
-      session.reserve(bytes);
-      const { seq, attempt, partition } = execution;
-      this.#pipeline.add(
-        { kind: 'reassign', partition, seq, attempt, worker: worker.identity, at: this.#clock.now() },
-        (outcome, error) => {
-          session.unreserve(bytes);
-          execution.resending = false;
-          const { applied, job } = outcome ?? { applied: false, job: undefined };
-          if (error !== undefined) this.#workers.ofGroup(worker.group).sendAgain(worker, execution);
-          else if (applied && job !== undefined && worker.session === session && !execution.cancelling)
-            this.#send(worker, execution, job, outcome.runState);
-          else if (applied) this.#workers.notSent(worker, execution);
-        },
-        bytes,
-        execution.nodeGroup,
-      );
-    }
+  sendTask(execution: Execution, reservation: Reservation, job: Buffer, state?: RunState): void {
+    this.#sender.sendFirst(execution, reservation, job, state);
   }
 
   /** Puts a row back, and starts nothing of its group until `wake` is called. */

@@ -83,8 +83,8 @@ export class EarlyErasure {
       if (runs.length === 0) continue;
       const owed = new Set(await store.status.findOwed(runs.map(({ id }) => id)));
       const free = runs.filter(({ id }) => !owed.has(id));
-      const reasons = await eraseRuns(this.#deps, free, { nodeGroup, reaches: (group) => group === nodeGroup });
-      for (const run of runs) if (reasons[free.indexOf(run)] !== '') since = Math.min(since, run.endedAt);
+      const verdicts = await eraseRuns(this.#deps, free, { nodeGroup, reaches: (group) => group === nodeGroup });
+      for (const run of runs) if (verdicts[free.indexOf(run)]?.kind !== 'erased') since = Math.min(since, run.endedAt);
     }
     const seq = await eraseDuplicates(this.#deps, nodeGroup, after, until);
     const next = since < Infinity ? { since, recheckAt: waiting?.recheckAt ?? clock.now() + recheckMs } : undefined;

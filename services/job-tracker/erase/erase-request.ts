@@ -38,9 +38,10 @@ export async function eraseJobs(
     checkStart?.({ workflow: { steps: [{ job: { node_group: group } }] } });
     return true;
   };
-  const reasons = await eraseRuns(deps, rows, { nodeGroup, reaches, isDryRun });
-  if (id !== '' && reasons[0]) throw new LtsError('NOT_ENDED', `run ${id} cannot be erased yet: ${reasons[0]}`);
-  const erased = rows.filter((_row, i) => !isDryRun && !reasons[i]);
+  const verdicts = await eraseRuns(deps, rows, { nodeGroup, reaches, isDryRun });
+  if (id !== '' && verdicts[0]?.kind === 'spared')
+    throw new LtsError('NOT_ENDED', `run ${id} cannot be erased yet: ${verdicts[0].reason}`);
+  const erased = rows.filter((_row, i) => !isDryRun && verdicts[i]?.kind === 'erased');
   const ids = new Set(erased.map((row) => row.id));
   let [reached, until] = [0, 0];
   for (const { seq, endedAt } of erased.toReversed()) {
@@ -54,7 +55,7 @@ export async function eraseJobs(
       { ...row, job: undefined, message: '', ...(ids.has(row.id) && { erased: true }) },
       deps.groups,
     ),
-    spared: reasons[i] ?? '',
+    spared: verdicts[i]?.kind === 'spared' ? verdicts[i].reason : '',
   }));
   return { jobs, next_page_token: String(nextBefore ?? '') };
 }

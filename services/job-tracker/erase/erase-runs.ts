@@ -36,15 +36,20 @@ export interface EraseOptions {
 
 type End = Pick<InstanceRow, 'id' | 'endedAt'>;
 
+/** The verdict on one run. `erased` has the ids of the run and of all below it; a dry run only lists them. */
+export type Erasure = { kind: 'erased'; ids: string[] } | { kind: 'spared'; reason: string };
+
+const spared = (reason: string): Erasure => ({ kind: 'spared', reason });
+
 /** Number of runs for one call of `eraseRuns`. */
 export const runsPerCall = 100;
 
-/** Erases runs of one group. Returns for each why it was spared, or the empty text. */
+/** Erases runs of one group. Returns a verdict for each, in their order. */
 export async function eraseRuns(
   deps: EraseDeps,
   runs: readonly InstanceRow[],
   options: EraseOptions,
-): Promise<string[]> {
+): Promise<Erasure[]> {
   const { store, failureHandlers } = deps;
   const { nodeGroup } = options;
   requireVersion('erasure', erasureSince, deps.view.older);
@@ -53,19 +58,21 @@ export async function eraseRuns(
   if (runs.some(hasFailed)) await failureHandlers.pass();
   const handledUntil = failureHandlers.handledUntil(nodeGroup);
   return deps.repairLocks.runForFilter({ nodeGroup, taskId: '' }, async (lock) => {
-    const review = async (run: InstanceRow): Promise<End[] | string> => {
-      if (hasFailed(run) && run.endedAt > handledUntil) return 'its failure handler may not have started';
+    const review = async (run: InstanceRow): Promise<Erasure> => {
+      if (hasFailed(run) && run.endedAt > handledUntil) return spared('its failure handler may not have started');
       const outermost = await outermostRunOf(store, run);
-      if (outermost !== run && (await isAnyLive(deps, [outermost]))) return 'it belongs to a run that has not ended';
+      if (outermost !== run && (await isAnyLive(deps, [outermost])))
+        return spared('it belongs to a run that has not ended');
       await lock(outermost.taskId);
       const all = [...(await runsBelow(deps, run, options)), run];
-      return (await isAnyLive(deps, all)) ? 'it has a retry, a part or a step that has not ended' : all;
+      if (await isAnyLive(deps, all)) return spared('it has a retry, a part or a step that has not ended');
+      return { kind: 'erased', ids: all.map(({ id }) => id) };
     };
-    const found = await Promise.all(runs.map(review));
+    const verdicts = await Promise.all(runs.map(review));
     deps.ownership.require(nodeGroup);
     if (!options.isDryRun)
-      await store.erase(found.flatMap((all) => (typeof all === 'string' ? [] : all.map(({ id }) => id))));
-    return found.map((all) => (typeof all === 'string' ? all : ''));
+      await store.erase(verdicts.flatMap((verdict) => (verdict.kind === 'erased' ? verdict.ids : [])));
+    return verdicts;
   });
 }
 

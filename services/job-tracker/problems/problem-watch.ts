@@ -25,7 +25,13 @@ import { PartitionWatch, type PartitionWatchDeps } from './partition-watch.js';
 import { continued, type Finding, type Problem } from './problem.js';
 import { mapFindings, TickDelays, warningFindings } from './tracker-problems.js';
 
-export type ProblemWatchDeps = ClusterDeps & PartitionWatchDeps & EndsDeps & { log: Logger };
+export type ProblemWatchDeps = ClusterDeps &
+  PartitionWatchDeps &
+  EndsDeps & {
+    log: Logger;
+    /** Called after each round. */
+    onRound: () => void;
+  };
 
 const roundMs = 10_000;
 /** Minimum distance between rounds that callers, takeovers and leaving workers cause. */
@@ -58,18 +64,12 @@ export class ProblemWatch {
   #roundAt = -Infinity;
   #isHurried = false;
   #isLeaving = false;
-  #onRound: () => void = () => undefined;
 
   constructor(deps: ProblemWatchDeps) {
     this.#deps = deps;
     this.#partitions = new PartitionWatch(deps);
     this.#ends = new EndsReader(deps);
     this.#throttle = new LogThrottle(deps.clock);
-  }
-
-  /** Sets the listener that is called after each round. */
-  onRound(listener: () => void): void {
-    this.#onRound = listener;
   }
 
   adopted(partition: number): void {
@@ -207,7 +207,7 @@ export class ProblemWatch {
       if (read.fault === undefined && before.length + findings.length > 0)
         void this.#step('report', () => this.#report());
     }
-    if (read.fault !== undefined || partitions.length === 0) return this.#onRound();
+    if (read.fault !== undefined || partitions.length === 0) return this.#deps.onRound();
     const ends = this.#step('ends', () => this.#ends.round(startedAt, partitions));
     const conditions = this.#step('conditions', async () => {
       const done = await this.#partitions.round(partitions).catch((error: unknown) => {
@@ -219,7 +219,7 @@ export class ProblemWatch {
     const finished = Promise.all([ends, conditions.then(() => this.#step('report', () => this.#report()))]);
     void withDeadline(finished, minRoundMs, 'a round', clock)
       .catch(() => undefined)
-      .then(() => this.#onRound());
+      .then(() => this.#deps.onRound());
   }
 
   /** Returns the reason why the store cannot be used, or else its warnings. Refreshes the catalog. */

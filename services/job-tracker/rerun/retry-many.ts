@@ -51,7 +51,7 @@ const failedStates: readonly FinalState[] = ['FAILED', 'LOST', 'CANCELLED'];
 export interface RetryDeps {
   ownership: Pick<Ownership, 'require'>;
   store: ObstacleStore & WithStatus<'listInstances' | 'findSchedule' | 'findPastPeriods'>;
-  admission: Pick<Admission, 'retry'>;
+  admission: Pick<Admission, 'rerun'>;
   schedules: Pick<ScheduleControl, 'trigger'>;
   catalog: HandlerEntries;
   pastRetries: PastRetries;
@@ -291,7 +291,7 @@ async function runAgain(
 
 async function admitRetry({ admission }: RetryDeps, job: Buffer, id: string, dueAt: number): Promise<Outcome> {
   try {
-    return toOutcome(await admission.retry(job, id, dueAt), id);
+    return toOutcome(await admission.rerun(job, id, dueAt), id);
   } catch (error) {
     return refused(toLtsError(error), id);
   }

@@ -94,11 +94,17 @@ export class DurableAttempt {
       .then(() => this.#schedule());
     const end = await finished;
     this.abort.close();
-    const error = 'value' in end ? end === this.#end && endingOf(end.value) : end !== this.#stop && end.error;
+    const error = this.#failureOfRunner(end);
     const failure = [error, (error as Error | undefined)?.cause].find((each) => each instanceof StepFailed);
     if (error) await this.#journal.failAt(failure?.step);
     if ('value' in end) return end.value;
     throw end.error;
+  }
+
+  /** Returns the error or the outcome by which the runner's own code has ended the attempt without a plain result. */
+  #failureOfRunner(end: End): unknown {
+    if ('value' in end) return end === this.#end ? endingOf(end.value) : undefined;
+    return end === this.#stop ? undefined : end.error;
   }
 
   get isInStep(): boolean {

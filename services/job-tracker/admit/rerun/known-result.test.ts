@@ -56,14 +56,20 @@ const again = (sent: Job): ReturnType<typeof readJob> =>
 
 /** The known result of a part, if an earlier run had this one. */
 function known(sent: Job, earlier: Job, state?: InstanceRow['state']): Promise<unknown> {
-  return resultsOf([earlier], state).of(again(sent));
+  return resultOf(resultsOf([earlier], state), sent);
+}
+
+async function resultOf(results: KnownResults, sent: Job): Promise<unknown> {
+  const { known: found } = await results.of(again(sent));
+  if (found.kind === 'nothing') return undefined;
+  return found.kind === 'result' ? found.result : found.state;
 }
 
 it('lets a part run again that has added parts, and answers in the order of the calls', async () => {
   const parts = [part, { ...part, task_id: 'Ulm' }, { ...part, task_id: 'Mitte', parent: { added_by: 'Berlin' } }];
   const results = resultsOf(parts);
   const answers: unknown[] = [];
-  await Promise.all(parts.map(async (each) => answers.push([each.task_id, await results.of(again(each))])));
+  await Promise.all(parts.map(async (each) => answers.push([each.task_id, await resultOf(results, each)])));
   expect(answers).toEqual([
     ['Berlin', undefined],
     ['Ulm', 'done'],

@@ -31,24 +31,40 @@ const idleRunMs = 10 * 60_000;
 
 export type KnownResultStore = ObstacleStore;
 
-/** The result of a job that need not run again, or the state with which it begins. */
-export type Known = string | RunState | undefined;
+/** What a job takes over: a result, so that it need not run again, or the state with which it begins, or nothing. */
+export type Known = { kind: 'result'; result: string } | { kind: 'state'; state: RunState } | { kind: 'nothing' };
 
-/** Further findings of a search: the warnings for the reply, and what the policy of the job must keep. */
+/** The findings of a search in the runs that a job repeats. */
 export interface Findings {
-  warnings: string[];
+  known: Known;
+  /** Warnings for the reply. */
+  warnings: readonly string[];
+  /** Number of the wait that has covered the part in an earlier run. 0 if none has. */
+  earlierWait: number;
+  /** Facts of the earlier runs that the policy of the job must keep. */
   inherited?: Inherited | undefined;
-  /** Number of the wait that has covered the part in an earlier run. */
-  earlierWait?: number | undefined;
 }
 
-/** The position of a search in the chain of earlier runs. */
-interface Search {
-  runId: string;
-  depth: number;
-  /** Whether a later run has had the part without a result, so that a deleted run had none either. */
-  wasDue: boolean;
-  findings: Findings;
+const nothing: Known = { kind: 'nothing' };
+
+export const noFindings: Findings = { known: nothing, warnings: [], earlierWait: 0 };
+
+const knownResult = (result: string | undefined): Known =>
+  result === undefined ? nothing : { kind: 'result', result };
+const knownState = (state: RunState | undefined): Known => (state === undefined ? nothing : { kind: 'state', state });
+
+/** A part of one earlier run, compared with the job that a later run adds under its name. */
+interface Match {
+  /** The stored part with that name, even if it is another piece of work. */
+  earlier: InstanceRow | undefined;
+  stored: Job__Output;
+  /** Whether both have the same content, or belong to a batch and have the same name. */
+  isSame: boolean;
+  /** Whether the earlier run did not have this piece of work. */
+  isAbsent: boolean;
+  /** Whether a named part has other content than before. */
+  hasChanged: boolean;
+  warnings: string[];
 }
 
 /** A run that others repeat. Its members are undefined until they are needed. */
@@ -72,13 +88,11 @@ export class KnownResults {
   /**
    * Returns no result if the part must run: it did not succeed there, had other content, or added parts, which only it
    * can add again. The answers for one run come in the order of the calls, so that its parts are stored in that order.
-   *
-   * @param findings gets filled in
    */
-  of(job: Job__Output, findings: Findings = { warnings: [] }): Promise<Known> {
+  of(job: Job__Output): Promise<Findings> {
     const runId = job.parent?.repeats ?? '';
     const run = this.#run(job, runId);
-    const found = this.#search(job, runId, findings);
+    const found = this.#search(job, runId);
     const answer = Promise.allSettled([run.answered, found]).then(() => found);
     // A failed read is not cached.
     run.answered = answer.catch(
@@ -102,14 +116,12 @@ export class KnownResults {
     return run;
   }
 
-  async #search(job: Job__Output, runId: string, findings: Findings): Promise<Known> {
-    const search: Search = { runId, depth: 1, wasDue: false, findings };
-    let known: Known;
-    if (runId === '') known = await this.#stateOf(job);
-    else known = await (job.parent?.step ? this.#resultOfStep(job, runId) : this.#find(job, search));
-    if (typeof known !== 'string' && (!job.parent || job.parent.step))
-      findings.inherited = await inheritedBy(this.#store, job, known);
-    return known;
+  async #search(job: Job__Output, runId: string): Promise<Findings> {
+    if (job.parent && !job.parent.step && runId !== '') return this.#searchPart(job, runId);
+    const known = runId === '' ? await this.#stateOf(job) : knownResult(await this.#resultOfStep(job, runId));
+    if (known.kind === 'result' || (job.parent && !job.parent.step)) return { ...noFindings, known };
+    const inherited = await inheritedBy(this.#store, job, known.kind === 'state' ? known.state : undefined);
+    return { ...noFindings, known, inherited };
   }
 
   /** The worker of a workflow names the run that has the result, and the parts that a step adds are its own. */
@@ -122,60 +134,72 @@ export class KnownResults {
     return isSameStep(decodeJob(step.job ?? Buffer.alloc(0)), job) ? step.message : undefined;
   }
 
-  async #find(job: Job__Output, search: Search): Promise<Known> {
-    const { runId, depth, wasDue, findings } = search;
-    const run = this.#run(job, runId);
-    const positions = (run.positions ??= new PartPositions(this.#store, { id: runId, nodeGroup: job.node_group }));
+  /** Walks back through the chain of earlier runs, until one of them decides what the part takes over. */
+  async #searchPart(job: Job__Output, newestRunId: string): Promise<Findings> {
+    const warnings: string[] = [];
+    let earlierWait = 0;
+    // A run that had the part without a result proves that a deleted run before it had no result either.
+    let wasDue = false;
+    let runId = newestRunId;
+    for (let depth = 1; ; depth++) {
+      const run = this.#run(job, runId);
+      run.positions ??= new PartPositions(this.#store, { id: runId, nodeGroup: job.node_group });
+      const match = await this.#match(job, runId, run.positions);
+      if (match === undefined) break;
+      const { earlier, isSame, isAbsent, hasChanged } = match;
+      warnings.push(...match.warnings);
+      if (!isAbsent) earlierWait = Math.max(earlierWait, earlier?.waitNumber ?? 0);
+      const hasFailed = earlier !== undefined && earlier.state !== 'SUCCEEDED';
+      const ofOwnRerun = hasFailed ? await this.#retriedAlone(earlier, job, isSame) : nothing;
+      if (ofOwnRerun.kind !== 'nothing') return { known: ofOwnRerun, warnings, earlierWait };
+      if (earlier && hasChanged) warnings.push(...(await checkChangedPart(this.#store, earlier)));
+      const known = await knownFrom(match, run.positions);
+      if (known.kind !== 'undecided') return { known, warnings, earlierWait };
+      if (depth === maxRepeats) break;
+      run.repeats ??= this.#repeatedBy(runId);
+      const olderRunId = await run.repeats;
+      wasDue ||= !isAbsent;
+      if (olderRunId === undefined && !wasDue) await this.#refuseUnknownPart(job);
+      if (!olderRunId) break;
+      runId = olderRunId;
+    }
+    return { known: nothing, warnings, earlierWait };
+  }
+
+  /** Returns undefined if the earlier run belongs to another group. */
+  async #match(job: Job__Output, runId: string, positions: PartPositions): Promise<Match | undefined> {
     const name = await earlierNameOf(this.#store, job, positions);
     const earlier = name ? await findPart(this.#store, runId, name) : undefined;
     if (earlier !== undefined && earlier.nodeGroup !== job.node_group) return undefined;
     const stored = decodeJob(earlier?.job ?? Buffer.alloc(0));
-    const hasSucceeded = earlier?.state === 'SUCCEEDED';
     const batch = batchOf(job.parent);
     if (batch) requireSameBatch(earlier, batch);
     const isByName = batch !== undefined && (await positions.keyOf(job.task_id)) === name;
     const isSame = earlier !== undefined && (isByName || isSamePart(stored, job));
-    const [isChanged, isNamed] = [!isSame && !job.shard, !job.parent?.occurrence];
+    const differs = !isSame && !job.shard;
+    const isNamed = !job.parent?.occurrence;
     // A position says nothing about the work.
-    const isAbsent = earlier === undefined || (isChanged && (await positions.keyOf(earlier.taskId)) !== name);
-    if (!isAbsent) findings.earlierWait = Math.max(findings.earlierWait ?? 0, earlier.waitNumber ?? 0);
-    const isRenamed = isAbsent && isChanged && isNamed && (await checkRenamed(this.#store, job, positions));
-    if (isAbsent && !isNamed && name)
-      findings.warnings.push(...(await checkOtherAdders(this.#store, job, positions, name)));
-    const alone = earlier && !hasSucceeded ? await this.#retriedAlone(earlier, job, isSame) : undefined;
-    if (alone !== undefined) return alone;
-    if (earlier && isChanged && isNamed && !isRenamed)
-      findings.warnings.push(...(await checkChangedPart(this.#store, earlier)));
-    if (isSame && !hasSucceeded && stored.known_result !== undefined) return stored.known_result;
-    if (isAbsent || (!hasSucceeded && earlier.runState === undefined)) {
-      const hasRun = !isAbsent && earlier.attempts > 0 && stored.known_result === undefined;
-      if (hasRun || depth === maxRepeats) return undefined;
-      const before = await (run.repeats ??= this.#repeatedBy(runId));
-      const isDue = wasDue || !isAbsent;
-      if (before === undefined && !isDue) await this.#refuseUnknownPart(job);
-      return before ? this.#find(job, { ...search, runId: before, depth: depth + 1, wasDue: isDue }) : undefined;
-    }
-    if (!isSame) return undefined;
-    const hasAddedParts = (): Promise<boolean> => positions.hasAdded(earlier.id);
-    if (!hasSucceeded) return stateLeftBy(earlier, hasAddedParts);
-    return (await hasAddedParts()) ? undefined : earlier.message;
+    const isAbsent = earlier === undefined || (differs && (await positions.keyOf(earlier.taskId)) !== name);
+    const isRenamed = isAbsent && differs && isNamed && (await checkRenamed(this.#store, job, positions));
+    const warnings = isAbsent && !isNamed && name ? await checkOtherAdders(this.#store, job, positions, name) : [];
+    return { earlier, stored, isSame, isAbsent, hasChanged: differs && isNamed && !isRenamed, warnings };
   }
 
   /** Returns the result or state of a failed part that was retried by its own id. Refuses it if only that retry can go on. */
   async #retriedAlone(part: InstanceRow, job: Job__Output, isSame: boolean): Promise<Known> {
     const retries = (await withRetries(this.#store, [part])).slice(1);
-    if (!isSame && !retries.some((each) => isSamePart(decodeJob(each.job ?? Buffer.alloc(0)), job))) return undefined;
+    if (!isSame && !retries.some((each) => isSamePart(decodeJob(each.job ?? Buffer.alloc(0)), job))) return nothing;
     const done = retries.find(({ state, endedAt }) => state === 'SUCCEEDED' || endedAt === 0);
     if (done?.endedAt === 0)
       throw new LtsError('INVALID_ARGUMENT', `its work runs by itself, as ${done.id}; retry when that has ended`);
-    if (done) return done.message;
+    if (done) return knownResult(done.message);
     if (await someHasParts(this.#store, retries))
       throw new LtsError(
         'INVALID_ARGUMENT',
         `it has added parts by itself; finish it first with "lts job retry ${retries.at(-1)?.id} --only-failed"`,
       );
     const saved = retries.findLast(({ runState }) => runState?.checkpoint);
-    return saved && stateLeftBy(saved, () => Promise.resolve(false));
+    return knownState(saved && (await stateLeftBy(saved, () => Promise.resolve(false))));
   }
 
   async #repeatedBy(id: string): Promise<string | undefined> {
@@ -208,9 +232,9 @@ export class KnownResults {
 
   async #stateOf(job: Job__Output): Promise<Known> {
     const result = job.parent?.step ? await this.#resultOfFailedStep(job) : undefined;
-    if (result !== undefined) return result;
+    if (result !== undefined) return knownResult(result);
     await refuseRacingStep(this.#store, job);
-    return repeatedState(this.#store, job);
+    return knownState(await repeatedState(this.#store, job));
   }
 
   /** Returns the result of a step that has succeeded by its own id, or was cancelled before it had reported a known one. */
@@ -221,6 +245,24 @@ export class KnownResults {
     if (!isSameStep(stored, job)) return undefined;
     return stored.known_result ?? (await succeededAlone(this.#store, earlier))?.message;
   }
+}
+
+/** Decides by one earlier run. The answer is `undecided` if the part did no work there, so that an older run may know more. */
+async function knownFrom(
+  { earlier, stored, isSame, isAbsent }: Match,
+  positions: PartPositions,
+): Promise<Known | { kind: 'undecided' }> {
+  const hasSucceeded = earlier?.state === 'SUCCEEDED';
+  if (isSame && !hasSucceeded && stored.known_result !== undefined) return knownResult(stored.known_result);
+  if (isAbsent || earlier === undefined) return { kind: 'undecided' };
+  if (!hasSucceeded && earlier.runState === undefined) {
+    const hasRun = earlier.attempts > 0 && stored.known_result === undefined;
+    return hasRun ? nothing : { kind: 'undecided' };
+  }
+  if (!isSame) return nothing;
+  const hasAddedParts = (): Promise<boolean> => positions.hasAdded(earlier.id);
+  if (!hasSucceeded) return knownState(await stateLeftBy(earlier, hasAddedParts));
+  return (await hasAddedParts()) ? nothing : knownResult(earlier.message);
 }
 
 /** Whether a step works on the data that it had in an earlier run. Other edits of its schedule do not undo its work. */

@@ -1,0 +1,68 @@
+import { toLtsError } from '../../../shared/errors/lts-error.js';
+import { voidSettings } from '../../../shared/job/warnings/void-settings.js';
+import type { Clock } from '../../../shared/time/clock.js';
+import type { OwnedGroups } from '../queue/owned-groups.js';
+import type { Calendars } from '../schedule/calendars.js';
+import type { WithStatus } from '../store/status-store.js';
+import { refusal, type Reply, withWarnings } from './answers.js';
+import { checkCalendar } from './check-calendar.js';
+import type { Enrollment } from './enrollment.js';
+import { refuseCircle } from './follower-circle.js';
+import type { HeldAdmits } from './held-admits.js';
+import type { CheckedSubmission, SubmissionChecks } from './submission.js';
+import { toAdmit } from './to-admit.js';
+import { TypedSchedules } from './typed-schedules.js';
+
+export interface ScheduleAdmissionDeps {
+  groups: OwnedGroups;
+  enrollment: Enrollment;
+  calendars: Calendars;
+  store: WithStatus<'findInstance' | 'findSchedule'>;
+  clock: Clock;
+}
+
+/** Admits schedules. A schedule does not count against the backlog. Its runs do, when it fires. */
+export class ScheduleAdmission {
+  readonly #deps: ScheduleAdmissionDeps;
+  readonly #checks: SubmissionChecks;
+  readonly #held: HeldAdmits;
+  readonly #typed: TypedSchedules;
+
+  constructor(deps: ScheduleAdmissionDeps, checks: SubmissionChecks, held: HeldAdmits) {
+    this.#deps = deps;
+    this.#checks = checks;
+    this.#held = held;
+    this.#typed = new TypedSchedules(deps.store);
+  }
+
+  admit(submission: CheckedSubmission, reply: Reply): void {
+    const { job } = submission;
+    const needsReads = job.followers.length > 0 || job.calendar !== null || job.cron_expression.includes(';');
+    if (needsReads) void this.#enrollAfterReads(submission, reply);
+    else this.#enroll(submission, reply);
+  }
+
+  /** Checks the followers and the times of a schedule against what the store has. */
+  async #enrollAfterReads(submission: CheckedSubmission, reply: Reply): Promise<void> {
+    const { store, calendars, clock } = this.#deps;
+    const { job } = submission;
+    try {
+      if (job.followers.length > 0) await refuseCircle(store, job);
+      const warning = await checkCalendar(calendars, job, clock.now());
+      this.#enroll(this.#checks.check(submission), withWarnings(warning ? [warning] : [], reply));
+    } catch (error) {
+      reply(refusal(job.instance_id, toLtsError(error)));
+    }
+  }
+
+  #enroll({ job, bytes, fromFailStore, id, partition, now }: CheckedSubmission, reply: Reply): void {
+    const { groups, enrollment } = this.#deps;
+    const admit = toAdmit(job, id, bytes, partition, now, fromFailStore);
+    const answer = withWarnings(voidSettings(job), reply);
+    // Jobs that were submitted earlier may have the same task id, so they are stored first.
+    this.#held.releaseGroup(groups.groups.get(job.node_group));
+    const enroll = (done: Reply): void => enrollment.enroll(job, admit, done);
+    if (job.same_type_only || job.warn_other_type) void this.#typed.enroll(admit, enroll).then(answer);
+    else enroll(answer);
+  }
+}

@@ -1,0 +1,91 @@
+/* The checks that every submitted job passes, whether it is a single job, a schedule or a part. */
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import { refuseSchedulerFields } from '../../../shared/job/check-job.js';
+import { isSchedule } from '../../../shared/job/check-schedule.js';
+import { refuseBrokenName, withValidText } from '../../../shared/job/names/valid-text.js';
+import { readJob } from '../../../shared/job/read-job.js';
+import { refuseUnknown, unknownField } from '../../../shared/job/unknown-field.js';
+import type { Clock } from '../../../shared/time/clock.js';
+import { withValidTrace } from '../../../shared/trace/job-bytes.js';
+import type { ClusterView } from '../lead/cluster-view.js';
+import type { Ownership } from '../lead/ownership.js';
+import { requireUpdated } from '../lead/require-updated.js';
+import type { IdCheck } from './check-id.js';
+
+/** A job as a client has sent it. */
+export interface Submission {
+  kind: 'job' | 'schedule' | 'part';
+  job: Job__Output;
+  /** The encoded job, which is stored as it is. */
+  bytes: Buffer;
+  /** Whether a client has accepted the job earlier, and sends it from its FailStore. */
+  fromFailStore: boolean;
+}
+
+/** A submission that this tracker may store now. After a read of the store, it must be checked again. */
+export interface CheckedSubmission extends Submission {
+  /** The client's id or a new one. A part gets its id later, from its run and its name. */
+  id: string;
+  partition: number;
+  now: number;
+}
+
+/** Decodes, validates and classifies a job. Throws INVALID_ARGUMENT, or OLDER_TRACKER for an unknown field. */
+export function readSubmission(given: Buffer, fromFailStore: boolean): Submission {
+  refuseUnknown(unknownField(given));
+  const sent = withValidText(given, fromFailStore ? undefined : refuseBrokenName);
+  const job = readJob(sent, fromFailStore);
+  return { kind: kindOf(job), job, bytes: withValidTrace(sent, job), fromFailStore };
+}
+
+function kindOf(job: Job__Output): Submission['kind'] {
+  if (job.parent) return 'part';
+  return isSchedule(job) ? 'schedule' : 'job';
+}
+
+export interface SubmissionCheckDeps {
+  ownership: Ownership;
+  view: Pick<ClusterView, 'older'>;
+  checkId: IdCheck;
+  newId: (now: number) => string;
+  clock: Clock;
+}
+
+/** Checks submissions against the present state of the cluster. */
+export class SubmissionChecks {
+  readonly #deps: SubmissionCheckDeps;
+  /** Refusals of the current batch that last until the trackers are upgraded, by group and limit key. */
+  readonly #refusalByKey = new Map<string, unknown>();
+
+  constructor(deps: SubmissionCheckDeps) {
+    this.#deps = deps;
+  }
+
+  /** Throws if the id is too old, if another tracker owns the group, or if an older tracker could not run the job. */
+  check({ kind, job, bytes, fromFailStore }: Submission): CheckedSubmission {
+    const { ownership, view, checkId, newId, clock } = this.#deps;
+    const now = clock.now();
+    if (job.instance_id !== '') checkId(job.instance_id, now, fromFailStore);
+    const partition = ownership.require(job.node_group, job.parent?.fencing_token);
+    if (view.older.length > 0) this.#requireUpdatedTrackers(job);
+    if (kind !== 'part') refuseSchedulerFields(job);
+    const id = job.instance_id === '' && kind !== 'part' ? newId(now) : job.instance_id;
+    return { kind, job, bytes, fromFailStore, id, partition, now };
+  }
+
+  endBatch(): void {
+    if (this.#refusalByKey.size > 0) this.#refusalByKey.clear();
+  }
+
+  /** A client sends a job again after this refusal. To keep their order, the later jobs of its key are refused too. */
+  #requireUpdatedTrackers(job: Job__Output): void {
+    const key = `${job.node_group}\n${job.limit_key}`;
+    if (this.#refusalByKey.has(key)) throw this.#refusalByKey.get(key);
+    try {
+      requireUpdated(job, this.#deps.view.older);
+    } catch (error) {
+      if (job.limit_key !== '' && !isSchedule(job)) this.#refusalByKey.set(key, error);
+      throw error;
+    }
+  }
+}
