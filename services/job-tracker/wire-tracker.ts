@@ -58,8 +58,8 @@ import { RunCounter } from './statistics/run-counter.js';
 import { Releases } from './statistics/releases.js';
 import { DueTimer } from './queue/due-timer.js';
 import { GuardedRuns } from './schedule/guarded-runs.js';
-import { RepairLocks } from './queue/rerun/repair-locks.js';
-import { PastRetries } from './rerun/past-retries.js';
+import { RepairLocks } from './rerun/history/repair-locks.js';
+import { PastReruns } from './rerun/requests/past-reruns.js';
 import { ScheduleControl } from './manage/schedules/schedule-control.js';
 import { Calendars } from './schedule/calendars.js';
 import { Scheduler, type SchedulerDeps } from './schedule/scheduler.js';
@@ -165,7 +165,7 @@ interface Intake {
 /** The components that serve the other requests of clients, workers and operators. */
 interface Requests {
   coordinators: SharedCoordinators;
-  pastRetries: PastRetries;
+  pastReruns: PastReruns;
   workerStarts: WorkerStarts;
   shardLoads: ShardLoads;
   limits: LimitSetting;
@@ -427,7 +427,7 @@ function wireRequests(deps: UpToIntake, { config, newId }: TrackerPorts): Reques
   const drained = new DrainedNodes(registry, clock, log);
   return {
     coordinators: new SharedCoordinators(deps),
-    pastRetries: new PastRetries(store),
+    pastReruns: new PastReruns(store),
     workerStarts: new WorkerStarts({ ...deps, retentionMs: config.retention }),
     shardLoads: new ShardLoads(deps),
     limits: new LimitSetting(deps),

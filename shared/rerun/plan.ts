@@ -1,4 +1,4 @@
-/* The plan of a retry, trigger or backfill. The tracker makes its rows, and command and console show them. */
+/* The plan of a rerun, trigger or backfill. The tracker makes its rows, and command and console show them. */
 import { type ForceReason, forceReasons } from '../errors/force-advice.js';
 import type { PlanRow } from '../grpc/generated/lts/v1/PlanRow.js';
 
@@ -56,7 +56,7 @@ export function bounded(rows: readonly PlanRow[]): PlanRow[] {
   });
 }
 
-/** Adds the plan of one run to that of a bulk retry. Work is summed by its kind, and risks and texts get the task. */
+/** Adds the plan of one run to that of a bulk rerun. Work is summed by its kind, and risks and texts get the task. */
 export function withPlanOf(sum: readonly PlanRow[], task: string, plan: readonly PlanRow[]): PlanRow[] {
   const rows = [...sum];
   for (const row of plan) {

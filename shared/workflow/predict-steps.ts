@@ -1,13 +1,13 @@
 import type { Rerun } from '../grpc/generated/lts/v1/Rerun.js';
 import type { Workflow } from '../grpc/generated/lts/v1/Workflow.js';
-import { planAgain } from './plan-again.js';
+import { planWorkflowRerun } from '../rerun/plan-workflow.js';
 import { type BegunStep, planSteps } from './plan-steps.js';
 
 type Begun = ReadonlyMap<string, BegunStep>;
 
 /** Predicts the steps that run when an ended run is retried, assuming that each succeeds. */
 export function stepsOfRetry(workflow: Workflow, begun: Begun, asked: Rerun, before: Rerun): string[] {
-  const again = planAgain(workflow.steps ?? [], begun, asked);
+  const again = planWorkflowRerun(workflow.steps ?? [], begun, asked);
   return stepsThatRun(
     workflow,
     new Map([...begun].filter(([name]) => again.get(name) === 'KEEP')),

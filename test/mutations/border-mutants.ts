@@ -2,7 +2,7 @@ import type { Mutant } from './mutants.js';
 
 const access = 'dist/shared/access';
 const manage = 'dist/services/job-tracker/manage';
-const rerun = 'dist/services/job-tracker/rerun';
+const rerun = 'dist/services/job-tracker/rerun/requests';
 const methods = (role: string): string => `at the gateway no method lets ${role} `;
 const fields = (role: string): string => `at the gateway no field of a job lets ${role} `;
 
@@ -83,7 +83,7 @@ const rows: readonly (readonly [string, string, string, string, string])[] = [
     '',
     methods('operate'),
   ],
-  ['the job of a retry', `${rerun}/retry-many.js`, 'deps.checkStart?.(decodeJob(job));', '', methods('operate')],
+  ['the job of a retry', `${rerun}/rerun-many.js`, 'deps.checkStart?.(decodeJob(job));', '', methods('operate')],
   [
     'the steps of a changed workflow',
     `${rerun}/change-workflow.js`,
@@ -150,10 +150,10 @@ export const borderMutants: readonly Mutant[] = [
   ),
   ofFields(
     'the group of a known result',
-    'services/job-tracker/admit/rerun/known-result.ts',
+    'services/job-tracker/rerun/history/known-result.ts',
     'earlier.nodeGroup !== job.node_group',
     'false',
-    'services/job-tracker/admit/rerun/known-result.test.ts',
+    'services/job-tracker/rerun/history/known-result.test.ts',
     'with the same content',
   ),
 ];

@@ -391,9 +391,9 @@ export const mutants: readonly Mutant[] = [
   },
   {
     guard: 'only parts that succeeded with the same content keep their results',
-    file: `${tracker}/admit/rerun/known-result.ts`,
+    file: `${tracker}/rerun/history/known-result.ts`,
     from: "earlier?.state === 'SUCCEEDED'",
     to: 'true',
-    proof: unit('services/job-tracker/admit/rerun/known-result.test.ts', 'succeeded with the same content'),
+    proof: unit('services/job-tracker/rerun/history/known-result.test.ts', 'succeeded with the same content'),
   },
 ];

@@ -54,7 +54,7 @@ const trackerLayers: readonly string[] = [
   // Changes and lists.
   'erase',
   'catalog',
-  'rerun',
+  'rerun/requests',
   'manage',
   'statistics',
   'status',
@@ -68,6 +68,8 @@ const trackerLayers: readonly string[] = [
   'feedback',
   'membership',
   'lead',
+  // Reads of the runs that a rerun repeats.
+  'rerun/history',
   // The owner's memory, and the database.
   'queue',
   'store',
@@ -86,7 +88,9 @@ function isUpward(from: string, to: string, typeOnly: boolean): boolean {
   if (!to.startsWith(tracker) || !importer.includes('/')) return false;
   if (!imported.includes('/')) return !importer.startsWith('rpc/');
   if (typeOnly && `${importer} > ${imported}` in upwardImports) return false;
-  const [above = -1, below = -1] = [importer, imported].map((path) => trackerLayers.indexOf(path.replace(/\/.*/, '')));
+  const [above = -1, below = -1] = [importer, imported].map((path) =>
+    trackerLayers.findIndex((layer) => path.startsWith(`${layer}/`)),
+  );
   return above === -1 || below < above;
 }
 

@@ -1,6 +1,6 @@
 /** Data periods and the last runs of rare schedules, on a whole tracker. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { retryMany } from '../../services/job-tracker/rerun/retry-many.js';
+import { rerunMany } from '../../services/job-tracker/rerun/requests/rerun-many.js';
 import type { ScheduleRow } from '../../services/job-tracker/store/schedule-store.js';
 import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { contract } from '../../shared/grpc/contract.js';
@@ -18,8 +18,8 @@ const march = Date.parse('2020-03-01T00:00+08:00');
 async function retry(id: string): Promise<string> {
   const { requestSerialize, requestDeserialize } = contract.JobService.service.RetryJobs;
   const request = requestDeserialize(requestSerialize({ node_group: 'g', instance_id: id }));
-  const { retried } = await retryMany(fixture.fixture.parts, request as RetryJobsRequest__Output);
-  return retried[0]?.new_instance_id ?? '';
+  const { answers } = await rerunMany(fixture.fixture.parts, request as RetryJobsRequest__Output);
+  return answers[0]?.new_instance_id ?? '';
 }
 
 async function cancelled(id: string): Promise<string> {

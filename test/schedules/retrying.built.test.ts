@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { type RetriedPage, retryMany } from '../../services/job-tracker/rerun/retry-many.js';
+import { type RerunPage, rerunMany } from '../../services/job-tracker/rerun/requests/rerun-many.js';
 import type { InstanceRow } from '../../services/job-tracker/store/status-store.js';
 import { contract } from '../../shared/grpc/contract.js';
 import type {
@@ -20,8 +20,8 @@ afterEach(async () => {
 });
 
 const { requestSerialize, requestDeserialize } = contract.JobService.service.RetryJobs;
-const retry = (request: RetryJobsRequest): Promise<RetriedPage> =>
-  retryMany(
+const retry = (request: RetryJobsRequest): Promise<RerunPage> =>
+  rerunMany(
     fixture.fixture.parts,
     requestDeserialize(requestSerialize({ node_group: 'g', ...request })) as RetryJobsRequest__Output,
   );
@@ -40,16 +40,16 @@ it('a retry repeats a scheduled time with its parameters, unless that has run by
     change: { ...decodeJob(Buffer.alloc(0)), payload: Buffer.from('new') },
   });
 
-  const { retried, skipped } = await retry({ states: ['INSTANCE_STATE_FAILED'] });
-  expect([retried.map(({ row }) => row.id), skipped]).toEqual([[second.id], 1]);
+  const { answers, skipped } = await retry({ states: ['INSTANCE_STATE_FAILED'] });
+  expect([answers.map(({ row }) => row.id), skipped]).toEqual([[second.id], 1]);
   const again = await fixture.instance(await fixture.got(4));
   expect([again.id, again.scheduledAt, payloadOf(again)]).toEqual([
-    retried[0]?.new_instance_id,
+    answers[0]?.new_instance_id,
     second.scheduledAt,
     'old',
   ]);
   await fixture.finish(again.id);
-  expect(await retry({ states: ['INSTANCE_STATE_FAILED'] })).toMatchObject({ retried: [], skipped: 2 });
+  expect(await retry({ states: ['INSTANCE_STATE_FAILED'] })).toMatchObject({ answers: [], skipped: 2 });
 });
 
 it('a retry runs a discarded time with the job of its schedule, and is refused when that is gone', async () => {
@@ -62,8 +62,8 @@ it('a retry runs a discarded time with the job of its schedule, and is refused w
   const [, discarded, other] = await fixture.runs();
   await fixture.control.suspend(fixture.name);
   await fixture.finish(first);
-  const { retried } = await retry({ instance_id: discarded?.id ?? '' });
-  expect(retried).toMatchObject([{ outcome: 'RETRY_OUTCOME_ACCEPTED' }]);
+  const { answers } = await retry({ instance_id: discarded?.id ?? '' });
+  expect(answers).toMatchObject([{ outcome: 'RETRY_OUTCOME_ACCEPTED' }]);
   const run = await fixture.instance(await fixture.got(2));
   expect([run.scheduledAt, payloadOf(run)]).toEqual([discarded?.scheduledAt, 'old']);
   await fixture.finish(run.id);

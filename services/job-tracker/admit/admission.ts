@@ -9,7 +9,7 @@ import { refusal, type Reply } from './answers.js';
 import type { HeldAdmits } from './held-admits.js';
 import { JobAdmission, type JobAdmissionDeps } from './job-admission.js';
 import { PartAdmission, type PartAdmissionDeps } from './part-admission.js';
-import { KnownResults } from './rerun/known-result.js';
+import { KnownResults } from '../rerun/history/known-result.js';
 import { ScheduleAdmission, type ScheduleAdmissionDeps } from './schedule-admission.js';
 import { readSubmission, type SubmissionCheckDeps, SubmissionChecks } from './submission.js';
 

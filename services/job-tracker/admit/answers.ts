@@ -1,5 +1,5 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
-import { RefusedWork } from './rerun/refused-work.js';
+import { RefusedWork } from '../rerun/history/refused-work.js';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { rejectedResult } from '../../../shared/grpc/submit-refusal.js';
 import { CommitFailed } from '../store/commit-failed.js';

@@ -20,8 +20,8 @@ import type { IdCheck } from './check-id.js';
 import { earlySignal } from './early-signals.js';
 import { PaddedParts } from './padded-parts.js';
 import { PolledParts } from './polled-parts.js';
-import { type KnownResults, type KnownResultStore, noFindings } from './rerun/known-result.js';
-import { takeOver } from './rerun/take-over.js';
+import { type KnownResults, type KnownResultStore, noFindings } from '../rerun/history/known-result.js';
+import { takeOver } from '../rerun/history/take-over.js';
 import { type CheckedSubmission, readSubmission, type SubmissionChecks } from './submission.js';
 import { type Adder, toPart, toPartOf } from './to-part.js';
 

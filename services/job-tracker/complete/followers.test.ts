@@ -4,7 +4,7 @@ import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
 import { silentLogger } from '../../../shared/log/logger.js';
 import type { Execution } from '../queue/owned-groups.js';
-import { RepairLocks } from '../queue/rerun/repair-locks.js';
+import { RepairLocks } from '../rerun/history/repair-locks.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import type { InstanceFilter, InstanceRow } from '../store/status-store.js';
 import { Followers } from './followers.js';

@@ -4,11 +4,11 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { maxRepeats } from '../../../shared/job/repeats.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import type { ObstacleStore } from '../queue/rerun/done-work.js';
+import type { ObstacleStore } from '../rerun/history/done-work.js';
 import type { ScheduleControl } from '../manage/schedules/schedule-control.js';
 import type { Execution } from '../queue/owned-groups.js';
-import type { RepairLocks } from '../queue/rerun/repair-locks.js';
-import { haveSameData } from '../queue/rerun/same-data.js';
+import type { RepairLocks } from '../rerun/history/repair-locks.js';
+import { haveSameData } from '../rerun/history/same-data.js';
 import { findPart } from '../queue/find-part.js';
 import { type PeriodRule, periodRuleOf, unitOfPeriod, zonesDisagree } from '../../../shared/calendar/data-period.js';
 import { isOncePerPeriod } from '../schedule/periods/periods.js';
@@ -119,7 +119,7 @@ export class Followers {
         : await join(store, run, schedule, job.follows_all, rule);
     if (joined === undefined) return;
     const { ids, last, isByPeriod } = joined;
-    // After a shift, a backfill or a late retry, the follower must process the same period.
+    // After a shift, a backfill or a late rerun, the follower must process the same period.
     const time =
       withPeriod || isByPeriod
         ? { scheduledTime: Math.min(last.scheduledAt, clock.now()), nominal: last.nominal }

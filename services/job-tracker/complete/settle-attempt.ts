@@ -9,7 +9,7 @@ import { onlyWaits } from '../store/only-waits.js';
 import type { AttemptEnd, Finish } from '../store/transitions.js';
 import { decide, type EndHints } from './decide.js';
 import type { Followers } from './followers.js';
-import { type Failure, type LeftOutDeps, leftOutParts } from './rerun/left-out-parts.js';
+import { type Failure, type LeftOutDeps, leftOutParts } from '../rerun/history/left-out-parts.js';
 import { refuseSleep } from './refuse-sleep.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import type { RunParts } from './run-parts.js';

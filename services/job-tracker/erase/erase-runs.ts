@@ -1,9 +1,9 @@
 /*
  * Erases ended runs with their parts and steps.
  *
- * Order: the check that nothing needs a run, and its erasure, happen under the lock of its repairs, so no retry starts in
- * between. Parts go before their run, so a call that was cut off finds the run again. A retry that comes to erased work
- * nevertheless, such as from another group, is refused (admit/rerun/erased-work.ts).
+ * Order: the check that nothing needs a run, and its erasure, happen under the lock of its repairs, so no rerun starts in
+ * between. Parts go before their run, so a call that was cut off finds the run again. A rerun that comes to erased work
+ * nevertheless, such as from another group, is refused (rerun/history/erased-work.ts).
  */
 import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 import { erasureSince } from '../../../shared/job/limit-fields.js';
@@ -13,10 +13,10 @@ import type { Ownership } from '../lead/ownership.js';
 import { requireVersion } from '../lead/require-updated.js';
 import { partPages } from '../queue/part-pages.js';
 import { jobOfProxy } from '../queue/proxies.js';
-import type { RepairLocks } from '../queue/rerun/repair-locks.js';
+import type { RepairLocks } from '../rerun/history/repair-locks.js';
 import { outermostRunOf } from '../status/enclosing-run.js';
 import type { QueueStore } from '../store/queue-store.js';
-import { retryIdOf } from '../store/retry-id.js';
+import { rerunIdOf } from '../store/rerun-id.js';
 import type { InstanceRow } from '../store/status-store.js';
 
 export interface EraseDeps {
@@ -93,13 +93,13 @@ async function runsBelow(deps: EraseDeps, run: InstanceRow, options: EraseOption
   return found.flat();
 }
 
-/** Whether one of these runs has not ended, or a run in the chain of its retries. */
+/** Whether one of these runs has not ended, or a run in the chain of its reruns. */
 async function isAnyLive(deps: EraseDeps, runs: readonly End[]): Promise<boolean> {
   if (runs.some(({ endedAt }) => endedAt === 0)) return true;
   for (let at = 0; at < runs.length;) {
-    const found = await deps.store.status.findInstances(runs.slice(at, at + 1_000).map(retryIdOf));
-    const retries = found.filter((row) => row !== undefined);
-    if (await isAnyLive(deps, retries)) return true;
+    const found = await deps.store.status.findInstances(runs.slice(at, at + 1_000).map(rerunIdOf));
+    const reruns = found.filter((row) => row !== undefined);
+    if (await isAnyLive(deps, reruns)) return true;
     at += found.length;
   }
   return false;

@@ -1,3 +1,5 @@
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import { batchOf, takenBy } from '../../../shared/workflow/batches.js';
 import { possiblePartIds } from '../../../shared/workflow/part-id.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
@@ -12,4 +14,10 @@ export async function findPart(
     if (row?.taskId === name) return row;
   }
   return undefined;
+}
+
+/** Throws INVALID_ARGUMENT if another batch has the name. Its result would pass for that of work which never ran. */
+export function requireSameBatch(stored: InstanceRow | undefined, batch: string): void {
+  const other = batchOf(stored) ?? batch;
+  if (other !== batch) throw new LtsError('INVALID_ARGUMENT', takenBy(other));
 }

@@ -337,7 +337,7 @@ export class FollowCommits {
     this.#listener.sendTask(execution, reservation, job, state);
     const group = row.policy.parent === undefined ? undefined : this.#groups.groups.get(row.nodeGroup);
     if (group?.gate.limits.startsPerSecond === undefined || decodeJob(job).known_result === undefined) return;
-    // A part that a retry keeps only reports its earlier result.
+    // A part that a rerun keeps only reports its earlier result.
     group.gate.refund();
     this.#listener.dispatch(group);
   }

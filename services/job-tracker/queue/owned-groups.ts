@@ -86,7 +86,7 @@ export interface Execution extends Omit<ExecutingRow, 'taskId'> {
   hasProgressed?: boolean;
   /** Monotonic time at which its last log line arrived. */
   loggedAt?: number;
-  /** In a retry: the last wait of the earlier runs from which it has added a part, as far as this owner has seen. */
+  /** In a rerun: the last wait of the earlier runs from which it has added a part, as far as this owner has seen. */
   reachedWait?: number;
   /** Whether its progress or its text has changed since then. */
   hasReported?: boolean;

@@ -14,7 +14,7 @@ export function jobOfProxy(run: InstanceRow | undefined): Pick<InstanceRow, 'id'
   return step && { id: elsewhereId(step.name ?? '', run.id, run.createdAt), nodeGroup: step.job?.node_group ?? '' };
 }
 
-/** Whether a job is a step whose proxy was cancelled. The retry of such a job by its own id is none. */
+/** Whether a job is a step whose proxy was cancelled. The rerun of such a job by its own id is none. */
 export async function isAbandoned(store: Store, { id, parent, taskId }: InstanceRow): Promise<boolean> {
   const workflow = (parent === undefined && runNamedIn(taskId)) || '';
   if (!isId(workflow)) return false;

@@ -2,7 +2,7 @@ import { dayMs } from '../../../shared/schedule/civil-date.js';
 import { planFromText } from '../../../shared/schedule/schedule-plan.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { type SliceClock, timeSlices } from '../../../shared/time/time-slices.js';
-import type { ObstacleStore } from '../queue/rerun/done-work.js';
+import type { ObstacleStore } from '../rerun/history/done-work.js';
 import type { Calendars } from '../schedule/calendars.js';
 import { newestRuns } from '../store/find-runs.js';
 import type { QueueStore } from '../store/queue-store.js';

@@ -14,18 +14,18 @@ import type { AuditTrail } from '../audit/audit-trail.js';
 import type { FailureHandlers } from '../catalog/failure-handlers.js';
 import type { Admission } from '../admit/admission.js';
 import { cancelMany, type CancelManyDeps } from '../manage/cancel-many.js';
-import { type ChangeDeps, changeWorkflow, requireNoRelease } from '../rerun/change-workflow.js';
-import { retryMany, type RetryDeps } from '../rerun/retry-many.js';
+import { type ChangeDeps, changeWorkflow, requireNoRelease } from '../rerun/requests/change-workflow.js';
+import { rerunMany, type RerunDeps } from '../rerun/requests/rerun-many.js';
 import { runNow, type RunNowDeps } from '../manage/run-now.js';
 import { saveCheckpoint, signalJob } from '../manage/run-state.js';
-import { choosesSteps } from '../rerun/rerun-of.js';
+import { choosesSteps } from '../rerun/requests/rerun-of.js';
 import { toInstance } from '../status/instance-views.js';
 import { restKey } from '../manage/rest-key.js';
 import type { ShardLoads } from '../catalog/shard-loads.js';
 import { type BatchDeps, readBatch } from '../admit/batches/read-batch.js';
 import { eraseJobs, type EraseRequestDeps } from '../erase/erase-request.js';
 
-export type JobDeps = RetryDeps &
+export type JobDeps = RerunDeps &
   CancelManyDeps &
   ChangeDeps &
   JournalDeps &
@@ -96,18 +96,18 @@ async function retryJobs(
   // The plan looks for a failure handler, so none may start after it.
   if (request.only_failed || choosesSteps(request)) await deps.failureHandlers.pass();
   const {
-    retried,
+    answers,
     nextToken,
     skipped,
     warnings = [],
-  } = await retryMany({ ...deps, checkStart: startCheckOf(call) }, request);
+  } = await rerunMany({ ...deps, checkStart: startCheckOf(call) }, request);
   const runs = await withListedPeriods(
     deps.store,
-    retried.map(({ row }) => row),
+    answers.map(({ row }) => row),
   );
   return {
     warnings,
-    jobs: retried.map(({ row, ...outcome }, i) => ({
+    jobs: answers.map(({ row, ...outcome }, i) => ({
       instance: toInstance({ ...(runs[i] ?? row), job: undefined }, deps.groups),
       ...outcome,
     })),

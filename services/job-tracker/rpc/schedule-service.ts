@@ -1,6 +1,6 @@
 import type { UntypedHandleCall } from '@grpc/grpc-js';
-import { runGrid, toRunSummary } from '../rerun/run-grid.js';
-import { listPeriods, readSchedule } from '../rerun/list-periods.js';
+import { runGrid, toRunSummary } from '../rerun/requests/run-grid.js';
+import { listPeriods, readSchedule } from '../rerun/requests/list-periods.js';
 import { skippedTimeOf } from '../schedule/skipped-times.js';
 import { type SkipDeps, skipNextTime } from '../catalog/skip-next-time.js';
 import { type DismissDeps, dismissPeriods, openPeriodNames } from '../problems/period-requests.js';
@@ -36,7 +36,7 @@ import { maxListedIds } from '../manage/cancellation.js';
 import type { Ownership } from '../lead/ownership.js';
 import type { LastRuns } from '../recover/last-runs.js';
 import type { ScheduleQueries } from '../store/schedule-store.js';
-import { backfill, type BackfillDeps } from '../rerun/backfill.js';
+import { backfill, type BackfillDeps } from '../rerun/requests/backfill.js';
 import { forecastSchedules } from '../status/forecast-schedules.js';
 import { previewCalendar, previewSchedule } from '../schedule/preview-times.js';
 import { findVersion, listVersions } from '../status/schedule-versions.js';

@@ -3,13 +3,13 @@ import type { Handlers } from '../../../shared/grpc/handlers.js';
 import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { Ownership } from '../lead/ownership.js';
-import { getRetries, type RetriesDeps } from '../statistics/get-retries.js';
+import { getReruns, type RerunsDeps } from '../statistics/get-reruns.js';
 import { type FailureDeps, listFailures } from '../statistics/list-failures.js';
 import { listTypes } from '../statistics/list-types.js';
 import { getSeries } from '../statistics/series.js';
 
-export interface StatisticsDeps extends Omit<FailureDeps, 'store'>, Omit<RetriesDeps, 'store'> {
-  store: FailureDeps['store'] & RetriesDeps['store'];
+export interface StatisticsDeps extends Omit<FailureDeps, 'store'>, Omit<RerunsDeps, 'store'> {
+  store: FailureDeps['store'] & RerunsDeps['store'];
   ownership: Pick<Ownership, 'requireAccepting'>;
   clock: Clock;
 }
@@ -26,7 +26,7 @@ export function statisticsService(handlers: Handlers, deps: StatisticsDeps): Rec
     ListTypes: (request) => listTypes(store.statistics, request, now()),
     GetRetries: (request) => {
       ownership.requireAccepting();
-      return getRetries(deps, request);
+      return getReruns(deps, request);
     },
     ListFailures: (request) => listFailures(deps, request, now()),
   });

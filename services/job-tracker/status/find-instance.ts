@@ -10,9 +10,9 @@ import { isId } from '../../../shared/ids.js';
 import { groupForm } from '../../../shared/job/job-names.js';
 import { isTaskId } from '../../../shared/job/names/name-rule.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import { leftOutAtWait } from '../complete/rerun/left-out-parts.js';
+import { leftOutAtWait } from '../rerun/history/left-out-parts.js';
 import type { Ownership } from '../lead/ownership.js';
-import { retryIdOf } from '../store/retry-id.js';
+import { rerunIdOf } from '../store/rerun-id.js';
 import { isFinal } from '../store/instance-state.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
@@ -62,7 +62,7 @@ export async function getInstance(deps: WaitDeps, request: GetInstanceRequest__O
       throw ignoredDuplicate(id);
     throw error;
   });
-  const retry = row.endedAt > 0 ? await store.status.findInstance({ id: retryIdOf(row) }) : undefined;
+  const rerun = row.endedAt > 0 ? await store.status.findInstance({ id: rerunIdOf(row) }) : undefined;
   const instance = toInstance(row, groups);
   instance.repaired = (await new RepairedRuns(store).add([row])).has(row.id);
   if (request.without_payload) withoutPayload(instance);
@@ -76,7 +76,7 @@ export async function getInstance(deps: WaitDeps, request: GetInstanceRequest__O
   const execution = request.ended_wait > 0 ? groups.executions.get(row.id) : undefined;
   const leftOut = execution && (await leftOutAtWait(store, execution, request.ended_wait));
   return {
-    instance: { ...instance, ...steps, retried_as: retry?.id ?? '' },
+    instance: { ...instance, ...steps, retried_as: rerun?.id ?? '' },
     ...(request.with_schedule_stream && (await scheduleStreamOf(store, row))),
     ...(leftOut && { left_out_parts: leftOut.message, left_out_cause: leftOut.endCause ?? 'END_CAUSE_ORDINARY' }),
   };

@@ -4,7 +4,7 @@ import type { Instance } from '../../../shared/grpc/generated/lts/v1/Instance.js
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 import type { Ownership } from '../lead/ownership.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import { retryIdOf } from '../store/retry-id.js';
+import { rerunIdOf } from '../store/rerun-id.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { toInstance, withoutPayload } from './instance-views.js';
 
@@ -34,7 +34,7 @@ export class RunEnds {
   readonly #waiters = new Map<string, Set<Waiter>>();
   /** Callbacks of `listen`, by the id of the run. */
   readonly #listeners = new Map<string, Set<() => void>>();
-  /** Ids to read, and whether their run has ended just now, so that it has no retry yet. */
+  /** Ids to read, and whether their run has ended just now, so that it has no rerun yet. */
   readonly #due = new Map<string, boolean>();
   #swept = this.#waiters.keys();
   #isReading = false;
@@ -119,18 +119,18 @@ export class RunEnds {
     const { status } = this.#deps.store;
     for (const ids = [...batch.keys()]; ids.length > 0;) {
       const rows = await status.findInstances(ids);
-      const mayBeRetried = (row: InstanceRow | undefined): row is InstanceRow =>
+      const mayHaveRerun = (row: InstanceRow | undefined): row is InstanceRow =>
         row !== undefined && row.endedAt > 0 && !batch.get(row.id);
-      const retries = await retriesOf(this.#deps.store, rows.filter(mayBeRetried));
-      for (const [i, id] of ids.splice(0, rows.length).entries()) this.#settle(id, rows[i], retries);
+      const reruns = await rerunsOf(this.#deps.store, rows.filter(mayHaveRerun));
+      for (const [i, id] of ids.splice(0, rows.length).entries()) this.#settle(id, rows[i], reruns);
     }
   }
 
-  #settle(id: string, row: InstanceRow | undefined, retries: ReadonlySet<string>): void {
+  #settle(id: string, row: InstanceRow | undefined, reruns: ReadonlySet<string>): void {
     for (const waiter of this.#waiters.get(id) ?? []) {
       if (row?.nodeGroup !== waiter.group)
         this.#answer(id, waiter, new LtsError('INSTANCE_NOT_FOUND', `group ${waiter.group} has no instance ${id}`));
-      else if (row.endedAt > 0) this.#answer(id, waiter, toEndedInstance(row, retries, this.#deps.groups));
+      else if (row.endedAt > 0) this.#answer(id, waiter, toEndedInstance(row, reruns, this.#deps.groups));
     }
   }
 
@@ -146,14 +146,14 @@ export class RunEnds {
 }
 
 /** Returns the ids of the runs that repeat these ended ones. */
-export async function retriesOf(store: WithStatus<'findStates'>, rows: readonly InstanceRow[]): Promise<Set<string>> {
-  const retries = rows.length === 0 ? [] : await store.status.findStates(rows.map(retryIdOf));
-  return new Set(retries.map(({ id }) => id));
+export async function rerunsOf(store: WithStatus<'findStates'>, rows: readonly InstanceRow[]): Promise<Set<string>> {
+  const reruns = rows.length === 0 ? [] : await store.status.findStates(rows.map(rerunIdOf));
+  return new Set(reruns.map(({ id }) => id));
 }
 
-/** Returns an ended run as a waiting caller gets it. `retries` comes from `retriesOf`. */
-export function toEndedInstance(row: InstanceRow, retries: ReadonlySet<string>, groups: OwnedGroups): Instance {
+/** Returns an ended run as a waiting caller gets it. `reruns` comes from `rerunsOf`. */
+export function toEndedInstance(row: InstanceRow, reruns: ReadonlySet<string>, groups: OwnedGroups): Instance {
   const instance = withoutPayload(toInstance(row, groups));
-  if (retries.size > 0 && retries.has(retryIdOf(row))) instance.retried_as = retryIdOf(row);
+  if (reruns.size > 0 && reruns.has(rerunIdOf(row))) instance.retried_as = rerunIdOf(row);
   return instance;
 }

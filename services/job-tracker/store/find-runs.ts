@@ -1,6 +1,6 @@
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { maxRepeats } from '../../../shared/job/repeats.js';
-import { retryIdOf } from './retry-id.js';
+import { rerunIdOf } from './rerun-id.js';
 import type { InstanceFilter, InstanceRow, WithStatus } from './status-store.js';
 
 export type RunFilter = Pick<InstanceFilter, 'nodeGroup' | 'states'> & Partial<InstanceFilter>;
@@ -37,8 +37,8 @@ export async function newestRuns(
   return runs.slice(0, count);
 }
 
-/** Lists runs, each followed by the chain of its retries. */
-export async function withRetries(
+/** Lists runs, each followed by the chain of its reruns. */
+export async function withReruns(
   store: WithStatus<'findInstance'>,
   rows: readonly InstanceRow[],
 ): Promise<InstanceRow[]> {
@@ -46,7 +46,7 @@ export async function withRetries(
   for (const row of rows)
     for (let each: InstanceRow | undefined = row; each !== undefined && !all.has(each.id);) {
       all.set(each.id, each);
-      each = each.endedAt === 0 ? undefined : await store.status.findInstance({ id: retryIdOf(each) });
+      each = each.endedAt === 0 ? undefined : await store.status.findInstance({ id: rerunIdOf(each) });
     }
   return [...all.values()];
 }

@@ -1,5 +1,5 @@
 /*
- * The chunks of a journal and the messages of a run. They stay as long as the run's log, and a retry begins with a copy.
+ * The chunks of a journal and the messages of a run. They stay as long as the run's log, and a rerun begins with a copy.
  *
  * A message wakes its run as a signal does, and gives it a state, if only an empty one. The save that journals a message drops
  * its value; its id stays, against duplicates.
@@ -20,7 +20,7 @@ export interface JournalChange {
   policy?: string | undefined;
 }
 
-/** The run whose chunks and messages a retry gets. */
+/** The run whose chunks and messages a rerun gets. */
 export interface EarlierJournal {
   id: string;
   /** Approximate size of the chunks. Undefined if the run lacks the mark. */

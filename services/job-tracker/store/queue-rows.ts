@@ -45,7 +45,7 @@ export interface RunPolicy {
   parent?: string | undefined;
   /** Whether the part is a step of a workflow. Parts that it adds are then its own. */
   step?: true | undefined;
-  /** For a part without a name in a retry: its number among the parts of its adder that have its content. */
+  /** For a part without a name in a rerun: its number among the parts of its adder that have its content. */
   occurrence?: number | undefined;
   /** For a part: the number of the first wait of its run that covers it, if that is known. */
   waitNumber?: number | undefined;
@@ -67,13 +67,13 @@ export interface RunPolicy {
   startWithinMs?: number | undefined;
   /** If it replaces runs that have not begun: the maximum time from the arrival of the first one to its due time. */
   maxDebounceMs?: number | undefined;
-  /** Set if the run is a retry whose earlier runs have failed parts or a withheld checkpoint. */
+  /** Set if the run is a rerun whose earlier runs have failed parts or a withheld checkpoint. */
   inherited?: Inherited | undefined;
   /** Whether the run has ended, and its content was erased. */
   erased?: true | undefined;
 }
 
-/** Summary of the runs that a retry repeats, which the retention may delete before it ends. */
+/** Summary of the runs that a rerun repeats, which the retention may delete before it ends. */
 export interface Inherited {
   /** Their failed parts that have saved work. */
   halfDone: readonly PartKey[];

@@ -116,7 +116,7 @@ export interface IdPage {
   nextBefore: string | undefined;
 }
 
-/** The facts of a part that batches and the review of a retry need. */
+/** The facts of a part that batches and the review of a rerun need. */
 export interface PartOutline extends Pick<InstanceRow, 'seq' | 'id' | 'taskId' | 'parent' | 'type' | 'origin'> {
   /** Undefined if it has not ended. */
   finalState: InstanceState | undefined;

@@ -10,7 +10,7 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { maxRepeats } from '../../../shared/job/repeats.js';
 import { failurePart, stepOfPart } from '../../../shared/workflow/changed-steps.js';
 import { withFollowers } from '../../../shared/workflow/order-steps.js';
-import { type EarlierSteps, withSteps } from '../../../shared/workflow/steps-again.js';
+import { type EarlierSteps, withSteps } from '../../../shared/rerun/repeated-steps.js';
 import { earlierRuns } from '../parts/find-instance.js';
 import type { WorkflowContext } from './run-workflow.js';
 

@@ -34,7 +34,7 @@ import { type EarlierWork, partsOf, readEarlierWork } from './earlier-work.js';
 import { resultOf, resultOfItems } from './workflow-result.js';
 import type { Timer } from '../../../shared/time/clock.js';
 import { suffixesOf } from '../../../shared/workflow/item-signals.js';
-import { planAgain } from '../../../shared/workflow/plan-again.js';
+import { planWorkflowRerun } from '../../../shared/rerun/plan-workflow.js';
 
 /** Pause between polls for each run that waits on this worker, so that its workflows poll ten times a second together. */
 const pollPausePerRunMs = 100;
@@ -224,7 +224,7 @@ class WorkflowSteps {
   async #begin(ready: readonly Step[], count: number, plan: StepPlan, work: EarlierWork): Promise<void> {
     const { steps: earlier, unknown } = work;
     const { workflow, rerun } = this.#job;
-    const again = planAgain(workflow?.steps ?? [], earlier, rerun, this.#begun.keys());
+    const again = planWorkflowRerun(workflow?.steps ?? [], earlier, rerun, this.#begun.keys());
     const added: NewStep[] = [];
     const rank = ({ name = '' }: Step): number => (again.get(name) === 'KEEP' ? 0 : 1);
     const stored = new Map<string, boolean>([['', true]]);

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { retryIdOf } from '../../../services/job-tracker/store/retry-id.js';
+import { rerunIdOf } from '../../../services/job-tracker/store/rerun-id.js';
 import { OwnedGroups } from '../../../services/job-tracker/queue/owned-groups.js';
 import { hourMs, minuteMs } from '../../../services/job-tracker/store/statistics-store.js';
-import { getRetries } from '../../../services/job-tracker/statistics/get-retries.js';
+import { getReruns } from '../../../services/job-tracker/statistics/get-reruns.js';
 import { listFailures } from '../../../services/job-tracker/statistics/list-failures.js';
 import { RunCounts } from '../../../services/job-tracker/statistics/run-counts.js';
 import { Searches } from '../../../services/job-tracker/status/searches.js';
@@ -141,15 +141,15 @@ export function failures(fixture: () => StoreFixture): void {
     });
     const again = async (task: string, createdAt: number): Promise<number> => {
       const row = rows.find(({ taskId }) => taskId === task);
-      return open.running({ taskId: task, id: retryIdOf(row ?? { id: '', endedAt: 0 }), createdAt, dueAt: createdAt });
+      return open.running({ taskId: task, id: rerunIdOf(row ?? { id: '', endedAt: 0 }), createdAt, dueAt: createdAt });
     };
     await again('a', t0 + 50);
     const [b, c] = [await again('b', t0 + 100), await again('c', t0 + 101)];
     await again('e', t0 + 100);
     await open.one(finish(b));
-    const get = async (change: Partial<Parameters<typeof getRetries>[1]>): Promise<unknown> => {
+    const get = async (change: Partial<Parameters<typeof getReruns>[1]>): Promise<unknown> => {
       const parts = { store: open.store, searches, groups: new OwnedGroups(1) };
-      const { counts = [], instances = [] } = await getRetries(parts, { ...retriesRequest, ...change });
+      const { counts = [], instances = [] } = await getReruns(parts, { ...retriesRequest, ...change });
       return [
         Object.fromEntries(counts.map(({ state, count }) => [String(state).slice(15), count])),
         new Set(instances.map(({ job }) => job?.task_id)),

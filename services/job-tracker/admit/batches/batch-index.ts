@@ -6,11 +6,11 @@ import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import { batchOf } from '../../../../shared/workflow/batches.js';
 import type { Execution } from '../../queue/owned-groups.js';
 import { partOutlines } from '../../queue/part-pages.js';
-import type { ObstacleStore } from '../../queue/rerun/done-work.js';
+import type { ObstacleStore } from '../../rerun/history/done-work.js';
 import { withRepeated } from '../../store/find-runs.js';
 import type { PartOutline } from '../../store/status-store.js';
 import type { Admit } from '../../store/transitions.js';
-import { requireKeptChain } from '../rerun/deleted-runs.js';
+import { requireKeptChain } from '../../rerun/history/deleted-runs.js';
 import { namesOf } from '../../store/task-key.js';
 
 /** A name within a run. */

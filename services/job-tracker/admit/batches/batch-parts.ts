@@ -2,10 +2,11 @@
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import type { Parent__Output } from '../../../../shared/grpc/generated/lts/v1/Parent.js';
 import type { SubmitResult } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { batchOf, takenBy, unnamedOrigin } from '../../../../shared/workflow/batches.js';
+import { batchOf, unnamedOrigin } from '../../../../shared/workflow/batches.js';
+import { requireSameBatch } from '../../queue/find-part.js';
 import type { Execution } from '../../queue/owned-groups.js';
-import type { ObstacleStore } from '../../queue/rerun/done-work.js';
-import { placeOf } from '../../queue/rerun/part-positions.js';
+import type { ObstacleStore } from '../../rerun/history/done-work.js';
+import { placeOf } from '../../rerun/history/part-positions.js';
 import { ownsParts } from '../../queue/running-parts.js';
 import type { InstanceRow } from '../../store/status-store.js';
 import { namesOf } from '../../store/task-key.js';
@@ -20,12 +21,6 @@ export function inheritOrigin(parent: Parent__Output, adder: Execution | undefin
   if (batch && parent.origin === unnamedOrigin)
     throw new LtsError('INVALID_ARGUMENT', `it needs a name, because its adder is in batch ${batch}`);
   parent.origin = adder.policy.origin ?? '';
-}
-
-/** Throws INVALID_ARGUMENT if another batch has the name. Its result would pass for that of work which never ran. */
-export function requireSameBatch(stored: InstanceRow | undefined, batch: string): void {
-  const other = batchOf(stored) ?? batch;
-  if (other !== batch) throw new LtsError('INVALID_ARGUMENT', takenBy(other));
 }
 
 /** Throws INVALID_ARGUMENT if the id of a part is that of another, as 12 and 0012 share one on trackers up to 0.24.0. */

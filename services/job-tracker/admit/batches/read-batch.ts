@@ -16,11 +16,11 @@ import { batchesSince, originOfBatch } from '../../../../shared/workflow/batches
 import type { ClusterView } from '../../lead/cluster-view.js';
 import type { Ownership } from '../../lead/ownership.js';
 import type { Execution, OwnedGroups } from '../../queue/owned-groups.js';
-import type { ObstacleStore } from '../../queue/rerun/done-work.js';
+import type { ObstacleStore } from '../../rerun/history/done-work.js';
 import type { WithStatus } from '../../store/status-store.js';
 import type { Admission } from '../admission.js';
 import { type Batch, batchIndexOf, type Member } from './batch-index.js';
-import { RefusedWork } from '../rerun/refused-work.js';
+import { RefusedWork } from '../../rerun/history/refused-work.js';
 
 export interface BatchDeps {
   store: ObstacleStore & WithStatus<'findInstances'>;

@@ -1,10 +1,10 @@
 import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import type { WorkerPin__Output } from '../../../../shared/grpc/generated/lts/v1/WorkerPin.js';
 import { refuse } from '../../../../shared/job/field-checks.js';
-import { inheritedBy } from '../../admit/rerun/inherited.js';
+import { inheritedBy } from '../../rerun/history/inherited.js';
 import { placementOf } from '../../admit/placement-of.js';
-import { policyOfRetry, repeatedState } from '../../admit/rerun/repeated-state.js';
-import type { OwedStore } from '../../queue/rerun/owed-parts.js';
+import { policyOfRerun, repeatedState } from '../../rerun/history/repeated-state.js';
+import type { OwedStore } from '../../rerun/history/owed-parts.js';
 import type { RunPolicy } from '../../store/queue-rows.js';
 import { mayRun } from '../../dispatch/choose-worker.js';
 import type { Worker } from '../../dispatch/worker.js';
@@ -45,7 +45,7 @@ export async function manualJob(
   return pin ? pinnedJob(row, job, pin, directory.ofGroup(nodeGroup).all) : { job };
 }
 
-/** Returns what the retry of a scheduled run takes over from the runs that it repeats. */
+/** Returns what the rerun of a scheduled run takes over from the runs that it repeats. */
 export async function takenOver(
   store: OwedStore,
   { given, nodeGroup }: TriggerOrder,
@@ -54,7 +54,7 @@ export async function takenOver(
   if (given === undefined) return {};
   const job = { ...given, node_group: nodeGroup };
   const runState = await repeatedState(store, job);
-  const own = policyOfRetry(policy, runState, await inheritedBy(store, job, runState));
+  const own = policyOfRerun(policy, runState, await inheritedBy(store, job, runState));
   return { runState, ...(own !== policy && { policy: own }) };
 }
 

@@ -18,7 +18,7 @@ import type { Ownership } from '../../lead/ownership.js';
 import type { Backlog } from '../../queue/backlog.js';
 import type { CommitPipeline, Settle } from '../../queue/commit-pipeline.js';
 import type { OwnedGroups } from '../../queue/owned-groups.js';
-import type { RepairLocks } from '../../queue/rerun/repair-locks.js';
+import type { RepairLocks } from '../../rerun/history/repair-locks.js';
 import type { QueueStore } from '../../store/queue-store.js';
 import {
   type Alter,
@@ -40,7 +40,7 @@ import type { WithStatus } from '../../store/status-store.js';
 import { checkCalendar } from '../../admit/check-calendar.js';
 import { reviewEdit } from '../../schedule/periods/review-edit.js';
 import type { Triggered, TriggerOrder } from './trigger-order.js';
-import { planTrigger, planOf, triggerPeriod, type TriggerStore } from '../rerun/trigger-period.js';
+import { planTrigger, planOf, triggerPeriod, type TriggerStore } from './trigger-period.js';
 import { type TriggerTurn, TriggerTurns } from './trigger-turns.js';
 import { manualJob, takenOver } from './manual-job.js';
 import type { WorkerDirectory } from '../../dispatch/worker-directory.js';

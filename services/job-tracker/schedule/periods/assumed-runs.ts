@@ -17,7 +17,7 @@ import { isNever, neverAt } from '../../../../shared/schedule/never.js';
 import { planFromText, planOf, timesWithoutBounds } from '../../../../shared/schedule/schedule-plan.js';
 import { spreadOf } from '../../../../shared/schedule/spread.js';
 import { zoneOf } from '../../../../shared/schedule/zone.js';
-import type { ObstacleStore } from '../../queue/rerun/done-work.js';
+import type { ObstacleStore } from '../../rerun/history/done-work.js';
 import type { ScheduleRow } from '../../store/schedule-store.js';
 import type { InstanceRow, WithStatus } from '../../store/status-store.js';
 import { RanTimes } from '../ran-times.js';

@@ -11,7 +11,7 @@ import { jobFor } from './run-periods.js';
 
 /** Maximum overdue slots of one fire. */
 const maxOverdue = 100;
-/** Maximum bytes of the jobs that one fire stores with passed times, so that a retry finds their period. */
+/** Maximum bytes of the jobs that one fire stores with passed times, so that a rerun finds their period. */
 const maxPassedBytes = 16 * 1024 * 1024;
 
 type Due = DueSchedule & { row: ScheduleRow };

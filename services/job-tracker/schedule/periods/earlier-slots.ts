@@ -3,7 +3,7 @@ import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import { isNever } from '../../../../shared/schedule/never.js';
 import { planOf } from '../../../../shared/schedule/schedule-plan.js';
 import { spreadOf } from '../../../../shared/schedule/spread.js';
-import type { ObstacleStore } from '../../queue/rerun/done-work.js';
+import type { ObstacleStore } from '../../rerun/history/done-work.js';
 import { newestRuns } from '../../store/find-runs.js';
 import type { ScheduleRow } from '../../store/schedule-store.js';
 import type { InstanceRow, WithStatus } from '../../store/status-store.js';

@@ -10,8 +10,8 @@
  *   a slot whose time passed during a suspension      is skipped
  *   runs that a release without ledgers has made      are entered by the rule of that release, and its gaps are MISSED
  *
- * The ledger outlasts its schedule, together with the last runs (recover/last-runs.ts). A retry without a schedule is
- * entered there (rerun/past-retries.ts), and the next schedule of the task inherits it (earlier-slots.ts).
+ * The ledger outlasts its schedule, together with the last runs (recover/last-runs.ts). A rerun without a schedule is
+ * entered there (rerun/requests/past-reruns.ts), and the next schedule of the task inherits it (earlier-slots.ts).
  */
 import { createHash } from 'node:crypto';
 import { dayMs } from '../../../../shared/schedule/civil-date.js';

@@ -1,4 +1,4 @@
-import type { ObstacleStore } from '../../queue/rerun/done-work.js';
+import type { ObstacleStore } from '../../rerun/history/done-work.js';
 import { closesPeriod, type LastRun } from './run-periods.js';
 import { SlotSet } from './slot-set.js';
 import type { StoredLedger } from './stored-ledger.js';

@@ -6,7 +6,7 @@ import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import { planFromText, planOf } from '../../../../shared/schedule/schedule-plan.js';
 import { spreadOf } from '../../../../shared/schedule/spread.js';
 import { Semaphore } from '../../../../shared/semaphore.js';
-import { haveSameData } from '../../queue/rerun/same-data.js';
+import { haveSameData } from '../../rerun/history/same-data.js';
 import type { Fire, ScheduleRow } from '../../store/schedule-store.js';
 import type { WithStatus } from '../../store/status-store.js';
 import { type Calendars, mayHavePeriods } from '../calendars.js';
@@ -50,7 +50,7 @@ export interface ManualPeriod {
   nominal?: number | undefined;
   /** Makes no run if the slot has had one. */
   isOnlyFirst?: boolean | undefined;
-  /** Whether it answers its slot even ahead of its time, as a retry and the run after a leader do. */
+  /** Whether it answers its slot even ahead of its time, as a rerun and the run after a leader do. */
   mayBeEarly?: boolean | undefined;
   /** Whether it makes up for a run that did not succeed. Otherwise a second run for a slot may repeat a success. */
   isRepair?: boolean | undefined;

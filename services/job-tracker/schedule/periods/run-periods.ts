@@ -9,7 +9,7 @@ import {
 import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import { isNever } from '../../../../shared/schedule/never.js';
-import { mayHaveDoneWork, type ObstacleStore } from '../../queue/rerun/done-work.js';
+import { mayHaveDoneWork, type ObstacleStore } from '../../rerun/history/done-work.js';
 import type { InstanceRow, WithStatus } from '../../store/status-store.js';
 
 /** The work that a run of a schedule stands for. */
@@ -39,7 +39,7 @@ export function keptRuns(text: string | undefined): LastRun[] {
 /** Whether another run for its period would repeat work: it is live, has succeeded, may have, or has saved work. */
 export async function closesPeriod(store: ObstacleStore, run: LastRun): Promise<boolean> {
   if (run.endedAt === 0 || run.state === 'SUCCEEDED' || run.state === 'LOST') return true;
-  // A part of a stored run may have been retried since its end was kept.
+  // A part of a stored run may have been rerun since its end was kept.
   return run.closesPeriod === true || mayHaveDoneWork(store, run.id);
 }
 

@@ -4,7 +4,7 @@ import { type RunWithPeriod, withListedPeriods } from './listed-periods.js';
 import { outermostRunOf } from '../enclosing-run.js';
 import { runNamedIn } from '../../../../shared/workflow/step-elsewhere.js';
 import { isFinal } from '../../store/instance-state.js';
-import { retryIdOf } from '../../store/retry-id.js';
+import { rerunIdOf } from '../../store/rerun-id.js';
 import type { InstanceRow, WithStatus } from '../../store/status-store.js';
 import { failedStates } from '../failure-cause.js';
 
@@ -47,15 +47,15 @@ export class RepairedRuns {
   async #judge(runs: readonly InstanceRow[], depth: number): Promise<void> {
     if (runs.length === 0 || depth === maxRepeats) return;
     const { status } = this.#store;
-    const retryIds = runs.map(retryIdOf);
-    const states = new Map((await status.findStates(retryIds)).map(({ id, state }) => [id, state]));
+    const rerunIds = runs.map(rerunIdOf);
+    const states = new Map((await status.findStates(rerunIds)).map(({ id, state }) => [id, state]));
     for (const [at, run] of runs.entries()) {
-      const id = retryIds[at] ?? '';
+      const id = rerunIds[at] ?? '';
       const state = states.get(id);
-      // A retry that has ended without success may have been retried too.
+      // A rerun that has ended without success may have been rerun too.
       const mayGoOn = state !== undefined && state !== 'SUCCEEDED' && isFinal(state) && !this.#verdicts.has(id);
-      const retry = mayGoOn ? await status.findInstance({ id }) : undefined;
-      if (retry) await this.#judge([retry], depth + 1);
+      const rerun = mayGoOn ? await status.findInstance({ id }) : undefined;
+      if (rerun) await this.#judge([rerun], depth + 1);
       this.#verdicts.set(run.id, state === 'SUCCEEDED' || this.has(id) || (await this.#hasLaterSuccess(run)));
     }
   }

@@ -17,7 +17,7 @@ import { isFinal } from '../../store/instance-state.js';
 import type { WithStatus } from '../../store/status-store.js';
 import { chosenGroups } from '../chosen-groups.js';
 import { ignoredDuplicate, requireNoOtherOwner } from '../find-instance.js';
-import { retriesOf, type RunEnds, toEndedInstance } from '../run-ends.js';
+import { rerunsOf, type RunEnds, toEndedInstance } from '../run-ends.js';
 
 export interface PollRunsDeps {
   store: WithStatus<'findStates' | 'findInstances' | 'isIgnored'>;
@@ -112,6 +112,6 @@ async function whyMissing({ status }: PollRunsDeps['store'], id: string): Promis
 async function endedInstances({ store, groups }: PollRunsDeps, ids: readonly string[]): Promise<Instance[]> {
   if (ids.length === 0) return [];
   const rows = (await store.status.findInstances(ids)).filter((row) => row !== undefined);
-  const retries = await retriesOf(store, rows);
-  return rows.map((row) => toEndedInstance(row, retries, groups));
+  const reruns = await rerunsOf(store, rows);
+  return rows.map((row) => toEndedInstance(row, reruns, groups));
 }

@@ -167,7 +167,7 @@ export function removeRange(
   const mayWait = (seen?.ended ?? 0) - expired.length >= minAwaitedRuns;
   if (mayWait && countEnds(db, { ...place, waitsUntil: cameAt + waitMs }) >= minAwaitedRuns) return undefined;
   const hasParts = statement(db, `SELECT 1 FROM instance i WHERE ${inRange} AND ${isPart}`).get(place) !== undefined;
-  // Parts must not go before their run, which may be old and still in `outlived`: a retry needs their results.
+  // Parts must not go before their run, which may be old and still in `outlived`: a rerun needs their results.
   if (hasParts && statement(db, 'SELECT 1 FROM outlived WHERE ended_at < @before').get(place) !== undefined)
     return undefined;
   const kept = hasParts || longerMs > 0 ? keptRuns(db, { ...place, retentionMs }, longerMs > 0) : [];

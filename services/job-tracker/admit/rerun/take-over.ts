@@ -1,9 +1,0 @@
-import type { Admit } from '../../store/transitions.js';
-import type { Findings } from './known-result.js';
-import { policyOfRetry } from './repeated-state.js';
-
-/** Gives a job what it takes over from the runs that it repeats. */
-export function takeOver(admit: Admit, { known, inherited }: Findings): void {
-  if (known.kind === 'state') admit.runState = known.state;
-  admit.policy = policyOfRetry(admit.policy, admit.runState, inherited);
-}

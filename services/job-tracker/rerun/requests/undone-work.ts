@@ -1,0 +1,91 @@
+/*
+ * Reviews the steps and the failure handler that have followed a failure. One that undoes work is an obstacle to going
+ * on, and any other gets a note. `undoes` counts from the definition that ran and from the current one, so that it can be
+ * set after the failure. If they disagree, true wins.
+ */
+import { type Failure, failureInput } from '../../../../shared/definitions/failure.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
+import type { FailureHandler } from '../../../../shared/grpc/generated/lts/v1/FailureHandler.js';
+import type { Job, Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
+import { declaredUndoes, followsFailure } from '../../../../shared/workflow/undoes.js';
+import { obstacle, type PlanRow, remark } from '../../../../shared/rerun/plan.js';
+import type { ObstacleStore } from '../history/done-work.js';
+import { hasParts } from '../../queue/part-pages.js';
+import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import { jobOf } from '../../manage/run-state.js';
+
+/** A job or the job of a step, as its schedule has it now. Missing without a schedule. */
+export type CurrentJob = Job | null | undefined;
+
+/** The failure handlers of the catalog. */
+export interface HandlerEntries {
+  entries(kind: 'handler'): ReadonlyMap<string, { value: FailureHandler }>;
+}
+
+const undoneText = 'may have undone earlier work; check what it has done';
+const noteText = 'is assumed to undo nothing (if it does, give it undoes: true)';
+
+export async function currentJobOf(
+  store: WithStatus<'findSchedule'>,
+  row: InstanceRow,
+): Promise<Job__Output | undefined> {
+  const bytes = row.scheduledAt > 0 ? (await store.status.findSchedule(row.nodeGroup, row.taskId))?.job : undefined;
+  return bytes && decodeJob(bytes);
+}
+
+export function currentStep(current: CurrentJob, name: string | undefined): Step | undefined {
+  return current?.workflow?.steps?.find((step) => step.name === name);
+}
+
+/**
+ * Reviews the begun steps that come after the point from which a run goes on.
+ *
+ * @param hasFailed whether a step has failed, or was cut off by a failure
+ */
+export function reviewLaterSteps(
+  runId: string,
+  steps: readonly Step[],
+  hasFailed: (name: string) => boolean,
+  current: CurrentJob,
+): { rows: PlanRow[]; names: string[] } {
+  const [rows, names]: [PlanRow[], string[]] = [[], []];
+  for (const step of steps) {
+    const { name = '', after = [] } = step;
+    const declared = [step, currentStep(current, name) ?? {}].map(declaredUndoes);
+    const isHandler = after.some((edge) => edge.when === 'EDGE_WHEN_FAILURE' && hasFailed(edge.step ?? ''));
+    const undone = `step ${name} of run ${runId} has run, and ${undoneText}`;
+    if (declared.includes(true)) rows.push(...obstacle('CHANGED', undone));
+    else if (isHandler && !declared.includes(false))
+      rows.push(...obstacle('CHANGED', `${undone}, and give it undoes: false if it only notifies`));
+    else if (followsFailure(step, hasFailed))
+      rows.push(
+        ...remark(
+          'NOTE',
+          `step ${name} has run after the failure${declared.includes(false) ? '' : `, and ${noteText}`}`,
+        ),
+      );
+    else continue;
+    names.push(name);
+  }
+  return { rows, names };
+}
+
+/** Reviews the failure handler of a run, if the run has work that a rerun would keep. */
+export async function reviewHandler(
+  store: ObstacleStore,
+  catalog: HandlerEntries,
+  row: InstanceRow,
+): Promise<PlanRow[]> {
+  const handler = await store.status.findInstance({ nodeGroup: row.nodeGroup, taskId: `failure:${row.id}` });
+  if (!handler || !(row.runState?.checkpoint || (await hasParts(store, row, ['SUCCEEDED'])))) return [];
+  const entries = [...catalog.entries('handler').values()]
+    .map(({ value }) => value)
+    .filter((each) => each.node_group === row.nodeGroup && each.handler_type === handler.type);
+  const entry = entries.find(({ type }) => type === row.type) ?? entries.find(({ type }) => type === '*');
+  const failure = JSON.parse(jobOf(handler).inputs[failureInput] ?? '{}') as Partial<Failure>;
+  const subject = `its failure handler ${handler.type} (${handler.id})`;
+  return failure.undoes || entry?.undoes
+    ? obstacle('CHANGED', `${subject} ${undoneText}`)
+    : remark('NOTE', `${subject} ${noteText}`);
+}
