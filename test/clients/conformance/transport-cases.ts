@@ -32,7 +32,7 @@ async function loseHostName(stage: Stage): Promise<void> {
   stage.hostName?.remove();
   await stage.server.kill();
   // After so long, the default pauses of gRPC between two lookups exceed half a minute.
-  for (let second = 0; second < 50; second += 10) await stage.ticks('outlasts', 10 * ticksPerSecond);
+  for (let second = 0; second < 120; second += 10) await stage.ticks('outlasts', 10 * ticksPerSecond);
   await stage.server.launch();
   await stage.submit('after', { do: 'return', text: 'ok' });
   stage.hostName?.restore();
