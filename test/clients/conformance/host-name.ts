@@ -1,10 +1,20 @@
+import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
+import { connect, createServer, type Socket } from 'node:net';
 import { systemPart } from '../../kit/system-parts.js';
 
-/** A host name for 127.0.0.1 that can vanish, as that of a stopped container does. Only programs from `wrap` know it. */
+const firstAddress = '127.0.0.2';
+const serverAddress = '127.0.0.1';
+
+/**
+ * The host name of a server in a container: it vanishes with the container, and returns with another address. Only programs
+ * from `wrap` know the name. At its first address, a relay passes the connections on to the server.
+ */
 export class HostName {
   static readonly text = 'gateway.lts.test';
   readonly #pathPrefix: string;
+  readonly #relay = createServer();
+  readonly #sockets = new Set<Socket>();
 
   /** @param pathPrefix start of the paths of the files that replace those in /etc */
   constructor(pathPrefix: string) {
@@ -12,25 +22,41 @@ export class HostName {
     // No lookup leaves this machine.
     writeFileSync(this.#pathOf('nsswitch.conf'), 'hosts: files\n');
     writeFileSync(this.#pathOf('resolv.conf'), 'nameserver 127.0.0.1\n');
-    this.restore();
+    this.#pointTo(firstAddress);
   }
 
+  /** Returns the HOST:PORT with this name for a server on 127.0.0.1. */
+  async start(server: string): Promise<string> {
+    const port = Number(server.split(':')[1]);
+    this.#relay.on('connection', (caller) => {
+      const target = connect(port, serverAddress);
+      for (const socket of [caller, target]) this.#sockets.add(socket.on('error', () => undefined));
+      caller.pipe(target).pipe(caller);
+    });
+    await once(this.#relay.listen(port, firstAddress), 'listening');
+    return `${HostName.text}:${port}`;
+  }
+
+  /** Takes the name and its connections away. */
   remove(): void {
-    writeFileSync(this.#pathOf('hosts'), '127.0.0.1 localhost\n');
+    this.#pointTo(undefined);
+    this.#relay.close();
+    for (const socket of this.#sockets) socket.destroy();
   }
 
   restore(): void {
-    writeFileSync(this.#pathOf('hosts'), `127.0.0.1 localhost\n127.0.0.1 ${HostName.text}\n`);
+    this.#pointTo(serverAddress);
   }
 
   /** Returns a command line that runs the program with these files in /etc. */
   wrap(program: readonly string[]): string[] {
-    const binds = ['hosts', 'nsswitch.conf', 'resolv.conf'].map((name) => [
-      '--bind',
-      this.#pathOf(name),
-      `/etc/${name}`,
-    ]);
-    return [systemPart('bwrap'), '--dev-bind', '/', '/', ...binds.flat(), ...program];
+    const files = ['hosts', 'nsswitch.conf', 'resolv.conf'];
+    const binds = files.flatMap((name) => ['--bind', this.#pathOf(name), `/etc/${name}`]);
+    return [systemPart('bwrap'), '--dev-bind', '/', '/', ...binds, ...program];
+  }
+
+  #pointTo(address: string | undefined): void {
+    writeFileSync(this.#pathOf('hosts'), `127.0.0.1 localhost\n${address ? `${address} ${HostName.text}\n` : ''}`);
   }
 
   #pathOf(name: string): string {

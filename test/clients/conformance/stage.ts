@@ -55,7 +55,7 @@ export class Stage {
     const { transport } = this.#library;
     const target = this.server.addresses[transport === 'stream' && this.#setup.usesGateway ? 'grpc' : transport];
     const numeric = this.#setup.hasProxy ? await this.proxy.start(target, transport !== 'json') : target;
-    const address = this.hostName ? numeric.replace('127.0.0.1', HostName.text) : numeric;
+    const address = (await this.hostName?.start(numeric)) ?? numeric;
     this.#address = transport === 'json' ? `${this.server.access ? 'https' : 'http'}://${address}` : address;
     writeFileSync(this.effectsFile, '');
     if (!this.#setup.startsWorkerLater) this.startWorker();

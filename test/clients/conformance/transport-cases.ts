@@ -30,10 +30,8 @@ async function endWaits(stage: Stage, count: number): Promise<void> {
 async function loseHostName(stage: Stage): Promise<void> {
   await stage.begin('outlasts');
   stage.hostName?.remove();
-  await stage.server.kill();
   // After so long, the default pauses of gRPC between two lookups exceed half a minute.
   for (let second = 0; second < 120; second += 10) await stage.ticks('outlasts', 10 * ticksPerSecond);
-  await stage.server.launch();
   await stage.submit('after', { do: 'return', text: 'ok' });
   stage.hostName?.restore();
   const ticksAtReturn = stage.count('tick', 'outlasts');
@@ -72,7 +70,7 @@ interface ListedNode {
 
 export const transportCases: readonly Case[] = [
   {
-    name: 'a worker returns soon after the host name of its gateway does, and keeps its job',
+    name: 'a worker returns soon after the host name of its gateway does, with another address, and keeps its job',
     isLong: true,
     setup: { server: 'patient', usesGateway: true, hasHostName: true, lease: 600_000 },
     play: loseHostName,
