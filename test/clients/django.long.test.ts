@@ -87,7 +87,9 @@ const pageJobs: Record<string, { state?: string; message?: unknown; pages?: numb
   sleep_in_block: { pages: allPages },
   sleep_in_savepoint: { pages: allPages },
   sleep_in_thread: { pages: allPages },
-  marked_for_rollback: { state: 'FAILED', message: expect.stringContaining('repeat the same work for ever') },
+  sleep_after_sql_error: { pages: allPages },
+  failing_callback: { pages: allPages },
+  marked_for_rollback: { state: 'FAILED', message: expect.stringContaining('cannot sleep') },
   rollbacks: { message: '["savepoint","outer","outer","outer","now"]' },
   refused_checkpoint: { state: 'FAILED', message: expect.stringContaining('INVALID_ARGUMENT'), pages: [1, 1] },
 };

@@ -69,16 +69,16 @@
       <version>4.0.10</version>
       <optional>true</optional>
     </dependency>
-    <!-- The database of test/programs/spring. -->
+    <!-- With both, the starter recognizes a commit that PostgreSQL turns into a rollback. -->
     <dependency>
       <groupId>org.springframework</groupId>
       <artifactId>spring-jdbc</artifactId>
-      <scope>test</scope>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>org.postgresql</groupId>
       <artifactId>postgresql</artifactId>
-      <scope>test</scope>
+      <optional>true</optional>
     </dependency>
   </dependencies>
 </project>

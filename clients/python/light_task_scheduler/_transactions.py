@@ -9,14 +9,16 @@ from functools import partial, wraps
 from typing import Any, Callable, NamedTuple
 
 from ._connections import django_connections
-from ._errors import DoNotRetry, Sleep, deciding_error
+from ._errors import Sleep, deciding_error
 from ._link import Link
 from ._logs import logger
 
 _DEFERRED_SAVE_WARNING = (
     "a checkpoint that is saved inside atomic() is stored after the commit, and dropped by a rollback; "
-    "use save_now for work outside the database"
+    "use save_now for work that this rollback would not undo, such as a mail"
 )
+# PQTRANS_INERROR of libpq, as psycopg 2 and 3 report it.
+_TRANSACTION_IN_ERROR = 3
 # The job types for which this process has given that warning.
 _warned_types: set[str] = set()
 _current_transactions: ContextVar[Transactions | None] = ContextVar("current_transactions", default=None)
@@ -30,12 +32,14 @@ class _Commit:
         self._awaited = {each: partial(self._on_commit, each) for each in connections}
         for connection, callback in list(self._awaited.items()):
             connection.on_commit(callback)
+            # Django skips the callbacks after one that fails, so this one goes before those of the application.
+            connection.run_on_commit.insert(0, connection.run_on_commit.pop())
 
     @property
     def is_rolled_back(self) -> bool:
         # Django has no signal for a rollback. It only removes the callbacks of the transaction or savepoint.
         return not all(
-            any(entry[1] is callback for entry in reversed(connection.run_on_commit))
+            any(entry[1] is callback for entry in connection.run_on_commit)
             for connection, callback in list(self._awaited.items())
         )
 
@@ -104,11 +108,13 @@ class Transactions:
         if error:
             raise error
 
-    def commit_for_sleep(self, sleep: Sleep, commit: Callable[[], object]) -> None:
-        """Ends an atomic() block that a Sleep leaves. Django still rolls back if an error or the job has marked the block."""
+    def commit_block(self, commit: Callable[[], object], using: str | None, sleep: Sleep | None) -> None:
+        """Ends an atomic() block that a return or a Sleep leaves. Django still rolls back a marked one."""
         checkpoint = self._newest_deferred()
+        if checkpoint:
+            _mark_if_aborted(sys.modules["django.db.transaction"].get_connection(using))
         commit()
-        if checkpoint and checkpoint.commit.is_rolled_back:
+        if sleep and checkpoint and checkpoint.commit.is_rolled_back:
             self._futile_sleep = sleep
 
     def check_sleep(self, raised: BaseException) -> None:
@@ -118,10 +124,8 @@ class Transactions:
             return
         self.raise_store_error()
         if sleep is self._futile_sleep:
-            raise DoNotRetry(
-                "the transaction around a Sleep was marked for rollback, which has dropped the checkpoint too; "
-                "the run would repeat the same work for ever"
-            )
+            # A sleep uses no retry, so the run could repeat the same work for ever.
+            raise RuntimeError("the job cannot sleep, because a rollback has dropped its last checkpoint")
 
     def _newest_deferred(self) -> _DeferredSave | None:
         return next((each for each in reversed(self._deferred.copy()) if not each.commit.is_rolled_back), None)
@@ -139,11 +143,19 @@ class Transactions:
             Context().run(logger.warning, "job %s: %s", self._job_type, _DEFERRED_SAVE_WARNING)
 
 
+def _mark_if_aborted(connection: Any) -> None:
+    """After a failed statement, PostgreSQL answers a commit by a rollback, which Django would take for a commit."""
+    status = getattr(getattr(connection.connection, "info", None), "transaction_status", None)
+    # The release of a savepoint fails with an error instead.
+    if connection.vendor == "postgresql" and status == _TRANSACTION_IN_ERROR and not connection.savepoint_ids:
+        connection.needs_rollback = True
+
+
 def _let_sleeps_commit() -> None:
     """Makes atomic() treat the Sleep of a running job as a return.
 
-    Django rolls back for every exception, and has no setting or hook to exempt one. So the end of its blocks is wrapped,
-    once in each process that runs jobs. All other exceptions, and all code outside of jobs, reach Django unchanged.
+    Django rolls back for every exception, and has no setting or hook to exempt one. So the end of its blocks is
+    wrapped, once in each process that runs jobs. Other exceptions, and code outside of jobs, reach Django unchanged.
     """
     module = sys.modules.get("django.db.transaction")
     if module is None or hasattr(module.Atomic.__exit__, "lets_sleeps_commit"):
@@ -151,12 +163,13 @@ def _let_sleeps_commit() -> None:
     end_block = module.Atomic.__exit__
 
     @wraps(end_block)
-    def end_block_of_job(block: object, kind: object, error: BaseException | None, traceback: object) -> object:
+    def end_block_of_job(block: Any, kind: object, error: BaseException | None, traceback: object) -> object:
         transactions = _current_transactions.get()
-        sleep = deciding_error(error) if transactions and error else None
-        if not (transactions and isinstance(sleep, Sleep)):
+        cause = None if error is None else deciding_error(error)
+        sleep = cause if isinstance(cause, Sleep) else None
+        if transactions is None or (kind is not None and sleep is None):
             return end_block(block, kind, error, traceback)
-        transactions.commit_for_sleep(sleep, partial(end_block, block, None, None, None))
+        transactions.commit_block(partial(end_block, block, None, None, None), block.using, sleep)
         return None
 
     setattr(end_block_of_job, "lets_sleeps_commit", True)

@@ -7,7 +7,7 @@ from typing import Any, Callable
 
 import django
 from asgiref.sync import sync_to_async
-from django.db import transaction
+from django.db import DatabaseError, connection, transaction
 from light_task_scheduler import App, Client, Sleep, Task, current_job
 
 django.setup()
@@ -83,6 +83,30 @@ def marked_for_rollback(task: Task) -> None:
         task.save(2)
         transaction.set_rollback(True)
         raise Sleep(0.001)
+
+
+@worker.runner("sleep_after_sql_error")
+@transaction.atomic
+def sleep_after_sql_error(task: Task) -> None:
+    """PostgreSQL answers the commit of a transaction with a failed statement by a rollback, and reports no error."""
+    for page in range(task.checkpoint or 1, 6):
+        write(task, page)
+        task.save(page + 1)
+        try:
+            with connection.cursor() as cursor:
+                cursor.execute("select 1 / %s", [int(page != 3 or task.attempt > 1)])
+        except DatabaseError:
+            raise Sleep(0.001)
+
+
+@worker.runner("failing_callback")
+def failing_callback(task: Task) -> None:
+    """Django skips the callbacks of a commit that follow a failed one."""
+    for page in range(task.checkpoint or 1, 6):
+        with transaction.atomic():
+            write(task, page)
+            transaction.on_commit(lambda: 1 / (page != 3 or task.attempt > 1))
+            task.save(page + 1)
 
 
 @worker.runner("sleep_after_block")

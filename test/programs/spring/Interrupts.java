@@ -43,6 +43,19 @@ public class Interrupts {
     insertAround(job, rows::awaitLock);
   }
 
+  /** The JDK clears and restores the flag while it loads a class, and while it waits without interruption. */
+  @LtsRunner("uses-the-jdk") public void usesTheJdk(JobContext job) {
+    insertAround(job, () -> {
+      rows.awaitLock();
+      new LoadedLate().run();
+      CompletableFuture.runAsync(Interrupts::pause, work -> new Thread(work).start()).join();
+    });
+  }
+
+  private static final class LoadedLate implements Runnable {
+    @Override public void run() {}
+  }
+
   @LtsRunner("future") public Future<Void> future(JobContext job) {
     return CompletableFuture.runAsync(() -> insertAround(job, rows::awaitLock), work -> new Thread(work).start());
   }

@@ -5,9 +5,10 @@ import java.util.*;
 import lts.*;
 import lts.spring.*;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.dao.DataAccessException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.Transactional;
-import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.transaction.support.*;
 
 /** Runners that insert pages in transactions. Their checkpoint is the number of the last page. */
 public class Pages {
@@ -114,6 +115,34 @@ public class Pages {
     rows.insert(job, 1);
     job.saveNow(1);
     throw new IllegalStateException("the transaction fails");
+  }
+
+  /** PostgreSQL answers the commit of a transaction with a failed statement by a rollback, and reports no error. */
+  @LtsRunner("sleeps-after-sql-error") @Transactional public void sleepsAfterSqlError(JobContext job) {
+    while (lastPage(job) < 5) {
+      if (insertNext(rows, job) != 3 || job.task().getAttempt() > 1) continue;
+      try {
+        rows.jdbc().execute("select 1 / 0");
+      } catch (DataAccessException error) {
+        throw shortSleep();
+      }
+    }
+  }
+
+  /** Saves each page when its transaction has committed. In the first attempt, the interrupt comes before that for page 3. */
+  @LtsRunner("saves-after-commit") public void savesAfterCommit(JobContext job) {
+    while (lastPage(job) < 5) {
+      int page = lastPage(job) + 1;
+      template.executeWithoutResult(status -> {
+        rows.insert(job, page);
+        if (page == 3 && job.task().getAttempt() == 1) rows.awaitLock();
+        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+          @Override public void afterCommit() {
+            job.save(page);
+          }
+        });
+      });
+    }
   }
 
   @LtsRunner("refused-save") @Transactional public void refusedSave(JobContext job) {

@@ -85,13 +85,15 @@ it('no checkpoint is stored ahead of its transaction, and a Sleep commits', asyn
 
   for (const place of ['in-runner', 'in-service', 'in-template', 'after-own-template'])
     expect.soft(await run(`sleeps-${place}`), place).toBe(allRows);
-  for (const task of ['fails-once', 'fails-once-in-page']) expect.soft(await run(task, retry), task).toBe(allRows);
+  for (const task of ['fails-once', 'fails-once-in-page', 'sleeps-after-sql-error'])
+    expect.soft(await run(task, retry), task).toBe(allRows);
   expect.soft(await run('inner-after-outer', retry)).toBe('SUCCEEDED [2]');
   expect.soft(await messageOf('inner-after-outer')).toBe('0');
   expect.soft(await run('reads-back', retry)).toBe('SUCCEEDED [5]');
   await application.says('checkpoints [');
   expect.soft(application.output).toContain('checkpoints [1, 2, 1, 4, 5, 6, 5]');
-  expect.soft(application.output.match(/WARN.*saveNow\(value\)/g)).toHaveLength(1);
+  for (const type of ['sleeps-in-runner', 'reads-back'])
+    expect.soft(application.output.match(new RegExp(`WARN.*\\(${type}\\).*saveNow`, 'g')), type).toHaveLength(1);
   expect.soft(application.output).not.toContain('Sleep has rolled back');
 
   for (const task of ['sleeps-in-own-template', 'sleep-rolls-back']) {
@@ -108,7 +110,7 @@ it('no checkpoint is stored ahead of its transaction, and a Sleep commits', asyn
 
 it('a runner that notices its interrupt and returns has not succeeded, unless it says so', async () => {
   const styles = ['reads', 'reads-elsewhere', 'clears', 'sleeps', 'takes', 'restores', 'asks', 'saves'];
-  const finishing = ['returns-done', 'marks-done', 'never-notices', 'future'];
+  const finishing = ['returns-done', 'marks-done', 'never-notices', 'uses-the-jdk', 'future', 'saves-after-commit'];
   const timed = { type: 'leaves', payload: 'sleeps', execution_timeout: 100 };
   const old = startApplication();
   await sql.query('select pg_advisory_lock(1)');
@@ -117,7 +119,7 @@ it('a runner that notices its interrupt and returns has not succeeded, unless it
   await submit('cancelled', { type: 'leaves', payload: 'sleeps' });
   for (const task of [...styles, 'returns-done', 'marks-done', 'cancelled'])
     await eventually(async () => (await rowsOf(task)).length === 2);
-  await eventually(async () => (await sql.query('select from pg_locks where not granted')).rowCount === 3);
+  await eventually(async () => (await sql.query('select from pg_locks where not granted')).rowCount === 5);
 
   await server.client.cancel(nameOf('cancelled'));
   expect.soft(await outcomeOf('cancelled')).toBe('CANCELLED [1,2]');

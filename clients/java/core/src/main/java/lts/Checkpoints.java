@@ -3,8 +3,9 @@ package lts;
 import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import lts.HeldAttempt.Stop;
 import lts.proto.SaveCheckpointRequest;
@@ -17,7 +18,8 @@ final class Checkpoints {
   private record Save(long sequence, String value, CompletableFuture<Void> commit) {}
 
   private static final CompletableFuture<Void> COMMITTED = CompletableFuture.completedFuture(null);
-  private static final AtomicBoolean HAS_WARNED = new AtomicBoolean();
+  /** The job types for which this process has warned of a deferred save. */
+  private static final Set<String> WARNED_TYPES = ConcurrentHashMap.newKeySet();
 
   private final HeldAttempt attempt;
   private final Consumer<SaveCheckpointRequest> server;
@@ -63,17 +65,17 @@ final class Checkpoints {
   }
 
   private void defer(String value, CompletableFuture<Void> commit) {
-    // Loops rely on their saves to end them, as a call to the scheduler would.
-    if (Thread.currentThread().isInterrupted() || attempt.isOver()) {
-      attempt.reportStop();
-      throw new LtsException("CANCELLED", attempt + " must stop; the checkpoint is not saved", true, null);
-    }
-    if (!HAS_WARNED.getAndSet(true)) {
+    if (WARNED_TYPES.add(attempt.task.getJob().getType())) {
       var text = attempt + " saves a checkpoint inside a transaction, so it is stored after the commit and dropped by a rollback;"
-          + " for work outside the database, call job.saveNow(value)";
+          + " for work that this rollback would not undo, such as a mail or an inner REQUIRES_NEW, call job.saveNow(value)";
       RunnerThread.unrecorded(() -> Log.write(Level.WARNING, text));
     }
     if (enqueue(value, commit)) commit.whenComplete((none, rollback) -> RunnerThread.unrecorded(this::storeCommitted));
+    // Loops rely on their saves to end them, as a call to the scheduler would. The transaction may have committed already.
+    if (Thread.currentThread().isInterrupted() || attempt.isOver()) {
+      attempt.reportStop();
+      throw new LtsException("CANCELLED", attempt + " must stop; the checkpoint counts only if its transaction commits", true, null);
+    }
   }
 
   /** Returns false if the value replaces one that waits for the same commit. */

@@ -1,15 +1,23 @@
 package lts;
 
+import java.util.ArrayList;
+import java.util.List;
+
 /**
  * A thread for runners, which records whether its code has noticed the worker's interrupt: whether the flag was cleared, set
  * again, or read as set. {@code Thread.interrupted()} and an InterruptedException cannot be overridden, but they leave the flag
- * cleared, or need a call of {@link #interrupt} to restore it.
+ * cleared, or need a call of {@link #interrupt} to restore it. Code that is known to keep the interrupt from its caller does not count.
  */
 final class RunnerThread extends Thread {
   interface LibrarySection extends AutoCloseable {
     @Override
     void close();
   }
+
+  /** Class loaders and loggers use the flag while they wait, and never tell their caller of it. */
+  private static final List<String> SILENT_CODE = List.of("java.lang.ClassLoader", "ch.qos.logback.", "org.apache.logging.log4j.");
+  /** These classes restore the flag only after a wait that the interrupt has not ended, as in {@code lock()} or {@code join()}. */
+  private static final String UNINTERRUPTIBLE_WAITS = "java.util.concurrent.";
 
   private final Object lock = new Object();
   /** Whether the worker has interrupted the current attempt. */
@@ -64,19 +72,43 @@ final class RunnerThread extends Thread {
 
   @Override
   public void interrupt() {
-    recordUse();
+    if (isWatched() && !isInSilentCode() && !isRestoredAfterWait()) hasNoticed = true;
     super.interrupt();
   }
 
   @Override
   public boolean isInterrupted() {
     var isSet = super.isInterrupted();
-    if (isSet) recordUse();
+    if (isSet && isWatched() && !isInSilentCode()) hasNoticed = true;
     return isSet;
   }
 
-  private void recordUse() {
-    if (isStopped && !(isInLibrary && currentThread() == this)) hasNoticed = true;
+  /** Whether a use of the flag may be the runner's first notice of the worker's interrupt. */
+  private boolean isWatched() {
+    return isStopped && !hasNoticed && !(isInLibrary && currentThread() == this);
+  }
+
+  private static boolean isInSilentCode() {
+    for (var caller : callers()) {
+      for (var prefix : SILENT_CODE) {
+        if (caller.startsWith(prefix)) return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean isRestoredAfterWait() {
+    var callers = callers();
+    return currentThread() == this && !callers.isEmpty() && callers.get(0).startsWith(UNINTERRUPTIBLE_WAITS);
+  }
+
+  /** Returns the classes on the stack, from the caller of this class outwards. It uses no lambda, whose first use loads classes. */
+  private static List<String> callers() {
+    var callers = new ArrayList<String>();
+    for (var frame : new Throwable().getStackTrace()) {
+      if (!frame.getClassName().equals(RunnerThread.class.getName())) callers.add(frame.getClassName());
+    }
+    return callers;
   }
 
   private void leaveLibrary() {

@@ -55,6 +55,11 @@ final class PendingCommit implements TransactionSynchronization {
     if (!laterSavepoints.contains(savepoint)) commit.cancel(false);
   }
 
+  @Override
+  public void beforeCommit(boolean isReadOnly) {
+    if (AbortedTransactions.isCurrentAborted()) commit.cancel(false);
+  }
+
   /** A method that an after-commit listener calls joins the ended transaction. Spring calls this, and then reports an unknown status. */
   @Override
   public void afterCommit() {
