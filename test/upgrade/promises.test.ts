@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { packageRoot } from '../../shared/package-root.js';
 import { goSourceFacts } from './go-facts.js';
 import { javaSourceFacts } from './java-facts.js';
-import { brokenPromises, readFacts, writeFacts } from './promises.js';
+import { brokenPromises, type Facts, readFacts, writeFacts } from './promises.js';
 import { factsOf } from './promises-of.js';
 import { pythonSourceFacts } from './python-facts.js';
 
@@ -51,6 +51,16 @@ it.each([
 ])('reports a Python library in which %j becomes %j', (before, after, fact) => {
   const broken = brokenPromises(pythonSourceFacts(python), pythonSourceFacts(python.replace(before, after)));
   expect(broken).toContain(`python ${fact} is gone or has changed`);
+});
+
+it('accepts a Python method that moves to a base class, and reports one that changes there', () => {
+  const library = (own: string, inherited: string): Facts =>
+    pythonSourceFacts(`__all__ = ["Worker"]\n\nclass Hooks:\n${inherited}\n\nclass Worker(Hooks):\n${own}\n`);
+  const method = '    def around(self, hook) -> None:';
+  expect(brokenPromises(library(method, ''), library('', method))).toEqual([]);
+  expect(brokenPromises(library(method, ''), library('', method.replace('hook', 'other')))).toContain(
+    'python def Worker.around: hook is gone or has changed',
+  );
 });
 
 const java = `public final class Worker implements AutoCloseable {

@@ -35,6 +35,13 @@ function functionFacts(code: string, indent: string, prefix: string): Facts {
   );
 }
 
+/** Returns the methods of a class under its name, with those that it inherits from a class among `blocks`. */
+function methodFacts(code: string, blocks: readonly string[], name: string): Facts {
+  const baseName = /^class \w+\((\w+)\)/.exec(code)?.[1];
+  const base = baseName && blocks.find((block) => new RegExp(`^class ${baseName}\\b`).test(block));
+  return { ...(base ? methodFacts(base, blocks, name) : {}), ...functionFacts(code, '    ', `${name}.`) };
+}
+
 /** Returns the bases, fields, properties and attributes of a class. */
 function classMembers(code: string): string[] {
   const bases = all(/^class \w+\((.*)\)/.exec(code)?.[1] ?? '', /([\w.]+)/g);
@@ -48,11 +55,12 @@ export function pythonSourceFacts(source: string): Facts {
   const exported = all(/^__all__ = \[([^\]]*)\]/m.exec(source)?.[1] ?? '', /"(\w+)"/g);
   const code = source.replaceAll(/"""[^]*?"""|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|#.*/g, '');
   const facts: Facts = { 'python exports': exported };
-  for (const block of code.split(/^(?=\w)/m)) {
+  const blocks = code.split(/^(?=\w)/m);
+  for (const block of blocks) {
     const [, kind, name = ''] = /^(class|(?:async )?def) (\w+)/.exec(block) ?? [];
     if (!exported.includes(name)) continue;
     if (kind === 'class') facts[`python class ${name}`] = classMembers(block);
-    Object.assign(facts, kind === 'class' ? functionFacts(block, '    ', `${name}.`) : functionFacts(block, '', ''));
+    Object.assign(facts, kind === 'class' ? methodFacts(block, blocks, name) : functionFacts(block, '', ''));
   }
   return facts;
 }
