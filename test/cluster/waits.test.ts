@@ -2,6 +2,11 @@ import { Client } from '@grpc/grpc-js';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { JobClient } from '../../services/job-client/index.js';
 import { TaskTracker } from '../../services/task-tracker/index.js';
+import { fromGrpcError } from '../../shared/errors/grpc-status.js';
+import { openClient } from '../../shared/grpc/channel.js';
+import type { ResponseOf } from '../../shared/grpc/methods.js';
+import { answerOf, startCall } from '../../shared/grpc/unary-call.js';
+import { partitionOf } from '../../shared/partition.js';
 import { eventually } from '../kit/eventually.js';
 import { Cluster } from './cluster.js';
 
@@ -54,4 +59,30 @@ it('callers get their own results: on one stream, across a failover, and from a 
   });
   await round(other, 'older');
   expect(polls()).toBeGreaterThanOrEqual(200);
+});
+
+it('one poll waits for the runs of two owners, and a tracker that owns none of them names the owner', async () => {
+  const cluster = await Cluster.start({ trackers: 2, store: 'postgres', registry: 'postgres', partitions: 2 });
+  const client = new JobClient({ trackers: cluster.addresses, log: false });
+  onTestFinished(async () => {
+    await client.close();
+    await cluster.stop();
+  });
+  await cluster.evenly();
+  const names = ['a', 'b', 'c', 'd', 'e', 'f'];
+  const groups = [0, 1].map((partition) => names.find((name) => partitionOf(name, 2) === partition) ?? '');
+  const [own = '', foreign = ''] = groups;
+  const tracker = openClient(Client, (await cluster.ownerOf(own)).address);
+  onTestFinished(() => tracker.close());
+  const submitted = await client.submitMany(groups.map((node_group) => ({ node_group, task_id: 'awaited' })));
+  const runs = submitted.map(({ instance_id }) => ({ instance_id }));
+  const poll = async (awaited: object[]): Promise<string[]> => {
+    const call = { name: 'AdminService/PollRuns', request: { runs: awaited, wait: 10_000 } } as const;
+    const reply = await answerOf((answer) => startCall(tracker, call, Infinity, answer));
+    return (reply as ResponseOf<typeof call.name>).instances.map(({ instance_id }) => instance_id);
+  };
+  await expect(poll(runs.slice(1)).catch(fromGrpcError)).resolves.toMatchObject({ reason: 'NOT_OWNER' });
+  const ended = eventually(async () => (await poll(runs))[0]);
+  await client.cancel({ node_group: foreign, task_id: 'awaited' });
+  expect(await ended).toBe(runs[1]?.instance_id);
 });

@@ -49,8 +49,8 @@ interface PollingDeps {
  * polls and attempts.
  *
  * A goodbye has two phases. After the first, the worker is leaving: it gets no tasks, and broadcasts do not count it.
- * After the second, it is forgotten as soon as it has no attempts. Neither ends a lease. A poll may overtake a goodbye on
- * its way, so only one that comes `latePollsMs` later brings the worker back.
+ * After the second, it is forgotten as soon as it has no attempts. Neither ends a lease. A goodbye may overtake a poll on
+ * its way, so only a poll that comes `latePollsMs` later brings the worker back.
  */
 export class PollingWorkers {
   readonly #deps: PollingDeps;
