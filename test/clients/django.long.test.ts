@@ -89,6 +89,7 @@ const pageJobs: Record<string, { state?: string; message?: unknown; pages?: numb
   sleep_in_thread: { pages: allPages },
   sleep_after_sql_error: { pages: allPages },
   failing_callback: { pages: allPages },
+  many_saves: { message: '[100,1]' },
   marked_for_rollback: { state: 'FAILED', message: expect.stringContaining('cannot sleep') },
   rollbacks: { message: '["savepoint","outer","outer","outer","now"]' },
   refused_checkpoint: { state: 'FAILED', message: expect.stringContaining('INVALID_ARGUMENT'), pages: [1, 1] },

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import sys
-from collections import deque
 from contextvars import Context, ContextVar
 from functools import partial, wraps
 from typing import Any, Callable, NamedTuple
@@ -63,7 +62,8 @@ class Transactions:
         self._job_type = job_type
         self._runner_connections: list[Any] = []
         # Saves that are newer than the stored one, the newest last. Some may be rolled back.
-        self._deferred: deque[_DeferredSave] = deque()
+        self._deferred: list[_DeferredSave] = []
+        self._stored_number = 0
         self._store_error: Exception | None = None
         # The Sleep whose transaction was rolled back with a checkpoint, if there is one.
         self._futile_sleep: BaseException | None = None
@@ -83,6 +83,9 @@ class Transactions:
         self._warn_of_deferred_save()
 
         def after_commit() -> None:
+            # The newest save of a commit is stored first, and replaces the others.
+            if number <= self._stored_number:
+                return
             # An error here would make Django skip the application's own callbacks.
             try:
                 store()
@@ -99,8 +102,8 @@ class Transactions:
 
     def forget_deferred(self, stored_number: int) -> None:
         """Forgets the saves that the stored one replaces."""
-        while self._deferred and self._deferred[0].number <= stored_number:
-            self._deferred.popleft()
+        self._stored_number = stored_number
+        del self._deferred[:sum(each.number <= stored_number for each in self._deferred)]
 
     def raise_store_error(self) -> None:
         error = self._store_error
@@ -128,7 +131,7 @@ class Transactions:
             raise RuntimeError("the job cannot sleep, because a rollback has dropped its last checkpoint")
 
     def _newest_deferred(self) -> _DeferredSave | None:
-        return next((each for each in reversed(self._deferred.copy()) if not each.commit.is_rolled_back), None)
+        return next((each for each in reversed(self._deferred) if not each.commit.is_rolled_back), None)
 
     def _open_connections(self) -> list[Any]:
         connections = dict.fromkeys([*django_connections(), *self._runner_connections])

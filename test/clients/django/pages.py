@@ -13,7 +13,19 @@ from light_task_scheduler import App, Client, Sleep, Task, current_job
 django.setup()
 from shop.models import Page  # noqa: E402
 
-app = App(Client(os.environ["URL"]), "pages")
+
+class CountingClient(Client):
+    """Notes the run of each checkpoint that it sends."""
+
+    saved_runs: list[str] = []
+
+    def call(self, method: str, request: Any, **options: Any) -> Any:
+        if method == "JobService/SaveCheckpoint":
+            self.saved_runs.append(request["instance_id"])
+        return super().call(method, request, **options)
+
+
+app = App(CountingClient(os.environ["URL"]), "pages")
 worker = app.worker(**{sys.argv[1]: 2})
 
 
@@ -107,6 +119,15 @@ def failing_callback(task: Task) -> None:
             write(task, page)
             transaction.on_commit(lambda: 1 / (page != 3 or task.attempt > 1))
             task.save(page + 1)
+
+
+@worker.runner("many_saves")
+def many_saves(task: Task) -> object:
+    """Returns its last checkpoint, and the number of calls that have stored it."""
+    with transaction.atomic():
+        for row in range(1, 101):
+            task.save(row)
+    return [task.checkpoint, CountingClient.saved_runs.count(task.instance_id)]
 
 
 @worker.runner("sleep_after_block")
