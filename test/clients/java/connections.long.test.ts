@@ -1,4 +1,4 @@
-// What the transport cases of the conformance suite leave to Java: the JVM's caches of host names, and waits without streams.
+// Transport cases that only Java has, beside those of the conformance suite: the JVM's caches of host names, and waits without streams.
 import { once } from 'node:events';
 import { cpSync, writeFileSync } from 'node:fs';
 import http2 from 'node:http2';

@@ -30,7 +30,7 @@ const idleRunMs = 10 * 60_000;
 
 export type KnownResultStore = ObstacleStore;
 
-/** What a job takes over: a result, so that it need not run again, or the state with which it begins, or nothing. */
+/** The work that a job keeps from earlier runs: a result, so that it need not run, a state to begin with, or nothing. */
 export type Known = { kind: 'result'; result: string } | { kind: 'state'; state: RunState } | { kind: 'nothing' };
 
 /** The findings of a search in the runs that a job repeats. */
