@@ -1,6 +1,7 @@
 // `npm test` and, with --unit, `npm run test:unit`: gets ready what the chosen tests need and gives the rest of the
 // arguments to vitest. A file may be named by its source, by its tests, or by a part of either path.
 // Without --all, a project or a file, it runs the short level of kit/test-levels.ts.
+// With --with-long, the long tests among the chosen files run too.
 import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, readdirSync, rmSync, statfsSync } from 'node:fs';
 import { freemem } from 'node:os';
@@ -48,7 +49,9 @@ function asFilter(arg) {
 
 const [first, ...others] = process.argv.slice(2);
 const unit = first === '--unit';
-const args = (unit ? others : process.argv.slice(2)).filter((arg) => arg !== '--all').map(asFilter);
+const withLong = process.argv.includes('--with-long');
+const ownOptions = ['--all', '--with-long'];
+const args = (unit ? others : process.argv.slice(2)).filter((arg) => !ownOptions.includes(arg)).map(asFilter);
 const isLong = args.some((arg, at) => arg === '--project' && args[at + 1] === 'long');
 const hasProject = args.some((arg) => /^--project(=|$)/.test(arg));
 
@@ -56,6 +59,11 @@ const hasProject = args.some((arg) => /^--project(=|$)/.test(arg));
 const filters = args.filter(
   (arg, at) => !arg.startsWith('-') && !/^(--project|--reporter|--testNamePattern|-t)$/.test(args[at - 1]),
 );
+
+if (withLong && filters.length === 0) {
+  process.stderr.write('--with-long needs a path, such as features/keys. To run all long tests: npm run test:long\n');
+  process.exit(2);
+}
 
 const isShort = !unit && !hasProject && filters.length === 0 && !process.argv.includes('--all');
 
@@ -87,9 +95,9 @@ async function chooseShort() {
 run('deploy/ensure-built.mjs', unit && !needsBuild() ? ['types'] : []);
 const shortFilters = isShort ? await chooseShort() : [];
 if (isShort) args.unshift(...shortFilters);
-else if (!unit) run('deploy/install-test-parts.mjs');
+else if (!unit) run('deploy/install-test-parts.mjs', withLong ? ['long tests'] : []);
 const usual = unit ? ['--project', 'unit', '--project', 'built'] : ['--project', '!long'];
-const projects = hasProject ? [] : usual;
+const projects = hasProject || withLong ? [] : usual;
 const folder = shortFolder ?? (unit ? undefined : memoryFolder());
 run('node_modules/vitest/vitest.mjs', ['run', '--config', 'test/vitest.config.mjs', ...projects, ...args], {
   // With this variable, each start of Node.js parses all root certificates. Only npm needs them: see `npmEnv`.

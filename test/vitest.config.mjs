@@ -4,12 +4,10 @@ import { defineConfig } from 'vitest/config';
 import { describeMissing, missingByFile } from './kit/needed-parts.ts';
 import { filesForOtherSystems } from './kit/needed-system.ts';
 import { findPart } from './kit/system-parts.ts';
-import { ciFiles, longFiles, unitFolders } from './kit/test-levels.ts';
+import { ciFiles, filesOf, longFiles } from './kit/test-levels.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const dist = fileURLToPath(new URL('../dist', import.meta.url));
-
-const units = `{${unitFolders.join()}}`;
 
 /** Returns the chosen files that need another operating system, and names them in the last lines of the run. */
 function leaveOutForSystem(chosen) {
@@ -59,12 +57,15 @@ const shared = { isolate: false };
  */
 const native = { server: { deps: { external: [/\/dist\/(?!test\/cluster\/borders\/).*(?<!\.test)\.js$/] } } };
 
+/** The projects name their files by the sources, so the output of a deleted or moved source never runs. */
+const compiled = (files) => files.map((file) => file.replace(/ts$/, 'js'));
+
 const suite = (name, include, options = {}) => ({
   test: {
     name,
     root: dist,
     include,
-    exclude: ['**/*.long.test.js', ...leftOut],
+    exclude: leftOut,
     setupFiles: ['test/kit/declare-parts.js'],
     ...patient,
     ...shared,
@@ -80,27 +81,19 @@ export default defineConfig({
     passWithNoTests: leftOut.length > 0,
     projects: [
       // From the source. All others run as compiled, since worker threads cannot load TypeScript on Node 20.
-      suite('unit', [`${units}/**/*.test.ts`], {
+      suite('unit', filesOf(root, ['unit']), {
         root,
-        exclude: ['**/*.{built,long}.test.ts', ...leftOut],
         setupFiles: ['test/kit/declare-parts.ts', 'test/kit/seed-properties.ts'],
       }),
-      suite('built', [`${units}/**/*.built.test.js`]),
-      suite('conformance', ['test/{conformance,upgrade}/**/*.test.js']),
-      suite('simulation', ['test/{simulation,ledger}/**/*.test.js']),
-      suite('interop', ['test/{interop,clients,deploy,console}/**/*.test.js']),
-      suite('cluster', ['test/{cluster,embedded,kinds}/*.test.js', 'test/programs/**/*.test.js']),
-      // Only with `npm run test:long`.
-      suite(
-        'long',
-        longFiles(root).map((file) => file.replace(/ts$/, 'js')),
-        {
-          exclude: [],
-          setupFiles: [],
-          testTimeout: 1_800_000,
-          env: { TESTS_IN_FULL: '1' },
-        },
-      ),
+      suite('built', compiled(filesOf(root, ['built']))),
+      suite('system', compiled(filesOf(root, ['main', 'system']))),
+      // Only with `npm run test:long`, `--project long` or `--with-long`.
+      suite('long', compiled(longFiles(root)), {
+        exclude: [],
+        setupFiles: [],
+        testTimeout: 1_800_000,
+        env: { TESTS_IN_FULL: '1' },
+      }),
     ],
   },
 });

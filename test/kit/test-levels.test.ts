@@ -1,11 +1,24 @@
 // System parts: none.
 import { expect, it } from 'vitest';
 import { packageRoot } from '../../shared/package-root.js';
-import { ciFiles, filterOf, longFiles, mainPaths, shortFiles, sliceOf } from './test-levels.js';
+import { ciFiles, filesOf, filterOf, levelOf, longFiles, shortFiles, sliceOf } from './test-levels.js';
 
 const [short, long] = [shortFiles(packageRoot), longFiles(packageRoot)];
 
-it('has every main path in the short run, so none is renamed or needs a system part', () => {
+it.each([
+  ['services/cli/main.test.ts', 'unit'],
+  ['test/features/keys/long.test.ts', 'unit'],
+  ['shared/a.built.test.ts', 'built'],
+  ['test/features/keys/a.main.test.ts', 'main'],
+  ['test/features/keys/a.system.test.ts', 'system'],
+  ['test/features/keys/a.long.test.ts', 'long'],
+])('gives %s the level %s', (file, level) => {
+  expect(levelOf(file)).toBe(level);
+});
+
+it('has every main path in the short run, so none needs a system part', () => {
+  const mainPaths = filesOf(packageRoot, ['main']);
+  expect(mainPaths.length).toBeGreaterThan(0);
   expect(mainPaths.filter((file) => !short.includes(file))).toEqual([]);
 });
 

@@ -4,45 +4,33 @@ import { join } from 'node:path';
 import { neededParts, sourcesOf } from './needed-parts.js';
 import { withSlashes } from './slashes.js';
 
-/** Folders with unit tests. A `*.built.test.ts` among them starts threads or processes. */
-export const unitFolders: readonly string[] = [
-  'services',
-  'shared',
-  ...[
-    'bench',
-    'chaos/unit',
-    'checker',
-    'cluster/kills',
-    'demo',
-    'import',
-    'kit',
-    'metrics',
-    'repair',
-    'rules',
-    'schedules',
-  ].map((name) => `test/${name}`),
+/**
+ * The level of a test file. Its name ends in `.LEVEL.test.ts`, or only in `.test.ts` for a unit test.
+ *
+ * - `unit` runs from the source, and all other levels as compiled.
+ * - `built` is a unit test that starts threads or processes.
+ * - `system` uses a whole scheduler or real servers, and runs in `npm test -- --all`.
+ * - `main` is a system test of a main path, which also runs in `npm test`.
+ * - `long` runs only in `npm run test:long`.
+ */
+export type Level = 'unit' | 'built' | 'main' | 'system' | 'long';
+
+const suffixes: readonly Level[] = ['built', 'main', 'system', 'long'];
+
+/** The levels of the files whose names have no suffix yet. The first pattern that fits counts. */
+const levelsWithoutSuffix: readonly [RegExp, Level][] = [
+  [/^test\/(cluster\/worker-killed|embedded\/(names|scheduler)|interop\/docs|ledger\/ledger)\.test/, 'main'],
+  [/^test\/(kinds\/(keys|parts|waiting|workflows)|programs\/programs)\.test/, 'main'],
+  [/^test\/simulation\/(crash-points|seeds-1)\.test/, 'main'],
+  [/^test\/(cluster(?!\/kills)|clients|console|deploy|embedded|interop|kinds|ledger|programs|simulation)\//, 'system'],
+  [/^test\/conformance\/store\/sqlite\.test/, 'main'],
+  [/^test\/(conformance|upgrade)\//, 'system'],
 ];
 
-/** Files that `npm test` runs besides the unit tests. */
-export const mainPaths: readonly string[] = [
-  'cluster/worker-killed',
-  'conformance/store/sqlite',
-  'embedded/names',
-  'embedded/scheduler',
-  'interop/docs',
-  'kinds/keys',
-  'kinds/parts',
-  'kinds/waiting',
-  'kinds/workflows',
-  'ledger/ledger',
-  'programs/programs',
-  'simulation/crash-points',
-  'simulation/seeds-1',
-].map((name) => `test/${name}.test.ts`);
-
-const isLong = (file: string): boolean => file.endsWith('.long.test.ts');
-const isUnit = (file: string): boolean =>
-  !file.endsWith('.built.test.ts') && unitFolders.some((folder) => file.startsWith(`${folder}/`));
+export function levelOf(file: string): Level {
+  const bySuffix = suffixes.find((suffix) => file.endsWith(`.${suffix}.test.ts`));
+  return bySuffix ?? levelsWithoutSuffix.find(([pattern]) => pattern.test(file))?.[1] ?? 'unit';
+}
 
 function everyFile(root: string): string[] {
   return ['services', 'shared', 'test']
@@ -55,21 +43,25 @@ function everyFile(root: string): string[] {
     .toSorted();
 }
 
+/** Lists the test files that have one of the levels. */
+export function filesOf(root: string, levels: readonly Level[]): string[] {
+  return everyFile(root).filter((file) => levels.includes(levelOf(file)));
+}
+
 /** Lists the files of `npm test -- --all`. A new file is among them without an entry anywhere. */
 export function ciFiles(root: string): string[] {
-  return everyFile(root).filter((file) => !isLong(file));
+  return everyFile(root).filter((file) => levelOf(file) !== 'long');
 }
 
 /** Lists the files of `npm test`, which need only Node.js. */
 export function shortFiles(root: string): string[] {
-  return ciFiles(root).filter(
-    (file) => (isUnit(file) || mainPaths.includes(file)) && neededParts(root, file).length === 0,
-  );
+  return filesOf(root, ['unit', 'main']).filter((file) => neededParts(root, file).length === 0);
 }
 
 /** Lists the files of `npm run test:long`: the long ones, and those that have a larger size there. */
 export function longFiles(root: string): string[] {
-  return everyFile(root).filter((file) => isLong(file) || sourcesOf(root, file).has(join(root, 'test/kit/sized.ts')));
+  const hasTwoSizes = (file: string): boolean => sourcesOf(root, file).has(join(root, 'test/kit/sized.ts'));
+  return everyFile(root).filter((file) => levelOf(file) === 'long' || hasTwoSizes(file));
 }
 
 /** Returns slice K of N for the text "K/N", or undefined for any other text. Neighbouring files go to different slices. */

@@ -16,18 +16,18 @@ const tracker = 'services/job-tracker';
 const sqlite = `dist/${tracker}/store/sqlite/commit`;
 const postgresFunctions = 'services/job-tracker/store/postgres/functions';
 const onSqlite = (name: string): Mutant['proof'] => ({
-  project: 'conformance',
+  project: 'system',
   test: 'dist/test/conformance/store/sqlite.test.js',
   name,
 });
 const onPostgres = (name: string): Mutant['proof'] => ({
-  project: 'conformance',
+  project: 'system',
   test: 'dist/test/conformance/store/postgres.test.js',
   name,
 });
 const unit = (test: string, name: string): Mutant['proof'] => ({ project: 'unit', test, name });
 const simulated = (file: string, name: string): Mutant['proof'] => ({
-  project: 'simulation',
+  project: 'system',
   test: `dist/test/simulation/${file}.test.js`,
   name,
 });
@@ -38,7 +38,7 @@ export const mutants: readonly Mutant[] = [
     file: 'dist/services/task-tracker/run/runner-pool.js',
     from: 'claims.begin(run.facts.handle)',
     to: 'claims.begin(run.facts.handle) || true',
-    proof: { project: 'cluster', test: 'dist/test/cluster/harmful-jobs.test.js', name: 'a blocked worker' },
+    proof: { project: 'system', test: 'dist/test/cluster/harmful-jobs.test.js', name: 'a blocked worker' },
   },
   {
     guard: 'a run on its last chance is kept apart',
@@ -380,7 +380,7 @@ export const mutants: readonly Mutant[] = [
     file: 'dist/shared/json-api/routes.js',
     from: 'context.req.raw.signal',
     to: 'undefined',
-    proof: { project: 'cluster', test: 'dist/test/kinds/pollers.test.js', name: 'sqlite gets no task in a poll' },
+    proof: { project: 'system', test: 'dist/test/kinds/pollers.test.js', name: 'sqlite gets no task in a poll' },
   },
   {
     guard: 'the run of a follower has an id that follows from the run before it',
