@@ -15,23 +15,32 @@ const workers = availableParallelism() + 1;
 const script = (path, ...args) => [join(root, 'dist/test', path), ...args];
 const tests = (...paths) => [join(root, 'test/run.mjs'), '--project', 'long', `--maxWorkers=${workers}`, ...paths];
 
-/** What the paths of the files of each part contain. A file belongs to the first part that fits. */
+/** What the paths of the files of each part match. A file belongs to the first part that fits. */
 const pathsOf = {
-  install: ['deploy/install', 'deploy/node-versions'],
-  deploy: ['deploy/tools/'],
-  applications: ['test/applications/'],
-  rolling: ['upgrade/rolling'],
-  churn: ['churn'],
-  volume: ['many-timers', 'registry-writes', 'flood', 'many-receivers'],
-  peers: ['bench/'],
-  sizes: ['store/postgres.test', 'store/sqlite.test', 'simulation/', 'test/ledger/', 'test/schedules/', 'test/repair/'],
-  postgres: ['test/conformance/', 'upgrade/'],
-  console: ['test/console/'],
-  languages: ['test/clients/', 'test/interop/', 'test/import/'],
-  faults: [''],
+  install: [/getting-started\/(install|node-versions)/],
+  deploy: [/deploy\/tools\//],
+  applications: [/bundlers\/(nest|next)/, /outbox\/orms/],
+  rolling: [/upgrade\/rolling/],
+  churn: [/churn/],
+  volume: [/many-timers|registry-writes|flood|many-receivers/],
+  peers: [/bench\//],
+  console: [/features\/.*(console|provider-login)/],
+  sizes: [
+    /store\/(postgres|sqlite)\./,
+    /test\/(simulation|ledger)\//,
+    /features\/(periods|reruns)\/.*\.system\./,
+    /features\/alerts\/standstill/,
+    /features\/(?!metrics\/).*\.built\./,
+  ],
+  postgres: [/test\/(conformance|upgrade)\//],
+  languages: [
+    /features\/(go|java|python|spring|other-languages|grpc|coming-from|xxl-bridge)\//,
+    /getting-started\/examples/,
+  ],
+  faults: [/./],
 };
 const allFiles = longFiles(root).map(filterOf);
-const partOf = (file) => Object.keys(pathsOf).find((name) => pathsOf[name].some((path) => file.includes(path)));
+const partOf = (file) => Object.keys(pathsOf).find((name) => pathsOf[name].some((path) => path.test(file)));
 const testsOf = (name) => tests(...allFiles.filter((file) => partOf(file) === name));
 
 /** Each can run alone, in any order. */
@@ -95,7 +104,7 @@ const parts = {
   kills: {
     checks: 'kills of trackers while 500 schedules fire every second: each time runs once',
     minutes: 22,
-    run: script('cluster/kills/main.js', '--kills', '300'),
+    run: script('kills/main.js', '--kills', '300'),
   },
   simulate: {
     checks: 'seeds of a whole cluster in virtual time',

@@ -53,9 +53,9 @@ const shared = { isolate: false };
 
 /**
  * Node loads the compiled code itself. Vitest would transform each module once more, and slow down each use of an
- * import. The exception is `cluster/borders/`, which `vi.resetModules` must reach.
+ * import. The exception is `features/access/borders/`, which `vi.resetModules` must reach.
  */
-const native = { server: { deps: { external: [/\/dist\/(?!test\/cluster\/borders\/).*(?<!\.test)\.js$/] } } };
+const native = { server: { deps: { external: [/\/dist\/(?!test\/features\/access\/borders\/).*(?<!\.test)\.js$/] } } };
 
 /** The projects name their files by the sources, so the output of a deleted or moved source never runs. */
 const compiled = (files) => files.map((file) => file.replace(/ts$/, 'js'));

@@ -103,4 +103,4 @@ jobs:
           DEBIAN_FRONTEND: noninteractive
           PACKAGE: ${{ matrix.package }}
       - uses: mamba-org/setup-micromamba@v3
-      - run: npm test -- --project system test/conformance test/upgrade test/cluster test/embedded test/kinds test/programs
+      - run: npm test -- --project system test/conformance test/upgrade test/features

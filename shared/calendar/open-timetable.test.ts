@@ -31,7 +31,7 @@ function fires(timetable: OpenTimetable, from: string, until: string): number[] 
 const asText = (times: number[]): string[] => times.map((at) => new Date(at).toISOString().slice(0, 16));
 
 describe('the calendars of Quartz', () => {
-  // test/interop/QuartzCalendars.java has the same calendars in the terms of Quartz, whose ranges include their end.
+  // test/features/calendars/QuartzCalendars.java has the same calendars in the terms of Quartz, whose ranges include their end.
   const calendars: Record<string, Calendar> = {
     weekly: { rules: [{ days: ['SAT-SUN'] }] },
     annual: { rules: [{ days: ['01-01', '02-29', '12-24..12-26'] }] },

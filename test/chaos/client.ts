@@ -3,7 +3,7 @@ import { JobClient } from '../../services/job-client/index.js';
 import { createLogger } from '../../shared/log/logger.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { record } from '../checker/history.js';
-import { Admin } from '../cluster/admin.js';
+import { Admin } from '../harness/cluster/admin.js';
 import { hostMs } from './host-clock.js';
 import { nextJob, type PlannedJob } from './jobs.js';
 import { Random } from './random.js';

@@ -1,6 +1,6 @@
 import { JobClient } from '../../services/job-client/index.js';
 import type { Attempt__Output } from '../../shared/grpc/generated/lts/v1/Attempt.js';
-import type { Admin } from '../cluster/admin.js';
+import type { Admin } from '../harness/cluster/admin.js';
 import { eventually } from '../kit/eventually.js';
 
 /** Keys under the limits for each key. */

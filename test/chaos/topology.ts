@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { Admin } from '../cluster/admin.js';
+import { Admin } from '../harness/cluster/admin.js';
 import { lastingPort } from '../kit/ports.js';
 import { type Postgres, startPostgres } from '../kit/postgres.js';
 import { SmallDisk } from '../kit/small-disk.js';

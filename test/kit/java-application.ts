@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 import { packageRoot } from '../../shared/package-root.js';
-import { filesIn, javaProgram, maven, quickJvm } from '../clients/java/jars.js';
+import { filesIn, javaProgram, maven, quickJvm } from '../harness/libraries/jars.js';
 import { systemPart } from './system-parts.js';
 
 /**

@@ -61,10 +61,10 @@ it('is listed in CONTRIBUTING.md', () => {
 });
 
 it.each([
-  ['', 0, /Left out[^]*units\.test\.ts needs systemd\nTo get the missing parts:\n {2}systemd .*\n$/],
-  ['true', 1, /With CI=true[^]*units\.test\.ts needs systemd/],
+  ['', 0, /Left out[^]*units\.system\.test\.ts needs systemd\nTo get the missing parts:\n {2}systemd .*\n$/],
+  ['true', 1, /With CI=true[^]*units\.system\.test\.ts needs systemd/],
 ])('with CI=%j, a run without a part ends with %i and names it', (CI, code, lastLines) => {
-  const chosen = 'test/deploy/units.';
+  const chosen = 'test/features/deploy/units.';
   const env = { ...process.env, CI, TEST_SYSTEMD_DIR: folderWith({}), TEST_FILTERS: JSON.stringify([chosen]) };
   const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/vitest.config.mjs'];
   const options = { cwd: packageRoot, env, encoding: 'utf8' } as const;

@@ -19,10 +19,6 @@ const suffixes: readonly Level[] = ['built', 'main', 'system', 'long'];
 
 /** The levels of the files whose names have no suffix yet. The first pattern that fits counts. */
 const levelsWithoutSuffix: readonly [RegExp, Level][] = [
-  [/^test\/(cluster\/worker-killed|embedded\/(names|scheduler)|interop\/docs|ledger\/ledger)\.test/, 'main'],
-  [/^test\/(kinds\/(keys|parts|waiting|workflows)|programs\/programs)\.test/, 'main'],
-  [/^test\/simulation\/(crash-points|seeds-1)\.test/, 'main'],
-  [/^test\/(cluster(?!\/kills)|clients|console|deploy|embedded|interop|kinds|ledger|programs|simulation)\//, 'system'],
   [/^test\/conformance\/store\/sqlite\.test/, 'main'],
   [/^test\/(conformance|upgrade)\//, 'system'],
 ];

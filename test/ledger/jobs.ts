@@ -17,7 +17,7 @@ import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
 import type { Step } from '../../shared/grpc/generated/lts/v1/Step.js';
 import { addsParts, type Line, type RootJob, type Work } from './application.js';
 import type { Ledger } from './ledger.js';
-import { type Host, minuteMs } from './stage.js';
+import { type Host, minuteMs } from '../harness/played/stage.js';
 
 /** Indexes of the shards, items and parts of a work. */
 export const indexes: readonly number[] = [0, 1];

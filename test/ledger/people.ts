@@ -3,8 +3,8 @@ import { LtsError } from '../../shared/errors/lts-error.js';
 import { type Action, type Application, type RootJob, treeOf } from './application.js';
 import { rootJobOf } from './jobs.js';
 import type { Ledger } from './ledger.js';
-import { retentionMs } from './played-tracker.js';
-import type { Stage } from './stage.js';
+import { retentionMs } from '../harness/played/played-tracker.js';
+import type { Stage } from '../harness/played/stage.js';
 
 /** Reasons for which a call may be refused, because its job is in another state. */
 const refusals: ReadonlySet<string> = new Set(['NOT_CHANGEABLE', 'INSTANCE_NOT_FOUND', 'NOT_FOUND']);

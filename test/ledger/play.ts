@@ -3,8 +3,8 @@ import type { Application, Disturbance, Planned } from './application.js';
 import { runnersOf } from './jobs.js';
 import { type Entry, Ledger } from './ledger.js';
 import { People } from './people.js';
-import { retentionMs } from './played-tracker.js';
-import { minuteMs, type PlayedWorker, Stage } from './stage.js';
+import { retentionMs } from '../harness/played/played-tracker.js';
+import { minuteMs, type PlayedWorker, Stage } from '../harness/played/stage.js';
 
 const workerGroups = ['a', 'a', 'b'];
 /** Minutes without an entry in the ledger after which live runs count as stuck. */

@@ -129,7 +129,7 @@ export const borderMutants: readonly Mutant[] = [
     file,
     from,
     to,
-    proof: { project: 'system', test: 'dist/test/cluster/borders.test.js', name },
+    proof: { project: 'system', test: 'dist/test/features/access/borders.system.test.js', name },
   })),
   // Each of these has another guard behind it, so that the whole cluster shows no difference.
   ofFields(

@@ -22,7 +22,7 @@ const buf = (args: string[]): string =>
     encoding: 'utf8',
   });
 
-// test/interop/wrong-node.test.ts calls each method, to find those that nobody serves.
+// test/features/cluster/wrong-node.system.test.ts calls each method, to find those that nobody serves.
 describe('the contract', () => {
   it('passes buf lint', () => {
     expect(buf(['lint', 'proto'])).toBe('');

@@ -130,7 +130,7 @@ describe('the measured figures', () => {
 });
 
 describe('the examples', () => {
-  // test/interop/docs.test.ts runs them.
+  // test/features/getting-started/examples.main.test.ts runs them.
   const runnable = ['sh', 'js', 'python'];
   const files = ['js', 'python', 'json', 'csv', 'yaml'];
 

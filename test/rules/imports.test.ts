@@ -2,6 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageRoot } from '../../shared/package-root.js';
 import { withSlashes } from '../kit/slashes.js';
+import { levelOf } from '../kit/test-levels.js';
 import { describe, expect, it } from 'vitest';
 import { type Module, parseModule, readModules } from './modules.js';
 import { rules } from './rules.js';
@@ -123,8 +124,8 @@ describe('the rules of the tree', () => {
   });
 
   it('call unit tests that start threads or processes *.built.test.ts, since these need the compiled output', () => {
-    const unit = /^(services|shared|test\/(checker|demo|kit|repair|rules|schedules))\/.*\.test\.ts$/;
-    const tests = modules.filter(({ path }) => unit.test(path) && !path.startsWith('test/rules/'));
+    const unit = /^(services|shared|test\/(checker|demo|features|kit))\/.*\.test\.ts$/;
+    const tests = modules.filter(({ path }) => unit.test(path) && ['unit', 'built'].includes(levelOf(path)));
     const needing = tests.filter((test) => [...loadedBy(test)].some(({ source }) => startsCompiled.test(source)));
     expect(needing.map(({ path }) => path)).toEqual(
       tests.map(({ path }) => path).filter((path) => path.endsWith('.built.test.ts')),

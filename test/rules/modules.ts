@@ -65,7 +65,7 @@ export function parseModule(path: string, source: string): Module {
 /** The source behind the name of a compiled module. */
 function sourceOf(compiled: string): string {
   // NestJS applications import without an extension.
-  if (compiled.startsWith('test/applications/nest/')) return `${compiled}.ts`;
+  if (compiled.startsWith('test/features/bundlers/nest/')) return `${compiled}.ts`;
   const source = compiled.replace(/\.js$/, '.ts');
   return existsSync(join(packageRoot, `${source}x`)) ? `${source}x` : source;
 }

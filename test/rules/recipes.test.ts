@@ -4,7 +4,7 @@ import { readPage } from './pages.js';
 
 it('the recipes for frameworks are the code of the tested applications', () => {
   const recipes = allBlocks.flatMap(({ notRun = '', text }) =>
-    (/test\/applications\/\S+/.exec(notRun) ?? []).map((file) => ({ file, text })),
+    (/test\/features\/(?:bundlers\/ne[sx]t|outbox\/orms)\/\S+/.exec(notRun) ?? []).map((file) => ({ file, text })),
   );
   expect(recipes).toHaveLength(8);
   for (const { file, text } of recipes) expect(readPage(file)).toContain(text);
@@ -15,7 +15,7 @@ it('the lines for ORMs are the code of the tested applications', () => {
   expect(rows).toHaveLength(8);
   for (const [, library = '', insert, query] of rows) {
     const name = library.toLowerCase().replace('.js', '').replace(' on ', '-');
-    const code = readPage(`test/applications/orms/${name}.mjs`);
+    const code = readPage(`test/features/outbox/orms/${name}.mjs`);
     expect(code).toContain(`insert: (tx, sql, values) => ${insert},\n`);
     expect(code).toContain(`(sql, values) => ${query},\n`);
   }

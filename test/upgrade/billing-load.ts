@@ -6,7 +6,7 @@ import { expect } from 'vitest';
 import type * as Library from '../../services/job-client/index.js';
 import { packageRoot } from '../../shared/package-root.js';
 import { systemClock } from '../../shared/time/clock.js';
-import { Program } from '../clients/programs.js';
+import { Program } from '../harness/libraries/programs.js';
 import { eventually } from '../kit/eventually.js';
 import { systemPart } from '../kit/system-parts.js';
 import type { Release } from './release.js';

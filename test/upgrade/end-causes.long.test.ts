@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import Database from 'better-sqlite3';
 import { expect, it, onTestFinished } from 'vitest';
 import { JobClient } from '../../services/job-client/index.js';
-import { python } from '../clients/programs.js';
+import { python } from '../harness/libraries/programs.js';
 import { eventually } from '../kit/eventually.js';
 import { lastingPort } from '../kit/ports.js';
 import { buildRelease } from './build-release.js';

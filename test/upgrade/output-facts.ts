@@ -118,7 +118,7 @@ const tour = [
   'job run-now --task-id later --group idle',
 ];
 
-const sources = join(packageRoot, 'test/import/sources');
+const sources = join(packageRoot, 'test/harness/import/sources');
 
 /** Lines of the batch: a job, a duplicate that is refused, and a schedule. */
 const batch = [

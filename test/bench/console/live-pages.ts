@@ -2,7 +2,7 @@ import type { Browser } from 'playwright-core';
 import { JobClient } from '../../../services/job-client/index.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { every } from '../../../shared/time/every.js';
-import { openPage } from '../../console/browser.js';
+import { openPage } from '../../harness/console/browser.js';
 import { eventually } from '../../kit/eventually.js';
 import { storeParent } from '../frame/disk.js';
 import { median } from '../frame/statistics.js';

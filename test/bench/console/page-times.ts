@@ -1,6 +1,6 @@
 import type { Browser } from 'playwright-core';
 import { systemClock } from '../../../shared/time/clock.js';
-import { openPage } from '../../console/browser.js';
+import { openPage } from '../../harness/console/browser.js';
 import { median } from '../frame/statistics.js';
 import { history } from '../growth/history.js';
 import { whole } from '../scenarios/numbers.js';

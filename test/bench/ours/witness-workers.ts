@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { TaskTracker } from '../../../services/task-tracker/index.js';
-import { runners } from '../../cluster/witness-runners.js';
+import { runners } from '../../harness/cluster/witness-runners.js';
 import { serve } from '../frame/child.js';
 import { type LtsSettings, nodeGroupOf, nodeIdOf } from './settings.js';
 

@@ -1,5 +1,5 @@
 import type { Browser } from 'playwright-core';
-import { startBrowser } from '../../console/browser.js';
+import { startBrowser } from '../../harness/console/browser.js';
 import { type LiveCost, livePages } from '../console/live-pages.js';
 import { writeNumbers } from '../console/numbers-of-days.js';
 import { type PageTime, pageTimes, slowestListMs, textStepMs } from '../console/page-times.js';

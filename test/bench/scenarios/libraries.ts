@@ -7,7 +7,7 @@ import { JobClient } from '../../../services/job-client/index.js';
 import { TaskTracker } from '../../../services/task-tracker/index.js';
 import { packageRoot } from '../../../shared/package-root.js';
 import { systemClock } from '../../../shared/time/clock.js';
-import { classPathOf, compileJava, javaProgram } from '../../clients/java/jars.js';
+import { classPathOf, compileJava, javaProgram } from '../../harness/libraries/jars.js';
 import { eventually } from '../../kit/eventually.js';
 import { go as runGo } from '../../kit/go.js';
 import { median } from '../frame/statistics.js';

@@ -5,7 +5,7 @@ import { TaskTracker } from '../../../services/task-tracker/index.js';
 import { fromGrpcError } from '../../../shared/errors/grpc-status.js';
 import { newId } from '../../../shared/ids.js';
 import { systemClock } from '../../../shared/time/clock.js';
-import { Admin } from '../../cluster/admin.js';
+import { Admin } from '../../harness/cluster/admin.js';
 import { eventually } from '../../kit/eventually.js';
 import { median } from '../frame/statistics.js';
 import type { Options } from '../options.js';

@@ -1,7 +1,7 @@
 import { JobClient, type NewJob } from '../../../services/job-client/index.js';
 import type { Queue__Output } from '../../../shared/grpc/generated/lts/v1/Queue.js';
 import { systemClock } from '../../../shared/time/clock.js';
-import { Admin } from '../../cluster/admin.js';
+import { Admin } from '../../harness/cluster/admin.js';
 import { eventually } from '../../kit/eventually.js';
 import type { OwnServer } from '../../kit/own-server.js';
 import { storeParent } from '../frame/disk.js';

@@ -2,10 +2,10 @@ import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { packageRoot } from '../../../shared/package-root.js';
-import type { Library } from '../../clients/conformance/case.js';
-import { Server } from '../../clients/conformance/server.js';
-import { Stage } from '../../clients/conformance/stage.js';
-import { compileJava, javaWith } from '../../clients/java/jars.js';
+import type { Library } from '../../harness/libraries/conformance/case.js';
+import { Server } from '../../harness/libraries/conformance/server.js';
+import { Stage } from '../../harness/libraries/conformance/stage.js';
+import { compileJava, javaWith } from '../../harness/libraries/jars.js';
 import { go } from '../../kit/go.js';
 import { systemPart } from '../../kit/system-parts.js';
 import { median } from '../frame/statistics.js';
@@ -13,7 +13,7 @@ import type { Options } from '../options.js';
 import { type Report, table } from '../report.js';
 import { ratioRange } from './numbers.js';
 
-const conformance = join(packageRoot, 'test/clients/conformance');
+const conformance = join(packageRoot, 'test/harness/libraries/conformance');
 /** Submits that are not counted, and those that are. One is made every 100 ms. */
 const submits = { warmUp: 30, measured: 50 };
 
@@ -51,11 +51,11 @@ export async function waits({ scenario, jobs, rounds }: Options): Promise<Report
 
 /** Builds the test programs of the conformance suite, whose action `waits` times its submits. */
 async function buildPrograms(folder: string): Promise<Program[]> {
-  const nodeProgram = fileURLToPath(new URL('../../clients/conformance/node-program.js', import.meta.url));
+  const nodeProgram = fileURLToPath(new URL('../../harness/libraries/conformance/node-program.js', import.meta.url));
   const goProgram = join(folder, 'program');
   await go('build', '-o', goProgram, join(conformance, 'program.go'));
   const classes = join(folder, 'classes');
-  cpSync(join(packageRoot, 'test/clients/java/TestProgram.java'), join(classes, 'TestProgram.java'));
+  cpSync(join(packageRoot, 'test/features/java/programs/TestProgram.java'), join(classes, 'TestProgram.java'));
   await compileJava(classes);
   return [
     { name: 'Node.js', transport: 'stream', program: () => [process.execPath, nodeProgram] },

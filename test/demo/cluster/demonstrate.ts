@@ -2,7 +2,7 @@
 import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Cluster } from '../../cluster/cluster.js';
+import { Cluster } from '../../harness/cluster/cluster.js';
 import { ServiceProcess } from '../../kit/service-process.js';
 import { findPart, howToGet, systemParts } from '../../kit/system-parts.js';
 import { Scenes, slotsPerWorker } from './scenes.js';

@@ -1,7 +1,7 @@
 import { JobClient, type NewJob } from '../../../services/job-client/index.js';
 import { systemClock } from '../../../shared/time/clock.js';
-import { Admin } from '../../cluster/admin.js';
-import { type Cluster, group } from '../../cluster/cluster.js';
+import { Admin } from '../../harness/cluster/admin.js';
+import { type Cluster, group } from '../../harness/cluster/cluster.js';
 import { eventually } from '../../kit/eventually.js';
 import { lts } from '../../kit/lts.js';
 import { checkRanOnce } from './ran-once.js';

@@ -12,7 +12,7 @@
  * A runner's wait never leaves out parts from before a sleep: released runners rely on them in runs without any fault. The
  * Python library, which has no such runners, lacks this exception and has all other rules.
  *
- * These rules are frozen. Add no guard: some correct runner makes the same calls as each wrong one (`test/programs/waits/`).
+ * These rules are frozen. Add no guard: some correct runner makes the same calls as each wrong one (`test/features/parts/waits/`).
  */
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import { DoNotRetry } from '../../run/outcome.js';

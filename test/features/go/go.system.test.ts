@@ -1,0 +1,87 @@
+// System parts: go.
+import { execFile } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
+import { delimiter, dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { packageRoot } from '../../../shared/package-root.js';
+import { version } from '../../../shared/version.js';
+import { Suite } from '../../harness/one-process/suite.js';
+import { eventually } from '../../kit/eventually.js';
+import { go, goFolder } from '../../kit/go.js';
+import { lastingPort } from '../../kit/ports.js';
+import { systemPart } from '../../kit/system-parts.js';
+import { describeConformance } from '../../harness/libraries/conformance/suite.js';
+import { Program } from '../../harness/libraries/programs.js';
+
+const suite = new Suite();
+const programSource = join(packageRoot, 'test/harness/libraries/conformance/program.go');
+const testSource = join(packageRoot, 'test/features/go/module_test.go');
+const [program, tests] = [join(suite.folder, 'program'), join(suite.folder, 'tests')];
+const env = { GORACE: 'halt_on_error=1' };
+
+// All commands have -race, so that they share the compiled packages.
+beforeAll(async () => {
+  await suite.start('sqlite');
+  await go('mod', 'download').catch(() => go('mod', 'download'));
+  await go('build', '-race', '-o', program, programSource);
+  await go('test', '-race', '-vet=off', '-c', '-o', tests, testSource);
+}, 1_200_000);
+afterAll(() => suite.stop());
+
+it('the Go module passes go vet and gofmt, marks its stubs, and has the version and licence of the package', async () => {
+  for (const target of ['./...', programSource, testSource]) await go('vet', '-race', target);
+  const gofmt = join((await go('env', 'GOROOT')).trim(), 'bin/gofmt');
+  expect(await new Program(gofmt, ['-l', goFolder, join(packageRoot, 'test')]).result()).toBe('');
+  const read = (name: string): string => readFileSync(join(goFolder, name), 'utf8');
+  for (const name of readdirSync(join(goFolder, 'ltspb')))
+    expect(read(`ltspb/${name}`)).toMatch(/^\/\/ Code generated .* DO NOT EDIT\.$/m);
+  expect(read('doc.go')).toContain(`Version = "${version}"`);
+  expect(read('LICENSE')).toBe(read('../../LICENSE'));
+}, 900_000);
+
+it('the stubs of the Go module are those of the contract; after a change: npm run proto:go', async () => {
+  const fresh = join(suite.folder, 'ltspb');
+  const path = `${dirname(systemPart('go'))}${delimiter}${process.env['PATH']}`;
+  await promisify(execFile)(process.execPath, [join(packageRoot, 'deploy/go-stubs.mjs'), fresh], {
+    env: { ...process.env, PATH: path },
+  });
+  const filesOf = (folder: string): string[][] =>
+    readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'utf8')]);
+  expect(filesOf(join(goFolder, 'ltspb'))).toEqual(filesOf(fresh));
+}, 900_000);
+
+it('the Go module passes its own tests under the race detector', async () => {
+  const servers = { GATEWAY: suite.address, CLOSED: `127.0.0.1:${await lastingPort()}` };
+  const output = await new Program(tests, ['-test.parallel=16', '-test.timeout=280s'], { ...env, ...servers }).result();
+  expect(output).toContain('the handler still runs 5 s after the end of its context');
+  const logOf = async (task_id: string, node_group = 'TestNilAfterCancel'): Promise<string[]> =>
+    (await suite.client.logs({ task_id, node_group })).map(({ text }) => text);
+  for (const type of ['number', 'fields'])
+    expect(await logOf('job', `TestNoPayload-${type}`)).toEqual([expect.stringContaining('the job has no payload')]);
+  for (const type of ['empty', 'bytes']) expect(await logOf('job', `TestNoPayload-${type}`)).toEqual([]);
+  expect(await logOf('plain')).toEqual(['begun a=1 g.b=2']);
+  expect(await logOf('cancelled')).toContainEqual(expect.stringContaining('returned nil after the end of its context'));
+  await eventually(async () => !(await suite.lts('feedback', 'list', '--json')).includes('TestReceive'));
+});
+
+describeConformance({
+  name: 'Go',
+  program: () => [program],
+  env,
+  transport: 'grpc',
+  abilities: [
+    'outcomes',
+    'checkpoints',
+    'inputs',
+    'logs',
+    'periods',
+    'tls',
+    'submit',
+    'waits',
+    'slots',
+    'grace',
+    'abandons',
+    'names',
+  ],
+});

@@ -1,0 +1,346 @@
+// Tests of the Go module against the servers that go.system.test.ts starts.
+package lts_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"go.opentelemetry.io/otel/trace"
+	"google.golang.org/protobuf/reflect/protoregistry"
+
+	"light-task-scheduler/lts"
+	"light-task-scheduler/lts/ltspb"
+)
+
+// The deadline replaces the 30 s of each call, which a busy machine could exceed.
+var ctx, _ = context.WithTimeout(context.Background(), time.Hour)
+
+// The first address is closed, so all tests depend on the failover.
+var client = must(lts.NewClient(os.Getenv("CLOSED")+", "+os.Getenv("GATEWAY"), lts.ClientOptions{}))
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func equal(t *testing.T, got any, want string) {
+	t.Helper()
+	if fmt.Sprint(got) != want {
+		t.Fatalf("got %v, want %s", got, want)
+	}
+}
+
+func contains(t *testing.T, got any, want string) {
+	t.Helper()
+	if !strings.Contains(fmt.Sprint(got), want) {
+		t.Fatalf("got %v, want it to contain %s", got, want)
+	}
+}
+
+// serve starts a worker in the test's group, and returns its job type and a function that shuts it down.
+func serve[T any](t *testing.T, o lts.WorkerOptions, h func(context.Context, *lts.Job[T]) error) (lts.JobType[T], func() error) {
+	kind, worker := lts.Define[T](t.Name(), "job"), lts.NewWorker(client, t.Name(), o)
+	kind.Handle(worker, h)
+	running, cancel := context.WithCancel(t.Context())
+	ended := make(chan error, 1)
+	go func() { ended <- worker.Run(running) }()
+	return kind, func() error { cancel(); return <-ended }
+}
+
+func resultOf(run lts.Run, err error) (text string) {
+	if err := client.Wait(ctx, must(run, err), &text); err != nil {
+		return err.Error()
+	}
+	return text
+}
+
+func echo[T any](_ context.Context, job *lts.Job[T]) error {
+	job.SetResult(job.Payload)
+	return nil
+}
+
+func TestPayloads(t *testing.T) {
+	t.Parallel()
+	kind, _ := serve(t, lts.WorkerOptions{}, echo[map[string]any])
+	var result struct{ Total json.Number }
+	run := must(kind.Submit(ctx, client, map[string]any{"Total": json.Number("12345678901234567890.10")}))
+	equal(t, client.Wait(ctx, run, &result), "<nil>")
+	equal(t, result.Total, "12345678901234567890.10")
+	for _, wrong := range []string{"7", "{} x"} {
+		run = must(lts.Define[[]byte](t.Name(), "job", lts.Retries(5)).Submit(ctx, client, []byte(wrong)))
+		failed, _ := errors.AsType[*lts.RunError](client.Wait(ctx, run, nil))
+		contains(t, failed, "the payload does not fit")
+		equal(t, failed.Instance.Attempt, "1")
+	}
+	contains(t, resultOf(kind.Submit(ctx, client, map[string]any{"a": strings.Repeat("é", 50_000)})), "was truncated")
+}
+
+type retention struct{ Days int }
+
+func (r retention) ValidatePayload() error {
+	if r.Days < 1 {
+		return errors.New("days must be at least 1")
+	}
+	return nil
+}
+
+// formerlyChecked has a method that applications had before the library knew of validation.
+type formerlyChecked struct{ Days int }
+
+func (formerlyChecked) Validate() error { return errors.New("not for the library") }
+
+// withoutPayload runs a job without a payload on a handler of T, in a group that is named after the test.
+func withoutPayload[T any](want string) func(*testing.T) {
+	return func(t *testing.T) {
+		group := strings.ReplaceAll(t.Name(), "/", "-")
+		worker := lts.NewWorker(client, group, lts.WorkerOptions{})
+		lts.Define[T](group, "job").Handle(worker, echo[T])
+		go worker.Run(t.Context())
+		contains(t, resultOf(lts.Define[[]byte](group, "job").Submit(ctx, client, nil, lts.TaskID("job"))), want)
+	}
+}
+
+func TestNoPayload(t *testing.T) {
+	t.Parallel()
+	t.Run("number", withoutPayload[int]("0"))
+	t.Run("fields", withoutPayload[formerlyChecked](`{"Days":0}`))
+	t.Run("empty", withoutPayload[struct{}]("{}"))
+	t.Run("bytes", withoutPayload[[]byte]("null"))
+	t.Run("checked", withoutPayload[retention]("FAILED: the payload is not a valid lts_test.retention: days must be"))
+	t.Run("pointer", withoutPayload[*retention]("FAILED: the payload is not a valid *lts_test.retention: it is nil"))
+}
+
+func TestValidatePayload(t *testing.T) {
+	t.Parallel()
+	kind, _ := serve(t, lts.WorkerOptions{}, echo[retention])
+	equal(t, resultOf(kind.Submit(ctx, client, retention{Days: 1})), `{"Days":1}`)
+	_, err := kind.Submit(ctx, client, retention{})
+	contains(t, err, "days must be at least 1")
+	_, err = client.Apply(ctx, t.Name(), 1, kind.Schedule("purge", retention{}, lts.Every(time.Hour)))
+	contains(t, err, "days must be at least 1")
+}
+
+func TestWaitsOfOneRun(t *testing.T) {
+	t.Parallel()
+	run := must(lts.Define[int](t.Name(), "job").Submit(ctx, client, 7))
+	results := make(chan string)
+	for _, name := range []lts.Run{run, run, {ID: run.ID}} {
+		go func() { results <- resultOf(name, nil) }()
+	}
+	brief, cancel := context.WithTimeout(ctx, 50*time.Millisecond)
+	defer cancel()
+	equal(t, client.Wait(brief, run, nil), "context deadline exceeded")
+	contains(t, client.Wait(ctx, lts.Run{ID: "0190c3a0-0000-7000-8000-000000000000"}, nil), "INSTANCE_NOT_FOUND")
+	contains(t, client.Wait(ctx, lts.Run{ID: "\xff"}, nil), "INVALID_ARGUMENT")
+	closing := must(lts.NewClient(os.Getenv("GATEWAY"), lts.ClientOptions{}))
+	time.AfterFunc(50*time.Millisecond, func() { closing.Close() })
+	contains(t, closing.Wait(ctx, run, nil), "the client is closed")
+	serve(t, lts.WorkerOptions{}, echo[int])
+	equal(t, []string{<-results, <-results, <-results}, "[7 7 7]")
+}
+
+func TestSubmit(t *testing.T) {
+	t.Parallel()
+	kind := lts.Define[int](t.Name(), "job", lts.Delay(time.Hour), lts.Priority(7))
+	first := must(kind.Submit(ctx, client, 1, lts.TaskID("a"), lts.Priority(0), func(j *ltspb.Job) { j.Title = "T" }))
+	stored := must(client.Get(ctx, lts.Run{ID: first.ID}))
+	equal(t, []any{stored.State, *stored.Job.Priority, stored.Job.Title}, "[INSTANCE_STATE_WAITING 0 T]")
+	second := must(kind.Submit(ctx, client, 2, lts.TaskID("a")))
+	equal(t, []bool{first.Duplicate, second.Duplicate, second.ID == first.ID}, "[false true true]")
+	_, err := lts.Define[int](t.Name(), "other").Submit(ctx, client, 1, lts.TaskID("a"))
+	contains(t, err, "INVALID_ARGUMENT")
+	_, err = kind.Submit(ctx, client, 1, lts.TaskID("\xff"))
+	contains(t, err, "INVALID_ARGUMENT")
+	once := must(kind.Submit(ctx, client, 1, lts.RequestID("r")))
+	equal(t, must(kind.Submit(ctx, client, 1, lts.RequestID("r"))).ID, once.ID)
+	for _, run := range []lts.Run{once, {ID: first.ID}} {
+		equal(t, must(client.Cancel(ctx, run)), "CANCEL_OUTCOME_CANCELLED")
+	}
+}
+
+func TestRetryDelayKeepsTheBackoff(t *testing.T) {
+	job := &ltspb.Job{RetryPolicy: &ltspb.RetryPolicy{Law: ltspb.RetryLaw_RETRY_LAW_EXPONENTIAL}}
+	lts.RetryDelay(time.Second)(job)
+	equal(t, []any{job.RetryPolicy.Law, job.RetryPolicy.Delay}, "[RETRY_LAW_EXPONENTIAL 1000]")
+}
+
+func TestRefusals(t *testing.T) {
+	t.Parallel()
+	_, err := lts.NewClient("http://"+os.Getenv("GATEWAY"), lts.ClientOptions{})
+	contains(t, err, "not the host:port")
+	_, err = lts.NewClient(os.Getenv("GATEWAY"), lts.ClientOptions{Token: func(context.Context) (string, error) { return "t", nil }})
+	contains(t, err, "transport level security")
+	short, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
+	defer cancel()
+	_, err = must(lts.NewClient(os.Getenv("CLOSED"), lts.ClientOptions{})).Get(short, lts.Run{})
+	failure, _ := errors.AsType[*lts.Error](err)
+	equal(t, []any{failure.Reason, failure.Transient, errors.Is(err, context.DeadlineExceeded)}, "[UNREACHABLE true true]")
+	contains(t, client.Receive(ctx, "no group", nil), "submit_node_group")
+	worker := lts.NewWorker(client, "no group", lts.WorkerOptions{})
+	contains(t, worker.Run(ctx), "needs a handler")
+	lts.Define[int]("no group", "job").Handle(worker, echo)
+	contains(t, worker.Run(ctx), "INVALID_ARGUMENT")
+	defer func() { contains(t, recover(), `belongs to group "other"`) }()
+	lts.Define[int]("other", "job").Handle(worker, echo)
+}
+
+func TestOddEnds(t *testing.T) {
+	t.Parallel()
+	kind, _ := serve(t, lts.WorkerOptions{Slots: 1}, func(_ context.Context, job *lts.Job[string]) error {
+		switch job.Payload {
+		case "Goexit":
+			runtime.Goexit()
+		case "nil pointer":
+			return (*os.PathError)(nil)
+		case "bad \uFFFD":
+			return errors.New("bad \xff")
+		}
+		job.SetResult(math.Inf(1))
+		return lts.DoNotRetry(nil)
+	})
+	for _, end := range []string{"Goexit", "nil pointer", "bad \uFFFD"} {
+		contains(t, resultOf(kind.Submit(ctx, client, end)), end)
+	}
+	equal(t, resultOf(kind.Submit(ctx, client, "infinity")), "")
+}
+
+// go.system.test.ts reads the logs of these runs.
+func TestNilAfterCancel(t *testing.T) {
+	t.Parallel()
+	kind, stop := serve(t, lts.WorkerOptions{}, func(running context.Context, job *lts.Job[bool]) error {
+		job.Logger.With("a", 1).WithGroup("g").Info("begun", "b", 2)
+		if job.Payload {
+			must(client.Cancel(ctx, lts.Run{ID: job.RunID}))
+			<-running.Done()
+		}
+		job.SetResult(context.Cause(running) == lts.ErrCancelled)
+		return nil
+	})
+	equal(t, resultOf(kind.Submit(ctx, client, true, lts.TaskID("cancelled"))), "true")
+	equal(t, resultOf(kind.Submit(ctx, client, false, lts.TaskID("plain"))), "false")
+	equal(t, stop(), "<nil>")
+}
+
+func TestSaveAtShutdown(t *testing.T) {
+	t.Parallel()
+	begun := make(chan bool)
+	handler := func(ctx context.Context, job *lts.Job[int]) error {
+		var saved []byte
+		if err := job.Checkpoint(&saved); saved != nil {
+			job.SetResult(string(saved))
+			return err
+		}
+		close(begun)
+		<-ctx.Done()
+		return lts.DoNotRetry(errors.Join(job.Save([]byte(context.Cause(ctx).Error())), ctx.Err()))
+	}
+	kind, stop := serve(t, lts.WorkerOptions{Grace: 1}, handler)
+	run, err := kind.Submit(ctx, client, 0)
+	<-begun
+	equal(t, stop(), "<nil>")
+	serve(t, lts.WorkerOptions{}, handler)
+	equal(t, resultOf(run, err), lts.ErrShutdown.Error())
+}
+
+func TestIgnoredContext(t *testing.T) {
+	t.Parallel()
+	begun := make(chan bool, 2)
+	kind, stop := serve(t, lts.WorkerOptions{Slots: 1, Grace: 1, StopWait: 4 * time.Second}, func(context.Context, *lts.Job[int]) error {
+		begun <- true
+		select {}
+	})
+	contains(t, resultOf(kind.Submit(ctx, client, 0, lts.Timeout(time.Millisecond))), "timed out")
+	run := must(kind.Submit(ctx, client, 0))
+	_, _ = <-begun, <-begun
+	contains(t, stop(), run.ID+" ignores its context")
+	equal(t, must(client.Get(ctx, run)).State, "INSTANCE_STATE_EXECUTING")
+}
+
+func TestShardsAndSlots(t *testing.T) {
+	t.Parallel()
+	var seen sync.Map
+	var running, count atomic.Int32
+	kind, _ := serve(t, lts.WorkerOptions{Shards: true, Slots: 3}, func(_ context.Context, job *lts.Job[int]) error {
+		defer running.Add(-1)
+		if _, twice := seen.Swap(job.Shard.Index, true); running.Add(1) > 3 || twice || job.Shard.Count != 40 {
+			return errors.New("too many at once, or a wrong shard")
+		}
+		time.Sleep(time.Duration(count.Add(1)%7) * time.Millisecond)
+		return nil
+	})
+	equal(t, resultOf(kind.Submit(ctx, client, 0, lts.Shards(40))), "40 of 40 shards succeeded")
+	equal(t, count.Load(), "40")
+}
+
+func TestTraces(t *testing.T) {
+	t.Parallel()
+	kind, _ := serve(t, lts.WorkerOptions{}, func(ctx context.Context, job *lts.Job[int]) error {
+		job.SetResult(trace.SpanContextFromContext(ctx).TraceID().String())
+		return nil
+	})
+	span := trace.NewSpanContext(trace.SpanContextConfig{TraceID: trace.TraceID{7}, SpanID: trace.SpanID{8}})
+	equal(t, resultOf(kind.Submit(trace.ContextWithSpanContext(ctx, span), client, 0)), span.TraceID().String())
+	linked := span.WithTraceState(must(trace.ParseTraceState("lts=link")))
+	equal(t, resultOf(kind.Submit(trace.ContextWithSpanContext(ctx, linked), client, 0)), trace.TraceID{}.String())
+}
+
+// go.system.test.ts checks that no result is left.
+func TestReceive(t *testing.T) {
+	t.Parallel()
+	kind, _ := serve(t, lts.WorkerOptions{}, echo[string])
+	must(kind.Submit(ctx, client, "paid", lts.ResultTo("receivers")))
+	receiving, stop := context.WithCancel(ctx)
+	defer stop()
+	var got []string
+	equal(t, client.Receive(receiving, "receivers", func(_ context.Context, result *lts.Result) error {
+		if got = append(got, result.Message); len(got) == 1 {
+			panic("not now")
+		}
+		stop()
+		return nil
+	}), "<nil>")
+	equal(t, got, "[paid paid]")
+}
+
+func TestApply(t *testing.T) {
+	t.Parallel()
+	a := lts.Define[int]("apply-a", "job").Schedule("a", 1, lts.Cron("0 3 * * *", "Europe/Berlin"))
+	b := lts.Define[int]("apply-b", "job").Schedule("b", 1, lts.Every(time.Hour))
+	apply := func(revision int64, schedules ...lts.Schedule) string {
+		applied, changes := must(client.Apply(ctx, "shop", revision, schedules...)), []string{}
+		for _, each := range applied.Changes {
+			changes = append(changes, each.Name+strings.TrimPrefix(each.Outcome.String(), "DEFINITION_OUTCOME"))
+		}
+		slices.Sort(changes)
+		return fmt.Sprint(changes, applied.Superseded)
+	}
+	equal(t, apply(2, a), "[a_CREATED] false")
+	equal(t, apply(1, b), "[] true")
+	equal(t, apply(2, a, b), "[a_UNCHANGED b_CREATED] false")
+	equal(t, apply(3, b), "[a_DELETED b_UNCHANGED] false")
+}
+
+func TestNewTestJob(t *testing.T) {
+	job, saved := lts.NewTestJob([]int{7}), 0
+	equal(t, errors.Join(echo(ctx, job), job.Save(3), job.Checkpoint(&saved)), "<nil>")
+	equal(t, []any{job.Result(), saved, job.Number, job.Shard.Count}, "[[7] 3 1 1]")
+	contains(t, job.Checkpoint(saved), "non-pointer")
+}
+
+func TestStubsLeaveTheContractsNamesFree(t *testing.T) {
+	_, err := protoregistry.GlobalFiles.FindFileByPath("lts/v1/job.proto")
+	equal(t, []any{err == protoregistry.NotFound, protoregistry.GlobalFiles.NumFilesByPackage("lts.v1")}, "[true 0]")
+}

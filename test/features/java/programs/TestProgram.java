@@ -1,0 +1,245 @@
+import com.google.gson.Gson;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.*;
+import java.time.*;
+import java.util.*;
+import java.util.concurrent.*;
+import java.util.logging.Logger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import lts.*;
+
+/** The test program that the head of conformance/suite.ts specifies, with further actions for java.system.test.ts. */
+public class TestProgram {
+  record Options(String address, String group, String effects, int slots, long lease, long grace, String access) {}
+
+  record Submission(String task_id, String node_group, String type, String payload) {}
+
+  record Action(@com.google.gson.annotations.SerializedName("do") String name, String text, Integer count, LocalDate day) {}
+
+  record Report(int rows, Map<LocalDate, Double> means, Optional<String> note) {}
+
+  record Charge(@com.google.gson.annotations.SerializedName("in_cents") long cents, TimeUnit per, Boolean dry, Instant at,
+      Optional<String> note) {}
+
+  static class Amount {
+    long cents;
+  }
+
+  static class Fee extends Amount {
+    int months = 12;
+    transient int hash;
+  }
+
+  static final String CUT_TEXT = "Vielen Dank für alles 👍".substring(0, 23);
+  static final Duration PATIENT = Duration.ofMinutes(3);
+  static final ExecutorService pool = Executors.newCachedThreadPool();
+  static Options options;
+  static Client workerClient;
+
+  public static void main(String[] args) throws IOException {
+    options = new Gson().fromJson(args[1], Options.class);
+    var access = options.access == null ? null : Access.folder(Path.of(options.access));
+    try (var client = access == null ? new Client(options.address) : new Client(options.address, access)) {
+      if (args[0].equals("submit")) {
+        var job = new Gson().fromJson(new String(System.in.readAllBytes(), StandardCharsets.UTF_8), Submission.class);
+        submitOrExit(() -> client.withTimeout(PATIENT).submit(NewJob.of(job.node_group, job.type).taskId(job.task_id).payload(job.payload)));
+        return;
+      }
+      if (args[0].equals("names")) {
+        submitNames(client.withTimeout(Duration.ofMinutes(3)));
+        return;
+      }
+      workerClient = client;
+      Logger.getLogger("").addHandler(new RunLogHandler());
+      new Worker(client, options.group)
+          .slots(options.slots)
+          .lease(Duration.ofMillis(options.lease))
+          .grace(Duration.ofMillis(options.grace))
+          .stopWait(Duration.ofSeconds(10))
+          .shards()
+          .runner("echo", job -> done(note("start", job), HexFormat.of().formatHex(job.payload())))
+          .runner("obey", job -> obey(note("start", job), job.json(Action.class)))
+          .run();
+    }
+  }
+
+  static void submitOrExit(Runnable submit) {
+    try {
+      submit.run();
+    } catch (LtsException error) {
+      if (error.isTransient()) throw error;
+      System.out.println("refused " + error.getMessage());
+      System.exit(3);
+    }
+  }
+
+  static NewJob returning(String group, String text) {
+    return NewJob.of(group, "obey").json(Map.of("do", "return", "text", text));
+  }
+
+  static void submitNames(Client client) throws IOException {
+    var names = new Gson().fromJson(new String(System.in.readAllBytes(), StandardCharsets.UTF_8), String[].class);
+    var report = new ArrayList<String>();
+    var job = returning(options.group, "ok");
+    client.submit(job.taskId("cut").param("name", CUT_TEXT).with(fields -> fields.setTitle(CUT_TEXT)));
+    client.submit(job.taskId("healthy"));
+    for (var cut : List.of(job.taskId(CUT_TEXT), job.with(fields -> fields.setLimitKey(CUT_TEXT)), job.requestId(CUT_TEXT)))
+      try {
+        client.submit(cut);
+      } catch (LtsException error) {
+        report.add("refused " + error.getMessage());
+      }
+    try {
+      client.submitMany(Stream.of("before-cut", CUT_TEXT, "after-cut").map(job::taskId).toList());
+    } catch (BatchFailedException error) {
+      report.add("many " + String.join(",", error.results().stream().map(result -> result.getReason()).toList()));
+    }
+    var idle = options.group + "-idle";
+    for (var name : names)
+      for (var group : List.of(options.group, idle)) client.submit(returning(group, name).taskId(name));
+    for (int at = 0; at < names.length; at++) {
+      var request = lts.proto.GetInstanceRequest.newBuilder().setNodeGroup(idle).setTaskId(names[at]).build();
+      report.add("found " + client.call(lts.proto.AdminServiceGrpc.getGetInstanceMethod(), request).getInstance().getJob().getTaskId());
+      if (at % 2 == 0) client.cancelTask(idle, names[at]);
+    }
+    Files.write(Path.of(options.effects + ".report"), report);
+  }
+
+  static Object obey(JobContext job, Action action) throws Exception {
+    return switch (action.name) {
+      case "return" -> done(job, action.text);
+      case "throw" -> throw new IOException(action.text.repeat(action.count));
+      case "crash" -> new long[Integer.MAX_VALUE];
+      case "hold" -> hold(job);
+      case "block" -> block(job);
+      case "fail" -> throw new DoNotRetry(action.text);
+      case "later" -> {
+        if (job.task().getAttempt() == 1) throw new RetryLater(Duration.ofMillis(1), "later");
+        yield done(job, "again");
+      }
+      case "save" -> done(job, job.checkpoint(String.class).orElseThrow(() -> {
+        job.save(action.text);
+        return new Sleep(Duration.ofMillis(1));
+      }));
+      case "input" -> done(job, job.input(action.text).orElseThrow());
+      case "log" -> {
+        for (int line = 0; line < action.count; line++) job.log(line + " " + action.text);
+        job.progress(0.5, "");
+        yield hold(job);
+      }
+      case "cut" -> done(job, CUT_TEXT);
+      case "signals" -> done(job, String.join(",", action.text.lines().map(job.task().getRunState().getSignalsMap()::get).toList()));
+      case "period" -> {
+        var period = job.period().orElseThrow();
+        yield done(job, period.from().toEpochMilli() + " " + period.until().toEpochMilli() + " " + period.date());
+      }
+      case "waits" -> waitForMany(job, action.count);
+      default -> obeyInJava(job, action);
+    };
+  }
+
+  static Object obeyInJava(JobContext job, Action action) {
+    return switch (action.name) {
+      case "future" -> CompletableFuture.completedStage(pool.submit(() -> hold(job)));
+      case "deaf-future" -> CompletableFuture.supplyAsync(() -> block(job), pool);
+      case "complete-future" -> pool.submit(() -> {
+        note("tick", job);
+        while (!job.stopped()) Thread.sleep(10);
+        Thread.sleep(500);
+        return done(job, new Done("whole"));
+      });
+      case "failed-future" -> CompletableFuture.failedFuture(new DoNotRetry("bad"));
+      case "futures" -> List.of(new CompletableFuture<String>());
+      case "stream" -> Stream.of("a").map(each -> done(job, each));
+      case "lambda" -> (Runnable) () -> done(job, "");
+      case "rows" -> done(job, List.of(Map.of("at", new java.sql.Timestamp(0)), new Fee()));
+      case "nan" -> done(job, Map.of("mean", Double.NaN));
+      case "record" -> done(job, new Report(5, Map.of(action.day, 1.0), Optional.empty()));
+      case "shard" -> done(job, job.shard().getIndex() + " of " + job.shard().getCount());
+      case "charge" -> {
+        job.save(job.json(Charge.class));
+        yield done(job, job.checkpoint(Charge.class));
+      }
+      case "fee" -> done(job, job.json(Fee.class).cents + " for " + job.json(Fee.class).months);
+      case "raw" -> job.checkpoint(Set.class);
+      case "unsaved" -> {
+        job.save(new Object());
+        yield null;
+      }
+      case "past" -> job.task().getAttempt() == 1 ? new Sleep(Duration.ofSeconds(-1)) : done(job, "woke");
+      case "complete" -> {
+        note("tick", job);
+        while (!job.stopped()) java.util.concurrent.locks.LockSupport.parkNanos(10_000_000);
+        yield done(job, new Done("whole"));
+      }
+      case "logger" -> {
+        Logger.getLogger("shop").warning(action.text);
+        yield done(job, "");
+      }
+      case "swallow", "give-up" -> {
+        try {
+          yield hold(job);
+        } catch (InterruptedException stop) {
+          if (action.name.equals("give-up")) throw new DoNotRetry("failed");
+          yield "cut short";
+        }
+      }
+      default -> throw new IllegalArgumentException(action.name);
+    };
+  }
+
+  static Object hold(JobContext job) throws InterruptedException {
+    while (!Files.exists(Path.of(options.effects + "." + job.task().getJob().getTaskId()))) {
+      note("tick", job);
+      Thread.sleep(100);
+    }
+    return done(job, "released");
+  }
+
+  static Object waitForMany(JobContext job, int count) throws Exception {
+    var client = workerClient.withTimeout(PATIENT);
+    var idle = options.group + "-idle";
+    var taskId = job.task().getJob().getTaskId();
+    var jobs = IntStream.range(0, count).mapToObj(number -> returning(idle, "" + number).taskId(taskId + "-" + number)).toList();
+    var waits = client.submitMany(jobs).stream()
+        .map(run -> pool.submit(() -> client.await(run.getInstanceId(), Duration.ofHours(1)).getMessage()))
+        .toList();
+    while (!Files.exists(Path.of(options.effects + "." + taskId))) {
+      long start = System.nanoTime();
+      client.submit(NewJob.of(idle, "echo"));
+      var line = (System.nanoTime() - start) / 1_000 + "\n";
+      Files.writeString(Path.of(options.effects + ".submits"), line, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+      note("tick", job);
+      Thread.sleep(100);
+    }
+    int right = 0;
+    for (int number = 0; number < count; number++) if (waits.get(number).get().equals("" + number)) right++;
+    return done(job, right);
+  }
+
+  static Object block(JobContext job) {
+    try {
+      return hold(job);
+    } catch (InterruptedException ignored) {
+      return block(job);
+    }
+  }
+
+  static Object done(JobContext job, Object result) {
+    note("done", job);
+    return result;
+  }
+
+  static JobContext note(String event, JobContext job) {
+    var line = event + " " + job.task().getJob().getTaskId() + " " + job.task().getAttempt() + "\n";
+    try (var file = new java.io.FileOutputStream(options.effects, true)) {
+      file.write(line.getBytes(StandardCharsets.UTF_8));
+      return job;
+    } catch (IOException error) {
+      throw new UncheckedIOException(error);
+    }
+  }
+}

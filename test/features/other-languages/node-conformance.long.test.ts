@@ -1,0 +1,27 @@
+import { fileURLToPath } from 'node:url';
+import { describeConformance } from '../../harness/libraries/conformance/suite.js';
+
+describeConformance({
+  name: 'the Node.js library',
+  program: () => [
+    process.execPath,
+    fileURLToPath(new URL('../../harness/libraries/conformance/node-program.js', import.meta.url)),
+  ],
+  transport: 'stream',
+  abilities: [
+    'outcomes',
+    'checkpoints',
+    'inputs',
+    'parts',
+    'batches',
+    'names',
+    'periods',
+    'tls',
+    'submit',
+    'waits',
+    'slots',
+    'grace',
+    'older-server',
+    'older-server-waits',
+  ],
+});

@@ -1,0 +1,14 @@
+import { join } from 'node:path';
+import { packageRoot } from '../../../../shared/package-root.js';
+import { python } from '../../../harness/libraries/programs.js';
+import type { Subject } from './table.js';
+
+export function pythonWorker(path: string): Subject['start'] {
+  return ({ consoleUrl, folder }) => {
+    const worker = python(join(packageRoot, path), consoleUrl, folder);
+    return (fault) => {
+      worker.child.kill(fault === 'kill' ? 'SIGKILL' : 'SIGTERM');
+      return worker.exited;
+    };
+  };
+}

@@ -1,0 +1,387 @@
+// System parts: python.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { packageRoot } from '../../../shared/package-root.js';
+import { stateOf, Suite } from '../../harness/one-process/suite.js';
+import { eventually } from '../../kit/eventually.js';
+import { systemPart } from '../../kit/system-parts.js';
+import { exampleOf, Program, pythonFolder } from '../../harness/libraries/programs.js';
+
+const suite = new Suite();
+beforeAll(() => suite.start('sqlite', { hasConsole: true }));
+afterAll(() => suite.stop());
+
+const head = `
+import socket, threading
+from light_task_scheduler import *
+from shop import *
+def fails(call):
+    try: call()
+    except Exception as error: return f'{type(error).__name__}: {error}'
+`;
+
+function start(group: string, args: string[], library = pythonFolder): Program {
+  const PYTHONPATH = [library, join(packageRoot, 'test/features/python/programs'), suite.folder].join(':');
+  const env = { PYTHONPATH, URL: suite.consoleUrl, GROUP: group };
+  return new Program(systemPart('python'), ['-S', '-B', '-u', ...args], env);
+}
+const script = (group: string, code: string): Program => start(group, ['-c', head + code]);
+const command = (group: string, words: string): Program =>
+  start(group, ['-m', 'light_task_scheduler', ...words.split(' ')]);
+const lines = async (group: string, code: string): Promise<string[]> =>
+  (await script(group, code).result()).trimEnd().split('\n');
+const having = (...texts: string[]): unknown[] => texts.map((text) => expect.stringContaining(text));
+
+describe('typed jobs in Python', () => {
+  it('run the examples of the guide, also with the single file', async () => {
+    writeFileSync(join(suite.folder, 'jobs.py'), exampleOf('jobs.py', suite.consoleUrl));
+    const worker = command('', 'jobs:app');
+    for (const library of [pythonFolder, join(packageRoot, 'dist/python')]) {
+      const code = exampleOf('test_jobs.py', '') + exampleOf('send.py', '');
+      expect(await start('', ['-c', code], library).result()).toBe('sent order 7 to 2 people\n');
+    }
+    worker.child.kill('SIGTERM');
+    expect(await worker.result()).not.toContain('WARNING');
+  });
+
+  it('return each supported type as it was given, and refuse the nearest wrong value', async () => {
+    const code = `
+import enum, pathlib, uuid, datetime as dt
+from typing import *
+Colour = enum.Enum('Colour', dict(RED='red'))
+Point = TypedDict('Point', dict(x=int))
+@dataclass
+class Taxed(Line): tax: int
+now = datetime.now(dt.timezone.utc)
+cases = [(int, 7, True), (int, 2**70, '7'), (float, 1, '1'), (bool, False, 0), (str, 'null', 7), (Optional[str], '7', 7),
+  (Optional[int], None, 1.5), (Literal['a'], 'a', 'b'), (Colour, Colour.RED, 'blue'), (set[int], {1}, 'a'), (Point, dict(x=1), {}),
+  (tuple[int, str], (1, 'a'), (1,)), (tuple[int, ...], (1, 2), (1, 'a')), (dict[int, Decimal], {1: Decimal('0.10')}, {'a': 1}),
+  (datetime, now, 7), (dt.date, now.date(), now), (dt.time, dt.time(9, 30), 'noon'), (uuid.UUID, uuid.uuid4(), 'a'),
+  (dt.timedelta, dt.timedelta(minutes=5), 300), (dt.timedelta, -dt.timedelta(days=2, microseconds=1), 'P'), (Decimal, 7, True),
+  (dt.timedelta, dt.timedelta(), ''), (pathlib.Path, pathlib.Path('a/b'), 7), (NewType('Id', int), 7, 'a'), (Any, [{}], object()),
+  (Union[Line, Taxed], Taxed(Decimal(1), now, 19), dict(total=1))]
+def job_of(number, hint):
+    def same(value: hint) -> hint: return value
+    return app.job(f'same{number}')(same)
+jobs = [job_of(number, case[0]) for number, case in enumerate(cases)]
+threading.Thread(target=app.worker().run, daemon=True).start()
+for job, (hint, right, wrong) in zip(jobs, cases):
+    assert job.submit(right).result() == right, hint
+    assert str(fails(lambda: job.submit(wrong))).startswith('TypeError'), hint
+for call in (lambda: copy.submit([Line('x', now)]), lambda: copy.submit(), lambda: copy.using(delay=3600),
+             lambda: copy.using(retrys=1), lambda: app.job('a')(lambda *rest: 1), lambda: app.job('pid'), pid.schedule,
+             lambda: app.job('b', cron='0 3 * * *'), lambda: app.worker(max_jobs_per_process=1)):
+    print(fails(call))`;
+    expect(await lines('types', code)).toEqual(
+      having(
+        "lines[0].total is 'x'",
+        "'lines'",
+        'give a timedelta',
+        'retrys is no option',
+        '*rest',
+        'a type of its own',
+        'needs its times',
+        'after its job',
+        'needs processes',
+      ),
+    );
+  });
+
+  it('warn if a value would arrive as another class or with other members, and only then', async () => {
+    const code = `
+import dataclasses, enum, uuid, warnings
+from typing import *
+record = lambda name, *fields, **options: dataclasses.make_dataclass(name, fields, frozen=True, **options)
+Created, Deleted = record('Created', ('id', int)), record('Deleted', ('id', int))
+Admin, Event = record('Admin', ('level', int), bases=(Created,)), Union[Created, Deleted]
+Box, Tagged = record('Box', ('event', Event)), record('Tagged', ('id', int), ('kind', Literal['tagged']))
+Stamped = record('Stamped', ('id', uuid.UUID, dataclasses.field(init=False, default_factory=uuid.uuid4)))
+Colour = enum.Enum('Colour', dict(RED='red'), type=str)
+cases = [(Event, Created(7), Deleted(7)), (Created, Created(7), Admin(7, 1)), (Box, Box(Created(7)), Box(Deleted(7))),
+  (dict[str, list[Event]], dict(a=[Created(7)]), dict(a=[Deleted(7)])), (set[Event], {Created(7)}, {Deleted(7)}),
+  (Union[Created, Tagged], Tagged(7, 'tagged'), Deleted(7)), (Optional[Stamped], None, Stamped()), (Any, [1.5], Created(7)),
+  (Union[str, Colour], 'red', Colour.RED), (dict, {'7': 1}, {7: 1}), (Union[float, list], 7, (7,))]
+for number, (hint, kept, changed) in enumerate(cases):
+    def take(value: hint): pass
+    job = app.job(f'take{number}')(take)
+    with app.testing(), warnings.catch_warnings(record=True) as warned:
+        job.submit(kept)
+        assert not warned, hint
+        job.submit(changed)
+    print(*(str(each.message).split(',')[0] for each in warned))
+@app.job('event', fields=dict(task_id='event'))
+def event() -> Event: return Deleted(7)
+threading.Thread(target=app.worker().run, daemon=True).start()
+event.submit().result()`;
+    const changes = ['value as Created', 'value as Created', 'value.event as Created', 'value[][] as Created'];
+    changes.push('value with another value', 'value as Created', 'value.id with another value', 'value as dict');
+    changes.push('value as str', 'a key of value as str', 'value as list');
+    expect(await lines('classes', code)).toEqual(changes.map((change) => `the job gets ${change}`));
+    expect(await suite.lts('job', 'logs', '--task-id', 'event', '--group', 'classes')).toContain('result as Created');
+  });
+
+  it('take a duration as a text or a timedelta wherever they take seconds', async () => {
+    const code = `
+import datetime as dt, time
+app.client = Client(os.environ['URL'], timeout='3m')
+@app.job('naps', retries=1)
+def naps() -> int:
+    current_job().sleep('1ms')
+    if current_job().attempt < 3: raise (Sleep, RetryLater)[current_job().attempt - 1]('1ms')
+    return current_job().attempt
+worker = app.worker(lease='1m', grace=dt.timedelta(seconds=1), stop_wait='1s')
+threading.Thread(target=worker.run, daemon=True).start()
+print(naps.submit().result('2m'), asyncio.run(naps.submit().aresult(dt.timedelta(minutes=2))))
+print(*(Sleep(each).delay_ms for each in ('1s', '1.5m', '2h', '1d', '20ms', 2, dt.timedelta(seconds=3))))
+print(fails(lambda: Sleep('soon')))
+print(fails(lambda: app.client.wait(app.client.submit(node_group='nobody', timeout='1m')['instance_id'], '10ms')))`;
+    expect(await lines('durations', code)).toEqual([
+      '3 3',
+      '1000 90000 7200000 86400000 20 2000 3000',
+      ...having(`'soon' is no duration`, 'not ended within 0.01 s'),
+    ]);
+  });
+
+  it('free the locals of a failed attempt before the next, without the garbage collector', async () => {
+    const code = `
+import gc, weakref
+gc.disable(); logging.disable()
+class Held: pass
+held = weakref.WeakSet()
+def fail(kind: str) -> int:
+    if current_job().attempt > 1: return len(held)
+    local = Held(); held.add(local)
+    if kind == 'sleep': raise Sleep(0.001)
+    try: raise KeyError()
+    except KeyError as error: kept = error
+    if kind == 'kept': raise kept
+    raise ValueError() from kept
+async def afail(kind: str) -> int: return fail(kind)
+jobs = [app.job(each.__name__, retries=1, retry_delay='1ms')(each) for each in (fail, afail)]
+threading.Thread(target=app.worker(threads=1).run, daemon=True).start()
+print(*(job.submit(kind).result() for job in jobs for kind in ('cause', 'kept', 'sleep')))`;
+    expect(await lines('frames', code)).toEqual(['0 0 0 0 0 0']);
+  });
+
+  it('read the payloads of other languages, and fail a wrong one without a retry', async () => {
+    command('foreign', 'shop:app');
+    const work = { node_group: 'foreign', type: 'copy', max_retry_times: 3 };
+    const payload = '{"lines":[{"total":12345678901234567890.10,"at":"2026-03-01T08:00:00.12Z"}],"newer":1}';
+    const run = await suite.run('right', { ...work, payload });
+    expect(run.message).toBe('[{"total":"12345678901234567890.10","at":"2026-03-01T08:00:00.120000Z"}]');
+    expect(await suite.lts('job', 'logs', run.instance_id)).toContain('copies 1 lines');
+    expect((await suite.run('empty', { ...work, payload: '{"lines":null}' })).message).toBe('[]');
+    const wrong = await suite.run('wrong', { ...work, payload: '{"lines":7}' });
+    expect([stateOf(wrong), wrong.attempt, wrong.message]).toEqual(['FAILED', 1, ...having('lines is 7')]);
+  });
+
+  it('succeed by a return, also after a stop, whose check raises', async () => {
+    command('stops', 'shop:app');
+    const code = `
+raised, caught, awaited = cancels.submit(False), cancels.submit(True), acancels.submit()
+print(fails(raised.result)); print(caught.result(), awaited.result())
+with app.testing(attempt=2, checkpoint=[[1]]):
+    job = current_job()
+    print(hasattr(job, 'stopped'), job.attempt, type(job.checkpoint[0]), job.save(5), job.checkpoint)
+print(fails(current_job))`;
+    expect(await lines('stops', code)).toEqual(
+      having('INSTANCE_STATE_CANCELLED', 'finished finished', "False 2 <class 'list'> None 5", 'no job runs here'),
+    );
+  });
+
+  it('take their options, and pass their trace on', async () => {
+    const trace = `00-${'7'.repeat(32)}-${'8'.repeat(16)}-01`;
+    const code = `
+shards = []
+shard = app.job('shard', shards=3)(lambda: shards.append(current_job().shard.index))
+parent = app.job('parent', fields=dict(trace_parent='${trace}'))(lambda: later.submit().instance_id)
+later = pid.using(task_id='t', delay='1h', priority=3, retries=2, timeout='1m', limit_key='k')
+later = later.using(fields=dict(retry_policy=dict(law='EXPONENTIAL'))).using(retry_delay='5s')
+threading.Thread(target=app.worker(shards=True).run, daemon=True).start()
+first, second = parent.submit().result(), later.submit()
+print(second.is_duplicate, second.instance_id == first, fails(lambda: double.using(task_id='t').submit(1)))
+app.client.wait(shard.submit().instance_id)
+print(sorted(shards))`;
+    expect(await lines('options', code)).toEqual(having('True True LtsError: INVALID_ARGUMENT', '[0, 1, 2]'));
+    expect((await suite.client.get({ task_id: 't', node_group: 'options' })).job).toMatchObject({
+      priority: 3,
+      max_retry_times: 2,
+      retry_policy: { law: 'RETRY_LAW_EXPONENTIAL', delay: 5_000 },
+      execution_timeout: 60_000,
+      limit_key: 'k',
+      trace_parent: trace,
+    });
+  });
+
+  it('declare schedules, which a newer revision prunes and an older one leaves', async () => {
+    const code = `
+def apply(revision, group, namespace=''):
+    app = App(Client(os.environ['URL'], namespace=namespace), group)
+    app.job(group)(lambda days: None).using(cron='0 3 * * *').schedule(7)
+    applied = app.apply('shop', revision)
+    print(applied['superseded'], *(each['node_group'] + each['outcome'][18:] for each in applied['changes']))
+apply(2, 'a'); apply(1, 'b'); apply(9, 'b', 'test'); apply(2, 'a'); apply(3, 'b')`;
+    expect(await lines('', code)).toEqual([
+      'False a_CREATED',
+      'the schedules of shop stay as they are, because a revision above 1 was applied',
+      'True',
+      'False test:b_CREATED',
+      'False a_UNCHANGED',
+      'False b_CREATED a_DELETED',
+    ]);
+    writeFileSync(
+      join(suite.folder, 'timed.py'),
+      `${head}app.job('tick')(lambda n: print('tick', n)).using(every='1s').schedule(7)
+app.on_start(lambda: print('start hook'))
+app.on_stop(lambda: print('stop hook'))
+@app.around
+def around(task): print('around', current_job().attempt); yield`,
+    );
+    const forgetful = command('timed', 'timed:app');
+    await forgetful.says('the schedule tick is declared, but not applied');
+    forgetful.child.kill('SIGTERM');
+    await forgetful.result();
+    const worker = command('timed', 'timed:app --processes 1 --grace 30s --owner timed --revision 1');
+    await worker.says('tick 7');
+    worker.child.kill('SIGTERM');
+    expect(await worker.result()).toMatch(
+      /schedule tick of group timed: created[^]*start hook\naround 1\n[^]*stop hook/,
+    );
+    const later = command('timed', 'timed:app');
+    await eventually(() => later.output.split('tick 7').length > 2);
+    expect(worker.output + later.output).not.toContain('WARNING');
+    await expect(command('timed', 'timed:pid').result()).rejects.toThrow('must be an App');
+  });
+
+  it('acknowledge a result only after its handler has returned, and hold up none behind a failed one', async () => {
+    command('results', 'shop:app');
+    const shortLease = `sys.modules['light_task_scheduler._app.feedback']._RESULT_LEASE_MS = 500`;
+    const dies = `
+import sys; ${shortLease}
+for run in [double.using(result_to='py').submit(n) for n in range(40)]: run.result()
+app.receive('py', lambda result: os._exit(0))`;
+    await script('results', dies).result();
+    const code = `
+import sys; ${shortLease}
+logging.disable()
+seen, done, stop = set(), [], threading.Event()
+def handle(result):
+    seen.add(result['message'])
+    assert len(seen) == 40
+    done.append(int(result['message']))
+    if len(done) == 40: stop.set()
+app.receive('py', handle, stop)
+print(sorted(done) == list(range(0, 80, 2)), app.client.call('AdminService/ListFeedback', dict(submit_node_group='py')))`;
+    expect(await lines('results', code)).toEqual(['True {}']);
+  });
+
+  it('give each result to one of several receivers', async () => {
+    command('shared', 'shop:app');
+    const code = `
+for run in [double.using(result_to='both').submit(n) for n in range(20)]: run.result()
+done, stop, meeting = [], threading.Event(), threading.Barrier(2)
+def handle(result):
+    meeting.wait()
+    done.append(int(result['message']))
+    if len(done) >= 20: stop.set()
+other = threading.Thread(target=app.receive, args=('both', handle, stop))
+other.start()
+app.receive('both', handle, stop)
+other.join()
+print(sorted(done) == list(range(0, 40, 2)))`;
+    expect(await lines('shared', code)).toEqual(['True']);
+  });
+});
+
+describe('async code in Python', () => {
+  it('keeps its loop and executor while submits hang', async () => {
+    const code = `
+async def main():
+    silent = socket.create_server(('127.0.0.1', 0))
+    app.client = Client(f'http://127.0.0.1:{silent.getsockname()[1]}', timeout=3600)
+    calls = [asyncio.create_task(each) for _ in range(20) for each in (pid.asubmit(), app.client.asubmit(node_group='a'))]
+    held = await asyncio.to_thread(lambda: [silent.accept() for _ in calls])
+    print(len(held), any(each.done() for each in calls))
+asyncio.run(main())`;
+    expect(await lines('hangs', code)).toEqual(['40 False']);
+  });
+
+  it('shares its loop with jobs, hooks and receivers, and gives a job back at the exit', async () => {
+    const code = `
+async def main():
+    loop, notes = asyncio.get_running_loop(), asyncio.Queue()
+    async def note(*_): notes.put_nowait(asyncio.get_running_loop() is loop)
+    worker = app.worker(grace=0)
+    worker.on_start(note)
+    @app.job('waits', result_to='loop')
+    async def waits() -> int:
+        if not current_job().checkpoint:
+            await current_job().asave(7)
+            await note()
+            await asyncio.sleep(600)
+        return current_job().checkpoint
+    async with worker:
+        run = await waits.asubmit()
+        print(notes.get_nowait(), await notes.get(), loop.get_task_factory())
+    print(app.client.get(run.instance_id)['state'], *await asyncio.gather(run.aresult(0.1), return_exceptions=True))
+    receiver = asyncio.create_task(app.areceive('loop', note))
+    async with worker:
+        print(await run.aresult(), await notes.get(), await notes.get())
+    receiver.cancel()
+    await asyncio.wait([receiver])
+    print(await app.client.acall('AdminService/ListFeedback', dict(submit_node_group='loop')), await (await pid.asubmit()).acancel())
+asyncio.run(main())`;
+    expect(await lines('loop', code)).toEqual([
+      'True True None',
+      expect.stringMatching(/READY .* not ended within 0.1 s/),
+      '7 True True',
+      expect.stringMatching(/^{} .*CANCEL_OUTCOME_CANCELLED/),
+    ]);
+  });
+
+  it('starts a whole application in a unit test, and sends nothing', async () => {
+    const code = `
+import inspect
+client = app.client
+@app.job('async')
+async def twice(n: int) -> int: return 2 * n
+twice.using(every='1h').schedule(1)
+async def main():
+    await app.aapply('unit', 1)
+    async with app.worker():
+        receiver = asyncio.create_task(app.areceive('unit', print))
+        await twice.asubmit(await twice(2))
+        await client.asubmit(node_group='unit', type='direct')
+        client.submit_many([dict(node_group='unit', type='many')])
+        receiver.cancel()
+        await asyncio.wait([receiver])
+with app.testing() as submitted: asyncio.run(main())
+print(*(job['type'] for job in submitted), submitted[0]['payload'], inspect.iscoroutinefunction(twice.__call__))
+print(client.call('AdminService/ListInstances', dict(node_group='unit')), client.call('ScheduleService/ListSchedules', dict(node_group='unit')))`;
+    expect(await lines('unit', code)).toEqual(["async direct many {'n': 4} True", '{} {}']);
+  });
+
+  it('learns of a refused worker', async () => {
+    const program = script(
+      'no group',
+      `
+async def main():
+    async with app.worker(): await asyncio.to_thread(input)
+asyncio.run(main())`,
+    );
+    await program.says('the worker of group no group has ended');
+    program.child.stdin?.write('\n');
+    await expect(program.result()).rejects.toThrow('LtsError: INVALID_ARGUMENT');
+  });
+});
+
+it('a Python worker replaces each process after its number of jobs, with its hooks', async () => {
+  const module = `${head}worker = app.worker(processes=1, max_jobs_per_process=2)
+worker.on_stop(lambda: print('stops', os.getpid()))`;
+  writeFileSync(join(suite.folder, 'recycled.py'), module);
+  const worker = command('recycled', 'recycled:worker');
+  const pids = await lines('recycled', 'for run in [pid.submit() for _ in range(6)]: print(run.result())');
+  expect(pids.map((each) => pids.indexOf(each))).toEqual([0, 0, 2, 2, 4, 4]);
+  await worker.says(`stops ${pids[0]}`);
+});

@@ -1,0 +1,252 @@
+// The wheel beside the current releases of its neighbours, in an environment outside the checkout.
+import { execFile } from 'node:child_process';
+import { appendFileSync, cpSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { packageRoot } from '../../../shared/package-root.js';
+import { Suite } from '../../harness/one-process/suite.js';
+import { startPostgres } from '../../kit/postgres.js';
+import { systemPart } from '../../kit/system-parts.js';
+import { exampleOf, Program, pythonFolder } from '../../harness/libraries/programs.js';
+import { rollOut } from '../../harness/libraries/rollout.js';
+
+const suite = new Suite();
+const { folder } = suite;
+const interpreter = join(folder, 'venv/bin/python');
+const start = (args: string[], env: Record<string, string> = {}): Program =>
+  new Program(interpreter, ['-u', ...args], { PYTHONPATH: folder, ...env });
+
+beforeAll(async () => {
+  await suite.start('sqlite', { hasConsole: true });
+  cpSync(pythonFolder, join(folder, 'source'), { recursive: true });
+  await promisify(execFile)(systemPart('new_python'), ['-m', 'venv', join(folder, 'venv')]);
+  const packages = ['django', 'fastapi', 'opentelemetry-sdk', 'psycopg[binary,pool]', 'sqlalchemy[asyncio]', 'uvicorn'];
+  await promisify(execFile)(interpreter, ['-m', 'pip', 'install', '--no-compile', join(folder, 'source'), ...packages]);
+}, 900_000);
+afterAll(() => suite.stop());
+
+it('the wheel has its licence, readme and classifiers, and no dependency', async () => {
+  const code = `import importlib.metadata as m; print(m.distribution('light-task-scheduler').read_text('METADATA'))`;
+  const metadata = await start(['-c', code]).result();
+  for (const text of ['License-File: LICENSE', 'Classifier: Typing :: Typed', '@app.job'])
+    expect(metadata).toContain(text);
+  expect(metadata).not.toContain('Requires-Dist');
+});
+
+it('the FastAPI service of the guide bills each order once, through a deployment and a killed tracker', async () => {
+  writeFileSync(join(folder, 'service.py'), exampleOf('service.py', ''));
+  const effects = await rollOut(folder, ({ json, database, listen, revision }) =>
+    start(['-m', 'uvicorn', 'service:api', '--port', listen.replace(/.*:/, '')], {
+      LTS_GATEWAY: `http://${json}`,
+      DATABASE_URL: database.replace(/^\w+/, 'postgresql+psycopg'),
+      REVISION: revision,
+    }),
+  );
+  expect(effects).toEqual({ tries: 40, exact: 40 });
+});
+
+it('typed jobs take the types of Pydantic, and continue the traces of OpenTelemetry', async () => {
+  const code = `
+import asyncio, datetime as dt, decimal, typing, pydantic as p
+from opentelemetry import trace
+from opentelemetry.sdk.trace import TracerProvider
+from light_task_scheduler import App, Client
+app, tracer = App(Client('${suite.consoleUrl}'), 'neighbours'), TracerProvider().get_tracer('shop')
+class Page(p.BaseModel, strict=True):
+    url: p.HttpUrl
+    max_age: dt.timedelta = p.Field(alias='maxAge')
+    price: decimal.Decimal
+@app.job('pages')
+def pages(given: list[Page], home: p.HttpUrl | None = None, depth: p.PositiveInt = 1, key: p.SecretStr | None = None) -> list[Page]:
+    return given
+@app.job('traced')
+async def traced() -> int | None:
+    parent = trace.get_current_span().parent
+    return parent and parent.span_id
+async def main():
+    worker = app.worker()
+    worker.around(lambda task: tracer.start_as_current_span('job'))
+    async with worker:
+        page = Page(url='http://localhost/a', maxAge=dt.timedelta(minutes=5), price=decimal.Decimal('0.10'))
+        assert pages.submit([page], page.url, 2).result() == [page]
+        foreign = '{"given":[{"url":"http://localhost/","maxAge":"PT5M","price":12345678901234567890.10}]}'
+        print(app.client.run(node_group='neighbours', type='pages', payload=foreign)['message'])
+        try: pages.submit([], depth=0)
+        except TypeError as error: print(error)
+        pages.submit([], key=p.SecretStr('a'))
+        with tracer.start_as_current_span('request') as span:
+            run = await traced.asubmit()
+        assert await run.aresult() == span.get_span_context().span_id
+        assert await (await traced.asubmit()).aresult() is None
+asyncio.run(main())`;
+  expect(await start(['-c', code]).result()).toMatch(
+    /^[^\n]*"maxAge":"PT5M","price":"12345678901234567890.10"}]\ndepth: [^]*greater than 0[^]*as asterisks/,
+  );
+});
+
+it('a model keeps its unset fields, and a submit warns if the job would get other values', async () => {
+  const code = `
+import datetime as dt, json, uuid, warnings, zoneinfo, pydantic as p
+from light_task_scheduler import App, Client
+app = App(Client(), 'models')
+class Patch(p.BaseModel):
+    id: uuid.UUID = p.Field(default_factory=uuid.uuid4)
+    name: str | None = None
+    email: str | None = None
+    times: dict[int, tuple[dt.datetime, float]] = {}
+class Admin(Patch): level: int = 1
+class Hidden(p.BaseModel): tenant: str = p.Field('default', exclude=True)
+@app.job('patch')
+def patch(given: list[Patch], hidden: Hidden | None = None): pass
+now = dt.datetime.now(zoneinfo.ZoneInfo('Asia/Shanghai'))
+with app.testing() as submitted, warnings.catch_warnings(record=True) as warned:
+    patch.submit([Patch(name=None, times={1: (now, 0.1)})], Hidden())
+    patch.submit([Admin()])
+    patch.submit([], Hidden(tenant='acme'))
+print(*submitted[0]['payload']['given'][0], *(str(each.message).split(',')[0] for each in warned), sep='; ')`;
+  expect(await start(['-c', code]).result()).toBe(
+    'id; name; times; the job gets given[] as Patch; the job gets hidden.tenant with another value\n',
+  );
+});
+
+it('typed jobs take the deferred annotations and the aliases of the newest Python, with or without Pydantic', async () => {
+  const code = `
+import dataclasses, threading, typing
+from light_task_scheduler import App, Client
+if typing.TYPE_CHECKING: from reports import Report
+app = App(Client('${suite.consoleUrl}'), 'newest')
+type Ids = list[int]
+type Pairs[Value, Key] = dict[Key, Value]
+type Tree = Order | list[Tree]
+@app.job('later')
+def later(order: Order, others: list[Order] | None = None) -> Order: return order
+@app.job('report')
+def report() -> Report: return 7
+@app.job('aliases')
+def aliases(ids: Ids, pairs: Pairs[Order, int], tree: Tree) -> Tree: return [tree, pairs[ids[0]]]
+@dataclasses.dataclass
+class Order: ids: Ids
+worker = app.worker()
+thread = threading.Thread(target=worker.run)
+thread.start()
+try:
+    print(later.submit(Order([1]), [Order([])]).result(), report.submit().result())
+    print(aliases.submit([7], {7: Order([2])}, [[Order([3])]]).result())
+    aliases.submit(['x'], {}, [])
+except TypeError as error: print(error)
+finally: worker.stop()`;
+  const expected = `Order(ids=[1]) 7\n[[[Order(ids=[3])]], Order(ids=[2])]\nids[0] is 'x', which is no int\n`;
+  expect(await start(['-c', code]).result()).toBe(expected);
+  expect(await start(['-S', '-B', '-c', code], { PYTHONPATH: pythonFolder }).result()).toBe(expected);
+});
+
+it('a failed job leaves no transaction open that a local holds', async () => {
+  const postgres = await startPostgres();
+  onTestFinished(() => postgres.stop());
+  const code = `
+import gc, logging, psycopg, threading
+from light_task_scheduler import App, Client, current_job
+gc.disable(); logging.disable()
+app = App(Client('${suite.consoleUrl}'), 'locks')
+@app.job('locks', retries=1, retry_delay='1ms')
+def locks() -> str:
+    connection = psycopg.connect('${postgres.url}', options='-c lock_timeout=30s')
+    connection.execute('SELECT pg_advisory_xact_lock(7)')
+    assert current_job().attempt > 1
+    return 'locked'
+threading.Thread(target=app.worker().run, daemon=True).start()
+print(locks.submit().result())`;
+  expect(await start(['-c', code]).result()).toBe('locked\n');
+});
+
+const moreTasks = `
+from django.tasks import signals
+if Invoice.objects.count() == 0: print('a query at import')
+for name in ('enqueued', 'started', 'finished'):
+    def tell(task_result, name=name, **_): print(f'{name} {task_result.task.name} {task_result.status}\\n', end='')
+    getattr(signals, f'task_{name}').connect(tell, weak=False)
+class Declined(Exception): pass
+@task(takes_context=True)
+def declines(context):
+    raise Declined(f'attempt {context.attempt}')
+@task
+async def counts(*, unit):
+    return f'{await Invoice.objects.acount()} {unit}'
+from django.db import transaction
+from light_task_scheduler import Sleep, current_job
+from .models import Page
+@task
+def pages():
+    with transaction.atomic():
+        page = current_job().checkpoint or 1
+        Page.objects.create(number=page)
+        current_job().save(page + 1)
+        if page < 5: raise Sleep('1ms')
+@task
+@transaction.atomic
+def sleeps_in_vain():
+    current_job().save(2)
+    transaction.set_rollback(True)
+    raise Sleep('1ms')
+`;
+const enqueues = `
+import asyncio, datetime as dt, time, django
+django.setup()
+from django.tasks.exceptions import TaskResultDoesNotExist
+from shop.tasks import *
+def ended(result):
+    while not result.is_finished: time.sleep(0.1); result.refresh()
+    return result
+client = bill.get_backend().client
+unknown = client.submit(node_group='default', type='os.getpid')['instance_id']
+waiting = [bill.using(queue_name='mails', priority=10).enqueue(98), bill.using(run_after=dt.datetime.now(dt.UTC) + dt.timedelta(1)).enqueue(99)]
+bills = [ended(each) for each in [bill.enqueue(n) for n in range(7)]]
+assert [(each.return_value, each.attempts) for each in bills] == [(n, 1) for n in range(7)], bills
+assert bills[0].enqueued_at <= bills[0].started_at <= bills[0].finished_at
+failed = ended(declines.enqueue())
+assert (failed.status, [each.exception_class for each in failed.errors]) == ('FAILED', [Declined] * 3), failed
+assert 'attempt 3' in failed.errors[-1].traceback
+assert ended(asyncio.run(counts.aenqueue(unit='rows'))).return_value == '7 rows'
+assert [bill.get_result(each.id).status for each in waiting] == ['READY'] * 2
+assert (client.get(waiting[0].id)['job']['priority'], client.get(unknown)['state']) == (90, 'INSTANCE_STATE_READY')
+for wrong in ('nonsense', unknown):
+    try: assert not bill.get_result(wrong)
+    except TaskResultDoesNotExist: pass
+assert ended(sleeps_in_vain.enqueue()).status == 'FAILED'
+assert ended(pages.enqueue()).status == 'SUCCESSFUL'
+assert sorted(page.number for page in Page.objects.all()) == [1, 2, 3, 4, 5]`;
+const billsInQueues = `
+import time, django
+django.setup()
+from shop.tasks import *
+for order, queue in enumerate(['default', 'mails'], 200): bill.using(queue_name=queue).enqueue(order)
+while Invoice.objects.filter(order__gte=200).count() < 2: time.sleep(0.1)
+Invoice.objects.filter(order__gte=200).delete()`;
+
+it('the backend for django.tasks runs the tasks that it has found, with a pool that was used before the fork', async () => {
+  const postgres = await startPostgres();
+  onTestFinished(() => postgres.stop());
+  cpSync(join(packageRoot, 'test/features/python/django'), folder, { recursive: true });
+  const pool = `DATABASES['default'].update(CONN_MAX_AGE=0, OPTIONS={'pool': True})\n`;
+  appendFileSync(join(folder, 'shop/settings.py'), pool + exampleOf('settings.py', suite.consoleUrl));
+  writeFileSync(join(folder, 'shop/tasks.py'), exampleOf('tasks.py', '') + moreTasks);
+  const env = { DJANGO_SETTINGS_MODULE: 'shop.settings', DATABASE_URL: postgres.url };
+  await start(['-m', 'django', 'migrate', '--run-syncdb'], env).result();
+  const worker = start(['-m', 'django', 'lts_worker', '--queue', 'default', '--processes', '4'], env);
+  expect(await start(['-c', enqueues], env).result()).toMatch(/enqueued bill READY[^]*enqueued counts READY/);
+  worker.child.kill('SIGTERM');
+  const output = await worker.result();
+  const started = 'started declines RUNNING';
+  expect(output.match(/^\w+ declines \w+$/gm)).toEqual([started, started, started, 'finished declines FAILED']);
+  expect(output).toContain('finished counts SUCCESSFUL');
+  expect(output).toContain('finished sleeps_in_vain FAILED');
+  expect(output).not.toContain('do not inherit');
+  for (const flags of ['--queue default --queue mails', '--queue default,mails --processes 1']) {
+    const both = start(['-m', 'django', 'lts_worker', ...flags.split(' ')], env);
+    await start(['-c', billsInQueues], env).result();
+    both.child.kill('SIGTERM');
+    expect(await both.result()).not.toMatch(/WARNING|ERROR/);
+  }
+  await expect(start(['-m', 'django', 'lts_worker', '--queue', 'mail'], env).result()).rejects.toThrow("queue 'mail'");
+});

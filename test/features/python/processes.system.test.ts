@@ -1,0 +1,60 @@
+// System parts: python.
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { Suite } from '../../harness/one-process/suite.js';
+import { type Program, python } from '../../harness/libraries/programs.js';
+
+const suite = new Suite();
+beforeAll(() => suite.start('sqlite', { hasConsole: true }));
+afterAll(() => suite.stop());
+
+const start = (group: string, code: string): Program =>
+  python(
+    '-c',
+    `
+import socket, threading, time
+from light_task_scheduler import *
+client = Client('${suite.consoleUrl}')
+worker = Worker(client, '${group}', processes=2)
+${code}`,
+  );
+
+it('a Python runner cleans up at its time limit, and is killed if it still goes on', async () => {
+  const worker = start(
+    'soft',
+    `
+@worker.runner('locks')
+def locks(task):
+    try: time.sleep(600)
+    finally: print('unlocked')
+@worker.runner('deaf')
+def deaf(task):
+    try: time.sleep(600)
+    finally: time.sleep(600)
+worker.run()`,
+  );
+  const runs = ['locks', 'deaf'].map((type) => suite.run(type, { node_group: 'soft', type, execution_timeout: 1_000 }));
+  for (const run of await Promise.all(runs)) expect(run.message).toContain('timed out');
+  worker.child.kill('SIGTERM');
+  expect(await worker.result()).toMatch(/unlocked[^]*SIGKILL/);
+});
+
+it('a Python worker warns of the connections and threads that its processes lack, but not of its own', async () => {
+  const forks = `client.submit(node_group='forks'); worker.stop(); worker.run()`;
+  expect(await start('forks', forks).result()).toBe('');
+  const early = `
+server = socket.create_server(('127.0.0.1', 0))
+database = socket.create_connection(server.getsockname())
+threading.Thread(target=time.sleep, args=(600,), name='listener', daemon=True).start()
+`;
+  expect(await start('forks', early + forks).result()).toMatch(
+    /not inherit the connection to .*, the thread listener;/,
+  );
+});
+
+it('the Python client returns an empty message, and warns of any number as a duration', async () => {
+  start('empty', 'worker.runner()(lambda task: None); worker.run()');
+  const run = (limit: string): Promise<string> =>
+    start('empty', `print(repr(client.run(node_group='empty', execution_timeout=${limit})['message']))`).result();
+  expect(await run(`'1h'`)).toBe("''\n");
+  expect(await run('360_000')).toContain('execution_timeout is milliseconds');
+});

@@ -1,0 +1,267 @@
+// System parts: python, mypy, flake8.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { packageRoot } from '../../../shared/package-root.js';
+import { version } from '../../../shared/version.js';
+import { stateOf, Suite, type Work } from '../../harness/one-process/suite.js';
+import { eventually } from '../../kit/eventually.js';
+import { systemPart } from '../../kit/system-parts.js';
+import { exampleOf, Program, python, pythonFolder, pythonWorker } from '../../harness/libraries/programs.js';
+
+const suite = new Suite();
+beforeAll(() => suite.start('sqlite', { hasConsole: true }));
+afterAll(() => suite.stop());
+
+it('the fifteen lines of the guide are a worker', async () => {
+  const text = exampleOf('fifteen.py', suite.consoleUrl);
+  expect(text.trim().split('\n')).toHaveLength(15);
+  python('-c', text);
+  const work = { node_group: 'py', type: 'shout' };
+  expect((await suite.run('a', { ...work, payload: 'grüße' })).message).toBe('GRÜSSE');
+  expect((await suite.run('b', { ...work, payload: Buffer.of(0xff) })).message).toContain('UnicodeDecodeError');
+});
+
+describe('the Python library', () => {
+  const start = (group: string, options: object = {}): Program =>
+    pythonWorker({ client: { url: suite.consoleUrl }, group, ...options });
+
+  it('passes flake8 and strict mypy, and has the version of the package', async () => {
+    const programs = [
+      'test/harness/libraries/runners.py',
+      'test/harness/libraries/conformance/program.py',
+      'test/features/python/programs/shop.py',
+    ].map((path) => join(packageRoot, path));
+    const files = [join(pythonFolder, 'light_task_scheduler'), ...programs];
+    const types = new Program(systemPart('mypy'), [
+      '--strict',
+      `--config-file=${join(pythonFolder, 'pyproject.toml')}`,
+      '--python-version=3.9',
+      '--cache-dir=/dev/null',
+      ...files,
+    ]);
+    expect(await new Program(systemPart('flake8'), ['--max-line-length=120', ...files]).result()).toBe('');
+    expect(await types.result()).toContain('no issues found');
+    expect(readFileSync(join(pythonFolder, 'light_task_scheduler/_exchange.py'), 'utf8')).toContain(
+      `VERSION = "${version}"`,
+    );
+    expect(readFileSync(join(pythonFolder, 'pyproject.toml'), 'utf8')).toContain(`version = "${version}"`);
+  });
+
+  it('runs the examples of the guide', async () => {
+    const worker = python('-c', exampleOf('worker.py', suite.consoleUrl));
+    expect(await python('-c', exampleOf('submit.py', suite.consoleUrl)).result()).toBe('{"resized":2}\n');
+    expect(await suite.lts('job', 'logs', '--task-id', 'album-7', '--group', 'py')).toContain('resizing b.png');
+    worker.child.kill('SIGTERM');
+    expect(await worker.result()).toBe('');
+  });
+
+  it('runs a workflow with shards and an approval, with no other worker or agent started', async () => {
+    const worker = python(
+      '-c',
+      `
+import os
+from light_task_scheduler import Client, Worker
+worker = Worker(Client('${suite.consoleUrl}'), 'payroll', processes=2, shards=True)
+worker.runner('check')(lambda task: os.write(1, b'did check\\n'))
+worker.runner('pay')(lambda task: os.write(1, b'did pay\\n'))
+worker.run()`,
+    );
+    const effects = (): string[] => worker.output.match(/(?<=^did )\w+/gm) ?? [];
+    const steps = [
+      { name: 'check', job: { type: 'check', sharding: { count: 3 } } },
+      { name: 'ok', after: 'check', job: { wait: { approval: true } } },
+      { name: 'pay', after: 'ok', job: { type: 'pay' } },
+    ];
+    const id = await suite.submit('june', { node_group: 'payroll', workflow: { steps } });
+    await eventually(async () => {
+      const { instances } = await suite.client.list({ parent: id, states: ['WAITING'] });
+      return instances.some(({ job }) => job?.task_id === 'ok') && effects().length >= 3;
+    });
+    expect(effects()).toEqual(['check', 'check', 'check']);
+    await python('-c', exampleOf('approve.py', suite.consoleUrl), id).result();
+    expect(stateOf(await suite.ended(id))).toBe('SUCCEEDED');
+    await worker.says('did pay');
+    expect(effects()).toEqual(['check', 'check', 'check', 'pay']);
+  });
+
+  it('turns what runners return and raise into outcomes, in several threads', async () => {
+    start('outcomes', { threads: 4 });
+    const run = async (type: string, work: Work = {}): Promise<[string, string]> => {
+      const ended = await suite.run(work.task_id ?? type, { node_group: 'outcomes', type, ...work });
+      return [stateOf(ended), ended.message];
+    };
+    const retries = { max_retry_times: 3, retry_policy: { delay: 1 } };
+    expect(await run('flaky', { payload: '日本', ...retries })).toEqual(['SUCCEEDED', '{"text":"日本","attempt":4}']);
+    expect(await run('flaky')).toEqual(['FAILED', expect.stringMatching(/^KeyError: 'order'\nTraceback/)]);
+    expect(await run('refuses', retries)).toEqual(['FAILED', 'never \ufffd']);
+    expect(await run('async')).toEqual(['SUCCEEDED', 'awaited']);
+    expect(await run('generator')).toEqual(['FAILED', expect.stringContaining('whose code has not run')]);
+    expect(await run('unawaited')).toEqual(['SUCCEEDED', 'awaited']);
+    expect(await run('map')).toEqual(['FAILED', expect.stringContaining('whose code has not run')]);
+    expect(await run('future')).toEqual(['FAILED', expect.stringMatching(/^ZeroDivisionError/)]);
+    expect(await run('forks')).toEqual(['SUCCEEDED', '-15']);
+    expect(await run('talks')).toEqual(['SUCCEEDED', expect.stringMatching(/^日{20000}/)]);
+    expect(await suite.lts('job', 'logs', '--task-id', 'talks', '--group', 'outcomes')).toContain('line 999');
+    const met = await Promise.all([1, 2, 3, 4].map((n) => run('meets', { task_id: `meets-${n}` })));
+    expect(met.map(([state]) => state)).toEqual(Array(4).fill('SUCCEEDED'));
+
+    const name = { instance_id: await suite.submit('sleeps', { node_group: 'outcomes', type: 'sleeps' }) };
+    await eventually(async () => (await suite.client.get(name)).message === 'asked to sleep');
+    await suite.client.signal(name, 'paid', 'yes');
+    expect((await suite.ended(name.instance_id)).message).toBe('[{"page":2},{"paid":"yes"}]');
+  });
+
+  it('never reports a runner that was stopped as a success', async () => {
+    const worker = start('stops', { grace: 0 });
+    const work = { node_group: 'stops', type: 'obeys' };
+    const cancelled = { instance_id: await suite.submit('cancelled', work) };
+    const late = await suite.submit('late', { ...work, execution_timeout: 50 });
+    const interrupted = { instance_id: await suite.submit('interrupted', work) };
+    await eventually(async () => (await suite.client.get(cancelled)).progress === 0.5);
+    await suite.client.cancel(cancelled);
+    expect(stateOf(await suite.ended(cancelled.instance_id))).toBe('CANCELLED');
+    expect((await suite.ended(late)).message).toContain('timed out after 50 ms');
+    await worker.says('begun interrupted');
+    worker.child.kill('SIGTERM');
+    await worker.result();
+    const given = await suite.client.get(interrupted);
+    expect([stateOf(given), given.retry_times]).toEqual(['READY', 0]);
+  });
+
+  it('submits, waits and cancels, and raises the reasons of refusals', async () => {
+    start('calls');
+    const program = `
+import sys, uuid
+from datetime import datetime, timedelta, timezone
+from light_task_scheduler import *
+client = Client(sys.argv[1])
+def fails(call):
+    try: call()
+    except (LtsError, JobFailed, TimeoutError) as error: print(getattr(error, 'reason', type(error).__name__))
+job = dict(task_id='t', node_group='calls', type='refuses')
+id = client.submit(**job, payload=b'\\xff', trigger_time=datetime.now(timezone.utc) + timedelta(hours=1))['instance_id']
+print(uuid.UUID(id).version, client.get(id)['job']['payload'])
+fails(lambda: client.wait(id, timeout=0))
+fails(lambda: client.run(**job))
+client.cancel(id)
+fails(lambda: client.wait(id))
+fails(lambda: client.run(**job))
+fails(lambda: client.submit(**job, prority=1))
+fails(lambda: client.wait(new_id()))
+worker = Worker(client, 'calls', lease=1)
+worker.runner()(print)
+fails(worker.run)`;
+    expect((await python('-c', program, suite.consoleUrl).result()).trim().split('\n')).toEqual([
+      '7 /w==',
+      'TimeoutError',
+      'DUPLICATE_IGNORED',
+      'JobFailed',
+      'JobFailed',
+      'INVALID_ARGUMENT',
+      'INSTANCE_NOT_FOUND',
+      'INVALID_ARGUMENT',
+    ]);
+  });
+});
+
+describe('the Python client', () => {
+  const head = `
+import socket, sys, uuid
+from datetime import datetime, timedelta
+from light_task_scheduler import *
+client = Client(sys.argv[1])
+def fails(call):
+    try: call()
+    except LtsError as error: return error
+`;
+  const printed = (code: string): Promise<string> => python('-c', head + code, suite.consoleUrl).result();
+
+  it('writes times, durations and steps, and warns of the forms that are misread', async () => {
+    const output = await printed(`
+steps = [dict(name='a', job=dict(payload=b'\\xff', execution_timeout=timedelta(minutes=1))),
+         dict(name='b', after=['a'], job=dict(payload_json=[uuid.UUID(int=1)]))]
+client.submit(task_id='flow', node_group='forms', delay=timedelta(hours=1), workflow=dict(steps=steps))
+client.submit(node_group='forms', trigger_time='2099-01-01T00:00:00Z', payload_text='a')
+print(fails(lambda: client.submit(node_group='forms', cron_expression='0 3 * * *')))
+client.submit(task_id='naive', node_group='forms', trigger_time=datetime(2099, 1, 1), execution_timeout=30)`);
+    for (const text of ['need a task_id', 'execution_timeout is milliseconds', 'trigger_time has no time zone'])
+      expect(output).toContain(text);
+    const flow = await suite.client.get({ task_id: 'flow', node_group: 'forms' });
+    expect(Math.round((flow.due_at - flow.created_at) / 600_000)).toBe(6);
+    expect(flow.job?.workflow?.steps.map(({ job }) => job)).toMatchObject([
+      { payload: Buffer.of(0xff), execution_timeout: 60_000 },
+      { payload: Buffer.from('["00000000-0000-0000-0000-000000000001"]'), content_type: 'application/json' },
+    ]);
+  });
+
+  it('takes None for no delay, and names the id when it gets a whole result', async () => {
+    const output = await printed(`
+result = client.submit(node_group='hurried', delay=None)
+for call in client.wait, client.get, client.cancel: print(fails(lambda: call(result)).message)`);
+    expect(output).toBe('instance_id is a dict; give result["instance_id"]\n'.repeat(3));
+    expect(await suite.client.counts('hurried')).toMatchObject({ ready: 1 });
+  });
+
+  it('submits batches, and raises if one job is refused', async () => {
+    const output = await printed(`
+print(len(client.submit_many(dict(node_group='batch') for _ in range(1001))))
+error = fails(lambda: client.submit_many([dict(node_group='batch'), dict(node_group='no group')]))
+print(error.reason, *[each['outcome'] for each in error.results])`);
+    expect(output).toBe('1001\nINVALID_ARGUMENT SUBMIT_OUTCOME_ACCEPTED SUBMIT_OUTCOME_REJECTED\n');
+    expect(await suite.client.counts('batch')).toMatchObject({ ready: 1_002 });
+  });
+
+  it('leaves a silent console time for the next one', async () => {
+    const output = await printed(`
+silent = socket.create_server(('127.0.0.1', 0))
+urls = [f'http://127.0.0.1:{silent.getsockname()[1]}', 'http://${suite.address}']
+while fails(lambda: Client(urls, timeout=1).submit(node_group='a')).reason == 'UNREACHABLE': pass`);
+    expect(output).toBe('');
+  });
+
+  it('warns if a schedule is ignored', async () => {
+    const code = `for hour in 3, 4: client.submit(task_id='s', node_group='edits', cron_expression=f'0 {hour} 1 1 *')`;
+    expect(await printed(code)).toContain('replace_on_exist');
+  });
+
+  it('stays in its namespace', async () => {
+    pythonWorker({ client: { url: suite.consoleUrl, namespace: 'test' }, group: 'shop' });
+    const output = await printed(`
+own = Client(sys.argv[1], namespace='test')
+print(own.run(node_group='shop', type='async')['job']['node_group'])
+flow = own.submit(node_group='shop', delay='1h', workflow=dict(steps=[dict(name='a', job=dict(node_group='far'))]))
+print(own.get(flow['instance_id'])['job']['workflow']['steps'][0]['job']['node_group'])
+print(fails(lambda: own.cancel(client.submit(node_group='shop')['instance_id'])).reason)`);
+    expect(output).toBe('test:shop\ntest:far\nINSTANCE_NOT_FOUND\n');
+  });
+
+  it('gives up on a silent console at its timeout, and recognizes the port of a gateway', async () => {
+    const output = await printed(`
+silent = socket.create_server(('127.0.0.1', 0))
+url = f'http://127.0.0.1:{silent.getsockname()[1]}'
+print(fails(lambda: Client(url, timeout=0.1).submit(node_group='a')).reason)
+print(fails(lambda: Client(url, timeout=3600).submit(node_group='a', timeout=0.1)).reason)
+print(fails(lambda: Client('http://${suite.address}').submit(node_group='a')))`);
+    expect(output).toMatch(/^UNREACHABLE\nUNREACHABLE\nCONFIG_INVALID: .* speaks gRPC/);
+  });
+});
+
+it('the single file of the Python library defines each name once, and runs the examples', async () => {
+  const PYTHONPATH = join(packageRoot, 'dist/python');
+  const file = join(PYTHONPATH, 'light_task_scheduler.py');
+  const names =
+    readFileSync(file, 'utf8').match(
+      /(?<=^(?:def|class|(?:from \S+ )?import) )\w+(?=[(:\n])|^\w+(?=:? .*=)(?= =|:)/gm,
+    ) ?? [];
+  expect(names).toContain('Worker');
+  expect(names).toEqual([...new Set(names)]);
+  const start = (example: string): Program =>
+    new Program(
+      systemPart('python'),
+      ['-S', '-B', '-c', exampleOf(example, suite.consoleUrl).replace('"py"', '"single"')],
+      { PYTHONPATH },
+    );
+  start('worker.py');
+  expect(await start('submit.py').result()).toBe('{"resized":2}\n');
+});

@@ -1,0 +1,153 @@
+/** A step or handler that ran after a failure blocks the repair only if it undoes work. */
+import { describe, expect, it } from 'vitest';
+import type { PlayedScheduler } from '../../../services/embedded/test-scheduler.js';
+import { type Flow, type RunRef, type Scene, scene, step } from '../../harness/played/scene.js';
+
+type Steps = Flow['steps'];
+
+const order = [step('bill'), step('send', 'bill')];
+const forAny = (more: Partial<Steps[number]> = {}): Steps => [
+  ...order,
+  step('tell', [], { on_any_failure: true, ...more }),
+];
+const nested = (steps: Steps, group = 'g'): Steps => [
+  step('inner', [], { job: { node_group: group, workflow: { steps } } }),
+];
+const perItem = (steps: Steps): Steps => [
+  step('list', [], { job: { type: 'echo', payload: '[1]' } }),
+  step('each', 'list', { for_each: { step: 'list' }, job: { workflow: { steps } } }),
+];
+const places: [string, (steps: Steps) => Steps][] = [
+  ['the workflow', (steps) => steps],
+  ['a nested workflow', nested],
+  ['another group', (steps) => nested(steps, 'bank')],
+  ['an item', perItem],
+];
+const schedule = { node_group: 'g', task_id: 't' };
+
+/** Runs a schedule once while the step `send` is broken. */
+async function failed(workflow: Flow, given?: Scene): Promise<Scene & { run: RunRef }> {
+  const made = given ?? (await scene());
+  await made.startWorker('bank');
+  made.broken.add('send');
+  await made.submit({ cron_expression: '@never', workflow });
+  const { instance_id } = await made.lts.client.schedules.trigger(schedule);
+  await made.lts.advance('1m');
+  made.broken.clear();
+  return { ...made, run: { instance_id, node_group: 'g' } };
+}
+
+/** Retries the failed work, and returns the warning. */
+async function retry({ lts }: Scene, request: object): Promise<string | undefined> {
+  const { jobs } = await lts.client.retry({ node_group: 'g', only_failed: true, ...request });
+  await lts.advance('1m');
+  return jobs[0]?.message;
+}
+
+describe.each(places)('a step for any failure in %s', (_, place) => {
+  it('gives a note', async () => {
+    const made = await failed({ steps: place(forAny()) });
+    expect(await retry(made, made.run)).toContain('step tell has run after the failure');
+    expect(made.effects).toEqual(['bill', 'tell', 'send']);
+  });
+
+  it.each([
+    [{}, { undoes: true }],
+    [{ undoes: true }, { undoes: false }],
+  ])('that ran with %j and now has %j needs force, and counts as no edit', async (before, after) => {
+    const made = await failed({ steps: place(forAny(before)) });
+    await made.lts.client.schedules.update({ ...schedule, workflow: { steps: place(forAny(after)) } });
+    await expect(retry(made, made.run)).rejects.toThrow(/step tell .* may have undone/);
+    expect(await retry(made, { ...made.run, force: true })).toMatch(/^forced in spite of: step [^;]+ earlier work$/);
+    expect(made.effects).toEqual(['bill', 'tell', 'send']);
+  });
+});
+
+it.each([
+  [{}, ['send', 'clean']],
+  [{ from_steps: ['send'] }, ['send', 'clean']],
+  [{ succeeded_steps: ['send'] }, ['clean']],
+  [{ skipped_steps: ['send'] }, ['clean']],
+])('a step for any end does not block the retry %j', async (choice, effects) => {
+  const made = await failed({ steps: [...order, step('clean', [{ step: 'send', when: 'ALWAYS' }])] });
+  expect(await retry(made, { ...made.run, ...choice })).toContain('step clean has run');
+  expect(made.effects).toEqual(['bill', 'clean', ...effects]);
+});
+
+it.each([
+  ['RUN_STEP', ['send']],
+  ['STEP_SUCCEEDED', []],
+  ['SKIP_STEP', []],
+] as const)('a notice does not block %s in a held workflow', async (change, effects) => {
+  const made = await failed({ steps: forAny(), on_failure: 'HOLD' });
+  const request = { ...made.run, step: 'send', change: `WORKFLOW_CHANGE_${change}` } as const;
+  const { warnings } = await (made.lts as PlayedScheduler).call('JobService/ChangeWorkflow', request);
+  await made.lts.advance('1m');
+  expect(warnings).toEqual([expect.stringContaining('step tell has run')]);
+  expect([await made.stateOf(made.run), made.effects]).toEqual(['SUCCEEDED', ['bill', 'tell', ...effects]]);
+});
+
+const onFailure = (more: object): Steps => [...order, step('tell', [{ step: 'send', when: 'FAILURE' }], more)];
+
+it('a step on a FAILURE edge blocks until it gets undoes: false', async () => {
+  const made = await failed({ steps: onFailure({}) });
+  const request = { ...made.run, from_steps: ['send'] };
+  await expect(retry(made, request)).rejects.toThrow('undoes: false');
+  await made.lts.client.schedules.update({ ...schedule, workflow: { steps: onFailure({ undoes: false }) } });
+  expect(await retry(made, request)).toMatch(/step tell has run after the failure$/);
+  expect(made.effects).toEqual(['bill', 'tell', 'send']);
+});
+
+it.each([
+  ['after a notice', [...onFailure({ undoes: false }), step('refund', 'tell', { undoes: true })]],
+  ['inside a step for any failure', forAny({ job: { workflow: { steps: [step('refund', [], { undoes: true })] } } })],
+])('a declared refund %s blocks', async (_, steps) => {
+  const made = await failed({ steps });
+  await expect(retry(made, { ...made.run, from_steps: ['send'] })).rejects.toThrow('may have undone');
+});
+
+it.each([
+  [false, false, 'is assumed to undo nothing', ['bill', 'send']],
+  [false, true, 'may have undone', ['bill']],
+  [true, false, 'may have undone', ['bill']],
+])('a failure handler that ran with undoes %s and now has %s %s', async (before, after, text, effects) => {
+  const made = await scene();
+  const declare = (revision: number, undoes: boolean): Promise<unknown> =>
+    made.lts.client.apply({
+      owner: 'o',
+      revision,
+      jobs: [],
+      failure_handlers: [{ node_group: 'g', type: '*', handler_type: 'echo', undoes }],
+    });
+  await declare(1, before);
+  await failed({ steps: order }, made);
+  await declare(2, after);
+  expect(await retry(made, { states: ['FAILED'] })).toContain(text);
+  expect(made.effects).toEqual(effects);
+});
+
+describe('an optional step of a run that has succeeded', () => {
+  const steps = [
+    step('load'),
+    step('enrich', 'load', { optional: true, job: { workflow: { steps: order } } }),
+    step('publish', 'enrich'),
+  ];
+
+  it('goes on with its saved work, and repeats its successors, only if the run is named', async () => {
+    const made = await failed({ steps });
+    await retry(made, { states: ['SUCCEEDED'] });
+    expect(made.effects.splice(0)).toEqual(['load', 'bill', 'publish']);
+    expect(await retry(made, made.run)).toMatch(/run again \(enrich\).*repeat their work: publish/);
+    expect(made.effects).toEqual(['send', 'publish']);
+  });
+
+  it('goes on after a retry that has kept its failure', async () => {
+    const first = await scene();
+    first.broken.add('publish');
+    const made = await failed({ steps }, first);
+    await retry(made, made.run);
+    const [newest] = (await made.lts.client.list(schedule)).instances;
+    await retry(made, { instance_id: newest?.instance_id });
+    expect(made.effects).toEqual(['load', 'bill', 'publish', 'send', 'publish']);
+  });
+});

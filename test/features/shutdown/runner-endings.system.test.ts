@@ -1,0 +1,225 @@
+import { once } from 'node:events';
+import { setTimeout } from 'node:timers/promises';
+import { describe, expect, it } from 'vitest';
+import { z } from 'zod';
+import { DoNotRetry, Outcome, Postpone, type Runner } from '../../../services/task-tracker/index.js';
+import { jobType } from '../../../services/task-tracker/job-type.js';
+import { scene, step } from '../../harness/played/scene.js';
+import { eventually } from '../../kit/eventually.js';
+
+const job = { task_id: 't', node_group: 'g', type: 'work' };
+
+async function pollUntil(isOver: () => unknown): Promise<void> {
+  while (!isOver()) await setTimeout(1);
+}
+
+describe('a runner that returns when its worker stops', () => {
+  const ways: Record<string, (signal: AbortSignal) => Promise<unknown>> = {
+    'reads aborted': (signal) => pollUntil(() => signal.aborted),
+    'reads the reason': (signal) => pollUntil(() => signal.reason),
+    'has a listener': (signal) => once(signal, 'abort'),
+    'swallows the abort': (signal) => pollUntil(() => signal.throwIfAborted()).catch(() => undefined),
+    'combines signals': (signal) => {
+      const combined = AbortSignal.any([signal]);
+      return pollUntil(() => combined.aborted);
+    },
+  };
+
+  it.each(Object.entries(ways))('goes on elsewhere if it %s', async (_, untilAbort) => {
+    const { lts, effects, worker, startWorker, stateOf } = await scene((done) => ({
+      work: async ({ checkpoint, save, signal }) => {
+        if (checkpoint) return done.push('page 2');
+        await save(1);
+        done.push('page 1');
+        await untilAbort(signal);
+        return 'stopped';
+      },
+    }));
+    const { instance_id } = await lts.client.submit(job);
+    await eventually(() => effects.length > 0);
+    await worker.drain();
+    await startWorker();
+    expect([await stateOf({ instance_id, node_group: 'g' }), effects]).toEqual(['SUCCEEDED', ['page 1', 'page 2']]);
+  });
+
+  it.each([
+    ['LOST', 7, /return Outcome\.success\(\)\n7$/],
+    ['SUCCEEDED', Outcome.success('7'), /^7$/],
+  ])('ends %s if it runs at most once and returns %o', async (state, result, message) => {
+    const work = jobType({ type: 'work', node_group: 'g', result: z.number(), on_worker_loss: 'FAIL' });
+    const { lts, effects, worker, stateOf } = await scene((done) =>
+      work.runner(async (_, { signal }) => (done.push('begun'), await once(signal, 'abort'), result)),
+    );
+    const { instance_id } = await lts.client.submit(work.job({}));
+    await eventually(() => effects.length > 0);
+    await worker.drain();
+    expect(await stateOf({ instance_id, node_group: 'g' })).toBe(state);
+    expect((await lts.client.get({ instance_id })).message).toMatch(message);
+  });
+});
+
+describe('a failure or sleep that is passed over', () => {
+  const slips: Record<string, Runner> = {
+    'a failure in a list': () => ['fine', { second: Outcome.failed('no stock') }],
+    'a returned error': () => new Error('no'),
+    'a sleep for a missing time': () => Outcome.sleep(undefined),
+  };
+
+  it.each(Object.entries(slips))('fails the run, and starts no shard: %s', async (_, slip) => {
+    const { effects, submit, stateOf } = await scene((done) => ({
+      work: slip,
+      cut: { before: slip, run: () => done.push('shard') },
+    }));
+    expect(await stateOf(await submit(job))).toBe('FAILED');
+    expect([await stateOf(await submit({ type: 'cut', sharding: { count: 2 } })), effects]).toEqual(['FAILED', []]);
+  });
+});
+
+describe('a runner that sleeps', () => {
+  it('reads what it has saved, and the time of the scheduler', async () => {
+    const { lts, effects, submit, stateOf } = await scene((done) => ({
+      work: async (context) => {
+        const saved = (): Record<string, number> => (context.checkpoint ?? {}) as Record<string, number>;
+        for (const name of ['charge', 'mail'].filter((each) => !saved()[each])) {
+          done.push(name);
+          await context.save({ ...saved(), [name]: 1 });
+        }
+        return context.attempt === 1 ? Outcome.sleep('3d') : context.now();
+      },
+    }));
+    const run = await submit(job);
+    await lts.advance('3d');
+    expect([effects, await stateOf(run)]).toEqual([['charge', 'mail'], 'SUCCEEDED']);
+    expect((await lts.client.get(run)).message).toBe(String(lts.now.getTime()));
+  });
+
+  it.each([
+    [1, 'remind', 'SUCCEEDED', [expect.stringContaining('from before the sleep')]],
+    [1, 'warn', 'FAILED', []],
+    [2, 'remind', 'SUCCEEDED', []],
+  ])('and adds an unnamed part from attempt %i on, at last to %s, ends %s', async (from, last, state, lines) => {
+    const { lts, effects, submit, stateOf } = await scene(() => ({
+      work: async ({ attempt, addParts }) => {
+        if (attempt >= from) await addParts([{ payload: attempt === 1 ? 'remind' : last }]);
+        return attempt === 1 ? Outcome.sleep('1h') : 'done';
+      },
+    }));
+    const run = await submit(job);
+    await lts.advance('1h');
+    expect([await stateOf(run), effects, await lts.logs(run.instance_id)]).toEqual([state, ['remind'], lines]);
+  });
+
+  it('by Postpone keeps its key until its parts have ended', async () => {
+    const { lts, effects, submit } = await scene(() => ({
+      work: async ({ addParts, scheduledTime }) => {
+        await addParts([{ name: 'late', payload: 'part', trigger_time: scheduledTime.getTime() + 60_000 }]);
+        throw new Postpone('1d');
+      },
+    }));
+    await lts.client.limits.setGroup({ node_group: 'g', key_max_running: 1 });
+    await submit({ ...job, limit_key: 'k' });
+    await submit({ task_id: 'next', payload: 'next', limit_key: 'k' });
+    await lts.advance('1h');
+    expect(effects).toEqual(['part', 'next']);
+  });
+});
+
+it('a typed step gets items and inputs with their type', async () => {
+  const got: unknown[] = [];
+  const open = jobType({ type: 'open', node_group: 'g' });
+  const named = jobType({ type: 'named', node_group: 'g', payload: z.string() });
+  const { submit } = await scene(() => ({
+    ...open.runner((item) => got.push(item)),
+    ...named.runner((text) => got.push(text)),
+  }));
+  const items = ['a.csv', '123', '', 123, { a: 1 }];
+  const steps = [
+    step('find', [], { job: { type: 'echo', payload: JSON.stringify(items) } }),
+    step('load', 'find', { job: open.step(), for_each: { step: 'find', max_parallel: 1 } }),
+    step('code', 'load', { job: { type: 'echo', payload: '42' } }),
+    step('use', 'code', { job: named.step(), input: 'code' }),
+  ];
+  await submit({ workflow: { steps } });
+  expect(got).toEqual([...items, '42']);
+});
+
+it('a broadcast with a new coordinator fails if a user cancels the shard of a connected worker', async () => {
+  const { lts, worker, startWorker, submit, stateOf } = await scene(() => ({
+    work: {
+      before: ({ attempt }) => (attempt === 1 ? Outcome.sleep('1m') : pause(true)),
+      run: () => undefined,
+    },
+  }));
+  const pause = async (paused: boolean): Promise<void> =>
+    void (await lts.client.limits.setGroup({ node_group: 'g', paused }));
+  const run = await submit({ ...job, sharding: { broadcast: true } });
+  await worker.drain();
+  for (const name of ['w1', 'w2']) await startWorker('g', name);
+  await lts.advance('1m');
+  const { instances } = await lts.client.list({ parent: run.instance_id, states: ['READY'] });
+  expect(instances).toHaveLength(2);
+  await lts.client.cancel({ instance_id: instances[0]?.instance_id ?? '', node_group: 'g' });
+  await pause(false);
+  expect(await stateOf(run)).toBe('FAILED');
+});
+
+it('a Postpone inside a result is no success', async () => {
+  const { submit, stateOf } = await scene(() => ({
+    pay: () => Promise.allSettled([Promise.reject(new Postpone('1m'))]),
+  }));
+  expect(await stateOf(await submit({ type: 'pay' }))).toBe('FAILED');
+});
+
+it.each([
+  ['reads', 'FAILED'],
+  ['asks', 'SUCCEEDED'],
+  ['forwards', 'SUCCEEDED'],
+])('a step that %s a truncated input is %s', async (type, state) => {
+  const { submit, stateOf } = await scene(() => ({
+    list: () => 'customer '.repeat(10_000),
+    reads: ({ inputs }) => inputs['list']?.length,
+    asks: ({ inputs, truncatedInputs }) => truncatedInputs.map((name) => inputs[name]?.length),
+    forwards: ({ inputs }) => JSON.stringify(inputs).length,
+  }));
+  const steps = [step('list', [], { job: { type: 'list' } }), step('bill', 'list', { job: { type } })];
+  expect(await stateOf(await submit({ workflow: { steps } }))).toBe(state);
+});
+
+it.each([
+  ['a truncated error', new DoNotRetry('rejected '.repeat(9_000)), [/error of step list .* 81000 bytes/]],
+  ['a short text that ends like a truncated one', 'rejected… [truncated]', []],
+])('a step gets %s in its inputs and as its input', async (_, ending, warnings) => {
+  const { lts, submit, effects } = await scene((done) => ({
+    list: () => ending,
+    reads: ({ inputs, job: own, instanceId }) => done.push(instanceId, String(inputs['list']), own.text()),
+  }));
+  const reader = step('reader', [{ step: 'list', when: 'ALWAYS' }], { job: { type: 'reads' }, input: 'list' });
+  await submit({ workflow: { steps: [step('list', [], { job: { type: 'list' } }), reader] } });
+  const [id = '', ...texts] = effects;
+  expect(texts.map((text) => text.slice(0, 8))).toEqual(['rejected', 'rejected']);
+  expect(await lts.logs(id)).toEqual(warnings.map((each) => expect.stringMatching(each)));
+});
+
+it('a run that reads the truncated result of a part gets a warning', async () => {
+  const { lts, submit, stateOf, effects } = await scene((done) => ({
+    list: () => 'customer '.repeat(10_000),
+    bill: async ({ addParts, waitForParts }) => {
+      await addParts([{ type: 'list' }]);
+      for await (const { result } of (await waitForParts()).results()) done.push(result.slice(0, 8));
+    },
+  }));
+  const run = await submit({ type: 'bill' });
+  expect([await stateOf(run), effects]).toEqual(['SUCCEEDED', ['customer']]);
+  expect(await lts.logs(run.instance_id)).toEqual([expect.stringContaining('truncated at 64 KiB')]);
+});
+
+it.each([
+  ['success', { invoice: 7 }, 'SUCCEEDED', '{"invoice":7}'],
+  ['success', 7, 'SUCCEEDED', '7'],
+  ['failed', new Error('declined'), 'FAILED', 'Error: declined'],
+  ['failed', undefined, 'FAILED', ''],
+] as const)('Outcome.%s takes %o, which is no text', async (name, value, state, text) => {
+  const { lts, submit } = await scene(() => ({ work: () => Outcome[name](value as never) }));
+  const run = await lts.client.get(await submit(job));
+  expect([run.state, run.attempt, run.message.split('\n')[0]]).toEqual([`INSTANCE_STATE_${state}`, 1, text]);
+});

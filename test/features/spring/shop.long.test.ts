@@ -1,0 +1,144 @@
+// Installs the jars from the packed package, and builds the guide's application with them outside the checkout.
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFile } from 'node:child_process';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import pg from 'pg';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { packageRoot } from '../../../shared/package-root.js';
+import { eventually } from '../../kit/eventually.js';
+import { startPostgres } from '../../kit/postgres.js';
+import { blocksOf } from '../../rules/blocks.js';
+import { Server } from '../../harness/libraries/conformance/server.js';
+import { buildTimeoutMs, javaProgram, maven, quickJvm } from '../../harness/libraries/jars.js';
+import { Program } from '../../harness/libraries/programs.js';
+
+const run = promisify(execFile);
+const folder = mkdtempSync(join(tmpdir(), 'lts-spring-'));
+const repository = `-Dmaven.repo.local=${join(folder, 'repository')}`;
+const [starter = '', properties = '', billing = ''] = blocksOf('docs/guides/spring.md').map(({ text }) => text);
+const total = '12345678901234567.10';
+
+beforeAll(async () => {
+  const { stdout } = await run('npm', ['pack', packageRoot, '--silent', '--offline', '--ignore-scripts'], {
+    cwd: folder,
+  });
+  await run('tar', ['-xf', stdout.trim().split('\n').at(-1) ?? ''], { cwd: folder });
+  await maven(join(folder, 'package/clients/java'), repository, '-Prelease', '-Dgpg.skip', 'install');
+}, buildTimeoutMs);
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+/** Returns the jar of the application. */
+async function build(boot: string): Promise<string> {
+  const [project, model] = [join(folder, boot), join(packageRoot, 'test/features/spring/shop')];
+  const modules = ['starter-data-jpa', 'starter-json', 'starter-actuator'];
+  if (boot.startsWith('4')) modules.push('micrometer-tracing-brave');
+  const dependencies = [
+    ...modules.map((name) => ['org.springframework.boot', `spring-boot-${name}`]),
+    ['io.micrometer', 'micrometer-tracing-bridge-brave'],
+    ['io.projectreactor', 'reactor-core'],
+    ['org.postgresql', 'postgresql'],
+  ].map(([group, name]) => `<dependency><groupId>${group}</groupId><artifactId>${name}</artifactId></dependency>`);
+  cpSync(join(model, 'Shop.java'), join(project, 'src/main/java/shop/Shop.java'));
+  writeFileSync(join(project, 'src/main/java/shop/Billing.java'), billing);
+  mkdirSync(join(project, 'src/main/resources'));
+  writeFileSync(join(project, 'src/main/resources/application.properties'), properties);
+  const pom = readFileSync(join(model, 'pom.xml'), 'utf8').replace('BOOT_VERSION', boot);
+  writeFileSync(join(project, 'pom.xml'), pom.replace('<!-- DEPENDENCIES -->', starter + dependencies.join('')));
+  await maven(project, repository, 'package');
+  return join(project, 'target/shop-1.jar');
+}
+
+/** Sends a command of Shop.java, and returns its answer. */
+function ask(shop: Program, command: string): Promise<string> {
+  shop.child.stdin?.write(`${command}\n`);
+  const answer = eventually(() => new RegExp(`^${command}: (.*)\n`, 'm').exec(shop.output)?.[1]);
+  return Promise.race([answer, shop.result()]);
+}
+
+/** Starts scheduler and database for the application. */
+async function stage(jar: string): Promise<{ server: Server; sql: pg.Client; start: (...own: string[]) => Program }> {
+  const [server, postgres] = [new Server(), await startPostgres()];
+  const sql = new pg.Client(postgres.url);
+  onTestFinished(async () => {
+    await sql.end();
+    await Promise.all([server.close(), postgres.stop()]);
+  });
+  await Promise.all([server.start(), sql.connect()]);
+  const { host, pathname, username } = new URL(postgres.url);
+  const settings = [
+    `lts.gateway=${server.addresses.grpc}`,
+    'lts.timeout=3m',
+    `spring.datasource.url=jdbc:postgresql://${host}${pathname}?user=${username}`,
+    'spring.jpa.hibernate.ddl-auto=update',
+    'spring.jackson.property-naming-strategy=SNAKE_CASE',
+  ];
+  const start = (...own: string[]): Program =>
+    new Program(javaProgram(), [...quickJvm, '-jar', jar, ...[...settings, ...own].map((each) => `--${each}`)]);
+  return { server, sql, start };
+}
+
+it('the jars have sources, Javadoc and the fields that Maven Central requires', () => {
+  const version = /<version>(.*)</.exec(starter)?.[1] ?? '';
+  const installed = (module: string, ending: string): string => {
+    const name = `light-task-scheduler${module}`;
+    return join(folder, 'repository/light-task-scheduler', name, version, `${name}-${version}${ending}`);
+  };
+  for (const module of ['', '-spring-boot-starter']) {
+    expect(['-sources.jar', '-javadoc.jar'].filter((ending) => !existsSync(installed(module, ending)))).toEqual([]);
+    expect(readFileSync(installed(module, '.pom'), 'utf8')).toMatch(/<name>[^]*<description>/);
+  }
+  expect(readFileSync(installed('-parent', '.pom'), 'utf8')).toMatch(/<url>[^]*<licenses>[^]*<developers>[^]*<scm>/);
+});
+
+it.each([
+  ['3.5.16', 'protobuf-java-3.'],
+  ['4.2.0', 'protobuf-java-4.'],
+])('on Spring Boot %s, each order is charged once across a deployment and a killed tracker', async (boot, protobuf) => {
+  const jar = await build(boot);
+  expect(readFileSync(jar).includes(protobuf)).toBe(true);
+  const { server, sql, start } = await stage(jar);
+  const old = start('lts.worker.grace=0', 'settle.cron=0 0 0 29 2 *');
+  const trace = await ask(old, 'place 1');
+  expect(trace).toMatch(/^\w{32}$/);
+  await old.says('result charged 1.');
+  expect(old.output).toContain(`attempt {"id":1,"total":${total},"placed_at":"1970-01-01T00:00:00Z"} in ${trace}`);
+  expect([await ask(old, 'count 0'), await ask(old, 'health 0')]).toEqual(['1', 'UP {}']);
+  await ask(old, 'abort 99');
+  expect([await ask(old, 'refused 0'), await ask(old, 'nested 0')]).toEqual(['true', 'true']);
+  expect(old.output).toContain('a job of submitAfterCommit may be lost: NewJob[group=no group, type=t]');
+  expect((await server.client.list({ node_group: 'nested' })).instances).toMatchObject([{ job: { type: 'kept' } }]);
+  await ask(old, 'listen 0');
+  expect((await server.client.list({ node_group: 'listener' })).instances).toMatchObject([{ job: { type: 'mail' } }]);
+
+  // While the test has the lock, runners wait in JDBC, which ignores interrupts.
+  await sql.query(`create function hold() returns trigger language plpgsql as
+      'begin perform pg_advisory_xact_lock_shared(1); return new; end';
+    create trigger hold before update on invoice for each row when (old.paid is null) execute function hold()`);
+  const holdOrders = async (shop: Program, first: number): Promise<void> => {
+    await sql.query('select pg_advisory_lock(1)');
+    for (let id = first; id < first + 12; id++) await ask(shop, `place ${id}`);
+    await eventually(async () => (await sql.query('select from pg_locks where not granted')).rowCount === 8);
+  };
+  await holdOrders(old, 2);
+  old.child.kill('SIGTERM');
+  await old.says('runner interrupted');
+  await sql.query('select pg_advisory_unlock(1)');
+  const next = start('lts.revision=2', 'settle.cron=*/2 * * * * *', 'lts.worker.lease=10m');
+  const count = async (condition: string): Promise<number | null> =>
+    (await sql.query(`select from invoice where ${condition}`)).rowCount;
+  await eventually(async () => (await count('settled')) === 13);
+
+  await holdOrders(next, 14);
+  await server.kill();
+  await sql.query('select pg_advisory_unlock(1)');
+  await eventually(async () => (await count('paid is not null')) === 21);
+  await server.launch();
+  await eventually(async () => (await count(`settled and paid = ${total}`)) === 25);
+  await eventually(() => new Set((old.output + next.output).match(/^result charged \d+\./gm)).size === 25);
+  expect((old.output + next.output).match(/^attempt {/gm)).toHaveLength(25);
+  await old.exited;
+
+  await expect(start('spring.profiles.active=reactive').result()).rejects.toThrow('is reactive');
+});

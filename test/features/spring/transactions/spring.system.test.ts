@@ -1,0 +1,137 @@
+// System parts: javac, maven, postgres.
+// Ordinary Spring runners under interrupts and in transactions, judged by the rows that they leave in PostgreSQL.
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import pg from 'pg';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import type { NewJob } from '../../../../services/job-client/index.js';
+import { packageRoot } from '../../../../shared/package-root.js';
+import { Server } from '../../../harness/libraries/conformance/server.js';
+import { buildTimeoutMs, compileJava, javaWith } from '../../../harness/libraries/jars.js';
+import { Program } from '../../../harness/libraries/programs.js';
+import { eventually } from '../../../kit/eventually.js';
+import { type Postgres, startPostgres } from '../../../kit/postgres.js';
+
+const server = new Server();
+const classes = join(server.folder, 'classes');
+const group = 'spring';
+const retry = { max_retry_times: 1, retry_policy: { delay: 1 } };
+const allRows = 'SUCCEEDED [1,2,3,4,5]';
+let postgres: Postgres;
+let sql: pg.Client;
+
+beforeAll(async () => {
+  cpSync(join(packageRoot, 'test/features/spring/transactions'), classes, { recursive: true });
+  await compileJava(classes, 'spring-boot-starter');
+  await server.start();
+  postgres = await startPostgres();
+  sql = new pg.Client(postgres.url);
+  await sql.connect();
+  await sql.query('create table work (task text, number int)');
+}, buildTimeoutMs);
+afterAll(async () => {
+  await sql.end();
+  await Promise.all([server.close(), postgres.stop()]);
+});
+
+function startApplication(...own: string[]): Program {
+  const { host, pathname, username } = new URL(postgres.url);
+  const settings = [
+    `database=jdbc:postgresql://${host}${pathname}?user=${username}`,
+    `lts.gateway=${server.addresses.grpc}`,
+    `lts.group=${group}`,
+    'lts.timeout=3m',
+    'lts.worker.grace=0',
+    'lts.worker.slots=20',
+    ...own,
+  ];
+  const [command, ...flags] = javaWith(classes, 'spring-boot-starter');
+  return new Program(command, [...flags, 'Application', ...settings.map((setting) => `--${setting}`)]);
+}
+
+const nameOf = (task: string): { node_group: string; task_id: string } => ({ node_group: group, task_id: task });
+
+async function submit(task: string, fields: Partial<NewJob> = {}): Promise<void> {
+  await server.client.submit({ ...nameOf(task), type: task, ...fields });
+}
+
+async function rowsOf(task: string): Promise<number[]> {
+  const { rows } = await sql.query<{ number: number }>('select number from work where task = $1 order by 1', [task]);
+  return rows.map(({ number }) => number);
+}
+
+/** Waits for the end of a run, and returns its state and its rows. */
+async function outcomeOf(task: string): Promise<string> {
+  const { state } = await eventually(async () => {
+    const run = await server.client.get(nameOf(task));
+    return run.ended_at > 0 && run;
+  });
+  return `${state.replace('INSTANCE_STATE_', '')} ${JSON.stringify(await rowsOf(task))}`;
+}
+
+async function run(task: string, fields: Partial<NewJob> = {}): Promise<string> {
+  await submit(task, fields);
+  return outcomeOf(task);
+}
+
+const messageOf = async (task: string): Promise<string> => (await server.client.get(nameOf(task))).message;
+
+it('no checkpoint is stored ahead of its transaction, and a Sleep commits', async () => {
+  const application = startApplication();
+  expect.soft(await run('no-transaction')).toBe(allRows);
+  expect.soft(await run('saves-now', retry)).toBe('SUCCEEDED []');
+  expect.soft(await messageOf('saves-now')).toBe('1');
+  expect.soft(application.output).not.toContain('saveNow(value)');
+
+  for (const place of ['in-runner', 'in-service', 'in-template', 'after-own-template'])
+    expect.soft(await run(`sleeps-${place}`), place).toBe(allRows);
+  for (const task of ['fails-once', 'fails-once-in-page', 'sleeps-after-sql-error'])
+    expect.soft(await run(task, retry), task).toBe(allRows);
+  expect.soft(await run('inner-after-outer', retry)).toBe('SUCCEEDED [2]');
+  expect.soft(await messageOf('inner-after-outer')).toBe('0');
+  expect.soft(await run('reads-back', retry)).toBe('SUCCEEDED [5]');
+  await application.says('checkpoints [');
+  expect.soft(application.output).toContain('checkpoints [1, 2, 1, 4, 5, 6, 5]');
+  for (const type of ['sleeps-in-runner', 'reads-back'])
+    expect.soft(application.output.match(new RegExp(`WARN.*\\(${type}\\).*saveNow`, 'g')), type).toHaveLength(1);
+  expect.soft(application.output).not.toContain('Sleep has rolled back');
+
+  for (const task of ['sleeps-in-own-template', 'sleep-rolls-back']) {
+    expect.soft(await run(task, retry), task).toBe('FAILED []');
+    expect.soft(await messageOf(task)).toContain('a rollback has dropped its last checkpoint');
+  }
+  expect.soft(await run('refused-save')).toBe('FAILED [1]');
+  expect.soft(await messageOf('refused-save')).toMatch(/is not stored.*INVALID_ARGUMENT/);
+  expect(await run('polls-in-own-template')).toBe('SUCCEEDED [1]');
+  application.child.kill('SIGTERM');
+  await application.exited;
+  expect(application.output).toContain('(polls-in-own-template): the Sleep has rolled back');
+});
+
+it('a runner that notices its interrupt and returns has not succeeded, unless it says so', async () => {
+  const styles = ['reads', 'reads-elsewhere', 'clears', 'sleeps', 'takes', 'restores', 'asks', 'saves'];
+  const finishing = ['returns-done', 'marks-done', 'never-notices', 'uses-the-jdk', 'future', 'saves-after-commit'];
+  const timed = { type: 'leaves', payload: 'sleeps', execution_timeout: 100 };
+  const old = startApplication();
+  await sql.query('select pg_advisory_lock(1)');
+  for (const style of styles) await submit(style, { type: 'leaves', payload: style });
+  for (const task of [...finishing, 'deployed']) await submit(task);
+  await submit('cancelled', { type: 'leaves', payload: 'sleeps' });
+  for (const task of [...styles, 'returns-done', 'marks-done', 'cancelled'])
+    await eventually(async () => (await rowsOf(task)).length === 2);
+  await eventually(async () => (await sql.query('select from pg_locks where not granted')).rowCount === 5);
+
+  await server.client.cancel(nameOf('cancelled'));
+  expect.soft(await outcomeOf('cancelled')).toBe('CANCELLED [1,2]');
+  expect.soft(await run('timed-out', timed)).toMatch(/^FAILED/);
+  expect.soft(await messageOf('timed-out')).toMatch(/timed out.*new Done.*markDone/);
+
+  old.child.kill('SIGTERM');
+  await outcomeOf('marks-done');
+  await sql.query('select pg_advisory_unlock(1)');
+  await old.exited;
+  startApplication('lts.worker.succeed-after-interrupt=true');
+  for (const task of [...styles, ...finishing, 'deployed']) expect.soft(await outcomeOf(task), task).toBe(allRows);
+  expect.soft((await server.client.list({ node_group: 'follow-ups' })).instances).toHaveLength(1);
+  expect.soft(await run('old-rule', timed)).toMatch(/^SUCCEEDED/);
+});

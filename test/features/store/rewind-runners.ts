@@ -1,0 +1,25 @@
+import { appendFileSync, existsSync } from 'node:fs';
+import type { RunnerContext, Runners } from '../../../services/task-tracker/index.js';
+import { systemClock } from '../../../shared/time/clock.js';
+import { runners as witnessed } from '../../harness/cluster/witness-runners.js';
+
+async function opened(gate: string, signal: AbortSignal): Promise<void> {
+  while (!existsSync(gate)) await systemClock.sleep(20, signal);
+}
+
+export const runners: Runners = {
+  ...(witnessed as Exclude<Runners, CallableFunction>),
+  /** Waits for the file in its payload, also when it is asked to stop. Its result names its task and its fencing token. */
+  stubborn: async ({ job, fencingToken }: RunnerContext) => {
+    await opened(job.text(), new AbortController().signal);
+    return `${job.taskId} ${fencingToken}`;
+  },
+  /** Adds three parts once the file in its payload exists, and appends their number of results to that file. */
+  sum: async ({ job, signal, addParts, waitForParts }: RunnerContext) => {
+    await opened(job.text(), signal);
+    await addParts([1, 2, 3].map(() => ({ type: 'stubborn', payload: job.extParams['partsGate'] ?? '' })));
+    let succeeded = 0;
+    for await (const part of (await waitForParts()).results()) if (part.succeeded) succeeded++;
+    appendFileSync(job.text(), `${succeeded}\n`);
+  },
+};

@@ -1,0 +1,26 @@
+import { expect, it } from 'vitest';
+import { notedCause } from '../../../services/task-tracker/run/noted-cause.js';
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import { newId } from '../../../shared/ids.js';
+import { planSteps } from '../../../shared/workflow/plan-steps.js';
+import { forgottenId } from '../../../services/job-tracker/admit/check-id.js';
+import { runElsewhere } from '../../../services/task-tracker/workflow/run-elsewhere.js';
+import type { WorkflowContext } from '../../../services/task-tracker/workflow/run-workflow.js';
+
+it('says that the end of a step is unknown if its job is deleted, and starts no handler', async () => {
+  const call = async (_signal: AbortSignal, name: string): Promise<never> => {
+    throw name === 'JobService/SubmitJobs' ? forgottenId(newId()) : new LtsError('INSTANCE_NOT_FOUND', 'gone');
+  };
+  const calls = { elsewhere: () => ({ call, close: async () => undefined }) };
+  const context = { calls, attempt: 2, instanceId: newId(), dueAt: 1, signal: new AbortController().signal };
+  const ship = { name: 'ship', job: { node_group: 'depot' } };
+  const { message } = await runElsewhere(context as unknown as WorkflowContext, decodeJob(Buffer.alloc(0)), ship);
+  expect(message).toMatch(/^its end is unknown: group depot .* may have succeeded$/);
+  const refund = { name: 'refund', after: [{ step: 'ship', when: 'EDGE_WHEN_FAILURE' as const }] };
+  const plan = planSteps(
+    { steps: [ship, refund] },
+    new Map([['ship', { end: 'FAILED', result: message, cause: notedCause(context.signal) }]]),
+  );
+  expect([plan.states.get('refund'), plan.failures]).toEqual(['SKIPPED', ['ship']]);
+});

@@ -1,0 +1,156 @@
+// The test program of the Node.js library. The head of suite.ts specifies it.
+import { appendFileSync, existsSync, writeFileSync } from 'node:fs';
+import { json } from 'node:stream/consumers';
+import { JobClient, type NewJob } from '../../../../services/job-client/index.js';
+import { Outcome, type Runner, type RunnerContext, TaskTracker } from '../../../../services/task-tracker/index.js';
+import type { LtsError } from '../../../../shared/errors/lts-error.js';
+import { systemClock } from '../../../../shared/time/clock.js';
+import { cutText } from '../../../kit/real-names.js';
+
+type Options = {
+  address: string;
+  group: string;
+  effects: string;
+  slots: number;
+  grace: number;
+  access?: string;
+  usesGateway?: boolean;
+};
+type Action = { do: string; text: string; count: number; parts: Record<string, object>; wait?: boolean };
+
+const { address, group, effects, slots, grace, access, usesGateway } = JSON.parse(process.argv[3] ?? '') as Options;
+const security = access ? { access } : {};
+const clientOptions = {
+  ...(usesGateway ? { gateway: address } : { trackers: [address] }),
+  ...security,
+  submitTimeout: 120_000,
+};
+
+function note(event: string, { job, attempt }: RunnerContext): void {
+  appendFileSync(effects, `${event} ${job.taskId} ${attempt}\n`);
+}
+
+async function hold(context: RunnerContext, signal?: AbortSignal, beforeTick?: () => Promise<void>): Promise<string> {
+  while (!existsSync(`${effects}.${context.job.taskId}`)) {
+    await beforeTick?.();
+    note('tick', context);
+    await systemClock.sleep(100, signal);
+  }
+  return 'released';
+}
+
+function returning(text: string): { type: string; payload: string } {
+  return { type: 'obey', payload: JSON.stringify({ do: 'return', text }) };
+}
+
+async function submitNames(client: JobClient, names: string[]): Promise<void> {
+  const report: string[] = [];
+  const job = { node_group: group, ...returning('ok') };
+  await client.submit({ ...job, task_id: 'cut', title: cutText, ext_params: { name: cutText } });
+  await client.submit({ ...job, task_id: 'healthy' });
+  for (const field of ['task_id', 'limit_key', 'request_id'])
+    await client
+      .submit({ ...job, task_id: 'refused', [field]: cutText })
+      .catch(({ reason, message }: LtsError) => report.push(`refused ${reason}: ${message}`));
+  const idle = `${group}-idle`;
+  for (const task_id of names)
+    for (const node_group of [group, idle]) await client.submit({ task_id, node_group, ...returning(task_id) });
+  for (const [at, task_id] of names.entries()) {
+    report.push(`found ${(await client.get({ task_id, node_group: idle })).job?.task_id}`);
+    if (at % 2 === 0) await client.cancel({ task_id, node_group: idle });
+  }
+  writeFileSync(`${effects}.report`, report.join('\n'));
+}
+
+async function waitForMany(context: RunnerContext, count: number): Promise<string> {
+  const client = new JobClient(clientOptions);
+  const idle = { node_group: `${group}-idle` };
+  const { taskId } = context.job;
+  const jobs = Array.from({ length: count }, (_, at) => ({
+    ...idle,
+    task_id: `${taskId}-${at}`,
+    ...returning(`${at}`),
+  }));
+  const runs = await client.submitMany(jobs);
+  const waits = runs.map(({ instance_id }) => client.wait({ ...idle, instance_id }));
+  await hold(context, context.signal, async () => {
+    const start = performance.now();
+    await client.submit({ ...idle, type: 'echo', task_id: `beside-${start}` });
+    appendFileSync(`${effects}.submits`, `${Math.round((performance.now() - start) * 1_000)}\n`);
+  });
+  const ends = await Promise.all(waits);
+  await client.close();
+  return String(ends.filter(({ message }, at) => message === `${at}`).length);
+}
+
+const actions: Record<string, (context: RunnerContext, action: Action) => unknown> = {
+  return: (_, { text }) => text,
+  throw: (_, { text, count }) => Promise.reject(new Error(text.repeat(count))),
+  crash: () => Promise.reject(Object.create(null) as Error),
+  hold: (context) => hold(context, context.signal),
+  block: (context) => hold(context),
+  fail: (_, { text }) => Outcome.failed(text),
+  later: ({ attempt }) => (attempt === 1 ? Outcome.later(1) : 'again'),
+  save: ({ checkpoint, save }, { text }) => checkpoint ?? save(text).then(() => Outcome.sleep(1)),
+  input: ({ inputs }, { text }) => inputs[text],
+  period: ({ period }) => `${period?.from.getTime()} ${period?.until.getTime()} ${period?.date}`,
+  cut: () => cutText,
+  waits: (context, { count }) => waitForMany(context, count),
+  signals: ({ signals }, { text }) =>
+    text
+      .split('\n')
+      .map((name) => signals[name])
+      .join(),
+  batches: async ({ runParts }, { text }) => {
+    const results: string[] = [];
+    for (const [at, name] of text.split('\n').entries()) {
+      const ended = await runParts(name, [{ name: `member-${at}`, ...returning(name) }]);
+      for await (const { result } of ended.results()) results.push(result);
+    }
+    return results.join('\n');
+  },
+  parts: async ({ addParts, waitForParts }, { parts, wait }) => {
+    await addParts(
+      Object.entries(parts).map(([name, part]) => ({ name, type: 'obey', payload: JSON.stringify(part) })),
+    );
+    if (!wait) return 'added';
+    const results: string[] = [];
+    for await (const { name, result } of (await waitForParts()).results()) results.push(`${name}=${result}`);
+    return results.toSorted().join();
+  },
+};
+
+function noted(run: Runner): Runner {
+  return async (context) => {
+    note('start', context);
+    const result = await run(context);
+    if (!(result instanceof Outcome)) note('done', context);
+    return result;
+  };
+}
+
+if (process.argv[2] !== 'work') {
+  const client = new JobClient(clientOptions);
+  const input = await json(process.stdin);
+  if (process.argv[2] === 'names') await submitNames(client, input as string[]);
+  else
+    await client.submit(input as NewJob).catch(({ reason, message }: LtsError) => {
+      process.stdout.write(`refused ${reason}: ${message}\n`);
+      process.exitCode = 3;
+    });
+  await client.close();
+} else {
+  const runners = {
+    echo: noted(({ job }) => job.payload.toString('hex')),
+    obey: noted((context) => actions[context.job.json<Action>().do]?.(context, context.job.json())),
+  };
+  await new TaskTracker({
+    trackers: [address],
+    ...security,
+    nodeGroup: group,
+    runners,
+    workThreads: slots,
+    graceMs: grace,
+    dataDir: false,
+  }).run();
+}

@@ -1,0 +1,68 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { JobClient } from '../../../../services/job-client/index.js';
+import { createAccess } from '../../../kit/access-folder.js';
+import { lts } from '../../../kit/lts.js';
+import { lastingPort } from '../../../kit/ports.js';
+import { ServiceProcess } from '../../../kit/service-process.js';
+import { buildRelease } from '../../../upgrade/build-release.js';
+import { HostName } from './host-name.js';
+
+/** `older` is release 0.22.0. `patient` waits an hour for a silent worker. */
+export type ServerKind = 'plain' | 'tls' | 'older' | 'patient';
+
+/** Returns the folder of that release. The first call blocks while it builds, so make it before any test runs. */
+export const olderRelease = (): string => buildRelease('f7e2bae0');
+
+const freeAddress = async (): Promise<string> => `127.0.0.1:${await lastingPort()}`;
+
+/** A process of `lts standalone` that keeps its addresses over a restart. */
+export class Server {
+  readonly folder = mkdtempSync(join(tmpdir(), 'lts-conformance-'));
+  readonly access: string | undefined;
+  readonly #kind: ServerKind;
+  #process: ServiceProcess | undefined;
+  addresses = { json: '', grpc: '', stream: '' };
+  client!: JobClient;
+
+  constructor(kind: ServerKind = 'plain') {
+    this.#kind = kind;
+    this.access = kind === 'tls' ? join(this.folder, 'access') : undefined;
+  }
+
+  async start(): Promise<void> {
+    this.addresses = { json: await freeAddress(), grpc: await freeAddress(), stream: await freeAddress() };
+    if (this.access) await createAccess(this.access, { narrow: 'work:g*' });
+    const access = this.access && join(this.access, 'admin');
+    await this.launch();
+    this.client = new JobClient({ gateway: this.addresses.grpc, access, submitTimeout: 120_000 });
+  }
+
+  async launch(kind = this.#kind): Promise<void> {
+    const { json, grpc, stream } = this.addresses;
+    const words = ['standalone', '--listen', grpc, '--tracker-listen', stream, '--console-listen', json];
+    words.push('--data-dir', join(this.folder, 'data'), ...(this.access ? ['--access', this.access] : []));
+    if (kind === 'patient') words.push('--lost-after', '1h', '--allowed-hosts', HostName.text);
+    this.#process = new ServiceProcess(words, {}, kind === 'older' ? olderRelease() : undefined);
+    await this.#process.says('Ctrl+C');
+  }
+
+  /** Runs a command, which must succeed, and returns its output. */
+  async lts(...words: string[]): Promise<string> {
+    const { code, out, err } = await lts([...words, '--target', this.addresses.grpc]);
+    if (code !== 0) throw new Error(err);
+    return out;
+  }
+
+  async kill(): Promise<void> {
+    this.#process?.kill();
+    await this.#process?.exited();
+  }
+
+  async close(): Promise<void> {
+    await this.client?.close();
+    await this.kill();
+    rmSync(this.folder, { recursive: true, force: true, maxRetries: 5 });
+  }
+}
