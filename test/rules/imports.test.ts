@@ -113,8 +113,8 @@ describe('the rules of the tree', () => {
     expect(modules.flatMap((module) => rule.broken(module))).toEqual([]);
   });
 
-  it('allow at most 40 files in a folder of the source, tests and SQL included', () => {
-    const files = ['services', 'shared']
+  it('allow at most 40 files in a folder of the source or of a feature, tests and SQL included', () => {
+    const files = ['services', 'shared', 'test/features', 'test/harness']
       .flatMap((room) => readdirSync(join(packageRoot, room), { recursive: true, withFileTypes: true }))
       .filter((entry) => entry.isFile() && !/\/(generated|migrations)\b/.test(withSlashes(entry.parentPath)));
     const counts = new Map<string, number>();
