@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { Outcome } from '../../../services/task-tracker/index.js';
-import { type Scene, scene, task } from '../../harness/played/effects.js';
+import { type RestartableScene, restartableScene, task } from '../../harness/played/effects.js';
 
 const key = { node_group: 'g', limit_key: 'k' };
 
 it('the items of a workflow queue behind other jobs', async () => {
-  const { lts, client, effects }: Scene = await scene(() => ({
+  const { lts, client, effects }: RestartableScene = await restartableScene(() => ({
     list: () => Array.from({ length: 50 }, (_, i) => i),
     item: async () => {
       if (effects.push('item') === 1) await client.submit({ node_group: 'g', task_id: 'small', limit_key: 'small' });
@@ -18,7 +18,7 @@ it('the items of a workflow queue behind other jobs', async () => {
 });
 
 it('a pause of a key holds the further steps of its workflows, and its limit does not', async () => {
-  const { lts, client, effects } = await scene();
+  const { lts, client, effects } = await restartableScene();
   await client.limits.setGroup({ node_group: 'g', key_in_order: true });
   const steps = [
     { name: 'pause', job: { wait: { timeout: 1_000 } } },
@@ -36,7 +36,7 @@ it('a pause of a key holds the further steps of its workflows, and its limit doe
 });
 
 it('the key of a step limits it across runs, unless a run around it has a key', async () => {
-  const { lts, client, effects } = await scene();
+  const { lts, client, effects } = await restartableScene();
   await client.limits.setKey({ ...key, starts_per_second: 1 / 60, max_running: 1 });
   const job = { type: 'default', limit_key: 'k' };
   const workflow = { steps: [{ name: 'call', job }] };
@@ -49,7 +49,7 @@ it('the key of a step limits it across runs, unless a run around it has a key', 
 });
 
 it('a key can be any text, and can have 50 starts a day', async () => {
-  const { lts, client, effects } = await scene();
+  const { lts, client, effects } = await restartableScene();
   const keys = ['auth0|123', "o'brien@example.com", '上海', '"#;\\\n', '%7C', '|', '~|', '🙂'.repeat(128)];
   for (const [i, limit_key] of keys.entries()) {
     await client.limits.setKey({ ...key, limit_key, starts_per_second: 50 / 86_400 });
@@ -64,7 +64,7 @@ it('a key can be any text, and can have 50 starts a day', async () => {
 });
 
 it.each(['starts_per_second', 'key_starts_per_second'])('even_starts allows no burst of %s', async (rate) => {
-  const { lts, client, effects } = await scene();
+  const { lts, client, effects } = await restartableScene();
   const limits = { node_group: 'g', [rate]: 10, even_starts: true };
   await client.limits.setGroup(limits);
   await client.submit({ ...task, ...key });
@@ -75,7 +75,9 @@ it.each(['starts_per_second', 'key_starts_per_second'])('even_starts allows no b
 });
 
 it('max_debounce ends the wait of a job that is replaced again and again', async () => {
-  const { lts, client, effects } = await scene((effects) => ({ default: ({ job }) => void effects.push(job.text()) }));
+  const { lts, client, effects } = await restartableScene((effects) => ({
+    default: ({ job }) => void effects.push(job.text()),
+  }));
   const job = { ...task, replace_on_exist: true, max_debounce: '50s' };
   for (let i = 0; i < 7; i++) {
     await client.submit({ ...job, payload: `${i}`, trigger_time: +lts.now + 30_000 });
@@ -85,7 +87,7 @@ it('max_debounce ends the wait of a job that is replaced again and again', async
 });
 
 it.each(['its time', 'a resume'])('a runner rests its whole key until %s', async (end) => {
-  const { lts, client, effects } = await scene((effects) => ({
+  const { lts, client, effects } = await restartableScene((effects) => ({
     sync: async ({ job, restKey }) => {
       if (effects.push(job.taskId) > 1) return undefined;
       await restKey('30s');

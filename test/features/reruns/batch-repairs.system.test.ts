@@ -1,11 +1,11 @@
 import { once } from 'node:events';
 import { expect, it } from 'vitest';
 import { DoNotRetry, type NamedPart } from '../../../services/task-tracker/index.js';
-import { type Scene, scene, task } from '../../harness/played/effects.js';
+import { type RestartableScene, restartableScene, task } from '../../harness/played/effects.js';
 
 /** A run of type `bill` gives the parts that the list has at that moment. */
-function billing(parts: NamedPart[]): Promise<Scene> {
-  return scene((effects) => ({
+function billing(parts: NamedPart[]): Promise<RestartableScene> {
+  return restartableScene((effects) => ({
     bill: async ({ runParts }) => ((await runParts('charges', parts)).failed > 0 ? new DoNotRetry('unpaid') : ''),
     declined: () => new DoNotRetry('declined'),
     hangs: ({ job, signal }) => (effects.push(job.taskId), once(signal, 'abort').then(() => signal.throwIfAborted())),

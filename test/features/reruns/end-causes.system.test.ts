@@ -3,12 +3,12 @@ import { expect, it } from 'vitest';
 import { DoNotRetry, type Runner } from '../../../services/task-tracker/index.js';
 import { completedDespiteCancel, timedOut } from '../../../shared/job/failure-output.js';
 import { earlierRunGone } from '../../../shared/job/repeats.js';
-import { scene, task } from '../../harness/played/effects.js';
+import { restartableScene, task } from '../../harness/played/effects.js';
 
 /** Lets one night fail by this code, and backfills it with a fixed runner. */
 async function backfillAfter(fail: Runner): Promise<{ billed: string[]; causes: unknown[] }> {
   let isFixed = false;
-  const { lts, client, effects } = await scene((billed) => ({
+  const { lts, client, effects } = await restartableScene((billed) => ({
     default: (context) => (isFixed ? void billed.push(context.period?.date ?? '') : fail(context)),
   }));
   await client.submit({
@@ -48,7 +48,7 @@ it('a day is not billed again after a real timeout', async () => {
 });
 
 it('a plan lists a part as uncertain after its timeout, and not after its own error', async () => {
-  const { lts, client } = await scene(() => ({
+  const { lts, client } = await restartableScene(() => ({
     default: async ({ runParts }) => {
       await runParts(
         'all',

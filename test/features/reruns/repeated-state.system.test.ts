@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import type { JobInput } from '../../../services/job-client/index.js';
-import { type Scene, scene, task } from '../../harness/played/effects.js';
+import { type RestartableScene, restartableScene, task } from '../../harness/played/effects.js';
 
 /** The runner `bill` charges once by its checkpoint, and fails after a charge. */
-function shop(): Promise<Scene> {
-  return scene((effects) => ({
+function shop(): Promise<RestartableScene> {
+  return restartableScene((effects) => ({
     bill: async ({ checkpoint, save }) => {
       effects.push(checkpoint ? 'mail' : 'charge');
       if (checkpoint) return;

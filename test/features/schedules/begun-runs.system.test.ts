@@ -5,7 +5,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import type { JobInput } from '../../../services/job-client/index.js';
 import { Outcome, type Runners } from '../../../services/task-tracker/index.js';
 import type { NewWait } from '../../../shared/job/new-fields.js';
-import { scene, task } from '../../harness/played/effects.js';
+import { restartableScene, task } from '../../harness/played/effects.js';
 import { startTestScheduler } from '../../../services/embedded/test-scheduler.js';
 import { TestClock } from '../../../shared/time/test-clock.js';
 
@@ -23,7 +23,7 @@ const key = { node_group: 'g', limit_key: 'k' };
 
 describe('a workflow between two workers', () => {
   it('has a replacement wait behind it', async () => {
-    const { lts, client, effects, stop, start } = await scene();
+    const { lts, client, effects, stop, start } = await restartableScene();
     await client.submit(transfer());
     await lts.settle().then(stop);
     await client.submit({ ...transfer(), replace_on_exist: true });
@@ -32,7 +32,7 @@ describe('a workflow between two workers', () => {
   });
 
   it('ends although its schedule is suspended', async () => {
-    const { lts, client, effects, stop, start } = await scene();
+    const { lts, client, effects, stop, start } = await restartableScene();
     await client.submit({ ...transfer(), ...daily });
     await lts.advance('2m').then(stop);
     await client.schedules.suspend(task);
@@ -43,7 +43,7 @@ describe('a workflow between two workers', () => {
   it.each([{ in_order: true }, { max_running: 1 }, { starts_per_second: 0.001 }])(
     'keeps its place in a key with %o',
     async (limits) => {
-      const { lts, client, effects, stop, start } = await scene();
+      const { lts, client, effects, stop, start } = await restartableScene();
       await client.limits.setKey({ ...key, ...limits });
       await client.submit({ ...transfer(), ...key });
       await lts.settle();
@@ -55,7 +55,7 @@ describe('a workflow between two workers', () => {
   );
 
   it('can be held', async () => {
-    const { lts, client, effects, stop, start } = await scene();
+    const { lts, client, effects, stop, start } = await restartableScene();
     await client.submit(transfer());
     await lts.settle().then(stop);
     await client.workflows.hold(task);
@@ -68,7 +68,7 @@ describe('a workflow between two workers', () => {
 });
 
 it('no job of a key in order runs between two attempts of another', async () => {
-  const { lts, client, effects } = await scene((effects) => ({
+  const { lts, client, effects } = await restartableScene((effects) => ({
     flaky: ({ attempt }) => (effects.push(`attempt ${attempt}`), attempt === 1 ? new Error('once') : undefined),
   }));
   await client.limits.setKey({ ...key, in_order: true });
@@ -80,7 +80,7 @@ it('no job of a key in order runs between two attempts of another', async () => 
 });
 
 it.each(['resume', 'replace'])('a sleeper of a suspended schedule goes on after a %s', async (how) => {
-  const { lts, client, effects } = await scene((effects) => ({
+  const { lts, client, effects } = await restartableScene((effects) => ({
     nap: ({ attempt }) => (effects.push(`attempt ${attempt}`), attempt === 1 ? Outcome.sleep('10m') : undefined),
   }));
   const schedule = { ...task, ...daily, type: 'nap', replace_on_exist: true };
@@ -96,7 +96,7 @@ it.each(['resume', 'replace'])('a sleeper of a suspended schedule goes on after 
 
 describe('a repeated submit', () => {
   it.each([{ approval: true }, { signal: 'paid' }])('leaves the task id to the run that waits for %o', async (wait) => {
-    const { lts, client, effects } = await scene();
+    const { lts, client, effects } = await restartableScene();
     for (let i = 0; i < 2; i++) await client.submit(transfer(wait)).then(() => lts.settle());
     await (wait.approval ? client.workflows.approve(task, { step: 'wait' }) : client.signal(task, 'paid', ''));
     await lts.advance('1m');
@@ -104,7 +104,7 @@ describe('a repeated submit', () => {
   });
 
   it('is ignored with ignore_on_exist while a run lives', async () => {
-    const { lts, client, effects } = await scene();
+    const { lts, client, effects } = await restartableScene();
     const job = { ...transfer(), ignore_on_exist: true };
     for (let i = 0; i < 2; i++) await client.submit(job).then(() => lts.settle());
     await lts.advance('1h');

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import { DoNotRetry } from '../../../services/task-tracker/index.js';
 import { jobType } from '../../../services/task-tracker/job-type.js';
-import { scene, task } from '../../harness/played/effects.js';
+import { restartableScene, task } from '../../harness/played/effects.js';
 
 const job = { ...task, request_id: 'invoice 17/ü\0' };
 const name = { node_group: 'g', request_id: job.request_id };
 
 it('a resend returns the first run, also after its end; another group or id is other work', async () => {
-  const { lts, client, effects } = await scene();
+  const { lts, client, effects } = await restartableScene();
   const first = await client.submit({ ...job, delay: '1h' });
   await lts.advance('2h');
   expect(await client.submit({ ...job, delay: '1h' })).toEqual(first);
@@ -19,7 +19,7 @@ it('a resend returns the first run, also after its end; another group or id is o
 });
 
 it('concurrent and batched resends make one run each, in the order of their key', async () => {
-  const { lts, client, effects } = await scene();
+  const { lts, client, effects } = await restartableScene();
   await client.limits.setGroup({ node_group: 'g', key_in_order: true });
   const tasks = Array.from({ length: 700 }, (_, i) => `t${i}`);
   const jobs = tasks.map((id, i) => ({ node_group: 'g', task_id: id, limit_key: 'k', request_id: i < 300 ? id : '' }));
@@ -31,7 +31,7 @@ it('concurrent and batched resends make one run each, in the order of their key'
 });
 
 it('other content gets a warning, and another type a refusal', async () => {
-  const { lts, client, effects } = await scene();
+  const { lts, client, effects } = await restartableScene();
   const first = await client.submit({ ...job, ext_params: { a: '1', b: '2' } });
   expect(await client.submit({ ...job, ext_params: { b: '2', a: '1' }, type: 'default' })).toEqual(first);
   for (const other of [{ payload_text: 'new' }, { task_id: 'other' }, { cron_expression: '@daily' }])
@@ -45,7 +45,7 @@ it('other content gets a warning, and another type a refusal', async () => {
 });
 
 it('a full backlog answers a resend, and a refused job leaves its request id free', async () => {
-  const { lts, client, effects } = await scene();
+  const { lts, client, effects } = await restartableScene();
   await client.limits.setGroup({ node_group: 'g', backlog: 1 });
   const first = await client.submit({ ...job, delay: '1h' });
   const second = { ...task, task_id: 'second', request_id: 'second' };
@@ -57,7 +57,7 @@ it('a full backlog answers a resend, and a refused job leaves its request id fre
 });
 
 it('an ignored duplicate stays ignored after the other job has ended', async () => {
-  const { lts, client, effects } = await scene();
+  const { lts, client, effects } = await restartableScene();
   await client.submit({ ...task, delay: '1m' });
   const ignored = await client.submit(job);
   await lts.advance('1m');
@@ -68,7 +68,7 @@ it('an ignored duplicate stays ignored after the other job has ended', async () 
 });
 
 it('a request id names its run in get, explain, signal and cancel', async () => {
-  const { lts, client, effects } = await scene();
+  const { lts, client, effects } = await restartableScene();
   const { instance_id } = await client.submit({ ...job, delay: '1h' });
   expect([await client.get(name), await client.explain(name)]).toMatchObject([{ instance_id }, { instance_id }]);
   expect(await client.signal(name, 'paid')).toBe(instance_id);
@@ -81,7 +81,7 @@ it('a request id names its run in get, explain, signal and cancel', async () => 
 
 it('retries, handlers, fires and shards do not inherit it', async () => {
   const charge = jobType({ type: 'charge', node_group: 'g' });
-  const { lts, client, effects } = await scene((done) => ({
+  const { lts, client, effects } = await restartableScene((done) => ({
     ...charge.runner(() => (done.push('charge') === 1 ? Promise.reject(new DoNotRetry('declined')) : undefined)),
     ...charge.onFailure(() => done.push('handler')),
     shard: () => done.push('shard'),
@@ -98,14 +98,14 @@ it('retries, handlers, fires and shards do not inherit it', async () => {
 });
 
 it('has up to 256 bytes, and is no default of a type', async () => {
-  const { client } = await scene();
+  const { client } = await restartableScene();
   await client.run({ ...task, request_id: 'ü'.repeat(128) });
   await expect(client.submit({ ...task, request_id: 'ü'.repeat(129) })).rejects.toThrow('at most 256 bytes');
   expect(() => jobType({ type: 'mail', ...name })).toThrow('give it to job()');
 });
 
 it('a declared schedule has no delay, which each deployment would count anew', async () => {
-  const { client } = await scene();
+  const { client } = await restartableScene();
   const apply = (more: object): Promise<unknown> =>
     client.apply({ owner: 'app', revision: 1, jobs: [{ ...task, cron_expression: '@daily', ...more }] });
   await expect(apply({ delay: '1d' })).rejects.toThrow('give start_time');
@@ -113,7 +113,7 @@ it('a declared schedule has no delay, which each deployment would count anew', a
 });
 
 it('a record with a request_id of the application is still read and cancelled by its id', async () => {
-  const { lts, client, effects } = await scene();
+  const { lts, client, effects } = await restartableScene();
   const record = { ...(await client.submit({ ...task, delay: '1h' })), request_id: 'of the web request' };
   expect(await client.get(record)).toMatchObject({ instance_id: record.instance_id });
   await client.cancel(record);

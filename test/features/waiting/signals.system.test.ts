@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import type { JobInput } from '../../../services/job-client/index.js';
 import { Outcome } from '../../../services/task-tracker/index.js';
 import type { NewStepJob } from '../../../shared/job/new-fields.js';
-import { type Scene, scene, task } from '../../harness/played/effects.js';
+import { type RestartableScene, restartableScene, task } from '../../harness/played/effects.js';
 
-function shop(): Promise<Scene> {
-  return scene((effects) => ({
+function shop(): Promise<RestartableScene> {
+  return restartableScene((effects) => ({
     order: ({ signals }) => (signals.paid === undefined ? Outcome.sleep('3d') : void effects.push('ship')),
     parent: async ({ job, addParts, waitForParts }) => {
       await addParts([job.json()]);
@@ -54,7 +54,9 @@ it('an ended workflow shows a misspelt signal, and one that came after the deadl
 });
 
 it('a run shows a signal that came during its last attempt as unseen', async () => {
-  const { client }: Scene = await scene(() => ({ default: () => client.signal(task, 'paid', '7') }));
+  const { client }: RestartableScene = await restartableScene(() => ({
+    default: () => client.signal(task, 'paid', '7'),
+  }));
   await client.run(task);
   expect((await client.get(task)).run_state).toMatchObject({ signals: { paid: '7' }, unseen_signals: ['paid'] });
 });

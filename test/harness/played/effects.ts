@@ -6,7 +6,7 @@ import { Started } from '../../../shared/started.js';
 import { played } from '../../kit/played.js';
 
 /** A test scheduler whose runners record what they do. */
-export interface Scene {
+export interface RestartableScene {
   lts: TestScheduler;
   client: TestScheduler['client'];
   effects: string[];
@@ -18,7 +18,9 @@ export interface Scene {
 export const task = { task_id: 't', node_group: 'g' } as const;
 
 /** Starts a worker with one slot in each of the groups g and other. The default runner records its task id. */
-export async function scene(runnersOf: (effects: string[]) => Exclude<Runners, Runner> = () => ({})): Promise<Scene> {
+export async function restartableScene(
+  runnersOf: (effects: string[]) => Exclude<Runners, Runner> = () => ({}),
+): Promise<RestartableScene> {
   const effects: string[] = [];
   const runners: Runners = { default: ({ job }) => void effects.push(job.taskId), ...runnersOf(effects) };
   const lts = await played({ now: '2027-03-01T00:00:00Z' });
