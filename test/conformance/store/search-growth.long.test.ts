@@ -19,6 +19,7 @@ import { grownPostgres, grownSqlite, history, indexAll } from '../../bench/growt
 import { type Asked, combinedFilters, queries } from '../../bench/growth/queries.js';
 import { startPostgres } from '../../kit/postgres.js';
 import { systemPart } from '../../kit/system-parts.js';
+import { own } from '../../../services/job-tracker/store/postgres/function-sets.js';
 
 /**
  * Sizes of the histories, a hundredth of those of `npm run bench -- --scenario growth`. This test counts pages, whose
@@ -181,7 +182,7 @@ it('a PostgreSQL store with ten times the history reads as many pages for the sa
         return rows[0]?.pages ?? 0;
       };
       seen.push(await pagesOfQueries(runs, { status: reads }, pages));
-      const lastBlock = "SELECT lts.last_block_on('{7}', NULL, 'type-4', 10) AS block";
+      const lastBlock = `SELECT ${own}last_block_on('{7}', NULL, 'type-4', 10) AS block`;
       expect((await connection.query(lastBlock, undefined)).rows).toEqual([{ block: null }]);
       // The index entries as an earlier release wrote them.
       await connection.query('UPDATE lts.block_worker SET group_ids = NULL, types = NULL', undefined);

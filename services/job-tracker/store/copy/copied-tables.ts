@@ -1,6 +1,7 @@
 import { heldUntil } from '../schedule-store.js';
 import type { CopiedTable } from './copied-table.js';
 import { accessTables } from './access-tables.js';
+import { own } from '../postgres/function-sets.js';
 
 const ofGroup = 'JOIN node_group g ON g.group_id = i.group_id';
 /** PostgreSQL keeps the submission of a live schedule outside the table of instances. */
@@ -203,7 +204,7 @@ export const copiedTables: readonly CopiedTable[] = [
       ['assigned_at', 'bigint'],
       ['task_id', 'text'],
       ['job_type', 'text'],
-      ['limit_key', 'text', 'lts.key_of(limit_key)'],
+      ['limit_key', 'text', `${own}key_of(limit_key)`],
       ['is_asleep', 'int', 'nullif(is_asleep, 0) = 1'],
       ['has_unseen', 'int', 'nullif(has_unseen, 0) = 1'],
       ['last_save', 'bigint'],

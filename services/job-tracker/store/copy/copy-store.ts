@@ -18,7 +18,7 @@ type Database = ReturnType<typeof openForReading>;
 /** Maximum number of rows in one statement, and approximate maximum size of their values. */
 const maxRows = 2_000;
 const maxBytes = 8 * 1024 * 1024;
-/** Owed results are numbered in steps of one commit. See lts.commit. */
+/** Owed results are numbered in steps of one commit. See postgres/functions/commit/commit.sql. */
 const owedPerCommit = 8_192;
 /** Deadline of the copy, because a large history takes long. */
 const timeoutMs = 24 * 3_600_000;

@@ -1,6 +1,7 @@
 import type { Revocation } from '../../../../shared/access/tokens/revocations.js';
 import { type AuditFilter, maxAuditScan, type AuditRow, auditStep } from '../audit-store.js';
 import type { RunStatement } from './connections/ordered-calls.js';
+import { own } from './function-sets.js';
 
 const columns = `at, jobs, caller, via, address, method, node_group AS "nodeGroup", target, old_value AS "oldValue", new_value AS "newValue",
   reason, message`;
@@ -8,7 +9,7 @@ const addText = `INSERT INTO lts.audit (at, jobs, caller, via, address, method, 
   SELECT * FROM unnest($1::bigint[], $2::bigint[], $3::text[], $4::text[], $5::text[], $6::text[], $7::text[], $8::text[], $9::text[],
     $10::text[], $11::text[], $12::text[])`;
 const listText = `SELECT seq, ${columns} FROM lts.audit WHERE seq < $1 AND seq >= $2 AND ($3 = '' OR caller = $3) AND ($4 = '' OR method = $4)
-  AND lts.is_chosen(node_group, $5) AND ($6 = '' OR target = $6) AND at >= $7 AND ($8::bigint = 0 OR at < $8) ORDER BY seq DESC LIMIT $9`;
+  AND ${own}is_chosen(node_group, $5) AND ($6 = '' OR target = $6) AND at >= $7 AND ($8::bigint = 0 OR at < $8) ORDER BY seq DESC LIMIT $9`;
 
 export async function appendAudit(background: RunStatement, rows: readonly Omit<AuditRow, 'seq'>[]): Promise<void> {
   for (let from = 0; from < rows.length; from += auditStep) {

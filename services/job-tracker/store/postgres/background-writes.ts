@@ -2,6 +2,7 @@ import type { FeedbackSettlement, LogRow } from '../log-and-feedback-rows.js';
 import { levelCodes } from '../common/codes.js';
 import type { RunStatement } from './connections/ordered-calls.js';
 import { PgFailure } from './pg-errors.js';
+import { own } from './function-sets.js';
 
 /** Number of rows of one statement. Small, since its locks and pages are also needed by commits. */
 const stepRows = 200;
@@ -10,7 +11,7 @@ const stepBytes = 256 * 1024;
 /** Maximum number of attempts to number log lines, since a former and a new owner may do so at the same time. */
 const maxTries = 4;
 
-const appendSql = 'SELECT lts.append_logs($1, $2, $3, $4, $5, $6, $7)';
+const appendSql = `SELECT ${own}append_logs($1, $2, $3, $4, $5, $6, $7)`;
 
 const failSql = `UPDATE lts.feedback f SET deliveries = f.deliveries + 1, last_error = n.message, next_at = n.next_at, dead = n.dead
   FROM unnest($1::uuid[], $2::text[], $3::bigint[], $4::boolean[]) AS n(id, message, next_at, dead) WHERE f.id = n.id`;
@@ -58,7 +59,7 @@ function stepEnd(lines: readonly LogRow[], from: number): number {
 /** Stores which results were acknowledged and which deliveries failed. */
 export async function settleFeedback(background: RunStatement, { taken, failed }: FeedbackSettlement): Promise<void> {
   for (let from = 0; from < taken.length; from += stepSettlements) {
-    await background('SELECT lts.take_feedback($1)', [taken.slice(from, from + stepSettlements)]);
+    await background(`SELECT ${own}take_feedback($1)`, [taken.slice(from, from + stepSettlements)]);
   }
   for (let from = 0; from < failed.length; from += stepSettlements) {
     const step = failed.slice(from, from + stepSettlements);

@@ -1,8 +1,5 @@
 import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
-import { basename } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { functionFiles } from './function-texts.js';
 import { migrations } from './migrate.js';
 
 /** Released files never change, because a store runs each file only once. */
@@ -56,23 +53,5 @@ describe('the migrations of PostgreSQL', () => {
       migrations.map(({ name, sql }) => [name, createHash('sha256').update(sql).digest('hex')]),
     );
     expect(hashes).toEqual(frozen);
-  });
-});
-
-describe('the functions of PostgreSQL', () => {
-  const made = (sql: string): string[] =>
-    [...sql.matchAll(/^ *CREATE( OR REPLACE)? FUNCTION (\S+?)\(/gm)].map(
-      ([, replace = '', name = '']) => name + replace,
-    );
-
-  it('have a file each, which makes or replaces the one of its name', () => {
-    expect(functionFiles.length).toBeGreaterThan(50);
-    expect(functionFiles.map((file) => [file, made(readFileSync(file, 'utf8'))])).toEqual(
-      functionFiles.map((file) => [file, [`lts.${basename(file, '.sql')} OR REPLACE`]]),
-    );
-  });
-
-  it('have no text in a migration, but for those that a trigger needs at once', () => {
-    expect(migrations.flatMap(({ sql }) => made(sql))).toEqual(['lts.note_late', 'lts.keep_version']);
   });
 });

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageRoot } from '../../../../shared/package-root.js';
 import type { Connection } from './connections/connection.js';
-import { functionTexts, type FunctionTexts, replaceFunctions } from './function-texts.js';
+import { functionSet, type FunctionSet, installFunctions } from './function-sets.js';
 import { PgFailure } from './pg-errors.js';
 
 /** One numbered file of the schema. */
@@ -115,7 +115,7 @@ export async function migrate(
   server: string,
   known: readonly Migration[],
   contract: boolean,
-  functions: FunctionTexts = functionTexts,
+  functions: FunctionSet = functionSet,
 ): Promise<Migrated> {
   const present = await presentVersions(connection, server, known);
   if (present === undefined) await makeSchema(connection);
@@ -129,7 +129,7 @@ export async function migrate(
     await connection.query(sql, undefined);
     await connection.query('INSERT INTO lts.migration (version, name) VALUES ($1, $2)', [version, name]);
   }
-  await replaceFunctions(connection, functions);
+  await installFunctions(connection, functions);
   return {
     ran: due.map(({ name }) => name),
     left: missing.filter((each) => !due.includes(each)).map(({ name }) => name),

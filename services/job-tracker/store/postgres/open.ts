@@ -8,7 +8,7 @@ import type { StoreIdentity } from '../queue-store.js';
 import type { DurabilitySetting } from '../durability-settings.js';
 import { Connection, type ConnectionOptions, serverName } from './connections/connection.js';
 import { acksNotDurable } from './connections/durability.js';
-import { functionTexts, type FunctionTexts, hasFunctions } from './function-texts.js';
+import { functionSet, type FunctionSet, hasFunctions } from './function-sets.js';
 import { alone, type Migrated, migrate, type Migration, migrations, presentVersions } from './migrate.js';
 import { failureOf, PgFailure } from './pg-errors.js';
 import { acksNotReplicated } from './connections/replication.js';
@@ -33,7 +33,7 @@ export interface Wanted {
   /** The migrations. Default: those of this release. */
   migrations?: readonly Migration[] | undefined;
   /** The functions. Default: those of this release. */
-  functions?: FunctionTexts | undefined;
+  functions?: FunctionSet | undefined;
   /** Whether contracting migrations run, too. */
   contract?: boolean | undefined;
 }
@@ -86,7 +86,7 @@ export async function openStore(
 async function requireMigrated(connection: Connection, server: string): Promise<void> {
   const present = await presentVersions(connection, server, migrations);
   const hasTables = migrations.every(({ version, contracting }) => contracting || present?.has(version));
-  if (hasTables && (await hasFunctions(connection, functionTexts))) return;
+  if (hasTables && (await hasFunctions(connection, functionSet))) return;
   throw refusal(
     'CONFIG_INVALID',
     `store ${server} lacks the schema of this release, and postgresFixedSchema is set; run lts store migrate as its owner`,

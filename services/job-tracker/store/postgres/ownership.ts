@@ -2,6 +2,7 @@ import type { HeldEpoch, OwnerIdentity, StoredOwner } from '../queue-store.js';
 import { numbersText } from './commit/array-text.js';
 import type { RunStatement } from './connections/ordered-calls.js';
 import type { Mark } from './write-marks.js';
+import { own } from './function-sets.js';
 
 /**
  * Raises the epochs of partitions for this owner. functions/ownership/take.sql describes how it ends a commit that blocks it.
@@ -16,7 +17,7 @@ export async function take(
 ): Promise<HeldEpoch[]> {
   const values = [numbersText(partitions), owner.nodeId, owner.incarnation, owner.pid, now, ...mark];
   const { rows } = await query<{ part: number; epoch: number }>(
-    'SELECT part, epoch FROM lts.take_at($1, $2, $3, $4, CASE WHEN lts.mark_write($6, $7, $8) THEN $5::bigint END)',
+    `SELECT part, epoch FROM ${own}take_at($1, $2, $3, $4, CASE WHEN lts.mark_write($6, $7, $8) THEN $5::bigint END)`,
     values,
   );
   const epochs = new Map(rows.map(({ part, epoch }) => [part, epoch]));
@@ -26,7 +27,7 @@ export async function take(
 /** Releases partitions, unless their epoch is higher by now. */
 export async function release(query: RunStatement, held: readonly HeldEpoch[]): Promise<void> {
   const sorted = held.toSorted((a, b) => a.partition - b.partition);
-  await query('SELECT lts.release($1, $2)', [
+  await query(`SELECT ${own}release($1, $2)`, [
     numbersText(sorted.map(({ partition }) => partition)),
     numbersText(sorted.map(({ epoch }) => epoch)),
   ]);

@@ -1,7 +1,7 @@
 /**
  * The queues in a PostgreSQL database, for any number of trackers.
  *
- *   owner's calls ──▶ one connection, in order ──SELECT lts.commit(…): one statement, one transaction──▶ schema lts
+ *   owner's calls ──▶ one connection, in order ──SELECT own.commit(…): one statement, one transaction──▶ schema lts
  *   reads         ──▶ a few connections of their own ──▶
  *   background    ──▶ one connection, small statements ──▶
  *
@@ -48,7 +48,7 @@ import { ServerHealth } from './connections/health.js';
 import { InstanceReads } from './reads/instance-reads.js';
 import { findKeys, listKeys } from './reads/key-reads.js';
 import { Lanes } from './connections/lanes.js';
-import type { FunctionTexts } from './function-texts.js';
+import type { FunctionSet } from './function-sets.js';
 import type { Migration } from './migrate.js';
 import { BlockIndexer } from './search/index-blocks.js';
 import { appendLogs, keepLastRuns, resendFeedback, settleFeedback } from './background-writes.js';
@@ -107,7 +107,7 @@ export interface PostgresStoreOptions {
   lock?: ProcessLeaseOptions | undefined;
   /** Migrations of another release, for tests. */
   migrations?: readonly Migration[];
-  functions?: FunctionTexts;
+  functions?: FunctionSet;
   /** Unused space from which an index is rebuilt, for tests. */
   spareIndexBytes?: number;
 }

@@ -11,6 +11,7 @@ import {
   typeOfKey,
 } from '../statistics-store.js';
 import type { RunStatement } from './connections/ordered-calls.js';
+import { own } from './function-sets.js';
 
 const writeText = `WITH given AS (
     SELECT * FROM unnest($2::text[], $3::text[], $4::int[], $5::bigint[], $6::text[]) AS g(node_group, type, stretch, at, counts)),
@@ -23,8 +24,8 @@ const writeText = `WITH given AS (
 
 const which = {
   everything: "c.node_group = '' AND c.type = ''",
-  groups: "c.node_group <> '' AND c.type = '' AND lts.is_chosen(c.node_group, $1)",
-  types: "c.node_group <> '' AND c.type <> '' AND ($2 = '' OR c.type = $2) AND lts.is_chosen(c.node_group, $1)",
+  groups: `c.node_group <> '' AND c.type = '' AND ${own}is_chosen(c.node_group, $1)`,
+  types: `c.node_group <> '' AND c.type <> '' AND ($2 = '' OR c.type = $2) AND ${own}is_chosen(c.node_group, $1)`,
 };
 
 const readText = (of: CountsFilter['of']): string =>
@@ -81,7 +82,7 @@ export class PostgresStatistics implements StatisticsStore {
 
   async listReleases(nodeGroup: GroupChoice, until: number, limit: number): Promise<SeenRelease[]> {
     const text = `SELECT node_group AS "nodeGroup", name, first_at AS "firstAt" FROM lts.release
-      WHERE first_at < $2 AND lts.is_chosen(node_group, $1) ORDER BY first_at DESC, node_group, name LIMIT $3`;
+      WHERE first_at < $2 AND ${own}is_chosen(node_group, $1) ORDER BY first_at DESC, node_group, name LIMIT $3`;
     return (await this.#read<SeenRelease & Record<string, unknown>>(text, [nodeGroup, until, limit])).rows;
   }
 }

@@ -11,7 +11,7 @@ const probeText = `SELECT has_moved AS "hasMoved", has_mark AS "hasMark", was_sa
 /** The first arguments of lts.mark_write. */
 export type Mark = [writer: string, confirmed: number, next: number];
 
-/** Numbers the writes of one process, and remembers the last that the server has confirmed. See functions/continuity/. */
+/** Numbers the writes of one process, and remembers the last that the server has confirmed. See functions/shared/continuity/. */
 export class WriteMarks {
   readonly #writer = randomUUID();
   #last = 0;

@@ -24,7 +24,7 @@ it.each([
     const fixture = await server.fixture();
     onTestFinished(() => fixture.destroy());
     await (await OpenStore.of(fixture.connect())).one(limit({ keepFailedMs: 30 * dayMs }));
-    await fixture.sql('SELECT lts.make_partitions($1, $1)', [noon]);
+    await fixture.sql('SELECT lts.make_stretches($1, $1, 86400000)', [noon]);
     await fixture.sql(fillSql, [runs, runs / failed]);
     await fixture.sql('ANALYZE');
     const leftOn = async (day: number): Promise<unknown> => {

@@ -3,17 +3,21 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pg from 'pg';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
-import { newId } from '../../../../shared/ids.js';
 import { packageRoot } from '../../../../shared/package-root.js';
 import { version } from '../../../../shared/version.js';
 import { systemClock } from '../../../../shared/time/clock.js';
-import { type FunctionTexts, functionTexts } from '../../../../services/job-tracker/store/postgres/function-texts.js';
+import {
+  type FunctionSet,
+  functionSet,
+  own,
+  prefixOf,
+} from '../../../../services/job-tracker/store/postgres/function-sets.js';
 import { type Migration, migrations, readMigrations } from '../../../../services/job-tracker/store/postgres/migrate.js';
 import { PostgresTools } from '../../../../services/job-tracker/store/postgres/postgres-tools.js';
 import { eventually } from '../../../kit/eventually.js';
 import { releases, storeOf } from '../../../upgrade/fixtures.js';
 import { functionsOf, schemaOf } from './schema.js';
-import { admit, enroll, OpenStore, owner } from '../fixture.js';
+import { admit, OpenStore, owner } from '../fixture.js';
 import { SharedPostgres } from './fixture.js';
 import { StoreProcess } from '../process.js';
 
@@ -39,10 +43,11 @@ function nextRelease(): Migration[] {
 /** Identity of the stores in the fixtures. */
 const ofRelease = { cluster: 'default', partitions: 64, requireSyncReplica: false };
 
-/** The next release changes a function, too. */
-const nextFunctions: FunctionTexts = {
+/** The next release changes a function of its set and a shared one, too. */
+const nextFunctions: FunctionSet = {
   release: '1000.0.0',
-  sql: functionTexts.sql.replace("'cancelled before it ran'", "'cancelled before it began'"),
+  ownSql: functionSet.ownSql.replace("'cancelled before it ran'", "'cancelled before it began'"),
+  sharedSql: functionSet.sharedSql.replace('has moved to another server', 'is on another server'),
 };
 
 it('changes to the next schema while a tracker of this release works: nothing fails, nothing is lost', async () => {
@@ -146,16 +151,18 @@ it('has the schema of schema.txt in a new store and in those of former releases'
     expect(await functionsOf(upgraded)).toEqual(await functionsOf(fresh));
   }
   // With all functions present, the server checks the names in each of them.
-  await fresh.sql(functionTexts.sql);
+  await fresh.sql(
+    `DO $$ DECLARE f oid; BEGIN FOR f IN SELECT oid FROM pg_proc WHERE pronamespace = 'lts'::regnamespace LOOP EXECUTE pg_get_functiondef(f); END LOOP; END $$`,
+  );
 });
 
-it('keeps the functions of the newest release when an older tracker restarts', async () => {
+it('keeps the shared functions of the newest release when an older tracker restarts', async () => {
   const fixture = await server.fixture();
   onTestFinished(() => fixture.destroy());
-  const open = async (functions = functionTexts): Promise<unknown> => {
+  const open = async (functions = functionSet): Promise<unknown> => {
     await fixture.connect({ functions }).open();
     const [stored] = await fixture.sql<{ of: string }>(
-      "SELECT release AS of, prosrc LIKE '%before it began%' AS changed, t.xmin::text FROM lts.function_texts t, pg_proc WHERE proname = 'cancel_waiting'",
+      "SELECT release AS of, prosrc LIKE '%is on another server%' AS changed, t.xmin::text FROM lts.function_texts t, pg_proc WHERE proname = 'mark_write'",
     );
     return stored;
   };
@@ -167,36 +174,48 @@ it('keeps the functions of the newest release when an older tracker restarts', a
   const changed = await open();
   expect(changed).toMatchObject({ of: nextFunctions.release, changed: true });
   // A release replaces the functions of its preview.
-  const preview = { ...functionTexts, release: `${nextFunctions.release}-rc.1` };
+  const preview = { ...functionSet, release: `${nextFunctions.release}-rc.1` };
   expect(await open(preview)).toMatchObject({ of: preview.release, changed: false });
   expect(await open(nextFunctions)).toMatchObject({ of: nextFunctions.release, changed: true });
 });
 
-it('upgrades the schema of version 0.1: its data stays, and its trackers can still admit jobs', async () => {
+it('keeps the function sets of a release and of the one before it, and drops older ones with their types', async () => {
   const fixture = await server.fixture();
   onTestFinished(() => fixture.destroy());
-  await fixture.sql(storeOf('6971c1c'));
-  // Takes a partition like that release.
-  const [held] = await fixture.sql<{ epoch: string }>("SELECT epoch FROM lts.take('{0}', 'former', 'former', 1, 1)");
-  /** Sends an admit like that release. */
-  const formerAdmit = (id: string): Promise<{ what: number }[]> =>
-    fixture.sql(
-      `SELECT what FROM lts.commit('{0}', ARRAY[$2::bigint], '{g}', '{0}', '{}', '{}', 0, '{default}', '{1,0,0}', '{1,1,0,1,0,100,1,1,1,1,1,-1,0}', ARRAY[$1::text::uuid],
-         ARRAY[$1::text], 'x', '{}', '{}', '{}', '{}', '{}', false)`,
-      [id, held?.epoch],
+  const setOf = (release: string): FunctionSet => ({
+    ...functionSet,
+    release,
+    ownSql: `-- ${release}\n${functionSet.ownSql}`,
+  });
+  const prefixes = (...versions: string[]): string[] => versions.map((each) => prefixOf(setOf(each))).toSorted();
+  /** Opens the store as a release, and returns the prefixes of which it has any function or type. */
+  const open = async (release: string): Promise<string[]> => {
+    await fixture.connect({ functions: setOf(release) }).open();
+    const rows = await fixture.sql<{ prefix: string | null }>(
+      `SELECT DISTINCT 'lts.' || substring(name FROM '^r\\d+_\\d+_[0-9a-f]+_') AS prefix
+       FROM (SELECT proname AS name FROM pg_proc UNION SELECT typname FROM pg_type) names`,
     );
-  const [old, during] = [newId(), newId()];
-  expect(await formerAdmit(old)).toMatchObject([{ what: 1 }]);
+    return rows.flatMap(({ prefix }) => prefix ?? []).toSorted();
+  };
+  expect(await open('7.9.0')).toEqual(prefixes('7.9.0'));
+  expect(await open('7.10.0')).toEqual(prefixes('7.9.0', '7.10.0'));
+  expect(await open('7.10.1')).toEqual(prefixes('7.9.0', '7.10.0', '7.10.1'));
+  // An older tracker that restarts leaves the newer sets alone.
+  expect(await open('7.9.0')).toEqual(prefixes('7.9.0', '7.10.0', '7.10.1'));
+  expect(await open('8.0.0')).toEqual(prefixes('7.10.0', '7.10.1', '8.0.0'));
+});
 
-  const next = fixture.connect(ofRelease);
-  await next.open();
-  expect(await formerAdmit(during)).toMatchObject([{ what: 1 }]);
-  expect(await fixture.sql('SELECT lts.make_partitions(0, 0) AS made')).toEqual([{ made: 6 }]);
-  const open = await OpenStore.of(next, { ...owner, nodeId: 'next' });
-  for (const id of [old, during])
-    expect(await next.status.findInstance({ id })).toMatchObject({ state: 'READY', nodeGroup: 'g' });
-  expect(await open.one(admit({ taskId: 'after the roll' }))).toMatchObject({ result: 'accepted' });
-  expect(await open.one(enroll({ taskId: 'a schedule' }))).toMatchObject({ result: 'accepted' });
+it('leaves the functions of 0.24.0, which have no prefix, to the trackers of that release', async () => {
+  const fixture = await server.fixture();
+  onTestFinished(() => fixture.destroy());
+  await fixture.sql(storeOf('2c11fb1c'));
+  const textOf = (name: string): Promise<unknown[]> =>
+    fixture.sql('SELECT prosrc FROM pg_proc WHERE oid = to_regproc($1)', [name]);
+  const before = await textOf('lts.commit');
+  expect(before).toHaveLength(1);
+  await fixture.connect(ofRelease).open();
+  expect(await textOf('lts.commit')).toEqual(before);
+  expect(await textOf(`${own}commit`)).toHaveLength(1);
 });
 
 it('changes the schema once when several trackers start together, and not at all when a file fails', async () => {

@@ -1,6 +1,11 @@
+import { basename } from 'node:path';
+import { functionFiles, isShared, own } from '../../../../services/job-tracker/store/postgres/function-sets.js';
 import type { PostgresFixture } from './fixture.js';
 
-/** Tables and types, without the partitions for a time, which are created continuously. */
+const sharedNames = functionFiles.filter(isShared).map((file) => basename(file, '.sql'));
+const ownPrefix = own.replace('lts.', '');
+
+/** Tables and types, without the types of this release's functions, and the partitions for a time, which are created continuously. */
 const relations = `
   SELECT c.oid, CASE relkind WHEN 'c' THEN 2 ELSE 1 END AS kind, relname AS name, relispartition AS "isPart", concat_ws(', ',
     CASE WHEN relispartition THEN 'other rows of ' || (SELECT inhparent::regclass FROM pg_inherits WHERE inhrelid = c.oid) END,
@@ -9,7 +14,8 @@ const relations = `
     CASE WHEN relreplident = 'f' THEN 'replica identity full' END,
     array_to_string(reloptions, ', ')) AS options
   FROM pg_class c
-  WHERE relnamespace = 'lts'::regnamespace AND relkind IN ('r', 'p', 'c') AND (NOT relispartition OR pg_get_expr(relpartbound, c.oid) = 'DEFAULT')`;
+  WHERE relnamespace = 'lts'::regnamespace AND relkind IN ('r', 'p', 'c') AND (NOT relispartition OR pg_get_expr(relpartbound, c.oid) = 'DEFAULT')
+    AND NOT starts_with(relname, '${ownPrefix}')`;
 
 const columns = `
   SELECT kind, name, attnum, concat_ws(' ', ' ', attname, format_type(atttypid, atttypmod),
@@ -31,7 +37,7 @@ const functions = `
     CASE WHEN proparallel <> 'u' THEN 'parallel ' || proparallel::text END,
     CASE WHEN prorows NOT IN (0, 1000) THEN 'rows ' || prorows END,
     '(' || array_to_string(proconfig, ', ') || ')')
-  FROM pg_proc p JOIN pg_language l ON l.oid = prolang WHERE pronamespace = 'lts'::regnamespace`;
+  FROM pg_proc p JOIN pg_language l ON l.oid = prolang WHERE pronamespace = 'lts'::regnamespace AND proname = ANY ($1)`;
 
 const linesSql = `
   WITH relation AS (${relations}), line (kind, name, nth, text) AS (
@@ -48,17 +54,19 @@ const linesSql = `
   SELECT text FROM line ORDER BY kind, name COLLATE "C", nth, text COLLATE "C"`;
 
 /**
- * Describes the schema of a store in lines: tables with their parts, types, sequences, and functions without their
- * texts.
+ * Describes the schema of a store in lines: tables with their parts, types, sequences, and the shared functions
+ * without their texts.
  */
 export async function schemaOf(fixture: PostgresFixture): Promise<string> {
-  const lines = await fixture.sql<{ text: string }>(linesSql);
+  const lines = await fixture.sql<{ text: string }>(linesSql, [sharedNames]);
   return `${lines.map(({ text }) => text.replaceAll('lts.', '')).join('\n')}\n`;
 }
 
-/** Reads the texts of the functions from the server. */
+/** Reads the texts of the functions that this release calls from the server. */
 export function functionsOf(fixture: PostgresFixture): Promise<{ name: string; text: string }[]> {
   return fixture.sql(
-    "SELECT proname AS name, prosrc AS text FROM pg_proc WHERE pronamespace = 'lts'::regnamespace ORDER BY 1, 2",
+    `SELECT proname AS name, prosrc AS text FROM pg_proc
+     WHERE pronamespace = 'lts'::regnamespace AND (proname = ANY ($1) OR starts_with(proname, $2)) ORDER BY 1, 2`,
+    [sharedNames, ownPrefix],
   );
 }

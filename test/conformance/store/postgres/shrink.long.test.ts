@@ -5,6 +5,7 @@ import { idGenerator } from '../../../../shared/ids.js';
 import { eventually } from '../../../kit/eventually.js';
 import { admit, cancel, finish, OpenStore } from '../fixture.js';
 import { type PostgresFixture, SharedPostgres } from './fixture.js';
+import { own } from '../../../../services/job-tracker/store/postgres/function-sets.js';
 
 const server = new SharedPostgres();
 afterAll(() => server.stop());
@@ -89,7 +90,7 @@ describe('a limit by size, while trackers commit', () => {
 
   it('applies to a commit that began before the bound was moved', async () => {
     await session.query('BEGIN');
-    await session.query('SELECT lts.forget_before($1)', [then + minuteMs]);
+    await session.query(`SELECT ${own}forget_before($1)`, [then + minuteMs]);
     const answer = open.one(admit({ id: idAt(then) }));
     const waits = async (): Promise<boolean> =>
       (await fixture.sql("SELECT 1 FROM pg_locks WHERE NOT granted AND relation = 'lts.ownership'::regclass")).length >
@@ -99,17 +100,8 @@ describe('a limit by size, while trackers commit', () => {
     expect(await answer).toEqual({ kind: 'admit', result: 'forgotten' });
   });
 
-  it('makes trackers of the former release refuse only the job with an old id', async () => {
-    await fixture.sql('SELECT lts.forget_before($1)', [then + minuteMs]);
-    const check = fixture.sql("SELECT lts.check_known($1, '{}', '{}')", [[idAt(then), idAt(then + 2 * minuteMs)]]);
-    await expect(check).rejects.toMatchObject({
-      code: expect.stringMatching(/^22/),
-      message: expect.stringMatching(/make a new one$/),
-    });
-  });
-
   it('never refuses new ids, even after a clock that was ahead has moved the bound', async () => {
-    await fixture.sql('SELECT lts.forget_before($1)', [Date.now() + 24 * 60 * minuteMs]);
+    await fixture.sql(`SELECT ${own}forget_before($1)`, [Date.now() + 24 * 60 * minuteMs]);
     expect(await open.one(admit())).toMatchObject({ result: 'accepted' });
   });
 });

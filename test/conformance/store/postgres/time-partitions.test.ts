@@ -25,7 +25,7 @@ describe('the days of the histories', () => {
   beforeEach(async () => {
     fixture = await server.fixture();
     open = await OpenStore.of(fixture.connect());
-    await fixture.sql('SELECT lts.make_partitions($1, $1)', [noon]);
+    await fixture.sql('SELECT lts.make_stretches($1, $1, 86400000)', [noon]);
   });
   afterEach(() => fixture.destroy());
 

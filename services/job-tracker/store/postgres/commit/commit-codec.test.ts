@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { Enroll, Fire } from '../../schedule-store.js';
 import type { Admit, Finish, Start, Transition } from '../../transitions.js';
-import { functionFiles, functionTexts } from '../function-texts.js';
+import { functionFiles, functionSet } from '../function-sets.js';
 import { aloneCodes, BatchPacker } from './commit-codec.js';
 import { outcomeKinds } from './commit-outcomes.js';
 
@@ -109,6 +109,6 @@ const sqlOf = (name: string): string => readFileSync(functionFiles.find((file) =
 it('has the same codes as the SQL for transitions that run alone and for outcomes', () => {
   expect(quotedIn(sqlOf('alone_row.sql')).map((kind, i) => [kind, i + 1])).toEqual(Object.entries(aloneCodes));
   expect(quotedIn(sqlOf('outcome_kind.sql'))).toEqual(outcomeKinds);
-  const used = Array.from(functionTexts.sql.matchAll(/lts\.outcome_kind\('(\w+)'/g), ([, kind]) => kind);
+  const used = Array.from(functionSet.ownSql.matchAll(/own\.outcome_kind\('(\w+)'/g), ([, kind]) => kind);
   expect(new Set(used)).toEqual(new Set(outcomeKinds));
 });

@@ -15,9 +15,10 @@ import { Places } from './places.js';
 import { WorkerPlaces } from './worker-places.js';
 import { EnrollSet, FireSet } from './schedule-codec.js';
 import { runStateColumns } from '../../common/run-state-columns.js';
+import { own } from '../function-sets.js';
 
 /** The call of `lts.commit`. functions/commit/commit.sql describes its arguments. The last one marks the write first. */
-export const commitText = `SELECT * FROM lts.commit(${Array.from({ length: 18 }, (_, i) => `$${i + 1}`).join(', ')},
+export const commitText = `SELECT * FROM ${own}commit(${Array.from({ length: 18 }, (_, i) => `$${i + 1}`).join(', ')},
   CASE WHEN lts.mark_write($20, $21, $22) THEN $19::boolean END)`;
 
 /** Maximum transitions of a commit. It has 8,192 numbers for owed results, two for each transition. */

@@ -1,2 +1,2 @@
 -- The due time of held runs, and the next time of schedules that have none.
-CREATE OR REPLACE FUNCTION lts.end_of_time() RETURNS bigint LANGUAGE sql IMMUTABLE AS $$ SELECT 8640000000000000 $$;
+CREATE FUNCTION own.end_of_time() RETURNS bigint LANGUAGE sql IMMUTABLE AS $$ SELECT 8640000000000000 $$;

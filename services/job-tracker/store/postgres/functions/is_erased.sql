@@ -1,4 +1,4 @@
 -- Whether a policy is that of an erased run; see common/policy-text.ts.
-CREATE OR REPLACE FUNCTION lts.is_erased(p_policy text) RETURNS boolean LANGUAGE sql IMMUTABLE AS $$
+CREATE FUNCTION own.is_erased(p_policy text) RETURNS boolean LANGUAGE sql IMMUTABLE AS $$
   SELECT coalesce(strpos(p_policy, '{"erased":true}') > 0, false)
 $$;

@@ -4,6 +4,7 @@ import { isRunKey, taskIdOf } from '../../task-key.js';
 import { finalStateOf, outcomeOf } from '../../common/codes.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 import { type QueuePlace, queueStart, seqAfter } from '../../../../../shared/grpc/pages.js';
+import { own } from '../function-sets.js';
 
 interface FeedbackData extends Omit<FeedbackRow, 'state' | 'outcome'> {
   state: number;
@@ -13,7 +14,7 @@ interface FeedbackData extends Omit<FeedbackRow, 'state' | 'outcome'> {
 /** Maximum number of owed results that are counted in a group. */
 const maxCountedResults = 100_000;
 
-const dueSelect = 'SELECT * FROM lts.due_feedback($1, $2, $3, $4, $5)';
+const dueSelect = `SELECT * FROM ${own}due_feedback($1, $2, $3, $4, $5)`;
 
 /** Reads by the index (client_id, part, …) of the queue: a page from each partition, then the first rows of all pages. */
 const listSelect = `SELECT f.owed AS seq, f.id, i.task_id AS "taskId", i.due_at AS "scheduledAt", g.name AS "nodeGroup", c.name AS "submitNodeGroup",
@@ -22,7 +23,7 @@ const listSelect = `SELECT f.owed AS seq, f.id, i.task_id AS "taskId", i.due_at 
     SELECT q.* FROM lts.client_group n CROSS JOIN lts.meta CROSS JOIN LATERAL generate_series(0, meta.partitions - 1) AS p(part)
     CROSS JOIN (VALUES (true, $4::bigint), (false, $5::bigint)) AS d(dead, seq) CROSS JOIN LATERAL (
       SELECT * FROM lts.feedback WHERE client_id = n.client_id AND feedback.part = p.part AND feedback.dead = d.dead AND owed > d.seq ORDER BY owed LIMIT $3) q
-    WHERE lts.is_chosen(n.name, $1) AND (d.dead OR NOT $2) ORDER BY q.dead DESC, q.owed LIMIT $3) f
+    WHERE ${own}is_chosen(n.name, $1) AND (d.dead OR NOT $2) ORDER BY q.dead DESC, q.owed LIMIT $3) f
   JOIN lts.client_group c USING (client_id)
   CROSS JOIN LATERAL (SELECT group_id, task_id, due_at FROM lts.instance WHERE id = f.id OFFSET 0) i
   CROSS JOIN LATERAL (SELECT * FROM lts.ended WHERE id = f.id OFFSET 0) e JOIN lts.node_group g USING (group_id) ORDER BY f.dead DESC, f.owed`;

@@ -28,6 +28,7 @@ import { codesOf, findRuns } from '../search/find-runs.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 import { byteLimited } from './page-bytes.js';
 import { sqlCodes } from '../sql-codes.js';
+import { own } from '../function-sets.js';
 
 /** Maximum number of instances that one page of a list checks. */
 const scanRows = 5_000;
@@ -63,7 +64,7 @@ const joins = `JOIN lts.node_group g USING (group_id)
 /** Rows with a higher answer are not instances, but ids of ignored duplicates and of ended schedules. */
 const isInstance = `i.answer < ${sqlCodes.ANSWER_DUPLICATE}`;
 
-const oneSelect = 'SELECT * FROM lts.instance_rows(ARRAY[$1::uuid], true) WHERE id IS NOT NULL';
+const oneSelect = `SELECT * FROM ${own}instance_rows(ARRAY[$1::uuid], true) WHERE id IS NOT NULL`;
 
 /** Whether an instance belongs to a task: by the name of the task, or as a run of its schedule. */
 const ofTask = (key: string, task: string): string =>
@@ -75,7 +76,7 @@ const groupOf = '(SELECT group_id FROM lts.node_group WHERE name = $1)';
 const liveSelect = `SELECT l.id FROM (
     SELECT id, seq FROM lts.live WHERE group_id = ${groupOf} AND task_id = $2 AND state = ${sqlCodes.BLOCKED}
     UNION ALL SELECT id, seq FROM lts.live WHERE group_id = ${groupOf} AND task_id = $2 AND state > ${sqlCodes.BLOCKED}
-    UNION ALL SELECT id, seq FROM lts.runs_of(${groupOf}, $2)) l ORDER BY l.seq DESC LIMIT 1`;
+    UNION ALL SELECT id, seq FROM ${own}runs_of(${groupOf}, $2)) l ORDER BY l.seq DESC LIMIT 1`;
 
 const pageSelect = (where: string, limit: string, order: 'seq' | 'id' = 'seq'): string =>
   byteLimited(
@@ -100,7 +101,7 @@ const pageOfAll = pageSelect('i.seq >= $1 AND i.seq < $2', '$3');
 
 const whenSql = 'coalesce(e.ended_at, l.due_at, i.due_at)';
 /** Whether an instance matches a filter. A blocked one is stored as 0 and shown as waiting. */
-const isFitting = `($2 = '' OR i.group_id = ANY ((SELECT lts.chosen_groups($2))::int[])) AND ($3 = '' OR ${ofTask('i.task_id', '$3::text')}) AND ($4 = '' OR i.type = $4)
+const isFitting = `($2 = '' OR i.group_id = ANY ((SELECT ${own}chosen_groups($2))::int[])) AND ($3 = '' OR ${ofTask('i.task_id', '$3::text')}) AND ($4 = '' OR i.type = $4)
      AND ($5 = '' OR $5 = (SELECT node_id FROM lts.worker WHERE worker_id = CASE WHEN e.id IS NOT NULL THEN e.worker_id WHEN l.state >= ${stateCodes.EXECUTING} THEN l.worker_id END))
      AND coalesce(e.state, nullif(l.state, 0), ${stateCodes.WAITING}) = ANY ($6::int[]) AND ${whenSql} >= $7 AND ${whenSql} < $8`;
 const pageOfFitting = pageSelect(`i.seq = ANY ($1::bigint[]) AND ${isFitting}`, '$9');
@@ -125,7 +126,7 @@ const jobsSelect = byteLimited(
   'place',
 );
 
-const instancesSelect = byteLimited('SELECT * FROM lts.instance_rows($1, false)', ['job', 'message'], 'place');
+const instancesSelect = byteLimited(`SELECT * FROM ${own}instance_rows($1, false)`, ['job', 'message'], 'place');
 
 /** The current instance of each task of a group, and the one that is blocked behind it. */
 const liveOfGroup = `WITH now AS MATERIALIZED (

@@ -2,6 +2,7 @@ import { hasOwnLimits, type KeyData, keyLimitColumns, keyPhases, keyRowOf } from
 import type { KeyRow } from '../../key-store.js';
 import { ArrayText } from '../commit/array-text.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
+import { own } from '../function-sets.js';
 
 const groupId = '(SELECT group_id FROM lts.node_group WHERE name = $1)';
 const keyAfter = (name: string): string =>
@@ -15,7 +16,7 @@ const namesTexts = {
   limits: `SELECT name FROM lts.limit_key WHERE group_id = ${groupId} AND name > $2 AND ${hasOwnLimits} ORDER BY name LIMIT $3`,
 };
 
-const runsIn = (phase: string, limit: string): string => `FROM lts.key_runs(g.group_id, v.key, '${phase}', ${limit})`;
+const runsIn = (phase: string, limit: string): string => `FROM ${own}key_runs(g.group_id, v.key, '${phase}', ${limit})`;
 const counts = Object.keys(keyPhases).map((phase) => `(SELECT count(*) ${runsIn(phase, '$3')}) AS "${phase}"`);
 const holders = ['running', 'ready', 'retrying'].map((phase) => `(SELECT id ${runsIn(phase, '1')})`);
 

@@ -19,6 +19,7 @@ import { PgFailure } from '../pg-errors.js';
 import { loadSchedules } from './schedule-reads.js';
 import { sqlCodes } from '../sql-codes.js';
 import { type LimitColumns, limitColumns, limitsOf } from '../../common/group-limit-columns.js';
+import { own } from '../function-sets.js';
 
 /**
  * Reads of an owner, in the order of its commits. They find rows of `live` by an index, and fetch the rest of each row
@@ -56,7 +57,7 @@ const readySelect = `SELECT l.seq, l.id, l.task_id AS "taskId", i.type, l.priori
 const readyBehind = `FROM lts.live WHERE group_id = (SELECT group_id FROM lts.node_group WHERE name = $1) AND state = ${sqlCodes.READY} AND (priority, due_at, seq) > ($2, $3, $4)`;
 const readyOrder = 'ORDER BY priority, due_at, seq';
 
-const readyText = `SELECT * FROM lts.next_ready($1, $2, $3, $4, $5, ${smallJobBytes})`;
+const readyText = `SELECT * FROM ${own}next_ready($1, $2, $3, $4, $5, ${smallJobBytes})`;
 
 const chosenText = `${readySelect} FROM (SELECT * ${readyBehind} AND (priority, due_at, seq) <= ($6, $7, $8) ${readyOrder}) l, ${instanceOf}
   WHERE ${demandSql} = ANY ($9::text[]) ORDER BY l.priority, l.due_at, l.seq LIMIT $5`;
@@ -130,7 +131,9 @@ export async function readExecuting(
 }
 
 export async function nextDue(query: RunStatement, partition: number): Promise<number | undefined> {
-  const { rows } = await query<{ dueAt: number | null }>('SELECT due_at AS "dueAt" FROM lts.next_due($1)', [partition]);
+  const { rows } = await query<{ dueAt: number | null }>(`SELECT due_at AS "dueAt" FROM ${own}next_due($1)`, [
+    partition,
+  ]);
   return rows[0]?.dueAt ?? undefined;
 }
 
@@ -160,7 +163,7 @@ const groupsText = `SELECT p.part AS partition, g.name AS "nodeGroup", coalesce(
     coalesce((SELECT name FROM lts.limit_key WHERE group_id = g.group_id ORDER BY name LIMIT 1),
       (SELECT limit_key FROM lts.live WHERE group_id = g.group_id AND limit_key IS NOT NULL ORDER BY limit_key LIMIT 1)) IS NOT NULL AS "hasKeys",
     (SELECT to_json(l) FROM (SELECT ${keyLimitColumns} FROM lts.limit_key k WHERE group_id = g.group_id AND name = '${allKeys}') l) AS "keyLimits"
-  FROM unnest($1::int[]) p (part) CROSS JOIN lts.next_due(p.part) d
+  FROM unnest($1::int[]) p (part) CROSS JOIN ${own}next_due(p.part) d
     JOIN lts.node_group g ON g.part = p.part
     LEFT JOIN (SELECT group_id, count(*) AS rows, count(*) FILTER (WHERE due_at = ${heldByKeyUntil}) AS held
       FROM lts.live WHERE part = ANY ($1::int[]) AND state = ${sqlCodes.WAITING} GROUP BY group_id) w USING (group_id)

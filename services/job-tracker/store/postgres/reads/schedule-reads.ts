@@ -20,6 +20,7 @@ import { numbersText } from '../commit/array-text.js';
 import { findRuns } from '../search/find-runs.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 import { sqlCodes } from '../sql-codes.js';
+import { own } from '../function-sets.js';
 
 /** Reads of schedules. They find rows by an index, and fetch the rest of each row behind OFFSET 0. */
 
@@ -65,12 +66,12 @@ const listText = (where: string): string => `SELECT ${columns}, NULL::bytea AS j
   FROM (SELECT p.* FROM lts.node_group o, LATERAL (
       SELECT * FROM lts.schedule WHERE group_id = o.group_id AND task_id > CASE WHEN o.name = $2 THEN $3 ELSE '' END ${where}
       ORDER BY group_id, task_id LIMIT $4) p
-    WHERE o.name >= $2 AND lts.is_chosen(o.name, $1) ORDER BY o.name, p.task_id LIMIT $4) s, ${nextOf}, ${groupOf}
+    WHERE o.name >= $2 AND ${own}is_chosen(o.name, $1) ORDER BY o.name, p.task_id LIMIT $4) s, ${nextOf}, ${groupOf}
   ORDER BY g.name, s.task_id`;
 
 /** The index orders each partition by itself, so this takes the first ones of each. */
 const nextText = `SELECT ${columns}, NULL::bytea AS job
-  FROM (SELECT f.* FROM (SELECT DISTINCT part FROM lts.node_group WHERE lts.is_chosen(name, $1)) p, LATERAL (
+  FROM (SELECT f.* FROM (SELECT DISTINCT part FROM lts.node_group WHERE ${own}is_chosen(name, $1)) p, LATERAL (
       SELECT * FROM lts.schedule_next WHERE part = p.part AND (next_at, sched) > ($2, $3) AND next_at < ${heldUntil} ORDER BY next_at, sched LIMIT $4) f
     ORDER BY f.next_at, f.sched LIMIT $4) n, ${scheduleOf}, ${groupOf}
   ORDER BY n.next_at, n.sched`;

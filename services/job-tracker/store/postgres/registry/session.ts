@@ -62,7 +62,7 @@ const startTimeoutMs = 15_000;
  * The lease of one process, and its connection. Each call is one statement that leaves nothing in the server's session,
  * so a pooler may stand in between.
  *
- * A beat (functions/ownership/registry_beat.sql) renews the lease on the server's clock, stores the entries as they
+ * A beat (functions/shared/registry_beat.sql) renews the lease on the server's clock, stores the entries as they
  * should be, and reads those of all. So a lost beat needs no repair. A session ends only when another one deletes it,
  * and that one must itself have renewed without a gap for a whole timeout. After an outage of the server all leases
  * have run out, but each process has that long to return and keeps its place; one that has died is removed then.

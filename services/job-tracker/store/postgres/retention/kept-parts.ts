@@ -1,6 +1,7 @@
 import { partIds } from '../../../../../shared/workflow/part-id.js';
 import { heldUntil } from '../../schedule-store.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
+import { own } from '../function-sets.js';
 
 /** Ids that were made from one time up to another, in tables of their own. */
 interface TimePartition {
@@ -61,12 +62,12 @@ const stepsElsewhere = ({ name, to }: TimePartition): string => `SELECT id FROM 
   WHERE (EXISTS (SELECT FROM lts.live WHERE id < lts.least_id(${to}) AND attempts > 0)
       OR EXISTS (SELECT FROM lts.ended WHERE id < lts.least_id(${to}) AND ended_at >= $1))
     AND CASE WHEN substr(task_id, 37, 1) = '/'
-      THEN lts.end_above(lts.run_in(task_id)) >= $1 AND EXISTS (SELECT FROM lts.ended_${name} e WHERE e.id = i.id) END
+      THEN ${own}end_above(${own}run_in(task_id)) >= $1 AND EXISTS (SELECT FROM lts.ended_${name} e WHERE e.id = i.id) END
   LIMIT $2`;
 
 const keptSql = `WITH parts AS MATERIALIZED
-    (SELECT id, lts.run_in(task_id) AS run FROM lts.instance WHERE id = ANY ($1::uuid[]) AND lts.run_in(task_id) IS NOT NULL),
-  runs AS MATERIALIZED (SELECT run FROM (SELECT DISTINCT run FROM parts) r WHERE lts.end_above(run) >= $2)
+    (SELECT id, ${own}run_in(task_id) AS run FROM lts.instance WHERE id = ANY ($1::uuid[]) AND ${own}run_in(task_id) IS NOT NULL),
+  runs AS MATERIALIZED (SELECT run FROM (SELECT DISTINCT run FROM parts) r WHERE ${own}end_above(run) >= $2)
   SELECT id, run FROM parts JOIN runs USING (run)`;
 
 /**

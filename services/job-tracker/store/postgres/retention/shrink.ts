@@ -6,6 +6,7 @@ import { keptParts } from './kept-parts.js';
 import { deleteSql, recheckMs, type OnConnection } from './purge.js';
 import { renewTimePartition } from './renew-time-partition.js';
 import { dropTimePartition, isTransient, readSizes, type TimePartition } from './time-partitions.js';
+import { own } from '../function-sets.js';
 
 /** Maximum number of rows of the default partitions that one statement reads. */
 const stepInstances = 500;
@@ -79,7 +80,7 @@ export class Shrinking {
 
   async #forgetBefore(time: number): Promise<boolean> {
     try {
-      await this.#parts.background('SELECT lts.forget_before($1)', [time]);
+      await this.#parts.background(`SELECT ${own}forget_before($1)`, [time]);
       return true;
     } catch (error) {
       if (isTransient(error)) return false;

@@ -1,6 +1,7 @@
 import type { InstanceFilter } from '../../status-store.js';
 import { stateCodes } from '../../common/codes.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
+import { own } from '../function-sets.js';
 
 /** Arrivals that may match, newest first. None is missing from `reached` on. */
 export interface Found {
@@ -9,7 +10,7 @@ export interface Found {
   reached: number;
 }
 
-const findSelect = 'SELECT seqs, reached FROM lts.find_runs($1, $2, $3, $4, $5, $6, $7, $8, $9)';
+const findSelect = `SELECT seqs, reached FROM ${own}find_runs($1, $2, $3, $4, $5, $6, $7, $8, $9)`;
 
 const allStates = Object.values(stateCodes);
 

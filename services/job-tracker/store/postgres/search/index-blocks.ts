@@ -1,4 +1,5 @@
 import type { RunStatement } from '../connections/ordered-calls.js';
+import { own } from '../function-sets.js';
 
 /** Maximum number of blocks that one call indexes. A large store of a former release has many. */
 const maxNewBlocks = 64;
@@ -32,8 +33,8 @@ export class BlockIndexer {
   }
 
   async index(): Promise<void> {
-    await this.#background('SELECT lts.note_arrivals($1)', [maxNewBlocks]);
-    await this.#background('SELECT lts.note_chapter()', []);
+    await this.#background(`SELECT ${own}note_arrivals($1)`, [maxNewBlocks]);
+    await this.#background(`SELECT ${own}note_chapter()`, []);
     if (this.#calls++ % callsBetween > 0) return;
     await this.#reindex();
     await this.#forget();
@@ -46,13 +47,13 @@ export class BlockIndexer {
     const { blocks = [], seen = 0, last = null } = rows[0] ?? {};
     // The last block may not have been counted to its end.
     this.#counted = seen < countedAtOnce || last === null ? Number.MAX_SAFE_INTEGER : (last + 1) * 4_096;
-    for (const block of blocks) await this.#background('SELECT lts.note_block($1, true)', [block]);
+    for (const block of blocks) await this.#background(`SELECT ${own}note_block($1, true)`, [block]);
   }
 
   /** Deletes the index entries of blocks whose runs are gone, since the retention deletes only the runs. */
   async #forget(): Promise<void> {
     const { rows } = await this.#background<{ block: number }>(nextSql, [this.#checked]);
     this.#checked = rows.length < blocksPerCheck ? -1 : (rows.at(-1)?.block ?? -1);
-    if (rows.length > 0) await this.#background('SELECT lts.forget_blocks($1)', [rows.map(({ block }) => block)]);
+    if (rows.length > 0) await this.#background(`SELECT ${own}forget_blocks($1)`, [rows.map(({ block }) => block)]);
   }
 }

@@ -1,6 +1,6 @@
 -- Records the request ids of the submissions that this commit has stored. The hash of the job tells such a submission
 -- from another one that had its id before. A key that is in use fails the commit, which the client then splits.
-CREATE OR REPLACE FUNCTION lts.add_requests(p_requests json) RETURNS void LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.add_requests(p_requests json) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
   INSERT INTO lts.request (key, id, kept_from, content, answer, related_id, type)
   SELECT r.key, r.id, r.at, r.content, s.answer, s.related_id, s.type

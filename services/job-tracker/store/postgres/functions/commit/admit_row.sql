@@ -1,5 +1,5 @@
 -- Names the columns of an admit. The planner inlines this function, so it costs no call.
-CREATE OR REPLACE FUNCTION lts.admit_row(p_admits bigint[], p_row int) RETURNS TABLE (
+CREATE FUNCTION own.admit_row(p_admits bigint[], p_row int) RETURNS TABLE (
   ord bigint,
   group_index bigint,
   client_index bigint,

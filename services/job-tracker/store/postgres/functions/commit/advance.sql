@@ -1,5 +1,5 @@
 -- Replaces the current instances of these tasks, which ended at these times, by the next ones, where there are some.
-CREATE OR REPLACE FUNCTION lts.advance(p_ords int[], p_groups int[], p_tasks text[], p_ats bigint[]) RETURNS SETOF lts.outcome LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.advance(p_ords int[], p_groups int[], p_tasks text[], p_ats bigint[]) RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_ords int[];
   v_seqs bigint[];
@@ -20,8 +20,8 @@ BEGIN
   IF v_ords IS NULL THEN
     RETURN;
   END IF;
-  RETURN QUERY SELECT (lts.outcome(lts.outcome_kind('waiting'), v_ords[k], ARRAY[v_dues[k]])).* FROM generate_subscripts(v_ords, 1) k WHERE v_states[k] = ${WAITING};
-  RETURN QUERY SELECT * FROM lts.hold_keyed(
+  RETURN QUERY SELECT (own.outcome(own.outcome_kind('waiting'), v_ords[k], ARRAY[v_dues[k]])).* FROM generate_subscripts(v_ords, 1) k WHERE v_states[k] = ${WAITING};
+  RETURN QUERY SELECT * FROM own.hold_keyed(
     ARRAY(SELECT v_ords[k] FROM generate_subscripts(v_ords, 1) k WHERE v_states[k] = ${READY}),
     ARRAY(SELECT v_seqs[k] FROM generate_subscripts(v_ords, 1) k WHERE v_states[k] = ${READY}));
 END $$;

@@ -1,10 +1,10 @@
--- Names the columns of a transition that runs alone. Inlined like lts.admit_row.
-CREATE OR REPLACE FUNCTION lts.alone_row(p_alone bigint[], p_row int) RETURNS TABLE (
+-- Names the columns of a transition that runs alone. Inlined like own.admit_row.
+CREATE FUNCTION own.alone_row(p_alone bigint[], p_row int) RETURNS TABLE (
   ord bigint,
   kind text,
   part int,
   group_index bigint,
-  first_number bigint, -- lts.apply_alone says what the two numbers mean for each kind
+  first_number bigint, -- own.apply_alone says what the two numbers mean for each kind
   second_number bigint
 ) LANGUAGE sql IMMUTABLE AS $$
   SELECT

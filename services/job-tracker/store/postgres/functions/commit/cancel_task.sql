@@ -1,24 +1,24 @@
 -- Cancels the next and the current instance of a task, its schedule and the runs of that.
-CREATE OR REPLACE FUNCTION lts.cancel_task(p_ord bigint, p_part int, p_group int, p_task text, p_at bigint, p_owed bigint, p_most int, p_halted boolean)
-RETURNS SETOF lts.outcome LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.cancel_task(p_ord bigint, p_part int, p_group int, p_task text, p_at bigint, p_owed bigint, p_most int, p_halted boolean)
+RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_id uuid;
   v_schedule record;
 BEGIN
-  IF NOT p_halted AND lts.has_more_runs(p_group, p_task, p_most) THEN
-    RETURN NEXT lts.outcome(lts.outcome_kind('tooManyRuns'), p_ord, NULL);
+  IF NOT p_halted AND own.has_more_runs(p_group, p_task, p_most) THEN
+    RETURN NEXT own.outcome(own.outcome_kind('tooManyRuns'), p_ord, NULL);
     RETURN;
   END IF;
   FOR v_id IN
     SELECT id FROM lts.live WHERE group_id = p_group AND task_id = p_task AND state = ${BLOCKED} AND part = p_part
     UNION ALL SELECT id FROM lts.live WHERE group_id = p_group AND task_id = p_task AND state > ${BLOCKED} AND part = p_part
   LOOP
-    RETURN QUERY SELECT * FROM lts.cancel(p_ord, p_part, p_group, v_id, NULL, p_at, p_owed, ${NO_STATE}, NULL);
+    RETURN QUERY SELECT * FROM own.cancel(p_ord, p_part, p_group, v_id, NULL, p_at, p_owed, ${NO_STATE}, NULL);
   END LOOP;
   SELECT sched, id INTO v_schedule FROM lts.schedule WHERE group_id = p_group AND task_id = p_task AND part = p_part;
   IF FOUND THEN
-    PERFORM lts.retire(v_schedule.sched, p_at);
-    RETURN NEXT lts.outcome(lts.outcome_kind('scheduleCancelled'), p_ord, NULL, v_schedule.id);
+    PERFORM own.retire(v_schedule.sched, p_at);
+    RETURN NEXT own.outcome(own.outcome_kind('scheduleCancelled'), p_ord, NULL, v_schedule.id);
   END IF;
-  RETURN QUERY SELECT * FROM lts.stop_runs(p_ord, p_part, p_group, p_task, ${BY_CANCEL}, p_at, p_most);
+  RETURN QUERY SELECT * FROM own.stop_runs(p_ord, p_part, p_group, p_task, ${BY_CANCEL}, p_at, p_most);
 END $$;

@@ -1,5 +1,5 @@
 -- Refuses commits of former owners. The rows stay locked until the commit, so that a takeover waits for it.
-CREATE OR REPLACE FUNCTION lts.check_epochs(p_parts int[], p_epochs bigint[]) RETURNS boolean LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.check_epochs(p_parts int[], p_epochs bigint[]) RETURNS boolean LANGUAGE plpgsql AS $$
 DECLARE
   v_row record;
   v_at int := 0;
@@ -11,7 +11,7 @@ BEGIN
       RAISE EXCEPTION 'partition % has epoch %, the commit came with %; another owner has it', v_row.part, v_row.epoch, p_epochs[v_at] USING ERRCODE = 'LT001';
     END IF;
     IF v_row.backend_pid IS DISTINCT FROM pg_backend_pid() THEN
-      PERFORM lts.note_backend(v_row.part);
+      PERFORM own.note_backend(v_row.part);
     END IF;
   END LOOP;
   IF v_at < cardinality(p_parts) THEN

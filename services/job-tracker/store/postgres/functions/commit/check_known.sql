@@ -1,7 +1,7 @@
 -- Raises 22LT1 with the ids in its detail when the store may have forgotten ids of this commit: those of jobs, of
 -- schedules, and of triggered runs (fires without `was`). Ids of the last 30 s are never refused, since only a clock that
 -- was ahead can have set so late a bound.
-CREATE OR REPLACE FUNCTION lts.check_known(p_ids uuid[], p_alone bigint[], p_alone_texts text[]) RETURNS boolean LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.check_known(p_ids uuid[], p_alone bigint[], p_alone_texts text[]) RETURNS boolean LANGUAGE plpgsql AS $$
 DECLARE
   v_since CONSTANT bigint := (SELECT known_since FROM lts.meta);
   v_least uuid;
@@ -14,7 +14,7 @@ BEGIN
   v_old := ARRAY(SELECT o.id FROM unnest(p_ids) o(id) WHERE o.id < v_least);
   IF p_alone <> '{}' THEN
     v_old := v_old || ARRAY(
-      SELECT i.id FROM generate_series(1, cardinality(p_alone) / 6) k, lts.alone_row(p_alone, k) a, LATERAL (
+      SELECT i.id FROM generate_series(1, cardinality(p_alone) / 6) k, own.alone_row(p_alone, k) a, LATERAL (
         SELECT (e ->> 'id')::uuid AS id
         FROM json_array_elements(CASE WHEN a.kind = 'enrolls' THEN p_alone_texts[2 * k - 1] ELSE '[]' END::json) e
         UNION ALL

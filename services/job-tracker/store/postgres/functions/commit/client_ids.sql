@@ -1,5 +1,5 @@
 -- Returns the ids of client groups by name. Unknown groups are created.
-CREATE OR REPLACE FUNCTION lts.client_ids(p_names text[]) RETURNS int[] LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.client_ids(p_names text[]) RETURNS int[] LANGUAGE plpgsql AS $$
 DECLARE
   v_ids int[] := ARRAY(SELECT (SELECT c.client_id FROM lts.client_group c WHERE c.name = p_names[k]) FROM generate_subscripts(p_names, 1) k);
 BEGIN

@@ -1,11 +1,11 @@
--- Names the columns of an attempt's end. Inlined like lts.admit_row.
-CREATE OR REPLACE FUNCTION lts.end_row(p_ends bigint[], p_row int) RETURNS TABLE (
+-- Names the columns of an attempt's end. Inlined like own.admit_row.
+CREATE FUNCTION own.end_row(p_ends bigint[], p_row int) RETURNS TABLE (
   ord bigint,
   part bigint,
   seq bigint,
   attempt bigint,
   outcome bigint,
-  truncated boolean, -- Its number also has the cause; see lts.cause_in
+  truncated boolean, -- Its number also has the cause; see own.cause_in
   started_at bigint,
   ended_at bigint,
   final_state bigint, -- 0: the run continues, -1: it is handed over

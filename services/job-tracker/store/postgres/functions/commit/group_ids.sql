@@ -1,6 +1,6 @@
 -- Returns the ids of node groups by name. An unknown group is created when its partition is given, and NULL when that
 -- is -1.
-CREATE OR REPLACE FUNCTION lts.group_ids(p_names text[], p_parts int[]) RETURNS int[] LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.group_ids(p_names text[], p_parts int[]) RETURNS int[] LANGUAGE plpgsql AS $$
 DECLARE
   v_ids int[] := ARRAY(SELECT (SELECT g.group_id FROM lts.node_group g WHERE g.name = p_names[k]) FROM generate_subscripts(p_names, 1) k);
 BEGIN

@@ -1,5 +1,5 @@
--- Names the columns of a hand-out: a start or a reassign. Inlined like lts.admit_row.
-CREATE OR REPLACE FUNCTION lts.hand_row(p_hands bigint[], p_row int) RETURNS TABLE (
+-- Names the columns of a hand-out: a start or a reassign. Inlined like own.admit_row.
+CREATE FUNCTION own.hand_row(p_hands bigint[], p_row int) RETURNS TABLE (
   ord bigint,
   part bigint,
   seq bigint,

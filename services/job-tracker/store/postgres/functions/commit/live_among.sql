@@ -1,5 +1,5 @@
 -- Returns the live arrivals of these tasks.
-CREATE OR REPLACE FUNCTION lts.live_among(p_groups int[], p_tasks text[]) RETURNS bigint[] LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.live_among(p_groups int[], p_tasks text[]) RETURNS bigint[] LANGUAGE plpgsql AS $$
 BEGIN
   RETURN ARRAY(
     SELECT l.seq FROM generate_subscripts(p_groups, 1) k, LATERAL (

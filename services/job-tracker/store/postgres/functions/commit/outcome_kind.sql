@@ -1,6 +1,6 @@
 -- Returns the code of a kind of outcome: its position in this list. Released trackers read the codes, so new kinds go at
 -- the end. The planner folds each call into a constant.
-CREATE OR REPLACE FUNCTION lts.outcome_kind(p_name text) RETURNS int LANGUAGE sql IMMUTABLE AS $$
+CREATE FUNCTION own.outcome_kind(p_name text) RETURNS int LANGUAGE sql IMMUTABLE AS $$
   SELECT array_position(ARRAY[
     'admitted', -- numbers: ords, then seqs
     'handedOut', -- numbers: ords

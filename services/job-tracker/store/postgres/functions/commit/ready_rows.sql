@@ -1,9 +1,9 @@
 -- Returns ready rows for the ready set of their owner. The last number is the scheduled time. Jobs up to 4 KiB are
 -- included.
-CREATE OR REPLACE FUNCTION lts.ready_rows(p_ords int[], p_seqs bigint[]) RETURNS SETOF lts.outcome LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.ready_rows(p_ords int[], p_seqs bigint[]) RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
 BEGIN
   RETURN QUERY
-  SELECT lts.outcome_kind('ready')::smallint, p_ords[k], ARRAY[l.seq, l.priority, l.due_at, l.attempts, l.retry_times, l.lost_times, i.due_at], l.id, g.name, i.type, i.policy,
+  SELECT own.outcome_kind('ready')::smallint, p_ords[k], ARRAY[l.seq, l.priority, l.due_at, l.attempts, l.retry_times, l.lost_times, i.due_at], l.id, g.name, i.type, i.policy,
     CASE WHEN octet_length(i.job) <= 4096 THEN i.job END
   FROM generate_subscripts(p_seqs, 1) k,
     LATERAL (SELECT * FROM lts.live WHERE seq = p_seqs[k] OFFSET 0) l,

@@ -1,6 +1,6 @@
 -- Returns the ids of workers by pairs of node and incarnation. Updates used_at once a day, so that a purge sees who is
 -- still in use.
-CREATE OR REPLACE FUNCTION lts.worker_ids(p_names text[], p_used_at bigint) RETURNS int[] LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.worker_ids(p_names text[], p_used_at bigint) RETURNS int[] LANGUAGE plpgsql AS $$
 DECLARE
   v_ids int[] := ARRAY(
     SELECT (SELECT w.worker_id FROM lts.worker w WHERE w.node_id = p_names[2 * k - 1] AND w.incarnation = p_names[2 * k] AND w.used_at > p_used_at - 86400000)

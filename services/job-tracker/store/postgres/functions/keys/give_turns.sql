@@ -1,27 +1,27 @@
 -- Gives a turn to the keys of a partition that are noted or due. common/key-turn.ts has the same rules, with the names
 -- of their numbers.
-CREATE OR REPLACE FUNCTION lts.give_turns(p_ord bigint, p_part int, p_now bigint, p_release_at bigint, p_room int) RETURNS SETOF lts.outcome LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.give_turns(p_ord bigint, p_part int, p_now bigint, p_release_at bigint, p_room int) RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_released bigint[];
-  v_taken_back lts.outcome[];
+  v_taken_back own.outcome[];
 BEGIN
   WITH served AS (
-    SELECT group_id, name FROM lts.noted_keys() WHERE part = p_part
+    SELECT group_id, name FROM own.noted_keys() WHERE part = p_part
     UNION (SELECT group_id, name FROM lts.limit_key WHERE part = p_part AND wake_at <= p_now ORDER BY wake_at, group_id, name LIMIT 256)
   ), facts AS MATERIALIZED (
     SELECT s.group_id, s.name, k.at, k.has_own, k.paused, k.in_order, k.rests_until, k.full_at AS old_full_at, k.wake_at AS old_wake_at,
-      k.in_order AND EXISTS (SELECT FROM lts.key_runs(s.group_id, s.name, 'retrying', 1)) AS is_kept,
+      k.in_order AND EXISTS (SELECT FROM own.key_runs(s.group_id, s.name, 'retrying', 1)) AS is_kept,
       CASE WHEN k.in_order OR k.max_running IS NOT NULL THEN
-        CASE WHEN k.in_order THEN 1 ELSE k.max_running END - (SELECT count(*) FROM lts.key_runs(s.group_id, s.name, 'running', NULL)) END AS free,
+        CASE WHEN k.in_order THEN 1 ELSE k.max_running END - (SELECT count(*) FROM own.key_runs(s.group_id, s.name, 'running', NULL)) END AS free,
       CASE WHEN k.rate IS NOT NULL THEN greatest(1, k.rate * (k.burst_ms / 1000::float8)) END AS burst, 1000 / k.rate AS interval_ms,
       CASE WHEN k.rate IS NOT NULL AND k.full_at > p_now THEN least(k.full_at, p_now + greatest(1, k.rate * (k.burst_ms / 1000::float8)) * (1000 / k.rate) + 1000) END AS full_at
-    FROM served s, lts.key_limits(s.group_id, s.name) k
+    FROM served s, own.key_limits(s.group_id, s.name) k
   ), planned AS MATERIALIZED (
     SELECT f.*, CASE WHEN paused OR is_kept OR rests_until > p_now THEN 0
         ELSE greatest(0, least(greatest(32, (SELECT p_room FROM facts HAVING count(*) = 1)), free, b.tokens)) END::int AS places,
       CASE WHEN rests_until > p_now THEN rests_until
         WHEN full_at IS NOT NULL THEN greatest(p_now + 10, ceil(full_at - greatest(0, burst - greatest(0, b.tokens) - 1) * interval_ms)::bigint)
-        WHEN is_kept THEN lts.end_of_time() END AS wake_at
+        WHEN is_kept THEN own.end_of_time() END AS wake_at
     FROM facts f, LATERAL (SELECT floor(burst - greatest(0, full_at - p_now - 0.01) / interval_ms) AS tokens) b
   ), forgotten AS (
     DELETE FROM lts.limit_key WHERE ctid = ANY (ARRAY(SELECT at FROM planned WHERE at IS NOT NULL AND wake_at IS NULL AND NOT has_own))
@@ -32,9 +32,9 @@ BEGIN
   ), looked AS MATERIALIZED (
     SELECT p.group_id, p.name, p.places, p.paused OR p.in_order AS holds_urgent, r.ready, h.held, h.ats, h.first_priority, r.last_priority, h.first_seq, r.last_seq
     FROM planned p,
-      LATERAL (SELECT count(*) AS ready, max(priority) AS last_priority, max(seq) AS last_seq FROM lts.key_runs(p.group_id, p.name, 'ready', NULL)) r,
+      LATERAL (SELECT count(*) AS ready, max(priority) AS last_priority, max(seq) AS last_seq FROM own.key_runs(p.group_id, p.name, 'ready', NULL)) r,
       LATERAL (SELECT count(*) AS held, array_agg(at) AS ats, min(priority) AS first_priority, min(seq) AS first_seq
-        FROM lts.key_runs(p.group_id, p.name, 'held', least(p.places, greatest(0, p.places - r.ready) + 1))) h
+        FROM own.key_runs(p.group_id, p.name, 'held', least(p.places, greatest(0, p.places - r.ready) + 1))) h
   ), sorted AS MATERIALIZED (
     -- Mostly no ready run has to give way, and then they need not be ranked.
     SELECT *, ready <= places AND (ready + held <= places OR ready = 0 OR (first_priority, first_seq) > (last_priority, last_seq)) AS is_plain FROM looked
@@ -42,15 +42,15 @@ BEGIN
     SELECT unnest(ats[1 : places - ready]) AS at, false AS is_ready FROM sorted WHERE is_plain AND held > 0
     UNION ALL SELECT r.at, r.is_ready FROM sorted s, LATERAL (
       SELECT *, row_number() OVER (ORDER BY priority, seq) <= s.places AS is_first FROM (
-        SELECT *, true AS is_ready FROM lts.key_runs(s.group_id, s.name, 'ready', NULL)
-        UNION ALL SELECT *, false FROM lts.key_runs(s.group_id, s.name, 'held', s.held)) c) r
+        SELECT *, true AS is_ready FROM own.key_runs(s.group_id, s.name, 'ready', NULL)
+        UNION ALL SELECT *, false FROM own.key_runs(s.group_id, s.name, 'held', s.held)) c) r
     WHERE NOT s.is_plain AND CASE WHEN r.is_ready THEN NOT r.is_first AND (s.holds_urgent OR r.priority NOT IN (-2147483648, -2147483648 - 4294967296)) ELSE r.is_first END
   ), moved AS (
-    UPDATE lts.live l SET state = CASE WHEN m.is_ready THEN ${WAITING} ELSE ${READY} END, due_at = CASE WHEN m.is_ready THEN lts.held_by_key() ELSE p_release_at END
+    UPDATE lts.live l SET state = CASE WHEN m.is_ready THEN ${WAITING} ELSE ${READY} END, due_at = CASE WHEN m.is_ready THEN own.held_by_key() ELSE p_release_at END
     FROM moves m WHERE l.ctid = m.at RETURNING l.seq, l.id, l.group_id, m.is_ready
   )
   SELECT array_agg(seq) FILTER (WHERE NOT is_ready),
-    array_agg(lts.outcome(lts.outcome_kind('waiting'), p_ord, ARRAY[lts.held_by_key(), seq, 1], id, (SELECT name FROM lts.node_group g WHERE g.group_id = moved.group_id)))
+    array_agg(own.outcome(own.outcome_kind('waiting'), p_ord, ARRAY[own.held_by_key(), seq, 1], id, (SELECT name FROM lts.node_group g WHERE g.group_id = moved.group_id)))
       FILTER (WHERE is_ready)
   INTO v_released, v_taken_back FROM moved;
   PERFORM set_config('lts.noted_keys', coalesce(string_agg(note, ';'), ''), true)
@@ -59,6 +59,6 @@ BEGIN
     RETURN QUERY SELECT * FROM unnest(v_taken_back);
   END IF;
   IF v_released IS NOT NULL THEN
-    RETURN QUERY SELECT * FROM lts.ready_rows(array_fill(p_ord::int, ARRAY[cardinality(v_released)]), v_released);
+    RETURN QUERY SELECT * FROM own.ready_rows(array_fill(p_ord::int, ARRAY[cardinality(v_released)]), v_released);
   END IF;
 END $$;

@@ -1,6 +1,6 @@
 -- Returns the first runs of a key in a phase, or all with the limit NULL. priority is rankInKey of common/key-turn.ts.
 -- The planner inlines this function, and then finds the expressions of the index live_key.
-CREATE OR REPLACE FUNCTION lts.key_runs(p_group int, p_key text, p_phase text, p_limit bigint)
+CREATE FUNCTION own.key_runs(p_group int, p_key text, p_phase text, p_limit bigint)
 RETURNS TABLE (at tid, priority bigint, seq bigint, id uuid) LANGUAGE sql STABLE AS $$
   SELECT ctid, priority - CASE WHEN attempts > 0 THEN 4294967296 ELSE 0 END AS rank, seq, id FROM lts.live
   WHERE group_id = p_group AND limit_key = p_key

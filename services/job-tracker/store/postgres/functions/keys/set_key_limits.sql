@@ -1,5 +1,5 @@
 -- Sets the limits of a key, or with the key '' those for all keys of the group.
-CREATE OR REPLACE FUNCTION lts.set_key_limits(p_part int, p_group int, p_key text, p_limits json) RETURNS void LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.set_key_limits(p_part int, p_group int, p_key text, p_limits json) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
   INSERT INTO lts.limit_key (group_id, name, part, max_running, starts_per_second, in_order, paused)
   VALUES (p_group, p_key, p_part, (p_limits ->> 'maxRunning')::int, (p_limits ->> 'startsPerSecond')::double precision,
@@ -7,7 +7,7 @@ BEGIN
   ON CONFLICT (group_id, name) DO UPDATE SET max_running = excluded.max_running, starts_per_second = excluded.starts_per_second,
     in_order = excluded.in_order, paused = excluded.paused;
   IF p_key <> '' THEN
-    PERFORM lts.note_keys(ARRAY[lts.key_note(p_part, p_group, p_key), lts.key_note(p_part, p_group, '~' || p_key)]);
+    PERFORM own.note_keys(ARRAY[own.key_note(p_part, p_group, p_key), own.key_note(p_part, p_group, '~' || p_key)]);
     RETURN;
   END IF;
   DELETE FROM lts.limit_key WHERE group_id = p_group AND name = '' AND num_nonnulls(max_running, starts_per_second, in_order, paused) = 0;

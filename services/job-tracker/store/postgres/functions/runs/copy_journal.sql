@@ -1,5 +1,5 @@
 -- Gives a new run the chunks and messages of an earlier one.
-CREATE OR REPLACE FUNCTION lts.copy_journal(p_id uuid, p_earlier uuid) RETURNS void LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.copy_journal(p_id uuid, p_earlier uuid) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
   v_has_chunks boolean;
 BEGIN

@@ -1,6 +1,6 @@
 -- Returns the owed results of a JobClient group that are due, oldest first. It reads by the index (client_id, part, …) of the
 -- queue: a page from each partition, then the oldest rows of all pages.
-CREATE OR REPLACE FUNCTION lts.due_feedback(p_client text, p_parts int[], p_after bigint, p_now bigint, p_limit int) RETURNS TABLE (
+CREATE FUNCTION own.due_feedback(p_client text, p_parts int[], p_after bigint, p_now bigint, p_limit int) RETURNS TABLE (
   seq bigint, id uuid, "taskId" text, "scheduledAt" bigint, "nodeGroup" text, "submitNodeGroup" text, state smallint, outcome smallint, message text,
   attempt int, "endedAt" bigint, deliveries int, dead boolean, "nextAt" bigint, "lastError" text
 ) LANGUAGE plpgsql STABLE

@@ -1,6 +1,6 @@
 -- Returns a row for each id, with the columns of reads/instance-reads.ts, and the job if the run has ended. With p_is_whole, each has
 -- its job and its state. It is a function for its cached plan: planning it over all partitions takes longer than running it.
-CREATE OR REPLACE FUNCTION lts.instance_rows(p_ids uuid[], p_is_whole boolean) RETURNS TABLE (
+CREATE FUNCTION own.instance_rows(p_ids uuid[], p_is_whole boolean) RETURNS TABLE (
   place bigint, seq bigint, id uuid, "nodeGroup" text, "taskId" text, type text, policy text, priority int, "createdAt" bigint, "dueAt" bigint,
   "scheduledAt" bigint, "endedAt" bigint, state int, attempts int, "retryTimes" int, "lostTimes" int, worker text, "assignedAt" bigint,
   "lastWorker" text, message text, job bytea, "isAsleep" boolean, signals text, checkpoint text, unseen text, "signalTimes" text, "endCause" smallint

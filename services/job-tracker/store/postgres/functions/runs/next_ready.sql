@@ -1,5 +1,5 @@
 -- Returns the ready rows of a group after a key, in their order, with the jobs of at most p_job_bytes.
-CREATE OR REPLACE FUNCTION lts.next_ready(p_group text, p_priority int, p_due_at bigint, p_seq bigint, p_limit int, p_job_bytes int) RETURNS TABLE (
+CREATE FUNCTION own.next_ready(p_group text, p_priority int, p_due_at bigint, p_seq bigint, p_limit int, p_job_bytes int) RETURNS TABLE (
   seq bigint, id uuid, "taskId" text, type text, priority int, "dueAt" bigint, "scheduledAt" bigint, attempts int, "retryTimes" int, "lostTimes" int, policy text, job bytea
 ) LANGUAGE plpgsql STABLE
 SET enable_seqscan = off SET enable_hashjoin = off SET enable_mergejoin = off SET plan_cache_mode = force_generic_plan SET jit = off

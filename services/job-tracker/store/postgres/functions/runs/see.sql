@@ -1,5 +1,5 @@
 -- Removes names from the unseen signals of a run, live or ended.
-CREATE OR REPLACE FUNCTION lts.see(p_group int, p_id uuid, p_names text[]) RETURNS void LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.see(p_group int, p_id uuid, p_names text[]) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
   v_seq CONSTANT bigint := (SELECT seq FROM lts.instance WHERE id = p_id AND group_id = p_group);
 BEGIN

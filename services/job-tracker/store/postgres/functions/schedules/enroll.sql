@@ -1,12 +1,12 @@
 -- Stores schedules. Those whose id and task are free are inserted together.
-CREATE OR REPLACE FUNCTION lts.enroll(p_enrolls text, p_clients text, p_group_ids int[]) RETURNS SETOF lts.outcome LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.enroll(p_enrolls text, p_clients text, p_group_ids int[]) RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
 DECLARE
-  v_client_ids CONSTANT int[] := CASE WHEN p_clients <> '{}' THEN lts.client_ids(p_clients::text[]) END;
+  v_client_ids CONSTANT int[] := CASE WHEN p_clients <> '{}' THEN own.client_ids(p_clients::text[]) END;
   v_ords int[];
   v_scheds bigint[];
   v_versions bigint[];
-  v_one lts.enrolling;
-  v_all CONSTANT lts.enrolling[] := ARRAY(SELECT f FROM json_populate_recordset(NULL::lts.enrolling, p_enrolls::json) f);
+  v_one own.enrolling;
+  v_all CONSTANT own.enrolling[] := ARRAY(SELECT f FROM json_populate_recordset(NULL::own.enrolling, p_enrolls::json) f);
 BEGIN
   WITH free AS MATERIALIZED (
     SELECT nextval('lts.sched') AS sched, e.*, CASE WHEN (
@@ -27,14 +27,14 @@ BEGIN
     FROM free
   ), timed AS (
     INSERT INTO lts.schedule_next (sched, next_at, fires, part)
-    SELECT sched, CASE WHEN suspended THEN NULL ELSE coalesce(next, lts.end_of_time()) END, 0, part FROM free
+    SELECT sched, CASE WHEN suspended THEN NULL ELSE coalesce(next, own.end_of_time()) END, 0, part FROM free
   )
   SELECT array_agg(ord), array_agg(sched), array_agg(version) INTO v_ords, v_scheds, v_versions FROM free;
-  RETURN QUERY SELECT (lts.outcome(lts.outcome_kind('enrolled'), v_ords[k], ARRAY[v_scheds[k], v_versions[k]])).* FROM generate_subscripts(v_ords, 1) k;
+  RETURN QUERY SELECT (own.outcome(own.outcome_kind('enrolled'), v_ords[k], ARRAY[v_scheds[k], v_versions[k]])).* FROM generate_subscripts(v_ords, 1) k;
   IF cardinality(v_ords) = cardinality(v_all) THEN
     RETURN;
   END IF;
   FOR v_one IN SELECT * FROM unnest(v_all) f WHERE v_ords IS NULL OR f.ord <> ALL (v_ords) LOOP
-    RETURN NEXT lts.enroll_beside(v_one, p_group_ids[v_one."group"], v_client_ids[v_one.client]);
+    RETURN NEXT own.enroll_beside(v_one, p_group_ids[v_one."group"], v_client_ids[v_one.client]);
   END LOOP;
 END $$;

@@ -1,7 +1,7 @@
 -- Makes runs, and rows for times that do not run, and sets the next times of their schedules.
-CREATE OR REPLACE FUNCTION lts.fire(p_fires text, p_workers text, p_used_at bigint, p_most int) RETURNS SETOF lts.outcome LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.fire(p_fires text, p_workers text, p_used_at bigint, p_most int) RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
 DECLARE
-  v_worker_ids CONSTANT int[] := CASE WHEN p_workers <> '{}' THEN lts.worker_ids(p_workers::text[], p_used_at) END;
+  v_worker_ids CONSTANT int[] := CASE WHEN p_workers <> '{}' THEN own.worker_ids(p_workers::text[], p_used_at) END;
   v_fired bigint[];
   v_again bigint[];
   v_over bigint[];
@@ -30,7 +30,7 @@ BEGIN
     SELECT nextval('lts.seq') AS seq, q.* FROM (
       SELECT f.ord, f.at, f.part, f.group_id, f.priority, f.client_id, f.type, coalesce(t.policy, f.policy) AS policy, coalesce(decode(t.job, 'base64'), CASE WHEN t.state < ${SUCCEEDED} THEN f.job ELSE '' END) AS job,
         t.id, t.key, t.time, t.state, v_worker_ids[t.worker] AS worker_id, t.fence, t.message,
-        lts.key_of(f.policy) AS limit_key, t.state = ${READY} AND lts.key_of(f.policy) IS NOT NULL AS is_held
+        own.key_of(f.policy) AS limit_key, t.state = ${READY} AND own.key_of(f.policy) IS NOT NULL AS is_held
       FROM found f, ROWS FROM (json_to_recordset(f.times)
         AS (id uuid, key text, "time" bigint, state int, worker int, fence bigint, job text, message text, policy text)) WITH ORDINALITY t
       WHERE NOT f.again ORDER BY f.ord, t.ordinality OFFSET 0
@@ -40,14 +40,14 @@ BEGIN
     SELECT seq, at, time, id, group_id, priority, CASE WHEN state < ${SUCCEEDED} THEN client_id END, ${ANSWER_ACCEPTED}, key, type, policy, job FROM due
   ), placed AS (
     INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id, job_type, limit_key)
-    SELECT seq, CASE WHEN state = ${WAITING} THEN lts.end_of_time() WHEN is_held THEN lts.held_by_key() ELSE time END, id, part, group_id, priority, client_id,
+    SELECT seq, CASE WHEN state = ${WAITING} THEN own.end_of_time() WHEN is_held THEN own.held_by_key() ELSE time END, id, part, group_id, priority, client_id,
       CASE WHEN is_held THEN ${WAITING} ELSE state END, CASE WHEN state = ${EXECUTING} THEN 1 ELSE 0 END, 0, 0,
       worker_id, fence, CASE WHEN state = ${EXECUTING} THEN at END, key, type, limit_key
     FROM due WHERE state < ${SUCCEEDED}
   ), passed AS (
     INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, message) SELECT seq, at, id, state, 0, 0, 0, message FROM due WHERE state > ${SUCCEEDED}
   ), moved AS (
-    UPDATE lts.schedule_next n SET next_at = coalesce(f.next, lts.end_of_time()), fires = n.fires + f.counted,
+    UPDATE lts.schedule_next n SET next_at = coalesce(f.next, own.end_of_time()), fires = n.fires + f.counted,
       last_at = CASE WHEN f.ran IS NULL THEN greatest(n.last_at, f.last) ELSE f.ran_last END, ran = coalesce(f.ran, n.ran),
       moved_at = CASE WHEN f.ran IS NULL THEN n.moved_at ELSE f.at END, periods = coalesce(f.periods, n.periods)
     FROM found f WHERE n.ctid = f.place AND f.was IS NOT NULL AND NOT f."over"
@@ -57,17 +57,17 @@ BEGIN
   SELECT array_agg(f.ord) FILTER (WHERE NOT f.again), array_agg(f.ord) FILTER (WHERE f.again),
     array_agg(f.sched) FILTER (WHERE f."over" AND f.was IS NOT NULL), array_agg(f.at) FILTER (WHERE f."over" AND f.was IS NOT NULL),
     (SELECT array_agg(d.ord::bigint) || array_agg(d.seq) || array_agg(CASE WHEN d.is_held THEN ${HELD_BY_KEY} ELSE d.state END::bigint) FROM due d WHERE d.state < ${SUCCEEDED}),
-    (SELECT array_agg(lts.key_note(d.part, d.group_id, d.limit_key)) FROM due d WHERE d.is_held)
+    (SELECT array_agg(own.key_note(d.part, d.group_id, d.limit_key)) FROM due d WHERE d.is_held)
   INTO v_fired, v_again, v_over, v_over_at, v_runs, v_notes FROM found f;
   IF v_notes IS NOT NULL THEN
-    PERFORM lts.note_keys(v_notes);
+    PERFORM own.note_keys(v_notes);
   END IF;
   IF v_fired IS NOT NULL THEN
-    RETURN NEXT lts.outcome(lts.outcome_kind('fired'), 0, v_fired);
-    RETURN NEXT lts.outcome(lts.outcome_kind('runsMade'), 0, v_runs);
+    RETURN NEXT own.outcome(own.outcome_kind('fired'), 0, v_fired);
+    RETURN NEXT own.outcome(own.outcome_kind('runsMade'), 0, v_runs);
   END IF;
   IF v_again IS NOT NULL THEN
-    RETURN NEXT lts.outcome(lts.outcome_kind('firedBefore'), 0, v_again);
+    RETURN NEXT own.outcome(own.outcome_kind('firedBefore'), 0, v_again);
   END IF;
-  PERFORM lts.retire(v_over[k], v_over_at[k]) FROM generate_subscripts(v_over, 1) k;
+  PERFORM own.retire(v_over[k], v_over_at[k]) FROM generate_subscripts(v_over, 1) k;
 END $$;

@@ -1,5 +1,5 @@
 -- Whether a task key is that of a run for a scheduled time of a suspended schedule.
-CREATE OR REPLACE FUNCTION lts.is_suspended(p_group int, p_key text) RETURNS boolean LANGUAGE plpgsql STABLE AS $$
+CREATE FUNCTION own.is_suspended(p_group int, p_key text) RETURNS boolean LANGUAGE plpgsql STABLE AS $$
 BEGIN
   IF left(p_key, 1) NOT IN ('#', '$') OR starts_with(split_part(substr(p_key, 2), '#', 2), 'm') THEN
     RETURN false;

@@ -1,5 +1,5 @@
 -- Stores an id that is not an instance, so that its first answer can be repeated: 2 duplicate, 3 accepted, 4 replaced.
-CREATE OR REPLACE FUNCTION lts.keep_id(p_at bigint, p_id uuid, p_group int, p_answer int, p_related uuid, p_task text, p_type text, p_priority int, p_job bytea)
+CREATE FUNCTION own.keep_id(p_at bigint, p_id uuid, p_group int, p_answer int, p_related uuid, p_task text, p_type text, p_priority int, p_job bytea)
 RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
   v_seq CONSTANT bigint := nextval('lts.seq');

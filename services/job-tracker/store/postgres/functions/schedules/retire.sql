@@ -1,5 +1,5 @@
 -- Ends a schedule.
-CREATE OR REPLACE FUNCTION lts.retire(p_sched bigint, p_at bigint) RETURNS void LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.retire(p_sched bigint, p_at bigint) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
   v_gone lts.schedule;
   v_periods text;
@@ -12,5 +12,5 @@ BEGIN
   END IF;
   DELETE FROM lts.past_periods WHERE ctid = ANY (ARRAY(
     SELECT ctid FROM lts.past_periods WHERE group_id = v_gone.group_id AND ended_at < p_at - ${PAST_PERIODS_MS} ORDER BY ended_at LIMIT 2));
-  PERFORM lts.keep_schedule(v_gone, p_at);
+  PERFORM own.keep_schedule(v_gone, p_at);
 END $$;

@@ -1,5 +1,5 @@
 -- Returns the running runs of a task, which it finds among all running ones of the partition.
-CREATE OR REPLACE FUNCTION lts.running_of(p_part int, p_group int, p_task text) RETURNS SETOF lts.live LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.running_of(p_part int, p_group int, p_task text) RETURNS SETOF lts.live LANGUAGE plpgsql AS $$
 BEGIN
   RETURN QUERY
   SELECT * FROM (SELECT * FROM lts.live WHERE part = p_part AND state >= ${EXECUTING} ORDER BY part, seq OFFSET 0) l

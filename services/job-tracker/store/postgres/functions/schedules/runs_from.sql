@@ -1,5 +1,5 @@
 -- Returns the live runs of a task in the order of their keys, from p_key on.
-CREATE OR REPLACE FUNCTION lts.runs_from(p_group int, p_task text, p_key text, p_most int) RETURNS SETOF lts.live LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.runs_from(p_group int, p_task text, p_key text, p_most int) RETURNS SETOF lts.live LANGUAGE plpgsql AS $$
 BEGIN
   RETURN QUERY
   SELECT * FROM (

@@ -1,5 +1,5 @@
 -- Returns the live runs of a task.
-CREATE OR REPLACE FUNCTION lts.runs_of(p_group int, p_task text) RETURNS SETOF lts.live LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.runs_of(p_group int, p_task text) RETURNS SETOF lts.live LANGUAGE plpgsql AS $$
 BEGIN
   RETURN QUERY
   SELECT * FROM (

@@ -1,5 +1,5 @@
 -- The record of the times that have run when a schedule gets another plan: like replacedSeries in ran-record.ts.
-CREATE OR REPLACE FUNCTION lts.with_interval(p_ran text, p_old text, p_new text) RETURNS text LANGUAGE plpgsql IMMUTABLE AS $$
+CREATE FUNCTION own.with_interval(p_ran text, p_old text, p_new text) RETURNS text LANGUAGE plpgsql IMMUTABLE AS $$
 DECLARE
   v_old text;
 BEGIN

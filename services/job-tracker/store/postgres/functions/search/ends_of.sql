@@ -1,6 +1,6 @@
 -- Returns the ends of the runs of a block. A lookup of each id takes ten times as long as reading a range of ids, which works as long as
 -- ids were made when their jobs arrived.
-CREATE OR REPLACE FUNCTION lts.ends_of(p_block bigint) RETURNS TABLE (id uuid, state smallint, ended_at bigint, worker_id int) LANGUAGE plpgsql STABLE ROWS 4096
+CREATE FUNCTION own.ends_of(p_block bigint) RETURNS TABLE (id uuid, state smallint, ended_at bigint, worker_id int) LANGUAGE plpgsql STABLE ROWS 4096
 SET enable_seqscan = off SET enable_hashjoin = off SET enable_mergejoin = off SET max_parallel_workers_per_gather = 0 SET plan_cache_mode = force_generic_plan SET jit = off AS $$
 DECLARE
   v_first uuid;

@@ -1,6 +1,6 @@
 -- Returns the newest block from which on the index entries up to p_last have p_enough runs of one worker, type, group or state, or NULL if
 -- they have fewer from p_first on. p_by says which, see notes_index. The casts keep the planner from using other indexes.
-CREATE OR REPLACE FUNCTION lts.enough_from(
+CREATE FUNCTION own.enough_from(
   p_by text, p_states smallint[], p_groups int[], p_type text, p_workers int[], p_first bigint, p_last bigint, p_enough int
 ) RETURNS bigint LANGUAGE plpgsql STABLE SET plan_cache_mode = force_generic_plan SET enable_sort = off AS $$
 BEGIN

@@ -1,13 +1,13 @@
 -- Returns about p_want runs that may match, newest first, from those before an arrival. None is missing from `reached` on. p_states has at
 -- least one state, as in the contract. The caller has to check each run, since index entries may be older than its state.
-CREATE OR REPLACE FUNCTION lts.find_runs(
+CREATE FUNCTION own.find_runs(
   p_group text, p_task text, p_type text, p_worker text, p_states smallint[], p_from bigint, p_until bigint, p_before bigint, p_want int, OUT seqs bigint[], OUT reached bigint
 ) LANGUAGE plpgsql STABLE
 SET enable_seqscan = off SET enable_hashjoin = off SET enable_mergejoin = off SET max_parallel_workers_per_gather = 0 SET jit = off AS $$
 DECLARE
-  v_groups CONSTANT int[] := lts.chosen_groups(p_group);
+  v_groups CONSTANT int[] := own.chosen_groups(p_group);
   v_workers CONSTANT int[] := ARRAY(SELECT worker_id FROM lts.worker WHERE node_id = p_worker);
-  v_hash CONSTANT bigint := lts.task_hash(p_task);
+  v_hash CONSTANT bigint := own.task_hash(p_task);
   v_ended CONSTANT smallint[] := ARRAY(SELECT state FROM unnest(p_states) state WHERE state >= ${SUCCEEDED});
   -- The queues of live runs have no type, so these runs are found by index entries.
   v_open boolean := p_task = '' AND p_type <> '' AND cardinality(v_ended) < cardinality(p_states);
@@ -69,21 +69,21 @@ BEGIN
     v_first := greatest(v_noted, (SELECT seq FROM lts.instance WHERE seq < p_before ORDER BY seq DESC OFFSET 4999 LIMIT 1));
     seqs := seqs || ARRAY(
       SELECT i.seq FROM lts.instance i WHERE i.seq >= v_first AND i.seq < p_before AND (p_type = '' OR i.type = p_type) AND (p_group = '' OR i.group_id = ANY (v_groups))
-        AND (p_task = '' OR lts.task_hash(i.task_id) = v_hash)
+        AND (p_task = '' OR own.task_hash(i.task_id) = v_hash)
         AND (v_any OR EXISTS (
           SELECT 1 FROM lts.ended e WHERE e.id = i.id AND e.state = ANY (v_ended) AND e.ended_at >= p_from AND e.ended_at < p_until
             AND (p_worker = '' OR e.worker_id = ANY (v_workers)))));
     reached := greatest(reached, v_first);
   ELSE
     IF p_task <> '' OR v_ended <> '{}' THEN
-      SELECT n.seqs, n.reached INTO v_some, v_reached FROM lts.noted_runs_of(
+      SELECT n.seqs, n.reached INTO v_some, v_reached FROM own.noted_runs_of(
         v_ended, CASE WHEN p_task <> '' THEN v_hash END, CASE WHEN p_group <> '' THEN v_groups END, p_type, CASE WHEN p_worker <> '' THEN v_workers END,
         p_from, p_until, p_before, p_want) n;
       seqs := seqs || v_some;
       reached := greatest(reached, v_reached);
     END IF;
     IF v_open THEN
-      SELECT n.seqs, n.reached INTO v_some, v_reached FROM lts.noted_runs_of(
+      SELECT n.seqs, n.reached INTO v_some, v_reached FROM own.noted_runs_of(
         ARRAY[${NO_STATE}]::smallint[], NULL, CASE WHEN p_group <> '' THEN v_groups END, p_type, NULL, p_from, p_until, p_before, p_want) n;
       seqs := seqs || v_some;
       reached := greatest(reached, v_reached);

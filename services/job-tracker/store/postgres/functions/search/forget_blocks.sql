@@ -1,5 +1,5 @@
 -- Deletes the index entries of blocks without remaining runs.
-CREATE OR REPLACE FUNCTION lts.forget_blocks(p_blocks bigint[]) RETURNS void LANGUAGE sql
+CREATE FUNCTION own.forget_blocks(p_blocks bigint[]) RETURNS void LANGUAGE sql
 SET enable_seqscan = off SET enable_hashjoin = off SET enable_mergejoin = off SET max_parallel_workers_per_gather = 0 SET jit = off AS $$
   WITH gone AS MATERIALIZED (
     SELECT block FROM unnest(p_blocks) block

@@ -1,5 +1,5 @@
 -- Returns the newest block up to p_last in which one of these workers may have run the type and one of the groups.
-CREATE OR REPLACE FUNCTION lts.last_block_on(p_workers int[], p_groups int[], p_type text, p_last bigint) RETURNS bigint LANGUAGE plpgsql STABLE
+CREATE FUNCTION own.last_block_on(p_workers int[], p_groups int[], p_type text, p_last bigint) RETURNS bigint LANGUAGE plpgsql STABLE
 SET plan_cache_mode = force_generic_plan SET enable_sort = off AS $$
 BEGIN
   RETURN (SELECT max(b.block) FROM unnest(p_workers) wanted, LATERAL (

@@ -1,5 +1,5 @@
 -- Indexes the next blocks, at most p_most, and returns their number. Called about every second.
-CREATE OR REPLACE FUNCTION lts.note_arrivals(p_most int) RETURNS int LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.note_arrivals(p_most int) RETURNS int LANGUAGE plpgsql AS $$
 DECLARE
   v_arrivals lts.arrivals;
   v_last bigint;
@@ -16,7 +16,7 @@ BEGIN
     ELSIF pg_snapshot_xmin(pg_current_snapshot()) >= v_arrivals.known_from THEN
       v_block := v_arrivals.next_block;
       WHILE v_block * 4096 < v_arrivals.late_before AND v_noted < p_most LOOP
-        PERFORM lts.note_block(v_block, false);
+        PERFORM own.note_block(v_block, false);
         v_block := v_block + 1;
         v_noted := v_noted + 1;
       END LOOP;
@@ -28,7 +28,7 @@ BEGIN
   v_arrivals.next_block := greatest(v_arrivals.next_block, (SELECT seq FROM lts.instance WHERE seq >= v_arrivals.next_block * 4096 ORDER BY seq LIMIT 1) / 4096);
   SELECT last_value INTO v_last FROM lts.seq;
   v_block := v_arrivals.next_block;
-  WHILE v_last >= (v_block + 1) * 4096 - 1 AND v_block < v_arrivals.next_block + p_most AND lts.is_settled(v_block) LOOP
+  WHILE v_last >= (v_block + 1) * 4096 - 1 AND v_block < v_arrivals.next_block + p_most AND own.is_settled(v_block) LOOP
     v_block := v_block + 1;
   END LOOP;
   IF v_block > v_arrivals.next_block THEN

@@ -1,10 +1,10 @@
 -- Indexes a block in one statement, so its rows are from one moment. p_again: whether the block was indexed before.
-CREATE OR REPLACE FUNCTION lts.note_block(p_block bigint, p_again boolean) RETURNS void LANGUAGE plpgsql
+CREATE FUNCTION own.note_block(p_block bigint, p_again boolean) RETURNS void LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_nestloop = off SET enable_mergejoin = off SET max_parallel_workers_per_gather = 0 SET plan_cache_mode = force_generic_plan SET jit = off AS $$
 BEGIN
   WITH arrived AS MATERIALIZED (
-    SELECT (i.seq & 4095)::int AS place, i.seq, i.group_id, i.type, i.answer, lts.task_hash(i.task_id) AS hash, coalesce(e.state, ${NO_STATE}) AS state, e.ended_at, e.worker_id
-    FROM lts.instance i LEFT JOIN lts.ends_of(p_block) e ON e.id = i.id
+    SELECT (i.seq & 4095)::int AS place, i.seq, i.group_id, i.type, i.answer, own.task_hash(i.task_id) AS hash, coalesce(e.state, ${NO_STATE}) AS state, e.ended_at, e.worker_id
+    FROM lts.instance i LEFT JOIN own.ends_of(p_block) e ON e.id = i.id
     WHERE i.seq >= p_block * 4096 AND i.seq < (p_block + 1) * 4096 AND i.answer <> ${ANSWER_DUPLICATE}),
   old_block AS (DELETE FROM lts.block WHERE p_again AND block = p_block),
   old_kinds AS (DELETE FROM lts.block_kind WHERE p_again AND state IN (${NO_STATE}, ${SUCCEEDED}, ${FAILED}, ${CANCELLED}, ${REPLACED}, ${LOST}, ${MISSED}, ${DISCARDED}) AND block = p_block),

@@ -1,5 +1,5 @@
 -- Indexes the tasks of the next chapter when all its blocks are indexed. Called after the blocks were indexed.
-CREATE OR REPLACE FUNCTION lts.note_chapter() RETURNS boolean LANGUAGE plpgsql
+CREATE FUNCTION own.note_chapter() RETURNS boolean LANGUAGE plpgsql
 SET enable_seqscan = off SET max_parallel_workers_per_gather = 0 SET jit = off AS $$
 DECLARE
   v_arrivals lts.arrivals;

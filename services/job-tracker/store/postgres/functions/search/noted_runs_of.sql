@@ -1,6 +1,6 @@
 -- Returns about p_want runs that the index entries have for these states or a task (p_hash), newest first. None is missing from `reached`
 -- on. Workers go only with final states.
-CREATE OR REPLACE FUNCTION lts.noted_runs_of(
+CREATE FUNCTION own.noted_runs_of(
   p_states smallint[], p_hash bigint, p_groups int[], p_type text, p_workers int[], p_from bigint, p_until bigint, p_before bigint, p_want int, OUT seqs bigint[], OUT reached bigint
 ) LANGUAGE plpgsql STABLE
 SET enable_seqscan = off SET enable_hashjoin = off SET enable_mergejoin = off SET max_parallel_workers_per_gather = 0 SET jit = off AS $$
@@ -16,16 +16,16 @@ DECLARE
   v_some bigint[];
 BEGIN
   IF p_hash IS NOT NULL THEN
-    SELECT n.seqs, n.reached INTO seqs, reached FROM lts.noted_tasks(p_hash, p_before, p_want) n;
+    SELECT n.seqs, n.reached INTO seqs, reached FROM own.noted_tasks(p_hash, p_before, p_want) n;
     RETURN;
   END IF;
   seqs := '{}';
-  v_by := lts.notes_index(p_states, p_groups, p_type, p_workers);
+  v_by := own.notes_index(p_states, p_groups, p_type, p_workers);
   -- Starts with one block, since most filters match many runs, and then reads more and more, since rare runs are in few
   -- blocks.
   LOOP
     IF p_workers IS NOT NULL THEN
-      v_last := lts.last_block_on(p_workers, p_groups, p_type, v_last);
+      v_last := own.last_block_on(p_workers, p_groups, p_type, v_last);
     END IF;
     SELECT block, last_at INTO v_last, v_last_at FROM lts.block
       WHERE block <= v_last AND (NOT v_timed OR (last_at >= p_from AND first_at < p_until)) ORDER BY block DESC LIMIT 1;
@@ -33,7 +33,7 @@ BEGIN
     v_first := greatest(0, v_last - v_blocks + 1);
     IF v_blocks > 1 THEN
       -- Behind many blocks without a match, the next ones can have millions.
-      v_first := greatest(v_first, lts.enough_from(v_by, p_states, p_groups, p_type, p_workers, v_first, v_last, v_enough));
+      v_first := greatest(v_first, own.enough_from(v_by, p_states, p_groups, p_type, p_workers, v_first, v_last, v_enough));
       -- Few of these may have run on the worker.
       v_enough := least(2 * v_enough, 20000);
     END IF;
@@ -54,18 +54,18 @@ BEGIN
     ELSIF v_by = 'type' THEN
       -- The cast of the state keeps the planner from using the index of the states.
       v_some := ARRAY(
-        SELECT b.block * 4096 + run FROM lts.block_kind b, lts.on_workers(b.block, b.runs, p_workers) run
+        SELECT b.block * 4096 + run FROM lts.block_kind b, own.on_workers(b.block, b.runs, p_workers) run
         WHERE b.type = ANY (ARRAY[p_type, '*']) AND b.block BETWEEN v_first AND v_last AND b.state::int = ANY (p_states::int[])
           AND b.block * 4096 + run < p_before AND (p_groups IS NULL OR b.group_id = ANY (p_groups))
         ORDER BY 1 DESC LIMIT p_want);
     ELSIF v_by = 'group' THEN
       v_some := ARRAY(
-        SELECT b.block * 4096 + run FROM lts.block_kind b, lts.on_workers(b.block, b.runs, p_workers) run
+        SELECT b.block * 4096 + run FROM lts.block_kind b, own.on_workers(b.block, b.runs, p_workers) run
         WHERE b.group_id = ANY (p_groups) AND b.block BETWEEN v_first AND v_last AND b.state::int = ANY (p_states::int[]) AND b.block * 4096 + run < p_before
         ORDER BY 1 DESC LIMIT p_want);
     ELSE
       v_some := ARRAY(
-        SELECT b.block * 4096 + run FROM lts.block_kind b, lts.on_workers(b.block, b.runs, p_workers) run
+        SELECT b.block * 4096 + run FROM lts.block_kind b, own.on_workers(b.block, b.runs, p_workers) run
         WHERE b.state = ANY (p_states) AND b.block BETWEEN v_first AND v_last AND b.block * 4096 + run < p_before
           AND (p_groups IS NULL OR b.group_id::bigint = ANY (p_groups)) AND (p_type = '' OR b.type || '' IN (p_type, '*'))
         ORDER BY 1 DESC LIMIT p_want);

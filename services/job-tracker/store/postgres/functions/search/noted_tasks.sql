@@ -1,5 +1,5 @@
 -- Returns about p_want runs that the index entries have for a task, newest first. None is missing from `reached` on.
-CREATE OR REPLACE FUNCTION lts.noted_tasks(p_hash bigint, p_before bigint, p_want int, OUT seqs bigint[], OUT reached bigint) LANGUAGE plpgsql STABLE
+CREATE FUNCTION own.noted_tasks(p_hash bigint, p_before bigint, p_want int, OUT seqs bigint[], OUT reached bigint) LANGUAGE plpgsql STABLE
 SET enable_seqscan = off SET enable_hashjoin = off SET enable_mergejoin = off SET max_parallel_workers_per_gather = 0 SET jit = off AS $$
 DECLARE
   v_next CONSTANT bigint := (SELECT next_chapter FROM lts.arrivals);

@@ -1,5 +1,5 @@
 -- Returns the column by which the index entries for a filter are found fastest: 'worker', 'type', 'group' or 'state'.
-CREATE OR REPLACE FUNCTION lts.notes_index(p_states smallint[], p_groups int[], p_type text, p_workers int[]) RETURNS text LANGUAGE plpgsql STABLE
+CREATE FUNCTION own.notes_index(p_states smallint[], p_groups int[], p_type text, p_workers int[]) RETURNS text LANGUAGE plpgsql STABLE
 SET enable_bitmapscan = off AS $$
 BEGIN
   IF p_type = '' AND p_groups IS NULL THEN
