@@ -96,8 +96,8 @@ export const mutants: readonly Mutant[] = [
   {
     guard: 'only the current attempt ends an instance (PostgreSQL)',
     file: `${postgresFunctions}/commit/finish.sql`,
-    from: '> ${NO_STATE} AND l.state >= ${EXECUTING} AND l.attempts = e.attempt',
-    to: '> ${NO_STATE} AND l.state >= ${EXECUTING}',
+    from: 'IS NOT NULL AND l.state >= ${EXECUTING} AND l.attempts = e.attempt',
+    to: 'IS NOT NULL AND l.state >= ${EXECUTING}',
     proof: onPostgres('ends only the current attempt'),
   },
   {
@@ -131,8 +131,8 @@ export const mutants: readonly Mutant[] = [
   {
     guard: 'what is being cancelled is not tried again (PostgreSQL)',
     file: `${postgresFunctions}/commit/go_on.sql`,
-    from: '= ${NO_STATE} AND l.state = ${EXECUTING} AND l.attempts',
-    to: '= ${NO_STATE} AND l.state >= ${EXECUTING} AND l.attempts',
+    from: 'IS NULL AND l.state = ${EXECUTING} AND l.attempts',
+    to: 'IS NULL AND l.state >= ${EXECUTING} AND l.attempts',
     proof: onPostgres('does not retry a job that is being cancelled'),
   },
   {

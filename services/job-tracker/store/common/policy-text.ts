@@ -57,7 +57,7 @@ function textOf(policy: RunPolicy): string {
   if (policy.inherited !== undefined) more.push({ inherited: policy.inherited });
   // postgres/functions/keys/key_of.sql finds the key in this text.
   if (limitKey !== undefined) more.push({ limitKey });
-  // postgres/functions/commit/admit_beside.sql finds these two in this text.
+  // postgres/functions/commit/admit_beside.sql finds this one in the text of a stored run.
   if (startWithinMs !== undefined) more.push({ startWithinMs });
   if (policy.maxDebounceMs !== undefined) more.push({ maxDebounceMs: policy.maxDebounceMs });
   if (placement !== undefined) more.push(placement.binds ? placement.text : [placement.text]);

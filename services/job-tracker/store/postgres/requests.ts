@@ -2,16 +2,26 @@
 import { createHash } from 'node:crypto';
 import { firstAnswers, type RequestRow, requestsPerStep } from '../request-store.js';
 import type { Transition } from '../transitions.js';
+import type { Row } from './commit/row-bytes.js';
+import type { otherRow } from './commit/rows.js';
 import type { RunStatement } from './connections/ordered-calls.js';
 
-/** Returns the argument of `lts.add_requests`, or undefined if no transition has a request id. */
-export function requestsText(transitions: readonly Transition[]): string | undefined {
+/** Returns the row of a commit that records the request ids of its transitions, or undefined if they have none. */
+export function requestsRow(transitions: readonly Transition[]): Row<typeof otherRow> | undefined {
   const rows: object[] = [];
   for (const t of transitions) {
     if ((t.kind !== 'admit' && t.kind !== 'enroll') || t.request === undefined) continue;
     rows.push({ ...t.request, id: t.id, at: t.createdAt, job_hash: createHash('sha256').update(t.job).digest('hex') });
   }
-  return rows.length === 0 ? undefined : JSON.stringify(rows);
+  if (rows.length === 0) return undefined;
+  return {
+    ord: undefined,
+    kind: 'addRequests',
+    part: undefined,
+    group_index: undefined,
+    args: { requests: rows },
+    value: undefined,
+  };
 }
 
 export async function findRequests(read: RunStatement, keys: readonly string[]): Promise<RequestRow[]> {

@@ -18,7 +18,7 @@ import { eventually } from '../../../kit/eventually.js';
 import { releases, storeOf } from '../../../upgrade/fixtures.js';
 import { functionsOf, schemaOf } from './schema.js';
 import { admit, OpenStore, owner } from '../fixture.js';
-import { SharedPostgres } from './fixture.js';
+import { type PostgresFixture, SharedPostgres } from './fixture.js';
 import { StoreProcess } from '../process.js';
 
 const server = new SharedPostgres();
@@ -43,12 +43,17 @@ function nextRelease(): Migration[] {
 /** Identity of the stores in the fixtures. */
 const ofRelease = { cluster: 'default', partitions: 64, requireSyncReplica: false };
 
-/** The next release changes a function of its set and a shared one, too. */
+/** The next release sends a further field with the end of an attempt, and changes a shared function. */
 const nextFunctions: FunctionSet = {
   release: '1000.0.0',
-  ownSql: functionSet.ownSql.replace("'cancelled before it ran'", "'cancelled before it began'"),
+  ownSql: functionSet.ownSql.replace('own.attempt_end AS (', 'own.attempt_end AS (extra text,'),
   sharedSql: functionSet.sharedSql.replace('has moved to another server', 'is on another server'),
 };
+
+async function columnsOfType(fixture: PostgresFixture, type: string): Promise<string[]> {
+  const text = 'SELECT attname AS name FROM pg_attribute WHERE attrelid = $1::regclass';
+  return (await fixture.sql<{ name: string }>(text, [type])).map(({ name }) => name);
+}
 
 it('changes to the next schema while a tracker of this release works: nothing fails, nothing is lost', async () => {
   const fixture = await server.fixture();
@@ -66,6 +71,8 @@ it('changes to the next schema while a tracker of this release works: nothing fa
   const next = fixture.connect({ migrations: list, functions: nextFunctions });
   await next.open();
   expect((await columns('live')).map(({ name }) => name)).toContain('extra');
+  expect(await columnsOfType(fixture, `${prefixOf(nextFunctions)}attempt_end`)).toContain('extra');
+  expect(await columnsOfType(fixture, `${own}attempt_end`)).not.toContain('extra');
   const atRoll = old.acked.length;
   await old.said(atRoll + 20);
   expect(old.ended).toBe(false);

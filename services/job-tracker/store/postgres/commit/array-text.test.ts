@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { ArrayText, numbersText } from './array-text.js';
+import { arrayText, numbersText } from './array-text.js';
 
 it('writes texts so that none ends early or becomes two', () => {
-  expect(ArrayText.of([])).toBe('{}');
-  expect(ArrayText.of([''])).toBe('{""}');
-  expect(ArrayText.of(['a,b', 'NULL', '}', 'say "x"', 'c:\\d', ' '])).toBe(
+  expect(arrayText([])).toBe('{}');
+  expect(arrayText([''])).toBe('{""}');
+  expect(arrayText(['a,b', 'NULL', '}', 'say "x"', 'c:\\d', ' '])).toBe(
     '{"a,b","NULL","}","say \\"x\\"","c:\\\\d"," "}',
   );
 });

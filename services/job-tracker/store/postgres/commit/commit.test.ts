@@ -1,26 +1,17 @@
 import { expect, it } from 'vitest';
 import { Clashes } from './commit.js';
-import type { OutcomeRow } from './commit-outcomes.js';
+import type { OutcomeRow } from './outcomes.js';
 
-const row = (what: number): OutcomeRow => ({
-  what,
-  ord: 1,
-  numbers: null,
-  id: null,
-  name: null,
-  type: null,
-  policy: null,
-  job: null,
-});
+const row = (kind: OutcomeRow['kind']): OutcomeRow => ({ kind, ord: 1 }) as OutcomeRow;
 
 it('expects clashes for a while after one, and then no more', () => {
   const clashes = new Clashes();
-  clashes.record([row(1), row(3), row(12)]);
+  clashes.record([row('admitted'), row('setEach'), row('cancelled')]);
   expect(clashes.areLikely).toBe(false);
-  for (const what of [8, 9, 10, 11]) {
-    clashes.record([row(1), row(what)]);
+  for (const kind of ['admittedBeside', 'duplicate', 'otherType', 'repeated'] as const) {
+    clashes.record([row('admitted'), row(kind)]);
     expect(clashes.areLikely).toBe(true);
-    for (let commit = 0; commit < 100; commit++) clashes.record([row(1)]);
+    for (let commit = 0; commit < 100; commit++) clashes.record([row('admitted')]);
     expect(clashes.areLikely).toBe(false);
   }
 });

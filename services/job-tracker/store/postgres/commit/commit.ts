@@ -2,12 +2,43 @@ import { messageOf } from '../../../../../shared/errors/lts-error.js';
 import { CommitFailed } from '../../commit-failed.js';
 import type { CommitBatch } from '../../queue-store.js';
 import type { Outcome, Transition } from '../../transitions.js';
-import { BatchPacker, commitText, maxTransitions } from './commit-codec.js';
-import { isClash, outcomesOf, type OutcomeRow } from './commit-outcomes.js';
+import { arrayText, numbersText } from './array-text.js';
+import { BatchNames } from './batch-names.js';
+import { isClash, outcomesOf, type OutcomeRow } from './outcomes.js';
+import { roundsOf } from './rounds.js';
+import { rowBytes } from './row-bytes.js';
+import { roundRow, workerNameRow } from './rows.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 import { refused } from '../../common/refused.js';
+import { own } from '../function-sets.js';
 import { PgFailure } from '../pg-errors.js';
 import type { WriteMarks } from '../write-marks.js';
+
+/** Maximum transitions of a commit. It has 8,192 numbers for owed results, two for each transition. */
+const maxTransitions = 4_095;
+
+/** functions/commit/commit.sql describes the arguments. Evaluating the last one marks the write before the commit begins. */
+const commitText = `SELECT * FROM ${own}commit(
+  p_parts => $1, p_epochs => $2, p_groups => $3, p_group_parts => $4, p_clients => $5, p_workers => $6, p_used_at => $7, p_rounds => $8,
+  p_careful => CASE WHEN lts.mark_write($10, $11, $12) THEN $9::boolean END)`;
+
+/** Returns the values of `commitText` up to the mark. */
+function commitValues({ epochs, transitions }: CommitBatch, isCareful: boolean): unknown[] {
+  const sorted = epochs.toSorted((a, b) => a.partition - b.partition);
+  const names = new BatchNames();
+  const rounds = roundsOf(transitions, names);
+  return [
+    numbersText(sorted.map(({ partition }) => partition)),
+    numbersText(sorted.map(({ epoch }) => epoch)),
+    arrayText(names.groups.keys()),
+    numbersText(names.groupPartitions),
+    arrayText(names.clients.keys()),
+    rowBytes(workerNameRow, names.workers),
+    names.workersUsedAt,
+    rowBytes(roundRow, rounds),
+    isCareful,
+  ];
+}
 
 /**
  * Applies a batch in one statement. When its data make that fail, the batch is cut in halves, each a commit of its own,
@@ -66,12 +97,12 @@ class Commit {
   async apply(batch: CommitBatch): Promise<Outcome[]> {
     try {
       const mark = this.#marks.next();
-      const values = [...BatchPacker.values(batch, this.#clashes.areLikely), ...mark];
+      const values = [...commitValues(batch, this.#clashes.areLikely), ...mark];
       const { rows } = await this.#query<OutcomeRow>(commitText, values);
       this.#marks.confirm(mark);
       this.#isStored = true;
       this.#clashes.record(rows);
-      return outcomesOf(batch, rows);
+      return outcomesOf(batch.transitions, rows);
     } catch (error) {
       if (!(error instanceof PgFailure) || error.kind !== 'data') throw error;
       if (error.sqlState === forgottenState) return this.#applyKnown(batch, forgottenIds(error));
@@ -113,7 +144,7 @@ class Commit {
   }
 }
 
-/** SQLSTATE that lts.check_known raises. */
+/** SQLSTATE that own.check_known raises. */
 const forgottenState = '22LT1';
 
 function forgottenIds({ cause }: PgFailure): ReadonlySet<string> {

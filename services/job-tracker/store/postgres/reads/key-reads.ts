@@ -1,6 +1,6 @@
 import { hasOwnLimits, type KeyData, keyLimitColumns, keyPhases, keyRowOf } from '../../common/key-limit-columns.js';
 import type { KeyRow } from '../../key-store.js';
-import { ArrayText } from '../commit/array-text.js';
+import { arrayText } from '../commit/array-text.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 import { own } from '../function-sets.js';
 
@@ -42,6 +42,6 @@ export async function findKeys(
   keys: readonly string[],
   maxCounted: number,
 ): Promise<KeyRow[]> {
-  const { rows } = await query<KeyData<string>>(rowsText, [nodeGroup, ArrayText.of(keys), maxCounted]);
+  const { rows } = await query<KeyData<string>>(rowsText, [nodeGroup, arrayText(keys), maxCounted]);
   return rows.map(keyRowOf);
 }

@@ -12,7 +12,7 @@ import { allKeys, heldByKeyUntil } from '../../key-store.js';
 import { startOfOrder } from '../../ready-key.js';
 import { taskIdOf } from '../../task-key.js';
 import { policyOf } from '../../common/policy-text.js';
-import { ArrayText, numbersText } from '../commit/array-text.js';
+import { arrayText, numbersText } from '../commit/array-text.js';
 import { demandSql } from './demand-sql.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 import { PgFailure } from '../pg-errors.js';
@@ -87,7 +87,7 @@ export async function readReady(
 ): Promise<ReadyRow[]> {
   const { priority, dueAt, seq } = after ?? startOfOrder;
   const values = [nodeGroup, priority, dueAt, seq, limit];
-  if (only !== undefined) values.push(only.upTo.priority, only.upTo.dueAt, only.upTo.seq, ArrayText.of(only.demands));
+  if (only !== undefined) values.push(only.upTo.priority, only.upTo.dueAt, only.upTo.seq, arrayText(only.demands));
   const { rows } = await query<ReadyData & Record<string, unknown>>(
     only === undefined ? readyText : chosenText,
     values,
@@ -106,7 +106,7 @@ export async function seekReady(
   { priority, dueAt, seq }: ReadyKey,
   types: readonly string[],
 ): Promise<ReadyKey | undefined> {
-  const { rows } = await query<ReadyKey>(seekText, [nodeGroup, priority, dueAt, seq, ArrayText.of(['', ...types])]);
+  const { rows } = await query<ReadyKey>(seekText, [nodeGroup, priority, dueAt, seq, arrayText(['', ...types])]);
   return rows[0];
 }
 

@@ -1,25 +1,44 @@
--- Step 1 when no admit finds its task or its id in use, as nearly always. Then rows are inserted without a lookup first, which would cost
--- most of the time. Returns the arrivals, or NULL when there was a clash and nothing is stored.
-CREATE FUNCTION own.admit_free(
-  p_admit int, p_seqs bigint[], p_group_ids int[], p_group_parts int[], p_client_ids int[], p_worker_ids int[], p_texts text[],
-  p_admits bigint[], p_ids uuid[], p_tasks text[], p_jobs bytea
-) RETURNS bigint[] LANGUAGE plpgsql AS $$
+-- Step 1 for the admits whose id and task are free. Returns their arrivals in order. An admit whose id is free but whose task is
+-- not gets only its row in lts.instance, with which own.admit_beside continues.
+CREATE FUNCTION own.admit_free(p_admits own.admit[], p_jobs bytea, p_seqs bigint[], p_group_ids int[], p_client_ids int[], p_worker_ids int[], p_careful boolean)
+RETURNS bigint[] LANGUAGE plpgsql AS $$
+DECLARE
+  v_meets_schedule CONSTANT boolean := own.meets_schedule(p_admits, p_group_ids);
+  v_new bigint[];
+  v_placed bigint[];
 BEGIN
-  INSERT INTO lts.instance (seq, created_at, due_at, id, group_id, priority, client_id, answer, task_id, type, policy, job)
-  SELECT p_seqs[k], a.created_at, a.due_at, p_ids[p_admit + k], p_group_ids[a.group_index], a.priority, p_client_ids[a.client_index], ${ANSWER_ACCEPTED},
-    p_tasks[p_admit + k], p_texts[a.type_index], p_texts[a.policy_index], substring(p_jobs FROM a.job_offset FOR a.job_length)
-  FROM generate_subscripts(p_seqs, 1) k, own.admit_row(p_admits, p_admit + k) a;
-  INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id, job_type, limit_key)
-  SELECT p_seqs[k], CASE WHEN waits OR limit_key IS NULL THEN a.due_at ELSE own.held_by_key() END, p_ids[p_admit + k], p_group_parts[a.group_index], p_group_ids[a.group_index], a.priority,
-    p_client_ids[a.client_index], CASE WHEN waits OR limit_key IS NOT NULL THEN ${WAITING} WHEN starts THEN ${EXECUTING} ELSE ${READY} END, CASE WHEN starts THEN 1 ELSE 0 END, 0, 0,
-    CASE WHEN starts THEN p_worker_ids[a.worker_index] END, CASE WHEN starts THEN a.fence END, CASE WHEN starts THEN a.created_at END,
-    p_tasks[p_admit + k], p_texts[a.type_index], limit_key
-  FROM (
-    SELECT k, r.*, r.due_at > r.created_at AS waits, r.due_at <= r.created_at AND r.fence >= 0 AS starts, own.key_of(p_texts[r.policy_index]) AS limit_key
-    FROM generate_subscripts(p_seqs, 1) k, own.admit_row(p_admits, p_admit + k) r
-    OFFSET 0
-  ) a;
-  RETURN p_seqs;
-EXCEPTION WHEN unique_violation THEN
-  RETURN NULL;
+  IF NOT p_careful AND NOT v_meets_schedule THEN
+    -- Nearly always all are free. ON CONFLICT looks each row up first, which would cost most of the time.
+    BEGIN
+      INSERT INTO lts.instance (seq, created_at, due_at, id, group_id, priority, client_id, answer, task_id, type, policy, job)
+      SELECT seq, created_at, due_at, id, group_id, priority, client_id, ${ANSWER_ACCEPTED}, task_id, type, policy, job
+      FROM own.arrivals(p_admits, p_jobs, p_seqs, p_group_ids, p_client_ids, p_worker_ids);
+      INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id, job_type, limit_key)
+      SELECT seq, live_due_at, id, part, group_id, priority, client_id, state, attempts, 0, 0, worker_id, fence, assigned_at, task_id, type, limit_key
+      FROM own.arrivals(p_admits, p_jobs, p_seqs, p_group_ids, p_client_ids, p_worker_ids);
+      RETURN p_seqs;
+    EXCEPTION WHEN unique_violation THEN
+      -- Both inserts are undone.
+    END;
+  END IF;
+
+  WITH inserted AS (
+    INSERT INTO lts.instance (seq, created_at, due_at, id, group_id, priority, client_id, answer, task_id, type, policy, job)
+    SELECT seq, created_at, due_at, id, group_id, priority, client_id, ${ANSWER_ACCEPTED}, task_id, type, policy, job
+    FROM own.arrivals(p_admits, p_jobs, p_seqs, p_group_ids, p_client_ids, p_worker_ids)
+    ON CONFLICT (id) DO NOTHING RETURNING seq
+  )
+  SELECT array_agg(seq) INTO v_new FROM inserted;
+  WITH inserted AS (
+    INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id, job_type, limit_key)
+    SELECT seq, live_due_at, id, part, group_id, priority, client_id, state, attempts, 0, 0, worker_id, fence, assigned_at, task_id, type, limit_key
+    FROM own.arrivals(p_admits, p_jobs, p_seqs, p_group_ids, p_client_ids, p_worker_ids) a
+    WHERE (cardinality(v_new) = cardinality(p_seqs) OR a.seq = ANY (v_new))
+      AND (NOT v_meets_schedule OR (
+        (SELECT 1 FROM lts.schedule s WHERE s.group_id = a.group_id AND s.task_id = a.task_id LIMIT 1) IS NULL
+        AND (SELECT 1 FROM lts.schedule s WHERE s.id = a.id LIMIT 1) IS NULL))
+    ON CONFLICT DO NOTHING RETURNING seq
+  )
+  SELECT coalesce(array_agg(seq ORDER BY seq), '{}') INTO v_placed FROM inserted;
+  RETURN v_placed;
 END $$;

@@ -20,7 +20,7 @@ BEGIN
   IF v_ords IS NULL THEN
     RETURN;
   END IF;
-  RETURN QUERY SELECT (own.outcome(own.outcome_kind('waiting'), v_ords[k], ARRAY[v_dues[k]])).* FROM generate_subscripts(v_ords, 1) k WHERE v_states[k] = ${WAITING};
+  RETURN QUERY SELECT (own.outcome('set', v_ords[k], json_build_object('waitingUntil', v_dues[k]))).* FROM generate_subscripts(v_ords, 1) k WHERE v_states[k] = ${WAITING};
   RETURN QUERY SELECT * FROM own.hold_keyed(
     ARRAY(SELECT v_ords[k] FROM generate_subscripts(v_ords, 1) k WHERE v_states[k] = ${READY}),
     ARRAY(SELECT v_seqs[k] FROM generate_subscripts(v_ords, 1) k WHERE v_states[k] = ${READY}));

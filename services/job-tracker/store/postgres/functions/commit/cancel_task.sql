@@ -1,24 +1,24 @@
 -- Cancels the next and the current instance of a task, its schedule and the runs of that.
-CREATE FUNCTION own.cancel_task(p_ord bigint, p_part int, p_group int, p_task text, p_at bigint, p_owed bigint, p_most int, p_halted boolean)
+CREATE FUNCTION own.cancel_task(p_ord int, p_part int, p_group int, p_task text, p_at bigint, p_owed bigint, p_most int, p_halted boolean)
 RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_id uuid;
   v_schedule record;
 BEGIN
   IF NOT p_halted AND own.has_more_runs(p_group, p_task, p_most) THEN
-    RETURN NEXT own.outcome(own.outcome_kind('tooManyRuns'), p_ord, NULL);
+    RETURN NEXT own.outcome('set', p_ord, '{"many":true}');
     RETURN;
   END IF;
   FOR v_id IN
     SELECT id FROM lts.live WHERE group_id = p_group AND task_id = p_task AND state = ${BLOCKED} AND part = p_part
     UNION ALL SELECT id FROM lts.live WHERE group_id = p_group AND task_id = p_task AND state > ${BLOCKED} AND part = p_part
   LOOP
-    RETURN QUERY SELECT * FROM own.cancel(p_ord, p_part, p_group, v_id, NULL, p_at, p_owed, ${NO_STATE}, NULL);
+    RETURN QUERY SELECT * FROM own.cancel(p_ord, p_part, p_group, v_id, NULL, p_at, p_owed);
   END LOOP;
   SELECT sched, id INTO v_schedule FROM lts.schedule WHERE group_id = p_group AND task_id = p_task AND part = p_part;
   IF FOUND THEN
     PERFORM own.retire(v_schedule.sched, p_at);
-    RETURN NEXT own.outcome(own.outcome_kind('scheduleCancelled'), p_ord, NULL, v_schedule.id);
+    RETURN NEXT own.outcome('set', p_ord, json_build_object('schedule', v_schedule.id));
   END IF;
   RETURN QUERY SELECT * FROM own.stop_runs(p_ord, p_part, p_group, p_task, ${BY_CANCEL}, p_at, p_most);
 END $$;

@@ -1,4 +1,6 @@
--- Makes one row of the result of a commit. own.outcome_kind lists the values of `what`.
-CREATE FUNCTION own.outcome(what int, ord bigint, numbers bigint[], id uuid DEFAULT NULL, name text DEFAULT NULL, job bytea DEFAULT NULL)
-RETURNS own.outcome LANGUAGE sql IMMUTABLE AS
-$$ SELECT ROW($1::smallint, $2::int, $3, $4, $5, NULL, NULL, $6)::own.outcome $$;
+-- Makes one row of the result of a commit. Inlined.
+CREATE FUNCTION own.outcome(
+  kind text, ord int, members json DEFAULT NULL, numbers bigint[] DEFAULT NULL, id uuid DEFAULT NULL, node_group text DEFAULT NULL,
+  type text DEFAULT NULL, policy text DEFAULT NULL, checkpoint text DEFAULT NULL, job bytea DEFAULT NULL
+) RETURNS own.outcome LANGUAGE sql IMMUTABLE AS
+$$ SELECT ROW($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)::own.outcome $$;

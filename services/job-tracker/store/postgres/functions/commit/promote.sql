@@ -1,5 +1,5 @@
 -- Step 2: makes due waiting rows ready, and gives keys their turns.
-CREATE FUNCTION own.promote(p_ord bigint, p_part int, p_now bigint, p_limit int, p_release_at bigint, p_room int) RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.promote(p_ord int, p_part int, p_now bigint, p_limit int, p_release_at bigint, p_room int) RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_seqs bigint[];
   v_notes text[];
@@ -16,10 +16,10 @@ BEGIN
     PERFORM own.note_keys(v_notes);
   END IF;
   IF v_seqs IS NOT NULL THEN
-    RETURN QUERY SELECT * FROM own.hold_keyed(array_fill(p_ord::int, ARRAY[cardinality(v_seqs)]), v_seqs);
+    RETURN QUERY SELECT * FROM own.hold_keyed(array_fill(p_ord, ARRAY[cardinality(v_seqs)]), v_seqs);
   END IF;
   IF current_setting('lts.noted_keys', true) <> '' OR EXISTS (SELECT FROM lts.limit_key WHERE part = p_part AND wake_at <= p_now) THEN
     RETURN QUERY SELECT * FROM own.give_turns(p_ord, p_part, p_now, p_release_at, p_room);
   END IF;
-  RETURN NEXT own.outcome(own.outcome_kind('nextDue'), p_ord, ARRAY(SELECT due_at FROM own.next_due(p_part) WHERE due_at IS NOT NULL));
+  RETURN NEXT own.outcome('set', p_ord, (SELECT json_build_object('nextDueAt', due_at) FROM own.next_due(p_part)));
 END $$;

@@ -3,8 +3,8 @@
 CREATE FUNCTION own.ready_rows(p_ords int[], p_seqs bigint[]) RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
 BEGIN
   RETURN QUERY
-  SELECT own.outcome_kind('ready')::smallint, p_ords[k], ARRAY[l.seq, l.priority, l.due_at, l.attempts, l.retry_times, l.lost_times, i.due_at], l.id, g.name, i.type, i.policy,
-    CASE WHEN octet_length(i.job) <= 4096 THEN i.job END
+  SELECT (own.outcome('ready', p_ords[k], numbers => ARRAY[l.seq, l.priority, l.due_at, l.attempts, l.retry_times, l.lost_times, i.due_at],
+    id => l.id, node_group => g.name, type => i.type, policy => i.policy, job => CASE WHEN octet_length(i.job) <= 4096 THEN i.job END)).*
   FROM generate_subscripts(p_seqs, 1) k,
     LATERAL (SELECT * FROM lts.live WHERE seq = p_seqs[k] OFFSET 0) l,
     LATERAL (SELECT type, policy, job, due_at FROM lts.instance WHERE id = l.id OFFSET 0) i,

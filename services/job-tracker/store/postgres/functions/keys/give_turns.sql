@@ -1,6 +1,6 @@
 -- Gives a turn to the keys of a partition that are noted or due. common/key-turn.ts has the same rules, with the names
 -- of their numbers.
-CREATE FUNCTION own.give_turns(p_ord bigint, p_part int, p_now bigint, p_release_at bigint, p_room int) RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.give_turns(p_ord int, p_part int, p_now bigint, p_release_at bigint, p_room int) RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_released bigint[];
   v_taken_back own.outcome[];
@@ -50,8 +50,8 @@ BEGIN
     FROM moves m WHERE l.ctid = m.at RETURNING l.seq, l.id, l.group_id, m.is_ready
   )
   SELECT array_agg(seq) FILTER (WHERE NOT is_ready),
-    array_agg(own.outcome(own.outcome_kind('waiting'), p_ord, ARRAY[own.held_by_key(), seq, 1], id, (SELECT name FROM lts.node_group g WHERE g.group_id = moved.group_id)))
-      FILTER (WHERE is_ready)
+    array_agg(own.outcome('heldByKey', p_ord, json_build_object(
+      'nodeGroup', (SELECT name FROM lts.node_group g WHERE g.group_id = moved.group_id), 'id', id, 'seq', seq, 'wasReady', true))) FILTER (WHERE is_ready)
   INTO v_released, v_taken_back FROM moved;
   PERFORM set_config('lts.noted_keys', coalesce(string_agg(note, ';'), ''), true)
   FROM unnest(string_to_array(current_setting('lts.noted_keys', true), ';')) note WHERE NOT starts_with(note, p_part || '#');
@@ -59,6 +59,6 @@ BEGIN
     RETURN QUERY SELECT * FROM unnest(v_taken_back);
   END IF;
   IF v_released IS NOT NULL THEN
-    RETURN QUERY SELECT * FROM own.ready_rows(array_fill(p_ord::int, ARRAY[cardinality(v_released)]), v_released);
+    RETURN QUERY SELECT * FROM own.ready_rows(array_fill(p_ord, ARRAY[cardinality(v_released)]), v_released);
   END IF;
 END $$;

@@ -23,5 +23,5 @@ BEGIN
     RETURNING p_ords[k] AS ord, l.seq, l.id, l.group_id
   )
   SELECT o.* FROM held h, LATERAL (SELECT name FROM lts.node_group WHERE group_id = h.group_id OFFSET 0) g,
-    own.outcome(own.outcome_kind('waiting'), h.ord, ARRAY[own.held_by_key(), h.seq, 0], h.id, g.name) o;
+    own.outcome('heldByKey', h.ord, json_build_object('nodeGroup', g.name, 'id', h.id, 'seq', h.seq, 'wasReady', false)) o;
 END $$;

@@ -1,5 +1,5 @@
 -- Moves a queued run to the front, as planHurry of common/key-turn.ts says.
-CREATE FUNCTION own.hurry(p_ord bigint, p_part int, p_group int, p_id uuid, p_at bigint) RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.hurry(p_ord int, p_part int, p_group int, p_id uuid, p_at bigint) RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_run lts.live;
   v_keeps_order boolean;
@@ -20,8 +20,8 @@ BEGIN
   UPDATE lts.live SET priority = v_priority, state = CASE WHEN v_is_held THEN ${WAITING} ELSE ${READY} END, due_at = CASE WHEN v_is_held THEN own.held_by_key() ELSE p_at END
   WHERE seq = v_run.seq;
   PERFORM own.note_keys(ARRAY[own.key_note(p_part, p_group, v_run.limit_key)]);
-  RETURN NEXT own.outcome(own.outcome_kind('hurried'), p_ord, ARRAY[v_run.seq, own.placement(v_run.state, v_run.due_at)]);
+  RETURN NEXT own.outcome('set', p_ord, json_build_object('left', json_build_object('seq', v_run.seq, 'placement', own.placement(v_run.state, v_run.due_at))));
   IF NOT v_is_held THEN
-    RETURN QUERY SELECT * FROM own.ready_rows(ARRAY[p_ord::int], ARRAY[v_run.seq]);
+    RETURN QUERY SELECT * FROM own.ready_rows(ARRAY[p_ord], ARRAY[v_run.seq]);
   END IF;
 END $$;

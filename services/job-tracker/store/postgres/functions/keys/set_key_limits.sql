@@ -1,5 +1,5 @@
 -- Sets the limits of a key, or with the key '' those for all keys of the group.
-CREATE FUNCTION own.set_key_limits(p_part int, p_group int, p_key text, p_limits json) RETURNS void LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.set_key_limits(p_part int, p_group int, p_key text, p_limits jsonb) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
   INSERT INTO lts.limit_key (group_id, name, part, max_running, starts_per_second, in_order, paused)
   VALUES (p_group, p_key, p_part, (p_limits ->> 'maxRunning')::int, (p_limits ->> 'startsPerSecond')::double precision,

@@ -1,5 +1,5 @@
 -- Stores the checkpoint of the current attempt.
-CREATE FUNCTION own.save(p_ord bigint, p_part int, p_group int, p_id uuid, p_fence bigint, p_sequence bigint, p_value text)
+CREATE FUNCTION own.save(p_ord int, p_part int, p_group int, p_id uuid, p_fence bigint, p_sequence bigint, p_value text)
 RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_run record;
@@ -13,5 +13,5 @@ BEGIN
       lost_times = CASE WHEN starts_with(p_value, '{"lts.durable":') THEN 0 ELSE lost_times END
     WHERE seq = v_run.seq;
   END IF;
-  RETURN NEXT own.outcome(own.outcome_kind('saved'), p_ord, NULL);
+  RETURN NEXT own.outcome('set', p_ord, '{"isCurrent":true}');
 END $$;

@@ -1,5 +1,5 @@
--- own.save with a JournalChange. The number of the outcome says that the save on which it builds is missing.
-CREATE FUNCTION own.save_journal(p_ord bigint, p_part int, p_group int, p_id uuid, p_fence bigint, p_sequence bigint, p_value text, p_change jsonb)
+-- own.save with a JournalChange. `hasGap` says that the save on which it builds is missing.
+CREATE FUNCTION own.save_journal(p_ord int, p_part int, p_group int, p_id uuid, p_fence bigint, p_sequence bigint, p_value text, p_change jsonb)
 RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_run record;
@@ -10,7 +10,7 @@ BEGIN
   END IF;
   IF p_sequence > v_run.last_save THEN
     IF (p_change ->> 'buildsOn')::bigint > v_run.last_save THEN
-      RETURN NEXT own.outcome(own.outcome_kind('saved'), p_ord, ARRAY[1]);
+      RETURN NEXT own.outcome('set', p_ord, '{"isCurrent":true,"hasGap":true}');
       RETURN;
     END IF;
     IF p_change -> 'chunks' <> '[]' THEN
@@ -28,5 +28,5 @@ BEGIN
       lost_times = CASE WHEN starts_with(p_value, '{"lts.durable":') THEN 0 ELSE lost_times END
     WHERE seq = v_run.seq;
   END IF;
-  RETURN NEXT own.outcome(own.outcome_kind('saved'), p_ord, NULL);
+  RETURN NEXT own.outcome('set', p_ord, '{"isCurrent":true}');
 END $$;

@@ -1,6 +1,5 @@
--- Stores a signal, and makes a run due that waits for it. common/run-state-columns.ts has the same refusals. The number
--- of the outcome is a position in signalResults: 1 stored, 2 woke, 3 known, 4 full.
-CREATE FUNCTION own.signal(p_ord bigint, p_part int, p_group int, p_id uuid, p_name text, p_value text, p_ends_wait boolean, p_at bigint)
+-- Stores a signal, and makes a run due that waits for it. common/run-state-columns.ts has the same refusals.
+CREATE FUNCTION own.signal(p_ord int, p_part int, p_group int, p_id uuid, p_name text, p_value text, p_ends_wait boolean, p_at bigint)
 RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_run record;
@@ -14,11 +13,11 @@ BEGIN
   END IF;
   v_signals := v_run.signals || jsonb_build_object(p_name, p_value);
   IF v_run.signals ? p_name THEN
-    RETURN NEXT own.outcome(own.outcome_kind('signalled'), p_ord, ARRAY[${SIGNAL_KNOWN}], name => v_run.signals ->> p_name);
+    RETURN NEXT own.outcome('set', p_ord, json_build_object('result', 'known', 'value', v_run.signals ->> p_name));
   ELSIF p_ends_wait AND NOT v_run.is_not_due THEN
     RETURN;
   ELSIF (SELECT count(*) > 16 OR sum(octet_length(convert_to(value, 'UTF8'))) > 65536 FROM jsonb_each_text(v_signals)) THEN
-    RETURN NEXT own.outcome(own.outcome_kind('signalled'), p_ord, ARRAY[${SIGNAL_FULL}]);
+    RETURN NEXT own.outcome('set', p_ord, '{"result":"full"}');
   ELSE
     v_wakes := v_run.is_not_due AND (p_ends_wait OR v_run.is_asleep IS TRUE);
     UPDATE lts.live SET signals = v_signals, has_unseen = true, unseen = coalesce(unseen, '[]') || to_jsonb(p_name),
@@ -27,6 +26,6 @@ BEGIN
     IF v_wakes AND v_run.limit_key IS NOT NULL THEN
       PERFORM own.note_keys(ARRAY[own.key_note(p_part, p_group, v_run.limit_key)]);
     END IF;
-    RETURN NEXT own.outcome(own.outcome_kind('signalled'), p_ord, ARRAY[CASE WHEN v_wakes THEN ${SIGNAL_WOKE} ELSE ${SIGNAL_STORED} END]);
+    RETURN NEXT own.outcome('set', p_ord, json_build_object('result', CASE WHEN v_wakes THEN 'woke' ELSE 'stored' END));
   END IF;
 END $$;

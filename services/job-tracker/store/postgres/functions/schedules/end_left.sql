@@ -1,5 +1,5 @@
 -- Continues to end the runs that an earlier call has left.
-CREATE FUNCTION own.end_left(p_ord bigint, p_part int, p_group int, p_task text, p_by int, p_at bigint, p_most int) RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.end_left(p_ord int, p_part int, p_group int, p_task text, p_by int, p_at bigint, p_most int) RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_note lts.left_runs;
   v_next text;
@@ -19,6 +19,6 @@ BEGIN
     DELETE FROM lts.left_runs WHERE part = p_part AND group_id = p_group AND task_id = p_task AND change = p_by;
   ELSE
     UPDATE lts.left_runs SET next_key = v_next WHERE part = p_part AND group_id = p_group AND task_id = p_task AND change = p_by;
-    RETURN NEXT own.outcome(own.outcome_kind('runsLeft'), p_ord, NULL);
+    RETURN NEXT own.outcome('set', p_ord, '{"left":true}');
   END IF;
 END $$;

@@ -1,6 +1,6 @@
 -- Stops the live runs of a task: waiting ones end, running ones are not retried or are asked to stop. When there are
 -- more than p_most, some of the waiting ones are left for later.
-CREATE FUNCTION own.stop_runs(p_ord bigint, p_part int, p_group int, p_task text, p_by int, p_at bigint, p_most int) RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.stop_runs(p_ord int, p_part int, p_group int, p_task text, p_by int, p_at bigint, p_most int) RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_many CONSTANT boolean := coalesce(p_most > 0 AND own.has_more_runs(p_group, p_task, p_most), false);
   v_run lts.live;
@@ -13,7 +13,7 @@ BEGIN
       RETURN NEXT own.end_run(v_run, p_ord, p_by, p_at);
     ELSE
       UPDATE lts.live SET state = CASE WHEN p_by = ${BY_CANCEL} THEN ${CANCELLING} ELSE state END, is_last = CASE WHEN p_by < ${BY_CANCEL} THEN true ELSE is_last END WHERE seq = v_run.seq;
-      RETURN NEXT own.outcome(own.outcome_kind('cancelling'), p_ord, ARRAY[v_run.seq, v_run.attempts], v_run.id);
+      RETURN NEXT own.outcome('cancelling', p_ord, json_build_object('id', v_run.id, 'seq', v_run.seq, 'attempt', v_run.attempts));
     END IF;
   END LOOP;
   IF v_many THEN

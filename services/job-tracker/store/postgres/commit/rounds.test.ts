@@ -1,10 +1,8 @@
-import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { Enroll, Fire } from '../../schedule-store.js';
 import type { Admit, Finish, Start, Transition } from '../../transitions.js';
-import { functionFiles, functionSet } from '../function-sets.js';
-import { aloneCodes, BatchPacker } from './commit-codec.js';
-import { outcomeKinds } from './commit-outcomes.js';
+import { BatchNames } from './batch-names.js';
+import { roundsOf } from './rounds.js';
 
 const policy = { maxRetryTimes: 0, timeoutMs: 0, maxLost: 3, failOnLoss: false };
 const of = { partition: 0, nodeGroup: 'group' };
@@ -49,6 +47,7 @@ const finish = (seq: number): Finish => ({
   next: { state: 'SUCCEEDED' },
   at: 2,
 });
+const promote: Transition = { kind: 'promote', partition: 0, now: 1, limit: 1 };
 const fire = (sched: number, id: string): Fire => ({
   ...of,
   kind: 'fire',
@@ -62,18 +61,16 @@ const fire = (sched: number, id: string): Fire => ({
   runs: [{ id, taskKey: `#task#${sched}`, scheduledAt: 1, held: false, counts: true }],
 });
 
-/** Reads the arguments p_rounds and p_alone of lts.commit as it does, and names its steps in their order. */
+/** Names the steps in which the server applies a batch, in their order. */
 function steps(...transitions: Transition[]): string[] {
-  const values = BatchPacker.values({ epochs: [], transitions }, false);
-  const [rounds = [], alone = []] = [values[8], values[16]].map((text) =>
-    String(text).slice(1, -1).split(',').map(Number),
-  );
-  return Array.from({ length: rounds.length / 3 }, () => {
-    const [admits, starts, ends] = rounds.splice(0, 3);
-    const counts = Object.entries({ admits, starts, ends }).filter(([, count]) => count !== 0);
-    if (counts.length > 0) return counts.map(([name, count]) => `${name}: ${count}`).join(', ');
-    const [, kind = 0] = alone.splice(0, 6);
-    return Object.keys(aloneCodes)[kind - 1] ?? `kind ${kind}`;
+  return roundsOf(transitions, new BatchNames()).flatMap(({ admits, hands, ends, fires, enrolls, others }) => {
+    const runs = Object.entries({ admits, starts: hands, ends }).filter(([, rows]) => rows.length > 0);
+    return [
+      ...(runs.length > 0 ? [runs.map(([name, rows]) => `${name}: ${rows.length}`).join(', ')] : []),
+      ...(fires.length > 0 ? ['fires'] : []),
+      ...(enrolls.length > 0 ? ['enrolls'] : []),
+      ...others.map(({ kind = '' }) => kind),
+    ];
   });
 }
 
@@ -88,6 +85,8 @@ it('puts independent schedules into one step', () => {
 
 it.each<[string, Transition[], string[]]>([
   ['an admit is numbered after a fire', [fire(1, 'a'), admit('b')], ['fires', 'admits: 1']],
+  ['a start and an end have one arrival', [start(1), finish(1)], ['starts: 1', 'ends: 1']],
+  ['an end follows a promote', [promote, finish(1)], ['promote', 'ends: 1']],
   ['two fires have one schedule', [fire(1, 'a'), fire(1, 'b')], ['fires', 'fires']],
   ['two fires have one id', [fire(1, 'a'), fire(2, 'a')], ['fires', 'fires']],
   ['two schedules have one task', [enroll('a', 't'), enroll('b', 't')], ['enrolls', 'enrolls']],
@@ -100,15 +99,4 @@ it.each<[string, Transition[], string[]]>([
   ],
 ])('keeps the order in steps of their own when %s', (_, transitions, expected) => {
   expect(steps(...transitions)).toEqual(expected);
-});
-
-const quotedIn = (sql: string): string[] =>
-  Array.from(sql.replace(/--.*/g, '').matchAll(/'(\w+)'/g), ([, name = '']) => name);
-const sqlOf = (name: string): string => readFileSync(functionFiles.find((file) => file.endsWith(name)) ?? '', 'utf8');
-
-it('has the same codes as the SQL for transitions that run alone and for outcomes', () => {
-  expect(quotedIn(sqlOf('alone_row.sql')).map((kind, i) => [kind, i + 1])).toEqual(Object.entries(aloneCodes));
-  expect(quotedIn(sqlOf('outcome_kind.sql'))).toEqual(outcomeKinds);
-  const used = Array.from(functionSet.ownSql.matchAll(/own\.outcome_kind\('(\w+)'/g), ([, kind]) => kind);
-  expect(new Set(used)).toEqual(new Set(outcomeKinds));
 });
