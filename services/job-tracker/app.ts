@@ -19,7 +19,7 @@ import { type Clock, systemClock } from '../../shared/time/clock.js';
 import { withDeadline } from '../../shared/time/deadline.js';
 import type { SendNotice } from './channels/notice.js';
 import { type JobTrackerConfig, registryOf } from './config.js';
-import { adoptAbove, adoptStore, refuseOlderTrackers, refuseTrackers, registeredTrackers } from './lead/adopt-store.js';
+import { adoptAbove, adoptStore, guardMigration, refuseOlderTrackers, refuseTrackers, registeredTrackers } from './lead/adopt-store.js';
 import { loadSharedTimelines } from './lead/shared-timelines.js';
 import { refuseSecondStore } from './lead/store-identity.js';
 import { lostAfterOf } from './lost-after.js';
@@ -173,6 +173,7 @@ async function open(
   const tracker = new Tracker({
     config: { ...config, partitions: partitionsOf(config), grace: lostAfterOf(config, log) },
     store,
+    beforeOpen: registry.kind === 'zookeeper' ? () => guardOutdatedStore(config, registry, clock) : undefined,
     registry,
     spread: config.store === 'postgres',
     alone,
@@ -300,6 +301,24 @@ async function isStoreMissing(config: JobTrackerConfig, clock: Clock): Promise<b
   return (statSync(sqliteFileOf(config), { throwIfNoEntry: false })?.size ?? 0) === 0;
 }
 
+async function isStoreOutdated(config: JobTrackerConfig, clock: Clock): Promise<boolean> {
+  if (config.store === 'postgres') return (await postgresOf(config, clock)).isOutdated();
+  return (await import('./store/sqlite/stored-schema.js')).isOutdated(sqliteFileOf(config));
+}
+
+/** Asks ZooKeeper for old trackers if opening the store would migrate it. The stores check for all other trackers. */
+async function guardOutdatedStore(config: JobTrackerConfig, zookeeper: Registry, clock: Clock): Promise<void> {
+  if (await isStoreOutdated(config, clock)) await guardMigration(zookeeper, clock);
+}
+
+/** Returns the tools for a command that changes the store, and so migrates it first. */
+export async function openToolsForChange(config: JobTrackerConfig, log: Logger): Promise<StoreTools> {
+  const tools = await openStoreTools(config, log);
+  if (config.zookeeper !== undefined && (await isStoreOutdated(config, systemClock)))
+    await withZooKeeper(config, log, (registry) => guardMigration(registry, systemClock));
+  return tools;
+}
+
 /** Returns the tools for the configured store. They know of the promotions in ZooKeeper only if that answers. */
 export async function openStoreTools(config: JobTrackerConfig, log: Logger): Promise<StoreTools> {
   if (config.store === 'postgres')
@@ -371,6 +390,9 @@ export async function adoptStoreOf(
     // Refuses a marked server first, so that nobody adds --force only because of the trackers.
     if (!force) refuseTrackers(await tools.trackers());
     if (registry && !force) refuseTrackers(await registeredTrackers(registry, systemClock));
+    // A server that is marked as a former primary does not tell its schema.
+    if (registry && (await isStoreOutdated(config, systemClock).catch(() => true)))
+      await guardMigration(registry, systemClock);
     // A tracker that starts from now on takes its partitions under the raised epochs.
     const adopted = await adoptAbove(config.dataDir, (seenEpoch) =>
       tools.adopt({ seenEpoch, paused, force, now: systemClock.now() }),

@@ -33,6 +33,8 @@ export interface TrackerPorts {
     fewRows?: TestSizes | undefined;
   };
   store: QueueStore;
+  /** Rejects if the store must not be opened, or not yet. */
+  beforeOpen?: (() => Promise<void>) | undefined;
   registry: Registry;
   /** Token checks and warnings. Undefined without an access folder. */
   access?: Pick<ServerAccess, 'tokens' | 'warnings'> | undefined;

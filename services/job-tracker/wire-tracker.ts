@@ -247,6 +247,7 @@ function wireFoundation(ports: TrackerPorts, life: TrackerLife, wired: Wired): F
   };
   const ownership = new Ownership({
     store,
+    beforeOpen: ports.beforeOpen,
     groups,
     identity: { incarnation, pid: process.pid },
     // The map may still name this tracker, which has lost or released the partition.

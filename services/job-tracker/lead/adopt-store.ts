@@ -1,10 +1,11 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { LtsError, messageOf } from '../../../shared/errors/lts-error.js';
 import type { Member, Registry } from '../../../shared/registry/registry.js';
 import { withDeadline } from '../../../shared/time/deadline.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { isOlder } from '../../../shared/older-releases.js';
+import { previousRelease, refuseOldTrackers } from '../store/previous-release.js';
 import type { AdoptedStore } from '../store/store-tools.js';
 import { adoptionDocument, storeDocument, storeNamedBy } from './store-identity.js';
 import { newId } from '../../../shared/ids.js';
@@ -64,8 +65,25 @@ export async function adoptAbove(
   return adopted;
 }
 
+/**
+ * Asks ZooKeeper before a migration. Rejects with TRACKERS_RUNNING if a tracker is registered that is older than the
+ * previous release, and with REGISTRY_UNAVAILABLE without an answer.
+ */
+export async function guardMigration(registry: Registry, clock: Clock): Promise<void> {
+  const answer = registry.start().then(() => registeredTrackers(registry, clock));
+  const trackers = await withDeadline(answer, answerTimeoutMs, 'asking ZooKeeper', clock).catch((cause: unknown) => {
+    throw new LtsError(
+      'REGISTRY_UNAVAILABLE',
+      `the store is not migrated until ZooKeeper answers, because JobTrackers older than ${previousRelease.version} may be running: ${messageOf(cause)}`,
+      { cause },
+    );
+  });
+  refuseOldTrackers(trackers);
+}
+
 /** Refuses while a tracker of an older release is registered: it needs what a contracting migration takes away. */
 export function refuseOlderTrackers(trackers: readonly Member[], version: string): void {
+  refuseOldTrackers(trackers);
   const older = trackers.filter((tracker) => isOlder(tracker.version, version));
   if (older.length > 0)
     throw new LtsError(

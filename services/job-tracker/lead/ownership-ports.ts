@@ -33,6 +33,8 @@ export interface OwnershipDeps extends DisplacementDeps {
   outcomesApplied(): Promise<void>;
   /** Resolves when any rewind of the store before this take is known. */
   checkRewind(taken: readonly HeldEpoch[]): Promise<void>;
+  /** Rejects if the store must not be opened, or not yet. */
+  beforeOpen?: (() => Promise<void>) | undefined;
   /** Reads the documents of the former owner, since fires obey its skipped times. */
   readCatalog?(): Promise<void>;
   events: OwnershipEvents;

@@ -19,6 +19,7 @@ const permanentErrors: ReadonlySet<Reason> = new Set([
   'STORE_DAMAGED',
   'STORE_UNSAFE',
   'CONFIG_INVALID',
+  'TRACKERS_RUNNING',
 ]);
 /** Interval between checks whether a live holder has released an assigned partition. */
 const pollMs = 25;
@@ -81,8 +82,8 @@ export class Ownership {
 
   /**
    * Opens the store before any assignment, so that an unusable store stops the start. Rejects with STORE_FOREIGN,
-   * STORE_NEWER, STORE_DAMAGED, STORE_UNSAFE or CONFIG_INVALID. Other failures may pass, so the store is opened again
-   * when it is needed, unless it is required now.
+   * STORE_NEWER, STORE_DAMAGED, STORE_UNSAFE, CONFIG_INVALID or TRACKERS_RUNNING. Other failures may pass, so the store
+   * is opened again when it is needed, unless it is required now.
    */
   async open({ isRequired = false } = {}): Promise<void> {
     try {
@@ -392,6 +393,7 @@ export class Ownership {
   }
 
   async #openStore(): Promise<StoreIdentity> {
+    await this.#deps.beforeOpen?.();
     const identity = await this.#store.open();
     this.#groups.total = identity.partitions;
     this.#log.info('store.opened', { ...identity });

@@ -63,6 +63,11 @@ export async function lockAfterDrain(dataDir: string, draining: AbortSignal, clo
   return lock;
 }
 
+/** Returns the id of the process that holds the data folder. */
+export function holderOf(dataDir: string): string {
+  return holderIn(join(dataDir, 'owner.pid'));
+}
+
 /** Returns the holder for the error message, because the lock itself does not name it. */
 function holderIn(holderFile: string): string {
   try {

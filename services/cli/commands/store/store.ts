@@ -2,7 +2,7 @@ import type { ValuesOf } from '../../../../shared/config/settings.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import { createLogger } from '../../../../shared/log/logger.js';
 import { registryKinds } from '../../../../shared/registry/registry.js';
-import { adoptStoreOf, copyStoreOf, migrateStore, openStoreTools } from '../../../job-tracker/app.js';
+import { adoptStoreOf, copyStoreOf, migrateStore, openStoreTools, openToolsForChange } from '../../../job-tracker/app.js';
 import { formatRecord } from '../../output/output.js';
 import type { adoptOptions, backupOptions, setRegistryOptions } from './options.js';
 import type { StoreHandler } from './store-command.js';
@@ -102,7 +102,7 @@ export const runAdopt: StoreHandler<ValuesOf<typeof adoptOptions>> = async ({ co
 
 /** lts store acknowledge: ends the problem STORE_REWOUND. */
 export const runAcknowledge: StoreHandler<object> = async ({ config, output }) => {
-  const losses = await (await openStoreTools(config, log)).acknowledge();
+  const losses = await (await openToolsForChange(config, log)).acknowledge();
   const acknowledged = losses.map((loss) => ({ noticed_at: loss.noticedAt, last_commit_at: loss.lastCommitAt }));
   const lines = losses.map((loss) => `acknowledged a rewind; last surviving commit: ${commitTime(loss.lastCommitAt)}`);
   output.data({ acknowledged }, () => lines.join('\n') || 'the store has no rewind to acknowledge');
@@ -122,7 +122,7 @@ export const runSetRegistry: StoreHandler<ValuesOf<typeof setRegistryOptions>> =
   const { registry } = config;
   if (registry === undefined)
     throw new LtsError('INVALID_ARGUMENT', `name the new registry with --registry: ${registryKinds.join(', ')}`);
-  const before = await (await openStoreTools(config, log)).setRegistry(registry, options.force);
+  const before = await (await openToolsForChange(config, log)).setRegistry(registry, options.force);
   const was = before === undefined ? '' : before === registry ? ', as before' : ` in place of ${before}`;
   output.data({ registry, before: before ?? null }, () => `the store names the registry ${registry}${was}`);
   return 'ok';

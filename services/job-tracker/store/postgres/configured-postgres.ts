@@ -36,6 +36,8 @@ export interface ConfiguredPostgres {
   copyFrom(file: string, lockWaitMs: number, partitions: number): Promise<Copied>;
   /** Whether the store does not exist yet. False if that cannot be determined. */
   isMissing(): Promise<boolean>;
+  /** Whether the store exists and lacks a migration that a tracker would run. */
+  isOutdated(): Promise<boolean>;
   /** Returns the address from which this host reaches the server. */
   localHost(): Promise<string>;
 }
@@ -73,6 +75,11 @@ export function configuredPostgres(settings: PostgresSettings, clock: Clock): Co
     },
     isMissing: () =>
       onConnection(look, clock, async (made) => !(await presentVersions(made, server, migrations))).catch(() => false),
+    isOutdated: () =>
+      onConnection(look, clock, async (made) => {
+        const present = await presentVersions(made, server, migrations);
+        return present !== undefined && migrations.some((each) => !each.contracting && !present.has(each.version));
+      }),
     localHost: () => onConnection(look, clock, async ({ localAddress }) => localAddress ?? '127.0.0.1'),
   };
 }

@@ -4,6 +4,7 @@ import { packageRoot } from '../../../../shared/package-root.js';
 import type { Connection } from './connections/connection.js';
 import { functionSet, type FunctionSet, installFunctions } from './function-sets.js';
 import { PgFailure } from './pg-errors.js';
+import { refuseOldTrackersIn } from './registry/old-trackers.js';
 
 /** One numbered file of the schema. */
 export interface Migration {
@@ -122,6 +123,7 @@ export async function migrate(
   const missing = known.filter(({ version }) => present?.has(version) !== true);
   // No tracker of an older release uses a new store, so every file runs.
   const due = missing.filter(({ contracting }) => contract || !contracting || present === undefined);
+  if (present !== undefined && due.length > 0) await refuseOldTrackersIn(connection, Math.max(...present));
   // Commits lock their rows of this table before the queues, so they wait here and cannot deadlock with the files.
   if (present !== undefined && due.length > 0)
     await connection.query('LOCK lts.ownership IN EXCLUSIVE MODE', undefined);

@@ -15,6 +15,7 @@ import { latestVersion, schemaVersion } from './migrate.js';
 import { readRegistryFile, writeRegistryFile } from './registry-file.js';
 import { acknowledgeLosses, recordRestore } from './restore.js';
 import { describeFailure, reasonOfDriver } from './sqlite-errors.js';
+import { refuseOldHolder, storedSchema } from './stored-schema.js';
 
 /** Maximum number of problems that are listed. */
 const maxProblems = 20;
@@ -85,7 +86,7 @@ export class SqliteTools implements StoreTools {
   }
 
   async migrate(): Promise<string[]> {
-    const before = existsSync(this.#wanted.file) ? this.#schema() : 0;
+    const before = existsSync(this.#wanted.file) ? storedSchema(this.#wanted.file) : 0;
     const db = this.#openForWriting(this.#wanted);
     const after = schemaVersion(db);
     db.close();
@@ -122,6 +123,7 @@ export class SqliteTools implements StoreTools {
   }
 
   #openForWriting(wanted: Wanted): Database.Database {
+    refuseOldHolder(wanted.file);
     return openForWriting(wanted, new LockWait(wanted.file, this.#lockWaitMs, () => undefined)).db;
   }
 
@@ -135,13 +137,6 @@ export class SqliteTools implements StoreTools {
     } finally {
       db.close();
     }
-  }
-
-  #schema(): number {
-    const db = openForReading(this.#wanted.file);
-    const version = schemaVersion(db);
-    db.close();
-    return version;
   }
 
   #reading<T>(work: (db: Database.Database) => T): T {

@@ -1,0 +1,32 @@
+import { oldTrackersError, previousRelease, refuseOldTrackers } from '../../previous-release.js';
+import type { Connection } from '../connections/connection.js';
+import { holders, leasedTrackers, namedRegistry } from './stored-registry.js';
+
+/**
+ * Throws TRACKERS_RUNNING if the database shows a running tracker that is older than the previous release. Trackers
+ * that register in ZooKeeper are checked there, before the store is opened.
+ *
+ * @param schema the newest migration that the store has
+ */
+export async function refuseOldTrackersIn(connection: Connection, schema: number): Promise<void> {
+  refuseOldTrackers(await leasedTrackers(connection));
+  const isRegistered = ['postgres', 'zookeeper'].includes((await namedRegistry(connection)) ?? '');
+  // A tracker of the previous release would have migrated the store, so any holder of a lower schema is older.
+  if (isRegistered || schema >= previousRelease.postgresSchema) return;
+  const nodeIds = await holders(connection);
+  if (nodeIds.length > 0 && (await hasActiveTracker(connection))) throw oldTrackersError(nodeIds);
+}
+
+/**
+ * Whether a tracker has used the database lately. An idle one reads its epochs every second. The connections of a
+ * killed one can stay open in a pooler, and those of another role do not show their times.
+ */
+async function hasActiveTracker(connection: Connection): Promise<boolean> {
+  const { rows } = await connection.query(
+    `SELECT FROM pg_stat_activity
+     WHERE datname = current_database() AND application_name ~ '^lts/(commit|read|low)/'
+       AND coalesce(state_change > clock_timestamp() - interval '10 s', true)`,
+    undefined,
+  );
+  return rows.length > 0;
+}

@@ -1,0 +1,36 @@
+/** Reads the version of a store's schema without migrating it. */
+import { dirname } from 'node:path';
+import { isHeld } from '../../../../shared/failstore/owner-lock.js';
+import { oldTrackersError, previousRelease } from '../previous-release.js';
+import { holderOf } from '../store-folder.js';
+import { openForReading } from './database.js';
+import { latestVersion, schemaVersion } from './migrate.js';
+
+export function storedSchema(file: string): number {
+  const db = openForReading(file);
+  try {
+    return schemaVersion(db);
+  } finally {
+    db.close();
+  }
+}
+
+/** Whether the store has a schema below this one. False for a missing or unreadable file, which its opening reports. */
+export function isOutdated(file: string, schema: number = latestVersion()): boolean {
+  try {
+    const stored = storedSchema(file);
+    return stored > 0 && stored < schema;
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * Throws TRACKERS_RUNNING if a tracker without a registry holds the store's folder and is older than the previous
+ * release, which would have migrated the store.
+ */
+export function refuseOldHolder(file: string): void {
+  const folder = dirname(file);
+  if (isOutdated(file, previousRelease.sqliteSchema) && isHeld(folder))
+    throw oldTrackersError([`process ${holderOf(folder)}`]);
+}

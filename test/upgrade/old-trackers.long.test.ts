@@ -1,0 +1,123 @@
+/** A start, and the commands that migrate, beside the real JobTrackers of earlier releases. */
+import { mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { Scheduler } from '../../services/embedded/index.js';
+import { newId } from '../../shared/ids.js';
+import { eventually } from '../kit/eventually.js';
+import { startPostgres } from '../kit/postgres.js';
+import type { ServiceProcess } from '../kit/service-process.js';
+import { ZooKeeperServer } from '../kit/zookeeper.js';
+import { buildRelease } from './build-release.js';
+import { schemaOf, siteIn, startTracker, type StoreSite } from './old-trackers.js';
+import { Release } from './release.js';
+import { kill } from './services.js';
+
+type Store = 'sqlite' | 'postgres';
+type RegistryKind = 'zookeeper' | 'postgres' | 'none';
+
+const old = new Release(buildRelease('25defb4f'));
+const previous = new Release(buildRelease('2c11fb1c'));
+const current = new Release();
+let zookeeper: ZooKeeperServer;
+
+beforeAll(async () => {
+  zookeeper = await ZooKeeperServer.start();
+});
+afterAll(() => zookeeper.stop());
+
+async function newSite(store: Store, registry: RegistryKind): Promise<StoreSite> {
+  const options = registry === 'postgres' ? ['--registry', 'postgres'] : [];
+  if (registry === 'zookeeper') options.push('--zookeeper', zookeeper.connect, '--cluster', `c${newId().slice(-12)}`);
+  if (store === 'postgres') {
+    const postgres = await startPostgres();
+    onTestFinished(() => postgres.stop());
+    options.push('--store', 'postgres', '--postgres-url', postgres.url);
+  }
+  return siteIn(mkdtempSync(join(tmpdir(), 'lts-old-trackers-')), ...options);
+}
+
+/** Waits until the tracker has stored a job. */
+async function expectServing(tracker: ServiceProcess): Promise<void> {
+  const target = await tracker.address();
+  await eventually(() => old.json('job', 'submit', '--group', 'g', '--task-id', newId(), '--target', target));
+}
+
+async function startServing(release: Release, site: StoreSite, nodeId: string): Promise<ServiceProcess> {
+  const tracker = startTracker(release, site, nodeId);
+  await expectServing(tracker);
+  return tracker;
+}
+
+async function refusalOf(site: StoreSite): Promise<string> {
+  const tracker = startTracker(current, site, 'new');
+  await tracker.says(/TRACKERS_RUNNING|STORE_LOCKED|store\.opened/);
+  expect(tracker.output).not.toContain('store.opened');
+  await tracker.exited();
+  return tracker.output;
+}
+
+it.each<[Store, RegistryKind, RegExp]>([
+  ['sqlite', 'zookeeper', /TRACKERS_RUNNING.*old-one \(0\.23\.0\).*stop all JobTrackers/],
+  ['sqlite', 'none', /STORE_LOCKED.*process \d+ holds/],
+  ['postgres', 'zookeeper', /TRACKERS_RUNNING.*old-one \(0\.23\.0\).*stop all JobTrackers/],
+  ['postgres', 'postgres', /TRACKERS_RUNNING.*old-one \(0\.23\.0\).*stop all JobTrackers/],
+  ['postgres', 'none', /TRACKERS_RUNNING.*old-one.*stop all JobTrackers/],
+])('on %s with the registry %s, nothing migrates until a tracker of 0.23.0 has ended', async (store, registry, error) => {
+  const site = await newSite(store, registry);
+  const tracker = await startServing(old, site, 'old-one');
+  const before = await schemaOf(site);
+
+  expect(await refusalOf(site)).toMatch(error);
+  for (const command of [['migrate'], ['adopt', '--force']])
+    expect((await current.lts('store', ...command, ...site.options)).err).toContain('TRACKERS_RUNNING');
+  // Each of these migrates only one kind of store.
+  const command = store === 'sqlite' ? ['acknowledge'] : ['set-registry', '--registry', registry];
+  expect((await current.lts('store', ...command, ...site.options)).err).toContain('TRACKERS_RUNNING');
+  expect(await schemaOf(site)).toEqual(before);
+  await expectServing(tracker);
+
+  // A tracker that was killed counts only until its registration expires.
+  await kill(tracker);
+  await eventually(() => startTracker(current, site, 'new').address(), { everyMs: 1_000 });
+  expect(await schemaOf(site)).not.toEqual(before);
+});
+
+it.each<[Store, RegistryKind]>([
+  ['sqlite', 'zookeeper'],
+  ['postgres', 'postgres'],
+])('on %s with the registry %s, a tracker of 0.24.0 may run, unless one of 0.23.0 runs too', async (store, registry) => {
+  const site = await newSite(store, registry);
+  const tracker = await startServing(old, site, 'old-one');
+  await startTracker(previous, site, 'previous').address();
+  expect(await refusalOf(site)).toContain('old-one (0.23.0)');
+  await tracker.stop();
+  await startTracker(current, site, 'new').says('store.opened');
+});
+
+it('a replica of an application is refused beside a tracker of 0.23.0', async () => {
+  const site = await newSite('postgres', 'postgres');
+  await startServing(old, site, 'old-one');
+  const before = await schemaOf(site);
+  const scheduler = Scheduler.start({ postgresUrl: site.options.at(-1) ?? '', replicas: true });
+  await expect(scheduler).rejects.toMatchObject({ reason: 'TRACKERS_RUNNING' });
+  expect(await schemaOf(site)).toEqual(before);
+});
+
+it.each<Store>(['sqlite', 'postgres'])('%s is not migrated while ZooKeeper is away, and opens without it later', async (store) => {
+  const site = await newSite(store, 'zookeeper');
+  await (await startServing(old, site, 'old-one')).stop();
+  const before = await schemaOf(site);
+  await zookeeper.kill();
+  const waiting = startTracker(current, site, 'new');
+  await waiting.says(/is not migrated until ZooKeeper answers|store\.opened/);
+  expect(await schemaOf(site)).toEqual(before);
+
+  await zookeeper.restart();
+  await expectServing(waiting);
+  await waiting.stop();
+  await zookeeper.kill();
+  await startTracker(current, site, 'new').says('store.opened');
+  await zookeeper.restart();
+});

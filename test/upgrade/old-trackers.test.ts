@@ -1,0 +1,64 @@
+/** The stores are those of real releases. old-trackers.long.test.ts also runs their JobTrackers. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { previousRelease } from '../../services/job-tracker/store/previous-release.js';
+import { newId } from '../../shared/ids.js';
+import { packageRoot } from '../../shared/package-root.js';
+import { encodeMember } from '../../shared/registry/member-codec.js';
+import { releases, unpack } from './fixtures.js';
+import { query, schemaOf, siteIn, startTracker, type StoreSite } from './old-trackers.js';
+import { Release } from './release.js';
+import { restored } from './restore.js';
+
+const current = new Release();
+
+async function storeOf(release: string, store: 'sqlite' | 'postgres', ...options: string[]): Promise<StoreSite> {
+  const { folder } = unpack(release, store);
+  return siteIn(folder, ...(await restored(store, folder)), ...options);
+}
+
+/** Registers a JobTracker in the registry of PostgreSQL for an hour. */
+async function register(site: StoreSite, nodeId: string, version: string): Promise<void> {
+  const incarnation = newId();
+  const member = encodeMember({ kind: 'job-tracker', nodeId, incarnation, nodeGroup: '', address: '127.0.0.1:1', version, startedAt: 0 });
+  await query(site, `UPDATE lts.meta SET registry = 'postgres'`);
+  await query(site, `INSERT INTO lts.registry_session VALUES ($1, 1, '1 hour', now(), now())`, [incarnation]);
+  await query(site, `INSERT INTO lts.registry_entry (session, key, list, data) VALUES ($1, 1, 'members/job-tracker', $2)`, [
+    incarnation,
+    member.toString(),
+  ]);
+}
+
+it('a JobTracker migrates nothing until the registration of one of 0.23.0 has expired', async () => {
+  const site = await storeOf('25defb4f', 'postgres', '--registry', 'postgres');
+  await register(site, 'too-old', '0.23.0');
+  await register(site, 'previous', previousRelease.version);
+  const before = await schemaOf(site);
+
+  const refused = startTracker(current, site, 'new');
+  await refused.says(/TRACKERS_RUNNING|store\.opened/);
+  expect(refused.output).not.toContain('store.opened');
+  await refused.exited();
+  expect(refused.output).toMatch(/too-old \(0\.23\.0\).*stop all JobTrackers/);
+  expect(refused.output).not.toContain('previous (');
+  expect(await schemaOf(site)).toEqual(before);
+
+  await query(
+    site,
+    `UPDATE lts.registry_session SET renewed_at = now() - interval '2 hours'
+     WHERE session IN (SELECT session FROM lts.registry_entry WHERE data LIKE '%too-old%')`,
+  );
+  await startTracker(current, site, 'new').address();
+  expect(await schemaOf(site)).not.toEqual(before);
+});
+
+it('previousRelease has the version of the second entry of the changelog, and the schemas of the newest fixtures', async () => {
+  const changelog = readFileSync(join(packageRoot, 'CHANGELOG.md'), 'utf8');
+  const newest = releases.at(-1) ?? '';
+  const [sqlite] = await schemaOf(await storeOf(newest, 'sqlite'));
+  const [postgres] = await schemaOf(await storeOf(newest, 'postgres'));
+  expect(changelog.match(/(?<=^## )\d+\.\d+\.\d+/gm)?.[1]).toBe(previousRelease.version);
+  expect(sqlite).toEqual({ version: previousRelease.sqliteSchema });
+  expect(postgres).toEqual({ version: previousRelease.postgresSchema });
+});
