@@ -19,7 +19,14 @@ import { type Clock, systemClock } from '../../shared/time/clock.js';
 import { withDeadline } from '../../shared/time/deadline.js';
 import type { SendNotice } from './channels/notice.js';
 import { type JobTrackerConfig, registryOf } from './config.js';
-import { adoptAbove, adoptStore, guardMigration, refuseOlderTrackers, refuseTrackers, registeredTrackers } from './lead/adopt-store.js';
+import {
+  adoptAbove,
+  adoptStore,
+  guardMigration,
+  refuseOlderTrackers,
+  refuseTrackers,
+  registeredTrackers,
+} from './lead/adopt-store.js';
 import { loadSharedTimelines } from './lead/shared-timelines.js';
 import { refuseSecondStore } from './lead/store-identity.js';
 import { lostAfterOf } from './lost-after.js';

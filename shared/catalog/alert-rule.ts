@@ -42,7 +42,6 @@ function check(rule: AlertRule__Output): void {
 export const alertRule: CatalogKind<AlertRule__Output> = {
   list: 'alerts',
   plural: 'alert rules',
-  since: '0.20.0',
   maxEntries: 5_000,
   read: ['read'],
   write: ['operate'],

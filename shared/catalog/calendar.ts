@@ -46,7 +46,6 @@ function check(value: Calendar__Output): void {
 export const calendar: CatalogKind<Calendar__Output> = {
   list: 'calendars',
   plural: 'calendars',
-  since: '0.20.0',
   maxEntries: 1_000,
   read: ['submit', 'read'],
   write: ['operate'],

@@ -102,8 +102,6 @@ function hideUrl(text: string): string {
 export const channel: CatalogKind<Channel__Output> = {
   list: 'channels',
   plural: 'channels',
-  since: '0.20.0',
-  sinceFor: (value) => (hasOwnRequest(value) || value.format === 'alertmanager' ? '0.23.0' : undefined),
   maxEntries: 200,
   read: ['read'],
   write: ['administer'],

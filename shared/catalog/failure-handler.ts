@@ -2,14 +2,11 @@ import type { FailureHandler__Output } from '../grpc/generated/lts/v1/FailureHan
 import { flag, matching, refuse, shortText } from '../job/field-checks.js';
 import { jobFields } from '../job/job-fields.js';
 import { groupCheck } from '../job/job-names.js';
-import { undoesSince } from '../workflow/undoes.js';
 import type { CatalogKind } from './kind.js';
 
 export const failureHandler: CatalogKind<FailureHandler__Output> = {
   list: 'failure_handlers',
   plural: 'failure handlers',
-  since: '0.21.0',
-  sinceFor: ({ undoes }) => (undoes ? undoesSince : undefined),
   maxEntries: 1_000,
   read: ['submit', 'read'],
   write: ['operate'],

@@ -12,10 +12,6 @@ export interface CatalogKind<Value = Record<string, unknown>> {
   list: string;
   /** The plural for help texts, such as "alert rules". */
   plural: string;
-  /** First release whose JobTrackers act on this kind. */
-  since: string;
-  /** Returns a later release that this value needs. */
-  sinceFor?(value: Value): string | undefined;
   /** Maximum number of entries in each namespace, and outside them. */
   maxEntries: number;
   /** The roles of which a caller needs one, in all groups of an entry. */

@@ -8,7 +8,6 @@ import { searchText } from '../job/names/name-rule.js';
 export const silence: CatalogKind<Silence__Output> = {
   list: 'silences',
   plural: 'silences',
-  since: '0.20.0',
   maxEntries: 1_000,
   read: ['read'],
   write: ['operate'],

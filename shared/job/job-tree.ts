@@ -98,11 +98,6 @@ function hasMember(value: unknown, path: readonly string[], wanted?: LaterMember
 
 const laterMembers = rowsWithMembers.flatMap(([, row]) => Object.values(row.laterMembers ?? {}));
 
-/** The releases that have added fields or members. */
-export const fieldReleases: readonly string[] = [...rowsWithSince.map(([, row]) => row), ...laterMembers].map(
-  ({ since = '' }) => since,
-);
-
 /** The fields and members of a job that the first JobTrackers did not know, each with its release. */
 export function versionedFields(job: AnyJob): { name: string; since: string }[] {
   const fields = setFields(job, rowsWithSince).map(({ name, row: { since = '' } }) => ({ name, since }));

@@ -16,8 +16,6 @@ export const maxGroupRate = 1_000_000;
 export const maxKeyRate = 10_000;
 export const minRate = 0.000_001;
 
-/** First release whose trackers know any text as a key, keys of steps, rests and `even_starts`. */
-export const widerKeysSince = '0.23.0';
 export const maxRunningLimit = 2 ** 31 - 1;
 
 /** Priority of a run that was hurried. Only a pause or the order of its key holds such a run again. */
@@ -29,9 +27,6 @@ export const maxCountedKeyRuns = 1_000;
 /** Range of the times after which a group erases or deletes its runs, in milliseconds. */
 export const retentionRange = { min: 60_000, max: 3_660 * 86_400_000 } as const;
 const retention = whole(retentionRange.min, retentionRange.max, ' (milliseconds)');
-
-/** First release whose trackers know erased runs and the retention of a group. */
-export const erasureSince = '0.24.0';
 
 function rate(max: number): FieldCheck {
   return (value, field) =>

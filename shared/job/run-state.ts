@@ -13,9 +13,6 @@ export const maxStateBytes = 64 * 1024;
 /** Maximum number of signals of a run. */
 export const maxSignals = 16;
 
-/** First release whose trackers know messages, and journals with chunks. */
-export const messagesSince = '0.24.0';
-
 /** Maximum number of unread messages of a run. functions/runs/send_message.sql has it too. */
 export const maxUnreadMessages = 1_000;
 

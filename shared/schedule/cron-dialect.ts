@@ -31,11 +31,6 @@ function detectedDialect(fields: readonly string[]): DefiniteDialect | undefined
   return fields.length === 6 && fields[5]?.search(weekdayNumber) === -1 ? 'NODE' : undefined;
 }
 
-/** Whether only JobTrackers that know the dialect NODE can run a schedule with this expression. */
-export function needsNodeDialect(expression: string, dialect: CronDialect): boolean {
-  return (dialect === 'AUTO' ? detectedDialect(splitFields(expression)) : dialect) === 'NODE';
-}
-
 /** Returns the dialect in which fields are read. Throws the refusal if their number does not fit. */
 export function dialectOf(fields: readonly string[], dialect: CronDialect, refuse: Refuse): DefiniteDialect {
   const count = fields.length;

@@ -5,9 +5,6 @@
 
 export const neverAt: number = Date.UTC(9999, 0);
 
-/** First release whose trackers can read the expression. */
-export const neverSince = '0.23.0';
-
 export function isNever(expression: string): boolean {
   return expression.trim().toLowerCase() === '@never';
 }

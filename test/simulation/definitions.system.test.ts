@@ -163,37 +163,3 @@ it('a schedule comes back although the tracker that deleted it was killed before
   await fixture.pass(20_000);
   expect(await deployment.names()).toEqual(['group-1/back ']);
 });
-
-it('is refused while an older tracker is registered, which would not spare the schedules of owners', async () => {
-  const { fixture, deps } = await Deployment.start();
-  for (const { parts } of fixture.world.runningTrackers)
-    Object.defineProperty(parts.view, 'versions', { value: [{ nodeId: 'old', version: '0.20.0' }] });
-  const applying = applyDefinitions(deps, '', { owner: 'shop', revision: 1, jobs: [steady] });
-  await expect(fixture.answer(applying)).rejects.toMatchObject({
-    reason: 'OLDER_TRACKER',
-    message: expect.stringContaining('update old (0.20.0)'),
-  });
-});
-
-it('refuses undoes while a tracker is registered that would ignore it', async () => {
-  const { fixture, deps } = await Deployment.start();
-  const older = { value: [{ nodeId: 'old', version: '0.23.0' }] };
-  for (const { parts } of fixture.world.runningTrackers)
-    Object.defineProperties(parts.view, { versions: older, older });
-  const callsWith = (field: { undoes?: true }): (() => Promise<unknown>)[] => {
-    const handler = { node_group: 'group-1', type: '*', handler_type: 'refund', ...field };
-    const declared = { owner: 'shop', revision: 1, jobs: [], failure_handlers: [handler] };
-    const flow = { ...job(1, 'flow', ''), workflow: { steps: [{ name: 'a', job: {}, ...field }] } };
-    return [
-      () => applyDefinitions(deps, '', declared),
-      () => callOwner(deps, 'ScheduleService/ApplyDefinitions', { ...declared, node_group: 'group-1' }, 5_000),
-      () => applyDefinitions(deps, '', { owner: 'shop', revision: 2, jobs: [flow] }),
-    ];
-  };
-  // The caller repeats a refused call until its deadline, and a slow network can cut the last try short.
-  const answered = (call: () => Promise<unknown>): Promise<unknown> =>
-    call().catch((error: LtsError) => (error.reason === 'DEADLINE_PASSED' ? answered(call) : Promise.reject(error)));
-  for (const call of callsWith({ undoes: true }))
-    await expect(fixture.answer(answered(call))).rejects.toMatchObject({ reason: 'OLDER_TRACKER' });
-  for (const call of callsWith({})) await fixture.answer(call());
-});

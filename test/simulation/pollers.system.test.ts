@@ -95,14 +95,4 @@ describe('a worker that polls', () => {
     await fixture.answer(Promise.all(open));
     expect(await fixture.answer(take('flooded'))).toEqual([]);
   });
-
-  it('gets no task while a tracker is registered that would not keep its lease', async () => {
-    const [fixture, call] = await start();
-    for (const { parts } of fixture.world.runningTrackers)
-      Object.defineProperty(parts.view, 'versions', { value: [{ nodeId: 'old', version: '0.20.0' }] });
-    await expect(call('TaskService/TakeTasks', poll)).rejects.toMatchObject({
-      reason: 'OLDER_TRACKER',
-      message: expect.stringContaining('update old (0.20.0)'),
-    });
-  });
 });

@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
 import { eventually } from '../kit/eventually.js';
-import { startPostgres } from '../kit/postgres.js';
 import type { ServiceProcess } from '../kit/service-process.js';
 import { buildRelease } from './build-release.js';
 import { Release } from './release.js';
@@ -93,39 +92,6 @@ it('passes over a worker of 0.22.0, and goes on behind a gateway', async () => {
   await nodes.startWorker(current, 'new-worker', gateway);
   await eventually(async () => (await nodes.run('bill')).state === 'INSTANCE_STATE_SUCCEEDED');
   expect(nodes.effects()).toEqual(['bill', 'part']);
-});
-
-it('is lost while a tracker of 0.22.0 is registered, and waits while one that came back owns the group', async () => {
-  const postgres = await startPostgres();
-  onTestFinished(() => postgres.stop());
-  const nodes = await MixedNodes.create();
-  const line = `job-tracker --listen 127.0.0.1:0 --store postgres --registry postgres --postgres-url ${postgres.url}`;
-  const oldTracker = nodes.start(old, 'old-tracker', 'tracker', line);
-  const oldAddress = await oldTracker.address();
-  const newTracker = nodes.start(current, 'new-tracker', 'tracker', line);
-  nodes.target = await newTracker.address();
-  await eventually(() => nodes.lts('node drain old-tracker'));
-  await nodes.submitAndStop('early', await nodes.startWorker(current, 'first-worker', nodes.target));
-  expect(await nodes.run('early')).toMatchObject({ state: 'INSTANCE_STATE_LOST' });
-
-  await nodes.lts('node undrain old-tracker');
-  oldTracker.pause();
-  await eventually(async () => !(await nodes.lts('node list')).includes('old-tracker'));
-  await nodes.submitAndStop('bill', await nodes.startWorker(current, 'second-worker', nodes.target));
-  oldTracker.resume();
-  await eventually(async () => (await nodes.lts('node list')).includes('old-tracker'));
-  await newTracker.stop();
-  nodes.target = oldAddress;
-  await nodes.startWorker(old, 'old-worker', oldAddress, '--tags', 'parts');
-  await nodes.startWorker(current, 'third-worker', oldAddress);
-  await nodes.passJob();
-  expect(await nodes.run('bill')).toMatchObject({ state: 'INSTANCE_STATE_READY', attempt: 1 });
-
-  nodes.target = await nodes.start(current, 'new-tracker', 'tracker', line).address();
-  await oldTracker.stop();
-  await nodes.startWorker(current, 'last-worker', nodes.target);
-  await eventually(async () => (await nodes.run('bill')).state === 'INSTANCE_STATE_SUCCEEDED');
-  expect(nodes.effects()).toEqual(['early', 'bill', 'part']);
 });
 
 it('a runner with phases does not charge the charges that it has added on a worker of 0.22.0', async () => {

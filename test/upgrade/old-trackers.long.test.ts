@@ -64,60 +64,70 @@ it.each<[Store, RegistryKind, RegExp]>([
   ['postgres', 'zookeeper', /TRACKERS_RUNNING.*old-one \(0\.23\.0\).*stop all JobTrackers/],
   ['postgres', 'postgres', /TRACKERS_RUNNING.*old-one \(0\.23\.0\).*stop all JobTrackers/],
   ['postgres', 'none', /TRACKERS_RUNNING.*old-one.*stop all JobTrackers/],
-])('on %s with the registry %s, nothing migrates until a tracker of 0.23.0 has ended', async (store, registry, error) => {
-  const site = await newSite(store, registry);
-  const tracker = await startServing(old, site, 'old-one');
-  const before = await schemaOf(site);
+])(
+  'on %s with the registry %s, nothing migrates until a tracker of 0.23.0 has ended',
+  async (store, registry, error) => {
+    const site = await newSite(store, registry);
+    const tracker = await startServing(old, site, 'old-one');
+    const before = await schemaOf(site);
 
-  expect(await refusalOf(site)).toMatch(error);
-  for (const command of [['migrate'], ['adopt', '--force']])
+    expect(await refusalOf(site)).toMatch(error);
+    for (const command of [['migrate'], ['adopt', '--force']])
+      expect((await current.lts('store', ...command, ...site.options)).err).toContain('TRACKERS_RUNNING');
+    // Each of these migrates only one kind of store.
+    const command = store === 'sqlite' ? ['acknowledge'] : ['set-registry', '--registry', registry];
     expect((await current.lts('store', ...command, ...site.options)).err).toContain('TRACKERS_RUNNING');
-  // Each of these migrates only one kind of store.
-  const command = store === 'sqlite' ? ['acknowledge'] : ['set-registry', '--registry', registry];
-  expect((await current.lts('store', ...command, ...site.options)).err).toContain('TRACKERS_RUNNING');
-  expect(await schemaOf(site)).toEqual(before);
-  await expectServing(tracker);
+    expect(await schemaOf(site)).toEqual(before);
+    await expectServing(tracker);
 
-  // A tracker that was killed counts only until its registration expires.
-  await kill(tracker);
-  await eventually(() => startTracker(current, site, 'new').address(), { everyMs: 1_000 });
-  expect(await schemaOf(site)).not.toEqual(before);
-});
+    // A tracker that was killed counts only until its registration expires.
+    await kill(tracker);
+    await eventually(() => startTracker(current, site, 'new').address(), { everyMs: 1_000 });
+    expect(await schemaOf(site)).not.toEqual(before);
+  },
+);
 
 it.each<[Store, RegistryKind]>([
   ['sqlite', 'zookeeper'],
   ['postgres', 'postgres'],
-])('on %s with the registry %s, a tracker of 0.24.0 may run, unless one of 0.23.0 runs too', async (store, registry) => {
-  const site = await newSite(store, registry);
-  const tracker = await startServing(old, site, 'old-one');
-  await startTracker(previous, site, 'previous').address();
-  expect(await refusalOf(site)).toContain('old-one (0.23.0)');
-  await tracker.stop();
-  await startTracker(current, site, 'new').says('store.opened');
-});
+])(
+  'on %s with the registry %s, a tracker of 0.24.0 may run, unless one of 0.23.0 runs too',
+  async (store, registry) => {
+    const site = await newSite(store, registry);
+    const tracker = await startServing(old, site, 'old-one');
+    await startTracker(previous, site, 'previous').address();
+    expect(await refusalOf(site)).toContain('old-one (0.23.0)');
+    await tracker.stop();
+    await startTracker(current, site, 'new').says('store.opened');
+  },
+);
 
 it('a replica of an application is refused beside a tracker of 0.23.0', async () => {
   const site = await newSite('postgres', 'postgres');
   await startServing(old, site, 'old-one');
   const before = await schemaOf(site);
-  const scheduler = Scheduler.start({ postgresUrl: site.options.at(-1) ?? '', replicas: true });
+  const settings = { store: 'postgres', postgresUrl: site.options.at(-1) ?? '' } as const;
+  const scheduler = Scheduler.start({ dataDir: site.folder, replicas: true, settings });
   await expect(scheduler).rejects.toMatchObject({ reason: 'TRACKERS_RUNNING' });
   expect(await schemaOf(site)).toEqual(before);
 });
 
-it.each<Store>(['sqlite', 'postgres'])('%s is not migrated while ZooKeeper is away, and opens without it later', async (store) => {
-  const site = await newSite(store, 'zookeeper');
-  await (await startServing(old, site, 'old-one')).stop();
-  const before = await schemaOf(site);
-  await zookeeper.kill();
-  const waiting = startTracker(current, site, 'new');
-  await waiting.says(/is not migrated until ZooKeeper answers|store\.opened/);
-  expect(await schemaOf(site)).toEqual(before);
+it.each<Store>(['sqlite', 'postgres'])(
+  '%s is not migrated while ZooKeeper is away, and opens without it later',
+  async (store) => {
+    const site = await newSite(store, 'zookeeper');
+    await (await startServing(old, site, 'old-one')).stop();
+    const before = await schemaOf(site);
+    await zookeeper.kill();
+    const waiting = startTracker(current, site, 'new');
+    await waiting.says(/is not migrated until ZooKeeper answers|store\.opened/);
+    expect(await schemaOf(site)).toEqual(before);
 
-  await zookeeper.restart();
-  await expectServing(waiting);
-  await waiting.stop();
-  await zookeeper.kill();
-  await startTracker(current, site, 'new').says('store.opened');
-  await zookeeper.restart();
-});
+    await zookeeper.restart();
+    await expectServing(waiting);
+    await waiting.stop();
+    await zookeeper.kill();
+    await startTracker(current, site, 'new').says('store.opened');
+    await zookeeper.restart();
+  },
+);

@@ -21,13 +21,22 @@ async function storeOf(release: string, store: 'sqlite' | 'postgres', ...options
 /** Registers a JobTracker in the registry of PostgreSQL for an hour. */
 async function register(site: StoreSite, nodeId: string, version: string): Promise<void> {
   const incarnation = newId();
-  const member = encodeMember({ kind: 'job-tracker', nodeId, incarnation, nodeGroup: '', address: '127.0.0.1:1', version, startedAt: 0 });
+  const member = encodeMember({
+    kind: 'job-tracker',
+    nodeId,
+    incarnation,
+    nodeGroup: '',
+    address: '127.0.0.1:1',
+    version,
+    startedAt: 0,
+  });
   await query(site, `UPDATE lts.meta SET registry = 'postgres'`);
   await query(site, `INSERT INTO lts.registry_session VALUES ($1, 1, '1 hour', now(), now())`, [incarnation]);
-  await query(site, `INSERT INTO lts.registry_entry (session, key, list, data) VALUES ($1, 1, 'members/job-tracker', $2)`, [
-    incarnation,
-    member.toString(),
-  ]);
+  await query(
+    site,
+    `INSERT INTO lts.registry_entry (session, key, list, data) VALUES ($1, 1, 'members/job-tracker', $2)`,
+    [incarnation, member.toString()],
+  );
 }
 
 it('a JobTracker migrates nothing until the registration of one of 0.23.0 has expired', async () => {

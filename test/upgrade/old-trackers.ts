@@ -41,7 +41,10 @@ export async function schemaOf(site: StoreSite): Promise<unknown[]> {
   if (site.options.includes('--postgres-url'))
     return [
       ...(await query(site, 'SELECT max(version) AS version FROM lts.migration')),
-      ...(await query(site, `SELECT proname, md5(prosrc) FROM pg_proc WHERE pronamespace = 'lts'::regnamespace ORDER BY 1, 2`)),
+      ...(await query(
+        site,
+        `SELECT proname, md5(prosrc) FROM pg_proc WHERE pronamespace = 'lts'::regnamespace ORDER BY 1, 2`,
+      )),
     ];
   const db = new Database(join(site.folder, 'queue.db'), { readonly: true });
   try {

@@ -2,6 +2,7 @@ import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import type { NewJob } from '../../services/job-client/index.js';
+import { previousRelease } from '../../services/job-tracker/store/previous-release.js';
 import { packageRoot } from '../../shared/package-root.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { Admin } from '../harness/cluster/admin.js';
@@ -16,7 +17,7 @@ import { Release } from './release.js';
 import { groups, type Node, RollingCluster } from './rolling-cluster.js';
 import type { Witnessed } from './runners.js';
 
-// Follows "Rolling upgrade" of docs/operations/upgrading.md, from former releases to this code.
+// Follows the steps of docs/operations/upgrading.md, from former releases to this code.
 
 const succeeded = 'INSTANCE_STATE_SUCCEEDED';
 const { version } = JSON.parse(readFileSync(join(packageRoot, 'package.json'), 'utf8')) as { version: string };
@@ -76,6 +77,18 @@ async function upgrade(nodes: readonly Node[], { check }: { check: boolean }): P
     if (check) await cluster.ready(present, node);
     await goesOn();
   }
+}
+
+/** Stops all JobTrackers once. The other nodes and the applications go on with their release. */
+async function replaceTrackers(): Promise<void> {
+  const [first, second] = cluster.trackers as [Node, Node];
+  expect(await first.stop()).toBe(0);
+  await expect(first.start(present)).rejects.toThrow(/TRACKERS_RUNNING.*tracker-2/);
+  await goesOn();
+  expect(await second.stop()).toBe(0);
+  await Promise.all(cluster.trackers.map((node) => node.start(present)));
+  for (const node of cluster.trackers) await cluster.ready(present, node);
+  await goesOn();
 }
 
 async function expectUpgraded(): Promise<void> {
@@ -204,8 +217,8 @@ const releases = [
 ];
 
 it.each(releases)(
-  'a cluster of $name under load is upgraded node by node: no submit fails, and each time fires once',
-  async ({ commit, shopRoles, bills }) => {
+  'a cluster of $name under load is upgraded: no submit fails, and each time fires once',
+  async ({ name, commit, shopRoles, bills }) => {
     await startUnderLoad(commit, shopRoles);
     billing = bills ? await BillingLoad.start(cluster, former) : undefined;
     await eventually(() => witnessed().some(({ payload }) => payload === 'before'));
@@ -218,8 +231,11 @@ it.each(releases)(
     const backup = await former.lts('store', 'backup', ...cluster.store, '--file', inFolder('backup.dump'));
     expect(backup).toMatchObject({ code: 0 });
     expect(statSync(inFolder('backup.dump')).size).toBeGreaterThan(0);
-    // 3. and 4.
-    await upgrade([...cluster.trackers, ...cluster.gateways], { check: true });
+    // 3.
+    if (name === previousRelease.version) await upgrade(cluster.trackers, { check: true });
+    else await replaceTrackers();
+    // 4.
+    await upgrade(cluster.gateways, { check: true });
     await upgrade(cluster.consoles, { check: false });
     // 5.
     await upgrade(cluster.workers, { check: false });

@@ -14,6 +14,9 @@ import { checkIdTime } from './check-id.js';
 import type { DiskGuard } from '../queue/disk-guard.js';
 import type { Enrollment } from './enrollment.js';
 
+/** A broadcast with a field that trackers of 0.24.0 do not know. */
+const everyIndex = { broadcast: true, every_index: true };
+
 /** Opens an admission before a pipeline of this depth and size, which group "flood" has filled. */
 function open(
   pipeline: { depth: number; bytes: number },
@@ -99,8 +102,8 @@ describe('Admission', () => {
   });
 
   it('puts off the jobs of a key behind one that waits for an update of the trackers', async () => {
-    const { admission } = open({ depth: 0, bytes: 0 }, [{ nodeId: 't9', version: '0.22.0' }]);
-    const jobs = [{ limit_key: 'a', ignore_on_exist: true }, { limit_key: 'a' }, { limit_key: 'b' }, {}];
+    const { admission } = open({ depth: 0, bytes: 0 }, [{ nodeId: 't9', version: '0.24.0' }]);
+    const jobs = [{ limit_key: 'a', task_id: '订单' }, { limit_key: 'a' }, { limit_key: 'b' }, {}];
     const results = await admission.submit(
       jobs.map((job) => encodeJob({ task_id: newId(), node_group: 'g', ...job })),
       true,
@@ -108,10 +111,10 @@ describe('Admission', () => {
     expect(results.map(({ reason }) => reason)).toEqual(['OLDER_TRACKER', 'OLDER_TRACKER', undefined, undefined]);
   });
 
-  it('refuses placements while an older tracker could take over the group', async () => {
-    const older = [{ nodeId: 't9', version: '0.6.0' }];
+  it('refuses a new field while an older tracker could take over the group', async () => {
+    const older = [{ nodeId: 't9', version: '0.24.0' }];
     const { admission } = open({ depth: 0, bytes: 0 }, older);
-    const jobs = [{ placement: { nodes: ['a'] } }, {}].map((more, i) =>
+    const jobs = [{ sharding: everyIndex }, { placement: { nodes: ['a'] } }].map((more, i) =>
       encodeJob({ task_id: `t${i}`, node_group: 'g', ...more }),
     );
     const reasons = async () => (await admission.submit(jobs, false)).map(({ reason }) => reason);
@@ -120,9 +123,9 @@ describe('Admission', () => {
     expect(await reasons()).toEqual([undefined, undefined]);
   });
 
-  it('refuses a placement of a step, too, while an older tracker could take over the group', async () => {
-    const { admission } = open({ depth: 0, bytes: 0 }, [{ nodeId: 't9', version: '0.6.0' }]);
-    const workflow = { steps: [{ name: 'a', job: { placement: { nodes: ['a'] } } }] };
+  it('refuses a new field of a step, too, while an older tracker could take over the group', async () => {
+    const { admission } = open({ depth: 0, bytes: 0 }, [{ nodeId: 't9', version: '0.24.0' }]);
+    const workflow = { steps: [{ name: 'a', job: { sharding: everyIndex } }] };
     const job = encodeJob({ task_id: 't', node_group: 'g', type: 'lts.workflow', workflow });
     expect(await admission.submit([job], false)).toMatchObject([{ reason: 'OLDER_TRACKER' }]);
   });

@@ -2,13 +2,11 @@ import { type LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { readJob } from '../../../shared/job/read-job.js';
-import { isOlder } from '../../../shared/older-releases.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { batchOf } from '../../../shared/workflow/batches.js';
 import type { RunParts } from '../complete/run-parts.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import type { Ownership } from '../lead/ownership.js';
-import { keepsPartsSince } from '../lead/require-updated.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import type { InstanceRow } from '../store/status-store.js';
@@ -16,7 +14,6 @@ import type { Admit } from '../store/transitions.js';
 import type { AdmitWriter } from './admit-writer.js';
 import { refusal, type Reply, withWarnings } from './answers.js';
 import { answerByName, inheritOrigin } from './batches/batch-parts.js';
-import type { IdCheck } from './check-id.js';
 import { earlySignal } from './early-signals.js';
 import { PaddedParts } from './padded-parts.js';
 import { PolledParts } from './polled-parts.js';
@@ -30,9 +27,8 @@ export interface PartAdmissionDeps {
   pipeline: CommitPipeline;
   ownership: Ownership;
   store: KnownResultStore;
-  checkId: IdCheck;
-  clock: Clock;
   view: Pick<ClusterView, 'older'>;
+  clock: Clock;
   runParts: Pick<RunParts, 'added' | 'notStored' | 'hasRoom' | 'refusal'>;
 }
 
@@ -150,10 +146,8 @@ export class PartAdmission {
 
   /** Parts count against the limit of their run, and not against the backlog: their run would wait for itself. */
   #write(admit: Admit, now: number, reply: Reply): void {
-    const { groups, runParts, view, checkId } = this.#deps;
+    const { groups, runParts } = this.#deps;
     const answer = batchOf(admit.policy) ? this.#batchReply(admit, reply) : reply;
-    // The id of a part is as old as its run, which keeps its parts. Only older trackers delete them earlier.
-    if (view.older.some(({ version }) => isOlder(version, keepsPartsSince))) checkId(admit.id, now);
     const hasRoom = runParts.hasRoom(admit);
     runParts.added(admit);
     const group = groups.group(admit.nodeGroup, admit.partition);

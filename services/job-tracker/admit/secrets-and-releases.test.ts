@@ -3,7 +3,6 @@ import type { Job, Job__Output } from '../../../shared/grpc/generated/lts/v1/Job
 import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { checkJob } from '../../../shared/job/check-job.js';
 import { placementOf } from './placement-of.js';
-import { requireUpdated } from '../lead/require-updated.js';
 
 const paying: Job = { secrets: ['pay'], script: { program: 'sh', environment: { A: '{{secret.pay}}' } } };
 const around = (job: Job): Job => ({ workflow: { steps: [{ name: 'a', job }] } });
@@ -13,30 +12,21 @@ it.each<[string, Job, string[]]>([
   ['a job', { ...paying, placement: { tags: ['gpu'] } }, ['gpu', 'lts.can:secrets', 'lts.secret:pay']],
   ['a job that is cut into shards', { ...paying, sharding: { count: 2 } }, ['lts.can:secrets']],
   ['a workflow around a step', around(around({ ...paying, node_group: 'far' })), ['lts.can:secrets']],
-])('%s with a secret goes to no worker or tracker that would drop it', (_what, job, tags) => {
+])('%s with a secret goes to no worker that would drop it', (_what, job, tags) => {
   expect(placementOf(decoded(job))?.tags).toEqual(tags);
-  expect(() => requireUpdated(decoded(job), [{ nodeId: 'old', version: '0.14.1' }])).toThrow(
-    'secrets needs all JobTrackers on version 0.22.0 or newer; update old (0.14.1)',
-  );
 });
 
-it.each<[Job, string?]>([
-  [{ cron_expression: '@daily; @hourly' }],
-  [{ cron_expression: '@reboot' }],
+it.each<[Job, string]>([
   [{ stream: { pause: 0 } }, 'lts.can:stream'],
   [{ sharding: { loads: [2], allocation: 'SHARD_ALLOCATION_BALANCED' } }, 'lts.can:allocation'],
   [{ sharding: { allocation: 'SHARD_ALLOCATION_CUSTOM' } }, 'lts.can:allocation'],
   [{ script: { program: 'sh', archive_url: 'http://127.0.0.1/a', archive_sha256: 'a'.repeat(64) } }, 'lts.can:archive'],
-])('%j goes to no worker or tracker of 0.22.0', (job, tag) => {
-  for (const each of tag ? [job, around(job)] : [job]) {
-    expect(placementOf(decoded(each))?.tags).toEqual(tag && [tag]);
-    expect(() => requireUpdated(decoded(each), [{ nodeId: 'old', version: '0.22.0' }])).toThrow('0.23.0 or newer');
+])('%j goes to no worker of 0.22.0', (job, tag) => {
+  for (const each of [job, around(job)]) {
+    expect(placementOf(decoded(each))?.tags).toEqual([tag]);
   }
 });
 
-it('a request id needs all trackers on 0.24.0, and no newer worker', () => {
-  const [job, older] = [decoded({ request_id: 'r' }), [{ nodeId: 'old', version: '0.23.0' }]];
-  expect(() => requireUpdated(job, older)).toThrow('request_id needs all JobTrackers on version 0.24.0');
-  expect(() => requireUpdated(decoded({ payload_text: 'hi' }), older)).not.toThrow();
-  expect(placementOf(job)).toBeUndefined();
+it('a request id needs no newer worker', () => {
+  expect(placementOf(decoded({ request_id: 'r' }))).toBeUndefined();
 });

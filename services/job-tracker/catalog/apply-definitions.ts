@@ -12,7 +12,6 @@
 import {
   checkDeclaredJobs,
   checkedHandlers,
-  definitionsSince,
   maxDefinitions,
   ownerCheck,
   revisionCheck,
@@ -22,9 +21,6 @@ import type { ReceivedOf, ReplyOf } from '../../../shared/grpc/methods.js';
 import { groupCheck, taskIdCheck } from '../../../shared/job/job-names.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import type { Ownership } from '../lead/ownership.js';
-import { isOlder } from '../../../shared/older-releases.js';
-import { undoesSince } from '../../../shared/workflow/undoes.js';
-import { requireVersion } from '../lead/require-updated.js';
 import type { OwnedGroups, OwnedPartition } from '../queue/owned-groups.js';
 import { allApplied, type Applied, appliedEntries, type RecordedChange, type Step } from './applied.js';
 import type { Entry } from './catalog.js';
@@ -36,7 +32,7 @@ import { recordUnowned } from './unowned-schedules.js';
 export interface DefinitionDeps extends DeclaredScheduleDeps {
   ownership: Pick<Ownership, 'require' | 'requireAccepting' | 'notOwner'>;
   groups: Pick<OwnedGroups, 'partitions'>;
-  view: Pick<ClusterView, 'versions' | 'older'>;
+  view: Pick<ClusterView, 'older'>;
 }
 
 type Request = ReceivedOf<'ScheduleService/ApplyDefinitions'>;
@@ -63,7 +59,7 @@ export class Definitions {
     const groups = own.map(({ nodeGroup, revision }) => ({ node_group: nodeGroup, revision }));
     return {
       groups: groups.toSorted((a, b) => (a.node_group < b.node_group ? -1 : 1)),
-      knows_undoes: !this.#deps.view.versions.some(({ version }) => isOlder(version, undoesSince)),
+      knows_undoes: true,
     };
   }
 
@@ -103,16 +99,13 @@ export class Definitions {
   }
 
   async #apply(request: Request, record: Recorder): Promise<Reply> {
-    const { catalog, ownership, groups, view } = this.#deps;
+    const { catalog, ownership, groups } = this.#deps;
     const { node_group: nodeGroup, owner, revision, force } = request;
     const owned = groups.partitions.get(ownership.require(nodeGroup)) as OwnedPartition;
     // Commits use the present epoch. If the partition has been elsewhere meanwhile, the plan is outdated.
     const requireSameEpoch = (): void => {
       if (groups.partitions.get(ownership.require(nodeGroup)) !== owned) throw ownership.notOwner(nodeGroup);
     };
-    requireVersion('an owner of definitions', definitionsSince, view.versions);
-    if (request.failure_handlers.some(({ undoes }) => undoes))
-      requireVersion('a failure handler with undoes', undoesSince, view.versions);
     await catalog.refresh();
     let entry = catalog.documents(appliedEntries).get(`${nodeGroup} ${owner}`);
     if (entry !== undefined && entry.value.revision > revision && !force) return { superseded: true };

@@ -14,8 +14,6 @@ import { quoted } from '../../../shared/errors/quoted.js';
 import type { CatalogEntry } from '../../../shared/grpc/generated/lts/v1/CatalogEntry.js';
 import type { ReceivedOf, ReplyOf } from '../../../shared/grpc/methods.js';
 import type { Values } from '../../../shared/job/field-checks.js';
-import type { ClusterView } from '../lead/cluster-view.js';
-import { requireVersion } from '../lead/require-updated.js';
 import { allApplied, handlerOwner } from './applied.js';
 import {
   type CalendarChangeDeps,
@@ -29,7 +27,6 @@ import type { Catalog, Entry } from './catalog.js';
 import { countedGroups, coveringGroup, ownersOf, requireNamespace, requireRoom } from './entry-borders.js';
 import { keepHandlerStart } from './failure-handlers.js';
 import { storedCalendarName } from '../../../shared/calendar/open-times.js';
-import { localCalendarsSince } from '../../../shared/catalog/calendar.js';
 import { namespaceOfEntry } from '../../../shared/namespace/groups.js';
 import { newestRuns } from '../store/find-runs.js';
 import type { WithStatus } from '../store/status-store.js';
@@ -42,7 +39,6 @@ type NamedValue = { name: string; value: Values };
 
 export interface CatalogRequestDeps extends CalendarChangeDeps {
   store: CalendarChangeDeps['store'] & WithStatus<'listInstances' | 'listNextSchedules'>;
-  view: Pick<ClusterView, 'versions'>;
 }
 
 /** Handles the requests of users on the catalog, by the rows of its kinds. */
@@ -113,8 +109,6 @@ export class CatalogRequests {
     };
     const unchanged = { ...changes, entry: before === undefined ? null : toCatalogEntry(kind, before) };
     if (before !== undefined && changes.changed_fields.length === 0) return unchanged;
-    requireVersion(`the ${kind.name}`, kind.sinceFor?.(value) ?? kind.since, this.#deps.view.versions);
-    if (changes.local) requireVersion('a calendar of a namespace', localCalendarsSince, this.#deps.view.versions);
     if (!isDryRun) await this.#requireReferred(kind, { name, value });
     const [group = ''] = ownersOf(kind, name, value);
     if (before === undefined) requireRoom(kind, countedGroups(this.#catalog, kind), group);

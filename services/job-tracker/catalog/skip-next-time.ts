@@ -1,9 +1,7 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { neverAt } from '../../../shared/schedule/never.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import type { ClusterView } from '../lead/cluster-view.js';
 import type { Ownership } from '../lead/ownership.js';
-import { requireVersion } from '../lead/require-updated.js';
 import type { ScheduleControl, ScheduleName, ShownSchedule } from '../manage/schedules/schedule-control.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import { type SkippedTimes, skippedTimesKind } from '../schedule/skipped-times.js';
@@ -14,7 +12,6 @@ export interface SkipDeps {
   schedules: Pick<ScheduleControl, 'get'>;
   ownership: Pick<Ownership, 'require'>;
   groups: OwnedGroups;
-  view: Pick<ClusterView, 'versions'>;
   clock: Clock;
 }
 
@@ -22,12 +19,11 @@ export interface SkipDeps {
 const keptMs = 30 * 86_400_000;
 const maxTries = 20;
 
-/** Marks the next time of a schedule as skipped, or takes that back. Throws NOT_FOUND, NOT_CHANGEABLE, OLDER_TRACKER. */
+/** Marks the next time of a schedule as skipped, or takes that back. Throws NOT_FOUND, NOT_CHANGEABLE. */
 export async function skipNextTime(deps: SkipDeps, name: ScheduleName, undo: boolean): Promise<void> {
   const { catalog, ownership, groups, clock } = deps;
   const { nodeGroup, taskId } = name;
   const [time = neverAt] = ((await deps.schedules.get(name, true)) as ShownSchedule).nextTimes;
-  if (!undo) requireVersion('skipping a time', '0.24.0', deps.view.versions);
   if (!undo && time === neverAt)
     throw new LtsError(
       'NOT_CHANGEABLE',

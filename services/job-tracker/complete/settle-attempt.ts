@@ -1,5 +1,4 @@
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
-import { isOlder } from '../../../shared/older-releases.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { finalMessage } from '../../../shared/workflow/kept-ending.js';
 import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
@@ -11,11 +10,8 @@ import { decide, type EndHints } from './decide.js';
 import type { Followers } from './followers.js';
 import { type Failure, type LeftOutDeps, leftOutParts } from '../rerun/history/left-out-parts.js';
 import { refuseSleep } from './refuse-sleep.js';
-import type { ClusterView } from '../lead/cluster-view.js';
 import type { RunParts } from './run-parts.js';
 
-/** First release whose trackers send `kept_ending`. */
-const keptEndingsSince = '0.23.0';
 /** Time after which a check of parts counts as a delay. */
 const slowCheckMs = 1_000;
 
@@ -45,7 +41,6 @@ interface SettlementDeps extends LeftOutDeps {
   runParts: Pick<RunParts, 'hasUnfinished' | 'cancelBeforeEnd'>;
   groups: Pick<OwnedGroups, 'executions' | 'runningParts' | 'isInDoubt'>;
   clock: Pick<Clock, 'now' | 'after'>;
-  view: Pick<ClusterView, 'older'>;
 }
 
 /**
@@ -62,9 +57,8 @@ export class AttemptSettlement {
 
   /** Ends the attempt. The caller has made sure that it is the current one and that nothing else is ending it. */
   finish(execution: Execution, end: AttemptEnd, hints: SettleHints, settled: Settled): void {
-    const { clock, view } = this.#deps;
-    const refusal =
-      end.outcome === 'SLEEPS' && refuseSleep(execution.attempt, (hints.retryAt ?? 0) - clock.now(), view.older);
+    const { clock } = this.#deps;
+    const refusal = end.outcome === 'SLEEPS' && refuseSleep(execution.attempt, (hints.retryAt ?? 0) - clock.now());
     execution.finishing = true;
     this.#settle({ execution, end: refusal ? { ...end, ...refusal } : end, hints, settled }).catch((error: unknown) => {
       execution.finishing = false;
@@ -138,16 +132,15 @@ export class AttemptSettlement {
   }
 
   /**
-   * Adds the hint that the outcome of an at-most-once runner is kept. There is none while a tracker may take over that
-   * would send the task again without it, or if a rewind may have lost parts or later attempts.
+   * Adds the hint that the outcome of an at-most-once runner is kept. There is none if a rewind may have lost parts or
+   * later attempts.
    */
   #withKeptEnding(execution: Execution, { outcome, endCause }: AttemptEnd, hints: EndHints): EndHints {
-    const { view, groups } = this.#deps;
+    const { groups } = this.#deps;
     const isEndingKept =
       execution.policy.failOnLoss &&
       (onlyWaits(execution.policy) || (outcome === 'INTERRUPTED' && endCause === 'END_CAUSE_OUTCOME_KEPT')) &&
-      !groups.isInDoubt(execution) &&
-      !view.older.some(({ version }) => isOlder(version, keptEndingsSince));
+      !groups.isInDoubt(execution);
     return isEndingKept ? { ...hints, isEndingKept } : hints;
   }
 

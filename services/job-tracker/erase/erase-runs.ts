@@ -6,11 +6,8 @@
  * nevertheless, such as from another group, is refused (rerun/history/erased-work.ts).
  */
 import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
-import { erasureSince } from '../../../shared/job/limit-fields.js';
 import type { FailureHandlers } from '../catalog/failure-handlers.js';
-import type { ClusterView } from '../lead/cluster-view.js';
 import type { Ownership } from '../lead/ownership.js';
-import { requireVersion } from '../lead/require-updated.js';
 import { partPages } from '../queue/part-pages.js';
 import { jobOfProxy } from '../queue/proxies.js';
 import type { RepairLocks } from '../rerun/history/repair-locks.js';
@@ -22,7 +19,6 @@ import type { InstanceRow } from '../store/status-store.js';
 export interface EraseDeps {
   store: Pick<QueueStore, 'erase' | 'status'>;
   ownership: Pick<Ownership, 'require'>;
-  view: Pick<ClusterView, 'older'>;
   repairLocks: RepairLocks;
   failureHandlers: Pick<FailureHandlers, 'pass' | 'handledUntil'>;
 }
@@ -52,7 +48,6 @@ export async function eraseRuns(
 ): Promise<Erasure[]> {
   const { store, failureHandlers } = deps;
   const { nodeGroup } = options;
-  requireVersion('erasure', erasureSince, deps.view.older);
   const hasFailed = ({ state }: InstanceRow): boolean => state === 'FAILED' || state === 'LOST';
   // A handler gets the payload and the error of its run.
   if (runs.some(hasFailed)) await failureHandlers.pass();

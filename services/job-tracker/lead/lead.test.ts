@@ -97,9 +97,9 @@ describe('Lead', () => {
   it('knows the trackers of older releases that may take over', async () => {
     const registry = new LocalRegistry(hub, silentLogger);
     const { kind, nodeGroup, address, startedAt } = a.member;
-    registry.register({ kind, nodeGroup, address, startedAt, nodeId: 'old', incarnation: 'i', version: '0.6.10' });
+    registry.register({ kind, nodeGroup, address, startedAt, nodeId: 'old', incarnation: 'i', version: '0.24.0' });
     await clock.advance(100);
-    for (const { view } of [a, b]) expect(view.older).toMatchObject([{ nodeId: 'old', version: '0.6.10' }]);
+    for (const { view } of [a, b]) expect(view.older).toMatchObject([{ nodeId: 'old', version: '0.24.0' }]);
     await registry.close();
     await clock.advance(100);
     expect(a.view.older).toEqual([]);

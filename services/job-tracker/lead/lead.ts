@@ -14,7 +14,7 @@ import { tzdataDiffers } from '../../../shared/schedule/tzdata.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { type Assignment, type AssignedTracker, assign, newestPerNode, sameAssignment } from './assign.js';
 import { assignable, decodeAssignment, encodeAssignment } from './assignment-codec.js';
-import { minTrackerVersion } from './require-updated.js';
+import { version as ownVersion } from '../../../shared/version.js';
 import type { ClusterView } from './cluster-view.js';
 import type { DrainedNodes } from './drained-nodes.js';
 import { isOlder } from '../../../shared/older-releases.js';
@@ -117,7 +117,7 @@ export class Lead {
       this.#warnOfNamesakes();
       this.#compareTzdata();
       this.#view.versions = members;
-      this.#view.older = members.filter(({ version }) => isOlder(version, minTrackerVersion));
+      this.#view.older = members.filter(({ version }) => isOlder(version, ownVersion));
       this.#decide();
     });
     this.#document.watch((value) => this.#follow(value));

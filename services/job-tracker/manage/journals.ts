@@ -7,10 +7,8 @@ import type { JournalSave__Output } from '../../../shared/grpc/generated/lts/v1/
 import type { ReceivedOf, ReplyOf } from '../../../shared/grpc/methods.js';
 import { refuse, whole } from '../../../shared/job/field-checks.js';
 import { groupCheck } from '../../../shared/job/job-names.js';
-import { messageIdCheck, messagesSince, signalNameCheck } from '../../../shared/job/run-state.js';
-import { isOlder } from '../../../shared/older-releases.js';
+import { messageIdCheck, signalNameCheck } from '../../../shared/job/run-state.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
-import { requireVersion } from '../lead/require-updated.js';
 import { findInstance } from '../status/find-instance.js';
 import { policyText } from '../store/common/policy-text.js';
 import type { JournalChange } from '../store/journal-store.js';
@@ -29,13 +27,12 @@ export async function saveJournals(
   groupCheck(group, 'node_group');
   if (saves.length > maxSaves) refuse('saves', `${saves.length} entries long`, `send at most ${maxSaves}`);
   deps.ownership.require(group);
-  const allows = !deps.view.versions.some(({ version }) => isOlder(version, messagesSince));
   const olderWorkers = [...deps.directory.ofGroup(group).all].filter(({ tags }) => !tags.has(chunksTag));
   const answer = async (save: JournalSave__Output): Promise<JournalAnswer> => {
     try {
       const type = deps.groups.executions.get(save.instance_id)?.type ?? '';
       const isStored = await saveCheckpoint(deps, { ...save, node_group: group }, changeOf(deps, group, save));
-      return { has_gap: !isStored, prefers_chunks: allows && !olderWorkers.some((worker) => worker.runs(type)) };
+      return { has_gap: !isStored, prefers_chunks: !olderWorkers.some((worker) => worker.runs(type)) };
     } catch (error) {
       if (!(error instanceof LtsError) || error.reason === 'INTERNAL') throw error;
       return { reason: error.reason, message: error.message };
@@ -64,8 +61,7 @@ function changeOf(deps: JournalDeps, group: string, save: JournalSave__Output): 
 }
 
 /** Marks the run in memory, from which the end of its attempt may write its policy. Returns the text of that. */
-function markRun({ groups, view }: JournalDeps, group: string, save: JournalSave__Output): string {
-  requireVersion('a long journal', messagesSince, view.versions);
+function markRun({ groups }: JournalDeps, group: string, save: JournalSave__Output): string {
   const execution = groups.executions.get(save.instance_id);
   if (execution?.nodeGroup !== group || execution.fence !== save.fencing_token)
     throw new LtsError('ATTEMPT_OVER', 'cannot save a journal: the attempt is not the current one of its run');

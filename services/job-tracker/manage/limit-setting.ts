@@ -2,17 +2,13 @@ import type { GroupLimits as GroupLimitsView } from '../../../shared/grpc/genera
 import type { Clock } from '../../../shared/time/clock.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { toKeyLimits, toLimits } from '../status/limits/limit-views.js';
-import type { ClusterView } from '../lead/cluster-view.js';
 import type { Ownership } from '../lead/ownership.js';
-import { requireVersion } from '../lead/require-updated.js';
-import { jobFields } from '../../../shared/job/job-fields.js';
 import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
 import type { GroupQueue, OwnedGroups } from '../queue/owned-groups.js';
 import { type GroupLimits, type Limit, type LimitChange, pausedLimit, splitPause } from '../store/group-limits.js';
 import { allKeys, type KeyLimitChange, type KeyLimits, type LimitKey } from '../store/key-store.js';
 import type { WithStatus } from '../store/status-store.js';
 import type { Dispatcher } from '../dispatch/dispatcher.js';
-import { erasureSince, widerKeysSince } from '../../../shared/job/limit-fields.js';
 
 export interface LimitSettingDeps {
   ownership: Pick<Ownership, 'require'>;
@@ -20,11 +16,8 @@ export interface LimitSettingDeps {
   pipeline: CommitPipeline;
   dispatcher: Pick<Dispatcher, 'dispatch'>;
   store: WithStatus<'findKeys'>;
-  view: Pick<ClusterView, 'older'>;
   clock: Pick<Clock, 'now'>;
 }
-
-const timedPausesSince = '0.24.0';
 
 /**
  * Changes the limits of groups and keys: first in the store, then in memory. Changes run one at a time, each on top of
@@ -96,10 +89,6 @@ export class LimitSetting {
   #set(before: GroupQueue, change: LimitChange): Promise<GroupLimitsView> {
     const { groups, pipeline, dispatcher } = this.#deps;
     const { name: nodeGroup, partition } = before;
-    if (change.burstMs) requireVersion('even_starts', widerKeysSince, this.#deps.view.older);
-    if (change.pausedUntil) requireVersion('a pause with a duration', timedPausesSince, this.#deps.view.older);
-    if (change.eraseAfterMs || change.keepMs || change.keepFailedMs)
-      requireVersion('the retention of a group', erasureSince, this.#deps.view.older);
     const limit: Limit = { kind: 'limit', partition, nodeGroup, limits: changed(before.gate.limits, change) };
     const ofKeys = change.keys && this.#limitKey(before, allKeys, before.keyLimits ?? {}, change.keys);
     return new Promise((resolve, reject) => {
@@ -120,9 +109,6 @@ export class LimitSetting {
   }
 
   #limitKey(group: GroupQueue, key: string, before: KeyLimits, change: KeyLimitChange): LimitKey {
-    // Each change needs trackers that give turns, except the removal of limits before going back to an older release.
-    if (Object.values(change).some((value) => value !== null))
-      requireVersion('a limit of keys', jobFields.limit_key.since ?? '', this.#deps.view.older);
     // The commit then ends with the turns of the keys.
     group.keyLimits ??= {};
     const limits = Object.fromEntries(Object.entries({ ...before, ...change }).filter(([, value]) => value !== null));

@@ -3,14 +3,7 @@ import type { ReceivedOf, ReplyOf } from '../../../shared/grpc/methods.js';
 import { pageSize } from '../../../shared/grpc/pages.js';
 import { newId } from '../../../shared/ids.js';
 import { listOf, matching } from '../../../shared/job/field-checks.js';
-import {
-  maxSignals,
-  maxUnreadMessages,
-  messageIdCheck,
-  messagesSince,
-  signalNameCheck,
-} from '../../../shared/job/run-state.js';
-import { requireVersion } from '../lead/require-updated.js';
+import { maxSignals, maxUnreadMessages, messageIdCheck, signalNameCheck } from '../../../shared/job/run-state.js';
 import { findInstance } from '../status/find-instance.js';
 import type { WithStatus } from '../store/status-store.js';
 import { commit } from './pass-signals.js';
@@ -25,7 +18,6 @@ export async function sendMessage(
 ): Promise<ReplyOf<'JobService/SendMessage'>> {
   const { node_group: nodeGroup, name, value } = request;
   const messageId = messageIdCheck(request.message_id || newId(), 'message_id') as string;
-  requireVersion('a message', messagesSince, deps.view.versions);
   const { id, type } = await findReceiver(deps, request);
   if (type.startsWith('lts.'))
     throw new LtsError(

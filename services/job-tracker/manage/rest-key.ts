@@ -3,8 +3,7 @@ import type { RestKeyRequest__Output } from '../../../shared/grpc/generated/lts/
 import { isId } from '../../../shared/ids.js';
 import { milliseconds, refuse } from '../../../shared/job/field-checks.js';
 import { groupCheck } from '../../../shared/job/job-names.js';
-import { noKeyToRest, widerKeysSince } from '../../../shared/job/limit-fields.js';
-import { requireVersion } from '../lead/require-updated.js';
+import { noKeyToRest } from '../../../shared/job/limit-fields.js';
 import { runsAround } from '../queue/runs-around.js';
 import { mainKeyOf } from '../store/key-store.js';
 import type { RunStateDeps } from './run-state.js';
@@ -16,7 +15,6 @@ export async function restKey(deps: RunStateDeps, request: RestKeyRequest__Outpu
   if (!isId(id)) refuse('instance_id', id, 'use that of the task');
   milliseconds(delay, 'delay');
   deps.ownership.require(nodeGroup, fence);
-  requireVersion('the rest of a key', widerKeysSince, deps.view.older);
   const execution = deps.groups.executions.get(id);
   if (execution?.fence !== fence || execution.nodeGroup !== nodeGroup)
     throw new LtsError('ATTEMPT_OVER', `the attempt is not the current one of run ${id} in group ${nodeGroup}`);

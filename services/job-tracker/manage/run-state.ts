@@ -8,10 +8,10 @@ import type { SignalJobRequest__Output } from '../../../shared/grpc/generated/lt
 import { isId } from '../../../shared/ids.js';
 import { refuse, whole } from '../../../shared/job/field-checks.js';
 import { groupCheck } from '../../../shared/job/job-names.js';
-import { checkStateValue, maxSignals, runStateSince, signalNameCheck } from '../../../shared/job/run-state.js';
+import { checkStateValue, maxSignals, signalNameCheck } from '../../../shared/job/run-state.js';
 import { awaitedSignal } from '../../../shared/job/wait.js';
 import type { ClusterView } from '../lead/cluster-view.js';
-import { requireName, requireVersion } from '../lead/require-updated.js';
+import { requireName } from '../lead/require-updated.js';
 import { journalPrefix, mayRetryStep } from '../../../shared/workflow/journal.js';
 import { hasLostPart, lostPartsText, requireConfirmed } from '../dispatch/require-confirmed.js';
 import { type FindDeps, findBegun } from '../status/find-instance.js';
@@ -23,7 +23,7 @@ import { olderSignalForm } from '../../../shared/job/names/older-names.js';
 
 export type RunStateDeps = FindDeps &
   PassDeps & {
-    view: Pick<ClusterView, 'older' | 'versions'>;
+    view: Pick<ClusterView, 'older'>;
     /** The check of the jobs that the caller may start. */
     checkStart?: StartCheck | undefined;
   };
@@ -41,7 +41,6 @@ export async function saveCheckpoint(
   whole(1, Number.MAX_SAFE_INTEGER, '')(sequence, 'sequence');
   checkStateValue(value, 'value');
   const partition = deps.ownership.require(nodeGroup);
-  requireVersion('a checkpoint', runStateSince, deps.view.older);
   requireConfirmed(deps.groups, deps.groups.executions.get(id));
   if (request.last_part && (await hasLostPart(deps, id, request.last_part)))
     throw new LtsError('ATTEMPT_OVER', `cannot save a checkpoint: ${lostPartsText}`);
@@ -75,7 +74,6 @@ export async function findReceiver(deps: RunStateDeps, request: SignalJobRequest
   signalNameCheck(false)(name, 'name');
   checkStateValue(value, 'value');
   deps.ownership.require(group);
-  requireVersion('a signal', runStateSince, deps.view.older);
   requireName(name, olderSignalForm, deps.view.older);
   const row = await findBegun(deps, request);
   const { id } = row;

@@ -1,5 +1,4 @@
 /** Trackers and gateways that went without a shutdown. The owner of partition 0 follows them like two groups of workers. */
-import { isOlder } from '../../../shared/older-releases.js';
 import type { Node } from '../../../shared/grpc/generated/lts/v1/Node.js';
 import type { Catalog } from '../catalog/catalog.js';
 import type { ClusterView } from '../lead/cluster-view.js';
@@ -16,7 +15,7 @@ import {
 import type { Finding, Problem } from './problem.js';
 
 export interface ServerDeps {
-  view: Pick<ClusterView, 'assignment' | 'older'>;
+  view: Pick<ClusterView, 'assignment'>;
   gateways: GatewayList;
   catalog: Catalog;
   stallMs: number;
@@ -30,10 +29,7 @@ export async function nextServers(
   now: number,
 ): Promise<WorkerRecord> {
   const { view, gateways, catalog } = deps;
-  // Trackers before 0.23.0 do not note their shutdown.
-  const trackers = (view.assignment?.trackers ?? []).filter(
-    ({ nodeId }) => !view.older.some((each) => each.nodeId === nodeId && isOlder(each.version, '0.23.0')),
-  );
+  const trackers = view.assignment?.trackers ?? [];
   const connected: KnownWorker[] = [
     ...trackers.map(({ nodeId, incarnation }) => ({
       group: 'tracker',

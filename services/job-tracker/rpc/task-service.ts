@@ -15,9 +15,7 @@ import { type AttemptReport, endTask, extendTask, partitionOf, type PolledDeps }
 import { reportedOutcomes } from '../complete/take-results.js';
 import type { PollingWorkers, PollRequest } from '../dispatch/polling-workers.js';
 import type { RawTask } from '../dispatch/worker-session.js';
-import type { ClusterView } from '../lead/cluster-view.js';
 import type { Ownership } from '../lead/ownership.js';
-import { requireVersion } from '../lead/require-updated.js';
 import type { Releases } from '../statistics/releases.js';
 import { exchangeTasks, type Reports } from './exchange-tasks.js';
 import { pageSize } from '../../../shared/grpc/pages.js';
@@ -25,14 +23,11 @@ import { pageSize } from '../../../shared/grpc/pages.js';
 export type TaskDeps = PolledDeps & {
   pollers: PollingWorkers;
   ownership: Ownership;
-  view: Pick<ClusterView, 'versions'>;
   releases: Releases;
 };
 
 type PollCall = Parameters<typeof originOf>[0] & Parameters<typeof callerLeft>[0];
 
-/** First release whose trackers keep leases. An older owner would lose the attempts after its grace time. */
-const leasesSince = '0.21.0';
 const leaseMs = { min: 5_000, usual: 60_000, max: 12 * 3_600_000 };
 const maxLogLines = 1_000;
 
@@ -41,7 +36,6 @@ export function taskService(handlers: Handlers, deps: TaskDeps): Record<string, 
   const take = async (request: TakeTasksRequest__Output, call: PollCall): Promise<RawTask[]> => {
     const poll = checkPoll(request);
     deps.ownership.require(poll.node_group);
-    requireVersion('TakeTasks', leasesSince, deps.view.versions);
     deps.releases.seen(poll.node_group, poll.release);
     return deps.pollers.take(poll, originOf(call).address, callerLeft(call));
   };

@@ -256,19 +256,3 @@ it('erased runs count for their periods: a backfill runs only the one without sa
   await office.until('01-04T00:30');
   expect(office.billed()).toEqual(['2090-12-31', '2091-01-01', '2091-01-02']);
 });
-
-it('refuses erasure and the retention of a group while a tracker is registered that would ignore them', async () => {
-  const { office, stage } = await open('sqlite');
-  const older = [{ nodeId: 'old', version: '0.23.0' }];
-  Object.defineProperty(stage.view, 'older', { value: older });
-  const limit = (limits: object): Promise<unknown> =>
-    office.call('AdminService/SetGroupLimits', { node_group: 'a', limits });
-  const calls: (() => Promise<unknown>)[] = [
-    () => office.call('JobService/EraseJobs', { node_group: 'a', type: 'echo' }),
-    ...['erase_after', 'keep_for', 'keep_failed_for'].map((name) => () => limit({ [name]: minuteMs })),
-  ];
-  for (const call of calls) await expect(call()).rejects.toMatchObject({ reason: 'OLDER_TRACKER' });
-  await limit({ keep_for: -1 });
-  older.length = 0;
-  for (const call of calls) await call();
-});

@@ -2,7 +2,13 @@ import type { ValuesOf } from '../../../../shared/config/settings.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import { createLogger } from '../../../../shared/log/logger.js';
 import { registryKinds } from '../../../../shared/registry/registry.js';
-import { adoptStoreOf, copyStoreOf, migrateStore, openStoreTools, openToolsForChange } from '../../../job-tracker/app.js';
+import {
+  adoptStoreOf,
+  copyStoreOf,
+  migrateStore,
+  openStoreTools,
+  openToolsForChange,
+} from '../../../job-tracker/app.js';
 import { formatRecord } from '../../output/output.js';
 import type { adoptOptions, backupOptions, setRegistryOptions } from './options.js';
 import type { StoreHandler } from './store-command.js';

@@ -10,10 +10,8 @@ import { groupCheck } from '../../../../shared/job/job-names.js';
 import { nameCheck } from '../../../../shared/job/names/name-rule.js';
 import { earlierRunGone } from '../../../../shared/job/repeats.js';
 import { liveStates } from '../../../../shared/job/run-states.js';
-import { isOlder } from '../../../../shared/older-releases.js';
 import { isTruncated } from '../../../../shared/text/truncated.js';
-import { batchesSince, originOfBatch } from '../../../../shared/workflow/batches.js';
-import type { ClusterView } from '../../lead/cluster-view.js';
+import { originOfBatch } from '../../../../shared/workflow/batches.js';
 import type { Ownership } from '../../lead/ownership.js';
 import type { Execution, OwnedGroups } from '../../queue/owned-groups.js';
 import type { ObstacleStore } from '../../rerun/history/done-work.js';
@@ -26,7 +24,6 @@ export interface BatchDeps {
   store: ObstacleStore & WithStatus<'findInstances'>;
   groups: Pick<OwnedGroups, 'executions'>;
   ownership: Pick<Ownership, 'require'>;
-  view: Pick<ClusterView, 'versions'>;
   admission: Pick<Admission, 'submit'>;
 }
 
@@ -47,9 +44,6 @@ async function answer(deps: BatchDeps, request: ReadBatchRequest__Output): Promi
   if (name !== '') nameCheck(name, 'batch');
   if (!/^(\d+\.\d+\.\d+)?$/.test(token)) refuse('page_token', token, 'use the next_page_token of a reply');
   const run = currentAttempt(deps, request);
-  // Workers would repeat the call in silence after OLDER_TRACKER.
-  const older = name === '' && deps.view.versions.find(({ version }) => isOlder(version, batchesSince));
-  if (older) throw new LtsError('UNSUPPORTED', `JobTracker ${older.nodeId} (${older.version}) knows no batches`);
   const index = await batchIndexOf(deps.store, run);
   if (name === '') return {};
   const [batch, { earlierIds }] = [index.batch(name), index];
