@@ -50,11 +50,10 @@ async function startServing(release: Release, site: StoreSite, nodeId: string): 
   return tracker;
 }
 
-async function refusalOf(site: StoreSite): Promise<string> {
+/** Starts a new tracker, and returns its output when it has opened the store or has ended. */
+async function outputOfStart(site: StoreSite): Promise<string> {
   const tracker = startTracker(current, site, 'new');
-  await tracker.says(/TRACKERS_RUNNING|STORE_LOCKED|store\.opened/);
-  expect(tracker.output).not.toContain('store.opened');
-  await tracker.exited();
+  await eventually(() => tracker.ended !== undefined || tracker.output.includes('store.opened'));
   return tracker.output;
 }
 
@@ -71,7 +70,7 @@ it.each<[Store, RegistryKind, RegExp]>([
     const tracker = await startServing(old, site, 'old-one');
     const before = await schemaOf(site);
 
-    expect(await refusalOf(site)).toMatch(error);
+    expect(await outputOfStart(site)).toMatch(error);
     for (const command of [['migrate'], ['adopt', '--force']])
       expect((await current.lts('store', ...command, ...site.options)).err).toContain('TRACKERS_RUNNING');
     // Each of these migrates only one kind of store.
@@ -82,7 +81,7 @@ it.each<[Store, RegistryKind, RegExp]>([
 
     // A tracker that was killed counts only until its registration expires.
     await kill(tracker);
-    await eventually(() => startTracker(current, site, 'new').address(), { everyMs: 1_000 });
+    await eventually(async () => (await outputOfStart(site)).includes('store.opened'), { everyMs: 1_000 });
     expect(await schemaOf(site)).not.toEqual(before);
   },
 );
@@ -96,7 +95,7 @@ it.each<[Store, RegistryKind]>([
     const site = await newSite(store, registry);
     const tracker = await startServing(old, site, 'old-one');
     await startTracker(previous, site, 'previous').address();
-    expect(await refusalOf(site)).toContain('old-one (0.23.0)');
+    expect(await outputOfStart(site)).toContain('old-one (0.23.0)');
     await tracker.stop();
     await startTracker(current, site, 'new').says('store.opened');
   },

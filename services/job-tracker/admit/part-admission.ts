@@ -107,7 +107,7 @@ export class PartAdmission {
     if (isOfRerun(job)) return void this.#admitAfterSearch(part, reply);
     const admit = toPart(job, bytes, partition, now, groups);
     admit.id = id ?? admit.id;
-    this.#write(admit, now, reply);
+    this.#write(admit, reply);
   }
 
   #admitWait(part: NewPart, reply: Reply): void {
@@ -138,14 +138,14 @@ export class PartAdmission {
       takeOver(admit, findings);
       const attempt = groups.executions.get(job.parent?.instance_id ?? '');
       if (attempt && earlierWait > 0) attempt.reachedWait = Math.max(attempt.reachedWait ?? 0, earlierWait);
-      this.#write(admit, now, withWarnings(warnings, reply));
+      this.#write(admit, withWarnings(warnings, reply));
     } catch (error) {
       reply(refusal('', toLtsError(error)));
     }
   }
 
   /** Parts count against the limit of their run, and not against the backlog: their run would wait for itself. */
-  #write(admit: Admit, now: number, reply: Reply): void {
+  #write(admit: Admit, reply: Reply): void {
     const { groups, runParts } = this.#deps;
     const answer = batchOf(admit.policy) ? this.#batchReply(admit, reply) : reply;
     const hasRoom = runParts.hasRoom(admit);
