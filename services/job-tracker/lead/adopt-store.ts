@@ -70,7 +70,11 @@ export async function adoptAbove(
  * previous release, and with REGISTRY_UNAVAILABLE without an answer.
  */
 export async function guardMigration(registry: Registry, clock: Clock): Promise<void> {
-  const answer = registry.start().then(() => registeredTrackers(registry, clock));
+  // A start that has timed out stays rejected, although the registry connects later.
+  const answer = registry
+    .start()
+    .catch(() => undefined)
+    .then(() => registeredTrackers(registry, clock));
   const trackers = await withDeadline(answer, answerTimeoutMs, 'asking ZooKeeper', clock).catch((cause: unknown) => {
     throw new LtsError(
       'REGISTRY_UNAVAILABLE',
