@@ -28,7 +28,7 @@ it('chooses no other file by the filters of the short run', () => {
 
 it('runs a file at full size if it or one of its imports has two sizes', () => {
   expect(long).toContain('test/simulation/failure-handlers.system.test.ts');
-  expect(long).toContain('test/conformance/store/postgres.test.ts');
+  expect(long).toContain('test/conformance/store/postgres.system.test.ts');
   expect(long).not.toContain('test/kit/test-levels.test.ts');
 });
 

@@ -17,12 +17,12 @@ const sqlite = `dist/${tracker}/store/sqlite/commit`;
 const postgresFunctions = 'services/job-tracker/store/postgres/functions';
 const onSqlite = (name: string): Mutant['proof'] => ({
   project: 'system',
-  test: 'dist/test/conformance/store/sqlite.test.js',
+  test: 'dist/test/conformance/store/sqlite.main.test.js',
   name,
 });
 const onPostgres = (name: string): Mutant['proof'] => ({
   project: 'system',
-  test: 'dist/test/conformance/store/postgres.test.js',
+  test: 'dist/test/conformance/store/postgres.system.test.js',
   name,
 });
 const unit = (test: string, name: string): Mutant['proof'] => ({ project: 'unit', test, name });
