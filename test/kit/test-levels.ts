@@ -17,15 +17,8 @@ export type Level = 'unit' | 'built' | 'main' | 'system' | 'long';
 
 const suffixes: readonly Level[] = ['built', 'main', 'system', 'long'];
 
-/** The levels of the files whose names have no suffix yet. The first pattern that fits counts. */
-const levelsWithoutSuffix: readonly [RegExp, Level][] = [
-  [/^test\/conformance\/store\/sqlite\.test/, 'main'],
-  [/^test\/(conformance|upgrade)\//, 'system'],
-];
-
 export function levelOf(file: string): Level {
-  const bySuffix = suffixes.find((suffix) => file.endsWith(`.${suffix}.test.ts`));
-  return bySuffix ?? levelsWithoutSuffix.find(([pattern]) => pattern.test(file))?.[1] ?? 'unit';
+  return suffixes.find((suffix) => file.endsWith(`.${suffix}.test.ts`)) ?? 'unit';
 }
 
 function everyFile(root: string): string[] {
