@@ -29,12 +29,13 @@ export function commitListener(
     cancelling: (execution) => {
       directory.cancel(execution);
       wired().runParts.cancelling(execution);
-      if (execution.type === builtInTypes.workflow) wired().cancelledRuns.add(execution, false);
+      if (execution.type === builtInTypes.workflow) wired().cancelledRuns.add(execution);
     },
     retryCancelled: (group, id) => {
       wired().runParts.retryCancelled(group, id);
-      wired().cancelledRuns.add({ id, nodeGroup: group.name }, true);
+      wired().cancelledRuns.add({ id, nodeGroup: group.name });
     },
+    keyHeld: () => wired().keyHolds.check(),
     queuedEnded: (id) => wake(wired().runParts.runOf(id)),
     stepEnded: (...end) => announceStep(groups, directory, ...end),
     attemptEnded: (execution, isRetried) => {
@@ -54,6 +55,7 @@ export function commitListener(
     runs: {
       ended: (id) => {
         wired().runEnds.ended(id);
+        wired().keyHolds.ended(id);
         const stopping = wired().runParts.ended(id);
         if (stopping === undefined) guarded.ended(id);
         else void stopping.then(() => guarded.ended(id));

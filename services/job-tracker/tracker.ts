@@ -94,7 +94,7 @@ export class Tracker {
       dueTimer,
       scheduler,
       runParts,
-      this.deps.cancelledRuns,
+      this.deps.keyHolds,
       dispatcher,
       problems,
       alerts,

@@ -20,7 +20,8 @@ import { Enrollment } from './admit/enrollment.js';
 import { AttemptSettlement } from './complete/settle-attempt.js';
 import { SubmitStreams } from '../../shared/grpc/submit-streams.js';
 import { Followers } from './complete/followers.js';
-import { CancelledRuns } from './complete/cancelled-runs.js';
+import { CancelledRuns, type RunName } from './complete/cancelled-runs.js';
+import { KeyHolds } from './complete/key-holds.js';
 import { RunParts } from './complete/run-parts.js';
 import { LogIntake } from './complete/take-logs.js';
 import { ResultIntake } from './complete/take-results.js';
@@ -174,6 +175,7 @@ interface Requests {
   failureHandlers: FailureHandlers;
   signalRelay: SignalRelay;
   cancelledRuns: CancelledRuns;
+  keyHolds: KeyHolds;
   audit: AuditTrail;
   revoked: RevokedTokens;
   users: Users;
@@ -350,7 +352,6 @@ function wireRunPath(deps: Foundation & Peers, { config, incarnation }: TrackerP
     follow,
     runParts,
     onSlotsLeft: (group) => wired().admission.held.slotsFreed(group),
-    holdOnKey: (nodeGroup, key) => wired().cancelledRuns.holdOn(nodeGroup, key),
     stateForTask: (execution, job, own) => stateForTask(signals, execution, job, own),
   });
   const dueTimer = new DueTimer(groups, pipeline, follow, clock, (group) =>
@@ -423,6 +424,7 @@ function wireIntake(earlier: UpToRunPath, { config, newId }: TrackerPorts, wired
 function wireRequests(deps: UpToIntake, { config, newId }: TrackerPorts): Requests {
   const { store, registry, view, directory, clock, log } = deps;
   const signalRelay = new SignalRelay(deps, log);
+  const cancel = ({ id, nodeGroup }: RunName): Promise<void> => signalRelay.send({ id, nodeGroup, cancel: true });
   const catalogRequests = new CatalogRequests(deps);
   const revoked = new RevokedTokens(deps);
   const drained = new DrainedNodes(registry, clock, log);
@@ -436,10 +438,8 @@ function wireRequests(deps: UpToIntake, { config, newId }: TrackerPorts): Reques
     definitions: new Definitions({ ...deps, newId }),
     failureHandlers: new FailureHandlers(deps),
     signalRelay,
-    cancelledRuns: new CancelledRuns({
-      ...deps,
-      cancel: ({ id, nodeGroup }) => signalRelay.send({ id, nodeGroup, cancel: true }),
-    }),
+    cancelledRuns: new CancelledRuns({ ...deps, cancel }),
+    keyHolds: new KeyHolds({ ...deps, cancel }),
     audit: new AuditTrail({ ...deps, catalogRequests }),
     revoked,
     users: wireUsers({ ...deps, revoked }),

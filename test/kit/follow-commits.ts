@@ -10,6 +10,7 @@ export function followCommits(groups: OwnedGroups, listeners: Partial<CommitList
     sendTask: nothing,
     cancelling: nothing,
     retryCancelled: nothing,
+    keyHeld: nothing,
     queuedEnded: nothing,
     stepEnded: nothing,
     attemptEnded: nothing,

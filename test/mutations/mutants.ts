@@ -288,6 +288,13 @@ export const mutants: readonly Mutant[] = [
     proof: onPostgres('frees the place of a key'),
   },
   {
+    guard: 'keys: a cancelled run keeps its place (SQLite)',
+    file: `dist/${tracker}/store/key-store.js`,
+    from: 'attempts > 0 &&',
+    to: 'false &&',
+    proof: onSqlite('keeps the place of a run that is cancelled'),
+  },
+  {
     guard: 'waiting: a signal during an attempt ends its sleep (SQLite)',
     file: `${sqlite}/run-states.js`,
     from: 'w.states.sleep.get(seq) === 1',

@@ -18,6 +18,7 @@ type Store = 'sqlite' | 'postgres';
 type RegistryKind = 'zookeeper' | 'postgres' | 'none';
 
 const old = new Release(buildRelease('25defb4f'));
+const previous = new Release(buildRelease('2c11fb1c'));
 const current = new Release();
 let zookeeper: ZooKeeperServer;
 
@@ -82,6 +83,21 @@ it.each<[Store, RegistryKind, RegExp]>([
     await kill(tracker);
     await eventually(async () => (await outputOfStart(site)).includes('store.opened'), { everyMs: 1_000 });
     expect(await schemaOf(site)).not.toEqual(before);
+  },
+);
+
+it.each<[Store, RegistryKind]>([
+  ['sqlite', 'zookeeper'],
+  ['postgres', 'postgres'],
+])(
+  'on %s with the registry %s, a tracker of 0.24.0 may run, unless one of 0.23.0 runs too',
+  async (store, registry) => {
+    const site = await newSite(store, registry);
+    const tracker = await startServing(old, site, 'old-one');
+    await startTracker(previous, site, 'previous').address();
+    expect(await outputOfStart(site)).toContain('old-one (0.23.0)');
+    await tracker.stop();
+    await startTracker(current, site, 'new').says('store.opened');
   },
 );
 

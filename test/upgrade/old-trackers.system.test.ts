@@ -2,7 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { migrations } from '../../services/job-tracker/store/postgres/migrate.js';
 import { previousRelease } from '../../services/job-tracker/store/previous-release.js';
+import { latestVersion } from '../../services/job-tracker/store/sqlite/migrate.js';
 import { newId } from '../../shared/ids.js';
 import { packageRoot } from '../../shared/package-root.js';
 import { encodeMember } from '../../shared/registry/member-codec.js';
@@ -70,4 +72,9 @@ it('previousRelease has the version of the second entry of the changelog, and th
   expect(changelog.match(/(?<=^## )\d+\.\d+\.\d+/gm)?.[1]).toBe(previousRelease.version);
   expect(sqlite).toEqual({ version: previousRelease.sqliteSchema });
   expect(postgres).toEqual({ version: previousRelease.postgresSchema });
+});
+
+it('this release migrates the stores of the previous one, since only a migration looks for old JobTrackers', () => {
+  expect(latestVersion()).toBeGreaterThan(previousRelease.sqliteSchema);
+  expect(migrations.at(-1)?.version).toBeGreaterThan(previousRelease.postgresSchema);
 });

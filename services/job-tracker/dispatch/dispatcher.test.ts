@@ -36,7 +36,6 @@ const noParts = { check: () => undefined, hasParts: () => false, findParts: () =
 const plainJobs = {
   runParts: noParts,
   stateForTask: () => undefined,
-  holdOnKey: () => undefined,
   onSlotsLeft: () => undefined,
 };
 const job = { type: 'default', policy };

@@ -23,8 +23,6 @@ export interface DispatcherDeps extends TaskSenderDeps {
   };
   /** Gets the slots that the ready runs of a group have left, for its held admits. */
   onSlotsLeft: (group: GroupQueue) => void;
-  /** Returns a promise while a cancelled run still holds a key that the store has freed. */
-  holdOnKey: (nodeGroup: string, key: string) => Promise<unknown> | undefined;
 }
 
 /** Pause of a group after the store refused a start. */
@@ -54,7 +52,6 @@ export class Dispatcher {
   readonly #clock: Clock;
   readonly #runParts: DispatcherDeps['runParts'];
   readonly #onSlotsLeft: DispatcherDeps['onSlotsLeft'];
-  readonly #holdOnKey: DispatcherDeps['holdOnKey'];
   readonly #resting = new Set<string>();
   /** Large groups whose slots have changed in this turn of the event loop. */
   readonly #changed = new Set<GroupQueue>();
@@ -70,7 +67,6 @@ export class Dispatcher {
     this.#clock = deps.clock;
     this.#runParts = deps.runParts;
     this.#onSlotsLeft = deps.onSlotsLeft;
-    this.#holdOnKey = deps.holdOnKey;
     this.#reads = new ReadyReads(deps.groups, deps.store, deps.clock, (group) => this.dispatch(group));
     this.#sender = new TaskSender(deps);
     this.lateRuns = new LateRuns(deps);
@@ -113,7 +109,7 @@ export class Dispatcher {
       if (row === undefined) break;
       const check = this.#runParts.check({ partition: group.partition, nodeGroup: group.name }, row.policy);
       if (check !== undefined) return this.#rest(group, row, (wake) => void check.then(wake));
-      if (this.#endIfLate(group, row) || this.#waitsForKey(group, row)) continue;
+      if (this.#endIfLate(group, row)) continue;
       const reservation = this.#take(group, workers, row, row.job?.length ?? group.largeJobBytes);
       if (reservation !== undefined) this.#start(group, row, reservation);
       else if (riskOf(row) === undefined) {
@@ -136,13 +132,6 @@ export class Dispatcher {
       () => this.#rest(group, row, (wake) => this.#clock.after(restMs, wake, { unref: true })),
     );
     return ending !== undefined;
-  }
-
-  /** Whether the key of the row is on hold. The row comes back afterwards. */
-  #waitsForKey(group: GroupQueue, row: ReadyRow): boolean {
-    const hold = row.policy.limitKey === undefined ? undefined : this.#holdOnKey(group.name, row.policy.limitKey);
-    void hold?.then(() => this.#rest(group, row, (wake) => wake()));
-    return hold !== undefined;
   }
 
   /** Takes the first row aside that can start now. These rows go first, because their turn has already come. */

@@ -5,7 +5,7 @@ import type { Reservation } from '../dispatch/reservation.js';
 import type { RunCounter } from '../statistics/run-counter.js';
 import type { FinalState } from '../store/instance-state.js';
 import type { Execution, GroupQueue, OwnedGroups } from './owned-groups.js';
-import { heldByKeyUntil, type HurryOutcome } from '../store/key-store.js';
+import { heldByKeyUntil, type HurryOutcome, leavesHold } from '../store/key-store.js';
 import { type ExecutingRow, type NewlyReady, type ReadyRow, smallJobBytes } from '../store/queue-rows.js';
 import type { RunState } from '../store/run-state-store.js';
 import type {
@@ -36,6 +36,8 @@ export interface CommitListener {
   cancelling(execution: Execution): void;
   /** Called when an instance was cancelled between two attempts. */
   retryCancelled(group: GroupQueue, id: string): void;
+  /** Called when a cancelled run may have left a hold on its key. */
+  keyHeld(): void;
   /** Called when an instance has ended that was not on a worker. */
   queuedEnded(id: string): void;
   /** Called when a step of a workflow has reached its final state. */
@@ -169,6 +171,8 @@ export class FollowCommits {
     if (!runsAgain) this.#listener.runs.ended(execution.id);
     else if ((outcome.waitingUntil ?? heldByKeyUntil) !== heldByKeyUntil)
       this.#listener.runs.waiting(execution.id, sleeps);
+    if (!runsAgain && next.state === 'CANCELLED' && leavesHold(execution.policy.limitKey, execution.attempt))
+      this.#listener.keyHeld();
     if (outcome.waitingUntil !== undefined) {
       if (runsAgain) group.waiting++;
       this.waits(group, outcome.waitingUntil);
@@ -201,6 +205,7 @@ export class FollowCommits {
       if (owedTo !== undefined) this.#listener.resultOwed(owedTo, id);
       this.#listener.runs.ended(id);
       this.#listener.queuedEnded(id);
+      if (attempts !== undefined && group.keyLimits !== undefined) this.#listener.keyHeld();
     }
     for (const { id } of outcome.cancelling) {
       const execution = this.#groups.executions.get(id);

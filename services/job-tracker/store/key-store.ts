@@ -13,6 +13,9 @@ import { parkedUntil } from './run-state-store.js';
  * index, so no counter can drift, and a turn can be repeated. Released runs join the back of the ready order, which
  * makes keys take turns. A run that is handed over to another worker counts as running, and is never held.
  *
+ * A run that has begun and ends CANCELLED may leave steps and parts behind that are still stopping. So the commit of its
+ * end also stores a `KeyHold`, which counts as a running run of the key until the owner removes it with `freeKey`.
+ *
  * The owner ends each commit of a group with keys by a `promote`. Keys that are still noted at the end of a commit are
  * stored as due, like those that wait for their rate, and `nextDue` reports them. So a kill loses no turn.
  */
@@ -62,6 +65,25 @@ export interface Rest {
   nodeGroup: string;
   key: string;
   until: number;
+}
+
+/** The place that a cancelled run keeps in its key. */
+export interface KeyHold {
+  nodeGroup: string;
+  key: string;
+  /** Id of the run. */
+  id: string;
+}
+
+/** Whether a run that ends CANCELLED leaves a hold. Keys of steps have no limits, and so need none. */
+export function leavesHold(key: string | undefined, attempts: number): key is string {
+  return key !== undefined && attempts > 0 && mainKeyOf(key) === key;
+}
+
+/** Removes a hold, if it exists. */
+export interface FreeKey extends KeyHold {
+  kind: 'freeKey';
+  partition: number;
 }
 
 /** Limits of a key. Undefined means those for all keys, or none. */
@@ -126,13 +148,16 @@ export interface KeyRow {
   retrying: number;
   held: number;
   ready: number;
+  /** Runs on workers or between two workers, and holds. */
   running: number;
   /** Time of its next turn, if it waits for one. */
   wakeAt: number | undefined;
   /** End of its last rest. */
   restsUntil?: number | undefined;
-  /** Id of a run that has one of its places: a running one, else a ready one, else one that waits for its retry. */
+  /** Id of a run that has one of its places: a running one, else one with a hold, a ready one, or one before its retry. */
   holder: string | undefined;
+  /** Id of the oldest cancelled run that has a hold on it. */
+  cancelledHolder?: string | undefined;
 }
 
 /** Status reads of keys. They run beside the commits. */
@@ -141,6 +166,8 @@ export interface KeyQueries {
   listKeys(nodeGroup: string, having: 'runs' | 'limits', after: string, limit: number): Promise<string[]>;
   /** Returns a row for each of these keys, in their order. Empty if the group is unknown. */
   findKeys(nodeGroup: string, keys: readonly string[], maxCounted: number): Promise<KeyRow[]>;
+  /** Lists the holds of all groups, in the order of their ids. */
+  listKeyHolds(): Promise<KeyHold[]>;
 }
 
 /** Whether any limit is set. */

@@ -2,7 +2,7 @@ import type { Limit, LimitOutcome } from './group-limits.js';
 import type { SendMessage } from './journal-store.js';
 import type { EndCause } from '../../../shared/job/ends/end-cause.js';
 import type { AttemptOutcome, FinalState } from './instance-state.js';
-import type { HeldRun, Hurry, HurryOutcome, LimitKey, Rest } from './key-store.js';
+import type { FreeKey, HeldRun, Hurry, HurryOutcome, LimitKey, Rest } from './key-store.js';
 import type { EndedQueued, NewlyReady, RunPolicy, WorkerIdentity } from './queue-rows.js';
 import type { RequestKey } from './request-store.js';
 import type { MessageOutcome, RunState, Save, SaveOutcome, See, Signal, SignalOutcome } from './run-state-store.js';
@@ -38,6 +38,7 @@ export type Transition =
   | LimitKey
   | Hurry
   | Rest
+  | FreeKey
   | Save
   | Signal
   | SendMessage
@@ -200,6 +201,7 @@ export interface Outcomes {
   limitKey: { kind: 'limitKey' };
   hurry: HurryOutcome;
   rest: { kind: 'rest' };
+  freeKey: { kind: 'freeKey' };
   save: SaveOutcome;
   signal: SignalOutcome;
   message: MessageOutcome;

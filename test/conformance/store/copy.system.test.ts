@@ -12,7 +12,22 @@ import { eventually } from '../../kit/eventually.js';
 import { type Ended, lts as runLts } from '../../kit/lts.js';
 import { ServiceProcess } from '../../kit/service-process.js';
 import { unpack } from '../../upgrade/fixtures.js';
-import { admit, alter, enroll, finish, fire, fireRun, limit, OpenStore, owner, retry, start, t0 } from './fixture.js';
+import {
+  admit,
+  alter,
+  defaultPolicy,
+  enroll,
+  finish,
+  fire,
+  fireRun,
+  limit,
+  OpenStore,
+  owner,
+  promote,
+  retry,
+  start,
+  t0,
+} from './fixture.js';
 import { type PostgresFixture, SharedPostgres } from './postgres/fixture.js';
 
 const root = mkdtempSync(join(tmpdir(), 'lts-copy-'));
@@ -92,6 +107,9 @@ it('the copy has schedules, waiting jobs, owed results, limits, ended jobs and t
   const again = await open.running({ taskId: 'again' });
   await open.admitted({ taskId: 'again' });
   await open.one(retry(again, t0 + 5_000));
+  const cancelled = admit({ taskId: 'cancelled', policy: { ...defaultPolicy, limitKey: 'customer' } });
+  const cancelledSeq = await open.admitted(cancelled);
+  await open.commit([promote(t0), start(cancelledSeq), finish(cancelledSeq, { next: { state: 'CANCELLED' } })]);
   await open.admitted({ taskId: 'later', nodeGroup: 'other', dueAt: t0 + 9_000, priority: 7 });
   await open.admitted({ taskId: 'ready', type: 'mail' });
   const ignored = admit({ taskId: 'ready' });
@@ -128,6 +146,7 @@ it('the copy has schedules, waiting jobs, owed results, limits, ended jobs and t
 
   const target = await OpenStore.of(fixture.connect({ partitions }));
   expect(await contentOf(target.store)).toEqual(before);
+  expect(await target.store.status.listKeyHolds()).toEqual([{ nodeGroup: 'group', key: 'customer', id: cancelled.id }]);
   // The cluster and its workers continue with the copy.
   expect((await target.store.open()).storeId).toBe(storeId);
   expect(Math.min(...target.held.map(({ epoch }) => epoch))).toBeGreaterThan(held);

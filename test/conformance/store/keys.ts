@@ -21,6 +21,7 @@ import {
   owner,
   promote,
   retry,
+  sleep,
   start,
   type StoreFixture,
   t0,
@@ -128,6 +129,49 @@ export function keys(fixture: () => StoreFixture): void {
     expect(await after([rest(t0 + 50), rest(t0 + 10), limitKey(key, {})], t0 + 49)).toEqual([]);
     expect(await after([], t0 + 50)).toEqual(all);
     expect(await after([rest(t0 + 99), limitKey(key, {}, { endsRest: true })], t0 + 50)).toEqual(all);
+  });
+
+  it.each<[string, (seq: number) => Transition[]]>([
+    ['on its worker', (seq) => [cancel({ taskId: 'a0' }), finish(seq, { next: { state: 'CANCELLED' } })]],
+    ['between two workers', (seq) => [handOver(seq), cancel({ taskId: 'a0' })]],
+    ['while it sleeps', (seq) => [sleep(seq, t0 + 1_000), cancel({ taskId: 'a0' })]],
+    ['before its retry', (seq) => [retry(seq, t0 + 1_000), cancel({ taskId: 'a0' })]],
+  ])('keeps the place of a run that is cancelled %s, until it is freed', async (_how, end) => {
+    const jobs = many('a', 2);
+    const hold = { nodeGroup: 'group', key: 'a', id: jobs[0]?.id ?? '' };
+    const free: Transition = { kind: 'freeKey', partition: 0, ...hold };
+    await limited({ maxRunning: 1 }, jobs);
+    await turn(await startAll(t0));
+    await turn(end(await seqOf('a0')), t0 + 5);
+    expect(await ready()).toEqual([]);
+    expect(await open.store.status.listKeyHolds()).toEqual([hold]);
+    expect(await open.store.status.findKeys('group', ['a'], 10)).toMatchObject([
+      { running: 1, held: 1, holder: hold.id, cancelledHolder: hold.id },
+    ]);
+
+    await turn([free, free], t0 + 6);
+    expect(await ready()).toEqual(['a1']);
+    expect(await open.store.status.listKeyHolds()).toEqual([]);
+  });
+
+  it('stores a hold for each of many runs that end CANCELLED in one commit', async () => {
+    const jobs = many('a', 20);
+    await turn(jobs);
+    const seqs = (await open.store.readReady('group', undefined, 1_000)).map(({ seq }) => seq);
+    await turn(await startAll(t0));
+    await turn(seqs.map((seq) => finish(seq, { next: { state: 'CANCELLED' } })));
+    expect((await open.store.status.listKeyHolds()).map(({ id }) => id)).toEqual(jobs.map(({ id }) => id).toSorted());
+  });
+
+  it('stores no hold for a run that has not begun, has failed, or is a step under a key', async () => {
+    await turn([keyed('a', 'fails'), keyed(stepKeyOf('a'), 'step')]);
+    await turn([...(await startAll(t0)), keyed('a', 'new')]);
+    await turn([
+      finish(await seqOf('fails'), { next: { state: 'FAILED' } }),
+      finish(await seqOf('step'), { next: { state: 'CANCELLED' } }),
+      cancel({ taskId: 'new' }),
+    ]);
+    expect(await open.store.status.listKeyHolds()).toEqual([]);
   });
 
   it('saves starts only for the time that the group says', async () => {

@@ -3,7 +3,10 @@ import { allKeys, type KeyLimits } from '../../../services/job-tracker/store/key
 import type { Outcome, Transition } from '../../../services/job-tracker/store/transitions.js';
 
 /** One random step that only matters with keys. */
-export type KeyStep = { do: 'limitKey'; key: string; limits: KeyLimits } | { do: 'hurry'; pick: number };
+export type KeyStep =
+  | { do: 'limitKey'; key: string; limits: KeyLimits }
+  | { do: 'hurry'; pick: number }
+  | { do: 'freeKey'; pick: number };
 
 export const modelKeys: readonly string[] = ['a', 'b c'];
 
@@ -19,6 +22,7 @@ export const keyStep: fc.Arbitrary<KeyStep> = fc.oneof(
     key: fc.constantFrom(...modelKeys),
     limits: fc.oneof(limits, limits, fc.constant({ isPaused: true })),
   }),
+  fc.record({ do: fc.constant('freeKey' as const), pick: fc.nat({ max: 1_000 }) }),
   fc.record({ do: fc.constant('hurry' as const), pick: fc.nat({ max: 1_000 }) }),
 );
 

@@ -8,6 +8,7 @@ import type { GroupLimits } from '../../../services/job-tracker/store/group-limi
 import type { LoadedGroup } from '../../../services/job-tracker/store/queue-rows.js';
 import type { Bounded, Enroll, ScheduleRow } from '../../../services/job-tracker/store/schedule-store.js';
 import type { Admit, Outcome, Transition } from '../../../services/job-tracker/store/transitions.js';
+import type { KeyHold } from '../../../services/job-tracker/store/key-store.js';
 import type { InstanceRow } from '../../../services/job-tracker/store/status-store.js';
 import {
   admit,
@@ -261,6 +262,7 @@ class Side {
       // A store need not know of the key of a blocked run.
       counts: { ...counts, keys: { held: 0, limits: {}, ...counts.keys } },
       keys: (await store.status.findKeys(nodeGroup, modelKeys, 1_000)).map((key) => ({ ...key, notDue: 0 })),
+      holds: (await store.status.listKeyHolds()).filter((hold) => hold.nodeGroup === nodeGroup),
       limitedKeys: await store.status.listKeys(nodeGroup, 'limits', '', 10),
       executing: loaded.executing,
       schedules: await store.status.listSchedules({ nodeGroup, state: undefined, after: undefined, limit: 1_000 }),
@@ -294,6 +296,7 @@ class Side {
 interface View {
   instances: InstanceRow[];
   schedules: ScheduleRow[];
+  holds: KeyHold[];
   [what: string]: unknown;
 }
 
@@ -314,7 +317,7 @@ class Comparison {
   readonly #hasKeys: boolean;
   readonly #sent = new Map<string, Sent>();
   /** State of both stores after the last batch. */
-  #view: View = { instances: [], schedules: [] };
+  #view: View = { instances: [], schedules: [], holds: [] };
   #time = 0;
   #now = t0;
 
@@ -390,6 +393,10 @@ class Comparison {
     if (each.do === 'promote') return promote(this.#now, { limit: each.limit });
     if (each.do === 'limit') return limit(each.limits, { nodeGroup: this.#group });
     if (each.do === 'limitKey') return limitKey(each.key, each.limits, { nodeGroup: this.#group });
+    if (each.do === 'freeKey') {
+      const hold = this.#view.holds[each.pick % this.#view.holds.length];
+      return hold && { kind: 'freeKey', partition: 0, ...hold };
+    }
     if (each.do === 'enroll' || each.do === 'fire' || each.do === 'alter' || each.do === 'endRuns')
       return this.#schedule(each);
     // Chooses a live instance every other time, since most end soon.

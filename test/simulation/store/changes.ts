@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { FinalState } from '../../../services/job-tracker/store/instance-state.js';
 import type { EndedQueued, NewlyReady } from '../../../services/job-tracker/store/queue-rows.js';
 import { isManual, isRunKey } from '../../../services/job-tracker/store/task-key.js';
-import { heldByKeyUntil } from '../../../services/job-tracker/store/key-store.js';
+import { heldByKeyUntil, leavesHold } from '../../../services/job-tracker/store/key-store.js';
 import type { Placement, QueuedPlacement } from '../../../services/job-tracker/store/transitions.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newlyReady, type Row, type Tables, taskKey } from './rows.js';
@@ -59,6 +59,9 @@ export function noteKey(tables: Tables, { partition, nodeGroup, policy: { limitK
 /** Ends an instance for good and returns the group that gets its result. */
 export function end(tables: Tables, row: Row, state: FinalState, at: number, message: string): string | undefined {
   if (row.state !== 'BLOCKED') noteKey(tables, row);
+  const { limitKey } = row.policy;
+  if (state === 'CANCELLED' && leavesHold(limitKey, row.attempts))
+    tables.keyHolds.set(row.id, { nodeGroup: row.nodeGroup, key: limitKey, id: row.id });
   if (row.dueAt >= heldByKeyUntil) row.dueAt = row.scheduledAt;
   Object.assign(row, { state, endedAt: at, message, worker: { nodeId: '', incarnation: '' } });
   row.kept &&= {

@@ -10,6 +10,7 @@ import {
 import type { keyPhases } from '../../../services/job-tracker/store/common/key-limit-columns.js';
 import {
   allKeys,
+  type FreeKey,
   hasLimits,
   heldByKeyUntil,
   type Hurry,
@@ -76,9 +77,24 @@ export function runsOfKey(tables: Tables, nodeGroup: string, key: string): Recor
   return byPhase;
 }
 
+/** Returns the ids of the cancelled runs that hold a key, oldest first. */
+function holdsOn(tables: Tables, nodeGroup: string, key: string): string[] {
+  const holds = [...tables.keyHolds.values()].filter((hold) => hold.nodeGroup === nodeGroup && hold.key === key);
+  return holds.map(({ id }) => id).sort();
+}
+
+export function freeKey(tables: Tables, t: FreeKey): { kind: 'freeKey' } {
+  if (holdsOn(tables, t.nodeGroup, t.key).includes(t.id)) {
+    tables.keyHolds.delete(t.id);
+    tables.notedKeys.set(nameOf(t.nodeGroup, t.key), t);
+  }
+  return { kind: 'freeKey' };
+}
+
 export function keyRow(tables: Tables, nodeGroup: string, key: string, max: number): KeyRow {
   const { notDue, retrying, held, ready, running } = runsOfKey(tables, nodeGroup, key);
-  const count = (rows: readonly Row[]): number => Math.min(rows.length, max);
+  const holds = holdsOn(tables, nodeGroup, key);
+  const count = (rows: readonly unknown[]): number => Math.min(rows.length, max);
   return {
     key,
     ownLimits: ownLimits(tables, nodeGroup, key),
@@ -86,10 +102,11 @@ export function keyRow(tables: Tables, nodeGroup: string, key: string, max: numb
     retrying: count(retrying),
     held: count(held),
     ready: count(ready),
-    running: count(running),
+    running: count([...running, ...holds]),
     wakeAt: tables.keys.get(nameOf(nodeGroup, key))?.wakeAt,
     restsUntil: tables.keys.get(nameOf(nodeGroup, key))?.restsUntil,
-    holder: (running[0] ?? ready[0] ?? retrying[0])?.id,
+    holder: running[0]?.id ?? holds[0] ?? (ready[0] ?? retrying[0])?.id,
+    cancelledHolder: holds[0],
   };
 }
 
@@ -146,7 +163,8 @@ function giveTurn(tables: Tables, t: Promote, stored: StoredKey, outcome: Promot
   const { nodeGroup, key } = stored;
   const limits = limitsOfKey(tables, nodeGroup, key);
   const { retrying, held, ready, running } = runsOfKey(tables, nodeGroup, key);
-  const facts = { limits, running: running.length, isRetrying: retrying.length > 0, fullAt: stored.fullAt };
+  const taken = running.length + holdsOn(tables, nodeGroup, key).length;
+  const facts = { limits, running: taken, isRetrying: retrying.length > 0, fullAt: stored.fullAt };
   const restsUntil = tables.keys.get(nameOf(nodeGroup, mainKeyOf(key)))?.restsUntil;
   const rules = mainKeyOf(key) === key ? { restsUntil } : stepKeyFacts(limits, restsUntil);
   const burstMs = tables.groups.get(nodeGroup)?.limits?.burstMs;

@@ -32,7 +32,7 @@ import type {
   StatusStore,
 } from '../../../services/job-tracker/store/status-store.js';
 import { namesOf } from '../../../services/job-tracker/store/task-key.js';
-import { dueOf, hasLimits, type KeyRow } from '../../../services/job-tracker/store/key-store.js';
+import { dueOf, hasLimits, type KeyHold, type KeyRow } from '../../../services/job-tracker/store/key-store.js';
 import { keyRow } from './keys.js';
 import type { MemoryDatabase } from './memory-database.js';
 import { attemptOf, isBefore, type Row, taskKey } from './rows.js';
@@ -96,6 +96,12 @@ export class MemoryStatus implements StatusStore {
   findKeys(nodeGroup: string, keys: readonly string[], maxCounted: number): Promise<KeyRow[]> {
     return this.#run('findKeys', ({ tables }) =>
       tables.groups.has(nodeGroup) ? keys.map((key) => keyRow(tables, nodeGroup, key, maxCounted)) : [],
+    );
+  }
+
+  listKeyHolds(): Promise<KeyHold[]> {
+    return this.#run('listKeyHolds', ({ tables }) =>
+      [...tables.keyHolds.values()].sort((a, b) => (a.id < b.id ? -1 : 1)),
     );
   }
 

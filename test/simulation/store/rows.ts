@@ -5,7 +5,7 @@ import type { EndCause } from '../../../shared/job/ends/end-cause.js';
 import type { RequestRow } from '../../../services/job-tracker/store/request-store.js';
 import type { AttemptOutcome, FinalState } from '../../../services/job-tracker/store/instance-state.js';
 import type { GroupLimits } from '../../../services/job-tracker/store/group-limits.js';
-import type { KeyLimits } from '../../../services/job-tracker/store/key-store.js';
+import type { KeyHold, KeyLimits } from '../../../services/job-tracker/store/key-store.js';
 import type { FeedbackRow, LogRow } from '../../../services/job-tracker/store/log-and-feedback-rows.js';
 import type {
   NewlyReady,
@@ -130,6 +130,8 @@ export class Tables {
   /** Runs that remain to be ended, by group, task and reason. */
   readonly left = new Map<string, LeftRuns & { partition: number; lastSeq: number; nextKey: TaskKey }>();
   readonly keys = new Map<string, StoredKey>();
+  /** Holds of keys, by the id of their run. */
+  readonly keyHolds = new Map<string, KeyHold>();
   /** Keys that need a turn, in this commit. */
   readonly notedKeys = new Map<string, Pick<StoredKey, 'partition' | 'nodeGroup' | 'key'>>();
   readonly requests = new Map<string, RequestRow & { createdAt: number }>();

@@ -35,7 +35,7 @@ import {
   sameJob,
 } from './changes.js';
 import { areTooMany, endRuns } from './end-runs.js';
-import { giveTurns, hurry, limitKey, rest, startInKey } from './keys.js';
+import { freeKey, giveTurns, hurry, limitKey, rest, startInKey } from './keys.js';
 import { attemptOf, newlyReady, type Row, type Tables, taskKey } from './rows.js';
 import { withRequest } from './requests.js';
 import { keptStateOf, save, see, sendMessage, signal, firstState } from './run-states.js';
@@ -80,6 +80,8 @@ export function applyTransition(tables: Tables, t: Transition): Outcome {
       return limitKey(tables, t);
     case 'rest':
       return rest(tables, t);
+    case 'freeKey':
+      return freeKey(tables, t);
     case 'hurry':
       return hurry(tables, t);
     case 'message':

@@ -12,7 +12,7 @@ export function explainKey(
   now: number,
   main: KeyRow = row,
 ): WaitCause {
-  const { running, ready, retrying, holder, wakeAt } = row;
+  const { running, ready, retrying, holder, cancelledHolder, wakeAt } = row;
   const limits = main.key === row.key ? limitsInForce(row.ownLimits, ofAll) : {};
   const { inOrder, maxRunning = Infinity, startsPerSecond } = limits;
   const {
@@ -31,6 +31,11 @@ export function explainKey(
       reason: 'WAIT_REASON_KEY_RATE',
       message: `a runner has asked ${key} to rest for another ${roughDuration(restsUntil - now)}; "lts key resume ${names}" ends that`,
       until: restsUntil,
+    };
+  if (cancelledHolder !== undefined && (inOrder || running >= maxRunning))
+    return {
+      reason: 'WAIT_REASON_KEY_RUNNING',
+      message: `run ${cancelledHolder} was cancelled, and keeps its place in ${key} until its steps and parts have stopped`,
     };
   if (inOrder && holder !== undefined) {
     const doing = running > 0 ? 'is running' : ready > 0 ? 'waits for a worker' : 'waits for its retry';

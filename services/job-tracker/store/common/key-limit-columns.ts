@@ -34,11 +34,14 @@ export interface KeyData<Id> extends KeyLimitColumns, Pick<KeyRow, 'key' | keyof
   wakeAt: number | null;
   holder: Id | null;
   restsUntil: number | null;
+  holds: number;
+  cancelledHolder: Id | null;
 }
 
-export function keyRowOf(data: KeyData<string>): KeyRow {
+export function keyRowOf(data: KeyData<string>, maxCounted: number): KeyRow {
   const { key, notDue, retrying, held, ready, running } = data;
-  const [wakeAt, holder] = [data.wakeAt ?? undefined, data.holder ?? undefined];
+  const cancelledHolder = data.cancelledHolder ?? undefined;
+  const holder = running > 0 ? data.holder : (cancelledHolder ?? data.holder);
   return {
     key,
     ownLimits: keyLimitsOf(data),
@@ -46,9 +49,10 @@ export function keyRowOf(data: KeyData<string>): KeyRow {
     retrying,
     held,
     ready,
-    running,
-    wakeAt,
-    holder,
+    running: Math.min(running + data.holds, maxCounted),
+    wakeAt: data.wakeAt ?? undefined,
+    holder: holder ?? undefined,
+    cancelledHolder,
     restsUntil: data.restsUntil ?? undefined,
   };
 }

@@ -244,6 +244,15 @@ export const copiedTables: readonly CopiedTable[] = [
       FROM limit_key i ${ofGroup}`,
   },
   {
+    name: 'key_hold',
+    columns: [
+      ['group_id', 'int'],
+      ['name', 'text'],
+      ['id', 'uuid'],
+    ],
+    select: 'SELECT group_id, name, uuid(id) FROM key_hold',
+  },
+  {
     name: 'schedule',
     columns: [
       ['sched', 'bigint'],

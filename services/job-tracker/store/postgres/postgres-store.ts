@@ -46,7 +46,7 @@ import { keepTimelines, timelinesOf } from './connections/timelines.js';
 import { FeedbackReads } from './reads/feedback-reads.js';
 import { ServerHealth } from './connections/health.js';
 import { InstanceReads } from './reads/instance-reads.js';
-import { findKeys, listKeys } from './reads/key-reads.js';
+import { findKeys, listKeyHolds, listKeys } from './reads/key-reads.js';
 import { Lanes } from './connections/lanes.js';
 import type { FunctionSet } from './function-sets.js';
 import type { Migration } from './migrate.js';
@@ -167,6 +167,7 @@ class PostgresStore implements QueueStore {
       findPastSchedule,
       listKeys,
       findKeys,
+      listKeyHolds,
     }),
     size: () => sizeOf(this.#read),
   };

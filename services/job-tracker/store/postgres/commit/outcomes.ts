@@ -194,6 +194,7 @@ function withoutEffect(t: Transition): Outcome | Pick<Admit | Enroll, 'kind'> {
     case 'limitKey':
     case 'hurry':
     case 'rest':
+    case 'freeKey':
     case 'see':
       return { kind: t.kind };
     case 'save':

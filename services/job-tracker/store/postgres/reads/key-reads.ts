@@ -1,5 +1,5 @@
 import { hasOwnLimits, type KeyData, keyLimitColumns, keyPhases, keyRowOf } from '../../common/key-limit-columns.js';
-import type { KeyRow } from '../../key-store.js';
+import type { KeyHold, KeyRow } from '../../key-store.js';
 import { arrayText } from '../commit/array-text.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 import { own } from '../function-sets.js';
@@ -19,8 +19,10 @@ const namesTexts = {
 const runsIn = (phase: string, limit: string): string => `FROM ${own}key_runs(g.group_id, v.key, '${phase}', ${limit})`;
 const counts = Object.keys(keyPhases).map((phase) => `(SELECT count(*) ${runsIn(phase, '$3')}) AS "${phase}"`);
 const holders = ['running', 'ready', 'retrying'].map((phase) => `(SELECT id ${runsIn(phase, '1')})`);
+const holdsOfKey = 'FROM lts.key_hold WHERE group_id = g.group_id AND name = v.key';
 
-const rowsText = `SELECT v.key, ${keyLimitColumns}, k.wake_at AS "wakeAt", k.rests_until AS "restsUntil", ${counts.join(', ')}, coalesce(${holders.join(', ')}) AS holder
+const rowsText = `SELECT v.key, ${keyLimitColumns}, k.wake_at AS "wakeAt", k.rests_until AS "restsUntil", ${counts.join(', ')}, coalesce(${holders.join(', ')}) AS holder,
+    (SELECT count(*) ${holdsOfKey}) AS holds, (SELECT id ${holdsOfKey} ORDER BY id LIMIT 1) AS "cancelledHolder"
   FROM lts.node_group g CROSS JOIN unnest($2::text[]) WITH ORDINALITY v (key, n)
     LEFT JOIN LATERAL (SELECT * FROM lts.limit_key WHERE group_id = g.group_id AND name = v.key OFFSET 0) k ON true
   WHERE g.name = $1 ORDER BY v.n`;
@@ -43,5 +45,13 @@ export async function findKeys(
   maxCounted: number,
 ): Promise<KeyRow[]> {
   const { rows } = await query<KeyData<string>>(rowsText, [nodeGroup, arrayText(keys), maxCounted]);
-  return rows.map(keyRowOf);
+  return rows.map((row) => keyRowOf(row, maxCounted));
+}
+
+export async function listKeyHolds(query: RunStatement): Promise<KeyHold[]> {
+  const { rows } = await query<KeyHold>(
+    'SELECT g.name AS "nodeGroup", h.name AS key, h.id FROM lts.key_hold h JOIN lts.node_group g USING (group_id) ORDER BY h.id',
+    [],
+  );
+  return rows;
 }

@@ -8,7 +8,7 @@ import { endRuns } from './end-runs.js';
 import { enroll } from './enroll.js';
 import { fire } from './fire.js';
 import { hurry } from './hurry.js';
-import { limitKey, rest, storeNotedKeys } from './key-turns.js';
+import { freeKey, limitKey, rest, storeNotedKeys } from './key-turns.js';
 import { save, see, sendMessage, signal } from './run-states.js';
 import { finish, late, promote, reassign, start } from './run-transitions.js';
 import { refused } from '../../common/refused.js';
@@ -146,6 +146,8 @@ function apply(w: WriterState, t: Transition): Outcome {
       return limitKey(w, t);
     case 'rest':
       return rest(w, t);
+    case 'freeKey':
+      return freeKey(w, t);
     case 'hurry':
       return hurry(w, t);
     case 'message':

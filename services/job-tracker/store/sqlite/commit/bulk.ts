@@ -4,7 +4,7 @@ import { policyText } from '../../common/policy-text.js';
 import { factsOfAdmit, isForgottenJob } from './admit.js';
 import { recordEnd } from './ended-row.js';
 import type { Facts } from './facts-cache.js';
-import { startInKey } from './key-turns.js';
+import { holdKey, startInKey } from './key-turns.js';
 import { scheduleOf } from './live-schedules.js';
 import { stateAtStart } from './run-states.js';
 import { oweResult } from './run-transitions.js';
@@ -126,9 +126,10 @@ function endAll(w: WriterState, ends: readonly Finish[]): Outcome[] | undefined 
     w.bulk.endRuns.changesAll(ended) &&
     w.bulk.removeExecuting.changesAll(ends.map(({ seq }) => seq));
   if (!isStored) return undefined;
-  return ends.map(({ seq, at }, index) => {
+  return ends.map(({ seq, at, attempt, next }, index) => {
     const facts = known[index] as Facts;
     recordEnd(w, seq, at);
+    if ('state' in next && next.state === 'CANCELLED') holdKey(w, seq, facts, attempt);
     noteKey(w, facts);
     w.facts.delete(seq);
     const owedTo = oweResult(w, seq, facts, facts.clientId === 0 ? null : w.lastOwed + 1);

@@ -5,6 +5,7 @@ import type { QueuedPlacement } from '../../transitions.js';
 import { stateCodes } from '../../common/codes.js';
 import { endWaiting } from './ended-row.js';
 import type { Facts } from './facts-cache.js';
+import { holdKey } from './key-turns.js';
 import { storedId } from './known-ids.js';
 import { countsOf, leaveQueue } from './queued.js';
 import { oweResult } from './run-transitions.js';
@@ -28,6 +29,7 @@ export function endCurrent(
 ): EndedQueued<QueuedPlacement> {
   const where = { ...facts, dueAt };
   const counts = countsOf(w, seq, where);
+  if (end.state === 'CANCELLED') holdKey(w, seq, facts, counts.attempts);
   return record(w, seq, facts, leaveQueue(w, seq, where), counts, end);
 }
 

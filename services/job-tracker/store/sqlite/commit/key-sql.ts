@@ -52,7 +52,9 @@ type RunName =
   | 'wakeWaiting'
   | 'wakeActive'
   | 'rest'
-  | 'endRest';
+  | 'endRest'
+  | 'hold'
+  | 'free';
 
 const inPhase = (phase: keyof typeof keyPhases): string =>
   `FROM task INDEXED BY task_key WHERE group_id = @groupId AND limit_key = @key AND key_phase = ${keyPhases[phase]}`;
@@ -77,7 +79,8 @@ export function prepareKeySql(db: Database): KeySql {
       .raw(),
     facts: db
       .prepare<[NotedKey], KeyFactsRow>(
-        `SELECT EXISTS (SELECT 1 FROM limit_key WHERE group_id = @groupId AND name = @key), (SELECT count(*) ${inPhase('running')}),
+        `SELECT EXISTS (SELECT 1 FROM limit_key WHERE group_id = @groupId AND name = @key),
+           (SELECT count(*) ${inPhase('running')}) + (SELECT count(*) FROM key_hold WHERE group_id = @groupId AND name = @key),
            EXISTS (SELECT 1 ${inPhase('retrying')}), count(*), max(key_priority), max(seq) ${inPhase('ready')}`,
       )
       .raw(),
@@ -100,6 +103,8 @@ export function prepareKeySql(db: Database): KeySql {
     rest: run(`INSERT INTO limit_key (group_id, name, part, rests_until) VALUES (?, ?, ?, ?)
        ON CONFLICT DO UPDATE SET rests_until = max(coalesce(rests_until, 0), excluded.rests_until)`),
     endRest: run('UPDATE limit_key SET rests_until = NULL WHERE group_id = ? AND name = ?'),
+    hold: run('INSERT INTO key_hold (group_id, name, id) SELECT group_id, ?, id FROM instance WHERE seq = ?'),
+    free: run('DELETE FROM key_hold WHERE group_id = ? AND name = ? AND id = ?'),
     wake: run(`INSERT INTO limit_key (group_id, name, part, wake_at) VALUES (?, ?, ?, 0) ${wakeOnConflict}`),
     forget: run(`DELETE FROM limit_key WHERE group_id = ? AND name = ? AND NOT ${hasOwnLimits}`),
     wakeWaiting: run('UPDATE limit_key SET wake_at = 0 WHERE group_id = ? AND wake_at > 0'),

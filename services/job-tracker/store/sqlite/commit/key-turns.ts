@@ -1,3 +1,4 @@
+import { idToBytes } from '../../../../../shared/ids.js';
 import { keyLimitsOf, keyPhases } from '../../common/key-limit-columns.js';
 import {
   afterStart,
@@ -10,9 +11,11 @@ import {
 } from '../../common/key-turn.js';
 import {
   allKeys,
+  type FreeKey,
   heldByKeyUntil,
   type HeldRun,
   type KeyLimits,
+  leavesHold,
   type LimitKey,
   limitsInForce,
   mainKeyOf,
@@ -82,6 +85,18 @@ export function rest(w: WriterState, { nodeGroup, partition, key, until }: Rest)
   w.keys.rest.run(groupId, key, partition, until);
   for (const each of [key, stepKeyOf(key)]) noteKey(w, { partition, groupId, limitKey: each });
   return { kind: 'rest' };
+}
+
+/** Stores the hold of a run that ends CANCELLED, if it leaves one. The caller notes its key. */
+export function holdKey(w: WriterState, seq: number, { limitKey: key }: Facts, attempts: number): void {
+  if (leavesHold(key, attempts)) w.keys.hold.run(key, seq);
+}
+
+export function freeKey(w: WriterState, { nodeGroup, partition, key, id }: FreeKey): { kind: 'freeKey' } {
+  const groupId = w.names.knownGroup(nodeGroup);
+  if (groupId !== undefined && w.keys.free.run(groupId, key, idToBytes(id)).changes > 0)
+    noteKey(w, { partition, groupId, limitKey: key });
+  return { kind: 'freeKey' };
 }
 
 /** Gives a turn to the keys of the partition that are noted or due, and adds the moved runs to the outcome. */

@@ -17,7 +17,7 @@ import { endCauseCode, outcomeCodes, stateCodes } from '../../common/codes.js';
 import { policyText } from '../../common/policy-text.js';
 import { recordEnd } from './ended-row.js';
 import type { Facts } from './facts-cache.js';
-import { giveTurns, heldRun, startInKey } from './key-turns.js';
+import { giveTurns, heldRun, holdKey, startInKey } from './key-turns.js';
 import { runStateOf } from '../../common/run-state-columns.js';
 import { fallAsleep, stateAtStart } from './run-states.js';
 import {
@@ -97,6 +97,7 @@ function end(w: WriterState, t: Finish, facts: Facts, state: keyof typeof stateC
   if (ended.changes === 0) return { kind: 'finish', applied: false };
   recordEnd(w, t.seq, t.at);
   w.sql.removeExecuting.run(t.seq);
+  if (state === 'CANCELLED') holdKey(w, t.seq, facts, t.attempt);
   noteKey(w, facts);
   const freed = advanceTask(w, facts.groupId, facts.taskId, t.partition, t.at);
   w.facts.delete(t.seq);

@@ -1,7 +1,7 @@
 import type { Database, Statement } from 'better-sqlite3';
 import { idFromBytes } from '../../../../../shared/ids.js';
 import { hasOwnLimits, type KeyData, keyLimitColumns, keyPhases, keyRowOf } from '../../common/key-limit-columns.js';
-import type { KeyRow } from '../../key-store.js';
+import type { KeyHold, KeyRow } from '../../key-store.js';
 
 type Page = [{ nodeGroup: string; after: string; limit: number }];
 
@@ -13,6 +13,7 @@ const counts = Object.entries(keyPhases).map(
 const holders = [keyPhases.running, keyPhases.ready, keyPhases.retrying].map(
   (code) => `(SELECT seq ${ofKey} AND key_phase = ${code} ORDER BY key_priority, seq LIMIT 1)`,
 );
+const holdsOfKey = 'FROM key_hold WHERE group_id = g.group_id AND name = v.value';
 const keyAfter = (name: string): string =>
   `(SELECT limit_key FROM task INDEXED BY task_key WHERE group_id = ${groupId} AND limit_key > ${name} ORDER BY limit_key LIMIT 1)`;
 
@@ -20,6 +21,7 @@ const keyAfter = (name: string): string =>
 export class KeyReads {
   readonly #names: Record<'runs' | 'limits', Statement<Page, string>>;
   readonly #rows: Statement<[{ nodeGroup: string; keys: string; max: number }], KeyData<Buffer>>;
+  readonly #holds: Statement<[], Omit<KeyHold, 'id'> & { id: Buffer }>;
 
   constructor(db: Database) {
     const names = (text: string): Statement<Page, string> => db.prepare<Page, string>(text).pluck();
@@ -35,9 +37,13 @@ export class KeyReads {
     };
     this.#rows = db.prepare(
       `SELECT v.value AS key, ${keyLimitColumns}, k.wake_at AS wakeAt, k.rests_until AS restsUntil, ${counts.join(', ')},
-         (SELECT id FROM instance WHERE seq = coalesce(${holders.join(', ')})) AS holder
+         (SELECT id FROM instance WHERE seq = coalesce(${holders.join(', ')})) AS holder,
+         (SELECT count(*) ${holdsOfKey}) AS holds, (SELECT min(id) ${holdsOfKey}) AS cancelledHolder
        FROM node_group g CROSS JOIN json_each(@keys) v LEFT JOIN limit_key k ON k.group_id = g.group_id AND k.name = v.value
        WHERE g.name = @nodeGroup ORDER BY v.key`,
+    );
+    this.#holds = db.prepare(
+      'SELECT g.name AS nodeGroup, h.name AS key, h.id FROM key_hold h CROSS JOIN node_group g USING (group_id) ORDER BY h.id',
     );
   }
 
@@ -47,6 +53,14 @@ export class KeyReads {
 
   findKeys(nodeGroup: string, keys: readonly string[], maxCounted: number): KeyRow[] {
     const rows = this.#rows.all({ nodeGroup, keys: JSON.stringify(keys), max: maxCounted });
-    return rows.map((row) => keyRowOf({ ...row, holder: row.holder && idFromBytes(row.holder) }));
+    return rows.map((row) => {
+      const holder = row.holder && idFromBytes(row.holder);
+      const cancelledHolder = row.cancelledHolder && idFromBytes(row.cancelledHolder);
+      return keyRowOf({ ...row, holder, cancelledHolder }, maxCounted);
+    });
+  }
+
+  listKeyHolds(): KeyHold[] {
+    return this.#holds.all().map((hold) => ({ ...hold, id: idFromBytes(hold.id) }));
   }
 }

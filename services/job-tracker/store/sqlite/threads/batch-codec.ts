@@ -50,6 +50,7 @@ const kinds = [
   'limitKey',
   'hurry',
   'rest',
+  'freeKey',
   'save',
   'signal',
   'see',
@@ -139,6 +140,7 @@ export class BatchPacker {
       case 'limitKey':
       case 'hurry':
       case 'rest':
+      case 'freeKey':
       case 'save':
       case 'signal':
       case 'message':
@@ -275,23 +277,8 @@ export class BatchReader {
         return this.#finish(partition);
       case 'reassign':
         return { kind, partition, ...this.#attempt(), worker: this.#worker(), at: this.number() };
-      case 'cancel': {
-        const [text, nodeGroup, by, at] = [this.text(), this.name(), this.number(), this.number()];
-        const [as, endCause] = [this.number(), endCauseOf({ end_cause: this.number() })];
-        return {
-          kind,
-          partition,
-          nodeGroup,
-          at,
-          ...(by === 0 ? { id: text } : by === 1 ? { taskId: text } : {}),
-          ...(as === 0
-            ? {}
-            : {
-                as: { state: finalStateOf(as) as 'FAILED' | 'DISCARDED' | 'CANCELLED', message: this.text(), endCause },
-              }),
-          ...this.bound(),
-        };
-      }
+      case 'cancel':
+        return this.#cancel(partition);
       case 'promote': {
         const [now, limit] = [this.number(), this.number()];
         return { kind, partition, now, limit, releaseAt: this.optional(), room: this.optional() };
@@ -299,6 +286,7 @@ export class BatchReader {
       case 'limitKey':
       case 'hurry':
       case 'rest':
+      case 'freeKey':
       case 'save':
       case 'signal':
       case 'message':
@@ -377,6 +365,22 @@ export class BatchReader {
       start: this.start(),
       runState: this.state(),
       request: this.request(),
+    };
+  }
+
+  #cancel(partition: number): Transition {
+    const [text, nodeGroup, by, at] = [this.text(), this.name(), this.number(), this.number()];
+    const [as, endCause] = [this.number(), endCauseOf({ end_cause: this.number() })];
+    return {
+      kind: 'cancel',
+      partition,
+      nodeGroup,
+      at,
+      ...(by === 0 ? { id: text } : by === 1 ? { taskId: text } : {}),
+      ...(as === 0
+        ? {}
+        : { as: { state: finalStateOf(as) as 'FAILED' | 'DISCARDED' | 'CANCELLED', message: this.text(), endCause } }),
+      ...this.bound(),
     };
   }
 

@@ -50,6 +50,11 @@ BEGIN
       INSERT INTO lts.limit_key AS k (group_id, name, part, rests_until) VALUES (p_group, v_args ->> 'key', t.part, (v_args ->> 'until')::bigint)
       ON CONFLICT (group_id, name) DO UPDATE SET rests_until = greatest(k.rests_until, excluded.rests_until);
       PERFORM own.note_keys(ARRAY[own.key_note(t.part, p_group, v_args ->> 'key'), own.key_note(t.part, p_group, '~' || (v_args ->> 'key'))]);
+    WHEN 'freeKey' THEN
+      DELETE FROM lts.key_hold WHERE group_id = p_group AND name = v_args ->> 'key' AND id = v_id;
+      IF FOUND THEN
+        PERFORM own.note_keys(ARRAY[own.key_note(t.part, p_group, v_args ->> 'key')]);
+      END IF;
     WHEN 'hurry' THEN
       RETURN QUERY SELECT * FROM own.hurry(t.ord, t.part, p_group, v_id, v_at);
     WHEN 'message' THEN

@@ -25,6 +25,10 @@ BEGIN
       lost_times + CASE WHEN outcome = ${OUTCOME_LOST} THEN 1 ELSE 0 END, worker_id, fence, assigned_at, started_at, owed, message, end_cause,
       unseen, signals, CASE WHEN final_state <> ${SUCCEEDED} OR starts_with(checkpoint, '{"lts.durable":') THEN checkpoint ELSE left(checkpoint, 0) END
     FROM gone
+  ), held AS (
+    -- The condition is leavesHold of key-store.ts.
+    INSERT INTO lts.key_hold (group_id, name, id)
+    SELECT group_id, limit_key, id FROM gone WHERE final_state = ${CANCELLED} AND NOT starts_with(limit_key, '~')
   ), queued AS (
     INSERT INTO lts.feedback (owed, next_at, id, client_id, part, deliveries, dead, last_error)
     SELECT owed, 0, id, client_id, part, 0, false, '' FROM gone WHERE client_id IS NOT NULL

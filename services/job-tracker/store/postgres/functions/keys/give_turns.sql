@@ -12,7 +12,8 @@ BEGIN
     SELECT s.group_id, s.name, k.at, k.has_own, k.paused, k.in_order, k.rests_until, k.full_at AS old_full_at, k.wake_at AS old_wake_at,
       k.in_order AND EXISTS (SELECT FROM own.key_runs(s.group_id, s.name, 'retrying', 1)) AS is_kept,
       CASE WHEN k.in_order OR k.max_running IS NOT NULL THEN
-        CASE WHEN k.in_order THEN 1 ELSE k.max_running END - (SELECT count(*) FROM own.key_runs(s.group_id, s.name, 'running', NULL)) END AS free,
+        CASE WHEN k.in_order THEN 1 ELSE k.max_running END - (SELECT count(*) FROM own.key_runs(s.group_id, s.name, 'running', NULL))
+          - (SELECT count(*) FROM lts.key_hold h WHERE h.group_id = s.group_id AND h.name = s.name) END AS free,
       CASE WHEN k.rate IS NOT NULL THEN greatest(1, k.rate * (k.burst_ms / 1000::float8)) END AS burst, 1000 / k.rate AS interval_ms,
       CASE WHEN k.rate IS NOT NULL AND k.full_at > p_now THEN least(k.full_at, p_now + greatest(1, k.rate * (k.burst_ms / 1000::float8)) * (1000 / k.rate) + 1000) END AS full_at
     FROM served s, own.key_limits(s.group_id, s.name) k

@@ -1,0 +1,134 @@
+import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
+import type { Clock, Timer } from '../../../shared/time/clock.js';
+import type { PartitionListener } from '../lead/ownership-ports.js';
+import type { CommitPipeline } from '../queue/commit-pipeline.js';
+import type { OwnedGroups } from '../queue/owned-groups.js';
+import { partPages } from '../queue/part-pages.js';
+import { jobOfProxy } from '../queue/proxies.js';
+import type { KeyHold } from '../store/key-store.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
+import type { CancelledRunDeps } from './cancelled-runs.js';
+import type { RunParts } from './run-parts.js';
+
+export interface KeyHoldDeps extends CancelledRunDeps {
+  store: WithStatus<'findInstance' | 'listByIds' | 'listKeyHolds'>;
+  groups: Pick<OwnedGroups, 'partitions' | 'isOpen' | 'partitionOf'>;
+  pipeline: Pick<CommitPipeline, 'add'>;
+  runParts: Pick<RunParts, 'cancelled'>;
+  clock: Clock;
+}
+
+/** Interval between checks while a hold remains. A step can end under another tracker, which tells nobody. */
+const pollMs = 500;
+
+/**
+ * Frees the keys that cancelled runs hold (`KeyHold`), once no step or part below them lives any more. The store has all
+ * facts, so a new owner goes on where the last one stopped. It also cancels what that one has left uncancelled, which
+ * might otherwise hold the key for ever.
+ */
+export class KeyHolds implements PartitionListener {
+  readonly #deps: KeyHoldDeps;
+  /** The ids of the steps and parts that were last seen alive, each with the id of the run whose hold waits for it. */
+  #awaited = new Map<string, string>();
+  #isChecking = false;
+  #isCheckDue = false;
+  #timer: Timer | undefined;
+
+  constructor(deps: KeyHoldDeps) {
+    this.#deps = deps;
+  }
+
+  adopted(): void {
+    this.check();
+  }
+
+  /** Handles the end of any run. */
+  ended(id: string): void {
+    if (this.#awaited.size > 0 && this.#awaited.has(id)) this.check();
+  }
+
+  /** Checks all holds of the owned groups. Call this after a commit that may have stored one. */
+  check(): void {
+    this.#isCheckDue = true;
+    if (!this.#isChecking) void this.#checkWhileDue();
+  }
+
+  async #checkWhileDue(): Promise<void> {
+    const { groups, clock, log } = this.#deps;
+    this.#isChecking = true;
+    this.#timer?.cancel();
+    let isLeft = false;
+    while (this.#isCheckDue && groups.partitions.size > 0) {
+      this.#isCheckDue = false;
+      isLeft = await this.#checkAll().catch((error: unknown) => {
+        log.warn('store.failed', { operation: 'holds of keys', error });
+        return true;
+      });
+    }
+    this.#isChecking = false;
+    if (isLeft) this.#timer = clock.after(pollMs, () => this.check(), { unref: true });
+  }
+
+  /** Resolves with whether a hold is left. */
+  async #checkAll(): Promise<boolean> {
+    const { store, groups, runParts } = this.#deps;
+    const holds = await store.status.listKeyHolds();
+    const owned = holds.filter(({ nodeGroup }) => groups.partitions.has(groups.partitionOf(nodeGroup)));
+    if (owned.length > 0) await runParts.cancelled;
+    const awaitedByRun = new Map(Array.from(this.#awaited, ([id, runId]) => [runId, id]));
+    this.#awaited = new Map();
+    const freed: Promise<boolean>[] = [];
+    for (const hold of owned) {
+      const liveId = (await this.#stillLives(awaitedByRun.get(hold.id))) ?? (await this.#findLiveBelow(hold.id));
+      if (liveId === undefined) freed.push(this.#free(hold));
+      else this.#awaited.set(liveId, hold.id);
+    }
+    return (await Promise.all(freed)).includes(false) || this.#awaited.size > 0;
+  }
+
+  /** Returns the id if its run is still stopping. This spares the search below a run with many parts. */
+  async #stillLives(id: string | undefined): Promise<string | undefined> {
+    const run = id === undefined ? undefined : await this.#deps.store.status.findInstance({ id });
+    return run?.state === 'CANCELLING' ? id : undefined;
+  }
+
+  /** Returns the id of a live step or part below an ended run, at any depth and in any group. */
+  async #findLiveBelow(id: string): Promise<string | undefined> {
+    const { store } = this.#deps;
+    const run = await store.status.findInstance({ id });
+    if (run === undefined) return undefined;
+    const mayNest = run.type === builtInTypes.workflow;
+    const job = jobOfProxy(run);
+    const elsewhere = job && (await store.status.findInstance({ id: job.id }));
+    if (elsewhere !== undefined) return this.#findLiveAmong([elsewhere], true);
+    for await (const parts of partPages(store, run)) {
+      const liveId = await this.#findLiveAmong(parts, mayNest);
+      if (liveId !== undefined) return liveId;
+    }
+    return undefined;
+  }
+
+  /** @param mayNest whether these runs can have parts of their own */
+  async #findLiveAmong(runs: readonly InstanceRow[], mayNest: boolean): Promise<string | undefined> {
+    const live = runs.filter(({ endedAt }) => endedAt === 0);
+    const uncancelled = live.filter(({ state }) => state !== 'CANCELLING');
+    await Promise.all(uncancelled.map(({ id, nodeGroup }) => this.#deps.cancel({ id, nodeGroup })));
+    // Those that were queued may have ended by now, without their own parts.
+    for (const { id } of live) if ((await this.#deps.store.status.findInstance({ id }))?.endedAt === 0) return id;
+    for (const { id, attempts, state } of runs) {
+      const liveId = mayNest && attempts > 0 && state !== 'SUCCEEDED' ? await this.#findLiveBelow(id) : undefined;
+      if (liveId !== undefined) return liveId;
+    }
+    return undefined;
+  }
+
+  /** Resolves with whether the hold is removed. */
+  async #free(hold: KeyHold): Promise<boolean> {
+    const { groups, pipeline } = this.#deps;
+    const partition = groups.partitionOf(hold.nodeGroup);
+    if (!groups.isOpen(partition)) return false;
+    return new Promise((resolve) =>
+      pipeline.add({ kind: 'freeKey', partition, ...hold }, (_outcome, error) => resolve(error === undefined)),
+    );
+  }
+}

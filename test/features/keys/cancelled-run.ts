@@ -1,0 +1,98 @@
+/** A key with one place, whose run is cancelled while one of its steps is slow to stop. */
+import { expect, onTestFinished } from 'vitest';
+import type { JobClient, JobInput } from '../../../services/job-client/index.js';
+import { type Runner, TaskTracker } from '../../../services/task-tracker/index.js';
+import { eventually } from '../../kit/eventually.js';
+
+const key = { node_group: 'shop', limit_key: 'customer' };
+const run = { node_group: 'shop', task_id: 'order' };
+const next = { node_group: 'shop', task_id: 'next' };
+
+const steps = [{ name: 'pay', job: { node_group: 'bank', type: 'slow' } }];
+/** Jobs whose slow step runs in the group `bank`. */
+export const withStepElsewhere: Partial<JobInput> = { workflow: { steps } };
+export const withNestedStep: Partial<JobInput> = { workflow: { steps: [{ name: 'inner', job: withStepElsewhere }] } };
+
+export class CancelledRun {
+  readonly effects: string[] = [];
+  readonly #client: JobClient;
+  readonly #trackers: string[];
+  #endStep: () => void = () => undefined;
+
+  constructor(client: JobClient, trackers: string[]) {
+    this.#client = client;
+    this.#trackers = trackers;
+  }
+
+  /** Starts a worker of `shop`, which coordinates the workflows and runs the key's next job. */
+  startShopWorker(trackers: string[] = this.#trackers): Promise<TaskTracker> {
+    return this.#startWorker('shop', trackers, {
+      next: () => void this.effects.push('next job'),
+      probe: () => undefined,
+      failsAfterAdding: async ({ addParts }) => {
+        await addParts([{ type: 'slow' }]);
+        await eventually(() => this.effects.includes('step began'));
+        throw new Error('its retry comes in an hour');
+      },
+    });
+  }
+
+  /** Starts a worker whose step ignores its cancel until `endStep`. */
+  async startSlowWorker(nodeGroup = 'bank', trackers: string[] = this.#trackers): Promise<TaskTracker> {
+    const worker = await this.#startWorker(nodeGroup, trackers, {
+      slow: async () => {
+        this.effects.push('step began');
+        await new Promise<void>((resolve) => (this.#endStep = resolve));
+        this.effects.push('step ended');
+      },
+    });
+    onTestFinished(() => this.#endStep());
+    return worker;
+  }
+
+  /** Submits the run, and waits until its slow step has begun. */
+  async begin(job: Partial<JobInput>): Promise<void> {
+    await this.#client.limits.setKey({ ...key, max_running: 1 });
+    await this.#client.submit({ ...key, ...run, ...job });
+    await eventually(() => this.effects.includes('step began'));
+  }
+
+  async submitNext(): Promise<void> {
+    await this.#client.submit({ ...key, ...next, type: 'next' });
+  }
+
+  async cancel(): Promise<void> {
+    await this.#client.cancel(run);
+  }
+
+  endStep(): void {
+    this.#endStep();
+  }
+
+  async untilRunIs(state: string): Promise<void> {
+    await eventually(async () => (await this.#client.get(run)).state === `INSTANCE_STATE_${state}`);
+  }
+
+  /** Expects that the next job has not run when a later job without a key has, and that it is explained by the run. */
+  async expectHeld(): Promise<void> {
+    await this.untilRunIs('CANCELLED');
+    await this.#client.run({ node_group: 'shop', task_id: 'probe', type: 'probe' });
+    expect(this.effects).toEqual(['step began']);
+    const { instance_id } = await this.#client.get(run);
+    expect(JSON.stringify(await this.#client.explain(next))).toContain(`run ${instance_id} was cancelled`);
+  }
+
+  async expectNextAfterStep(): Promise<void> {
+    await this.expectHeld();
+    this.endStep();
+    await eventually(() => this.effects.includes('next job'));
+    expect(this.effects).toEqual(['step began', 'step ended', 'next job']);
+  }
+
+  async #startWorker(nodeGroup: string, trackers: string[], runners: Record<string, Runner>): Promise<TaskTracker> {
+    const worker = new TaskTracker({ trackers, nodeGroup, runners, dataDir: false, graceMs: 0, stopWaitMs: 3_600_000 });
+    onTestFinished(() => worker.drain());
+    await worker.start();
+    return worker;
+  }
+}

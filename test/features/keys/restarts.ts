@@ -1,0 +1,30 @@
+import { onTestFinished } from 'vitest';
+import { JobClient } from '../../../services/job-client/index.js';
+import { Cluster, type ClusterOptions } from '../../harness/cluster/cluster.js';
+import { CancelledRun, withNestedStep } from './cancelled-run.js';
+
+export async function startOnCluster(options: ClusterOptions): Promise<{ cluster: Cluster; scene: CancelledRun }> {
+  const cluster = await Cluster.start(options);
+  onTestFinished(() => cluster.stop());
+  const trackers = cluster.trackers.map(({ address }) => address);
+  const client = new JobClient({ trackers, submitTimeout: 180_000 });
+  onTestFinished(() => client.close());
+  return { cluster, scene: new CancelledRun(client, trackers) };
+}
+
+/** Cancels a run between two workers, then kills its tracker while the step is still stopping. */
+export async function expectHoldAcrossKill(options: ClusterOptions): Promise<void> {
+  const { cluster, scene } = await startOnCluster({ graceMs: 600_000, ...options });
+  const worker = await scene.startShopWorker();
+  await scene.startSlowWorker();
+  await scene.begin(withNestedStep);
+  await scene.submitNext();
+  await worker.drain();
+  await scene.cancel();
+  await scene.untilRunIs('CANCELLED');
+
+  await cluster.tracker('a').kill();
+  await cluster.tracker('a').start();
+  await scene.startShopWorker();
+  await scene.expectNextAfterStep();
+}
