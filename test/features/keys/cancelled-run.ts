@@ -25,8 +25,8 @@ export class CancelledRun {
   }
 
   /** Starts a worker of `shop`, which coordinates the workflows and runs the key's next job. */
-  startShopWorker(trackers: string[] = this.#trackers): Promise<TaskTracker> {
-    return this.#startWorker('shop', trackers, {
+  startShopWorker(): Promise<TaskTracker> {
+    return this.#startWorker('shop', {
       next: () => void this.effects.push('next job'),
       probe: () => undefined,
       failsAfterAdding: async ({ addParts }) => {
@@ -38,8 +38,8 @@ export class CancelledRun {
   }
 
   /** Starts a worker whose step ignores its cancel until `endStep`. */
-  async startSlowWorker(nodeGroup = 'bank', trackers: string[] = this.#trackers): Promise<TaskTracker> {
-    const worker = await this.#startWorker(nodeGroup, trackers, {
+  async startSlowWorker(nodeGroup = 'bank'): Promise<TaskTracker> {
+    const worker = await this.#startWorker(nodeGroup, {
       slow: async () => {
         this.effects.push('step began');
         await new Promise<void>((resolve) => (this.#endStep = resolve));
@@ -89,7 +89,8 @@ export class CancelledRun {
     expect(this.effects).toEqual(['step began', 'step ended', 'next job']);
   }
 
-  async #startWorker(nodeGroup: string, trackers: string[], runners: Record<string, Runner>): Promise<TaskTracker> {
+  async #startWorker(nodeGroup: string, runners: Record<string, Runner>): Promise<TaskTracker> {
+    const trackers = this.#trackers;
     const worker = new TaskTracker({ trackers, nodeGroup, runners, dataDir: false, graceMs: 0, stopWaitMs: 3_600_000 });
     onTestFinished(() => worker.drain());
     await worker.start();

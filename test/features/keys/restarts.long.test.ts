@@ -1,15 +1,19 @@
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { ClusterOptions } from '../../harness/cluster/cluster.js';
+import type { Cluster, ClusterOptions } from '../../harness/cluster/cluster.js';
 import { eventually } from '../../kit/eventually.js';
-import { TcpProxy } from '../../kit/tcp-proxy.js';
+import { ServiceProcess } from '../../kit/service-process.js';
 import { withStepElsewhere } from './cancelled-run.js';
 import { expectHoldAcrossKill, startOnCluster } from './restarts.js';
 
-/** Returns a connection to the tracker that can be cut, so that its worker is lost. */
-async function proxyTo(address: string): Promise<TcpProxy> {
-  const proxy = await TcpProxy.start(Number(address.split(':')[1]));
-  onTestFinished(() => proxy.stop());
-  return proxy;
+const runners = fileURLToPath(new URL('endless-runner.js', import.meta.url));
+
+function startWorkerProcess(cluster: Cluster, group: string): ServiceProcess {
+  const words = `task-tracker --group ${group} --stop-wait 1h --trackers ${cluster.tracker('a').address}`.split(' ');
+  const worker = new ServiceProcess([...words, '--runners', runners, '--data-dir', join(cluster.folder, group)]);
+  onTestFinished(() => worker.kill());
+  return worker;
 }
 
 it.each<ClusterOptions>([{ store: 'postgres' }, { store: 'postgres', registry: 'postgres', trackers: 2 }])(
@@ -20,12 +24,12 @@ it.each<ClusterOptions>([{ store: 'postgres' }, { store: 'postgres', registry: '
 describe.each(['sqlite', 'postgres'] as const)('on %s', (store) => {
   it('a cancelled run holds its key after its own worker is lost', async () => {
     const { cluster, scene } = await startOnCluster({ store, graceMs: 5_000 });
-    const proxy = await proxyTo(cluster.tracker('a').address);
-    await scene.startShopWorker([proxy.connect]);
+    const worker = startWorkerProcess(cluster, 'shop');
     await scene.startSlowWorker();
     await scene.begin(withStepElsewhere);
     await scene.submitNext();
-    await proxy.stop();
+    worker.kill();
+    await worker.exited();
     await scene.cancel();
     await scene.untilRunIs('CANCELLED');
     await scene.startShopWorker();
@@ -34,17 +38,17 @@ describe.each(['sqlite', 'postgres'] as const)('on %s', (store) => {
 
   it('a cancelled run frees its key when the worker of its step is lost', async () => {
     const { cluster, scene } = await startOnCluster({ store, graceMs: 5_000 });
-    const proxy = await proxyTo(cluster.tracker('a').address);
     const worker = await scene.startShopWorker();
-    await scene.startSlowWorker('bank', [proxy.connect]);
-    await scene.begin(withStepElsewhere);
+    const bank = startWorkerProcess(cluster, 'bank');
+    const began = bank.says('step began').then(() => scene.effects.push('step began'));
+    await Promise.all([began, scene.begin(withStepElsewhere)]);
     await scene.submitNext();
     await scene.cancel();
     await worker.drain();
     await scene.startShopWorker();
     await scene.expectHeld();
 
-    await proxy.stop();
+    bank.kill();
     await eventually(() => scene.effects.includes('next job'));
     expect(scene.effects).toEqual(['step began', 'next job']);
   });
