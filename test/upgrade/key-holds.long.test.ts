@@ -44,7 +44,8 @@ it.each(['sqlite', 'postgres'])(
     await scene.cancel();
     await worker.drain();
     await scene.startShopWorker();
-    await scene.expectHeld();
+    await scene.probe();
+    expect(scene.effects).toEqual(['step began', 'next job waits for the run']);
 
     const runKeyed = (task_id: string): Promise<unknown> =>
       client.run({ node_group: 'shop', limit_key: 'customer', type: 'probe', task_id });
@@ -58,6 +59,6 @@ it.each(['sqlite', 'postgres'])(
     await eventually(() => current.json('node', 'drain', 'old', '--target', oldAddress));
     await lastTracker.says('owner.taken');
     expect(await runKeyed('under-new')).toMatchObject({ state: 'INSTANCE_STATE_SUCCEEDED' });
-    expect(scene.effects.toSorted()).toEqual(['next job', 'step began', 'step ended']);
+    expect(scene.effects.slice(2).toSorted()).toEqual(['next job', 'step ended']);
   },
 );

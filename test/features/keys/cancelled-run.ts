@@ -1,5 +1,5 @@
 /** A key with one place, whose run is cancelled while one of its steps is slow to stop. */
-import { expect, onTestFinished } from 'vitest';
+import { onTestFinished } from 'vitest';
 import type { JobClient, JobInput } from '../../../services/job-client/index.js';
 import { type Runner, TaskTracker } from '../../../services/task-tracker/index.js';
 import { eventually } from '../../kit/eventually.js';
@@ -12,6 +12,9 @@ const steps = [{ name: 'pay', job: { node_group: 'bank', type: 'slow' } }];
 /** Jobs whose slow step runs in the group `bank`. */
 export const withStepElsewhere: Partial<JobInput> = { workflow: { steps } };
 export const withNestedStep: Partial<JobInput> = { workflow: { steps: [{ name: 'inner', job: withStepElsewhere }] } };
+
+/** The effects if the key is held until the step has ended. */
+export const heldUntilStepEnds = ['step began', 'next job waits for the run', 'step ended', 'next job'];
 
 export class CancelledRun {
   readonly effects: string[] = [];
@@ -73,20 +76,21 @@ export class CancelledRun {
     await eventually(async () => (await this.#client.get(run)).state === `INSTANCE_STATE_${state}`);
   }
 
-  /** Expects that the next job has not run when a later job without a key has, and that it is explained by the run. */
-  async expectHeld(): Promise<void> {
+  /** Gives the next job its chance, by running a later job without a key. Records it if the run is why that one waits. */
+  async probe(): Promise<void> {
     await this.untilRunIs('CANCELLED');
     await this.#client.run({ node_group: 'shop', task_id: 'probe', type: 'probe' });
-    expect(this.effects).toEqual(['step began']);
     const { instance_id } = await this.#client.get(run);
-    expect(JSON.stringify(await this.#client.explain(next))).toContain(`run ${instance_id} was cancelled`);
+    const explanation = JSON.stringify(await this.#client.explain(next));
+    if (explanation.includes(`run ${instance_id} was cancelled`)) this.effects.push('next job waits for the run');
   }
 
-  async expectNextAfterStep(): Promise<void> {
-    await this.expectHeld();
+  /** Probes, lets the step end, and returns the effects once the step and the next job have ended. */
+  async playToEnd(): Promise<string[]> {
+    await this.probe();
     this.endStep();
-    await eventually(() => this.effects.includes('next job'));
-    expect(this.effects).toEqual(['step began', 'step ended', 'next job']);
+    await eventually(() => this.effects.includes('step ended') && this.effects.includes('next job'));
+    return this.effects;
   }
 
   async #startWorker(nodeGroup: string, runners: Record<string, Runner>): Promise<TaskTracker> {

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { eventually } from '../../kit/eventually.js';
 import { played } from '../../kit/played.js';
-import { CancelledRun, withNestedStep, withStepElsewhere } from './cancelled-run.js';
+import { CancelledRun, heldUntilStepEnds, withNestedStep, withStepElsewhere } from './cancelled-run.js';
 
 async function start(): Promise<CancelledRun> {
   const lts = await played({});
@@ -22,7 +22,7 @@ describe.each([
     await scene.cancel();
     await worker.drain();
     await scene.startShopWorker();
-    await scene.expectNextAfterStep();
+    expect(await scene.playToEnd()).toEqual(heldUntilStepEnds);
   });
 
   it('if it is cancelled between two workers', async () => {
@@ -34,7 +34,7 @@ describe.each([
     await worker.drain();
     await scene.cancel();
     await scene.startShopWorker();
-    await scene.expectNextAfterStep();
+    expect(await scene.playToEnd()).toEqual(heldUntilStepEnds);
   });
 });
 
@@ -46,7 +46,7 @@ it('a run that is cancelled before its retry holds its key for the part of its f
   await scene.untilRunIs('WAITING');
   await scene.cancel();
   await scene.submitNext();
-  await scene.expectNextAfterStep();
+  expect(await scene.playToEnd()).toEqual(heldUntilStepEnds);
 });
 
 it('a step that no worker has taken does not keep the key of its cancelled run', async () => {

@@ -4,8 +4,8 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Cluster, ClusterOptions } from '../../harness/cluster/cluster.js';
 import { eventually } from '../../kit/eventually.js';
 import { ServiceProcess } from '../../kit/service-process.js';
-import { withStepElsewhere } from './cancelled-run.js';
-import { expectHoldAcrossKill, startOnCluster } from './restarts.js';
+import { heldUntilStepEnds, withStepElsewhere } from './cancelled-run.js';
+import { effectsAcrossKill, startOnCluster } from './restarts.js';
 
 const runners = fileURLToPath(new URL('endless-runner.js', import.meta.url));
 
@@ -18,7 +18,9 @@ function startWorkerProcess(cluster: Cluster, group: string): ServiceProcess {
 
 it.each<ClusterOptions>([{ store: 'postgres' }, { store: 'postgres', registry: 'postgres', trackers: 2 }])(
   'a cancelled run holds its key across a kill of a tracker with %j',
-  expectHoldAcrossKill,
+  async (options) => {
+    expect(await effectsAcrossKill(options)).toEqual(heldUntilStepEnds);
+  },
 );
 
 describe.each(['sqlite', 'postgres'] as const)('on %s', (store) => {
@@ -33,7 +35,7 @@ describe.each(['sqlite', 'postgres'] as const)('on %s', (store) => {
     await scene.cancel();
     await scene.untilRunIs('CANCELLED');
     await scene.startShopWorker();
-    await scene.expectNextAfterStep();
+    expect(await scene.playToEnd()).toEqual(heldUntilStepEnds);
   });
 
   it('a cancelled run frees its key when the worker of its step is lost', async () => {
@@ -46,10 +48,10 @@ describe.each(['sqlite', 'postgres'] as const)('on %s', (store) => {
     await scene.cancel();
     await worker.drain();
     await scene.startShopWorker();
-    await scene.expectHeld();
+    await scene.probe();
 
     bank.kill();
     await eventually(() => scene.effects.includes('next job'));
-    expect(scene.effects).toEqual(['step began', 'next job']);
+    expect(scene.effects).toEqual(['step began', 'next job waits for the run', 'next job']);
   });
 });

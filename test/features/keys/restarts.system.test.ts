@@ -1,7 +1,8 @@
 // System parts: none.
-import { it } from 'vitest';
-import { expectHoldAcrossKill } from './restarts.js';
+import { expect, it } from 'vitest';
+import { heldUntilStepEnds } from './cancelled-run.js';
+import { effectsAcrossKill } from './restarts.js';
 
 it('a cancelled run holds its key across a restart of its worker and a kill of its tracker', async () => {
-  await expectHoldAcrossKill({ store: 'sqlite' });
+  expect(await effectsAcrossKill({ store: 'sqlite' })).toEqual(heldUntilStepEnds);
 });

@@ -13,7 +13,7 @@ export async function startOnCluster(options: ClusterOptions): Promise<{ cluster
 }
 
 /** Cancels a run between two workers, then kills its tracker while the step is still stopping. */
-export async function expectHoldAcrossKill(options: ClusterOptions): Promise<void> {
+export async function effectsAcrossKill(options: ClusterOptions): Promise<string[]> {
   const { cluster, scene } = await startOnCluster({ graceMs: 600_000, ...options });
   const worker = await scene.startShopWorker();
   await scene.startSlowWorker();
@@ -26,5 +26,5 @@ export async function expectHoldAcrossKill(options: ClusterOptions): Promise<voi
   await cluster.tracker('a').kill();
   await cluster.tracker('a').start();
   await scene.startShopWorker();
-  await scene.expectNextAfterStep();
+  return scene.playToEnd();
 }
