@@ -6,7 +6,6 @@ import { refuseSeconds } from '../../../shared/job/field-checks.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { isHoldPart } from '../../../shared/workflow/changed-steps.js';
 import type { Ownership } from '../lead/ownership.js';
-import { heldUntil } from '../store/schedule-store.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { Cancellation } from './cancellation.js';
 import { pageSize } from '../../../shared/grpc/pages.js';
@@ -87,10 +86,11 @@ function filterOf({
   const wanted = new Set(named.length === 0 ? cancellableStates : named);
   return (row) => {
     if (createdBefore !== 0 && row.createdAt >= createdBefore) return false;
-    // A held run has no due time, so its scheduled time counts.
-    const dueAt = row.dueAt === heldUntil ? row.scheduledAt : row.dueAt;
     return (
-      wanted.has(row.state) && (type === '' || row.type === type) && dueAt >= from && (before === 0 || dueAt < before)
+      wanted.has(row.state) &&
+      (type === '' || row.type === type) &&
+      row.dueAt >= from &&
+      (before === 0 || row.dueAt < before)
     );
   };
 }

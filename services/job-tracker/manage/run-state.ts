@@ -15,7 +15,6 @@ import { requireName } from '../lead/require-updated.js';
 import { journalPrefix, mayRetryStep } from '../../../shared/workflow/journal.js';
 import { hasLostPart, lostPartsText, requireConfirmed } from '../dispatch/require-confirmed.js';
 import { type FindDeps, findBegun } from '../status/find-instance.js';
-import { heldUntil } from '../store/schedule-store.js';
 import type { InstanceRow } from '../store/status-store.js';
 import { requireStartAround } from './require-start-around.js';
 import { commit, type PassDeps, passOn, storeSignal } from './pass-signals.js';
@@ -81,7 +80,7 @@ export async function findReceiver(deps: RunStateDeps, request: SignalJobRequest
     throw new LtsError('INSTANCE_NOT_FOUND', `group ${group} has no instance ${id}; check the id and the group`);
   if (row.endedAt > 0) return row;
   // The caller probably means the earlier run.
-  if (row.blocked || (request.instance_id === '' && row.dueAt === heldUntil))
+  if (row.blocked || (request.instance_id === '' && row.waitsFor === 'run'))
     throw new LtsError(
       'NOT_CHANGEABLE',
       `run ${id} waits behind another run of task ${taskId || row.taskId}; name that one by its id`,

@@ -5,6 +5,7 @@ import { explain } from './explain/explain.js';
 import { OwnedGroups } from '../queue/owned-groups.js';
 import { heldUntil } from '../store/schedule-store.js';
 import type { InstanceRow } from '../store/status-store.js';
+import { dueOf } from '../store/waits-for.js';
 import { toInstance } from './instance-views.js';
 
 const scheduledAt = 1_700_000_000_000;
@@ -18,7 +19,7 @@ const run: InstanceRow = {
   state: 'WAITING',
   blocked: false,
   createdAt: scheduledAt,
-  dueAt: heldUntil,
+  ...dueOf(heldUntil, scheduledAt),
   scheduledAt,
   endedAt: 0,
   attempts: 0,
@@ -47,7 +48,13 @@ describe('a run of a schedule that waits for the one before it', () => {
       { reason: 'WAIT_REASON_SAME_TASK_RUNNING', message: expect.stringContaining('run other') },
     ]);
     expect(
-      explain({ instance: { ...run, dueAt: scheduledAt + 5 }, workers, before: 0, unheldRuns: [], now: scheduledAt }),
+      explain({
+        instance: { ...run, waitsFor: undefined, dueAt: scheduledAt + 5 },
+        workers,
+        before: 0,
+        unheldRuns: [],
+        now: scheduledAt,
+      }),
     ).toMatchObject([{ reason: 'WAIT_REASON_NOT_DUE', until: scheduledAt + 5 }]);
   });
 });

@@ -18,7 +18,6 @@ import { finalMessage } from '../../../shared/workflow/kept-ending.js';
 import { batchOf } from '../../../shared/workflow/batches.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import type { FeedbackRow, LogRow } from '../store/log-and-feedback-rows.js';
-import { heldUntil } from '../store/schedule-store.js';
 import type { AttemptRow, InstanceRow } from '../store/status-store.js';
 import { fitText } from './fit-texts.js';
 import { pauseEndOf, toLimits } from './limits/limit-views.js';
@@ -47,8 +46,7 @@ export function toInstance(row: RunWithPeriod, groups: OwnedGroups): Instance {
     job_incomplete: row.job === undefined || row.job.length === 0,
     state: `INSTANCE_STATE_${row.state}`,
     created_at: row.createdAt,
-    // A held run has no due time, so its scheduled time is shown.
-    due_at: row.dueAt === heldUntil ? row.scheduledAt : row.dueAt,
+    due_at: row.dueAt,
     ended_at: row.endedAt,
     attempt: row.attempts,
     retry_times: row.retryTimes,

@@ -1,7 +1,6 @@
 import type { NewlyReady } from './queue-rows.js';
 import { heldUntil } from './schedule-store.js';
 import type { QueuedPlacement } from './transitions.js';
-import { parkedUntil } from './run-state-store.js';
 
 /*
  * Limits per key (`RunPolicy.limitKey`). A run that may not start is not ready: a keyed run that becomes due is held
@@ -183,10 +182,4 @@ export function limitsInForce(own: KeyLimits, ofAll: KeyLimits): KeyLimits {
     inOrder: own.inOrder ?? ofAll.inOrder,
     isPaused: own.isPaused,
   };
-}
-
-/** Returns the members of an instance row that tell its due time. */
-export function dueOf(dueAt: number, firstDueAt: number): { dueAt: number; heldByKey?: true; isParked?: true } {
-  if (dueAt === parkedUntil) return { dueAt: firstDueAt, isParked: true };
-  return dueAt === heldByKeyUntil ? { dueAt: firstDueAt, heldByKey: true } : { dueAt };
 }

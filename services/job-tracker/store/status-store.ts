@@ -11,6 +11,7 @@ import type { RequestRow } from './request-store.js';
 import type { RunState } from './run-state-store.js';
 import type { ScheduleQueries } from './schedule-store.js';
 import type { QueuePlace } from '../../../shared/grpc/pages.js';
+import type { WaitsFor } from './waits-for.js';
 
 /** Reads for status calls. They run beside the commits on their own snapshot and never delay them. */
 export interface StatusStore extends JournalQueries, ScheduleQueries, KeyQueries {
@@ -169,10 +170,8 @@ export interface InstanceRow {
   onlyWaits?: true | undefined;
   /** Whether the run has the mark of `journal-store.ts`. */
   demandsChunks?: true | undefined;
-  /** Whether the instance is due and held by its key. `dueAt` is then its first due time. */
-  heldByKey?: true | undefined;
-  /** Whether it has slept and waits for the resume of its schedule. `dueAt` is then its first due time. */
-  isParked?: true | undefined;
+  /** Set if a waiting instance waits for something other than a time. `dueAt` is then its first due time. */
+  waitsFor?: WaitsFor | undefined;
   /** Whether it is a run of a schedule that somebody has asked for, by a trigger or a backfill. */
   manual?: true | undefined;
   /** Whether its job has a title, a description or an original task id. */

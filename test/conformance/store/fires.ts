@@ -429,7 +429,8 @@ export function fires(fixture: () => StoreFixture): void {
     expect(await open.store.status.findInstance({ id: run.id })).toMatchObject({
       state: 'WAITING',
       blocked: false,
-      dueAt: heldUntil,
+      waitsFor: 'run',
+      dueAt: t0 + 1_000,
       scheduledAt: t0 + 1_000,
     });
     await open.admitted({ taskId: 'later', dueAt: t0 + 99 });

@@ -224,7 +224,7 @@ export function keys(fixture: () => StoreFixture): void {
   it('leaves the turn of a key to the next owner if a commit has no promote', async () => {
     const job = keyed('a', 'a0');
     expect(await open.one(job)).toMatchObject({ placement: 'heldByKey' });
-    expect(await open.store.status.findInstance(job)).toMatchObject({ state: 'WAITING', heldByKey: true, dueAt: t0 });
+    expect(await open.store.status.findInstance(job)).toMatchObject({ state: 'WAITING', waitsFor: 'key', dueAt: t0 });
     open.held = await open.store.take([0], owner, t0);
     expect((await open.load(0)).nextDueAt).toBeLessThanOrEqual(t0);
     expect((await turn([])).ready).toMatchObject([{ id: job.id, policy: { limitKey: 'a' } }]);

@@ -282,7 +282,7 @@ export function runStates(fixture: () => StoreFixture): void {
       {},
       { ready: [], nextDueAt: undefined },
     ]);
-    expect(await row(runs[1]?.id)).toMatchObject({ state: 'WAITING', isParked: true });
+    expect(await row(runs[1]?.id)).toMatchObject({ state: 'WAITING', waitsFor: 'resume' });
     const retried = [start(moving, { attempt: 2 }), retry(moving, later, { attempt: 2 })];
     expect(await open.commit(retried)).toMatchObject([{ started: true }, { scheduleStopped: true }]);
     await open.one(alter('resume', { version: 2, nextAt: later, at: later }));

@@ -32,7 +32,8 @@ import type {
   StatusStore,
 } from '../../../services/job-tracker/store/status-store.js';
 import { namesOf } from '../../../services/job-tracker/store/task-key.js';
-import { dueOf, hasLimits, type KeyHold, type KeyRow } from '../../../services/job-tracker/store/key-store.js';
+import { hasLimits, type KeyHold, type KeyRow } from '../../../services/job-tracker/store/key-store.js';
+import { dueOf } from '../../../services/job-tracker/store/waits-for.js';
 import { keyRow } from './keys.js';
 import type { MemoryDatabase } from './memory-database.js';
 import { attemptOf, isBefore, type Row, taskKey } from './rows.js';
@@ -430,7 +431,7 @@ function instanceRow(row: Row, job: Buffer | undefined): InstanceRow {
     ...(row.policy.placement?.onlyWaits && { onlyWaits: true }),
     ...(demandsChunks(row.policy.placement) && { demandsChunks: true }),
     createdAt,
-    ...dueOf(dueAt, scheduledAt),
+    ...dueOf(endedAt > 0 ? scheduledAt : dueAt, scheduledAt),
     ...namesOf(key, scheduledAt),
     endedAt,
     attempts,

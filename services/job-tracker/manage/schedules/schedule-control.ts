@@ -20,13 +20,7 @@ import type { CommitPipeline, Settle } from '../../queue/commit-pipeline.js';
 import type { OwnedGroups } from '../../queue/owned-groups.js';
 import type { RepairLocks } from '../../rerun/history/repair-locks.js';
 import type { QueueStore } from '../../store/queue-store.js';
-import {
-  type Alter,
-  type AlterOutcome,
-  heldUntil,
-  type PastSchedule,
-  type ScheduleRow,
-} from '../../store/schedule-store.js';
+import { type Alter, type AlterOutcome, type PastSchedule, type ScheduleRow } from '../../store/schedule-store.js';
 import { newestRuns } from '../../store/find-runs.js';
 import { newSeries } from '../../store/ran-record.js';
 import type { Searches } from '../../status/searches.js';
@@ -337,7 +331,7 @@ export class ScheduleControl {
   async #again({ nodeGroup, taskId }: ScheduleName, id: string): Promise<Triggered> {
     const known = await this.#deps.store.status.findInstance({ id });
     if (known !== undefined && known.nodeGroup === nodeGroup && known.taskId === taskId)
-      return { instanceId: id, waits: known.dueAt === heldUntil };
+      return { instanceId: id, waits: known.waitsFor === 'run' };
     throw new LtsError(
       'INSTANCE_ID_CONFLICT',
       `instance_id ${id} was already used, but not for a run of task ${taskId} of group ${nodeGroup}; use a new id`,

@@ -142,7 +142,7 @@ export async function explainInstance(
   const before = instance.state === 'READY' ? await store.status.countBefore(nodeGroup, instance, maxCountedJobs) : 0;
   const group = groups.groups.get(nodeGroup);
   const limit = holdingLimit(group, clock);
-  const key = instance.heldByKey && instance.limitKey;
+  const key = instance.waitsFor === 'key' && instance.limitKey;
   const [keyRow, main] = key ? await store.status.findKeys(nodeGroup, [key, mainKeyOf(key)], maxCountedJobs) : [];
   const causes = explain({
     instance,

@@ -8,11 +8,12 @@ import { shellWord } from '../../../../shared/text/shell-word.js';
 
 /** Explains a waiting run that sleeps or is a wait. Undefined for other runs. */
 export function explainSleep(
-  { id, type, job, isAsleep, isParked, dueAt: until }: InstanceRow,
+  { id, type, job, isAsleep, waitsFor, dueAt: until }: InstanceRow,
   now: number,
 ): WaitCause | undefined {
   const left = roughDuration(Math.max(until - now, 0));
-  if (isParked) return { reason: 'WAIT_REASON_SLEEPS', message: 'it sleeps until its schedule is resumed' };
+  if (waitsFor === 'resume')
+    return { reason: 'WAIT_REASON_SLEEPS', message: 'it sleeps until its schedule is resumed' };
   if (isAsleep)
     return { reason: 'WAIT_REASON_SLEEPS', message: `it sleeps for another ${left}, or until a signal comes`, until };
   const wait = type === builtInTypes.wait && job ? readGivenFields(job).wait : undefined;

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { GroupWorkers } from '../../dispatch/group-workers.js';
 import type { Worker } from '../../dispatch/worker.js';
 import { ruleOf, type StoredRule } from '../../store/placement-rule.js';
-import { heldUntil, type ScheduleRow } from '../../store/schedule-store.js';
+import type { ScheduleRow } from '../../store/schedule-store.js';
 import type { InstanceRow } from '../../store/status-store.js';
 import { explain } from './explain.js';
 import { explainSchedule } from './explain-instance.js';
@@ -13,7 +13,7 @@ const held = {
   taskId: 't',
   state: 'WAITING',
   blocked: false,
-  dueAt: heldUntil,
+  waitsFor: 'run',
   attempts: 0,
 } as InstanceRow;
 const about = (unheldRuns: string[]): unknown =>

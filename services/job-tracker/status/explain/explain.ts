@@ -10,7 +10,6 @@ import { splitPause } from '../../store/group-limits.js';
 import { busyOf, type GroupQueue } from '../../queue/owned-groups.js';
 import type { PlacementRule } from '../../store/placement-rule.js';
 import type { ReadyRow } from '../../store/queue-rows.js';
-import { heldUntil } from '../../store/schedule-store.js';
 import type { InstanceRow } from '../../store/status-store.js';
 import { explainSleep } from './explain-sleep.js';
 import { agentCommand, explainPlacement } from './explain-placement.js';
@@ -65,7 +64,7 @@ export function explain(input: ExplainInput): WaitCause[] {
     ];
   if (ending === true && (instance.state === 'WAITING' || instance.state === 'READY')) return [runsEnding(instance)];
   const stoppingBefore = unheldRuns.find((id) => stopping(id) !== undefined);
-  if (instance.state === 'WAITING' && instance.dueAt === heldUntil && stoppingBefore !== undefined) {
+  if (instance.state === 'WAITING' && instance.waitsFor === 'run' && stoppingBefore !== undefined) {
     const { message = '', ...cause } = whyStopping(stopping(stoppingBefore) ?? { forMs: 0, leftMs: 0 });
     return [{ ...cause, message: `it waits until run ${stoppingBefore} of the same task has ended: ${message}` }];
   }
@@ -166,12 +165,12 @@ function runsEnding({ nodeGroup, taskId }: InstanceRow): WaitCause {
 }
 
 function whyWaiting(instance: InstanceRow, unheldRuns: readonly string[], now: number): WaitCause {
-  if (instance.dueAt === heldUntil && unheldRuns.length > 0)
+  if (instance.waitsFor === 'run' && unheldRuns.length > 0)
     return {
       reason: 'WAIT_REASON_SAME_TASK_RUNNING',
       message: `it waits until run ${unheldRuns[0]} of task ${instance.taskId} has ended${unheldRuns.length === 1 ? '' : `, or one of ${unheldRuns.length - 1} others`}`,
     };
-  if (instance.blocked || instance.dueAt === heldUntil)
+  if (instance.blocked || instance.waitsFor === 'run')
     return {
       reason: 'WAIT_REASON_SAME_TASK_RUNNING',
       message: `an earlier run of task ${instance.taskId} has not ended`,

@@ -3,7 +3,7 @@ import { demandsChunks, demandsPeriods } from '../placement-rule.js';
 import { endCauseOf } from '../../../../shared/job/ends/older-ends.js';
 import { outcomeOf } from './codes.js';
 import { hookMarkIn } from '../../../../shared/shards/hook-mark.js';
-import { dueOf } from '../key-store.js';
+import { dueOf } from '../waits-for.js';
 import type { AttemptRow, InstanceRow } from '../status-store.js';
 import { namesOf } from '../task-key.js';
 import { policyOf } from './policy-text.js';
