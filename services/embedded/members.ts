@@ -1,4 +1,5 @@
 import { type Logger, loggerOf } from '../../shared/log/logger.js';
+import { inNamespace } from '../../shared/namespace/names.js';
 import type { Started } from '../../shared/started.js';
 import { JobClient, type JobClientOptions } from '../job-client/index.js';
 import { startHooks } from '../task-tracker/app.js';
@@ -27,6 +28,8 @@ const submitTimeoutMs = 60_000;
 export interface Members {
   client: JobClient;
   workers: TaskTracker[];
+  /** The group of each worker, with its namespace. */
+  groups: string[];
 }
 
 /** Starts the client and the workers of a tracker. They stop in the opposite order, so that runners can submit to the end. */
@@ -45,7 +48,7 @@ export async function startMembers(
   const workers = list.map((options) => new TaskTracker({ ...shared, ...defaults, ...options }));
   started.add({ drain: async () => void (await Promise.all(workers.map((worker) => worker.drain()))) });
   await startTogether(workers, list, loggerOf(log));
-  return { client, workers };
+  return { client, workers, groups: list.map((each) => inNamespace(each.namespace ?? '', each.nodeGroup)) };
 }
 
 /**

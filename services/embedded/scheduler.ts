@@ -4,6 +4,7 @@ import { joinMetrics } from '../../shared/metrics/scrape.js';
 import { isBundled } from '../../shared/on-demand.cjs';
 import { Started } from '../../shared/started.js';
 import type { JobClient } from '../job-client/index.js';
+import type { RunningRelay } from '../job-client/relay/app.js';
 import type { RunningJobTracker } from '../job-tracker/app.js';
 import { jobTrackerSettings } from '../job-tracker/config.js';
 import type { Embedding } from '../standalone/app.js';
@@ -65,6 +66,7 @@ export class Scheduler {
   private constructor(
     { tracker, gatewayAddress, consoleUrl }: Servers,
     { client, workers }: Members,
+    relay: RunningRelay | undefined,
     started: Started,
   ) {
     this.client = client;
@@ -73,7 +75,7 @@ export class Scheduler {
     this.consoleUrl = consoleUrl;
     this.#started = started;
     this.#workers = workers;
-    this.#metrics = [tracker, client, ...workers];
+    this.#metrics = [tracker, client, ...workers, ...(relay === undefined ? [] : [relay])];
     this.closed = new Promise((resolve, reject) => {
       this.#onDrained = resolve;
       for (const { closed } of [tracker, ...workers])
@@ -106,8 +108,9 @@ export class Scheduler {
         embedding,
       );
       const members = await startMembers(servers.tracker.address, options, { dataDir: config.dataDir }, started);
+      const relay = await withRelay(config, servers.tracker.address, members.groups, loggerOf(options.log), started);
       started.add({ drain: async () => draining.abort() });
-      return new Scheduler(servers, members, started);
+      return new Scheduler(servers, members, relay, started);
     } catch (error) {
       await started.drain();
       throw error;
@@ -145,6 +148,19 @@ async function withoutPorts(
   const { startJobTracker } = await import('../job-tracker/app.js');
   const deps = { log: log.child({ part: 'job-tracker' }), inProcess: true, ...embedding };
   return { tracker: started.add(await startJobTracker(settingsFor(jobTrackerSettings, config, {}), deps)) };
+}
+
+async function withRelay(
+  config: StandaloneConfig,
+  trackerAddress: string,
+  workerGroups: readonly string[],
+  log: Logger,
+  started: Started,
+): Promise<RunningRelay | undefined> {
+  if (config.outbox === undefined) return undefined;
+  const { startBuiltInRelay } = await import('../standalone/app.js');
+  const relay = startBuiltInRelay(config, trackerAddress, workerGroups, log);
+  return relay && started.add(relay);
 }
 
 async function withPorts(

@@ -11,7 +11,7 @@ import type { ServerSettings } from './server-settings.js';
 
 const ofServers = { ...jobTrackerSettings.fields, ...jobClientSettings.fields, ...consoleSettings.fields };
 const serverSettings = Object.keys(standaloneSettings.fields).filter(
-  (name) => name !== 'dataDir' && (name in ofServers || /^(tracker|console)[A-Z]/.test(name)),
+  (name) => name !== 'dataDir' && (name in ofServers || /^(tracker|console)[A-Z]|^outbox/.test(name)),
 );
 
 /** Checks the options and the settings of a scheduler. The environment is not read. Throws CONFIG_INVALID. */

@@ -23,6 +23,7 @@ export type { JobResult, ResultHandler, ResultSubscription } from './results/res
 export type { AppliedDefinitions, Definitions } from './schedules/apply.js';
 export type { NewCalendar } from './schedules/calendars.js';
 export type { NewBackfill, NewPreview, NewTrigger, ScheduleChange, ScheduleFilter } from './schedules/schedules.js';
+export { outboxRow } from './transactional/outbox-row.js';
 export { sqlOutbox } from './transactional/sql-outbox.js';
 export type {
   DuplicateRow,
@@ -35,6 +36,8 @@ export type {
   RelayOptions,
   SqlOutbox,
   SqlOutboxOptions,
+  SubmitRow,
+  SubmitRowOptions,
 } from './transactional/types.js';
 export type {
   Duration,

@@ -1,5 +1,6 @@
 import type { FailStore } from '../../shared/failstore/fail-store.js';
 import { Scrape } from '../../shared/metrics/scrape.js';
+import type { RelayState } from './transactional/outbox-relay.js';
 import type { ClientDeps } from './wire-client.js';
 import { failStoreProblems } from './unsent/old-entries.js';
 
@@ -14,7 +15,11 @@ export function clientMetrics({
   for (const [outcome, count] of submitter.outcomes)
     scrape.add('lts_client_submits_total', [outcome.replace('SUBMIT_OUTCOME_', '').toLowerCase()], count);
   if (unsentJobs !== undefined) addFailStore(scrape, unsentJobs.store, clock.now());
-  const states = relays.states();
+  addOutboxes(scrape, relays.states());
+  return scrape.text();
+}
+
+export function addOutboxes(scrape: Scrape, states: readonly RelayState[]): void {
   for (const { waiting, refused, isFailing } of states) {
     scrape.add('lts_outbox_rows', ['waiting'], waiting);
     scrape.add('lts_outbox_rows', ['refused'], refused);
@@ -22,7 +27,6 @@ export function clientMetrics({
   }
   if (states.length > 0)
     scrape.add('lts_outbox_oldest_age_seconds', [], Math.max(...states.map((each) => each.oldestAgeMs)) / 1_000);
-  return scrape.text();
 }
 
 function addFailStore(scrape: Scrape, store: FailStore, now: number): void {

@@ -3,12 +3,13 @@ import { join } from 'node:path';
 import { serverName } from '../../shared/access/access.js';
 import { accessFiles } from '../../shared/access/access-folder.js';
 import { parseAddress } from '../../shared/config/address.js';
-import { messageOf, toLtsError } from '../../shared/errors/lts-error.js';
+import { LtsError, messageOf, toLtsError } from '../../shared/errors/lts-error.js';
 import type { Logger } from '../../shared/log/logger.js';
 import { type RunningConsole, startConsole } from '../console/app.js';
 import { consoleSettings } from '../console/config.js';
 import { type RunningJobClient, startJobClient } from '../job-client/app.js';
 import { jobClientSettings } from '../job-client/config.js';
+import { openRelay, type RunningRelay } from '../job-client/relay/app.js';
 import { type JobTrackerDeps, type RunningJobTracker, startJobTracker } from '../job-tracker/app.js';
 import { jobTrackerSettings } from '../job-tracker/config.js';
 import { startAgent, startTaskTracker } from '../task-tracker/app.js';
@@ -126,6 +127,21 @@ export async function startServers(
   return { tracker, gateway, pages };
 }
 
+/** Starts the relay if the settings name an outbox. `workerGroups` are the default of its groups. */
+export function startBuiltInRelay(
+  config: StandaloneConfig,
+  trackerAddress: string,
+  workerGroups: readonly string[],
+  log: Logger,
+): RunningRelay | undefined {
+  const { outbox: url, outboxPasswordFile: passwordFile, outboxGroups: groups = workerGroups } = config;
+  if (url === undefined) return undefined;
+  if (groups.length === 0)
+    throw new LtsError('CONFIG_INVALID', 'outboxGroups: is empty; name the groups to which the outbox may submit jobs');
+  const options = { url, passwordFile, groups, trackers: [trackerAddress], ...accessOf(config, 'gateway') };
+  return openRelay(options, log.child({ part: 'relay' }));
+}
+
 /** Starts the servers and a worker. Throws the errors of these services, after stopping those that had started. */
 export async function startStandalone(config: StandaloneConfig, { log }: { log: Logger }): Promise<RunningStandalone> {
   const started = new Started();
@@ -143,14 +159,16 @@ export async function startStandalone(config: StandaloneConfig, { log }: { log: 
       const own = { trackers, group: undefined, namespace: undefined, disk: false, ...accessOf(config, 'worker') };
       started.add(await startAgent(settingsFor(agentSettings, config, own), { log: log.child({ part: 'agent' }) }));
     }
+    const relay = startBuiltInRelay(config, tracker.address, [inNamespace(config.namespace ?? '', config.group)], log);
+    if (relay !== undefined) started.add(relay);
     return {
       address: gateway.address,
       trackerAddress: tracker.address,
       consoleUrl: typeof pages === 'object' ? pages.url : undefined,
-      lines: describe(config, tracker.address, gateway, pages),
+      lines: describe(config, tracker.address, gateway, pages, relay),
       closed: Promise.race([worker.closed, tracker.closed]),
       onStray: worker.onStray,
-      metrics: () => joinMetrics(tracker.metrics(), gateway.metrics(), worker.metrics()),
+      metrics: () => joinMetrics(tracker.metrics(), gateway.metrics(), worker.metrics(), relay?.metrics() ?? ''),
       drain: () => started.drain(),
     };
   } catch (error) {
@@ -164,6 +182,7 @@ function describe(
   tracker: string,
   { address: gateway, lines: gatewayLines }: RunningJobClient,
   pages: RunningConsole | NoConsoleReason,
+  relay: RunningRelay | undefined,
 ): string[] {
   const group = inNamespace(namespace, given);
   const types = runners === undefined ? Object.keys(sampleRunners).join(', ') : `those of ${runners}`;
@@ -177,6 +196,7 @@ function describe(
     ...gatewayLines,
     `  job tracker (workers)   ${tracker}`,
     `  worker                  group ${group}, ${workThreads} tasks at once, types ${types}`,
+    ...(relay === undefined ? [] : [`  outbox                  ${relay.address}`]),
     `  data                    ${join(dataDir)}`,
     '',
     'Try in another terminal:',

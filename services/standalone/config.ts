@@ -18,6 +18,7 @@ import {
 } from '../../shared/config/settings.js';
 import { consoleSettings } from '../console/config.js';
 import { jobClientSettings } from '../job-client/config.js';
+import { builtInRelaySettings, checkDatabaseUrl } from '../job-client/relay/config.js';
 import { checkStore, jobTrackerSettings } from '../job-tracker/config.js';
 import { agentSettings, taskTrackerSettings } from '../task-tracker/config.js';
 
@@ -104,6 +105,7 @@ export const standaloneSettings = defineSettings(
       description:
         'Maximum size of what the gateway (default: 256MiB) and the worker (default: 64MiB) each store because it cannot be delivered yet.',
     },
+    ...builtInRelaySettings,
     group: { schema: name(64, '._:-'), default: 'demo', description: 'Group of the worker in this process.' },
     namespace: {
       ...taskTrackerSettings.fields.namespace,
@@ -173,6 +175,7 @@ export const standaloneSettings = defineSettings(
   },
   checkStore,
   checkOffer,
+  ({ outbox }) => checkDatabaseUrl(outbox),
 );
 
 /** Parsed settings of the suite. */

@@ -185,6 +185,7 @@ const rows: RpcRows = {
     route: 'all',
   },
   'AdminService/ReportGateway': { ...administerRow, effect: 'upkeep' },
+  'AdminService/ReportRelay': { roles: ['submit'], scope: 'none', effect: 'upkeep', route: 'owner' },
   'AdminService/GetCluster': {
     ...readRow,
     scope: {

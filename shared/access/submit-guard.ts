@@ -26,7 +26,7 @@ export async function guardSubmit(
   handle: (request: Message) => Promise<Message> | Message,
 ): Promise<Message> {
   const { jobs, job } = request as { jobs?: unknown; job?: unknown };
-  const errors = await errorsOf(caller, Array.isArray(jobs) ? jobs : [job], groupOf);
+  const errors = await submitErrors(caller, Array.isArray(jobs) ? jobs : [job], groupOf);
   if (errors.every((error) => error === undefined)) return handle(request);
   if (!Array.isArray(jobs)) throw errors[0];
   const refused = errors.filter((error) => error?.reason === 'NOT_PERMITTED');
@@ -40,7 +40,12 @@ export async function guardSubmit(
   };
 }
 
-async function errorsOf(caller: Caller, jobs: readonly unknown[], groupOf: GroupOf): Promise<(LtsError | undefined)[]> {
+/** Returns for each encoded job why the caller may not submit it, or undefined. Other values pass. */
+export async function submitErrors(
+  caller: Caller,
+  jobs: readonly unknown[],
+  groupOf: GroupOf,
+): Promise<(LtsError | undefined)[]> {
   // The parts of a batch name the same earlier run.
   const found = new Map<string, Promise<string | undefined>>();
   const groupOnce: GroupOf = (id) => found.get(id) ?? (found.set(id, groupOf(id)).get(id) as ReturnType<GroupOf>);

@@ -46,6 +46,11 @@ export const reasons = {
     action: 'Another process holds the store: end or resume the named process.',
   },
   STORE_FAILED: { code: status.UNAVAILABLE, action: "Read the tracker's log. Call again with the same ids." },
+  OUTBOX_FAILED: {
+    code: status.UNAVAILABLE,
+    action:
+      "Check the URL, the password and the rights for the application's database. Its rows stay until a relay reads them.",
+  },
   REGISTRY_UNAVAILABLE: {
     code: status.UNAVAILABLE,
     action:

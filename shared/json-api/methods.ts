@@ -2,10 +2,12 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   createFileRegistry,
+  type DescMessage,
   type DescMethod,
   fromBinary,
   fromJson,
   type JsonValue,
+  type Message,
   toBinary,
   toJson,
 } from '@bufbuild/protobuf';
@@ -45,6 +47,15 @@ export const unaryMethods: ReadonlyMap<string, UnaryMethod> = new Map(
   ),
 );
 
+const submitJobRequest = registry.getMessage('lts.v1.SubmitJobRequest') as DescMessage;
+const jobMessage = registry.getMessage('lts.v1.Job') as DescMessage;
+
+/** Converts the JSON of a job to its bytes, as in a request of SubmitJob. Throws INVALID_ARGUMENT. */
+export function encodeJsonJob(json: object): Buffer {
+  const { job } = readMessage(submitJobRequest, { job: json }) as Message & { job: Message };
+  return Buffer.from(toBinary(jobMessage, job));
+}
+
 function pathOf(method: DescMethod): string {
   return `/${method.parent.typeName}/${method.name}`;
 }
@@ -52,18 +63,19 @@ function pathOf(method: DescMethod): string {
 function toUnary(method: DescMethod): UnaryMethod {
   return {
     path: pathOf(method),
-    encode: (json) => {
-      if (!isWithinDepth(json, maxRequestDepth))
-        throw new LtsError('INVALID_ARGUMENT', 'the request is nested too deeply');
-      const canonical = canonicalJson(method.input, json);
-      try {
-        return Buffer.from(toBinary(method.input, fromJson(method.input, canonical as JsonValue, { registry })));
-      } catch (error) {
-        throw new LtsError('INVALID_ARGUMENT', `the request is not valid: ${messageOf(error)}`, { cause: error });
-      }
-    },
+    encode: (json) => Buffer.from(toBinary(method.input, readMessage(method.input, json))),
     decode: (bytes) => toJson(method.output, fromBinary(method.output, bytes), { registry, useProtoFieldName: true }),
   };
+}
+
+function readMessage(type: DescMessage, json: unknown): Message {
+  if (!isWithinDepth(json, maxRequestDepth)) throw new LtsError('INVALID_ARGUMENT', 'the request is nested too deeply');
+  const canonical = canonicalJson(type, json);
+  try {
+    return fromJson(type, canonical as JsonValue, { registry });
+  } catch (error) {
+    throw new LtsError('INVALID_ARGUMENT', `the request is not valid: ${messageOf(error)}`, { cause: error });
+  }
 }
 
 function isWithinDepth(value: unknown, levels: number): boolean {

@@ -81,6 +81,15 @@ const headlines: Record<ProblemKindName, readonly [Headline, Headline]> = {
     (w) => `网关 ${w.subject} 有 ${w.count} 个请求无法转发`,
   ],
   GATEWAY_GONE: [(w) => `The cluster has lost ${counted(w.count, 'gateway')}`, (w) => `集群失去了 ${w.count} 个网关`],
+  OUTBOX_REFUSED: [
+    (w) => `Outbox ${w.subject} has ${counted(w.count, 'refused row')}`,
+    (w) => `发件箱 ${w.subject} 有 ${w.count} 行被拒绝`,
+  ],
+  OUTBOX_OLD: [
+    (w) => `Rows of outbox ${w.subject} have waited for more than 5 minutes`,
+    (w) => `发件箱 ${w.subject} 中有行已等待超过 5 分钟`,
+  ],
+  RELAY_GONE: [(w) => `No relay reads outbox ${w.subject}`, (w) => `没有中继在读取发件箱 ${w.subject}`],
   TRACKER_GONE: [
     (w) => `The cluster has lost ${counted(w.count, 'tracker')}`,
     (w) => `集群失去了 ${w.count} 个 JobTracker`,

@@ -136,6 +136,21 @@ export const systemParts = {
     packages: { 'apt-get': 'postgresql', dnf: 'postgresql-server', brew: 'postgresql@17' },
     service: 'postgresql',
   },
+  mariadb: {
+    title: 'MariaDB',
+    findIn: file('mariadbd'),
+    packages: { 'apt-get': 'mariadb-server', dnf: 'mariadb-server', brew: 'mariadb' },
+    service: 'mariadb',
+  },
+  mysql: {
+    title: 'MySQL 8',
+    // MariaDB has a `mysqld` too.
+    findIn: (folder) => (file('mariadbd')(folder) === undefined ? file('mysqld')(folder) : undefined),
+    folders: [join(condaPrefix, 'bin'), ...inBrew('opt/mysql@8.4/bin')],
+    packages: { brew: 'mysql@8.4' },
+    condaPackage: 'mysql-server=8.4',
+    longOnly: true,
+  },
   pgbouncer: { title: 'PgBouncer', findIn: file('pgbouncer'), packages: everywhere('pgbouncer'), service: 'pgbouncer' },
   nginx: {
     title: 'nginx',

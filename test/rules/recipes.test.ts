@@ -6,12 +6,12 @@ it('the recipes for frameworks are the code of the tested applications', () => {
   const recipes = allBlocks.flatMap(({ notRun = '', text }) =>
     (/test\/features\/(?:bundlers\/ne[sx]t|outbox\/orms)\/\S+/.exec(notRun) ?? []).map((file) => ({ file, text })),
   );
-  expect(recipes).toHaveLength(8);
+  expect(recipes).toHaveLength(10);
   for (const { file, text } of recipes) expect(readPage(file)).toContain(text);
 });
 
 it('the lines for ORMs are the code of the tested applications', () => {
-  const rows = [...readPage('docs/guides/outbox.md').matchAll(/^\| ([\w .]+) \| `(.+)` \| `(.+)` \|$/gm)];
+  const rows = [...readPage('docs/reference/library-outbox.md').matchAll(/^\| ([\w .]+) \| `(.+)` \| `(.+)` \|$/gm)];
   expect(rows).toHaveLength(8);
   for (const [, library = '', insert, query] of rows) {
     const name = library.toLowerCase().replace('.js', '').replace(' on ', '-');
@@ -19,4 +19,10 @@ it('the lines for ORMs are the code of the tested applications', () => {
     expect(code).toContain(`insert: (tx, sql, values) => ${insert},\n`);
     expect(code).toContain(`(sql, values) => ${query},\n`);
   }
+});
+
+it('the lines for lts_submit are the code of the tested application', () => {
+  const lines = readPage('docs/guides/outbox.md').match(/(?<=`)await tx\.[^`]+/g) ?? [];
+  expect(lines).toHaveLength(2);
+  for (const line of lines) expect(readPage('test/features/outbox/orms/submit.mts')).toContain(`${line};\n`);
 });

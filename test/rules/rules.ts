@@ -22,11 +22,16 @@ const composers = [
   'services/standalone',
   'services/xxl-bridge',
 ];
-const doors = /^services\/[a-z-]+\/(index|app|config)\.ts$/;
+const doors = /^services\/[a-z-]+\/(relay\/)?(index|app|config)\.ts$/;
 
 /** Packages that only some folders may import. */
 const packageOwners: Record<string, string[]> = {
-  'better-sqlite3': ['services/job-tracker/store/sqlite/', 'shared/failstore/'],
+  'better-sqlite3': [
+    'services/job-tracker/store/sqlite/',
+    'shared/failstore/',
+    'services/job-client/relay/database/drivers.ts',
+  ],
+  mysql2: ['services/job-client/relay/database/drivers.ts'],
   'node-zookeeper-client': ['shared/registry/registries/zookeeper/'],
   nodemailer: ['services/job-tracker/channels/'],
   tar: ['services/task-tracker/built-in/archives/'],

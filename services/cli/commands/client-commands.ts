@@ -10,6 +10,7 @@ import { definitionCommands } from './definitions/commands.js';
 import { importCommands } from './import/commands.js';
 import { jobCommands } from './job/commands.js';
 import { nodeCommands } from './node/commands.js';
+import { outboxCommands } from './outbox/commands.js';
 import { queueCommands } from './queue/commands.js';
 import { scheduleCommands } from './schedule/commands.js';
 import { statisticsCommands } from './statistics/commands.js';
@@ -32,6 +33,7 @@ const sets: readonly CommandSet[] = [
   calendarCommands,
   alertCommands,
   undeliveredCommands,
+  outboxCommands,
   accessCommands,
   auditCommands,
   userCommands,

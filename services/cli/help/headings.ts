@@ -8,8 +8,8 @@ export type Headings = Readonly<Record<string, RegExp>>;
 const oneOf = (...patterns: string[]): RegExp => new RegExp(`^(?:${patterns.join('|')})$`);
 
 export const commandHeadings: Headings = {
-  Services: oneOf('standalone|job-client|job-tracker|task-tracker|agent|xxl-bridge|console|config'),
-  Jobs: oneOf('job|workflow|step|queue|key|failure|type|handler'),
+  Services: oneOf('standalone|job-client|job-tracker|task-tracker|agent|relay|xxl-bridge|console|config'),
+  Jobs: oneOf('job|workflow|step|queue|key|failure|type|handler|outbox'),
   'Schedules and files': oneOf('schedule|calendar|apply|export|import'),
   Alerts: oneOf('problem|alert|channel|silence'),
   Cluster: oneOf('cluster|node|store|failstore|feedback'),
@@ -34,11 +34,12 @@ export const jobHeadings: Headings = {
 
 export const serviceHeadings: Headings = {
   Options: /./,
-  Network: oneOf('.*[lL]isten|.*[aA]dvertise|target|trackers|basePath|allowedHosts|trustedProxies|reflection'),
+  Network: oneOf('.*[lL]isten|.*[aA]dvertise|target|trackers|gateway|basePath|allowedHosts|trustedProxies|reflection'),
   Cluster: oneOf('cluster|registry|zookeeper.*|sessionTimeout|partitions'),
   Storage: oneOf(
     'store|dataDir|disk.*|postgres.*|requireSyncReplica|acceptOff|.*[rR]etention.*|lockWait|failStoreSize',
   ),
+  Outbox: oneOf('outbox.*'),
   'Limits and timeouts': oneOf(
     'backlogLimit|maxParts|readyInMemory|caller.*',
     'grace|stopWait|answerWait|maxBlocked|pingInterval|submitTimeout',

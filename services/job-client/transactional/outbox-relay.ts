@@ -1,13 +1,12 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { newId } from '../../../shared/ids.js';
-import { refuse } from '../../../shared/job/field-checks.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import { backoffMs } from '../../../shared/time/backoff.js';
 import type { Timer } from '../../../shared/time/clock.js';
-import { namesOf, type OutboxTable, type WaitingRow } from './outbox-table.js';
 import { outsideCaller } from './outside-caller.js';
-import { type Answer, needsNewId, type SendDeps, sendRows } from './send-rows.js';
-import type { FlushResult, OutboxStatus, Relay, RelayOptions } from './types.js';
+import { namesOf, type OutboxCounts, type RelayTable, type WaitingRow } from './relay-table.js';
+import { type Answer, type SendDeps, sendRows } from './send-rows.js';
+import type { FlushResult, RelayOptions } from './types.js';
 
 /*
  * The relay of a transactional outbox. A pass reads the waiting rows page by page, submits them, and deletes those that a
@@ -23,7 +22,9 @@ export interface RelayDeps extends SendDeps {
   log: Logger;
 }
 
-export type RelayState = Omit<OutboxStatus, 'refusedRows'> & { isFailing: boolean };
+export type RelayState = OutboxCounts & { isFailing: boolean };
+
+export type RelayCallbacks = Pick<RelayOptions, 'onRefused' | 'onDuplicate'>;
 
 const pollMs = 200;
 /** Interval of polls while another relay has the lease, or while each poll must skip the rows of a postponed group. */
@@ -32,10 +33,10 @@ const maxBackoffMs = 10_000;
 const oldAfterMs = 300_000;
 const warnEveryMs = 60_000;
 
-export class OutboxRelay implements Relay {
+export class OutboxRelay {
   readonly #deps: RelayDeps;
-  readonly #table: OutboxTable;
-  readonly #options: RelayOptions;
+  readonly #table: RelayTable;
+  readonly #options: RelayCallbacks;
   readonly #onClosed: () => void;
   readonly #holder = newId();
   readonly #closing = new AbortController();
@@ -53,7 +54,7 @@ export class OutboxRelay implements Relay {
   #warnedAt = -Infinity;
   #closed: Promise<void> | undefined;
 
-  constructor(deps: RelayDeps, table: OutboxTable, options: RelayOptions, onClosed: () => void) {
+  constructor(deps: RelayDeps, table: RelayTable, options: RelayCallbacks, onClosed: () => void) {
     this.#deps = deps;
     this.#table = table;
     this.#options = options;
@@ -71,24 +72,10 @@ export class OutboxRelay implements Relay {
     }));
   }
 
-  status(): Promise<OutboxStatus> {
-    return this.#table.status();
-  }
-
   /** Returns the counts from after the last call. So a relay whose metrics nobody reads counts nothing. */
   state(): RelayState {
     this.#wantsCounts = true;
     return { ...this.#counts, isFailing: this.#failures > 0 };
-  }
-
-  async resend(ids: readonly string[]): Promise<Map<string, string>> {
-    if (!Array.isArray(ids) || ids.some((id) => typeof id !== 'string')) refuse('ids', ids, 'give an array of ids');
-    const resent = new Map<string, string>();
-    for (const row of await this.#table.findRefused(ids)) {
-      const id = needsNewId(row.error) ? newId(this.#deps.clock.now()) : row.instance_id;
-      if (await this.#table.resend(row, id)) resent.set(row.instance_id, id);
-    }
-    return resent;
   }
 
   close(): Promise<void> {
@@ -149,7 +136,10 @@ export class OutboxRelay implements Relay {
       if (rows[0].seq === first?.seq) {
         // A refused row may have been resent at once.
         if (result.refused > 0) break;
-        throw new LtsError('CONFIG_INVALID', 'a deleted row of lts_outbox is still there; let query commit its writes');
+        throw new LtsError(
+          'CONFIG_INVALID',
+          `a deleted row of ${this.#table.name} is still there; let query commit its writes`,
+        );
       }
       [first] = rows;
       await this.#settle(await sendRows(this.#deps, rows, signal), result);

@@ -1,27 +1,12 @@
 import { refuse } from '../../../shared/job/field-checks.js';
 import { outsideCaller } from './outside-caller.js';
+import { namesOf, type OutboxCounts, type RelayTable, type RowKey, type WaitingRow } from './relay-table.js';
 import { type DialectName, type Statements, statementsOf } from './statements.js';
 import type { OutboxRow, OutboxStatus, RefusedRow, RelayOptions } from './types.js';
 
-/** Identifies a row. Drivers return a `bigint` column as number, string or BigInt. */
-export interface RowKey {
-  seq: number | string | bigint;
-  instance_id: string;
-}
-
-/** A row that waits for a relay. */
-export interface WaitingRow extends RowKey, OutboxRow {
-  /** The encoded job, in base64. */
-  job: string;
-}
-
-/** Returns the members of a row that applications see. */
-export function namesOf({ instance_id, node_group, task_id }: OutboxRow): OutboxRow {
-  return { instance_id, node_group, task_id };
-}
-
-/** The tables of an outbox, read and written through the application's `query`. */
-export class OutboxTable {
+/** The table lts_outbox, whose jobs the library has encoded. It is read and written through the application's `query`. */
+export class OutboxTable implements RelayTable {
+  readonly name = 'lts_outbox';
   readonly #statements: Statements;
   readonly #query: RelayOptions['query'];
 
@@ -30,15 +15,15 @@ export class OutboxTable {
     this.#query = query;
   }
 
-  /** Returns the last waiting `seq` outside some groups (0 if there is none), and the age of the first waiting row. */
   async peek(skippedGroups: readonly string[]): Promise<{ lastSeq: number; ageMs: number }> {
     const row = onlyRow(await this.#run('peek', JSON.stringify(skippedGroups)), 'last_seq');
     return { lastSeq: Number(row['last_seq']), ageMs: Number(row['age']) };
   }
 
-  /** Returns the first waiting rows outside some groups. There is no cursor, because a lower `seq` may commit later. */
-  page(skippedGroups: readonly string[], lastSeq: number): Promise<readonly WaitingRow[]> {
-    return this.#run('page', JSON.stringify(skippedGroups), String(lastSeq));
+  async page(skippedGroups: readonly string[], lastSeq: number): Promise<readonly WaitingRow[]> {
+    type Stored = RowKey & OutboxRow & { job: string };
+    const rows = await this.#run<Stored>('page', JSON.stringify(skippedGroups), String(lastSeq));
+    return rows.map((row) => ({ ...row, job: Buffer.from(row.job, 'base64') }));
   }
 
   async remove(rows: readonly RowKey[]): Promise<void> {
@@ -47,7 +32,6 @@ export class OutboxTable {
     await this.#run('remove', JSON.stringify(rows.map(({ seq }) => String(seq))), JSON.stringify(ids));
   }
 
-  /** Marks a row as refused. Returns false if another relay has marked or deleted it. */
   async refuse({ seq, instance_id }: RowKey, error: string): Promise<boolean> {
     return (await this.#run('refuse', error, String(seq), instance_id)).length > 0;
   }
@@ -61,7 +45,7 @@ export class OutboxTable {
     return this.#run('findRefused', JSON.stringify(ids));
   }
 
-  async counts(): Promise<Omit<OutboxStatus, 'refusedRows'>> {
+  async counts(): Promise<OutboxCounts> {
     const { waiting, refused, age } = onlyRow(await this.#run('count'), 'waiting');
     return { waiting: Number(waiting), oldestAgeMs: Math.max(0, Number(age)), refused: Number(refused) };
   }
@@ -72,7 +56,6 @@ export class OutboxTable {
     return { ...counts, refusedRows: rows.map((row) => ({ ...namesOf(row), error: row.error })) };
   }
 
-  /** Takes or renews the lease. Returns false if another relay has it. */
   async lease(holder: string): Promise<boolean> {
     return (await this.#run('lease', holder)).length > 0;
   }

@@ -7,7 +7,7 @@ import { callOwner, type CallDeps } from '../discover/call-owner.js';
 import type { PendingJob } from '../submit/pending-job.js';
 import { rejected, sendBatch } from '../submit/send-batch.js';
 import { ResultList } from '../submit/submitter.js';
-import type { WaitingRow } from './outbox-table.js';
+import type { WaitingRow } from './relay-table.js';
 
 export interface SendDeps extends CallDeps {
   /** Timeout of a call, including the search for a tracker. */
@@ -69,7 +69,8 @@ export function needsNewId(error: string): boolean {
 
 /** Returns the job of a row under the row's id, and the keys that order it. Throws INVALID_ARGUMENT. */
 function readRow(row: WaitingRow, namespace: string): { bytes: Buffer; keys: string[] } {
-  const bytes = Buffer.from(row.job, 'base64');
+  const bytes = row.job;
+  if (bytes instanceof LtsError) throw bytes;
   const { node_group: group, task_id: task, limit_key: key, instance_id: id } = readJob(bytes, true);
   if (!isInNamespace(namespace, group))
     throw new LtsError('INVALID_ARGUMENT', `group ${group} is not in the namespace ${namespace} of the relay`);

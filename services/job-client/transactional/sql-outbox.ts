@@ -17,7 +17,7 @@ import type { OutboxInsert, SqlOutbox, SqlOutboxOptions } from './types.js';
 
 const maxInsertBytes = 64 * 1024 * 1024;
 /** A larger job would fit into no call, and hold up its group forever. */
-const maxJobBytes = 4 * 1024 * 1024;
+export const maxJobBytes = 4 * 1024 * 1024;
 const known = ['dialect', 'namespace', 'tracing'] satisfies (keyof SqlOutboxOptions)[];
 
 /** The clock of each outbox's newest relay. In a test, ids and delays follow it. */

@@ -5,10 +5,10 @@
  */
 
 /** Time for which a relay is the only one that polls. */
-const leaseMs = 15_000;
-const maxPageRows = 500;
+export const leaseMs = 15_000;
+export const maxPageRows = 500;
 /** A page with more than one row has at most this many bytes of jobs, which fit into one call. */
-const maxPageBytes = 3 * 1024 * 1024;
+export const maxPageBytes = 3 * 1024 * 1024;
 const maxListedRows = 1_000;
 
 interface Dialect {

@@ -2,6 +2,19 @@
 import type { JobInput } from '../../../shared/job/new-job.js';
 import type { OpenTelemetryApi } from '../../../shared/trace/open-telemetry.js';
 
+/** Options of `outboxRow`. */
+export interface SubmitRowOptions {
+  /** Namespace of the job. Default: none. */
+  namespace?: string | undefined;
+}
+
+/** The columns that an application fills in a row of the table `lts_submit`. */
+export interface SubmitRow {
+  node_group: string;
+  /** The job as JSON, with its `instance_id`. */
+  job: string;
+}
+
 /** Options of `sqlOutbox`. */
 export interface SqlOutboxOptions {
   /** Database of the application. */

@@ -16,6 +16,7 @@ import { queueFindings, workerFindings } from './group-problems.js';
 import { type LiveRunDeps, LiveRuns } from './live-runs.js';
 import type { Unstarted } from './missing-followers.js';
 import { continued, type Finding, keyOf, maxProblems, type Problem } from './problem.js';
+import { relayFindings, relayGoneAfterMs } from './relay-reports.js';
 import { rulesOf } from './rules.js';
 import { overdueFindings, rateFindings, resultFindings, type StoreProblemDeps } from './store-problems.js';
 import { warningFindings } from './tracker-problems.js';
@@ -43,6 +44,7 @@ const knownAfterMs: Record<string, number> = {
   TASK_BLOCKED: 30_000,
   KEY_BLOCKED: 30_000,
   GATEWAY_BACKLOG: 30_000,
+  RELAY_GONE: relayGoneAfterMs,
 };
 /** Time after a takeover in which all trackers and gateways have shown up. */
 const serversKnownMs = 15_000;
@@ -170,6 +172,7 @@ export class PartitionWatch {
       ...goneFindings(workers, (worker) => directory.find(worker) !== undefined),
       ...crashFindings(crashes, Math.max(stallMs, minCrashQuietMs), now),
       ...(servers ? serverFindings(this.#deps, servers, before.problems) : []),
+      ...(partition === 0 ? await relayFindings(this.#deps, ownedMs >= relayGoneAfterMs) : []),
     ];
     const problems = continued(withUnsettled(all, before.problems, isSettled, ownedMs), before.problems, now);
     return {

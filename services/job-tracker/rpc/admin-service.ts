@@ -39,6 +39,7 @@ import { listNodes, toNode, trackerFacts } from '../status/nodes/node-list.js';
 import type { RunEnds } from '../status/run-ends.js';
 import { pollRuns } from '../status/watches/poll-runs.js';
 import type { ProblemWatch } from '../problems/problem-watch.js';
+import { type RelayReportDeps, reportRelay } from '../problems/relay-reports.js';
 import type { LoginKeys } from '../users/login-keys.js';
 import { storedKeyOf } from '../store/key-store.js';
 
@@ -48,6 +49,7 @@ export interface AdminDeps extends ClusterDeps, ExplainDeps, QueueDeps {
   requestIds: RequestIds;
   coordinators: SharedCoordinators;
   gateways: GatewayList;
+  catalog: RelayReportDeps['catalog'];
   store: ClusterDeps['store'];
   drain: NodeDrain;
   problems: Pick<ProblemWatch, 'goneNodes'>;
@@ -95,6 +97,10 @@ export function adminService(handlers: Handlers, deps: AdminDeps): Record<string
     ListNodes: (request) => answerNodes(deps, request, missing()),
     ReportGateway: (request) => {
       deps.gateways.report(request);
+      return {};
+    },
+    ReportRelay: async (request, call) => {
+      await reportRelay(deps, request, callerOf(call)?.name ?? '');
       return {};
     },
     DrainNode: async ({ node_id }) => ({ changed: await drain.drain(node_id) }),

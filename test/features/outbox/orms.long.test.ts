@@ -1,5 +1,10 @@
-import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
+import { join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
+import { Scheduler } from '../../../services/embedded/index.js';
 import { sqlOutbox } from '../../../services/job-client/index.js';
+import { packageRoot } from '../../../shared/package-root.js';
+import { eventually } from '../../kit/eventually.js';
+import { lts } from '../../kit/lts.js';
 import { openDatabase, type OutboxDatabase } from '../../kit/outbox-database.js';
 import { type Postgres, startPostgres } from '../../kit/postgres.js';
 import { Application, installTimeoutMs } from '../../harness/deploy/application.js';
@@ -21,7 +26,7 @@ afterAll(async () => {
   app.remove();
 });
 
-const dropTables = (): Promise<void> => db.exec('DROP TABLE IF EXISTS lts_outbox, lts_outbox_relay');
+const dropTables = (): Promise<void> => db.exec('DROP TABLE IF EXISTS lts_outbox, lts_outbox_relay, lts_submit');
 beforeEach(dropTables);
 
 it.each(['prisma', 'drizzle', 'kysely', 'knex', 'postgres', 'typeorm', 'typeorm-sqlite', 'sequelize'])(
@@ -31,12 +36,51 @@ it.each(['prisma', 'drizzle', 'kysely', 'knex', 'postgres', 'typeorm', 'typeorm-
   },
 );
 
+const pushSchema = (file: string): Promise<string> =>
+  app.run([
+    'node_modules/.bin/drizzle-kit',
+    'push',
+    '--dialect=postgresql',
+    `--schema=${file}`,
+    `--url=${postgres.url}`,
+  ]);
+const definitions = `SELECT concat_ws(' ', table_name, column_name, data_type, is_nullable, column_default, identity_generation)
+  FROM information_schema.columns WHERE table_schema = 'public'
+  UNION SELECT indexdef FROM pg_indexes WHERE schemaname = 'public' ORDER BY 1`;
+
+it('Drizzle creates the table lts_submit as the command does, and both ORMs insert into it without a cast', async () => {
+  await db.exec((await lts(['outbox', 'schema', 'postgres'])).out);
+  const expected = await db.query(definitions, []);
+  await dropTables();
+  await pushSchema('submit-schema.mts');
+  expect(await db.query(definitions, [])).toEqual(expected);
+
+  const tools = join(packageRoot, 'node_modules');
+  const types = ['--typeRoots', join(tools, '@types'), '--types', 'node', '--skipLibCheck', '--ignoreConfig'];
+  await app.run([
+    join(tools, '.bin/tsc'),
+    '--strict',
+    '--module',
+    'nodenext',
+    '--target',
+    'es2022',
+    ...types,
+    'submit.mts',
+  ]);
+  await app.run([process.execPath, 'submit.mjs'], { DATABASE_URL: postgres.url });
+  const mailed: string[] = [];
+  const scheduler = await Scheduler.start({
+    dataDir: join(app.folder, 'data'),
+    workers: { shop: { mail: ({ job }) => void mailed.push(job.text()) } },
+    settings: { outbox: postgres.url },
+  });
+  onTestFinished(() => scheduler.drain());
+  await eventually(async () => mailed.length >= 2 && (await db.query('SELECT FROM lts_submit', [])).length === 0);
+  expect(mailed.toSorted()).toEqual(['drizzle committed', 'prisma committed']);
+});
+
 it('drizzle-kit push keeps the tables of the outbox with their rows, and creates the same', async () => {
-  const options = ['--dialect=postgresql', '--schema=drizzle-schema.mjs', `--url=${postgres.url}`];
-  const push = (): Promise<string> => app.run(['node_modules/.bin/drizzle-kit', 'push', ...options]);
-  const definitions = `SELECT concat_ws(' ', table_name, column_name, data_type, is_nullable, column_default, identity_generation)
-    FROM information_schema.columns WHERE table_schema = 'public'
-    UNION SELECT indexdef FROM pg_indexes WHERE schemaname = 'public' ORDER BY 1`;
+  const push = (): Promise<string> => pushSchema('drizzle-schema.mjs');
   const outbox = sqlOutbox({ dialect: 'postgres' });
   await db.exec(outbox.schema);
   await db.commit(outbox.insert([{ task_id: 'mail', node_group: 'shop' }]));

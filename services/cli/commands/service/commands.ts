@@ -1,5 +1,6 @@
 import { consoleSettings } from '../../../console/config.js';
 import { jobClientSettings } from '../../../job-client/config.js';
+import { relaySettings } from '../../../job-client/relay/config.js';
 import { jobTrackerSettings } from '../../../job-tracker/config.js';
 import { standaloneSettings } from '../../../standalone/config.js';
 import { agentSettings, taskTrackerSettings } from '../../../task-tracker/config.js';
@@ -52,6 +53,17 @@ export const serviceCommands: readonly ServiceCommand[] = [
     settings: agentSettings,
     verb: 'works as',
     load: async () => (await import('../../../task-tracker/app.js')).startAgent,
+  }),
+  service({
+    name: 'relay',
+    description: 'Submits the jobs that an application inserts into the table lts_submit of its own database.',
+    examples: [
+      'lts relay --from postgres://shop@db/shop --from-password-file ./password',
+      'lts relay --from sqlite:shop.db --trackers 127.0.0.1:7401',
+    ],
+    settings: relaySettings,
+    verb: 'reads',
+    load: async () => (await import('../../../job-client/relay/app.js')).startRelay,
   }),
   service({
     name: 'xxl-bridge',

@@ -686,6 +686,15 @@ export const requestRpcs: Record<string, RequestRpc> = {
     valid: () => ({ node_id: 'gateway' }),
     cases: [refused('an empty node_id', { node_id: '' }, /node_id/)],
   },
+  'AdminService/ReportRelay': {
+    type: 'ReportRelayRequest',
+    valid: () => ({ database: 'db:5432/shop' }),
+    cases: [
+      refused('an empty database', { database: '' }, /database has 0 characters/),
+      taken('a database of 200 characters', { database: 'd'.repeat(200) }),
+      refused('a longer one', { database: 'd'.repeat(201) }, /database has 201 characters/),
+    ],
+  },
   'AdminService/GetCluster': { type: 'GetClusterRequest', valid: () => ({}), cases: [taken('nothing', {})] },
   'AdminService/ListFeedback': {
     type: 'ListFeedbackRequest',

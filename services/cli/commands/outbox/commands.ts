@@ -1,0 +1,43 @@
+import { command, type CommandSet } from '../../command.js';
+import { outboxResendOptions, outboxStatusOptions } from './options.js';
+
+/** `lts outbox`: commands on the table of jobs in an application's database. They call no server. */
+export const outboxCommands: CommandSet = {
+  nouns: { outbox: 'The table of jobs in the database of an application: schema, status, resend.' },
+  commands: [
+    command({
+      path: ['outbox', 'schema'],
+      description: 'Prints the SQL that creates the table lts_submit, for the migrations of an application.',
+      arguments: [{ name: 'database', required: true, description: 'postgres, mysql, mariadb or sqlite.' }],
+      options: {},
+      examples: ['lts outbox schema postgres'],
+      exits: [],
+      handler: async () => (await import('./outbox.js')).printSchema,
+    }),
+    command({
+      path: ['outbox', 'status'],
+      description: 'Counts the rows that wait for a relay, and lists the refused ones with their errors.',
+      arguments: [],
+      options: outboxStatusOptions,
+      examples: ['lts outbox status --from postgres://shop@db/shop'],
+      exits: [],
+      handler: async () => (await import('./outbox.js')).showStatus,
+    }),
+    command({
+      path: ['outbox', 'resend'],
+      description: 'Lets refused rows wait for a relay again, after you have fixed the cause.',
+      arguments: [
+        {
+          name: 'seq',
+          required: false,
+          variadic: true,
+          description: 'Numbers of the rows. Default: all refused ones.',
+        },
+      ],
+      options: outboxResendOptions,
+      examples: ['lts outbox resend 17 18 --from postgres://shop@db/shop'],
+      exits: ['notFound'],
+      handler: async () => (await import('./outbox.js')).resendRows,
+    }),
+  ],
+};

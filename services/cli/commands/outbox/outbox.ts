@@ -1,0 +1,100 @@
+import type { ValuesOf } from '../../../../shared/config/settings.js';
+import { counted } from '../../../../shared/text/counted.js';
+import { type databaseSettings, dialectsByName } from '../../../job-client/relay/config.js';
+import {
+  countRows,
+  Database,
+  findTables,
+  getsNewId,
+  refusedRows,
+  type RefusedTableRow,
+  resendRow,
+  submitSchema,
+} from '../../../job-client/relay/index.js';
+import type { ClientHandler } from '../../command.js';
+import type { ExitName } from '../../exit-codes.js';
+import { formatTime } from '../../output/output.js';
+import { UsageError } from '../../usage-error.js';
+import type { outboxResendOptions, outboxStatusOptions } from './options.js';
+
+/** lts outbox schema: prints the SQL for a migration. */
+export const printSchema: ClientHandler<object> = async ({ args: [name = ''], output }) => {
+  if (!Object.hasOwn(dialectsByName, name))
+    throw new UsageError(`the database is ${JSON.stringify(name)}; give postgres, mysql, mariadb or sqlite`);
+  const sql = submitSchema(dialectsByName[name as keyof typeof dialectsByName]);
+  output.data({ sql }, () => sql.trimEnd());
+  return 'ok';
+};
+
+/** lts outbox status: counts the rows, and lists the refused ones. */
+export const showStatus: ClientHandler<ValuesOf<typeof outboxStatusOptions>> = ({ options, output }) =>
+  withDatabase(options, async (database) => {
+    const status = { waiting: 0, oldest_age: 0, refused: 0, refused_rows: [] as RefusedTableRow[] };
+    for (const table of await findTables(database)) {
+      const { waiting, oldestAgeMs, refused } = await countRows(database, table);
+      status.waiting += waiting;
+      status.oldest_age = Math.max(status.oldest_age, oldestAgeMs);
+      status.refused += refused;
+    }
+    for await (const row of allRefusedRows(database)) {
+      if (status.refused_rows.length === options.limit) break;
+      status.refused_rows.push(row);
+    }
+    const age = status.waiting === 0 ? '' : `, the oldest for ${Math.round(status.oldest_age / 1_000)} s`;
+    const summary = `${status.waiting} waiting${age}; ${status.refused} refused`;
+    const hasTable = status.refused_rows.length > 0 || output.isCsv;
+    if (hasTable && !output.isJson) output.message(summary);
+    output.data(status, () => (hasTable ? tableOf(status.refused_rows) : summary));
+    return 'ok';
+  });
+
+function tableOf(rows: readonly RefusedTableRow[]): { head: string[]; rows: (string | number)[][] } {
+  return {
+    head: ['table', 'seq', 'group', 'inserted', 'error'],
+    rows: rows.map((row) => [row.table, row.seq, row.node_group, formatTime(row.created_at), row.error]),
+  };
+}
+
+/** lts outbox resend: removes the errors of refused rows. */
+export const resendRows: ClientHandler<ValuesOf<typeof outboxResendOptions>> = ({ args, options, output }) => {
+  const given = args.filter((arg) => arg !== undefined);
+  const invalid = given.find((arg) => !/^\d+$/.test(arg));
+  if (invalid !== undefined)
+    throw new UsageError(`${JSON.stringify(invalid)} is no number of a row; see lts outbox status`);
+  const chosen = new Set(given.map(Number));
+  const missing = new Set(chosen);
+  return withDatabase(options, async (database) => {
+    const result = { resent: 0, need_new_ids: 0 };
+    for await (const row of allRefusedRows(database)) {
+      if (chosen.size > 0 && !chosen.has(row.seq)) continue;
+      missing.delete(row.seq);
+      if (getsNewId(row) && !options.newIds) result.need_new_ids++;
+      else if (await resendRow(database, row)) result.resent++;
+    }
+    output.data(result, () => `${counted(result.resent, 'row waits', 'rows wait')} for a relay again`);
+    if (result.need_new_ids > 0)
+      output.message(
+        `${counted(result.need_new_ids, 'row needs', 'rows need')} a new id, and may have run before; to resend them, add --new-ids`,
+      );
+    if (missing.size > 0)
+      output.message(`no refused row has the number ${[...missing].join(', ')}; see lts outbox status`);
+    if (missing.size > 0) return 'notFound';
+    return result.need_new_ids > 0 ? 'refused' : 'ok';
+  });
+};
+
+async function* allRefusedRows(database: Database): AsyncGenerator<RefusedTableRow> {
+  for (const table of await findTables(database)) yield* refusedRows(database, table);
+}
+
+async function withDatabase(
+  { from, fromPasswordFile }: ValuesOf<typeof databaseSettings>,
+  work: (database: Database) => Promise<ExitName>,
+): Promise<ExitName> {
+  const database = new Database(from, fromPasswordFile);
+  try {
+    return await work(database);
+  } finally {
+    database.close();
+  }
+}

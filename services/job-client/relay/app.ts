@@ -1,0 +1,99 @@
+import { checkCallerFolder } from '../../../shared/access/access-folder.js';
+import { formatAddress } from '../../../shared/config/address.js';
+import { accessFor } from '../../../shared/grpc/in-process.js';
+import { openHealthSocket } from '../../../shared/health-socket/health-socket.js';
+import type { Logger } from '../../../shared/log/logger.js';
+import { Scrape } from '../../../shared/metrics/scrape.js';
+import { systemClock } from '../../../shared/time/clock.js';
+import { toRouter } from '../discover/to-router.js';
+import { addOutboxes } from '../metrics.js';
+import { wireClient } from '../wire-client.js';
+import type { RelayConfig } from './config.js';
+import { Database } from './database/database.js';
+import { DatabaseRelay } from './database-relay.js';
+
+export interface RelayOptions {
+  url: string;
+  passwordFile: string | undefined;
+  trackers: readonly string[];
+  gateway?: string | undefined;
+  access?: string | undefined;
+  /** Set for a relay inside the scheduler, which may submit only to these groups. */
+  groups?: readonly string[];
+}
+
+/** A running relay. */
+export interface RunningRelay {
+  /** The database, without its user and password. */
+  readonly address: string;
+  /** The reason why the relay cannot read its database, or the empty text. */
+  failure(): string;
+  /** Returns its metrics in the text format of Prometheus. */
+  metrics(): string;
+  /** Stops after the jobs in flight. Other rows stay for the next relay. Never rejects. */
+  drain(): Promise<void>;
+}
+
+const submitTimeoutMs = 10_000;
+
+/** Starts a relay, even if neither the database nor a tracker is reachable. Throws CONFIG_INVALID. */
+export function openRelay(
+  { url, passwordFile, trackers, gateway, groups, ...given }: RelayOptions,
+  log: Logger,
+): RunningRelay {
+  const database = new Database(url, passwordFile);
+  if (given.access !== undefined) checkCallerFolder(given.access, systemClock.now());
+  const access = given.access ?? accessFor(trackers);
+  const client = wireClient({
+    router: toRouter({ trackers, gateway, access }, log, systemClock),
+    log,
+    clock: systemClock,
+    access,
+    submitTimeoutMs,
+    // Rows never go into a FailStore, since their table keeps them.
+    dataDir: undefined,
+    nodeId: 'relay',
+    scope: { cluster: '', nodeGroup: '', endpoints: [] },
+    failStoreBytes: 0,
+  });
+  const relay = new DatabaseRelay(database, client, log, groups);
+  return {
+    address: database.name,
+    failure: () => relay.failure,
+    metrics() {
+      const scrape = new Scrape();
+      const states = client.relays.states();
+      const beforeFirstRead = { waiting: 0, refused: 0, oldestAgeMs: 0, isFailing: true };
+      addOutboxes(scrape, states.length > 0 ? states : [beforeFirstRead]);
+      return scrape.text();
+    },
+    drain: () => relay.close(),
+  };
+}
+
+/** Starts the service `lts relay`. Rejects with CONFIG_INVALID. */
+export async function startRelay(config: RelayConfig, { log }: { log: Logger }): Promise<RunningRelay> {
+  const options: RelayOptions = {
+    url: config.from,
+    passwordFile: config.fromPasswordFile,
+    trackers: config.trackers.map(formatAddress),
+    gateway: config.gateway && formatAddress(config.gateway),
+    access: config.access,
+  };
+  const relay = openRelay(options, log);
+  let leaving = false;
+  const health = openHealthSocket({
+    dataDir: config.dataDir,
+    service: 'relay',
+    state: () => ({ nodeId: relay.address, address: '', leaving, unready: relay.failure() }),
+    log,
+  });
+  return {
+    ...relay,
+    async drain() {
+      leaving = true;
+      await relay.drain();
+      health.close();
+    },
+  };
+}

@@ -1,0 +1,114 @@
+import type { GroupOf } from '../../../shared/access/submit-guard.js';
+import { messageOf, toLtsError } from '../../../shared/errors/lts-error.js';
+import { LogThrottle } from '../../../shared/log/log-throttle.js';
+import type { Logger } from '../../../shared/log/logger.js';
+import { systemClock, type Timer } from '../../../shared/time/clock.js';
+import { withDeadline } from '../../../shared/time/deadline.js';
+import { callOwner } from '../discover/call-owner.js';
+import type { OutboxRelay } from '../transactional/outbox-relay.js';
+import { OutboxTable } from '../transactional/outbox-table.js';
+import type { RelayTable } from '../transactional/relay-table.js';
+import type { ClientDeps } from '../wire-client.js';
+import type { Database } from './database/database.js';
+import { restrictedTable } from './restricted-table.js';
+import { SubmitTable } from './submit-table.js';
+import { countRows, findTables, type TableName } from './tables.js';
+
+const checkEveryMs = 10_000;
+/** Interval of the checks while they fail, as before the application has run its migrations. */
+const retryEveryMs = 1_000;
+const callTimeoutMs = 5_000;
+/** Maximum wait for the jobs in flight. Their rows stay, and the next relay gets the same answers. */
+const closeTimeoutMs = 5_000;
+
+/** Runs a relay for each table that a database has, and reports the state of the tables to the trackers. */
+export class DatabaseRelay {
+  readonly #database: Database;
+  readonly #client: ClientDeps;
+  readonly #log: Logger;
+  readonly #groups: readonly string[] | undefined;
+  readonly #throttle = new LogThrottle(systemClock);
+  readonly #relays = new Map<TableName, OutboxRelay>();
+  #timer: Timer | undefined;
+  #failure = 'the database has not answered yet';
+  #isClosed = false;
+
+  /** @param groups the groups of a built-in relay; undefined if the servers check its token */
+  constructor(database: Database, client: ClientDeps, log: Logger, groups: readonly string[] | undefined) {
+    this.#database = database;
+    this.#client = client;
+    this.#log = log;
+    this.#groups = groups;
+    void this.#check();
+  }
+
+  /** The reason why the tables cannot be read, or the empty text. */
+  get failure(): string {
+    return this.#failure;
+  }
+
+  /** Stops the relays, and closes the client and the database. Never rejects. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#timer?.cancel();
+    const stopping = withDeadline(this.#client.relays.close(), closeTimeoutMs, 'stopping the relay', systemClock);
+    await stopping.catch((error: unknown) => this.#log.warn('outbox.failed', { error }));
+    this.#database.close();
+    await this.#client.finishSending(0);
+    await this.#client.close();
+  }
+
+  /** A relay that cannot read its database reports nothing, so that it cannot hide the reports of one that can. */
+  async #check(): Promise<void> {
+    try {
+      const tables = await findTables(this.#database);
+      if (this.#isClosed) return;
+      this.#serve(tables);
+      const counts = await Promise.all(tables.map((table) => countRows(this.#database, table)));
+      this.#failure = '';
+      const refused = counts.reduce((sum, each) => sum + each.refused, 0);
+      await this.#report(refused, Math.max(...counts.map((each) => each.oldestAgeMs)));
+    } catch (error) {
+      this.#failure = messageOf(error);
+      if (!this.#isClosed && this.#throttle.shouldLog(this.#failure)) this.#log.error('outbox.failed', { error });
+    }
+    const delayMs = this.#failure === '' ? checkEveryMs : retryEveryMs;
+    if (!this.#isClosed) this.#timer = systemClock.after(delayMs, () => void this.#check());
+  }
+
+  #serve(tables: readonly TableName[]): void {
+    for (const name of tables)
+      if (!this.#relays.has(name)) this.#relays.set(name, this.#client.relays.startOn(this.#open(name)));
+    for (const [name, relay] of this.#relays) {
+      if (tables.includes(name)) continue;
+      this.#relays.delete(name);
+      void relay.close();
+    }
+  }
+
+  #open(name: TableName): RelayTable {
+    const database = this.#database;
+    const table =
+      name === 'lts_outbox' && database.dialect !== 'mysql'
+        ? new OutboxTable(database.dialect, (sql, values) => database.rows(sql, values))
+        : new SubmitTable(database);
+    return this.#groups === undefined ? table : restrictedTable(table, this.#groups, this.#groupOf);
+  }
+
+  readonly #groupOf: GroupOf = async (id) => {
+    try {
+      const request = { instance_id: id, without_payload: true };
+      return (await callOwner(this.#client, 'AdminService/GetInstance', request, callTimeoutMs)).instance?.job
+        ?.node_group;
+    } catch (error) {
+      if (['INSTANCE_NOT_FOUND', 'INVALID_ARGUMENT'].includes(toLtsError(error).reason)) return undefined;
+      throw error;
+    }
+  };
+
+  /** Ignores a failure: the next report follows, and trackers before 0.25.0 lack the method. */
+  async #report(refused: number, oldestAgeMs: number): Promise<void> {
+    const request = { database: this.#database.name.slice(-200), refused, oldest_age: oldestAgeMs };
+    await callOwner(this.#client, 'AdminService/ReportRelay', request, callTimeoutMs).catch(() => undefined);
+  }
+}

@@ -1,0 +1,29 @@
+import { resolve } from 'node:path';
+import { expect, it } from 'vitest';
+import { readAddress } from './address.js';
+
+it.each([
+  ['postgres://shop:s3cret@db/shop?sslmode=verify-full', 'postgres', 'db:5432/shop'],
+  ['postgresql://shop:s3cret%40%2F@[::1]:6432/shop', 'postgres', '[::1]:6432/shop'],
+  ['postgres://db/shop?password=s3cret', 'postgres', 'db:5432/shop'],
+  ['mysql://shop:s3c@ret@db/shop?sslmode=no-verify', 'mysql', 'db:3306/shop'],
+  ['mariadb://root@localhost/shop?socket=/run/mysqld/mysqld.sock', 'mysql', 'localhost:3306/shop'],
+  ['sqlite:data/订单 1.db', 'sqlite', resolve('data/订单 1.db')],
+  ['sqlite:///var/shop.db', 'sqlite', resolve('/var/shop.db')],
+])('names %s without its password', (url, dialect, name) => {
+  expect(readAddress(url)).toMatchObject({ dialect, name });
+});
+
+it.each([
+  ['jdbc:mysql://db/shop?password=s3cret', /give postgres:/],
+  ['postgres://shop:12/s3cret@db/shop', /escape special characters/],
+  ['postgres://shop:12#s3cret@db/shop', /escape special characters/],
+  ['mysql://shop:s3cret%@db/shop', /escape special characters/],
+  ['postgres://shop:s3cret@one:5432,two:5432/shop', /give one host/],
+  ['mysql://shop:s3cret@db', /names no database/],
+  ['mysql://shop:s3cret@db/shop?useSSL=true', /takes only sslmode/],
+  ['mysql://shop:s3cret@db/shop?sslmode=require', /takes only sslmode/],
+])('refuses %s without showing it', (url, message) => {
+  expect(() => readAddress(url)).toThrow(message);
+  expect(() => readAddress(url)).not.toThrow(/s3cret/);
+});

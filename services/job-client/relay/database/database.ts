@@ -1,0 +1,89 @@
+import { readSecretLine } from '../../../../shared/config/secret-line.js';
+import { LtsError, messageOf } from '../../../../shared/errors/lts-error.js';
+import { type Clock, systemClock } from '../../../../shared/time/clock.js';
+import { withDeadline } from '../../../../shared/time/deadline.js';
+import { type DatabaseAddress, type Dialect, readAddress } from './address.js';
+import { connect, type Connection, isLocked, type Result } from './drivers.js';
+
+const statementTimeoutMs = 30_000;
+const lockRetryMs = 10;
+
+/** The database of an application. It runs one statement at a time, and connects again after a failure. */
+export class Database {
+  readonly dialect: Dialect;
+  /** The host, port and name of the database, or its file. */
+  readonly name: string;
+  readonly #address: DatabaseAddress;
+  readonly #passwordFile: string | undefined;
+  readonly #clock: Clock = systemClock;
+  #connection: Promise<Connection> | undefined;
+  /** Resolves after the last queued statement. */
+  #idle: Promise<unknown> = Promise.resolve();
+  #isClosed = false;
+
+  /** Connects at the first statement. Throws CONFIG_INVALID for an unusable URL or file. */
+  constructor(url: string, passwordFile: string | undefined) {
+    this.#address = readAddress(url);
+    this.dialect = this.#address.dialect;
+    this.name = this.#address.name;
+    this.#passwordFile = passwordFile;
+    this.#readPassword();
+  }
+
+  async rows<Row>(sql: string, values: readonly string[] = []): Promise<Row[]> {
+    return (await this.#enqueue(sql, values)).rows as Row[];
+  }
+
+  /** Returns the number of rows that the statement has changed. */
+  async change(sql: string, values: readonly string[]): Promise<number> {
+    return (await this.#enqueue(sql, values)).changes;
+  }
+
+  /** Ends the connection. Statements that have not ended fail. */
+  close(): void {
+    this.#isClosed = true;
+    this.#disconnect();
+  }
+
+  #enqueue(sql: string, values: readonly string[]): Promise<Result> {
+    const done = this.#idle.then(() => this.#run(sql, values));
+    this.#idle = done.catch(() => undefined);
+    return done;
+  }
+
+  async #run(sql: string, values: readonly string[]): Promise<Result> {
+    try {
+      if (this.#isClosed) throw new Error('the connection is closed');
+      this.#connection ??= connect(this.#address, this.#readPassword());
+      const result = this.#connection.then((connection) => this.#runWhenUnlocked(connection, sql, values));
+      return await withDeadline(result, statementTimeoutMs, 'a statement', this.#clock);
+    } catch (error) {
+      this.#disconnect();
+      const why = messageOf(error) || String((error as { code?: unknown }).code);
+      throw new LtsError('OUTBOX_FAILED', `database ${this.name}: ${why}`);
+    }
+  }
+
+  /** The deadline of the statement ends the tries, because it closes the connection. */
+  async #runWhenUnlocked(connection: Connection, sql: string, values: readonly string[]): Promise<Result> {
+    for (;;) {
+      try {
+        return await connection.run(sql, values);
+      } catch (error) {
+        if (!isLocked(error)) throw error;
+      }
+      await new Promise<void>((resolve) => void this.#clock.after(lockRetryMs, resolve));
+    }
+  }
+
+  /** Each connection reads the file, so the password can change without a restart. */
+  #readPassword(): string | undefined {
+    return this.#passwordFile === undefined ? undefined : readSecretLine('the password file', this.#passwordFile);
+  }
+
+  #disconnect(): void {
+    // A connection that could not be made has reported its error to its statement.
+    void this.#connection?.then((connection) => connection.destroy()).catch(() => undefined);
+    this.#connection = undefined;
+  }
+}

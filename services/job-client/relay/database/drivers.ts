@@ -1,0 +1,109 @@
+/** Connects to each kind of database with its usual driver. A driver is loaded when it is first needed. */
+import { readFileSync } from 'node:fs';
+import type { DatabaseAddress } from './address.js';
+
+export interface Result {
+  rows: unknown[];
+  /** Number of rows that the statement has inserted, changed or deleted. */
+  changes: number;
+}
+
+/** A connection on which each statement is a transaction that sees only committed rows. */
+export interface Connection {
+  run(sql: string, values: readonly string[]): Promise<Result>;
+  /** Ends the connection at once. */
+  destroy(): void;
+}
+
+const connectTimeoutMs = 10_000;
+const applicationName = 'lts-relay';
+
+/** @param password replaces that of the URL */
+export function connect(address: DatabaseAddress, password: string | undefined): Promise<Connection> {
+  if (address.dialect === 'sqlite') return openSqlite(address.name);
+  const url = new URL(address.url);
+  if (password !== undefined) url.password = encodeURIComponent(password);
+  return address.dialect === 'postgres' ? connectPostgres(url) : connectMysql(url);
+}
+
+/** Whether SQLite has refused a statement because another connection has a lock. */
+export function isLocked(error: unknown): boolean {
+  return String((error as { code?: unknown } | undefined)?.code).startsWith('SQLITE_BUSY');
+}
+
+async function connectPostgres(url: URL): Promise<Connection> {
+  const { default: pg } = await import('pg');
+  const client = new pg.Client({
+    connectionString: url.href,
+    connectionTimeoutMillis: connectTimeoutMs,
+    fallback_application_name: applicationName,
+  });
+  // The next statement fails on a lost connection, and reports that.
+  client.on('error', () => undefined);
+  await client.connect();
+  return {
+    async run(sql, values) {
+      const { rows, rowCount } = await client.query(sql, [...values]);
+      return { rows, changes: rowCount ?? 0 };
+    },
+    destroy: () => void client.end().catch(() => undefined),
+  };
+}
+
+async function connectMysql(url: URL): Promise<Connection> {
+  const { createConnection } = await import('mysql2/promise');
+  const {
+    sslrootcert,
+    socket,
+    sslmode = sslrootcert ? 'verify-full' : 'disable',
+  } = Object.fromEntries(url.searchParams);
+  const isVerified = sslmode === 'verify-full';
+  const ssl = {
+    rejectUnauthorized: isVerified,
+    verifyIdentity: isVerified,
+    ...(sslrootcert && { ca: readFileSync(sslrootcert) }),
+  };
+  const connection = await createConnection({
+    host: url.hostname.replace(/^\[(.*)\]$/, '$1'),
+    ...(url.port !== '' && { port: Number(url.port) }),
+    ...(socket !== undefined && { socketPath: socket }),
+    user: decodeURIComponent(url.username),
+    password: decodeURIComponent(url.password),
+    database: decodeURIComponent(url.pathname.slice(1)),
+    ...(sslmode !== 'disable' && { ssl }),
+    connectTimeout: connectTimeoutMs,
+    // MariaDB marks a column with a check for JSON as JSON, which the driver would parse.
+    jsonStrings: true,
+  });
+  connection.on('error', () => undefined);
+  try {
+    // A server's defaults may show uncommitted rows, or keep the relay in one old snapshot.
+    await connection.query('SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ');
+    await connection.query('SET autocommit = 1');
+  } catch (error) {
+    connection.destroy();
+    throw error;
+  }
+  return {
+    async run(sql, values) {
+      // A prepared statement needs no escapes, whose rules depend on the server's sql_mode.
+      const [result] = await connection.execute(sql, [...values]);
+      return Array.isArray(result) ? { rows: result, changes: 0 } : { rows: [], changes: result.affectedRows };
+    },
+    destroy: () => connection.destroy(),
+  };
+}
+
+async function openSqlite(file: string): Promise<Connection> {
+  const { default: Sqlite } = await import('better-sqlite3');
+  // Waiting for a lock would block the thread, which may be that of the application that holds it.
+  const db = new Sqlite(file, { fileMustExist: true, timeout: 0 });
+  return {
+    async run(sql, values) {
+      const statement = db.prepare(sql);
+      if (statement.reader) return { rows: statement.all(values), changes: 0 };
+      return { rows: [], changes: statement.run(values).changes };
+    },
+    destroy: () => void db.close(),
+  };
+}

@@ -1,0 +1,53 @@
+import { LtsError, messageOf } from '../../../shared/errors/lts-error.js';
+import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
+import { derivedId } from '../../../shared/ids.js';
+import { refuse } from '../../../shared/job/field-checks.js';
+import { expandJob } from '../../../shared/job/short/expand-job.js';
+import { encodeJsonJob } from '../../../shared/json-api/methods.js';
+import { parseRequest } from '../../../shared/json-api/parse-request.js';
+import type { WaitingRow } from '../transactional/relay-table.js';
+import { maxJobBytes } from '../transactional/sql-outbox.js';
+
+/** A row of lts_submit. Drivers return a `bigint` column as number or string. */
+export interface StoredRow {
+  seq: number | string;
+  node_group: string;
+  /** Null if it is too long. SQLite returns a Buffer if the application has inserted bytes. */
+  job: string | Buffer | null;
+  nonce: string;
+  created_at: number | string;
+  /** Set by a resend, if the job needs another id. */
+  instance_id: string | null;
+}
+
+type Members = Record<string, unknown>;
+
+/**
+ * Converts the JSON of a row as the JSON API does. A job without an id gets one with the time of the insert, before
+ * anything else, so that its `delay` counts from then and every relay sends the same bytes.
+ */
+export function readRowJob(row: StoredRow): Pick<WaitingRow, 'instance_id' | 'task_id' | 'job'> {
+  try {
+    const defaultId = derivedId(row.nonce, Number(row.created_at));
+    const bytes = expandJob(encodeJsonJob(jobJson(row, defaultId)), 'submit', () => defaultId);
+    if (bytes.length > maxJobBytes) refuse('the job', `${bytes.length} bytes long`, 'at most 4 MiB');
+    const { instance_id: id, task_id } = readGivenFields(bytes);
+    return { instance_id: row.instance_id ?? id, task_id, job: bytes };
+  } catch (error) {
+    const reason = error instanceof LtsError ? error : new LtsError('INVALID_ARGUMENT', messageOf(error));
+    return { instance_id: row.instance_id ?? '', task_id: '', job: reason };
+  }
+}
+
+function jobJson({ job, node_group: group }: StoredRow, defaultId: string): Members {
+  if (job === null) throw new LtsError('INVALID_ARGUMENT', 'the job is too long; at most 4 MiB are possible');
+  const parsed = parseRequest(job.toString());
+  if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed))
+    throw new LtsError('INVALID_ARGUMENT', 'the column job is no JSON object; give one such as {"type":"mail"}');
+  // The JSON of protobuf has two spellings of each name.
+  const { nodeGroup, instanceId, ...members } = parsed as Members;
+  const ownGroup = members['node_group'] || nodeGroup || group;
+  if (ownGroup !== group)
+    refuse('node_group', ownGroup, 'the column node_group has another one; leave it out of the job');
+  return { ...members, node_group: group, instance_id: members['instance_id'] || instanceId || defaultId };
+}

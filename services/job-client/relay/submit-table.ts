@@ -1,0 +1,56 @@
+import type { OutboxCounts, RelayTable, WaitingRow } from '../transactional/relay-table.js';
+import type { Database } from './database/database.js';
+import { readRowJob, type StoredRow } from './row-job.js';
+import { maxErrorLength, type SubmitStatements, submitStatements } from './submit-sql.js';
+import { countRows } from './tables.js';
+
+type SubmitRow = WaitingRow & { stored: Pick<StoredRow, 'nonce' | 'instance_id'> };
+
+/** The table lts_submit, into which any SQL can insert a job as JSON. */
+export class SubmitTable implements RelayTable {
+  readonly name = 'lts_submit';
+  readonly #database: Database;
+  readonly #sql: SubmitStatements;
+
+  constructor(database: Database) {
+    this.#database = database;
+    this.#sql = submitStatements(database.dialect);
+  }
+
+  async peek(skippedGroups: readonly string[]): Promise<{ lastSeq: number; ageMs: number }> {
+    const [row] = await this.#database.rows<Record<string, unknown>>(this.#sql.peek, [JSON.stringify(skippedGroups)]);
+    return { lastSeq: Number(row?.['last_seq']), ageMs: Number(row?.['age']) };
+  }
+
+  async page(skippedGroups: readonly string[], lastSeq: number): Promise<SubmitRow[]> {
+    const rows = await this.#database.rows<StoredRow>(this.#sql.page, [JSON.stringify(skippedGroups), String(lastSeq)]);
+    return rows
+      .toSorted((a, b) => Number(a.seq) - Number(b.seq))
+      .map((row) => ({ ...readRowJob(row), seq: row.seq, node_group: row.node_group, stored: row }));
+  }
+
+  async remove(rows: readonly SubmitRow[]): Promise<void> {
+    if (rows.length === 0) return;
+    const keys = rows.map(({ seq, stored }) => [Number(seq), stored.nonce] as const);
+    // Two relays that lock rows in the same order cannot deadlock.
+    await this.#database.change(this.#sql.remove, [JSON.stringify(keys.toSorted(([a], [b]) => a - b))]);
+  }
+
+  async refuse({ seq, stored }: SubmitRow, error: string): Promise<boolean> {
+    const values = [error.slice(0, maxErrorLength).toWellFormed(), String(seq), stored.nonce, stored.instance_id ?? ''];
+    return (await this.#database.change(this.#sql.refuse, values)) > 0;
+  }
+
+  counts(): Promise<OutboxCounts> {
+    return countRows(this.#database, this.name);
+  }
+
+  async lease(holder: string): Promise<boolean> {
+    if ((await this.#database.change(this.#sql.renewLease, [holder, holder])) > 0) return true;
+    return (await this.#database.change(this.#sql.takeLease, [holder])) > 0;
+  }
+
+  async release(holder: string): Promise<void> {
+    await this.#database.change(this.#sql.release, [holder]);
+  }
+}

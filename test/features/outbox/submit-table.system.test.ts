@@ -1,0 +1,227 @@
+// System parts: postgres, mariadb.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { z } from 'zod';
+import { JobClient, newId, outboxRow, sqlOutbox } from '../../../services/job-client/index.js';
+import { jobType } from '../../../services/task-tracker/job-type.js';
+import { Cluster } from '../../harness/cluster/cluster.js';
+import { eventually } from '../../kit/eventually.js';
+import { lts } from '../../kit/lts.js';
+import { ServiceProcess } from '../../kit/service-process.js';
+import { sized } from '../../kit/sized.js';
+import { type Recorder, startRecorder } from './recorder.js';
+import {
+  createTables,
+  type DatabaseKind,
+  insertSql,
+  openSession,
+  type Session,
+  type ShopDatabase,
+  startShopDatabase,
+} from './shop-database.js';
+
+const dayMs = 86_400_000;
+const kinds = sized<DatabaseKind[]>(['sqlite', 'postgres', 'mariadb'], ['sqlite', 'postgres', 'mariadb', 'mysql']);
+let cluster: Cluster;
+let client: JobClient;
+
+beforeAll(async () => {
+  cluster = await Cluster.start();
+  client = new JobClient({ trackers: cluster.addresses, submitTimeout: 120_000 });
+});
+afterAll(async () => {
+  await client.close();
+  await cluster.stop();
+});
+
+describe.each(kinds)('the table lts_submit on %s', (kind) => {
+  const group = `shop-${kind}`;
+  const password = 'p@ss/w0rd #1';
+  let database: ShopDatabase;
+  let db: Session;
+  let relay: ServiceProcess;
+  let recorder: Recorder;
+  let from: string[];
+
+  beforeAll(async () => {
+    database = await startShopDatabase(kind);
+    db = await openSession(database.url);
+    from = ['--from', database.url];
+    if (kind === 'mariadb' || kind === 'mysql') {
+      // Of the test servers, only these check passwords.
+      await db.script(
+        `CREATE USER relay@'127.0.0.1' IDENTIFIED BY '${password}'; GRANT SELECT, INSERT, UPDATE, DELETE ON shop.* TO relay@'127.0.0.1'`,
+      );
+      writeFileSync(join(cluster.folder, 'password'), `${password}\n`);
+      from = [
+        '--from',
+        database.url.replace('root@', 'relay:outdated@'),
+        '--from-password-file',
+        join(cluster.folder, 'password'),
+      ];
+    }
+    relay = new ServiceProcess([
+      'relay',
+      ...from,
+      '--trackers',
+      cluster.addresses.join(),
+      '--data-dir',
+      cluster.folder,
+    ]);
+    // The application's migration comes after the start of the relay.
+    await relay.says('has no table lts_submit');
+    await createTables(db, kind);
+    recorder = await startRecorder(cluster.addresses, group);
+  });
+  afterAll(async () => {
+    await relay.stop();
+    await recorder.stop();
+    await db.close();
+    await database.stop();
+  });
+  beforeEach(async () => {
+    await db.run('DELETE FROM lts_submit');
+    recorder.payloads.length = 0;
+  });
+
+  const insert = (job: object | string, session = db): Promise<unknown> =>
+    session.run(insertSql, group, typeof job === 'string' ? job : JSON.stringify(job));
+  const hasRun = (payload: string): Promise<boolean> =>
+    eventually(() => recorder.payloads.includes(payload), { what: payload });
+  const relayed = (): Promise<boolean> =>
+    eventually(async () => (await db.run('SELECT seq FROM lts_submit WHERE error IS NULL')).length === 0);
+  const outbox = (...words: string[]): ReturnType<typeof lts> => lts(['outbox', ...words, ...from]);
+
+  it('runs the job of a commit with its payload unchanged, and not that of a rollback', async () => {
+    await db.run('BEGIN');
+    await insert({ payload_text: 'undone' });
+    await db.run('ROLLBACK');
+    const payload = `{"z":1.0,"10":9007199254740993,"note":"'); DROP TABLE lts_submit; -- $1 ? \\\\ 订单 👍"}`;
+    await insert(`{"type":"mail","payload_json":${payload}}`);
+    await hasRun(payload);
+    await relayed();
+    expect(recorder.payloads).toEqual([payload]);
+  });
+
+  it('runs the job that a trigger inserts', async () => {
+    const statement = (json: string): string => `INSERT INTO lts_submit (node_group, job) VALUES ('${group}', ${json})`;
+    const ofOthers = statement("json_object('payload_json', json_object('order', NEW.id))");
+    const trigger = 'CREATE TRIGGER mail AFTER INSERT ON orders FOR EACH ROW';
+    await db.run('CREATE TABLE orders (id integer PRIMARY KEY)');
+    await db.run(
+      kind === 'postgres'
+        ? `CREATE FUNCTION mail() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+           ${statement("json_build_object('payload_json', json_build_object('order', NEW.id))")}; RETURN NULL; END $$`
+        : `${trigger} BEGIN ${ofOthers}; END`,
+    );
+    if (kind === 'postgres') await db.run(`${trigger} EXECUTE FUNCTION mail()`);
+    await db.run('INSERT INTO orders VALUES (7)');
+    await eventually(() => recorder.payloads.length > 0);
+    expect(recorder.payloads).toEqual(['{"order":7}']);
+  });
+
+  it('refuses a job that is not JSON inside the transaction', async () => {
+    await expect(insert('{"type":')).rejects.toThrow(/json|constraint/i);
+  });
+
+  it('counts a delay from the insert, by a clock in UTC', async () => {
+    const before = Date.now();
+    await db.run('BEGIN');
+    await insert({ task_id: 'close', delay: '2h' });
+    await db.run('UPDATE lts_submit SET created_at = created_at - 3600000');
+    const [row] = await db.run('SELECT created_at FROM lts_submit');
+    await db.run('COMMIT');
+    await relayed();
+    const insertedAt = Number(row?.['created_at']);
+    // The clock of SQLite is rounded.
+    expect(insertedAt + 3_600_000).toBeGreaterThanOrEqual(before - 1);
+    expect(insertedAt + 3_600_000).toBeLessThanOrEqual(Date.now() + 1);
+    expect((await client.get({ node_group: group, task_id: 'close' })).due_at).toBe(insertedAt + 7_200_000);
+  });
+
+  it.skipIf(kind === 'sqlite')(
+    'relays other rows while a transaction is open, and its row only after its commit',
+    async () => {
+      const open = await openSession(database.url);
+      onTestFinished(async () => void (await open.close()));
+      await open.run('BEGIN');
+      await insert({ payload_text: 'slow' }, open);
+      await db.run('BEGIN');
+      for (const text of ['one', 'two', 'three']) await insert({ payload_text: text });
+      await db.run('COMMIT');
+      await hasRun('three');
+      await eventually(
+        async () => (await db.run("SELECT seq FROM lts_submit WHERE job NOT LIKE '%slow%'")).length === 0,
+      );
+      expect(recorder.payloads).not.toContain('slow');
+      await open.run('COMMIT');
+      await hasRun('slow');
+      expect(recorder.payloads.toSorted()).toEqual(['one', 'slow', 'three', 'two']);
+    },
+  );
+
+  it('keeps rows that are no valid jobs with their errors, and runs those behind them', async () => {
+    const invalid: [object | string, RegExp][] = [
+      [{ tpye: 'mail', limit_key: 'k' }, /^INVALID_ARGUMENT: .*tpye/],
+      ['[1]', /no JSON object/],
+      [{ node_group: 'other' }, /the column node_group has another one/],
+      [{ delay: 'soon' }, /delay/],
+      [{ task_id: 'x'.repeat(5_000) }, /task_id/],
+      [{ payload_text: 'x'.repeat(2 * 1024 * 1024) }, /payload/],
+      [{ payload_text: 'x'.repeat(7 * 1024 * 1024) }, /too long/],
+    ];
+    for (const [job] of invalid) await insert(job);
+    await insert({ payload_text: 'behind', limit_key: 'k', nodeGroup: group });
+    await hasRun('behind');
+    await relayed();
+    expect(JSON.parse((await outbox('status', '--output', 'json')).out)).toMatchObject({
+      waiting: 0,
+      refused: invalid.length,
+      refused_rows: invalid.map(([, error]) => ({ node_group: group, error: expect.stringMatching(error) as string })),
+    });
+    expect(recorder.payloads).toEqual(['behind']);
+  });
+
+  it('resends a corrected row, and one that may have run before only on request', async () => {
+    await insert({ payload_txet: 'corrected' });
+    await insert({ payload_text: 'old', instance_id: newId(Date.now() - 30 * dayMs) });
+    await relayed();
+    await db.run("UPDATE lts_submit SET job = replace(job, 'txet', 'text')");
+    expect(await outbox('resend')).toMatchObject({
+      out: '1 row waits for a relay again\n',
+      err: expect.stringContaining('add --new-ids') as string,
+    });
+    await hasRun('corrected');
+    await relayed();
+    const [old] = await db.run('SELECT seq FROM lts_submit');
+    expect((await outbox('resend', '999999')).err).toContain('no refused row has the number 999999');
+    expect(await outbox('resend', String(old?.['seq']), '--new-ids')).toMatchObject({ code: 0 });
+    await hasRun('old');
+    await relayed();
+    expect((await outbox('status')).out).toBe('0 waiting; 0 refused\n');
+    expect(recorder.payloads).toEqual(['corrected', 'old']);
+  });
+
+  it('runs the typed job of outboxRow, which throws for an invalid one', async () => {
+    const mail = jobType({ type: 'mail', node_group: group, payload: z.object({ order: z.number() }) });
+    expect(() => outboxRow(mail.job({ order: 8 }, { priority: 0.5 }))).toThrow('priority');
+    const row = outboxRow(mail.job({ order: 8 }));
+    await db.run(insertSql, row.node_group, row.job);
+    await hasRun('{"order":8}');
+  });
+
+  it.skipIf(kind !== 'sqlite')('serves the table lts_outbox too', async () => {
+    const older = sqlOutbox({ dialect: 'sqlite' });
+    await db.script(older.schema);
+    const { sql, values } = older.insert([{ task_id: 'older', node_group: group, payload: 'older' }]);
+    await db.run(sql, ...values);
+    await eventually(() => recorder.payloads.length > 0);
+    expect(recorder.payloads).toEqual(['older']);
+  });
+
+  it('stops at SIGTERM, and has logged no password', async () => {
+    expect(await relay.stop()).toBe(0);
+    expect(relay.output).not.toMatch(/w0rd|outdated/);
+  });
+});
