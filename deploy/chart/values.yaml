@@ -64,6 +64,14 @@ agent:
   replicas: 1
   resources: { requests: { cpu: 100m, memory: 256Mi }, limits: { memory: 1Gi } }
 
+# A relay for the outbox of each entry. An entry needs `name`, and `from`, the URL of its database without the password. It
+# may have `passwordSecret`, a Secret with the key `password`, and any value of a service. With access it needs `accessSecret`.
+relays: []
+
+relayDefaults:
+  replicas: 2
+  resources: { requests: { cpu: 50m, memory: 128Mi }, limits: { memory: 512Mi } }
+
 # A StatefulSet for each entry. An entry needs `group` and `runners`. It may have `name` (default: task-tracker-GROUP),
 # `image`, `accessSecret`, `settings`, `envFrom`, and any value of workerDefaults.
 workers:

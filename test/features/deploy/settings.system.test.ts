@@ -53,6 +53,7 @@ function fromUnit(unit: string): [string, string[], Record<string, string>] {
   const neededBy: Record<string, Record<string, string>> = {
     'lts-task-tracker.service': { LTS_GROUP: 'g', LTS_RUNNERS: '/opt/runners.mjs' },
     'lts-agent.service': { LTS_GROUP: 'g', LTS_ALLOW_FOLDERS: '/opt/jobs' },
+    'lts-relay.service': { LTS_FROM: 'postgres://shop@db/shop' },
   };
   return [`systemd ${unit}`, args, { ...Object.fromEntries(given), ...neededBy[unit] }];
 }
@@ -77,7 +78,7 @@ const otherKeys = serviceCommands.flatMap(({ settings }) => Object.keys(settings
 
 describe('what deploy/ starts', () => {
   it('is found', () => {
-    expect(starts.length).toBe(25);
+    expect(starts.length).toBe(26);
   });
 
   it.each(starts)('%s has valid settings for an existing service', (_name, args, env) => {

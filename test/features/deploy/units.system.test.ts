@@ -38,6 +38,7 @@ describe('systemd units', () => {
       'lts-console.service',
       'lts-job-client.service',
       'lts-job-tracker.service',
+      'lts-relay.service',
       'lts-standalone.service',
       'lts-task-tracker.service',
     ]);
