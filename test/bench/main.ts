@@ -27,6 +27,7 @@ import { subtasks } from './scenarios/subtasks.js';
 import { throughput } from './scenarios/throughput.js';
 import { timers } from './scenarios/timers.js';
 import { sleepers } from './scenarios/sleepers.js';
+import { outbox } from './scenarios/outbox.js';
 import { waiting } from './scenarios/waiting.js';
 import { waits } from './scenarios/waits.js';
 import { workflows } from './scenarios/workflows.js';
@@ -39,6 +40,7 @@ const scenarios: Record<ScenarioName, (options: Options) => Promise<Report>> = {
   timers,
   waiting,
   waits,
+  outbox,
   sleepers,
   pollers,
   java,

@@ -17,6 +17,7 @@ export const usage = `npm run bench -- --scenario NAME [options]
                     sleepers: what runs cost that sleep, and a tenth as many workflows that wait for an approval;
                     pollers: workers that poll against the stream, and submits beside 1,000 idle polls;
                     waits: a submit of each library beside many open waits for results (--jobs), against one beside none;
+                    outbox: rows a second through a relay on PostgreSQL against direct submits, and the time from a commit to its job;
                     java, go: that worker against the stream of Node.js, with 64 slots each;
                     python: the Python library against Celery on a synced Redis, with 8 processes each;
                     growth: what each operation costs with a history, and with one ten times as long (--jobs);
@@ -31,7 +32,7 @@ export const usage = `npm run bench -- --scenario NAME [options]
   --trackers N      trackers that share the groups, with a registry (default 1; more need --store postgres)
   --registry NAME   zookeeper (default), or postgres with that store (failover only)
   --groups N        node groups among which the jobs are spread (default 1; groups 200)
-  --jobs N          jobs per round (default 100000; application and results 30000, or 8 s of --rate; workers 20000; latency 500; groups: per group, 10000; waiting and subtasks 1000000; workflows 1000; sleepers 100000; pollers 20000; waits 2000; java and go 50000; python 5000; growth and console 10000000)
+  --jobs N          jobs per round (default 100000; application and results 30000, or 8 s of --rate; workers 20000; latency 500; groups: per group, 10000; waiting and subtasks 1000000; workflows 1000; sleepers 100000; pollers 20000; waits 2000; outbox, java and go 50000; python 5000; growth and console 10000000)
   --batch N         jobs per submit call (default 100; throughput only)
   --in-flight N     submit calls in flight (default: for each system those with which it is fastest, as the table shows,
                     64 with --batch 1; throughput), or callers (default 1000; results)
@@ -71,6 +72,7 @@ export const scenarioNames = [
   'sleepers',
   'pollers',
   'waits',
+  'outbox',
   'java',
   'go',
   'python',
@@ -182,6 +184,7 @@ const usualJobs = {
   sleepers: 100_000,
   pollers: 20_000,
   waits: 2_000,
+  outbox: 50_000,
   java: 50_000,
   go: 50_000,
   python: 5_000,
