@@ -16,6 +16,7 @@ from ._errors import BatchFailed, LtsError
 from ._http import CALL_TIMEOUT, Consoles, retry_pause
 from ._jobs import batches, is_schedule, new_job, with_ids
 from ._namespace import check_namespace, in_namespace, require_own_run
+from ._outbox import SubmitRow, ainsert_row, insert_row, new_row
 from ._texts import broken_name_refusal
 from ._threads import off_loop
 from ._values import Json, encode
@@ -62,7 +63,7 @@ class Client:
             raise ValueError("timeout must be above 0 seconds")
         self._consoles = Consoles(url, access, token, ca_file)
         self._timeout, self._namespace = timeout, check_namespace(namespace)
-        # Groups and request ids of the latest jobs that went to the FailStore of a gateway, by their provisional ids.
+        # Groups and request ids of the latest jobs that went to a FailStore or to lts_submit, by their provisional ids.
         self._stored: OrderedDict[str, Json] = OrderedDict()
         # By process id, because a fork does not copy the thread that serves them.
         self._waits: dict[int, Waits] = {}
@@ -172,6 +173,23 @@ class Client:
     async def asubmit(self, *, timeout: Duration | None = None, **job: Any) -> Json:
         """Like `submit`, without blocking the event loop."""
         return await off_loop(lambda: self.submit(timeout=timeout, **job))
+
+    def _insert(self, db: object, job: Json) -> Json:
+        """Like `submit`, in the transaction of `db`, and without a call."""
+        row = new_row(self._namespace, job)
+        insert_row(db, row)
+        return self._result_of_row(job, row)
+
+    async def _ainsert(self, db: object, job: Json) -> Json:
+        row = new_row(self._namespace, job)
+        await ainsert_row(db, row)
+        return self._result_of_row(job, row)
+
+    def _result_of_row(self, job: Json, row: SubmitRow) -> Json:
+        """A row is on its way to the tracker like a job in a FailStore, and waits treat both alike."""
+        result = {"instance_id": row.instance_id, "outcome": "SUBMIT_OUTCOME_STORED_LOCALLY"}
+        self._note(job, result)
+        return result
 
     def _name(self, instance_id: str) -> Json:
         stored: Json = self._stored.get(checked_id(instance_id), {})

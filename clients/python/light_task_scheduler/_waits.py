@@ -36,7 +36,7 @@ _REFUSAL_STATUSES = {"INSTANCE_NOT_FOUND": 404, "DUPLICATE_IGNORED": 409}
 
 
 class RunWait:
-    """One wait. `name` names its run as GetInstance takes it. `is_stored` means that it went to a FailStore."""
+    """One wait. `name` names its run as GetInstance takes it. `is_stored` means that it may be on its way."""
 
     def __init__(self, name: Json, timeout: float | None, is_stored: bool) -> None:
         self.name = name
@@ -59,7 +59,7 @@ class RunWait:
             self.fail(JobFailed(instance))
 
     def on_error(self, error: LtsError) -> None:
-        # A job in the FailStore of a gateway cannot be found before it is sent on.
+        # A job in the FailStore of a gateway, or in lts_submit, cannot be found before it is sent on.
         if error.is_transient or self.is_stored and error.reason == "INSTANCE_NOT_FOUND":
             self.paused_until = time.monotonic() + _REFUSAL_PAUSE_SECONDS
         else:
@@ -247,7 +247,8 @@ class Waits:
             expired = [each for each in self._waits if each.was_polled and each.until <= now]
         for wait in expired:
             run_id = wait.name["instance_id"]
-            wait.fail(TimeoutError(f"run {run_id} has not ended within {wait.timeout} s; it continues"))
+            state = "it continues, unless its job never reaches the scheduler" if wait.is_stored else "it continues"
+            wait.fail(TimeoutError(f"run {run_id} has not ended within {wait.timeout} s; {state}"))
 
     def _await_next_wait(self, batch: list[RunWait]) -> None:
         """A caller that has got its result often waits again at once. It then needs no interruption."""

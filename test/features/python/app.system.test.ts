@@ -1,11 +1,14 @@
 // System parts: python.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import Sqlite from 'better-sqlite3';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { timeOfId } from '../../../shared/ids.js';
 import { packageRoot } from '../../../shared/package-root.js';
 import { stateOf, Suite } from '../../harness/one-process/suite.js';
 import { eventually } from '../../kit/eventually.js';
 import { systemPart } from '../../kit/system-parts.js';
+import { fieldCases, fieldVerdicts, outboxSchema, startRelay } from '../../harness/libraries/outbox.js';
 import { exampleOf, Program, pythonFolder } from '../../harness/libraries/programs.js';
 
 const suite = new Suite();
@@ -384,4 +387,42 @@ worker.on_stop(lambda: print('stops', os.getpid()))`;
   const pids = await lines('recycled', 'for run in [pid.submit() for _ in range(6)]: print(run.result())');
   expect(pids.map((each) => pids.indexOf(each))).toEqual([0, 0, 2, 2, 4, 4]);
   await worker.says(`stops ${pids[0]}`);
+});
+
+describe('a typed job of Python in a transaction', () => {
+  it('runs once after a commit and never after a rollback, and is checked before its insert', async () => {
+    const file = join(suite.folder, 'shop.db');
+    const db = new Sqlite(file, { timeout: 120_000 }).exec(await outboxSchema('sqlite'));
+    onTestFinished(() => void db.close());
+    const program = start('', ['-m', 'outbox', file, JSON.stringify(fieldCases)]);
+    await Promise.race([program.says('committed'), program.result()]);
+    const validCases = fieldVerdicts.filter((verdict) => verdict === 'ok').length;
+    const errors = db.prepare('SELECT error FROM lts_submit').pluck();
+    expect(errors.all()).toHaveLength(3 + validCases);
+
+    startRelay(`sqlite:${file}`, suite.trackerAddress, suite.folder);
+    const report = JSON.parse((await program.result()).trimEnd().split('\n').at(-1) ?? '');
+    expect(report).toMatchObject({
+      verdicts: fieldVerdicts,
+      refusals: having('which is no str', 'at most 1 MiB', "delay is 'soon'", 'give the connection or session'),
+      recorded: [{ to: 'nobody' }],
+      before_relay: expect.stringContaining('has not ended within'),
+      rolled_back: expect.stringContaining('unless its job never reaches the scheduler'),
+      results: ['mailed 阿达', 'mailed 阿达'],
+      mailed: ['阿达'],
+    });
+    await eventually(() => !errors.all().includes(null));
+    expect(errors.all()).toEqual([]);
+    const { job } = await suite.client.get({ instance_id: report.later });
+    expect(job).toMatchObject({ node_group: 'ns:outbox', trigger_time: timeOfId(report.later) + 90 * 60_000 });
+  });
+
+  it("has the SQL of `lts outbox schema` for Django's migration", async () => {
+    const code = 'import json; from light_task_scheduler.django.schema import SCHEMAS; print(json.dumps(SCHEMAS))';
+    expect(JSON.parse(await start('', ['-c', code]).result())).toEqual({
+      postgresql: await outboxSchema('postgres'),
+      mysql: await outboxSchema('mysql'),
+      sqlite: await outboxSchema('sqlite'),
+    });
+  });
 });

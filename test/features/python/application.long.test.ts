@@ -1,15 +1,18 @@
 // The wheel beside the current releases of its neighbours, in an environment outside the checkout.
 import { execFile } from 'node:child_process';
-import { appendFileSync, cpSync, writeFileSync } from 'node:fs';
+import { appendFileSync, cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { packageRoot } from '../../../shared/package-root.js';
+import { Server } from '../../harness/libraries/conformance/server.js';
 import { Suite } from '../../harness/one-process/suite.js';
 import { startPostgres } from '../../kit/postgres.js';
 import { systemPart } from '../../kit/system-parts.js';
+import { outboxSchema, startRelay } from '../../harness/libraries/outbox.js';
 import { exampleOf, Program, pythonFolder } from '../../harness/libraries/programs.js';
 import { rollOut } from '../../harness/libraries/rollout.js';
+import { startShopDatabase } from '../outbox/shop-database.js';
 
 const suite = new Suite();
 const { folder } = suite;
@@ -21,7 +24,15 @@ beforeAll(async () => {
   await suite.start('sqlite', { hasConsole: true });
   cpSync(pythonFolder, join(folder, 'source'), { recursive: true });
   await promisify(execFile)(systemPart('new_python'), ['-m', 'venv', join(folder, 'venv')]);
-  const packages = ['django', 'fastapi', 'opentelemetry-sdk', 'psycopg[binary,pool]', 'sqlalchemy[asyncio]', 'uvicorn'];
+  const packages = [
+    'django',
+    'fastapi',
+    'opentelemetry-sdk',
+    'psycopg[binary,pool]',
+    'pymysql',
+    'sqlalchemy[asyncio]',
+    'uvicorn',
+  ];
   await promisify(execFile)(interpreter, ['-m', 'pip', 'install', '--no-compile', join(folder, 'source'), ...packages]);
 }, 900_000);
 afterAll(() => suite.stop());
@@ -160,6 +171,15 @@ print(locks.submit().result())`;
   expect(await start(['-c', code]).result()).toBe('locked\n');
 });
 
+/** Creates the tables of the models, and lts_submit by the migration of the guide. */
+async function migrate(project: string, env: Record<string, string>): Promise<void> {
+  mkdirSync(join(project, 'shop/migrations'));
+  writeFileSync(join(project, 'shop/migrations/__init__.py'), '');
+  await start(['-m', 'django', 'makemigrations', 'shop'], env).result();
+  writeFileSync(join(project, 'shop/migrations/0002_lts_submit.py'), exampleOf('0002_lts_submit.py', ''));
+  await start(['-m', 'django', 'migrate'], env).result();
+}
+
 const moreTasks = `
 from django.tasks import signals
 if Invoice.objects.count() == 0: print('a query at import')
@@ -229,7 +249,8 @@ it('the backend for django.tasks runs the tasks that it has found, with a pool t
   onTestFinished(() => postgres.stop());
   cpSync(join(packageRoot, 'test/features/python/django'), folder, { recursive: true });
   const pool = `DATABASES['default'].update(CONN_MAX_AGE=0, OPTIONS={'pool': True})\n`;
-  appendFileSync(join(folder, 'shop/settings.py'), pool + exampleOf('settings.py', suite.consoleUrl));
+  const withoutTable = exampleOf('settings.py', suite.consoleUrl).replace('"db": "default", ', '');
+  appendFileSync(join(folder, 'shop/settings.py'), pool + withoutTable);
   writeFileSync(join(folder, 'shop/tasks.py'), exampleOf('tasks.py', '') + moreTasks);
   const env = { DJANGO_SETTINGS_MODULE: 'shop.settings', DATABASE_URL: postgres.url };
   await start(['-m', 'django', 'migrate', '--run-syncdb'], env).result();
@@ -249,4 +270,87 @@ it('the backend for django.tasks runs the tasks that it has found, with a pool t
     expect(await both.result()).not.toMatch(/WARNING|ERROR/);
   }
   await expect(start(['-m', 'django', 'lts_worker', '--queue', 'mail'], env).result()).rejects.toThrow("queue 'mail'");
+});
+
+/** What the settings of the tests need for each database. */
+const djangoDatabases = {
+  postgres: '',
+  mariadb: `import pymysql; pymysql.install_as_MySQLdb(); DATABASES['default']['ENGINE'] = 'django.db.backends.mysql'\n`,
+  sqlite: `DATABASES['default'] = dict(ENGINE='django.db.backends.sqlite3', NAME=url.path, OPTIONS={'timeout': 200})\n`,
+};
+
+it.each(['postgres', 'mariadb', 'sqlite'] as const)(
+  'Django enqueues in its transactions on %s, while the scheduler is down',
+  async (kind) => {
+    const database = await startShopDatabase(kind);
+    const server = new Server();
+    onTestFinished(async () => void (await Promise.all([server.close(), database.stop()])));
+    await server.start();
+    await server.kill();
+    const project = join(folder, kind);
+    cpSync(join(packageRoot, 'test/features/python/django'), project, { recursive: true });
+    const settings = djangoDatabases[kind] + exampleOf('settings.py', `http://${server.addresses.json}`);
+    appendFileSync(join(project, 'shop/settings.py'), settings);
+    writeFileSync(join(project, 'shop/tasks.py'), exampleOf('tasks.py', ''));
+    const env = { PYTHONPATH: project, DJANGO_SETTINGS_MODULE: 'shop.settings', DATABASE_URL: database.url };
+    await migrate(project, env);
+    const program = start([join(project, 'enqueue.py')], env);
+    await Promise.race([program.says('committed'), program.result()]);
+    await server.launch();
+    startRelay(database.url, server.addresses.stream, project);
+    start(['-m', 'django', 'lts_worker'], env);
+    expect((await program.result()).trimEnd().split('\n')).toEqual([
+      'INVALID_ARGUMENT',
+      "fresh rows: ''",
+      'old rows: True',
+      'READY FAILED committed',
+      "1 [1, 2, 3, 4] ''",
+    ]);
+  },
+);
+
+it('typed jobs join the transactions of SQLAlchemy and psycopg, and refuse what would lose the insert', async () => {
+  const postgres = await startPostgres();
+  onTestFinished(() => postgres.stop());
+  const code = `
+import asyncio, sys, threading, psycopg, sqlalchemy
+from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
+from sqlalchemy.orm import Session, scoped_session, sessionmaker
+from light_task_scheduler import App, Client
+app, url, ran, runs = App(Client('${suite.consoleUrl}'), 'sessions'), '${postgres.url}', [], []
+@app.job('note')
+def note(text: str): ran.append(text)
+with psycopg.connect(url) as db: db.execute(sys.argv[1])
+address = 'postgresql+psycopg:' + url.partition(':')[2]
+engine, async_engine = sqlalchemy.create_engine(address), create_async_engine(address)
+for db in (engine.connect(), Session(engine), scoped_session(sessionmaker(engine)), psycopg.connect(url)):
+    note.using(db=db).submit('rolled back')
+    db.rollback()
+    runs.append(note.using(db=db).submit(type(db).__name__))
+    db.commit()
+    db.close()
+async def main():
+    for db in (await async_engine.connect(), AsyncSession(async_engine)):
+        await note.using(db=db).asubmit('rolled back')
+        await db.rollback()
+        runs.append(await note.using(db=db).asubmit(type(db).__name__))
+        await db.commit()
+        await db.close()
+    await async_engine.dispose()
+    for db in (engine, AsyncSession(async_engine)):
+        try: note.using(db=db).submit('refused')
+        except TypeError as error: print(error)
+    try: await note.using(db=Session(engine)).asubmit('refused')
+    except TypeError as error: print(error)
+asyncio.run(main())
+threading.Thread(target=app.worker().run, daemon=True).start()
+for run in runs: run.result()
+print(*sorted(ran))`;
+  startRelay(postgres.url, suite.trackerAddress, folder);
+  expect((await start(['-c', code, await outboxSchema('postgres')]).result()).trimEnd().split('\n')).toEqual([
+    expect.stringContaining('db is a Engine; give the connection'),
+    expect.stringContaining('which is async; use asubmit'),
+    expect.stringContaining('or use submit'),
+    'AsyncConnection AsyncSession Connection Connection Session scoped_session',
+  ]);
 });

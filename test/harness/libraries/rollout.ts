@@ -6,6 +6,7 @@ import { lts } from '../../kit/lts.js';
 import { lastingPort } from '../../kit/ports.js';
 import { startPostgres } from '../../kit/postgres.js';
 import { ServiceProcess } from '../../kit/service-process.js';
+import { outboxSchema, startRelay } from './outbox.js';
 import type { Program } from './programs.js';
 
 /** The addresses and the revision of one replica of a guide's service. */
@@ -13,8 +14,12 @@ export type Replica = Record<'grpc' | 'json' | 'database' | 'listen' | 'revision
 
 const total = '12345678901234567890.10';
 const placedAt = '2099-03-01T08:00:00.123456+01:00';
-/** The trigger records each try, which ON CONFLICT would hide, and holds it while the test has the lock. */
+/**
+ * The trigger records each try, which ON CONFLICT would hide, and holds it while the test has the lock. The key of the
+ * orders is checked at the commit, so that a repeated order rolls back after its job was inserted.
+ */
 const schema = `
+CREATE TABLE orders (id int PRIMARY KEY DEFERRABLE INITIALLY DEFERRED);
 CREATE TABLE invoice (id int PRIMARY KEY, total numeric, placed_at timestamptz, confirmed bool);
 INSERT INTO invoice VALUES (-1, 0, '2000-01-01');
 CREATE TABLE tries (id int);
@@ -31,7 +36,7 @@ async function serve(...words: string[]): Promise<ServiceProcess> {
   return service;
 }
 
-/** Places ten orders, each twice. */
+/** Places ten orders, each twice. The second transaction fails. */
 async function order(listen: string, first: number): Promise<void> {
   for (let count = 0; count < 20; count++) {
     const body = JSON.stringify({ id: first + (count % 10), total, placed_at: placedAt });
@@ -40,7 +45,8 @@ async function order(listen: string, first: number): Promise<void> {
       body,
       headers: { 'content-type': 'application/json' },
     });
-    if (!reply.ok) throw new Error(await reply.text());
+    const text = await reply.text();
+    if (reply.ok !== count < 10) throw new Error(`request ${count} has the status ${reply.status}: ${text}`);
   }
 }
 
@@ -51,6 +57,7 @@ export async function rollOut(folder: string, start: (replica: Replica) => Progr
   onTestFinished(() => db.end().then(() => postgres.stop()));
   await db.connect();
   await db.query(schema);
+  await db.query(await outboxSchema('postgres'));
   const count = async (rows: string): Promise<number> =>
     Number((await db.query(`SELECT count(*) FROM ${rows}`)).rows[0].count);
   const reaches = (rows: string, wanted: number): Promise<unknown> =>
@@ -69,6 +76,7 @@ export async function rollOut(folder: string, start: (replica: Replica) => Progr
     '--data-dir',
     join(folder, 'gateway'),
   );
+  startRelay(postgres.url, trackers, folder);
   const deploy = async (revision: string): Promise<{ program: Program; listen: string }> => {
     const listen = await address();
     const program = start({ grpc, json, database: postgres.url, listen, revision });

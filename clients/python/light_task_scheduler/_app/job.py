@@ -19,7 +19,7 @@ from .._task import Task
 from .._threads import off_loop
 from .._values import Json
 from .context import trace_fields
-from .options import JobOptions, fields_of
+from .options import JobOptions, fields_of, without_db
 from .signature import JobSignature
 
 if TYPE_CHECKING:
@@ -81,12 +81,19 @@ class Job(Generic[Arguments, Returned, Result]):
         return job
 
     def submit(self, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> Run[Result]:
-        """Returns once the job is durable. Raises TypeError for arguments that do not fit their annotations."""
+        """Returns once the job is durable, or with `db` once it is inserted in that transaction.
+
+        Raises TypeError for arguments that do not fit their annotations.
+        """
         return self._send(self._with_payload(args, kwargs))
 
     async def asubmit(self, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> Run[Result]:
         """Like `submit`, without blocking the event loop. The job may be stored although the call is cancelled."""
-        return await off_loop(functools.partial(self._send, self._with_payload(args, kwargs)))
+        job = self._with_payload(args, kwargs)
+        db = self._fields.get("db")
+        if db is None:
+            return await off_loop(functools.partial(self._send, job))
+        return Run(self._app.client, await self._app.client._ainsert(db, _for_submit(job)), self._signature)
 
     def schedule(self, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> None:
         """Declares a schedule for `App.apply`, by the option `cron` or `every`. Its task_id defaults to the type."""
@@ -96,11 +103,12 @@ class Job(Generic[Arguments, Returned, Result]):
 
     def _with_payload(self, args: Any, kwargs: Any) -> Json:
         payload = self._signature.write_arguments(args, kwargs)
-        return {**self._fields, "payload": payload, "content_type": "application/json"}
+        return {**without_db(self._fields), "payload": payload, "content_type": "application/json"}
 
     def _send(self, job: Json) -> Run[Result]:
-        guard = "warn_other_type" if job.get("replace_on_exist") else "same_type_only"
-        reply = self._app.client.submit(**{guard: True, **({} if "trace_parent" in job else trace_fields()), **job})
+        client = self._app.client
+        db = self._fields.get("db")
+        reply = client.submit(**_for_submit(job)) if db is None else client._insert(db, _for_submit(job))
         if "message" in reply:
             warnings.warn(reply["message"], stacklevel=3)
         return Run(self._app.client, reply, self._signature)
@@ -119,6 +127,12 @@ class AsyncJob(Job[Any, Any, Any]):
 
     async def __call__(self, /, *args: Any, **kwargs: Any) -> Any:
         return await self._function(*args, **kwargs)
+
+
+def _for_submit(job: Json) -> Json:
+    """Adds the current trace, and the guard against a job of another type with the same task_id."""
+    guard = "warn_other_type" if job.get("replace_on_exist") else "same_type_only"
+    return {guard: True, **({} if "trace_parent" in job else trace_fields()), **job}
 
 
 def call_job(task: Task, function: Callable[..., object], args: Any, kwargs: Json) -> object:

@@ -27,12 +27,19 @@ class JobOptions(TypedDict, total=False):
     time_zone: str
     every: str | timedelta
     fields: Mapping[str, Any]
+    #: The transaction to submit in: an alias of Django, or a connection or session. None submits at once.
+    db: Any
 
 
 _FIELD_NAMES = dict(
     retries="max_retry_times", timeout="execution_timeout", at="trigger_time", cron="cron_expression",
     every="repeat_interval",
 )  # fmt: skip
+
+
+def without_db(fields: Json) -> Json:
+    """`fields_of` keeps the option `db`, which is no field of the contract."""
+    return {name: value for name, value in fields.items() if name != "db"}
 
 
 def fields_of(options: Mapping[str, Any], defaults: Mapping[str, Any] | None = None) -> Json:

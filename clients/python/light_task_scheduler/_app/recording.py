@@ -42,6 +42,12 @@ class RecordingClient(Client):
     def submit_many(self, jobs: Iterable[Mapping[str, Any]], *, timeout: Duration | None = None) -> list[Json]:
         return [self.submit(**job) for job in jobs]
 
+    def _insert(self, db: object, job: Json) -> Json:
+        return self.submit(**job)
+
+    async def _ainsert(self, db: object, job: Json) -> Json:
+        return self.submit(**job)
+
     def call(
         self, method: str, request: Json, *, retry_for: Duration | None = None, timeout: Duration | None = None
     ) -> Json:
@@ -55,7 +61,8 @@ class RecordingClient(Client):
     def replacing(self, client: Client) -> Iterator[None]:
         """Takes over the calls of the client object itself, since the application may use it directly too."""
         former = client.__dict__
-        client.__dict__ = {**former, "submit": self.submit, "submit_many": self.submit_many, "call": self.call}
+        replaced = ("submit", "submit_many", "call", "_insert", "_ainsert")
+        client.__dict__ = {**former, **{name: getattr(self, name) for name in replaced}}
         try:
             yield
         finally:

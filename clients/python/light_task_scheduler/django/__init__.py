@@ -1,1 +1,1 @@
-"""The Django app with the backend for django.tasks and the command lts_worker. Needs Django 6."""
+"""The Django app. Its backend for django.tasks and its command lts_worker need Django 6."""

@@ -10,6 +10,7 @@ from datetime import datetime
 from functools import partial
 from typing import Any
 
+from asgiref.sync import sync_to_async
 from django.conf import settings
 from django.tasks import TaskContext, TaskResult, TaskResultStatus
 from django.tasks.backends.base import BaseTaskBackend
@@ -23,9 +24,10 @@ from django.utils.module_loading import autodiscover_modules
 from .. import Client, DoNotRetry, LtsError, Sleep, Task
 from .._app.context import trace_fields
 from .._app.job import call_job
-from .._app.options import fields_of
+from .._app.options import fields_of, without_db
 from .._threads import off_loop
 from .._values import Json
+from .outbox import find_row
 
 #: The tasks that this process has defined, by import path. No path from a job is ever imported.
 known_tasks: Json = {}
@@ -33,7 +35,10 @@ _DEFAULT_PRIORITY = 100
 
 
 class Backend(BaseTaskBackend):
-    """OPTIONS has CLIENT, the arguments of Client, and JOB, the JobOptions of all tasks."""
+    """OPTIONS has CLIENT, the arguments of Client, and JOB, the JobOptions of all tasks.
+
+    With the alias of a database as `db` in JOB, a task is enqueued in the current transaction of that database.
+    """
 
     supports_defer = supports_async_task = supports_get_result = supports_priority = True
 
@@ -41,7 +46,10 @@ class Backend(BaseTaskBackend):
         super().__init__(alias, params)
         if unknown := set(self.options) - {"CLIENT", "JOB"}:
             raise ValueError(f"OPTIONS takes only CLIENT and JOB, not {', '.join(sorted(unknown))}")
-        self.client, self._fields = Client(**self.options.get("CLIENT", {})), fields_of(self.options.get("JOB", {}))
+        fields = fields_of(self.options.get("JOB", {}))
+        self.client = Client(**self.options.get("CLIENT", {}))
+        self._fields = without_db(fields)
+        self._db: str | None = fields.get("db")
 
     def validate_task(self, task: Any) -> None:
         super().validate_task(task)
@@ -53,25 +61,25 @@ class Backend(BaseTaskBackend):
         return result
 
     async def aenqueue(self, task: Any, args: Any, kwargs: Json) -> Any:
-        result = await off_loop(partial(self._submit, self._job(task, args, kwargs)))
+        submit = partial(self._submit, self._job(task, args, kwargs))
+        result = await (off_loop(submit) if self._db is None else sync_to_async(submit)())
         await task_enqueued.asend(type(self), task_result=result)
         return result
 
     def get_result(self, result_id: str) -> Any:
+        # The table comes first, because the relay deletes a row only when its run exists.
+        if self._db is not None and (row := find_row(self._db, str(result_id))):
+            return self._result_of_row(row)
         try:
             run = self.client.get(str(result_id))
         except LtsError as error:
             if error.reason in ("INSTANCE_NOT_FOUND", "INVALID_ARGUMENT"):
                 raise TaskResultDoesNotExist(result_id) from error
             raise
-        job, name = run["job"], {"instance_id": run["instance_id"]}
-        if job.get("type") not in known_tasks:
-            autodiscover_modules("tasks")
-        if job.get("type") not in known_tasks:
-            raise TaskResultDoesNotExist(result_id)
+        result = self._stored_result(run["instance_id"], run["job"])
+        name = {"instance_id": run["instance_id"]}
         attempts = self.client.call("AdminService/ListAttempts", name).get("attempts", [])
         starts = [_time(each.get("assigned_at")) for each in attempts] or [None]
-        result = self._result(run["instance_id"], job, json.loads(base64.b64decode(job.get("payload", "")) or "{}"))
         _update(result, enqueued_at=_time(run["created_at"]), started_at=starts[0], last_attempted_at=starts[-1])
         _update(result, status=_status(run), finished_at=_time(run.get("ended_at")))
         result.worker_ids.extend(each.get("task_tracker", "") for each in attempts)
@@ -115,9 +123,26 @@ class Backend(BaseTaskBackend):
         return {**job, "payload_json": normalize_json({"args": args, "kwargs": kwargs})}
 
     def _submit(self, job: Json) -> Any:
-        result = self._result(self.client.submit(**job)["instance_id"], job, job["payload_json"])
+        reply = self.client.submit(**job) if self._db is None else self.client._insert(self._db, job)
+        result = self._result(reply["instance_id"], job, job["payload_json"])
         _update(result, enqueued_at=timezone.now())
         return result
+
+    def _result_of_row(self, row: Json) -> Any:
+        """A task whose row waits for the relay is READY, and one whose row was refused is FAILED."""
+        result = self._stored_result(row["job"]["instance_id"], row["job"])
+        _update(result, enqueued_at=_time(row["created_at"]))
+        if row["error"] is not None:
+            _update(result, status=TaskResultStatus.FAILED)
+            result.errors.append(_error(row["error"]))
+        return result
+
+    def _stored_result(self, run_id: str, job: Json) -> Any:
+        if job.get("type") not in known_tasks:
+            autodiscover_modules("tasks")
+        if job.get("type") not in known_tasks:
+            raise TaskResultDoesNotExist(run_id)
+        return self._result(run_id, job, json.loads(base64.b64decode(job.get("payload", "")) or "{}"))
 
     def _result(self, run_id: str, job: Json, payload: Json) -> Any:
         task = known_tasks[job["type"]].using(

@@ -2,6 +2,8 @@ from django.db import connection, models
 
 
 def backend_pid():
+    if connection.vendor != "postgresql":
+        return 0
     with connection.cursor() as cursor:
         cursor.execute("SELECT pg_backend_pid()")
         return cursor.fetchone()[0]
