@@ -39,8 +39,8 @@ func newEndWatcher(client *Client) *endWatcher {
 // await returns the run when it has ended.
 func (w *endWatcher) await(ctx context.Context, run Run) (*ltspb.Instance, error) {
 	for polls := 0; ctx.Err() == nil; polls++ {
-		// A job in a FailStore may get the id of an earlier job with its RequestID, which only a poll finds out.
-		if !run.isInFailStore {
+		// A job on its way may get the id of an earlier job with its RequestID, which only a poll finds out.
+		if !run.isOnItsWay {
 			if instance := w.currentStream().await(ctx, run); instance != nil {
 				return instance, nil
 			}
@@ -48,7 +48,7 @@ func (w *endWatcher) await(ctx context.Context, run Run) (*ltspb.Instance, error
 		instance, err := w.poll(ctx, run)
 		switch {
 		case ctx.Err() != nil:
-		case isTransient(err), run.isInFailStore && hasReason(err, "INSTANCE_NOT_FOUND"):
+		case isTransient(err), run.isOnItsWay && hasReason(err, "INSTANCE_NOT_FOUND"):
 		case err != nil:
 			return nil, err
 		case instance.GetEndedAt() > 0:

@@ -15,15 +15,21 @@ type Run struct {
 	Duplicate bool
 
 	group, requestID string
-	isInFailStore    bool
+	// isOnItsWay is true for a job in a FailStore or in lts_submit, which a tracker may not have yet.
+	isOnItsWay bool
 }
 
-func (c *Client) submit(ctx context.Context, job *ltspb.Job) (Run, error) {
+// prepareSubmit gives a job its id, its trace and the guard against another type with its TaskID.
+func prepareSubmit(ctx context.Context, job *ltspb.Job) Run {
 	job.InstanceId = cmp.Or(job.InstanceId, newID())
 	job.SameTypeOnly = job.SameTypeOnly || !job.ReplaceOnExist
 	job.WarnOtherType = !job.SameTypeOnly
 	injectTrace(ctx, job)
-	run := Run{ID: job.InstanceId, group: job.NodeGroup, requestID: job.GetRequestId()}
+	return Run{ID: job.InstanceId, group: job.NodeGroup, requestID: job.GetRequestId()}
+}
+
+func (c *Client) submit(ctx context.Context, job *ltspb.Job) (Run, error) {
+	run := prepareSubmit(ctx, job)
 	var reply ltspb.SubmitJobResponse
 	if err := c.call(ctx, "/lts.v1.JobService/SubmitJob", &ltspb.SubmitJobRequest{Job: job}, &reply); err != nil {
 		return run, err
@@ -36,7 +42,7 @@ func (c *Client) submit(ctx context.Context, job *ltspb.Job) (Run, error) {
 		return Run{ID: result.ExistingInstanceId, Duplicate: true, group: run.group}, nil
 	}
 	run.ID = result.GetInstanceId()
-	run.isInFailStore = result.GetOutcome() == ltspb.SubmitOutcome_SUBMIT_OUTCOME_STORED_LOCALLY
+	run.isOnItsWay = result.GetOutcome() == ltspb.SubmitOutcome_SUBMIT_OUTCOME_STORED_LOCALLY
 	return run, nil
 }
 

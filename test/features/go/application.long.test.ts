@@ -1,29 +1,39 @@
 import { execFile } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { packageRoot } from '../../../shared/package-root.js';
 import { goFolder } from '../../kit/go.js';
 import { systemPart } from '../../kit/system-parts.js';
+import { Server } from '../../harness/libraries/conformance/server.js';
+import { startRelay } from '../../harness/libraries/outbox.js';
 import { exampleOf, Program } from '../../harness/libraries/programs.js';
 import { rollOut } from '../../harness/libraries/rollout.js';
+import { createTables, openSession, startShopDatabase } from '../outbox/shop-database.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-go-service-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
 
-it('the Go service of the guide bills each order once, through a deployment and a killed tracker', async () => {
-  const cwd = join(folder, 'shop');
+/** Builds a module with the library as the guide installs it, and returns its program. */
+async function build(name: string, source: string): Promise<string> {
+  const cwd = join(folder, name);
   cpSync(goFolder, join(folder, 'lts/clients/go'), { recursive: true });
   mkdirSync(cwd);
-  writeFileSync(join(cwd, 'main.go'), exampleOf('main.go', ''));
+  writeFileSync(join(cwd, 'main.go'), source);
   const env = { ...process.env, PATH: `${dirname(systemPart('go'))}:${process.env['PATH']}` };
-  const script = `go mod init shop\n${exampleOf('install.sh', '')}go vet -race\ngo build -race`;
+  const script = `go mod init ${name}\n${exampleOf('install.sh', '')}go vet -race\ngo build -race`;
   await promisify(execFile)('/bin/sh', ['-ec', script], { cwd, env });
+  return join(cwd, name);
+}
+
+it('the Go service of the guide bills each order once, through a deployment and a killed tracker', async () => {
+  const shop = await build('shop', exampleOf('main.go', ''));
   const effects = await rollOut(
     folder,
     ({ grpc, database, listen, revision }) =>
-      new Program(join(cwd, 'shop'), [], {
+      new Program(shop, [], {
         LTS_GATEWAY: grpc,
         DATABASE_URL: `${database}?pool_max_conns=10`,
         LISTEN: listen,
@@ -32,4 +42,20 @@ it('the Go service of the guide bills each order once, through a deployment and 
       }),
   );
   expect(effects).toEqual({ tries: 40, exact: 40 });
+});
+
+it.each(['postgres', 'mariadb'] as const)('database/sql on %s submits only the job of a commit', async (kind) => {
+  const program = await build(kind, readFileSync(join(packageRoot, 'test/features/go/database_sql.go'), 'utf8'));
+  const database = await startShopDatabase(kind);
+  const server = new Server();
+  onTestFinished(async () => void (await Promise.all([server.close(), database.stop()])));
+  await server.start();
+  const session = await openSession(database.url);
+  await createTables(session, kind);
+  await session.close();
+  startRelay(database.url, server.addresses.stream, server.folder);
+  const source =
+    kind === 'postgres' ? ['pgx', database.url] : ['mysql', `root@tcp(${new URL(database.url).host})/shop`];
+  const output = await new Program(program, [...source, server.addresses.grpc]).result();
+  expect(output.match(/^ran .*/gm)).toEqual(['ran 订单😀 committed']);
 });

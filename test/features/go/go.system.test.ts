@@ -3,7 +3,8 @@ import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import Sqlite from 'better-sqlite3';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { packageRoot } from '../../../shared/package-root.js';
 import { version } from '../../../shared/version.js';
 import { Suite } from '../../harness/one-process/suite.js';
@@ -12,6 +13,7 @@ import { go, goFolder } from '../../kit/go.js';
 import { lastingPort } from '../../kit/ports.js';
 import { systemPart } from '../../kit/system-parts.js';
 import { describeConformance } from '../../harness/libraries/conformance/suite.js';
+import { fieldCases, fieldVerdicts, outboxSchema, startRelay } from '../../harness/libraries/outbox.js';
 import { Program } from '../../harness/libraries/programs.js';
 
 const suite = new Suite();
@@ -63,6 +65,25 @@ it('the Go module passes its own tests under the race detector', async () => {
   expect(await logOf('plain')).toEqual(['begun a=1 g.b=2']);
   expect(await logOf('cancelled')).toContainEqual(expect.stringContaining('returned nil after the end of its context'));
   await eventually(async () => !(await suite.lts('feedback', 'list', '--json')).includes('TestReceive'));
+});
+
+it('SubmitTx checks a job as the scheduler does, and a wait for its run outlasts the way of its row', async () => {
+  const file = join(suite.folder, 'shop.db');
+  const db = new Sqlite(file, { timeout: 120_000 }).exec(await outboxSchema('sqlite'));
+  onTestFinished(() => void db.close());
+  const settings = { GATEWAY: suite.address, CLOSED: suite.address, FIELD_CASES: JSON.stringify(fieldCases) };
+  const test = new Program(tests, ['-test.run=TestSubmitTx'], { ...env, ...settings });
+  await Promise.race([test.says('ready for the commit'), test.result()]);
+  expect(test.output.match(/(?<=^verdict ).*/gm)).toEqual(fieldVerdicts);
+  for (const statement of test.output.match(/(?<=^statement ).*/gm) ?? []) {
+    const [sql, ...values] = JSON.parse(statement) as [string, ...string[]];
+    db.prepare(sql).run(values);
+  }
+  startRelay(`sqlite:${file}`, suite.trackerAddress, suite.folder);
+  await test.result();
+  const errors = db.prepare('SELECT error FROM lts_submit').pluck();
+  await eventually(() => !errors.all().includes(null));
+  expect(errors.all()).toEqual([]);
 });
 
 describeConformance({

@@ -3,6 +3,7 @@ package lts_test
 
 import (
 	"context"
+	"database/sql"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -17,6 +18,8 @@ import (
 	"time"
 
 	"go.opentelemetry.io/otel/trace"
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"light-task-scheduler/lts"
@@ -343,4 +346,49 @@ func TestNewTestJob(t *testing.T) {
 func TestStubsLeaveTheContractsNamesFree(t *testing.T) {
 	_, err := protoregistry.GlobalFiles.FindFileByPath("lts/v1/job.proto")
 	equal(t, []any{err == protoregistry.NotFound, protoregistry.GlobalFiles.NumFilesByPackage("lts.v1")}, "[true 0]")
+}
+
+// printingTx prints its statements, which the test that starts this program runs on a database.
+type printingTx struct{}
+
+func (printingTx) ExecContext(_ context.Context, query string, args ...any) (sql.Result, error) {
+	fmt.Printf("statement %s\n", must(json.Marshal(append([]any{query}, args...))))
+	return nil, nil
+}
+
+func TestSubmitTx(t *testing.T) {
+	if os.Getenv("FIELD_CASES") == "" {
+		t.Skip("needs a relay")
+	}
+	tx := lts.SQL(printingTx{}, lts.SQLite)
+	var cases [][2]json.RawMessage
+	equal(t, json.Unmarshal([]byte(os.Getenv("FIELD_CASES")), &cases), "<nil>")
+	for _, each := range cases {
+		var fields ltspb.Job
+		equal(t, protojson.Unmarshal(fmt.Appendf(nil, "{%s:%s}", each[0], each[1]), &fields), "<nil>")
+		_, err := lts.Define[int]("names", "names").SubmitTx(ctx, tx, 7, func(j *ltspb.Job) { proto.Merge(j, &fields) })
+		if refusal, ok := errors.AsType[*lts.Error](err); ok {
+			fmt.Println("verdict", strings.Fields(refusal.Message)[0])
+		} else {
+			fmt.Println("verdict ok")
+		}
+	}
+	mail, stop := serve(t, lts.WorkerOptions{}, func(_ context.Context, job *lts.Job[string]) error {
+		job.SetResult("mailed " + job.Payload)
+		return nil
+	})
+	defer stop()
+	_, err := mail.SubmitTx(ctx, tx, strings.Repeat("a", 1<<20))
+	contains(t, err, "at most 1 MiB")
+	first := must(mail.SubmitTx(ctx, tx, "阿达", lts.RequestID("mail-7")))
+	again := must(mail.SubmitTx(ctx, tx, "阿达", lts.RequestID("mail-7")))
+	short, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	equal(t, client.Wait(short, first, nil), "context deadline exceeded")
+	fmt.Println("ready for the commit")
+	for _, run := range []lts.Run{first, again} {
+		var result string
+		equal(t, client.Wait(ctx, run, &result), "<nil>")
+		contains(t, result, "mailed 阿达")
+	}
 }
