@@ -69,7 +69,7 @@
       <version>4.0.10</version>
       <optional>true</optional>
     </dependency>
-    <!-- With both, the starter recognizes a commit that PostgreSQL turns into a rollback. -->
+    <!-- submitInTransaction needs the first. With both, the starter recognizes a commit that PostgreSQL turns into a rollback. -->
     <dependency>
       <groupId>org.springframework</groupId>
       <artifactId>spring-jdbc</artifactId>

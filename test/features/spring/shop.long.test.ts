@@ -12,6 +12,7 @@ import { startPostgres } from '../../kit/postgres.js';
 import { blocksOf } from '../../rules/blocks.js';
 import { Server } from '../../harness/libraries/conformance/server.js';
 import { buildTimeoutMs, javaProgram, maven, quickJvm } from '../../harness/libraries/jars.js';
+import { outboxSchema, startRelay } from '../../harness/libraries/outbox.js';
 import { Program } from '../../harness/libraries/programs.js';
 
 const run = promisify(execFile);
@@ -57,8 +58,15 @@ function ask(shop: Program, command: string): Promise<string> {
   return Promise.race([answer, shop.result()]);
 }
 
+interface Stage {
+  server: Server;
+  sql: pg.Client;
+  start(...own: string[]): Program;
+  relay(): unknown;
+}
+
 /** Starts scheduler and database for the application. */
-async function stage(jar: string): Promise<{ server: Server; sql: pg.Client; start: (...own: string[]) => Program }> {
+async function stage(jar: string): Promise<Stage> {
   const [server, postgres] = [new Server(), await startPostgres()];
   const sql = new pg.Client(postgres.url);
   onTestFinished(async () => {
@@ -66,6 +74,7 @@ async function stage(jar: string): Promise<{ server: Server; sql: pg.Client; sta
     await Promise.all([server.close(), postgres.stop()]);
   });
   await Promise.all([server.start(), sql.connect()]);
+  await sql.query(await outboxSchema('postgres'));
   const { host, pathname, username } = new URL(postgres.url);
   const settings = [
     `lts.gateway=${server.addresses.grpc}`,
@@ -76,7 +85,14 @@ async function stage(jar: string): Promise<{ server: Server; sql: pg.Client; sta
   ];
   const start = (...own: string[]): Program =>
     new Program(javaProgram(), [...quickJvm, '-jar', jar, ...[...settings, ...own].map((each) => `--${each}`)]);
-  return { server, sql, start };
+  return { server, sql, start, relay: () => startRelay(postgres.url, server.addresses.stream, server.folder) };
+}
+
+/** The health stays UP, and has a warning only when a row is old. */
+async function expectWarningOfOldRow(shop: Program, sql: pg.Client): Promise<void> {
+  expect(await ask(shop, 'health 1')).toBe('UP {}');
+  await sql.query('update lts_submit set created_at = created_at - 600000');
+  expect(await ask(shop, 'health 2')).toMatch(/^UP {warning=a job has waited for \d+ s/);
 }
 
 it('the jars have sources, Javadoc and the fields that Maven Central requires', () => {
@@ -98,10 +114,12 @@ it.each([
 ])('on Spring Boot %s, each order is charged once across a deployment and a killed tracker', async (boot, protobuf) => {
   const jar = await build(boot);
   expect(readFileSync(jar).includes(protobuf)).toBe(true);
-  const { server, sql, start } = await stage(jar);
+  const { server, sql, start, relay } = await stage(jar);
   const old = start('lts.worker.grace=0', 'settle.cron=0 0 0 29 2 *');
   const trace = await ask(old, 'place 1');
   expect(trace).toMatch(/^\w{32}$/);
+  await expectWarningOfOldRow(old, sql);
+  relay();
   await old.says('result charged 1.');
   expect(old.output).toContain(`attempt {"id":1,"total":${total},"placed_at":"1970-01-01T00:00:00Z"} in ${trace}`);
   expect([await ask(old, 'count 0'), await ask(old, 'health 0')]).toEqual(['1', 'UP {}']);
@@ -132,12 +150,13 @@ it.each([
 
   await holdOrders(next, 14);
   await server.kill();
+  for (const command of ['place 26', 'abort 98']) await ask(next, command);
   await sql.query('select pg_advisory_unlock(1)');
   await eventually(async () => (await count('paid is not null')) === 21);
   await server.launch();
-  await eventually(async () => (await count(`settled and paid = ${total}`)) === 25);
-  await eventually(() => new Set((old.output + next.output).match(/^result charged \d+\./gm)).size === 25);
-  expect((old.output + next.output).match(/^attempt {/gm)).toHaveLength(25);
+  await eventually(async () => (await count(`settled and paid = ${total}`)) === 26);
+  await eventually(() => new Set((old.output + next.output).match(/^result charged \d+\./gm)).size === 26);
+  expect((old.output + next.output).match(/^attempt {/gm)).toHaveLength(26);
   await old.exited;
 
   await expect(start('spring.profiles.active=reactive').result()).rejects.toThrow('is reactive');

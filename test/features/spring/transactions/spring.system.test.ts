@@ -8,6 +8,7 @@ import type { NewJob } from '../../../../services/job-client/index.js';
 import { packageRoot } from '../../../../shared/package-root.js';
 import { Server } from '../../../harness/libraries/conformance/server.js';
 import { buildTimeoutMs, compileJava, javaWith } from '../../../harness/libraries/jars.js';
+import { fieldCases, fieldVerdicts, outboxSchema, startRelay } from '../../../harness/libraries/outbox.js';
 import { Program } from '../../../harness/libraries/programs.js';
 import { eventually } from '../../../kit/eventually.js';
 import { type Postgres, startPostgres } from '../../../kit/postgres.js';
@@ -134,4 +135,26 @@ it('a runner that notices its interrupt and returns has not succeeded, unless it
   for (const task of [...styles, ...finishing, 'deployed']) expect.soft(await outcomeOf(task), task).toBe(allRows);
   expect.soft((await server.client.list({ node_group: 'follow-ups' })).instances).toHaveLength(1);
   expect.soft(await run('old-rule', timed)).toMatch(/^SUCCEEDED/);
+});
+
+it('submitInTransaction checks a job as the scheduler does, and the job runs only after a commit', async () => {
+  await sql.query(await outboxSchema('postgres'));
+  const application = startApplication();
+  await submit('submits', { payload: JSON.stringify(fieldCases) });
+  await application.says('before the relay: DEADLINE_PASSED');
+  startRelay(postgres.url, server.addresses.stream, server.folder);
+  expect(await outcomeOf('submits')).toBe('SUCCEEDED []');
+  expect(JSON.parse(await messageOf('submits'))).toEqual([
+    ...fieldVerdicts,
+    'the size of the payload',
+    expect.stringContaining('needs a transaction'),
+    expect.stringContaining('is not part of the current transaction'),
+  ]);
+  expect(await rowsOf('订单1')).toEqual([2]);
+  expect((await server.client.get(nameOf('订单1'))).job).toMatchObject({
+    ext_params: { customer: '阿达' },
+    retry_policy: { law: 'RETRY_LAW_LIST', delays: [5, 7] },
+  });
+  await eventually(async () => (await sql.query('select from lts_submit where error is null')).rowCount === 0);
+  expect((await sql.query('select error from lts_submit')).rows).toEqual([]);
 });

@@ -3,6 +3,8 @@ package lts;
 import com.google.protobuf.MessageLite;
 import io.grpc.MethodDescriptor;
 import java.lang.System.Logger.Level;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -76,6 +78,20 @@ public final class Client implements AutoCloseable {
   /** Returns when the job is durable, or is the duplicate of a waiting one. After a transient error it may still run. */
   public SubmitResult submit(NewJob job) {
     return prepare(job).get();
+  }
+
+  /**
+   * Inserts a job into the table lts_submit, without a call to the scheduler. A relay submits it after the commit of the
+   * connection. An invalid payload or name throws before the insert.
+   *
+   * @return the id of the run. After a rollback, {@link #await} for it lasts until its timeout
+   */
+  public String submitInTransaction(Connection connection, NewJob job) throws SQLException {
+    var fields = namespace.addTo(ValidText.of(build(job)));
+    JobChecks.check(fields);
+    SubmitTable.insert(connection, fields);
+    noteOnItsWay(fields, fields.getInstanceId());
+    return fields.getInstanceId();
   }
 
   /** Fixes the id and payload of a job now. The supplier submits it, and makes one run however often it is called. */
@@ -255,11 +271,12 @@ public final class Client implements AutoCloseable {
   /** Logs the warning of a result, and remembers the name of a job in a FailStore. */
   private SubmitResult noted(Job job, SubmitResult result) {
     if (!result.getMessage().isEmpty()) Log.write(Level.WARNING, job.getTaskId() + ": " + result.getMessage());
-    if (result.getOutcome() == SubmitOutcome.SUBMIT_OUTCOME_STORED_LOCALLY) {
-      var name = nameOf(result.getInstanceId()).setNodeGroup(job.getNodeGroup());
-      gateways.storedJobs.put(result.getInstanceId(), name.setRequestId(job.getRequestId()).build());
-    }
+    if (result.getOutcome() == SubmitOutcome.SUBMIT_OUTCOME_STORED_LOCALLY) noteOnItsWay(job, result.getInstanceId());
     return result;
+  }
+
+  private void noteOnItsWay(Job job, String id) {
+    gateways.storedJobs.put(id, nameOf(id).setNodeGroup(job.getNodeGroup()).setRequestId(job.getRequestId()).build());
   }
 
   private Instance await(String id, long until) {
@@ -280,13 +297,14 @@ public final class Client implements AutoCloseable {
       } catch (InterruptedException error) {
         throw interrupted(error).about(id);
       } catch (LtsException error) {
-        // A job in the FailStore of a gateway cannot be found before it is sent on.
+        // A job in the FailStore of a gateway, or in lts_submit, cannot be found before it is sent on.
         var mayCome = error.isTransient() || error.reason().equals("INSTANCE_NOT_FOUND") && gateways.storedJobs.containsKey(id);
         if (!mayCome || Thread.currentThread().isInterrupted()) throw error.about(id);
         last = error;
       }
     } while (Time.now() < until);
-    throw new LtsException("DEADLINE_PASSED", "run " + id + " has not ended in time; it continues", true, last).about(id);
+    var state = gateways.storedJobs.containsKey(id) ? "it continues, unless its job never reaches the scheduler" : "it continues";
+    throw new LtsException("DEADLINE_PASSED", "run " + id + " has not ended in time; " + state, true, last).about(id);
   }
 
   private Instance poll(Waits waits, String id, int waitMs, long until) {

@@ -28,7 +28,7 @@ final class Gateways {
   private static final Metadata.Key<String> TOKEN = Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
   final List<String> addresses;
-  /** Names of the latest jobs that went to a FailStore, by their ids. With a request id, that id is provisional. */
+  /** Names of the latest jobs that went to a FailStore or to lts_submit, by their ids. With a request id, that id is provisional. */
   final Map<String, GetInstanceRequest> storedJobs = Collections.synchronizedMap(new LinkedHashMap<>() {
     @Override
     protected boolean removeEldestEntry(Map.Entry<String, GetInstanceRequest> eldest) {

@@ -1,5 +1,7 @@
 package lts.spring;
 
+import java.util.Optional;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.health.contributor.Health;
@@ -13,6 +15,10 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 /** The health indicator "lts". Spring Boot 3 and 4 have its interface in different packages. */
 final class HealthIndicators {
   private HealthIndicators() {}
+
+  private static Optional<String> outboxWarning(ObjectProvider<LtsJobs> jobs) {
+    return jobs.stream().flatMap(each -> each.outboxWarning().stream()).findFirst();
+  }
 
   /** The rule of Spring Boot's ConditionalOnEnabledHealthIndicator, whose module an application with this indicator may lack. */
   static class IsEnabled implements Condition {
@@ -29,10 +35,11 @@ final class HealthIndicators {
   static class Boot3 {
     @Bean
     @ConditionalOnMissingBean(name = "ltsHealthIndicator")
-    org.springframework.boot.actuate.health.HealthIndicator ltsHealthIndicator(WorkerLifecycle worker) {
+    org.springframework.boot.actuate.health.HealthIndicator ltsHealthIndicator(WorkerLifecycle worker, ObjectProvider<LtsJobs> jobs) {
       return () -> {
         var health = org.springframework.boot.actuate.health.Health.up();
         worker.failure().ifPresent(health::down);
+        outboxWarning(jobs).ifPresent(warning -> health.withDetail("warning", warning));
         return health.build();
       };
     }
@@ -43,8 +50,12 @@ final class HealthIndicators {
   static class Boot4 {
     @Bean
     @ConditionalOnMissingBean(name = "ltsHealthIndicator")
-    HealthIndicator ltsHealthIndicator(WorkerLifecycle worker) {
-      return () -> worker.failure().map(Health::down).orElseGet(Health::up).build();
+    HealthIndicator ltsHealthIndicator(WorkerLifecycle worker, ObjectProvider<LtsJobs> jobs) {
+      return () -> {
+        var health = worker.failure().map(Health::down).orElseGet(Health::up);
+        outboxWarning(jobs).ifPresent(warning -> health.withDetail("warning", warning));
+        return health.build();
+      };
     }
   }
 }

@@ -1,7 +1,9 @@
 package lts.spring;
 
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import javax.sql.DataSource;
 import lts.Client;
 import lts.Commits;
 import lts.NewJob;
@@ -10,14 +12,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.util.Assert;
 
-/** Submits jobs, at once or after the current transaction. The bean {@link Client} has all other calls. */
+/** Submits jobs in the current transaction, after it, or at once. The bean {@link Client} has all other calls. */
 public class LtsJobs {
   private static final Logger LOG = LoggerFactory.getLogger("lts");
 
   private final Client client;
+  private final SubmitTables tables = new SubmitTables();
 
   public LtsJobs(Client client) {
     this.client = client;
+  }
+
+  /**
+   * Inserts the job into the table lts_submit, in the current transaction of JDBC or JPA. The job exists if and only if that
+   * commits. Throws outside a transaction, and for an invalid payload or name.
+   *
+   * @return the id of the run, for {@link Client#await} after the commit
+   */
+  public String submitInTransaction(NewJob job) {
+    return submitInTransaction(SubmitTables.currentDataSource(), job);
+  }
+
+  /** As {@link #submitInTransaction(NewJob)}, for a thread with transactions on several databases. */
+  public String submitInTransaction(DataSource source, NewJob job) {
+    return tables.insert(client, source, job);
   }
 
   /** Submits at once. The job may run before the current transaction commits, and also if that rolls back. */
@@ -47,5 +65,9 @@ public class LtsJobs {
       }
     });
     return result;
+  }
+
+  Optional<String> outboxWarning() {
+    return tables.warning();
   }
 }

@@ -1,0 +1,77 @@
+package lts.spring;
+
+import java.sql.Connection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import javax.sql.DataSource;
+import lts.Client;
+import lts.NewJob;
+import org.springframework.dao.DataAccessException;
+import org.springframework.jdbc.core.ConnectionCallback;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** The tables lts_submit into which this process inserts. The optional spring-jdbc is loaded only at the first insert. */
+final class SubmitTables {
+  private static final long MAX_WAIT_SECONDS = 300;
+
+  private final Set<DataSource> used = ConcurrentHashMap.newKeySet();
+
+  /** The transaction managers of JDBC and of JPA both bind their connection to the thread, under its DataSource. */
+  static DataSource currentDataSource() {
+    requireTransaction();
+    var found = List.copyOf(TransactionSynchronizationManager.getResourceMap().keySet()).stream()
+        .filter(DataSource.class::isInstance).map(DataSource.class::cast).filter(Jdbc::isInTransaction).toList();
+    if (found.size() == 1) return found.get(0);
+    throw new IllegalTransactionStateException(
+        "this thread has transactions on " + found.size() + " DataSources; name one, as in submitInTransaction(dataSource, job)");
+  }
+
+  String insert(Client client, DataSource source, NewJob job) {
+    requireTransaction();
+    if (!Jdbc.isInTransaction(source))
+      throw new IllegalTransactionStateException("the DataSource of submitInTransaction is not part of the current transaction");
+    var id = Jdbc.insert(client, source, job);
+    used.add(source);
+    return id;
+  }
+
+  /** Reports rows that no relay takes. The scheduler cannot report a relay that has never started. */
+  Optional<String> warning() {
+    return used.stream().flatMap(source -> Jdbc.warning(source).stream()).findFirst();
+  }
+
+  private static void requireTransaction() {
+    if (!PendingCommit.isPossible())
+      throw new IllegalTransactionStateException("submitInTransaction needs a transaction; add @Transactional, or use submit");
+  }
+
+  private static final class Jdbc {
+    /** A JdbcTemplate also binds the connections of other DataSources to a transaction, but leaves them in auto-commit. */
+    static boolean isInTransaction(DataSource source) {
+      ConnectionCallback<Boolean> autoCommit = Connection::getAutoCommit;
+      return Boolean.FALSE.equals(new JdbcTemplate(source).execute(autoCommit));
+    }
+
+    static String insert(Client client, DataSource source, NewJob job) {
+      ConnectionCallback<String> insert = connection -> client.submitInTransaction(connection, job);
+      return new JdbcTemplate(source).execute(insert);
+    }
+
+    static Optional<String> warning(DataSource source) {
+      var query = "SELECT created_at FROM lts_submit WHERE error IS NULL ORDER BY seq LIMIT 1";
+      try {
+        return new JdbcTemplate(source).queryForList(query, Long.class).stream()
+            .map(createdAt -> (System.currentTimeMillis() - createdAt) / 1_000)
+            .filter(seconds -> seconds > MAX_WAIT_SECONDS)
+            .map(seconds -> "a job has waited for " + seconds + " s in the table lts_submit; check that lts relay runs")
+            .findFirst();
+      } catch (DataAccessException error) {
+        return Optional.of("the table lts_submit cannot be read: " + error.getMessage());
+      }
+    }
+  }
+}
