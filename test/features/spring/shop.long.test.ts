@@ -61,8 +61,8 @@ function ask(shop: Program, command: string): Promise<string> {
 interface Stage {
   server: Server;
   sql: pg.Client;
-  start(...own: string[]): Program;
-  relay(): unknown;
+  start: (...own: string[]) => Program;
+  relay: () => unknown;
 }
 
 /** Starts scheduler and database for the application. */
