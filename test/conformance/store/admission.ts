@@ -83,6 +83,18 @@ export function admission(fixture: () => StoreFixture): void {
     },
   );
 
+  it('stores a job that is refused for its type and comes again later in the same commit', async () => {
+    const open = await opened();
+    const seq = await open.admitted({ type: 'mail' });
+    const typed = admit({ type: 'pdf', sameTypeOnly: true });
+    expect(await open.commit([typed, start(seq), typed])).toMatchObject([
+      { result: 'refused' },
+      { started: true },
+      { result: 'accepted', placement: 'blocked' },
+    ]);
+    expect(await open.store.status.findInstance({ id: typed.id })).toMatchObject({ type: 'pdf', blocked: true });
+  });
+
   it('treats tasks of other groups and other tasks as different', async () => {
     const open = await opened();
     const outcomes = await open.commit([

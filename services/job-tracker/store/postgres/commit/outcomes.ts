@@ -31,10 +31,17 @@ export type OutcomeRow = { ord: number } & (
   | { kind: 'cancelled'; members: CancelOutcome['cancelled'][number] }
   | { kind: 'cancelling'; members: CancelOutcome['cancelling'][number] }
   | { kind: 'alreadyEnded'; id: string }
-  | { kind: 'runsMade'; members: { ords: number[]; seqs: number[]; placements: FireRun['placement'][] } }
+  | { kind: 'runsMade'; members: MadeRuns }
 );
 
 type FireRun = FireOutcome['runs'][number];
+
+/** The runs of several fires. Each array has one element for each run. */
+interface MadeRuns {
+  ords: number[];
+  seqs: number[];
+  placements: FireRun['placement'][];
+}
 
 /** A run that has become ready. Its numbers are an array, because JSON would cost three times as much for these many rows. */
 interface ReadyColumns {
@@ -121,12 +128,16 @@ class Outcomes {
       case 'alreadyEnded':
         this.#outcome<CancelOutcome>(row.ord).ended.push(row.id);
         return;
-      case 'runsMade': {
-        const { ords, seqs, placements } = row.members;
-        for (const [at, ord] of ords.entries())
-          this.#outcome<FireOutcome>(ord).runs.push({ seq: seqs[at], placement: placements[at] } as FireRun);
-      }
+      case 'runsMade':
+        return this.#addRuns(row.members);
+      default:
+        throw new Error(`the store answered a commit with a row of kind ${(row as OutcomeRow).kind}`);
     }
+  }
+
+  #addRuns({ ords, seqs, placements }: MadeRuns): void {
+    for (const [at, ord] of ords.entries())
+      this.#outcome<FireOutcome>(ord).runs.push({ seq: seqs[at], placement: placements[at] } as FireRun);
   }
 
   #addAdmitted(numbers: readonly number[]): void {

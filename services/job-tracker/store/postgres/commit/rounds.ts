@@ -89,8 +89,9 @@ class Rounds {
   }
 
   #addAdmit(t: Admit, ord: number): void {
-    // An admit overtakes nothing, since arrivals are numbered in the order of the batch.
-    const round = this.#roundFor(phases.runs, []);
+    // An admit overtakes nothing, since arrivals are numbered in the order of the batch. A second one with the same id
+    // depends on whether the first is kept.
+    const round = this.#roundFor(phases.runs, [t.id]);
     round.admits.push(admitRow(t, ord, this.#names, round.addJob(t.job)));
     if (t.runState !== undefined) round.others.push(stateRow(t, t.id, t.runState, this.#names));
   }

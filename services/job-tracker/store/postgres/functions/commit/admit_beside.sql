@@ -1,9 +1,10 @@
 -- Step 1 for an admit whose id or task is in use, or was a moment ago.
-CREATE FUNCTION own.admit_beside(a own.admit, p_jobs bytea, p_seq bigint, p_group_ids int[], p_client_ids int[], p_worker_ids int[])
+CREATE FUNCTION own.admit_beside(a own.admit, p_jobs bytea, p_seq bigint, p_group_ids int[], p_worker_ids int[])
 RETURNS own.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_group CONSTANT int := p_group_ids[a.group_index];
   v_outcome own.outcome := own.repeated(a.ord, a.id, substring(p_jobs FROM a.job_offset FOR a.job_length), p_seq);
+  v_client int;
   v_schedule lts.schedule;
   -- The next instance of the task, or else its current one.
   v_old lts.live;
@@ -19,6 +20,8 @@ BEGIN
     DELETE FROM lts.instance WHERE id = a.id AND seq + 0 = p_seq;
     RETURN v_outcome;
   END IF;
+  -- STRICT fails the commit if the row that had this id was deleted in between, so that this admit has none.
+  SELECT client_id INTO STRICT v_client FROM lts.instance WHERE id = a.id;
 
   SELECT * INTO v_schedule FROM lts.schedule WHERE group_id = v_group AND task_id = a.task_id;
   SELECT * INTO v_old FROM lts.live WHERE group_id = v_group AND task_id = a.task_id AND state = ${BLOCKED};
@@ -80,7 +83,7 @@ BEGIN
   END IF;
 
   INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id, job_type, limit_key, due_by)
-  VALUES (p_seq, v_due_at, a.id, a.part, v_group, a.priority, p_client_ids[a.client_index], v_state, CASE WHEN v_state = ${EXECUTING} THEN 1 ELSE 0 END, 0, 0,
+  VALUES (p_seq, v_due_at, a.id, a.part, v_group, a.priority, v_client, v_state, CASE WHEN v_state = ${EXECUTING} THEN 1 ELSE 0 END, 0, 0,
     CASE WHEN v_state = ${EXECUTING} THEN p_worker_ids[a.worker_index] END, CASE WHEN v_state = ${EXECUTING} THEN a.fence END, CASE WHEN v_state = ${EXECUTING} THEN a.created_at END,
     a.task_id, a.type, a.limit_key, v_due_by);
   IF v_due_at = own.held_by_key() THEN

@@ -45,7 +45,7 @@ BEGIN
       RETURN QUERY SELECT * FROM own.end_left(t.ord, t.part, p_group, v_task, p_by => (v_args ->> 'by')::int, p_at => v_at, p_most => (v_args ->> 'max')::int);
     WHEN 'limitKey' THEN
       PERFORM own.set_key_limits(t.part, p_group, p_key => v_args ->> 'key', p_limits => v_args -> 'limits');
-      UPDATE lts.limit_key SET rests_until = NULL WHERE v_args ? 'endsRest' AND group_id = p_group AND name = v_args ->> 'key';
+      UPDATE lts.limit_key SET rests_until = NULL WHERE (v_args ->> 'endsRest')::boolean AND group_id = p_group AND name = v_args ->> 'key';
     WHEN 'rest' THEN
       INSERT INTO lts.limit_key AS k (group_id, name, part, rests_until) VALUES (p_group, v_args ->> 'key', t.part, (v_args ->> 'until')::bigint)
       ON CONFLICT (group_id, name) DO UPDATE SET rests_until = greatest(k.rests_until, excluded.rests_until);

@@ -74,7 +74,7 @@ BEGIN
   LOOP
     CASE v_next.kind
       WHEN 'admit' THEN
-        RETURN NEXT own.admit_beside(p_admits[v_next.at], p_jobs, v_seqs[v_next.at], p_group_ids, p_client_ids, p_worker_ids);
+        RETURN NEXT own.admit_beside(p_admits[v_next.at], p_jobs, v_seqs[v_next.at], p_group_ids, p_worker_ids);
       WHEN 'hand' THEN
         RETURN QUERY SELECT * FROM own.hand_out(ARRAY[p_hands[v_next.at]], p_worker_ids);
       WHEN 'end' THEN

@@ -5,19 +5,23 @@ CREATE FUNCTION own.check_known(p_rounds own.round[]) RETURNS boolean LANGUAGE p
 DECLARE
   v_since CONSTANT bigint := (SELECT known_since FROM lts.meta);
   v_least uuid;
-  v_old uuid[];
+  v_round own.round;
+  v_old uuid[] := '{}';
 BEGIN
   IF v_since = 0 THEN
     RETURN true;
   END IF;
   v_least := lts.least_id(least(v_since, (extract(epoch FROM clock_timestamp()) * 1000)::bigint - 30000));
-  v_old := ARRAY(
-    SELECT i.id FROM unnest(p_rounds) r, LATERAL (
-      -- A run keeps its parts, so their ids are never forgotten.
-      SELECT a.id FROM unnest(r.admits) a WHERE NOT starts_with(a.task_id, '$%')
-      UNION ALL SELECT e.id FROM unnest(r.enrolls) e
-      UNION ALL SELECT t.id FROM unnest(r.fires) f, unnest(f.times) t WHERE f.from_at IS NULL) i
-    WHERE i.id < v_least);
+  -- With unnest, the server would copy all jobs.
+  FOREACH v_round IN ARRAY p_rounds LOOP
+    v_old := v_old || ARRAY(
+      SELECT id FROM (
+        -- A run keeps its parts, so their ids are never forgotten.
+        SELECT a.id FROM unnest(v_round.admits) a WHERE NOT starts_with(a.task_id, '$%')
+        UNION ALL SELECT e.id FROM unnest(v_round.enrolls) e
+        UNION ALL SELECT t.id FROM unnest(v_round.fires) f, unnest(f.times) t WHERE f.from_at IS NULL) i
+      WHERE id < v_least);
+  END LOOP;
   IF v_old = '{}' THEN
     RETURN true;
   END IF;
