@@ -1,6 +1,7 @@
 /** The stores are those of real releases. old-trackers.long.test.ts also runs their JobTrackers. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import pg from 'pg';
 import { expect, it } from 'vitest';
 import { migrations } from '../../services/job-tracker/store/postgres/migrate.js';
 import { previousRelease } from '../../services/job-tracker/store/previous-release.js';
@@ -8,6 +9,8 @@ import { latestVersion } from '../../services/job-tracker/store/sqlite/migrate.j
 import { newId } from '../../shared/ids.js';
 import { packageRoot } from '../../shared/package-root.js';
 import { encodeMember } from '../../shared/registry/member-codec.js';
+import { eventually } from '../kit/eventually.js';
+import { type Ended, lts } from '../kit/lts.js';
 import { releases, unpack } from './fixtures.js';
 import { query, schemaOf, siteIn, startTracker, type StoreSite } from './old-trackers.js';
 import { Release } from './release.js';
@@ -77,4 +80,24 @@ it('previousRelease has the version of the second entry of the changelog, and th
 it('this release migrates the stores of the previous one, since only a migration looks for old JobTrackers', () => {
   expect(latestVersion()).toBeGreaterThan(previousRelease.sqliteSchema);
   expect(migrations.at(-1)?.version).toBeGreaterThan(previousRelease.postgresSchema);
+});
+
+it('a command without the address of ZooKeeper migrates nothing while an old JobTracker holds a partition', async () => {
+  const site = await storeOf('25defb4f', 'postgres');
+  await query(site, `UPDATE lts.meta SET registry = 'zookeeper'`);
+  await query(site, `UPDATE lts.ownership SET node_id = 'too-old', incarnation = 'first' WHERE part = 0`);
+  const url = site.options[site.options.indexOf('--postgres-url') + 1] ?? '';
+  const tracker = new pg.Client({ connectionString: url, application_name: 'lts/commit/1' });
+  await tracker.connect();
+  // The statement keeps its session active, as the reads of a running JobTracker do.
+  const reading = setInterval(() => void tracker.query('SELECT 1'), 200);
+  const migrate = (): Promise<Ended> => lts(['store', 'migrate', '--store', 'postgres', '--postgres-url', url]);
+  const before = await schemaOf(site);
+  const refused = await migrate().finally(() => clearInterval(reading));
+  await tracker.end();
+  expect(refused.err).toMatch(/older than 0\.24\.0 are running: too-old/);
+  expect(await schemaOf(site)).toEqual(before);
+
+  await eventually(async () => (await migrate()).code === 0, { everyMs: 500 });
+  expect(await schemaOf(site)).not.toEqual(before);
 });

@@ -3,14 +3,14 @@ import type { Connection } from '../connections/connection.js';
 import { holders, leasedTrackers, namedRegistry } from './stored-registry.js';
 
 /**
- * Throws TRACKERS_RUNNING if the database shows a running tracker that is older than the previous release. Trackers
- * that register in ZooKeeper are checked there, before the store is opened.
+ * Throws TRACKERS_RUNNING if the database shows a running tracker that is older than the previous release. The holders
+ * of partitions count with ZooKeeper too, because a command may run without its address.
  *
  * @param schema the newest migration that the store has
  */
 export async function refuseOldTrackersIn(connection: Connection, schema: number): Promise<void> {
   refuseOldTrackers(await leasedTrackers(connection));
-  const isRegistered = ['postgres', 'zookeeper'].includes((await namedRegistry(connection)) ?? '');
+  const isRegistered = (await namedRegistry(connection)) === 'postgres';
   // A tracker of the previous release would have migrated the store, so any holder of a lower schema is older.
   if (isRegistered || schema >= previousRelease.postgresSchema) return;
   const nodeIds = await holders(connection);
