@@ -71,19 +71,26 @@ export class KeyHolds implements PartitionListener {
 
   /** Resolves with whether a hold is left. */
   async #checkAll(): Promise<boolean> {
-    const { store, groups, runParts } = this.#deps;
+    const { store, groups, runParts, log } = this.#deps;
     const holds = await store.status.listKeyHolds();
     const owned = holds.filter(({ nodeGroup }) => groups.partitions.has(groups.partitionOf(nodeGroup)));
     if (owned.length > 0) await runParts.cancelled;
     const awaitedByRun = new Map(Array.from(this.#awaited, ([id, runId]) => [runId, id]));
     this.#awaited = new Map();
     const freed: Promise<boolean>[] = [];
+    let hasFailed = false;
     for (const hold of owned) {
-      const liveId = (await this.#stillLives(awaitedByRun.get(hold.id))) ?? (await this.#findLiveBelow(hold.id));
-      if (liveId === undefined) freed.push(this.#free(hold));
-      else this.#awaited.set(liveId, hold.id);
+      try {
+        const liveId = (await this.#stillLives(awaitedByRun.get(hold.id))) ?? (await this.#findLiveBelow(hold.id));
+        if (liveId === undefined) freed.push(this.#free(hold));
+        else this.#awaited.set(liveId, hold.id);
+      } catch (error) {
+        // One hold that cannot be checked must not keep the others.
+        if (!hasFailed) log.warn('store.failed', { operation: 'holds of keys', instanceId: hold.id, error });
+        hasFailed = true;
+      }
     }
-    return (await Promise.all(freed)).includes(false) || this.#awaited.size > 0;
+    return (await Promise.all(freed)).includes(false) || hasFailed || this.#awaited.size > 0;
   }
 
   /** Returns the id if its run is still stopping. This spares the search below a run with many parts. */
