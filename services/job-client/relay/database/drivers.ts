@@ -1,5 +1,6 @@
 /** Connects to each kind of database with its usual driver. A driver is loaded when it is first needed. */
 import { readFileSync } from 'node:fs';
+import type { Connection as MysqlConnection } from 'mysql2/promise';
 import type { DatabaseAddress } from './address.js';
 
 export interface Result {
@@ -50,31 +51,36 @@ async function connectPostgres(url: URL): Promise<Connection> {
   };
 }
 
-async function connectMysql(url: URL): Promise<Connection> {
+/** Without an sslmode, it uses TLS if the server has it, as MySQL's own client does. MySQL 8 accepts no password without. */
+async function logInToMysql(url: URL): Promise<MysqlConnection> {
   const { createConnection } = await import('mysql2/promise');
-  const {
-    sslrootcert,
-    socket,
-    sslmode = sslrootcert ? 'verify-full' : 'disable',
-  } = Object.fromEntries(url.searchParams);
-  const isVerified = sslmode === 'verify-full';
-  const ssl = {
-    rejectUnauthorized: isVerified,
-    verifyIdentity: isVerified,
-    ...(sslrootcert && { ca: readFileSync(sslrootcert) }),
-  };
-  const connection = await createConnection({
+  const { sslrootcert, socket, sslmode = sslrootcert && 'verify-full' } = Object.fromEntries(url.searchParams);
+  const options = {
     host: url.hostname.replace(/^\[(.*)\]$/, '$1'),
     ...(url.port !== '' && { port: Number(url.port) }),
     ...(socket !== undefined && { socketPath: socket }),
     user: decodeURIComponent(url.username),
     password: decodeURIComponent(url.password),
     database: decodeURIComponent(url.pathname.slice(1)),
-    ...(sslmode !== 'disable' && { ssl }),
     connectTimeout: connectTimeoutMs,
     // MariaDB marks a column with a check for JSON as JSON, which the driver would parse.
     jsonStrings: true,
+  };
+  if (sslmode === 'disable') return createConnection(options);
+  const isVerified = sslmode === 'verify-full';
+  const ssl = {
+    rejectUnauthorized: isVerified,
+    verifyIdentity: isVerified,
+    ...(sslrootcert && { ca: readFileSync(sslrootcert) }),
+  };
+  return createConnection({ ...options, ssl }).catch((error: unknown) => {
+    if (sslmode !== undefined || (error as { code?: unknown }).code !== 'HANDSHAKE_NO_SSL_SUPPORT') throw error;
+    return createConnection(options);
   });
+}
+
+async function connectMysql(url: URL): Promise<Connection> {
+  const connection = await logInToMysql(url);
   connection.on('error', () => undefined);
   try {
     // A server's defaults may show uncommitted rows, or keep the relay in one old snapshot.
