@@ -9,7 +9,7 @@ import type { ResendFeedbackRequest__Output } from '../../../shared/grpc/generat
 import { callerLeft, type Handlers } from '../../../shared/grpc/handlers.js';
 import type { ListNodesResponse } from '../../../shared/grpc/generated/lts/v1/ListNodesResponse.js';
 import type { ReceivedOf } from '../../../shared/grpc/methods.js';
-import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
+import { type UnaryService, unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
 import { isId } from '../../../shared/ids.js';
 import { findKeptEnding } from '../../../shared/workflow/kept-ending.js';
 import { maxTextBytes } from '../../../shared/text/cap-text.js';
@@ -107,6 +107,19 @@ export function adminService(handlers: Handlers, deps: AdminDeps): Record<string
     UndrainNode: async ({ node_id }) => ({ changed: await drain.undrain(node_id) }),
     GetCluster: ({ summary }) => (summary ? clusterSummary(deps) : clusterStatus(deps)),
     ExplainInstance: async (request) => explainTarget(deps, await deps.requestIds.resolve(request)),
+    ...accessHandlers(deps),
+    ListFeedback: (request) => listFeedback(deps, request),
+    ResendFeedback: async (request) => ({
+      resent: await resendFeedback(deps, request),
+    }),
+  });
+}
+
+type AccessMethod = 'ListAudit' | 'RecordAudit' | 'RevokeTokens' | 'ListRevokedTokens';
+
+/** The handlers of the audit log and of revoked tokens. */
+function accessHandlers(deps: AdminDeps): Pick<UnaryService<'AdminService'>, AccessMethod> {
+  return {
     ListAudit: (request) => {
       deps.ownership.requireAccepting();
       return listAudit(deps.store, request);
@@ -122,11 +135,7 @@ export function adminService(handlers: Handlers, deps: AdminDeps): Record<string
       revoked: (await deps.revoked.list()).map(toRevokedTokens),
       login_keys: deps.users.loginKeys.publicKeys.map((key) => JSON.stringify(key)),
     }),
-    ListFeedback: (request) => listFeedback(deps, request),
-    ResendFeedback: async (request) => ({
-      resent: await resendFeedback(deps, request),
-    }),
-  });
+  };
 }
 
 function toRevokedTokens({ name, tokenId, revokedAt }: Revocation): RevokedTokensView {

@@ -1,0 +1,52 @@
+import { expect, it, onTestFinished } from 'vitest';
+import { Cluster } from '../../harness/cluster/cluster.js';
+import { startNoticeReceiver } from '../../kit/channels/notice-receiver.js';
+import { eventually } from '../../kit/eventually.js';
+import { lts } from '../../kit/lts.js';
+import { ServiceProcess } from '../../kit/service-process.js';
+import { createTables, insertSql, openSession, startShopDatabase } from './shop-database.js';
+
+it('refused rows, old rows and a relay that has stopped each cause a notice, and a new relay ends the last', async () => {
+  const cluster = await Cluster.start({ trackerArgs: ['--channel-targets', '127.0.0.1'] });
+  onTestFinished(() => cluster.stop());
+  const hook = await startNoticeReceiver('webhook');
+  onTestFinished(() => hook.stop());
+  const database = await startShopDatabase('sqlite');
+  const db = await openSession(database.url);
+  onTestFinished(() => db.close().then(() => database.stop()));
+  await createTables(db, 'sqlite');
+  const run = async (...words: string[]): Promise<string> =>
+    (await lts([...words, '--target', cluster.addresses.join()])).out;
+  const startRelay = (): ServiceProcess => {
+    const relay = new ServiceProcess([
+      'relay',
+      '--from',
+      database.url,
+      '--trackers',
+      cluster.addresses.join(),
+      '--data-dir',
+      cluster.folder,
+    ]);
+    onTestFinished(() => relay.kill());
+    return relay;
+  };
+  const notices = (): string => hook.requests.map(({ body }) => body).join();
+  const told = (kind: string): Promise<boolean> =>
+    eventually(() => notices().includes(kind), { what: kind, timeoutMs: 600_000 });
+  await run('alert', 'setup', 'ops', '--format', 'webhook', '--url', hook.url);
+  await run('queue', 'limit', 'full', '--backlog', '1');
+
+  await db.run(insertSql, 'shop', '{"confidential_field":1}');
+  for (const task of ['fits', 'waits']) await db.run(insertSql, 'full', JSON.stringify({ task_id: task }));
+  await db.run('UPDATE lts_submit SET created_at = created_at - 600000');
+  const relay = startRelay();
+  await told('OUTBOX_REFUSED');
+  await told('OUTBOX_OLD');
+  expect(notices()).not.toMatch(/confidential_field|RELAY_GONE/);
+
+  await relay.stop();
+  await told('RELAY_GONE');
+  await db.run('DELETE FROM lts_submit');
+  startRelay();
+  await eventually(async () => !/outbox/i.test(await run('problem', 'list')), { everyMs: 1_000 });
+});
