@@ -20,7 +20,7 @@ export function commitListener(
     if (runId !== undefined) announceChange(directory, groups.executions.get(runId));
   };
   return {
-    ready: (group, row) => wired().dispatcher.place(group, row),
+    ready: (group, row) => wired().dispatcher.putInReadySet(group, row),
     dispatch: (group) => wired().dispatcher.dispatch(group),
     sendTask: (execution, reservation, job, state) => {
       if (delivery.hasReceivers) execution.resultTask = resultTaskOf(job);

@@ -38,7 +38,8 @@ type Task struct {
 	// its scheduled time. For a step, shard or part that is not itself a workflow, that of the outermost run. Together
 	// with instance_id, it identifies the run and is the same in all its attempts.
 	ScheduledTime int64 `protobuf:"varint,6,opt,name=scheduled_time,json=scheduledTime,proto3" json:"scheduled_time,omitempty"`
-	// Fencing token. Grows with every attempt of the same task; store it with your writes and refuse smaller ones.
+	// Fencing token. Grows with every attempt of the same task_id; store it with your writes and refuse smaller
+	// ones.
 	FencingToken int64 `protobuf:"varint,7,opt,name=fencing_token,json=fencingToken,proto3" json:"fencing_token,omitempty"`
 	// Number of retries used before this attempt.
 	RetryTimes int32 `protobuf:"varint,8,opt,name=retry_times,json=retryTimes,proto3" json:"retry_times,omitempty"`

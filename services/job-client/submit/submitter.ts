@@ -39,15 +39,15 @@ const deadlineNear = new LtsError(
 const finalOutcomes = ['ACCEPTED', 'DUPLICATE_IGNORED', 'REPLACED', 'STORED_LOCALLY', 'REJECTED'];
 
 /**
- * Routes each job: into the FailStore if its key is held there, otherwise into the batch for its owner. Jobs that no
- * tracker accepts in time also go to the FailStore.
+ * Sends each job to its owner in a batch. A job goes to the FailStore instead if it must queue behind jobs that wait
+ * there, or if no tracker accepts it in time.
  */
 export class Submitter {
   /** Numbers of the results that callers have got, by outcome. */
   readonly outcomes = new Map(finalOutcomes.map((outcome) => [`SUBMIT_OUTCOME_${outcome}`, 0]));
   readonly #deps: CallDeps;
   readonly #settings: SubmitterSettings;
-  /** Batchers by owner, or '' while it is unknown. Late jobs have separate ones. */
+  /** Batchers by owner, or '' while it is unknown. Jobs from a FailStore (`late`) have separate ones. */
   readonly #batchers = new Map<string, Batcher>();
   readonly #room: (() => void)[] = [];
   readonly #lanes = new KeyLanes();
@@ -83,7 +83,7 @@ export class Submitter {
   submit(job: PendingJob): void {
     const { unsentJobs } = this.#settings;
     try {
-      // A job behind unanswered ones of its order key is not stored before them.
+      // If earlier jobs of its key are still in flight, the job waits for them first, so that the FailStore gets all in order.
       if (!job.noFailStore && unsentJobs?.holds(job.nodeGroup, job.taskId, job.orderKey) && !this.#lanes.has(job))
         return unsentJobs.add(job);
     } catch (error) {
@@ -116,17 +116,21 @@ export class Submitter {
     this.#settings.unsentJobs?.flush();
   }
 
-  /** Does not hold the groups of the jobs, because other callers may have time to wait for a tracker. */
+  /**
+   * Answers jobs whose caller's deadline is near: puts them into the FailStore, or refuses them. Jobs of other callers in
+   * these groups still go to the tracker, since they may have time to wait for it.
+   */
   #answerNow(jobs: readonly PendingJob[]): void {
     const { unsentJobs } = this.#settings;
     const orderKeys = new Set<string | undefined>();
     for (const job of jobs) {
-      // A try may be on its way.
+      // A call may be on its way, so a tracker may still accept the job.
       job.mayBeStored = true;
       if (unsentJobs === undefined || job.noFailStore) {
         job.sink.settle(job.index, rejected(job, deadlineNear));
         continue;
       }
+      // Earlier jobs of the key that are still in flight go into the FailStore first, to keep their order.
       if (!orderKeys.has(job.orderKey))
         for (const earlier of this.#lanes.before(job)) if (isAwaited(earlier)) unsentJobs.addCopy(earlier);
       orderKeys.add(job.orderKey);
@@ -151,8 +155,8 @@ export class Submitter {
     return batcher;
   }
 
-  /** Stores the jobs of each order key of which the FailStore holds a job, and returns the others. */
-  #storeHeld(jobs: PendingJob[]): PendingJob[] {
+  /** Puts the jobs into the FailStore that must queue behind a job of their key there, and returns the others. */
+  #divertBehindFailStore(jobs: PendingJob[]): PendingJob[] {
     const { unsentJobs } = this.#settings;
     const held = new Set<string | undefined>();
     for (const { nodeGroup, taskId, orderKey } of jobs)
@@ -169,7 +173,7 @@ export class Submitter {
     const { unsentJobs, timeoutMs } = this.#settings;
     try {
       const awaited = jobs.filter(isAwaited);
-      const unsent = await sendBatch(this.#deps, hasKeys ? this.#storeHeld(awaited) : awaited, timeoutMs);
+      const unsent = await sendBatch(this.#deps, hasKeys ? this.#divertBehindFailStore(awaited) : awaited, timeoutMs);
       for (const job of unsent.jobs.filter(isAwaited)) {
         if (unsentJobs === undefined || job.noFailStore) job.sink.settle(job.index, rejected(job, unsent.why));
         else unsentJobs.addUnsent(job, unsent.why);

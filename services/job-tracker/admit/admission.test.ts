@@ -40,7 +40,7 @@ function open(
     groups,
     pipeline: {
       ...pipeline,
-      beginBatch: nothing,
+      endBundles: nothing,
       isCrowdedBy: (nodeGroup: string) => nodeGroup === 'flood',
       add: (_transition: object, settle: (outcome: object) => void) =>
         settle({ kind: 'admit', result: 'accepted', seq: ++seq, placement: 'ready' }),

@@ -74,9 +74,9 @@ export class Admission {
         this.durations.observe(clock.monotonic() - begunAt);
         resolve(results);
       };
-      pipeline.beginBatch();
+      pipeline.endBundles();
       jobs.forEach((bytes, index) => this.#admit(bytes, fromFailStore, (result) => reply(index, result)));
-      this.#checks.endBatch();
+      this.#checks.forgetRefusedKeys();
     });
   }
 

@@ -73,7 +73,7 @@ export class SubmissionChecks {
     return { kind, job, bytes, fromFailStore, id, partition, now };
   }
 
-  endBatch(): void {
+  forgetRefusedKeys(): void {
     if (this.#refusalByKey.size > 0) this.#refusalByKey.clear();
   }
 

@@ -3,7 +3,7 @@ import { retryDelay } from '../../../shared/job/ends/retry-delay.js';
 import type { AttemptOutcome } from '../store/instance-state.js';
 import { isLastWait, onlyWaits, withLastWait, withOnlyWaits, withoutOnlyWaits } from '../store/only-waits.js';
 import type { RunPolicy } from '../store/queue-rows.js';
-import type { Finish } from '../store/transitions.js';
+import type { Finish, NextAttempt } from '../store/transitions.js';
 
 /** The facts of a run that the decision depends on. */
 export interface FinishedRun {
@@ -23,7 +23,7 @@ export interface EndHints {
   neverBegan?: boolean;
   /** INTERRUPTED, LOST: the outcome of the runner is kept, so that the next attempt need not call it. */
   isEndingKept?: boolean;
-  /** LOST: the run was on its last chance, but had to share its worker with a later suspect. */
+  /** LOST: this loss would be the last allowed one, but another suspect shared the worker, so it does not count. */
   wasJoined?: boolean;
   /** The schedule was deleted or suspended, so the instance gets no further attempt. */
   scheduleStopped?: boolean;
@@ -50,36 +50,44 @@ export function decide(run: FinishedRun, outcome: AttemptOutcome, hints: EndHint
   if (outcome === 'SUCCESS') return { state: 'SUCCEEDED' };
   if (outcome === 'FAILED') return { state: 'FAILED' };
   if (run.cancelling) return { state: 'CANCELLED' };
-  const goesOn = hints.neverBegan && run.attempt === 1 ? {} : ({ isHandOver: true } as const);
-  const isStopped = hints.scheduleStopped || isLastWait(policy);
   const losses = outcome === 'LOST' && !hints.wasJoined ? lostTimes + 1 : lostTimes;
   if (policy.failOnLoss && hints.isEndingKept && (outcome === 'INTERRUPTED' || outcome === 'LOST')) {
     if (outcome === 'LOST' && losses >= policy.maxLost) return { state: 'LOST' };
-    const waits = { dueAt: now, retryTimes, lostTimes: losses, isHandOver: true } as const;
-    if (hints.scheduleStopped) return { ...waits, outlivesSchedule: true, policy: withLastWait(policy) };
-    return onlyWaits(policy) ? waits : { ...waits, policy: withOnlyWaits(policy) };
+    return attemptThatOnlyWaits(policy, { dueAt: now, retryTimes, lostTimes: losses, isHandOver: true }, hints);
   }
-  // Without losses, the run is kept from workers that may crash, as before its wait (`queue/loss-risk.ts`).
-  const callsRunner = onlyWaits(policy) && { policy: withoutOnlyWaits(policy), lostTimes: 0 };
+  const mayNotContinue = hints.scheduleStopped || isLastWait(policy);
+  // A run that has begun keeps its place in its key while it moves to another worker.
+  const hasNeverRun = hints.neverBegan && run.attempt === 1;
+  const handOverFields = hasNeverRun ? {} : ({ isHandOver: true } as const);
+  // After a retry or a sleep the runner is called again. So the run loses the mark "only waits", and the losses of that
+  // wait, which would make it a suspect (`queue/loss-risk.ts`).
+  const runnerCallFields = onlyWaits(policy) ? { policy: withoutOnlyWaits(policy), lostTimes: 0 } : {};
   switch (outcome) {
     case 'LATER':
     case 'EXCEPTION': {
-      if (retryTimes >= policy.maxRetryTimes || isStopped) return { state: 'FAILED' };
+      if (retryTimes >= policy.maxRetryTimes || mayNotContinue) return { state: 'FAILED' };
       const wished =
         outcome === 'LATER' && retryAt > 0
           ? Math.min(retryAt, now + maxRetryDelayMs)
           : now + retryDelay(policy.retry, retryTimes + 1, run.id);
-      return { dueAt: Math.max(wished, now), retryTimes: retryTimes + 1, lostTimes, ...callsRunner };
+      return { dueAt: Math.max(wished, now), retryTimes: retryTimes + 1, lostTimes, ...runnerCallFields };
     }
     case 'SLEEPS':
-      if (isStopped) return { state: 'CANCELLED' };
-      return { dueAt: Math.max(retryAt || now + maxSleepMs, now), retryTimes, lostTimes, ...callsRunner };
+      if (mayNotContinue) return { state: 'CANCELLED' };
+      return { dueAt: Math.max(retryAt || now + maxSleepMs, now), retryTimes, lostTimes, ...runnerCallFields };
     case 'LOST':
-      if (policy.failOnLoss || losses >= policy.maxLost || isStopped) return { state: 'LOST' };
-      return { dueAt: now, retryTimes, lostTimes: losses, ...goesOn };
+      if (policy.failOnLoss || losses >= policy.maxLost || mayNotContinue) return { state: 'LOST' };
+      return { dueAt: now, retryTimes, lostTimes: losses, ...handOverFields };
+    // A worker that reports CANCELLED although no cancel is stored has interrupted the run.
     case 'CANCELLED':
     case 'INTERRUPTED':
       if (policy.failOnLoss && !hints.neverBegan) return { state: 'LOST' };
-      return isStopped ? { state: 'CANCELLED' } : { dueAt: now, retryTimes, lostTimes, ...goesOn };
+      return mayNotContinue ? { state: 'CANCELLED' } : { dueAt: now, retryTimes, lostTimes, ...handOverFields };
   }
+}
+
+/** Returns the next attempt of an at-most-once run whose runner has ended. It only waits for the parts of the run. */
+function attemptThatOnlyWaits(policy: FinishedRun['policy'], next: NextAttempt, hints: EndHints): NextAttempt {
+  if (hints.scheduleStopped) return { ...next, outlivesSchedule: true, policy: withLastWait(policy) };
+  return onlyWaits(policy) ? next : { ...next, policy: withOnlyWaits(policy) };
 }

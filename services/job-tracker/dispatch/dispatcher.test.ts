@@ -99,7 +99,7 @@ class Fixture {
       notSent: nothing,
     } as unknown as WorkerDirectory;
     this.follow = followCommits(this.groups, {
-      ready: (group, each) => this.dispatcher.place(group, each),
+      ready: (group, each) => this.dispatcher.putInReadySet(group, each),
       dispatch: (group) => this.dispatcher.dispatch(group),
       sendTask: (...all) => this.dispatcher.sendTask(...all),
     });

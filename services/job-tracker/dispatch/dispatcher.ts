@@ -26,7 +26,7 @@ export interface DispatcherDeps extends TaskSenderDeps {
 }
 
 /** Pause of a group after the store refused a start. */
-const restMs = 500;
+const pauseMs = 500;
 
 /** Interval at which rows aside are tried again, because attempts give way with time. */
 const asideRetryMs = 5_000;
@@ -52,7 +52,7 @@ export class Dispatcher {
   readonly #clock: Clock;
   readonly #runParts: DispatcherDeps['runParts'];
   readonly #onSlotsLeft: DispatcherDeps['onSlotsLeft'];
-  readonly #resting = new Set<string>();
+  readonly #pausedGroups = new Set<string>();
   /** Large groups whose slots have changed in this turn of the event loop. */
   readonly #changed = new Set<GroupQueue>();
   /** Groups with a timer for their rows aside. */
@@ -95,7 +95,7 @@ export class Dispatcher {
 
   /** Starts as many jobs of the group as there are free slots. */
   dispatch(group: GroupQueue): void {
-    if (this.#stopped || this.#resting.has(group.name) || !this.#groups.isOpen(group.partition)) return;
+    if (this.#stopped || this.#pausedGroups.has(group.name) || !this.#groups.isOpen(group.partition)) return;
     // The partition was loaded again, and this object belongs to the old load.
     if (this.#groups.groups.get(group.name) !== group) return;
     const workers = this.#workers.ofGroup(group.name);
@@ -105,22 +105,28 @@ export class Dispatcher {
     }
     const refused = new Set<string>();
     while (!this.#isAtLimit(group)) {
-      const row = this.#nextAside(workers, group) ?? this.#nextFor(workers, group, refused);
+      const row = this.#takeRowAside(workers, group) ?? this.#takeStartableRow(workers, group, refused);
       if (row === undefined) break;
       const check = this.#runParts.check({ partition: group.partition, nodeGroup: group.name }, row.policy);
-      if (check !== undefined) return this.#rest(group, row, (wake) => void check.then(wake));
+      if (check !== undefined) return this.#putBackAndPause(group, row, (wake) => void check.then(wake));
       if (this.#endIfLate(group, row)) continue;
-      const reservation = this.#take(group, workers, row, row.job?.length ?? group.largeJobBytes);
-      if (reservation !== undefined) this.#start(group, row, reservation);
-      else if (riskOf(row) === undefined) {
-        this.place(group, row);
+      const reservation = this.#reserveSlot(group, workers, row, row.job?.length ?? group.largeJobBytes);
+      if (reservation !== undefined) {
+        this.#start(group, row, reservation);
+        continue;
+      }
+      if (riskOf(row) === undefined) {
+        // No slot is free for this row.
+        this.putInReadySet(group, row);
         break;
-      } else if (!group.ready.aside.add(row)) return this.place(group, row);
+      }
+      // This row may share no free worker (separation.ts). It waits aside, so that the rows behind it can start.
+      if (!group.ready.aside.add(row)) return this.putInReadySet(group, row);
     }
     this.#reads.refill(group);
     if (group.held > 0) this.#onSlotsLeft(group);
-    const isIdle = workers.selective || workers.peek('') !== undefined;
-    if (isIdle && group.gate.reachedLimit(busyOf(group), this.#clock) === undefined)
+    const mayHaveFreeSlot = workers.selective || workers.peek('') !== undefined;
+    if (mayHaveFreeSlot && group.gate.reachedLimit(busyOf(group), this.#clock) === undefined)
       this.#reads.searchFurther(group, workers);
   }
 
@@ -128,14 +134,14 @@ export class Dispatcher {
   #endIfLate(group: GroupQueue, row: ReadyRow): boolean {
     const ending = this.lateRuns.take(group, row);
     ending?.then(
-      (inTime) => inTime && this.#rest(group, inTime, (wake) => wake()),
-      () => this.#rest(group, row, (wake) => this.#clock.after(restMs, wake, { unref: true })),
+      (inTime) => inTime && this.#putBackAndPause(group, inTime, (wake) => wake()),
+      () => this.#putBackAndPause(group, row, (wake) => this.#clock.after(pauseMs, wake, { unref: true })),
     );
     return ending !== undefined;
   }
 
   /** Takes the first row aside that can start now. These rows go first, because their turn has already come. */
-  #nextAside(workers: GroupWorkers, group: GroupQueue): ReadyRow | undefined {
+  #takeRowAside(workers: GroupWorkers, group: GroupQueue): ReadyRow | undefined {
     const { aside } = group.ready;
     if (aside.size === 0) {
       workers.separation.dropClaims();
@@ -162,7 +168,7 @@ export class Dispatcher {
    *
    * @param refused demands that no worker meets until slots become free
    */
-  #nextFor(workers: GroupWorkers, { ready }: GroupQueue, refused: Set<string>): ReadyRow | undefined {
+  #takeStartableRow(workers: GroupWorkers, { ready }: GroupQueue, refused: Set<string>): ReadyRow | undefined {
     if (workers.peek('') === undefined) return undefined;
     const first = ready.first();
     if (!workers.selective && first !== undefined && !hasPlacement(first)) return ready.shift();
@@ -197,18 +203,19 @@ export class Dispatcher {
   ): Reservation | undefined {
     if (
       job.policy.limitKey !== undefined ||
-      this.#resting.has(group.name) ||
+      this.#pausedGroups.has(group.name) ||
       this.#stopped ||
       this.#groups.hasHalted(group.name) ||
       group.gate.reachedLimit(busyOf(group), this.#clock) !== undefined
     )
       return undefined;
     const workers = this.#workers.ofGroup(group.name);
-    // Every job ahead keeps a slot.
-    const before = group.readyCount + group.admitting + held;
+    // A new job may start before the jobs ahead only if any worker can run any of them, no limit applies, and a free slot
+    // remains for each.
+    const jobsAhead = group.readyCount + group.admitting + held;
     const mayPass = !workers.selective && !group.gate.isLimited && job.policy.placement === undefined;
-    if (before > 0 && !(mayPass && workers.haveMoreFree(before))) return undefined;
-    return this.#take(group, workers, job, bytes);
+    if (jobsAhead > 0 && !(mayPass && workers.haveMoreFree(jobsAhead))) return undefined;
+    return this.#reserveSlot(group, workers, job, bytes);
   }
 
   /**
@@ -223,7 +230,12 @@ export class Dispatcher {
     return !selective && !some(group.ready.demands, (demand) => readDemand(demand).policy.placement !== undefined);
   }
 
-  #take(group: GroupQueue, workers: GroupWorkers, job: Demanding & RunAtRisk, bytes: number): Reservation | undefined {
+  #reserveSlot(
+    group: GroupQueue,
+    workers: GroupWorkers,
+    job: Demanding & RunAtRisk,
+    bytes: number,
+  ): Reservation | undefined {
     const partition = this.#groups.partitions.get(group.partition);
     const taken = partition === undefined ? undefined : workers.take(job, riskOf(job));
     if (partition === undefined || taken?.worker.session === undefined) return undefined;
@@ -234,7 +246,7 @@ export class Dispatcher {
    * Puts a ready row into memory, unless its task is halted because very many of its runs are being ended. Ready rows
    * carry no task id, so the store is asked for it while a task of the group is halted.
    */
-  place(group: GroupQueue, row: ReadyRow): void {
+  putInReadySet(group: GroupQueue, row: ReadyRow): void {
     if (!this.#groups.hasHalted(group.name)) return group.ready.insert(row);
     this.#reads.placeUnlessHalted(group, row);
   }
@@ -277,7 +289,7 @@ export class Dispatcher {
         const started = outcome?.started === true;
         reservation.release(started);
         if (error !== undefined)
-          return this.#rest(group, row, (wake) => this.#clock.after(restMs, wake, { unref: true }));
+          return this.#putBackAndPause(group, row, (wake) => this.#clock.after(pauseMs, wake, { unref: true }));
         if (!started) return this.dispatch(group);
         if (outcome.job !== undefined) estimateLargeJob(group, outcome.job.length);
         this.#follow.started(group, row, at, reservation, job ?? (outcome.job as Buffer), outcome.runState);
@@ -293,13 +305,13 @@ export class Dispatcher {
   }
 
   /** Puts a row back, and starts nothing of its group until `wake` is called. */
-  #rest(group: GroupQueue, row: ReadyRow, plan: (wake: () => void) => unknown): void {
+  #putBackAndPause(group: GroupQueue, row: ReadyRow, plan: (wake: () => void) => unknown): void {
     if (this.#groups.groups.get(group.name) !== group) return;
-    this.place(group, row);
-    if (this.#resting.has(group.name)) return;
-    this.#resting.add(group.name);
+    this.putInReadySet(group, row);
+    if (this.#pausedGroups.has(group.name)) return;
+    this.#pausedGroups.add(group.name);
     plan(() => {
-      this.#resting.delete(group.name);
+      this.#pausedGroups.delete(group.name);
       const current = this.#groups.groups.get(group.name);
       if (current !== undefined) this.dispatch(current);
     });

@@ -39,8 +39,8 @@ interface Group {
   /** Results whose settlement is being stored. They are not read again. */
   settling: Set<string>;
   readUpTo: number;
-  /** Whether the next read begins with the oldest row. Unlike a rewind, this keeps the running read. */
-  startsOver: boolean;
+  /** Whether the next read begins with the oldest row. Unlike `#discardAndReread`, this keeps the running read. */
+  nextReadFromOldest: boolean;
   mayHaveMore: boolean;
   reading: boolean;
   /** Whether a delivery will follow at the end of this turn of the event loop. */
@@ -75,10 +75,10 @@ export class FeedbackDelivery {
   #settlement: FeedbackSettlement = { taken: [], failed: [] };
   #writing = false;
   readonly #pacer: Pacer;
-  /** Ids of the results that were taken lately, the newer set first. */
-  #taken = [new Set<string>(), new Set<string>()] as const;
+  /** Ids of the results that were acknowledged lately, the newer set first. */
+  #acked = [new Set<string>(), new Set<string>()] as const;
   /** Number of the sets that were begun so far, and that number at the start of each running read. */
-  #takenEra = 0;
+  #ackedEra = 0;
   readonly #reads = new Map<Group, number>();
   /** Callbacks for the end of the next settlement. */
   readonly #awaiting: (() => void)[] = [];
@@ -109,7 +109,7 @@ export class FeedbackDelivery {
     const group = this.#group(receiver.submitNodeGroup);
     group.receivers.add(receiver);
     this.#log.info('client.online', { group: receiver.submitNodeGroup, client: receiver.clientId });
-    this.#rewind(group);
+    this.#discardAndReread(group);
     this.#deliver(receiver.submitNodeGroup, group);
   }
 
@@ -119,7 +119,7 @@ export class FeedbackDelivery {
     if (group === undefined || !group.receivers.delete(receiver)) return;
     this.#log.info('client.offline', { group: receiver.submitNodeGroup, client: receiver.clientId });
     for (const [id, delivery] of group.inFlight) if (delivery.receiver === receiver) group.inFlight.delete(id);
-    this.#rewind(group);
+    this.#discardAndReread(group);
     if (group.receivers.size === 0) this.#groups.delete(receiver.submitNodeGroup);
     else this.#deliver(receiver.submitNodeGroup, group);
   }
@@ -152,12 +152,12 @@ export class FeedbackDelivery {
     const group = this.#groups.get(receiver.submitNodeGroup);
     if (group === undefined) return;
     for (const id of taken) {
-      if (this.#leave(group, receiver, id) === undefined) continue;
+      if (this.#removeInFlight(group, receiver, id) === undefined) continue;
       group.settling.add(id);
       this.#settlement.taken.push(id);
     }
     for (const { id, message } of failures) {
-      const row = this.#leave(group, receiver, id);
+      const row = this.#removeInFlight(group, receiver, id);
       if (row !== undefined) this.#fail(group, row, message);
     }
     this.#flush();
@@ -173,7 +173,7 @@ export class FeedbackDelivery {
   /** Starts reading over, because an adopted partition may owe results that are older than those read. */
   adopted(): void {
     for (const [name, group] of this.#groups) {
-      this.#rewind(group);
+      this.#discardAndReread(group);
       this.#deliver(name, group);
     }
   }
@@ -183,8 +183,8 @@ export class FeedbackDelivery {
     if (this.#owned.partitions.size === 0) return this.dropAll(notOwner(''));
     for (const group of this.#groups.values()) {
       for (const { row, receiver } of group.inFlight.values())
-        if (!this.#isOwn(row)) this.#leave(group, receiver, row.id);
-      this.#rewind(group);
+        if (!this.#isOwn(row)) this.#removeInFlight(group, receiver, row.id);
+      this.#discardAndReread(group);
     }
   }
 
@@ -215,7 +215,7 @@ export class FeedbackDelivery {
           group.passedOver = row.id;
           // The result may have been settled during the read. Then the next check does not find it.
           if (passedOver !== row.id) return;
-          this.#rewind(group);
+          this.#discardAndReread(group);
           if (row.deliveries === 0) found(name, row.id);
           this.#deliver(name, group);
         },
@@ -229,7 +229,7 @@ export class FeedbackDelivery {
       group.inFlight.has(id) ||
       group.settling.has(id) ||
       group.waiting.has(id) ||
-      this.#taken.some((ids) => ids.has(id))
+      this.#acked.some((ids) => ids.has(id))
     );
   }
 
@@ -246,21 +246,22 @@ export class FeedbackDelivery {
   /** Fails overdue acks, and reads results whose backoff is over. Call this about every second. */
   sweep(): void {
     const now = this.#clock.monotonic();
-    if ([...this.#reads.values()].every((era) => era === this.#takenEra)) {
-      this.#taken = [new Set(), this.#taken[0]];
-      this.#takenEra++;
+    // Forgets the older set of acknowledged ids, unless a read that began before the last rotation may still return them.
+    if ([...this.#reads.values()].every((era) => era === this.#ackedEra)) {
+      this.#acked = [new Set(), this.#acked[0]];
+      this.#ackedEra++;
     }
     for (const [name, group] of this.#groups) {
       for (const { row, receiver, until } of group.inFlight.values()) {
         if (until > now) continue;
-        this.#leave(group, receiver, row.id);
+        this.#removeInFlight(group, receiver, row.id);
         // The receiver moves to the end, because it may be stuck forever.
         if (group.receivers.delete(receiver)) group.receivers.add(receiver);
         this.#fail(group, row, `not acknowledged within ${ackTimeoutMs} ms`);
       }
       // Neither results from memory nor one read after another may keep out those whose backoff is over.
       group.mayHaveMore = true;
-      if (group.waiting.size === 0) group.startsOver = true;
+      if (group.waiting.size === 0) group.nextReadFromOldest = true;
       this.#deliver(name, group);
     }
     this.#flush();
@@ -276,7 +277,7 @@ export class FeedbackDelivery {
         inFlight: new Map(),
         settling: new Set(),
         readUpTo: 0,
-        startsOver: false,
+        nextReadFromOldest: false,
         mayHaveMore: true,
         reading: false,
         isPlanned: false,
@@ -288,7 +289,7 @@ export class FeedbackDelivery {
     return group;
   }
 
-  #rewind(group: Group): void {
+  #discardAndReread(group: Group): void {
     group.waiting.clear();
     group.fresh = [];
     group.readUpTo = 0;
@@ -300,7 +301,7 @@ export class FeedbackDelivery {
     return this.#owned.partitions.has(this.#owned.partitionOf(row.nodeGroup));
   }
 
-  #leave(group: Group, receiver: Receiver, id: string): FeedbackRow | undefined {
+  #removeInFlight(group: Group, receiver: Receiver, id: string): FeedbackRow | undefined {
     const delivery = group.inFlight.get(id);
     if (delivery?.receiver !== receiver) return undefined;
     group.inFlight.delete(id);
@@ -358,9 +359,9 @@ export class FeedbackDelivery {
     )
       return;
     group.reading = true;
-    this.#reads.set(group, this.#takenEra);
-    if (group.startsOver) group.readUpTo = 0;
-    group.startsOver = group.mayHaveMore = false;
+    this.#reads.set(group, this.#ackedEra);
+    if (group.nextReadFromOldest) group.readUpTo = 0;
+    group.nextReadFromOldest = group.mayHaveMore = false;
     const { generation } = group;
     this.#store
       .readFeedback(name, [...this.#owned.partitions.keys()], group.readUpTo, this.#clock.now(), readAhead)
@@ -371,7 +372,9 @@ export class FeedbackDelivery {
           if (generation !== group.generation) return this.#deliver(name, group);
           const last = rows[rows.length - 1];
           if (last !== undefined) group.readUpTo = Math.max(group.readUpTo, last.seq);
-          const [fresh, isFull] = [group.fresh.splice(0), rows.length === readAhead];
+          const fresh = group.fresh.splice(0);
+          const isFull = rows.length === readAhead;
+          // After a full page, older rows remain in the store. The fresh rows would overtake them, so they are read later.
           if (isFull) group.mayHaveMore = true;
           for (const row of isFull ? rows : [...rows, ...fresh]) this.#queue(group, row);
           this.#deliver(name, group);
@@ -402,7 +405,7 @@ export class FeedbackDelivery {
       .settleFeedback({ taken, failed })
       .then(
         () => {
-          for (const id of taken) this.#taken[0].add(id);
+          for (const id of taken) this.#acked[0].add(id);
         },
         (error: unknown) => this.#log.warn('store.failed', { operation: 'settleFeedback', error }),
       )

@@ -413,7 +413,7 @@ it('stores all or none of the jobs that one batch has for a key', async () => {
   const { pipeline, answers } = new Fixture();
   const stored: string[] = [];
   const submit = (keys: string[]): void => {
-    pipeline.beginBatch();
+    pipeline.endBundles();
     for (const limitKey of keys) {
       const admit = { kind: 'admit', partition: 0, nodeGroup: 'g', job: Buffer.alloc(1), policy: { limitKey } };
       pipeline.add(admit as Transition, (_outcome, error) => void (error ?? stored.push(limitKey)));

@@ -22,8 +22,8 @@ interface Pending extends Queued {
   second?: Pick<Pending, 'transition' | 'settle'>;
 }
 
-/** A transition with its callback. */
-export interface Closing<T extends Transition> {
+/** A transition that is appended to a commit, with its callback. */
+export interface Trailer<T extends Transition> {
   transition: T;
   settle: Settle<T>;
 }
@@ -97,13 +97,13 @@ export class CommitPipeline {
   #failing = false;
   #idle: (() => void)[] = [];
   /** Number of transitions that were added so far. */
-  #given = 0;
+  #addedCount = 0;
   #barriers: { at: number; resolve: () => void }[] = [];
-  /** Bundles of the last batch, by group and key. */
+  /** The current bundles, by group and key. */
   readonly #bundles = new Map<string, Bundle>();
   readonly #listeners = new Set<(transition: Transition) => void>();
 
-  #closingsOf: (groups: ReadonlySet<string>) => Closing<Promote>[] = () => [];
+  #trailersOf: (groups: ReadonlySet<string>) => Trailer<Promote>[] = () => [];
 
   /** @param min for tests */
   constructor(
@@ -155,7 +155,7 @@ export class CommitPipeline {
     nodeGroup = groupOf(transition),
   ): void {
     const bundle = this.#bundleOf(transition);
-    this.#push({ transition, settle: settle as SettleAny, bytes, lane: nodeGroup, order: this.#given++, bundle });
+    this.#push({ transition, settle: settle as SettleAny, bytes, lane: nodeGroup, order: this.#addedCount++, bundle });
   }
 
   /**
@@ -172,15 +172,15 @@ export class CommitPipeline {
       bytes: first.bytes,
       second: { transition: second.transition, settle: second.settle as SettleAny },
       lane: groupOf(first.transition),
-      order: this.#given++,
+      order: this.#addedCount++,
     });
   }
 
   /**
-   * Begins a batch of submitted jobs. Those of one key share a commit: if a first commit failed, the jobs of a second
-   * would pass the ones that the client sends again.
+   * Ends the current bundles. The admits of one submit call with one key form a bundle, which is never split between
+   * commits: otherwise the later jobs could be stored while the first ones fail, and so overtake them.
    */
-  beginBatch(): void {
+  endBundles(): void {
     if (this.#bundles.size > 0) this.#bundles.clear();
   }
 
@@ -192,14 +192,14 @@ export class CommitPipeline {
   }
 
   /** Calls the listener for each new transition before it is stored. The returned function removes the listener. */
-  onGiven(listener: (transition: Transition) => void): () => void {
+  onAdded(listener: (transition: Transition) => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
   }
 
-  /** Sets the source of the transitions that end a commit of these groups. They do not count towards its size. */
-  closeWith(closingsOf: (groups: ReadonlySet<string>) => Closing<Promote>[]): void {
-    this.#closingsOf = closingsOf;
+  /** Sets the source of the transitions that are appended to each commit of these groups. They do not count towards its size. */
+  appendToEachCommit(trailersOf: (groups: ReadonlySet<string>) => Trailer<Promote>[]): void {
+    this.#trailersOf = trailersOf;
   }
 
   #push(pending: Pending): void {
@@ -217,7 +217,7 @@ export class CommitPipeline {
   /** Resolves when all earlier transitions are settled, whatever comes after them. */
   barrier(): Promise<void> {
     if (!this.#running && this.#queue.length === 0) return Promise.resolve();
-    return new Promise((resolve) => this.#barriers.push({ at: this.#given, resolve }));
+    return new Promise((resolve) => this.#barriers.push({ at: this.#addedCount, resolve }));
   }
 
   /** Resolves when memory has followed every commit that was sent before. */
@@ -249,7 +249,7 @@ export class CommitPipeline {
       for (const resolve of first.awaited) resolve();
     }
     this.#running = false;
-    this.beginBatch();
+    this.endBundles();
     for (const resolve of this.#idle.splice(0)) resolve();
   }
 
@@ -269,14 +269,14 @@ export class CommitPipeline {
     while (this.#barriers[0] !== undefined && this.#barriers[0].at <= oldest) this.#barriers.shift()?.resolve();
   }
 
-  #owned(pending: Pending): boolean {
+  #refuseUnlessOwned(pending: Pending): boolean {
     if (this.#owner.epochOf(pending.transition.partition) !== undefined) return true;
     for (const { settle } of unpaired(pending)) settle(undefined, this.#owner.notOwning(pending.transition.partition));
     return false;
   }
 
   #send(waiting: readonly Pending[]): void {
-    const owned = waiting.filter((pending) => this.#owned(pending));
+    const owned = waiting.filter((pending) => this.#refuseUnlessOwned(pending));
     if (owned.length === 0) return;
     const taken = owned.some(({ second }) => second !== undefined) ? owned.flatMap(unpaired) : owned;
     const touched = new Set<number>();
@@ -286,7 +286,7 @@ export class CommitPipeline {
       groups.add(lane);
     }
     const { order } = taken[0] as Pending;
-    for (const { transition, settle } of this.#closingsOf(groups))
+    for (const { transition, settle } of this.#trailersOf(groups))
       taken.push({ transition, settle: settle as SettleAny, bytes: 0, lane: groupOf(transition), order });
     const epochs: HeldEpoch[] = Array.from(touched, (partition) => ({
       partition,
@@ -332,7 +332,7 @@ export class CommitPipeline {
   async #failed({ taken, epochs }: Sent, cause: unknown): Promise<Pending[]> {
     const failed =
       cause instanceof CommitFailed ? cause : new CommitFailed('STORE_FAILED', 'the store failed', false, cause);
-    // If the store split the commit, a part may be stored although another was refused. Then the outcome is unknown.
+    // STALE_EPOCH without `rolledBack` means that a part of a split commit is stored. That is an unknown outcome below.
     if (failed.reason === 'STALE_EPOCH' && failed.rolledBack) return this.#fenced(taken, epochs, failed);
     this.#trouble = { error: failed, at: this.#clock.monotonic() };
     if (failed.rolledBack) this.#owner.onRolledBack(failed);

@@ -21,7 +21,7 @@ class Fixture {
       { groups: [], executing: [], nextDueAt: undefined, schedules: { guarded: [], resting: [], left: [] } },
     );
     const pipeline = {
-      closeWith: () => undefined,
+      appendToEachCommit: () => undefined,
       add: ({ now }: Promote, settle: (outcome: unknown, error: undefined) => void) => {
         this.promotedAt.push(now);
         settle(

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from '../../../shared/time/clock.js';
-import type { Closing, CommitPipeline } from './commit-pipeline.js';
+import type { Trailer, CommitPipeline } from './commit-pipeline.js';
 import type { FollowCommits } from './follow-commits.js';
 import type { GroupQueue, OwnedGroups } from './owned-groups.js';
 import type { Promote } from '../store/transitions.js';
@@ -43,7 +43,7 @@ export class DueTimer {
     this.#pipeline = pipeline;
     this.#follow = follow;
     this.#clock = clock;
-    pipeline.closeWith((names) => this.#turnsOf(names));
+    pipeline.appendToEachCommit((names) => this.#turnsOf(names));
   }
 
   /** Registers the due time of a waiting row of the partition. */
@@ -100,7 +100,7 @@ export class DueTimer {
   }
 
   /** Returns a promotion for each partition in which one of these groups uses keys. */
-  #turnsOf(names: ReadonlySet<string>): Closing<Promote>[] {
+  #turnsOf(names: ReadonlySet<string>): Trailer<Promote>[] {
     const rooms = new Map<number, number>();
     for (const name of names) {
       const group = this.#groups.groups.get(name);
@@ -110,11 +110,11 @@ export class DueTimer {
     return Array.from(rooms, ([partition, room]) => this.#promotion(partition, this.#clock.now(), room));
   }
 
-  #promotion(partition: number, now: number, room?: number): Closing<Promote> {
+  #promotion(partition: number, now: number, room?: number): Trailer<Promote> {
     // Runs that a later commit releases come later, also within one millisecond.
     const releaseAt = Math.min(Math.max(now, this.#releasedAt + 1), now + maxAheadMs);
     this.#releasedAt = releaseAt;
-    const settle: Closing<Promote>['settle'] = (outcome, error) => {
+    const settle: Trailer<Promote>['settle'] = (outcome, error) => {
       if (!this.#groups.partitions.has(partition)) return;
       if (error !== undefined) return this.dueAt(partition, now + retryMs);
       const { nextDueAt } = outcome;

@@ -21,16 +21,22 @@ import type { UserStore } from './user-store.js';
 /**
  * The port to the durable queues. One conformance suite runs on every adapter.
  *
+ * A transition is one change of state, such as an admit, a start or a finish (transitions.ts). An epoch numbers the
+ * owners of a partition.
+ *
  * Ownership: only `commit` changes rows of a partition, under the epoch that `take` returned. Every commit checks the
  * epochs of its partitions in its own transaction, and a raised epoch fences it (STALE_EPOCH). `take` orders itself
  * after every earlier commit or makes it fail, so after `take` nothing of an older epoch is committed.
  *
  * Order: `commit`, `readReady`, `readExecuting`, `recount` and `nextDue` take effect, and their promises settle, in the
- * order of the calls. Callers need not await one call before the next. If a transition is refused, its commit is
- * applied in parts, which may come after commits that were called meanwhile.
+ * order of the calls. Callers need not await one call before the next.
  *
- * Failure: a CommitFailed with rolledBack means that nothing of the batch was stored. Without it the outcome is
- * unknown, and the owner takes and loads its partitions again.
+ * A commit ends in one of four ways:
+ * - It resolves, and all transitions were applied in one transaction.
+ * - It resolves with some outcomes `refused`, whose data cannot be stored. The other transitions are stored, perhaps in
+ *   several transactions, and perhaps after commits that were called later.
+ * - It rejects with a CommitFailed that has `rolledBack`: nothing is stored.
+ * - It rejects without `rolledBack`: any of it may be stored, so the owner takes and loads its partitions again.
  */
 export interface QueueStore extends ScheduleReads {
   readonly status: StatusStore;
@@ -64,7 +70,7 @@ export interface QueueStore extends ScheduleReads {
   load(partitions: readonly number[]): Promise<LoadedPartition[]>;
   /** Reads attempts on workers after a sequence number, in the order of arrival. */
   readExecuting(partition: number, afterSeq: number, limit: number): Promise<ExecutingRow[]>;
-  /** Counts the rows of a group, up to about `most` of each kind. */
+  /** Counts the rows of a group, up to about `max` of each kind. */
   recount(nodeGroup: string, max: number): Promise<GroupCounts>;
   /** Returns when the next waiting row or key of the partition is due, or undefined if none waits for a time. */
   nextDue(partition: number): Promise<number | undefined>;
@@ -84,7 +90,7 @@ export interface QueueStore extends ScheduleReads {
    */
   readDemands(nodeGroup: string, after: ReadyKey | undefined, rows: number): Promise<ReadyDemands>;
   /**
-   * Applies the transitions in order, in one transaction, and returns one outcome each. At most 1,000 rows and 4 MiB.
+   * Applies the transitions in order, and returns one outcome each; see the four endings above. At most 1,000 rows and 4 MiB.
    */
   commit(batch: CommitBatch): Promise<Outcome[]>;
   /** Appends log lines in small steps between the commits. Drops lines of instances of other groups. */

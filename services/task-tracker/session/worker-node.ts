@@ -63,7 +63,7 @@ export interface WorkerNodeDeps {
  * Who owns what: this thread owns the attempts from their arrival until their results are settled, the epochs, the
  * credits and the FailStore; the main thread owns the runs. A run occupies a slot until its runner has ended.
  *
- * On failure: a lost stream costs its credits and nothing else. Runs go on; the next Owns gets an Inventory that lists
+ * On failure: a lost stream costs only the slots granted on it. Runs go on; the next Owns gets an Inventory that lists
  * them and all unsettled results again. After the tracker's grace time without any stream the runs are aborted as lost,
  * for they may have been given to others; what they still return is recorded as late. A tracker whose epoch is below the
  * remembered one was displaced: its tasks are refused and its stream is closed.
@@ -218,6 +218,11 @@ export class WorkerNode implements SessionHost {
     };
   }
 
+  /**
+   * Returns the next frame in the order of priority: the leave, results (with new slots, if the tracker allows it), ended
+   * predecessors, slots, log lines, and then the reports of waiting, stopping and progress. A retired session sends only
+   * results and log lines.
+   */
   nextFrame(session: WorkSession): WorkRequest | undefined {
     // The leave goes before the results, or the tracker would send their runs back to this worker.
     const frame = (this.#leaving ? this.#nextGrant(session) : undefined) ?? this.results.nextFrame(session);
@@ -247,20 +252,21 @@ export class WorkerNode implements SessionHost {
   onOwns(session: WorkSession, owns: Owns__Output): void {
     if (session.retired) return;
     // If nothing has changed since the last Owns, frames in flight need not be sent again.
-    const again =
+    const isRepeatedOwns =
       session.owned &&
       session.storeId === owns.store_id &&
       owns.partitions.every(({ partition, epoch }) => this.#epochs.knows(owns.store_id, partition, epoch));
     session.storeId = owns.store_id;
     session.rewoundAt = owns.rewound_at;
     for (const { partition, epoch } of owns.partitions) {
-      const remembered = this.#epochs.raise(owns.store_id, partition, epoch, owns.rewound_at);
-      if (remembered !== undefined) return session.close(this.#refusal(session, partition, epoch, remembered));
+      const conflictingEpoch = this.#epochs.raise(owns.store_id, partition, epoch, owns.rewound_at);
+      if (conflictingEpoch !== undefined)
+        return session.close(this.#refusal(session, partition, epoch, conflictingEpoch));
     }
     this.#lostTimer?.cancel();
     this.#lostTimer = undefined;
     session.sendInventory(inventoryFrames(this.attempts, owns.question, this.masterToken));
-    if (again) return;
+    if (isRepeatedOwns) return;
     this.#reports.stopping.reportAgain();
     this.waiting.reportAgain();
     this.results.setHome(session);
@@ -364,8 +370,8 @@ export class WorkerNode implements SessionHost {
     const now = this.#deps.clock.now();
     for (const task of tasks) {
       const { instance_id, attempt, partition, epoch } = task;
-      const remembered = this.#epochs.raise(storeId, partition, epoch, session.rewoundAt);
-      if (remembered !== undefined) return this.#refusal(session, partition, epoch, remembered);
+      const conflictingEpoch = this.#epochs.raise(storeId, partition, epoch, session.rewoundAt);
+      if (conflictingEpoch !== undefined) return this.#refusal(session, partition, epoch, conflictingEpoch);
       if (++credits.received > credits.granted)
         return new LtsError('BAD_FRAME', `the tracker sent more tasks than the ${credits.granted} that were granted`);
       if (instance_id.includes(idSeparator))

@@ -149,7 +149,7 @@ export class ScheduleEdits {
     const epoch = ownership.epochOf(partition);
     const fired = new Set<number>();
     let isChanged = false;
-    const end = pipeline.onGiven((t) => {
+    const end = pipeline.onAdded((t) => {
       if (t.kind === 'fire') fired.add(t.sched);
       else if ((t.kind === 'enroll' || t.kind === 'alter' || t.kind === 'cancel') && t.taskId === taskId)
         isChanged ||= t.nodeGroup === nodeGroup;

@@ -12,8 +12,8 @@
  * last answered probe was sent, hence before ZooKeeper can name another leader.
  *
  * Failures:
- * - The answer to the create never comes: the node may be there and would live as long as our session, smallest
- *   perhaps, with nobody behind it. So every step begins with a list: nodes with our uuid and our session are adopted,
+ * - The answer to the create is lost: the node may exist without our knowing, as long as our session, and could become
+ *   the leader while no candidate acts for it. So every step begins with a list: nodes with our uuid and our session are adopted,
  *   the smallest one kept and others removed; those of an earlier session are removed.
  * - The connection ends or this process stalls: leading ends at once. The node is kept. With the connection back in the
  *   same session the candidate has its old place again, and leads again when that is the first.
@@ -54,7 +54,7 @@ export class ZooKeeperElection implements Election, Resource {
   readonly #gone = new OneTimeEvent();
   #place: QueueNode | undefined;
   #session = 0n;
-  #leading = false;
+  #hasClaimed = false;
   #closing = false;
 
   constructor(context: ResourceContext, name: string, candidateId: string) {
@@ -73,7 +73,7 @@ export class ZooKeeperElection implements Election, Resource {
   }
 
   get leading(): boolean {
-    return this.#leading && this.#context.session.leased;
+    return this.#hasClaimed && this.#context.session.leased;
   }
 
   get sequence(): number | undefined {
@@ -82,7 +82,7 @@ export class ZooKeeperElection implements Election, Resource {
 
   onChange(listener: (leading: boolean) => void): Subscription {
     const subscription = this.#listeners.add(listener);
-    if (this.#leading) this.#listeners.call(listener, true);
+    if (this.#hasClaimed) this.#listeners.call(listener, true);
     return subscription;
   }
 
@@ -159,7 +159,7 @@ export class ZooKeeperElection implements Election, Resource {
   }
 
   async #claim(connection: Connection, own: QueueNode): Promise<void> {
-    if (this.#leading) return;
+    if (this.#hasClaimed) return;
     // Writing fires our own watch, so the next step reads the node again and then finds itself leading.
     const stat = await connection.set(`${this.#folder}/${own.name}`, this.#data, -1);
     if (stat.owner !== connection.sessionId) throw new Error(`node ${own.name} belongs to another session`);
@@ -177,8 +177,8 @@ export class ZooKeeperElection implements Election, Resource {
   }
 
   #set(leading: boolean): void {
-    if (this.#leading === leading) return;
-    this.#leading = leading;
+    if (this.#hasClaimed === leading) return;
+    this.#hasClaimed = leading;
     this.#listeners.emit(leading);
   }
 }
