@@ -51,14 +51,14 @@ func (t JobType[T]) Handle(w *Worker, handler func(context.Context, *Job[T]) err
 	w.handlers[t.name] = func(ctx context.Context, attempt *Attempt) error {
 		job := &Job[T]{Attempt: attempt}
 		if err := decode(attempt.Fields.Payload, &job.Payload); err != nil {
-			return DoNotRetry(fmt.Errorf("the payload does not fit %T: %w", job.Payload, err))
+			return unreadable(fmt.Errorf("the payload does not fit %T: %w", job.Payload, err))
 		}
 		if len(attempt.Fields.Payload) == 0 && hasFields(reflect.TypeFor[T]()) {
 			attempt.Logger.Warn(fmt.Sprintf("lts: the job has no payload, so its payload is the zero value of %T; "+
 				"give that type a method ValidatePayload to refuse such a job", job.Payload))
 		}
 		if err := validate(&job.Payload); err != nil {
-			return DoNotRetry(err)
+			return unreadable(err)
 		}
 		return handler(ctx, job)
 	}

@@ -36,6 +36,13 @@ func DoNotRetry(err error) error {
 	return &outcomeError{err, ltspb.AttemptOutcome_ATTEMPT_OUTCOME_FAILED, 0}
 }
 
+// unreadableError marks a payload that a handler has not got. The tracker offers the job to other workers.
+type unreadableError struct{ error }
+
+func (e unreadableError) Unwrap() error { return e.error }
+
+func unreadable(err error) error { return DoNotRetry(unreadableError{err}) }
+
 // RetryAfter returns an error that uses a retry after the delay. The cause may be nil.
 func RetryAfter(delay time.Duration, cause error) error {
 	cause = cmp.Or(cause, errors.New("asked to run again later"))
@@ -58,6 +65,9 @@ func failure(err, stop error) *ltspb.EndTaskRequest {
 	case nil:
 		if chosen, ok := errors.AsType[*outcomeError](err); ok {
 			end.Outcome, end.Delay = chosen.outcome, milliseconds(min(chosen.delay, maxDelay))
+			if _, ok := chosen.error.(unreadableError); ok {
+				end.EndCause = ltspb.EndCause_END_CAUSE_UNREADABLE_PAYLOAD.Enum()
+			}
 		}
 		return end
 	case ErrTimeout:

@@ -21,9 +21,9 @@ import { withTypedTaskId } from './typed/typed-task-id.js';
 import { withGenerated } from './typed/generated-values.js';
 import { type Origin, originKey } from './typed/idle-runners.js';
 import { Checker, type PayloadSchema } from './typed/schema.js';
-import { failureIn, payloadOf, storedResult } from './typed/typed-runner.js';
+import { type FailureOptions, failureRunner, payloadOf, storedResult } from './typed/typed-runner.js';
 
-export type { Failure, NewFailureHandler, PayloadSchema, TypedJob };
+export type { Failure, FailureOptions, NewFailureHandler, PayloadSchema, TypedJob };
 
 /** Fields that may be computed from the payload. */
 const computedFields = ['task_id', 'limit_key', 'title'] as const;
@@ -54,10 +54,13 @@ export interface JobType<Input, Output = Input> {
   job(payload: Input, options?: JobOptions): NewJob;
   /** Makes the job of a step or part. Without a payload, a step gets its `input`, its item or that of its workflow. */
   step(payload?: Input, options?: Omit<AsInput<OrUndefined<NewStepJob>>, Fixed>): NewStepJob;
-  /** Makes the runners of this type, to spread into others. A payload that fails the schema ends FAILED without a retry. */
+  /** Makes the runners of this type, to spread into others. A payload that no worker can read ends FAILED without a retry. */
   runner(run: (payload: Output, context: RunnerContext) => unknown): Record<string, Runner>;
   /** Makes the runners for jobs of this type that have failed for good. They run once `failureHandler` is applied. */
-  onFailure(run: (payload: Output, failure: Failure, context: RunnerContext) => unknown): Record<string, Runner>;
+  onFailure(
+    run: (payload: Output, failure: Failure, context: RunnerContext) => unknown,
+    options?: FailureOptions,
+  ): Record<string, Runner>;
   /** The entry for `failure_handlers` of `client.apply`: the type `TYPE.failed`, with the group and retries of this type. */
   readonly failureHandler: NewFailureHandler;
 }
@@ -128,13 +131,9 @@ export function jobType(definition: Definition): JobType<unknown> {
         return results ? storedResult(results, returned, context) : returned;
       }),
     }),
-    onFailure(run) {
-      const handle: Runner = async (context) => {
-        const failure = failureIn(context);
-        return run(await payloadOf(payloads, context, failure.instance_id), failure, context);
-      };
-      return { [`${type}.failed`]: marked(handle, { handles: type }) };
-    },
+    onFailure: (run, options = {}) => ({
+      [`${type}.failed`]: marked(failureRunner(payloads, run, options), { handles: type }),
+    }),
     failureHandler: failureHandlerOf(type, defaults),
   };
 }

@@ -221,6 +221,9 @@ const (
 	EndCause_END_CAUSE_WAIT_NOT_NEEDED EndCause = 13
 	// A broadcast cancelled this shard, because its worker is away.
 	EndCause_END_CAUSE_WORKER_AWAY EndCause = 14
+	// The worker could not read the payload, and has not begun the job's code. Before its outcome FAILED or EXCEPTION counts,
+	// the job goes to the newest and then to the oldest worker, without using a retry. Since 0.25.0.
+	EndCause_END_CAUSE_UNREADABLE_PAYLOAD EndCause = 15
 )
 
 // Enum value maps for EndCause.
@@ -241,6 +244,7 @@ var (
 		12: "END_CAUSE_STEP_RETRIED_ALONE",
 		13: "END_CAUSE_WAIT_NOT_NEEDED",
 		14: "END_CAUSE_WORKER_AWAY",
+		15: "END_CAUSE_UNREADABLE_PAYLOAD",
 	}
 	EndCause_value = map[string]int32{
 		"END_CAUSE_UNSPECIFIED":                     0,
@@ -258,6 +262,7 @@ var (
 		"END_CAUSE_STEP_RETRIED_ALONE":              12,
 		"END_CAUSE_WAIT_NOT_NEEDED":                 13,
 		"END_CAUSE_WORKER_AWAY":                     14,
+		"END_CAUSE_UNREADABLE_PAYLOAD":              15,
 	}
 )
 
@@ -882,7 +887,7 @@ const file_ltspb_instance_proto_rawDesc = "" +
 	"\x19ATTEMPT_OUTCOME_CANCELLED\x10\x05\x12\x18\n" +
 	"\x14ATTEMPT_OUTCOME_LOST\x10\x06\x12\x1f\n" +
 	"\x1bATTEMPT_OUTCOME_INTERRUPTED\x10\a\x12\x1a\n" +
-	"\x16ATTEMPT_OUTCOME_SLEEPS\x10\b*\xf4\x03\n" +
+	"\x16ATTEMPT_OUTCOME_SLEEPS\x10\b*\x96\x04\n" +
 	"\bEndCause\x12\x19\n" +
 	"\x15END_CAUSE_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12END_CAUSE_ORDINARY\x10\x01\x12\x17\n" +
@@ -899,7 +904,8 @@ const file_ltspb_instance_proto_rawDesc = "" +
 	"\x1aEND_CAUSE_STEP_JOB_DELETED\x10\v\x12 \n" +
 	"\x1cEND_CAUSE_STEP_RETRIED_ALONE\x10\f\x12\x1d\n" +
 	"\x19END_CAUSE_WAIT_NOT_NEEDED\x10\r\x12\x19\n" +
-	"\x15END_CAUSE_WORKER_AWAY\x10\x0e*w\n" +
+	"\x15END_CAUSE_WORKER_AWAY\x10\x0e\x12 \n" +
+	"\x1cEND_CAUSE_UNREADABLE_PAYLOAD\x10\x0f*w\n" +
 	"\bLogLevel\x12\x19\n" +
 	"\x15LOG_LEVEL_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fLOG_LEVEL_DEBUG\x10\x01\x12\x12\n" +

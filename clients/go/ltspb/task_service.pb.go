@@ -406,7 +406,7 @@ type EndTaskRequest struct {
 	// Only with INTERRUPTED: true if the job's code has certainly not begun. Then even a job with `on_worker_loss` FAIL
 	// runs again.
 	NotBegun bool `protobuf:"varint,11,opt,name=not_begun,json=notBegun,proto3" json:"not_begun,omitempty"`
-	// Internal. As in TaskResult. The tracker itself sets TIMED_OUT.
+	// As in TaskResult. Only UNREADABLE_PAYLOAD needs to be given: the tracker itself sets TIMED_OUT. Since 0.24.0.
 	EndCause *EndCause `protobuf:"varint,12,opt,name=end_cause,json=endCause,proto3,enum=ltspb.EndCause,oneof" json:"end_cause,omitempty"`
 	// Internal. Id of the last part that the attempt has added. If a rewind of the store has lost it, the attempt ends
 	// INTERRUPTED. Since 0.24.0.

@@ -54,8 +54,11 @@ type Task struct {
 	// Internal. True if a run that this one repeats had a checkpoint that is not in `run_state`, for example because it
 	// is only valid together with the parts of that run. A runner that begins without it repeats work.
 	WithheldCheckpoint bool `protobuf:"varint,12,opt,name=withheld_checkpoint,json=withheldCheckpoint,proto3" json:"withheld_checkpoint,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// Internal. Only for a type that ends with ".failed": true if another worker would get the job after the end cause
+	// UNREADABLE_PAYLOAD. Since 0.25.0.
+	HasNextReader *bool `protobuf:"varint,13,opt,name=has_next_reader,json=hasNextReader,proto3,oneof" json:"has_next_reader,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Task) Reset() {
@@ -172,11 +175,18 @@ func (x *Task) GetWithheldCheckpoint() bool {
 	return false
 }
 
+func (x *Task) GetHasNextReader() bool {
+	if x != nil && x.HasNextReader != nil {
+		return *x.HasNextReader
+	}
+	return false
+}
+
 var File_ltspb_worker_service_proto protoreflect.FileDescriptor
 
 const file_ltspb_worker_service_proto_rawDesc = "" +
 	"\n" +
-	"\x1altspb/worker_service.proto\x12\x05ltspb\x1a\x14ltspb/instance.proto\x1a\x0fltspb/job.proto\"\x9d\x03\n" +
+	"\x1altspb/worker_service.proto\x12\x05ltspb\x1a\x14ltspb/instance.proto\x1a\x0fltspb/job.proto\"\xde\x03\n" +
 	"\x04Task\x12\x1f\n" +
 	"\vinstance_id\x18\x01 \x01(\tR\n" +
 	"instanceId\x12\x18\n" +
@@ -194,7 +204,9 @@ const file_ltspb_worker_service_proto_rawDesc = "" +
 	" \x01(\v2\x0f.ltspb.RunStateR\brunState\x12\x1f\n" +
 	"\vkept_ending\x18\v \x01(\tR\n" +
 	"keptEnding\x12/\n" +
-	"\x13withheld_checkpoint\x18\f \x01(\bR\x12withheldCheckpointB Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
+	"\x13withheld_checkpoint\x18\f \x01(\bR\x12withheldCheckpoint\x12+\n" +
+	"\x0fhas_next_reader\x18\r \x01(\bH\x00R\rhasNextReader\x88\x01\x01B\x12\n" +
+	"\x10_has_next_readerB Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
 
 var (
 	file_ltspb_worker_service_proto_rawDescOnce sync.Once
@@ -231,6 +243,7 @@ func file_ltspb_worker_service_proto_init() {
 	}
 	file_ltspb_instance_proto_init()
 	file_ltspb_job_proto_init()
+	file_ltspb_worker_service_proto_msgTypes[0].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

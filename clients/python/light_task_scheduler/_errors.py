@@ -44,6 +44,10 @@ class DoNotRetry(Exception):
     """Raise it in a runner to end the job as FAILED, without a retry."""
 
 
+class UnreadablePayload(DoNotRetry):
+    """The payload does not fit a typed job, whose function has not begun. The tracker offers the job to other workers."""
+
+
 class RetryLater(Exception):
     """Raise it in a runner to use a retry after `seconds`, or by the job's retry policy."""
 

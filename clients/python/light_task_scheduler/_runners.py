@@ -12,7 +12,7 @@ from typing import Any, Callable, ContextManager
 
 from ._awaiting import resolve
 from ._connections import drop_broken_django_connections
-from ._errors import DoNotRetry, RetryLater, Sleep, Stopped, deciding_error, members_of
+from ._errors import DoNotRetry, RetryLater, Sleep, Stopped, UnreadablePayload, deciding_error, members_of
 from ._hooks import Hooks
 from ._link import Emit, Link, current_link, interruption
 from ._logs import logger
@@ -54,7 +54,7 @@ class Runners:
         # Threads that the runner has left behind must not write to the next run.
         task._link.emit = None
         if end["outcome"] in ("FAILED", "EXCEPTION", "LATER"):
-            end["end_cause"] = task._link.end_cause
+            end.setdefault("end_cause", task._link.end_cause)
         if task._link.last_part:
             end["last_part"] = task._link.last_part
         emit("end", {**end, "message": sendable(end["message"])})
@@ -70,6 +70,9 @@ class Runners:
 
     def _failure(self, task: Task, error: BaseException) -> Json:
         """Call it while the exception is being handled."""
+        if isinstance(error, UnreadablePayload):
+            logger.error("run %s cannot begin here: %s", task.instance_id, sendable(str(error)))
+            return {"outcome": "FAILED", "message": str(error), "end_cause": "END_CAUSE_UNREADABLE_PAYLOAD"}
         if isinstance(error, DoNotRetry):
             logger.error("run %s has failed: %s", task.instance_id, sendable(str(error)))
             return {"outcome": "FAILED", "message": str(error)}

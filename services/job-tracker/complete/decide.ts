@@ -4,6 +4,7 @@ import type { AttemptOutcome } from '../store/instance-state.js';
 import { isLastWait, onlyWaits, withLastWait, withOnlyWaits, withoutOnlyWaits } from '../store/only-waits.js';
 import type { RunPolicy } from '../store/queue-rows.js';
 import type { Finish, NextAttempt } from '../store/transitions.js';
+import { withoutUnreadBy, withUnreadBy } from '../store/unread-payload.js';
 
 /** The facts of a run that the decision depends on. */
 export interface FinishedRun {
@@ -27,6 +28,8 @@ export interface EndHints {
   wasJoined?: boolean;
   /** The schedule was deleted or suspended, so the instance gets no further attempt. */
   scheduleStopped?: boolean;
+  /** FAILED, EXCEPTION: the incarnation of the worker, if it could not read the payload and another worker may. */
+  unreadBy?: string | undefined;
 }
 
 /** Maximum delay of a retry that a runner may request. */
@@ -37,6 +40,7 @@ const maxRetryDelayMs = 366 * 86_400_000;
  * - An instance that is being cancelled ends SUCCEEDED or FAILED if the runner reports SUCCESS or FAILED, otherwise
  *   CANCELLED.
  * - LATER and EXCEPTION use up a retry. A loss counts against max_lost. An interruption or a sleep uses up nothing.
+ * - A payload that another worker may be able to read is handed over, which uses up nothing (`store/unread-payload.ts`).
  * - The last loss is not counted if the attempt was not kept apart (`dispatch/separation.ts`).
  * - A job that must not run twice ends LOST unless the attempt has certainly not begun, or the outcome of its runner is
  *   kept. Its next attempts then only wait for its parts (`store/only-waits.ts`), even if its schedule is deleted, and
@@ -45,6 +49,16 @@ const maxRetryDelayMs = 366 * 86_400_000;
  *   LOST, an interruption or a sleep CANCELLED. But the store lets a hand-over and a sleep pass a suspension.
  */
 export function decide(run: FinishedRun, outcome: AttemptOutcome, hints: EndHints, now: number): Finish['next'] {
+  const { policy, retryTimes, lostTimes } = run;
+  if (hints.unreadBy !== undefined && !run.cancelling && !hints.scheduleStopped)
+    return { dueAt: now, retryTimes, lostTimes, isHandOver: true, policy: withUnreadBy(policy, hints.unreadBy) };
+  if (policy.placement?.unreadBy === undefined) return decideByOutcome(run, outcome, hints, now);
+  const unmarked = withoutUnreadBy(policy);
+  const next = decideByOutcome({ ...run, policy: unmarked }, outcome, hints, now);
+  return 'state' in next ? next : { policy: unmarked, ...next };
+}
+
+function decideByOutcome(run: FinishedRun, outcome: AttemptOutcome, hints: EndHints, now: number): Finish['next'] {
   const { policy, retryTimes, lostTimes } = run;
   const retryAt = hints.retryAt ?? 0;
   if (outcome === 'SUCCESS') return { state: 'SUCCEEDED' };

@@ -99,7 +99,8 @@ export class ResultIntake {
   takeOne(worker: Worker, result: TaskResult__Output, settle: (reason?: ResultRefusal['reason']) => void): void {
     const { instance_id: id } = result;
     const partition = this.#groups.partitionOf(worker.group);
-    if (!this.#groups.partitions.has(partition)) return settle('REFUSAL_REASON_LOADING');
+    const owned = this.#groups.partitions.get(partition);
+    if (owned === undefined) return settle('REFUSAL_REASON_LOADING');
     const execution = this.#groups.executions.get(id);
     if (execution === undefined || !isCurrent(execution, result))
       return this.takeLate(worker.group, partition, result, settle);
@@ -108,6 +109,11 @@ export class ResultIntake {
     if (speaks === 'later' || execution.finishing) return settle('REFUSAL_REASON_LOADING');
     // The inventory decides whether an attempt survives a rewind.
     if (this.#groups.isInDoubt(execution) && worker.executions.has(execution) && !worker.polls)
+      return settle('REFUSAL_REASON_LOADING');
+    const isUnread = isUnreadable(result) && !execution.cancelling;
+    const hasNextReader = isUnread && this.#workers.ofGroup(worker.group).hasNextReader(execution);
+    // After a takeover, the worker that can read the payload may not have come back yet.
+    if (isUnread && !hasNextReader && this.#workers.masters.settlesInMs(owned) > 0)
       return settle('REFUSAL_REASON_LOADING');
     // The library's coordinator has read its steps. It leaves parts that only record holds and decisions.
     const partsChecked = execution.type === builtInTypes.workflow && worker.runsWorkflows;
@@ -123,6 +129,7 @@ export class ResultIntake {
       {
         retryAt: this.#workers.clocks.retryAt(worker, result),
         neverBegan: neverBegan(result),
+        unreadBy: hasNextReader ? execution.worker.incarnation : undefined,
         onDelayed,
         partsChecked,
       },
@@ -169,6 +176,13 @@ function isCurrent(execution: Execution, result: TaskResult__Output): boolean {
 /** A worker that shuts down returns attempts that it has not begun, without a start time. */
 function neverBegan(result: TaskResult__Output): boolean {
   return result.outcome === 'ATTEMPT_OUTCOME_INTERRUPTED' && result.started_at === 0;
+}
+
+function isUnreadable({ outcome, end_cause: cause }: TaskResult__Output): boolean {
+  return (
+    cause === 'END_CAUSE_UNREADABLE_PAYLOAD' &&
+    (outcome === 'ATTEMPT_OUTCOME_FAILED' || outcome === 'ATTEMPT_OUTCOME_EXCEPTION')
+  );
 }
 
 function endOf(result: TaskResult__Output): AttemptEnd {

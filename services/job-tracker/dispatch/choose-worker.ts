@@ -1,5 +1,6 @@
 import type { NodeOrder, PlacementRule, StoredRule } from '../store/placement-rule.js';
 import { spread } from '../../../shared/text/text-hash.js';
+import { nextReader } from './next-reader.js';
 import type { NodeUsage } from './node-usage.js';
 import type { Worker } from './worker.js';
 
@@ -34,12 +35,23 @@ export function chooseWorker(
     !isFull(rule, worker, usage) &&
     !isAtRunLimit(rule, worker) &&
     (rule.resources === undefined || usage.resources.hasRoom(rule.resources, worker));
-  const fitting = workers.filter((worker) => worker.available && mayRun(rule, worker));
+  const fitting = eligibleWorkers(rule, workers);
   if (rule.wait !== true) return firstOf(rule, fitting.filter(hasRoom), usage);
   const awaited = awaitedOf(rule, fitting);
   if (!singleNodeOrders.has(rule.order)) return firstOf(rule, awaited.filter(hasRoom), usage);
   const first = firstOf(rule, awaited, usage);
   return first !== undefined && hasRoom(first) ? first : undefined;
+}
+
+/**
+ * Returns the workers that may get the next attempt of a job, busy or not.
+ *
+ * @param workers workers with a runner for the job
+ */
+export function eligibleWorkers(rule: PlacementRule, workers: readonly Worker[]): readonly Worker[] {
+  const fitting = workers.filter((worker) => worker.available && mayRun(rule, worker));
+  const reader = rule.unreadBy && nextReader(fitting, rule.unreadBy);
+  return reader ? [reader] : fitting;
 }
 
 /**
@@ -58,7 +70,7 @@ export function firstNode(rule: PlacementRule, fitting: readonly Worker[], usage
  * @param workers workers with a runner for the job
  */
 export function claimableWorkers(rule: PlacementRule, workers: readonly Worker[], usage: NodeUsage): readonly Worker[] {
-  const fitting = workers.filter((worker) => worker.available && mayRun(rule, worker));
+  const fitting = eligibleWorkers(rule, workers);
   return awaitedWorkers(rule, fitting, usage).filter((worker) => !isFull(rule, worker, usage));
 }
 

@@ -3,7 +3,8 @@ import { type LossRisk, riskOf } from '../queue/loss-risk.js';
 import type { Execution } from '../queue/owned-groups.js';
 import { type Demanding, type PlacementRule, readDemand } from '../store/placement-rule.js';
 import type { ReadyRow } from '../store/queue-rows.js';
-import { chooseWorker, claimableWorkers } from './choose-worker.js';
+import { chooseWorker, claimableWorkers, mayRun } from './choose-worker.js';
+import { nextReader } from './next-reader.js';
 import { type EndStart, NodeUsage } from './node-usage.js';
 import { Separation } from './separation.js';
 import type { Worker } from './worker.js';
@@ -225,6 +226,14 @@ export class GroupWorkers {
   /** Whether any connected worker that is not drained runs the type, busy or not. */
   canRun(type: string, rule?: PlacementRule): boolean {
     return this.#order.some((worker) => worker.available && worker.runs(type, rule));
+  }
+
+  /** Whether another worker gets a run if that of this attempt cannot read its payload. */
+  hasNextReader({ type, policy: { placement }, worker: { incarnation } }: Execution): boolean {
+    const fitting = this.#order.filter(
+      (worker) => worker.available && worker.runs(type, placement) && mayRun(placement ?? {}, worker),
+    );
+    return nextReader(fitting, [...(placement?.unreadBy ?? []), incarnation]) !== undefined;
   }
 
   #choose(type: string, rule: PlacementRule, allows?: Allows): Worker | undefined {

@@ -128,6 +128,9 @@ export class TaskSender {
   #write(session: WorkerSession, execution: Execution, { job, state, keptEnding }: TaskContent): void {
     const { groups, directory, runParts } = this.#deps;
     execution.onWorker = true;
+    // A failure handler may have code for a payload that no worker can read.
+    const hasNextReader =
+      execution.type.endsWith('.failed') && directory.ofGroup(execution.nodeGroup).hasNextReader(execution);
     session.task({
       instance_id: execution.id,
       attempt: execution.attempt,
@@ -142,6 +145,7 @@ export class TaskSender {
       ...(state && { run_state: state }),
       ...(execution.policy.inherited?.withheldCheckpoint && !state?.checkpoint && { withheld_checkpoint: true }),
       ...(keptEnding !== undefined && { kept_ending: keptEnding }),
+      ...(hasNextReader && { has_next_reader: true }),
     });
     directory.touched(session);
   }

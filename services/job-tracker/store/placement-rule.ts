@@ -44,6 +44,8 @@ export interface StoredRule {
   onlyWaits?: true;
   /** With `onlyWaits`: the schedule of the run is deleted. */
   isLastWait?: true;
+  /** Incarnations of the workers that could not read the payload. See `unread-payload.ts`. */
+  unreadBy?: readonly string[];
   maxPerNode?: number;
   /** Amounts that the job needs on its node. */
   resources?: Amounts;

@@ -63,6 +63,10 @@ export class JobContext implements RunnerContext {
     return this.#run.facts.attempt;
   }
 
+  get hasNextReader(): boolean {
+    return this.#run.facts.hasNextReader === true;
+  }
+
   get scheduledTime(): Date {
     return new Date(this.root.scheduled_time);
   }

@@ -36,6 +36,8 @@ export interface TaskFacts {
   keptEnding?: string | undefined;
   /** Whether the run needs the checkpoint of a run that it repeats. */
   hasWithheldCheckpoint?: true;
+  /** For a failure handler: whether another worker gets the job if this one cannot read its payload. */
+  hasNextReader?: true;
   /** Whether this is a later attempt that an earlier owner of the group has started. */
   isAdopted?: true;
   /** Checkpoint and signals, if the run has any. */

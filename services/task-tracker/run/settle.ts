@@ -7,6 +7,7 @@ import type { Run } from './run.js';
 import { isError, messageOfError } from './error-text.js';
 import { toPlain } from './json-text.js';
 import { messageOfValue } from './value-text.js';
+import { UnreadablePayload } from './unreadable-payload.js';
 
 export const returnedAfterAbort =
   'returned after an abort that it may have seen; if its work is complete, return Outcome.success()';
@@ -82,6 +83,11 @@ function passedOver(text: string, value: unknown): string | undefined {
 /** Sets the outcome from the runner's error. */
 export function settleThrown(run: Run, error: unknown): void {
   if (run.aborted === 'cancelled') return settle(run, 'ATTEMPT_OUTCOME_CANCELLED', messageOfError(error));
+  if (error instanceof UnreadablePayload) {
+    settle(run, 'ATTEMPT_OUTCOME_FAILED', messageOfError(error));
+    run.endCause = 'END_CAUSE_UNREADABLE_PAYLOAD';
+    return;
+  }
   if (error instanceof DoNotRetry) return settle(run, 'ATTEMPT_OUTCOME_FAILED', messageOfError(error));
   if (error instanceof RetryLater) return settleUntil(run, 'ATTEMPT_OUTCOME_LATER', error, error.at);
   if (error instanceof Postpone) return settleUntil(run, 'ATTEMPT_OUTCOME_SLEEPS', error, error.at);

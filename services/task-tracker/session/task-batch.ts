@@ -33,6 +33,8 @@ export interface TaskBatch {
   adopted?: Set<number>;
   /** Handles of the tasks with a withheld checkpoint. Missing if there is none. */
   withheld?: Set<number>;
+  /** Handles of the tasks with `has_next_reader`. Missing if there is none. */
+  withNextReader?: Set<number>;
 }
 
 const numbersPerRow = 7;
@@ -46,6 +48,7 @@ export class TaskBatchWriter {
   #keptEndings: TaskBatch['keptEndings'];
   #adopted: TaskBatch['adopted'];
   #withheld: TaskBatch['withheld'];
+  #withNextReader: TaskBatch['withNextReader'];
 
   get count(): number {
     return this.#tasks.length;
@@ -58,6 +61,7 @@ export class TaskBatchWriter {
     if (task.run_state) (this.#states ??= new Map()).set(handle, task.run_state);
     if (task.kept_ending) (this.#keptEndings ??= new Map()).set(handle, task.kept_ending);
     if (task.withheld_checkpoint) (this.#withheld ??= new Set()).add(handle);
+    if (task.has_next_reader) (this.#withNextReader ??= new Set()).add(handle);
     if (task.attempt > 1 && task.fencing_token < task.epoch * fencesPerEpoch) (this.#adopted ??= new Set()).add(handle);
   }
 
@@ -88,6 +92,7 @@ export class TaskBatchWriter {
       ...(this.#states && { states: this.#states }),
       ...(this.#keptEndings && { keptEndings: this.#keptEndings }),
       ...(this.#withheld && { withheld: this.#withheld }),
+      ...(this.#withNextReader && { withNextReader: this.#withNextReader }),
       ...(this.#adopted && { adopted: this.#adopted }),
     };
   }
@@ -119,6 +124,7 @@ export function readTasks(batch: TaskBatch, take: (facts: TaskFacts, job: Buffer
     if (batch.keptEndings !== undefined) facts.keptEnding = batch.keptEndings.get(facts.handle);
     if (batch.adopted?.has(facts.handle)) facts.isAdopted = true;
     if (batch.withheld?.has(facts.handle)) facts.hasWithheldCheckpoint = true;
+    if (batch.withNextReader?.has(facts.handle)) facts.hasNextReader = true;
     const to = numbers[at++] as number;
     take(facts, jobs.subarray(from, to));
     from = to;

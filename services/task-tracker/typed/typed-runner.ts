@@ -6,12 +6,13 @@ import type { JobContext } from '../run/job-context.js';
 import { completed } from '../run/lazy-result.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
 import { resultJson } from '../run/result-json.js';
-import type { RunnerContext } from '../run/runner.js';
+import type { Runner, RunnerContext } from '../run/runner.js';
 import { endingOf } from '../run/settle.js';
+import { UnreadablePayload } from '../run/unreadable-payload.js';
 import { forRun } from './generated-values.js';
 import type { Checker } from './schema.js';
 
-/** Reads the payload of a run. Throws DoNotRetry if it does not fit. */
+/** Reads the payload of a run. Throws UnreadablePayload if it does not fit. */
 export async function payloadOf<Output>(
   checker: Checker<Output>,
   context: RunnerContext,
@@ -26,7 +27,7 @@ export async function payloadOf<Output>(
     if (!checked.issues) return forRun(checker, input, checked.value, runOf);
     problem ??= checker.textOf(checked.issues);
   }
-  throw new DoNotRetry(problem ?? '');
+  throw new UnreadablePayload(problem ?? '');
 }
 
 /** Returns the JSON of a runner's result. Throws DoNotRetry if it does not fit, since the work is done. */
@@ -59,7 +60,41 @@ async function valueIn(checker: Checker<unknown>, message: string): Promise<unkn
   }
 }
 
-export function failureIn({ inputs }: RunnerContext): Failure {
+/** Options of a failure handler. */
+export interface FailureOptions {
+  /** Runs in place of the handler if no worker can read the payload. `raw` is its unchecked JSON, or else its text. */
+  unreadable?: ((raw: unknown, failure: Failure, context: RunnerContext) => unknown) | undefined;
+}
+
+/** Returns the runner of a failure handler. */
+export function failureRunner<Output>(
+  checker: Checker<Output>,
+  run: (payload: Output, failure: Failure, context: RunnerContext) => unknown,
+  { unreadable }: FailureOptions,
+): Runner {
+  return async (context) => {
+    const failure = failureIn(context);
+    let payload: Output;
+    try {
+      payload = await payloadOf(checker, context, failure.instance_id);
+    } catch (error) {
+      const isLastReader = (context as Partial<JobContext>).hasNextReader !== true;
+      if (!unreadable || !isLastReader || !(error instanceof UnreadablePayload)) throw error;
+      return unreadable(rawPayloadOf(context), failure, context);
+    }
+    return run(payload, failure, context);
+  };
+}
+
+function rawPayloadOf({ job }: RunnerContext): unknown {
+  try {
+    return job.json();
+  } catch {
+    return job.text();
+  }
+}
+
+function failureIn({ inputs }: RunnerContext): Failure {
   const text = inputs[failureInput];
   if (text === undefined) throw new DoNotRetry(`the job has no input ${failureInput}; only a failure starts it`);
   return JSON.parse(text) as Failure;
@@ -76,6 +111,6 @@ function readingsOf({ job, inputs }: RunnerContext, type: string): unknown[] {
     return isString ? [job.text(), job.json()] : isInput ? [job.json(), job.text()] : [job.json()];
   } catch (error) {
     if (isString || isInput) return [job.text()];
-    throw new DoNotRetry(`the payload of ${type} is no JSON: ${messageOf(error)}`);
+    throw new UnreadablePayload(`the payload of ${type} is no JSON: ${messageOf(error)}`);
   }
 }

@@ -142,7 +142,7 @@ function readSubmitResult(r: WireReader): SubmitResult__Output {
 }
 
 function writeTask(w: WireWriter, task: Task): void {
-  if (task.run_state) return w.giveUp();
+  if (task.run_state || task.has_next_reader !== undefined) return w.giveUp();
   w.text(1, task.instance_id);
   w.int32(2, task.attempt);
   w.int32(3, task.partition);
@@ -156,7 +156,7 @@ function writeTask(w: WireWriter, task: Task): void {
   w.bool(12, task.withheld_checkpoint);
 }
 
-function readTask(r: WireReader): Record<keyof Task, unknown> {
+function readTask(r: WireReader): Record<Exclude<keyof Task, `${'' | '_'}has_next_reader`>, unknown> {
   return {
     instance_id: r.text(1),
     attempt: r.int32(2),

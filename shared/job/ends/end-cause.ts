@@ -20,6 +20,7 @@ export const endCauseNames: readonly EndCause__Output[] = [
   'END_CAUSE_STEP_RETRIED_ALONE',
   'END_CAUSE_WAIT_NOT_NEEDED',
   'END_CAUSE_WORKER_AWAY',
+  'END_CAUSE_UNREADABLE_PAYLOAD',
 ];
 
 /** Whether a retry has failed for a deleted run. It is retried only by force, so later runs do not fail for that gap again. */

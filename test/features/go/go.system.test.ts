@@ -93,6 +93,7 @@ describeConformance({
   transport: 'grpc',
   abilities: [
     'outcomes',
+    'typed',
     'checkpoints',
     'inputs',
     'logs',

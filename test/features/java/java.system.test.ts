@@ -30,6 +30,7 @@ const library: Library = {
   transport: 'grpc',
   abilities: [
     'outcomes',
+    'typed',
     'checkpoints',
     'inputs',
     'logs',

@@ -10,6 +10,7 @@ describeConformance({
   transport: 'stream',
   abilities: [
     'outcomes',
+    'typed',
     'checkpoints',
     'inputs',
     'parts',

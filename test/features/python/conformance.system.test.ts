@@ -43,5 +43,17 @@ describeConformance({
   program: () => [systemPart('python'), '-S', '-B', program, 'app'],
   env,
   transport: 'json',
-  abilities: ['outcomes', 'checkpoints', 'inputs', 'logs', 'periods', 'tls', 'slots', 'grace', 'names', 'batches'],
+  abilities: [
+    'outcomes',
+    'checkpoints',
+    'inputs',
+    'logs',
+    'periods',
+    'tls',
+    'slots',
+    'grace',
+    'names',
+    'batches',
+    'typed',
+  ],
 });

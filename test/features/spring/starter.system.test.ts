@@ -228,6 +228,7 @@ describe.runIf(sized(false, true))('with Spring', () => {
     transport: 'grpc',
     abilities: [
       'outcomes',
+      'typed',
       'checkpoints',
       'inputs',
       'logs',

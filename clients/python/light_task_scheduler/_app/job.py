@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, cast
 from .._awaiting import resolve
 from .._client import Client
 from .._durations import Duration
-from .._errors import DoNotRetry
+from .._errors import UnreadablePayload
 from .._jobs import is_schedule
 from .._own_tasks import package_of
 from .._task import Task
@@ -117,7 +117,7 @@ class Job(Generic[Arguments, Returned, Result]):
         try:
             arguments = self._signature.read_arguments(task.payload)
         except (TypeError, ValueError) as error:
-            raise DoNotRetry(f"the payload does not fit {self._fields['type']}: {error}") from error
+            raise UnreadablePayload(f"the payload does not fit {self._fields['type']}: {error}") from error
         result = call_job(task, self._function, (), arguments)
         return self._signature.write_result(result, functools.partial(task.log, level="WARN"))
 

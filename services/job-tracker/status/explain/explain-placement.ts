@@ -4,7 +4,14 @@ import { capabilityTags } from '../../../../shared/job/job-tree.js';
 import { secretOfTag } from '../../../../shared/secrets/references.js';
 import { counted } from '../../../../shared/text/counted.js';
 import { shellWord } from '../../../../shared/text/shell-word.js';
-import { claimableWorkers, firstNode, isAtRunLimit, isFull, mayRun } from '../../dispatch/choose-worker.js';
+import {
+  claimableWorkers,
+  eligibleWorkers,
+  firstNode,
+  isAtRunLimit,
+  isFull,
+  mayRun,
+} from '../../dispatch/choose-worker.js';
 import type { GroupWorkers } from '../../dispatch/group-workers.js';
 import type { Worker } from '../../dispatch/worker.js';
 import { keptEndingsTag } from '../../store/only-waits.js';
@@ -24,7 +31,7 @@ export function explainPlacement(
 ): WaitCause | undefined {
   if (workers.canStart({ type, policy: { placement: rule } })) return undefined;
   const able = [...workers.all].filter((worker) => worker.available && worker.runs(type, rule));
-  const fitting = able.filter((worker) => mayRun(rule, worker));
+  const fitting = eligibleWorkers(rule, able);
   if (fitting.length === 0)
     return { reason: 'WAIT_REASON_NO_NODE_FITS', message: whyNoneFits(rule, able, nodeGroup, type) };
   const { usage } = workers;
@@ -118,6 +125,7 @@ function whyBusy(rule: PlacementRule, fitting: readonly Worker[], workers: Group
   const why = isAtLimit
     ? `${among.length === 1 ? 'has' : 'have'} ${counted(maxPerNode, 'running job')} with the key ${key}, as many as max_per_node allows`
     : `${among.length === 1 ? 'has' : 'have'} no free slot${rule.resources && among.length > 1 ? ', or too few resources left' : ''}`;
+  if (rule.unreadBy) return `a worker could not read the payload, so the job waits for ${names}, which ${why}`;
   if (first !== undefined) return `the job waits for node ${names}, which comes first and ${why}`;
   return `${names} ${why}, and no other connected worker may run the job`;
 }

@@ -62,6 +62,7 @@ public class TestProgram {
           .shards()
           .runner("echo", job -> done(note("start", job), HexFormat.of().formatHex(job.payload())))
           .runner("obey", job -> obey(note("start", job), job.json(Action.class)))
+          .runner(JobType.of(options.group, "count", Action.class), (action, job) -> done(note("start", job), "counted"))
           .run();
     }
   }

@@ -36,6 +36,11 @@ public class SpringProgram {
     return TestProgram.done(TestProgram.note("start", job), HexFormat.of().formatHex(job.payload()));
   }
 
+  @LtsRunner("count")
+  Object count(TestProgram.Action action, JobContext job) {
+    return TestProgram.done(TestProgram.note("start", job), "counted");
+  }
+
   /** It swallows its interrupt, as everyday code does. No cancel, timeout, shutdown or lost lease may then end as a success. */
   @LtsRunner("obey")
   Object obey(TestProgram.Action action, JobContext job) throws Exception {

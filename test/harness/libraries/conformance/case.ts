@@ -16,6 +16,8 @@ export type Ability =
   | 'batches'
   | 'submit-many'
   | 'waits'
+  /** Has typed jobs, whose payload the library reads. */
+  | 'typed'
   /** Runs several jobs at once. */
   | 'slots'
   /** Stops its runners after the grace time, and gives their jobs back. */

@@ -1,8 +1,10 @@
 // The test program of the Node.js library. The head of suite.ts specifies it.
 import { appendFileSync, existsSync, writeFileSync } from 'node:fs';
 import { json } from 'node:stream/consumers';
+import { z } from 'zod';
 import { JobClient, type NewJob } from '../../../../services/job-client/index.js';
 import { Outcome, type Runner, type RunnerContext, TaskTracker } from '../../../../services/task-tracker/index.js';
+import { jobType } from '../../../../services/task-tracker/job-type.js';
 import type { LtsError } from '../../../../shared/errors/lts-error.js';
 import { systemClock } from '../../../../shared/time/clock.js';
 import { cutText } from '../../../kit/real-names.js';
@@ -140,7 +142,9 @@ if (process.argv[2] !== 'work') {
     });
   await client.close();
 } else {
+  const count = jobType({ type: 'count', node_group: group, payload: z.object({ count: z.int() }) });
   const runners = {
+    ...count.runner((_, context) => noted(() => 'counted')(context)),
     echo: noted(({ job }) => job.payload.toString('hex')),
     obey: noted((context) => actions[context.job.json<Action>().do]?.(context, context.job.json())),
   };

@@ -225,5 +225,9 @@ func main() {
 		job.SetResult(result)
 		return err
 	})
+	lts.Define[action](options.Group, "count").Handle(worker, func(_ context.Context, job *lts.Job[action]) error {
+		job.SetResult("counted")
+		return nil
+	})
 	check(worker.Run(ctx))
 }

@@ -132,8 +132,15 @@ async def obey(do: str, text: Optional[str] = None, count: int = 0) -> str:
     return result or ""
 
 
+def counted(count: int) -> str:
+    job: Any = current_job()
+    note("done", job)
+    return "counted"
+
+
 async def serve(app: App) -> None:
     app.job("obey")(obey)
+    app.job("count")(counted)
     worker = app.worker(threads=options["slots"], lease=options["lease"] / 1000, grace=options["grace"] / 1000)
     worker.runner("echo")(run)
     stop = asyncio.Event()

@@ -1,5 +1,7 @@
 // Cases in which network and server work.
+import { appendFileSync } from 'node:fs';
 import { expect } from 'vitest';
+import { type Runner, TaskTracker } from '../../../../services/task-tracker/index.js';
 import { cutMark, sizedMark } from '../../../../shared/text/truncated.js';
 import type { Case } from './case.js';
 import type { Stage } from './stage.js';
@@ -19,7 +21,33 @@ async function runPeriod(stage: Stage): Promise<void> {
   expect(await stage.ended('bills')).toBe(`SUCCEEDED: ${bounds.join(' ')} 2025-12-01`);
 }
 
+/** A newer worker of Node.js reads the payloads that the library's typed job refuses. */
+async function runUnreadable(stage: Stage): Promise<void> {
+  const fields = { type: 'count', on_worker_loss: 'FAIL' } as const;
+  expect(await stage.run('readable', { count: 3 }, fields)).toMatch(/^SUCCEEDED: .*counted/);
+  expect(await stage.run('alone', { count: 'many' }, fields)).toMatch(/^FAILED/);
+  expect(await stage.get('alone')).toMatchObject({ attempt: 1, end_cause: 'END_CAUSE_UNREADABLE_PAYLOAD' });
+  const count: Runner = ({ job, attempt }) => {
+    appendFileSync(stage.effectsFile, `done ${job.taskId} ${attempt}\n`);
+    return 'read';
+  };
+  const trackers = [stage.server.addresses.stream];
+  const newer = new TaskTracker({ trackers, nodeGroup: stage.group, runners: { count }, dataDir: false });
+  await newer.start();
+  try {
+    expect(await stage.run('joined', {}, { ...fields, placement: { nodes: [newer.nodeId], only_nodes: true } })).toBe(
+      'SUCCEEDED: read',
+    );
+    const placement = { nodes: [(await stage.get('alone')).task_tracker], wait: true };
+    expect(await stage.run('moved', { count: 'many' }, { ...fields, placement })).toBe('SUCCEEDED: read');
+    expect(await stage.get('moved')).toMatchObject({ attempt: 2, retry_times: 0 });
+  } finally {
+    await newer.drain(0);
+  }
+}
+
 export const runnerCases: readonly Case[] = [
+  { name: 'a payload that a typed job cannot read goes to a newer worker', needs: ['typed'], play: runUnreadable },
   {
     name: 'payloads and results arrive exactly',
     play: async (stage) => {

@@ -26,9 +26,10 @@
  *   4. For each name it submits a job with that task id, which returns the name, to the group and to GROUP-idle. Then it looks
  *      each up in GROUP-idle, reports "found TASK_ID", and cancels the first, the third and so on, by task id if it can.
  *
- * `work` runs two job types until SIGTERM. Their runners append lines `EVENT TASK_ID ATTEMPT` to the effects file, each
+ * `work` runs these job types until SIGTERM. Their runners append lines `EVENT TASK_ID ATTEMPT` to the effects file, each
  * with one write: `start` first, `tick` as below, and `done` just before they return a result (not before they throw).
  *   Type `echo` returns its payload in lower-case hex.
+ *   Type `count` [typed] is a typed job whose payload has the whole number `count`. It returns "counted".
  *   Type `obey` has a JSON payload, and acts on its member `do`:
  *     return   returns `text`, or null if there is none
  *     throw    throws an ordinary error whose message is `text`, repeated `count` times

@@ -25,6 +25,8 @@ public final class JobContext {
   volatile boolean isTyped;
   /** Whether {@link #markDone} was called. */
   volatile boolean isMarkedDone;
+  /** The error with which {@link #argument} has refused the payload, or null. */
+  volatile RuntimeException payloadError;
 
   final HeldAttempt attempt;
   final Checkpoints checkpoints;
@@ -70,11 +72,19 @@ public final class JobContext {
     return mapper().read(text(), type);
   }
 
-  /** The payload as the argument of a typed runner. A String also takes a text that is no JSON string. */
+  /**
+   * The payload as the argument of a typed runner. A String also takes a text that is no JSON string. Call it before any work:
+   * if its error ends the attempt, the job goes to other workers.
+   */
   public Object argument(Type type) {
     if (type == Void.class) return null;
     var isQuoted = task().getJob().getContentType().startsWith("application/json") && text().startsWith("\"");
-    return type == String.class && !isQuoted ? text() : mapper().read(text(), type);
+    try {
+      return type == String.class && !isQuoted ? text() : mapper().read(text(), type);
+    } catch (RuntimeException error) {
+      payloadError = error;
+      throw error;
+    }
   }
 
   public Map<String, String> params() {

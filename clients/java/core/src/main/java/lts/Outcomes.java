@@ -10,6 +10,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import lts.proto.AttemptOutcome;
+import lts.proto.EndCause;
 import lts.proto.EndTaskRequest;
 import lts.proto.LogLevel;
 
@@ -40,7 +41,8 @@ final class Outcomes {
       if (Thread.interrupted()) return of(ATTEMPT_OUTCOME_EXCEPTION, DONE_ADVICE);
       return ofResult(result, job);
     } catch (Throwable error) {
-      return ofError(error, job);
+      var end = ofError(error, job);
+      return error == job.payloadError ? end.setEndCause(EndCause.END_CAUSE_UNREADABLE_PAYLOAD) : end;
     } finally {
       JobContext.CURRENT.remove();
     }

@@ -1,0 +1,10 @@
+import { shareClass } from '../../../shared/errors/share-class.js';
+import { DoNotRetry } from './outcome.js';
+
+/**
+ * Error for a payload that does not fit its schema, before the runner's code has begun. The tracker then offers the job to
+ * other workers. Unlike a noted cause it counts only if it ends the attempt, because code that catches it may do work.
+ */
+export class UnreadablePayload extends DoNotRetry {}
+
+shareClass(UnreadablePayload, 'UnreadablePayload');
