@@ -38,7 +38,8 @@ async function runUnreadable(stage: Stage): Promise<void> {
     expect(await stage.run('joined', {}, { ...fields, placement: { nodes: [newer.nodeId], only_nodes: true } })).toBe(
       'SUCCEEDED: read',
     );
-    const placement = { nodes: [(await stage.get('alone')).task_tracker], wait: true };
+    const [first] = await stage.client.attempts(stage.nameOf('alone'));
+    const placement = { nodes: [first?.task_tracker ?? ''], wait: true };
     expect(await stage.run('moved', { count: 'many' }, { ...fields, placement })).toBe('SUCCEEDED: read');
     expect(await stage.get('moved')).toMatchObject({ attempt: 2, retry_times: 0 });
   } finally {
