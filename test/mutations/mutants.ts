@@ -197,8 +197,8 @@ export const mutants: readonly Mutant[] = [
   {
     guard: 'what is not loaded is LOADING, not STALE',
     file: `${tracker}/complete/take-results.ts`,
-    from: "partitions.has(partition)) return settle('REFUSAL_REASON_LOADING');",
-    to: "partitions.has(partition)) return settle('REFUSAL_REASON_STALE');",
+    from: "if (owned === undefined) return settle('REFUSAL_REASON_LOADING');",
+    to: "if (owned === undefined) return settle('REFUSAL_REASON_STALE');",
     proof: unit('services/job-tracker/complete/take-results.test.ts', 'while the partition is not loaded'),
   },
   {

@@ -463,6 +463,7 @@ describe('Dispatcher that sends again', () => {
       finishing: false,
       resending: false,
       policy: {},
+      type: 'default',
     } as unknown as Execution;
     const worker = {
       identity: { nodeId: 'w', incarnation: 'i' },

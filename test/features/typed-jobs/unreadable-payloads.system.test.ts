@@ -5,7 +5,7 @@ import type { JobInput } from '../../../services/job-client/index.js';
 import { durable, type Runner, type TaskTrackerOptions } from '../../../services/task-tracker/index.js';
 import { jobType } from '../../../services/task-tracker/job-type.js';
 import { openClient } from '../../../shared/grpc/channel.js';
-import { methodNamed } from '../../../shared/grpc/contract.js';
+import { answerOf, startCall } from '../../../shared/grpc/unary-call.js';
 import { type Host, minuteMs, type PlayedWorker, Stage } from '../../harness/played/stage.js';
 
 /** Workers whose releases know different kinds of mail. The effects are "WORKER PAYLOAD". */
@@ -50,12 +50,9 @@ class Shop {
   }
 
   async drain(nodeId: string): Promise<void> {
-    const { path, requestSerialize, responseDeserialize } = methodNamed('AdminService/DrainNode');
     const client = openClient(Client, this.stage.address);
-    const reply = new Promise((resolve) =>
-      client.makeUnaryRequest(path, requestSerialize, responseDeserialize, { node_id: nodeId }, resolve),
-    );
-    expect(await this.stage.during(reply)).toBeNull();
+    const call = { name: 'AdminService/DrainNode', request: { node_id: nodeId } } as const;
+    await this.stage.during(answerOf((answer) => startCall(client, call, Infinity, answer)));
   }
 
   /** Returns the state of a task, its used retries and the workers of its attempts. */
