@@ -170,7 +170,7 @@ export class JobClient {
     this.#accessWatch = watchFolder(options.access, log, systemClock);
     this.#waiter = new EndWaiter(this.#deps);
     this.calendars = new Calendars(this.#deps, timeoutMs, () => this.#requireOpen());
-    this.schedules = new Schedules(this.#deps, timeoutMs, () => this.#requireOpen());
+    this.schedules = new Schedules(this.#deps, timeoutMs, () => this.#requireOpen(), this.#nodeGroup);
     this.limits = new Limits(this.#deps, timeoutMs, () => this.#requireOpen());
     this.workflows = new Workflows(this.#deps, () => this.#requireOpen());
   }

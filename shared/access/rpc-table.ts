@@ -114,6 +114,13 @@ const rows: RpcRows = {
     dryRun: 'dry_run',
     recordsItself: true,
   },
+  'ScheduleService/PutSchedule': {
+    ...changeRunsRow,
+    roles: ['submit', 'operate'],
+    scope: { ...groupScope, job: 'job' },
+    target: [],
+    recordsItself: true,
+  },
   'ScheduleService/ListAppliedGroups': {
     ...readRow,
     roles: ['submit', 'operate'],

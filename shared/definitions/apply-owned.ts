@@ -14,7 +14,7 @@ import type { Job } from '../grpc/generated/lts/v1/Job.js';
 import type { RequestOf, ResponseOf, UnaryName } from '../grpc/methods.js';
 import { inNamespace } from '../namespace/names.js';
 import { requireUndoes } from '../workflow/undoes.js';
-import { checkDeclaredJobs, checkedHandlers, definitionsSince, ownerCheck } from './checks.js';
+import { checkDeclaredJobs, checkedHandlers, definitionsSince, keepEditsSince, ownerCheck } from './checks.js';
 
 /** Checked definitions, with the full names of their groups. */
 export interface OwnedDefinitions {
@@ -26,6 +26,7 @@ export interface OwnedDefinitions {
   isDryRun: boolean;
   prunes: boolean;
   force: boolean;
+  keepsEdits: boolean;
 }
 
 /** The way to the cluster. `call` follows a group to its tracker. */
@@ -39,7 +40,7 @@ export async function applyOwned(
   target: DefinitionTarget,
   definitions: OwnedDefinitions,
 ): Promise<ApplyDefinitionsResponse__Output> {
-  const { jobs, handlers, isDryRun, prunes, force } = definitions;
+  const { jobs, handlers, isDryRun, prunes, force, keepsEdits } = definitions;
   // Without the prefix, an application outside all namespaces would empty the groups of its own test installation.
   const owner = ownerCheck(inNamespace(target.namespace, definitions.owner), 'owner') as string;
   const own = new Set([...jobs, ...handlers].map(({ node_group: group = '' }) => group));
@@ -56,6 +57,7 @@ export async function applyOwned(
   const list = async (): Promise<AppliedGroup__Output[]> => {
     const reply = await target.call('ScheduleService/ListAppliedGroups', { owner }).catch(explainOlder);
     if (handlers.some(({ undoes }) => undoes)) requireUndoes(reply.knows_undoes);
+    if (keepsEdits && !reply.knows_keep_edits) throw needsUpdate('keep_edits');
     return reply.groups;
   };
   const send = (request: RequestOf<'ScheduleService/ApplyDefinitions'>): Promise<ApplyDefinitionsResponse__Output> =>
@@ -72,7 +74,7 @@ export async function applyOwned(
     result.superseded = hasHigher(await list());
   }
   const apply = async (groups: Iterable<string>): Promise<void> => {
-    const options = { revision, dry_run: isDryRun, keep_unlisted: !prunes, force };
+    const options = { revision, dry_run: isDryRun, keep_unlisted: !prunes, force, keep_edits: keepsEdits };
     for (const group of groups) {
       if (result.superseded) return;
       const { changes, superseded } = await send({ ...options, node_group: group, ...declared.get(group) });
@@ -83,6 +85,14 @@ export async function applyOwned(
   await apply(own);
   if (!result.superseded) await apply((await list()).map((each) => each.node_group).filter((group) => !own.has(group)));
   return result;
+}
+
+/** The refusal of `keep_edits` or PutSchedule by older servers. Without them, edits and suspensions would be lost. */
+export function needsUpdate(feature: string): LtsError {
+  return new LtsError(
+    'OLDER_TRACKER',
+    `${feature} needs all JobTrackers and gateways on version ${keepEditsSince} or newer; update them`,
+  );
 }
 
 function explainOlder(error: unknown): never {

@@ -9,6 +9,8 @@ import { type FieldCheck, refuse, whole } from '../job/field-checks.js';
 
 /** First release whose JobTrackers know owners. */
 export const definitionsSince = '0.21.0';
+/** First release whose servers know `keep_edits` and PutSchedule. */
+export const keepEditsSince = '0.25.0';
 /** Maximum number of definitions of one kind that an owner has in a group. */
 export const maxDefinitions = 1_000;
 

@@ -64,7 +64,7 @@ function withSchedules(rpc: Rpc, request: Request, jobField: number, newId: () =
   const given = bytesOfRequest(message);
   if (given === undefined) return request;
   const ownId = textIn(message, rpc.idField);
-  const use = 'jobs' in message ? 'define' : 'update';
+  const use = rpc.name === 'ScheduleService/PutSchedule' ? 'put' : 'jobs' in message ? 'define' : 'update';
   let bytes = mapField(given, [jobField], (job) => expandJob(job, use, isId(ownId) ? () => ownId : newId));
   const { fields } = typesOf(rpc.name).request.fields;
   if (fields !== undefined)

@@ -33,7 +33,7 @@ const (
 	DefinitionOutcome_DEFINITION_OUTCOME_CHANGED DefinitionOutcome = 2
 	// The owner has dropped it, or its new definition has no time left.
 	DefinitionOutcome_DEFINITION_OUTCOME_DELETED DefinitionOutcome = 3
-	// It is as defined.
+	// It is as defined, or keep_edits has left it as it was.
 	DefinitionOutcome_DEFINITION_OUTCOME_UNCHANGED DefinitionOutcome = 4
 	// The schedule is not created: it has no time left, or it has ended or was deleted under the same definition.
 	DefinitionOutcome_DEFINITION_OUTCOME_ENDED DefinitionOutcome = 5
@@ -111,7 +111,11 @@ type ApplyDefinitionsRequest struct {
 	// For callers without an owner, who create and update the schedules themselves. No schedule changes. The group records
 	// the jobs that have a repeat_count. With dry_run it answers for each job instead, in order: ENDED if it was recorded
 	// and has no schedule, and a refusal if it cannot be applied.
-	Unowned       bool `protobuf:"varint,9,opt,name=unowned,proto3" json:"unowned,omitempty"`
+	Unowned bool `protobuf:"varint,9,opt,name=unowned,proto3" json:"unowned,omitempty"`
+	// Writes only the fields of a schedule whose declaration has changed since it was last applied, and deletes no
+	// suspended schedule. `force` overrides it. Servers before 0.25.0 ignore it, so first check knows_keep_edits of
+	// ListAppliedGroups.
+	KeepEdits     bool `protobuf:"varint,10,opt,name=keep_edits,json=keepEdits,proto3" json:"keep_edits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -209,6 +213,13 @@ func (x *ApplyDefinitionsRequest) GetUnowned() bool {
 	return false
 }
 
+func (x *ApplyDefinitionsRequest) GetKeepEdits() bool {
+	if x != nil {
+		return x.KeepEdits
+	}
+	return false
+}
+
 // Outcome of applying definitions.
 type ApplyDefinitionsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -280,7 +291,9 @@ type DefinitionChange struct {
 	// Effects that the caller may not expect.
 	Warnings []string `protobuf:"bytes,6,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// With `unowned`: the reason and message with which the change would be refused.
-	Refusal       string `protobuf:"bytes,7,opt,name=refusal,proto3" json:"refusal,omitempty"`
+	Refusal string `protobuf:"bytes,7,opt,name=refusal,proto3" json:"refusal,omitempty"`
+	// With keep_edits: names of the fields that were edited and still differ from the definition.
+	KeptFields    []string `protobuf:"bytes,8,rep,name=kept_fields,json=keptFields,proto3" json:"kept_fields,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -364,6 +377,13 @@ func (x *DefinitionChange) GetRefusal() string {
 	return ""
 }
 
+func (x *DefinitionChange) GetKeptFields() []string {
+	if x != nil {
+		return x.KeptFields
+	}
+	return nil
+}
+
 // Names the owner.
 type ListAppliedGroupsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -417,9 +437,11 @@ type ListAppliedGroupsResponse struct {
 	Groups []*AppliedGroup `protobuf:"bytes,1,rep,name=groups,proto3" json:"groups,omitempty"`
 	// Internal. True if all JobTrackers and the gateway know `undoes` of failure handlers. Servers before 0.24.0 would
 	// drop it.
-	KnowsUndoes   bool `protobuf:"varint,2,opt,name=knows_undoes,json=knowsUndoes,proto3" json:"knows_undoes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	KnowsUndoes bool `protobuf:"varint,2,opt,name=knows_undoes,json=knowsUndoes,proto3" json:"knows_undoes,omitempty"`
+	// True if all JobTrackers and the gateway know keep_edits.
+	KnowsKeepEdits bool `protobuf:"varint,3,opt,name=knows_keep_edits,json=knowsKeepEdits,proto3" json:"knows_keep_edits,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ListAppliedGroupsResponse) Reset() {
@@ -462,6 +484,13 @@ func (x *ListAppliedGroupsResponse) GetGroups() []*AppliedGroup {
 func (x *ListAppliedGroupsResponse) GetKnowsUndoes() bool {
 	if x != nil {
 		return x.KnowsUndoes
+	}
+	return false
+}
+
+func (x *ListAppliedGroupsResponse) GetKnowsKeepEdits() bool {
+	if x != nil {
+		return x.KnowsKeepEdits
 	}
 	return false
 }
@@ -525,7 +554,7 @@ var File_ltspb_schedule_service_proto protoreflect.FileDescriptor
 
 const file_ltspb_schedule_service_proto_rawDesc = "" +
 	"\n" +
-	"\x1cltspb/schedule_service.proto\x12\x05ltspb\x1a\x1bltspb/catalog_service.proto\x1a\x0fltspb/job.proto\"\xba\x02\n" +
+	"\x1cltspb/schedule_service.proto\x12\x05ltspb\x1a\x1bltspb/catalog_service.proto\x1a\x0fltspb/job.proto\"\xd9\x02\n" +
 	"\x17ApplyDefinitionsRequest\x12\x1d\n" +
 	"\n" +
 	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x14\n" +
@@ -537,12 +566,15 @@ const file_ltspb_schedule_service_proto_rawDesc = "" +
 	"\rkeep_unlisted\x18\x06 \x01(\bR\fkeepUnlisted\x12\x14\n" +
 	"\x05force\x18\a \x01(\bR\x05force\x12@\n" +
 	"\x10failure_handlers\x18\b \x03(\v2\x15.ltspb.FailureHandlerR\x0ffailureHandlers\x12\x18\n" +
-	"\aunowned\x18\t \x01(\bR\aunowned\"m\n" +
+	"\aunowned\x18\t \x01(\bR\aunowned\x12\x1d\n" +
+	"\n" +
+	"keep_edits\x18\n" +
+	" \x01(\bR\tkeepEdits\"m\n" +
 	"\x18ApplyDefinitionsResponse\x121\n" +
 	"\achanges\x18\x01 \x03(\v2\x17.ltspb.DefinitionChangeR\achanges\x12\x1e\n" +
 	"\n" +
 	"superseded\x18\x02 \x01(\bR\n" +
-	"superseded\"\xea\x01\n" +
+	"superseded\"\x8b\x02\n" +
 	"\x10DefinitionChange\x12\x1d\n" +
 	"\n" +
 	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x12\n" +
@@ -551,12 +583,15 @@ const file_ltspb_schedule_service_proto_rawDesc = "" +
 	"\aoutcome\x18\x04 \x01(\x0e2\x18.ltspb.DefinitionOutcomeR\aoutcome\x12%\n" +
 	"\x0echanged_fields\x18\x05 \x03(\tR\rchangedFields\x12\x1a\n" +
 	"\bwarnings\x18\x06 \x03(\tR\bwarnings\x12\x18\n" +
-	"\arefusal\x18\a \x01(\tR\arefusal\"0\n" +
+	"\arefusal\x18\a \x01(\tR\arefusal\x12\x1f\n" +
+	"\vkept_fields\x18\b \x03(\tR\n" +
+	"keptFields\"0\n" +
 	"\x18ListAppliedGroupsRequest\x12\x14\n" +
-	"\x05owner\x18\x01 \x01(\tR\x05owner\"k\n" +
+	"\x05owner\x18\x01 \x01(\tR\x05owner\"\x95\x01\n" +
 	"\x19ListAppliedGroupsResponse\x12+\n" +
 	"\x06groups\x18\x01 \x03(\v2\x13.ltspb.AppliedGroupR\x06groups\x12!\n" +
-	"\fknows_undoes\x18\x02 \x01(\bR\vknowsUndoes\"I\n" +
+	"\fknows_undoes\x18\x02 \x01(\bR\vknowsUndoes\x12(\n" +
+	"\x10knows_keep_edits\x18\x03 \x01(\bR\x0eknowsKeepEdits\"I\n" +
 	"\fAppliedGroup\x12\x1d\n" +
 	"\n" +
 	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x1a\n" +

@@ -4,6 +4,7 @@ import type { FailureHandler } from '../../../shared/grpc/generated/lts/v1/Failu
 import { applyOwned, type DefinitionTarget } from '../../../shared/definitions/apply-owned.js';
 import { ownerCheck, revisionCheck } from '../../../shared/definitions/checks.js';
 import type { ApplyDefinitionsResponse__Output } from '../../../shared/grpc/generated/lts/v1/ApplyDefinitionsResponse.js';
+import type { DefinitionChange__Output } from '../../../shared/grpc/generated/lts/v1/DefinitionChange.js';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { withEndlessRepeat } from '../../../shared/job/library/shorthands.js';
 import { checkJob } from '../../../shared/job/check-job.js';
@@ -28,10 +29,15 @@ export interface Definitions {
   prune?: boolean | undefined;
   /** Applies a lower revision too, and creates schedules again that have ended or were deleted. For a single use. */
   force?: boolean | undefined;
+  /** Writes only the fields of a schedule whose declaration has changed, and deletes no suspended one. `force` overrides it. */
+  keep_edits?: boolean | undefined;
 }
 
 /** Outcome of `apply`. */
-export type AppliedDefinitions = ApplyDefinitionsResponse__Output;
+export interface AppliedDefinitions extends Omit<ApplyDefinitionsResponse__Output, 'changes'> {
+  /** One entry for each definition, and for each that was deleted. `kept_fields` names the edits that `keep_edits` has kept. */
+  changes: (Omit<DefinitionChange__Output, 'kept_fields'> & { kept_fields?: string[] })[];
+}
 
 /** Timeout of each call. It outlasts a takeover, because an application that cannot apply does not start. */
 const timeoutMs = 30_000;
@@ -55,6 +61,7 @@ export async function applyDefinitions(
     dry_run: flag,
     prune: flag,
     force: flag,
+    keep_edits: flag,
   };
   const checked = message(checks)(given, 'definitions') as Omit<Definitions, 'jobs' | 'failure_handlers'> & {
     jobs: Job[];
@@ -66,11 +73,12 @@ export async function applyDefinitions(
     dry_run: isDryRun = false,
     prune: prunes = true,
     force = false,
+    keep_edits: keepsEdits = false,
     failure_handlers: handlers = [],
     ...declared
   } = checked;
   const target: DefinitionTarget = { namespace, call: (name, request) => callOwner(deps, name, request, timeoutMs) };
-  const applied = await applyOwned(target, { ...declared, handlers, isDryRun, prunes, force });
+  const applied = await applyOwned(target, { ...declared, handlers, isDryRun, prunes, force, keepsEdits });
   // Applications apply at their start, and rarely read the result.
   for (const { name, warnings } of applied.changes) for (const warning of warnings) deps.warn?.(`${name}: ${warning}`);
   return applied;

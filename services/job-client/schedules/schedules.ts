@@ -13,7 +13,11 @@ import { voidSettings } from '../../../shared/job/warnings/void-settings.js';
 import { requireFiltered } from '../../../shared/job/require-filtered.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { newId } from '../../../shared/ids.js';
-import { checkJobFields } from '../../../shared/job/check-job.js';
+import { needsUpdate } from '../../../shared/definitions/apply-owned.js';
+import { checkDeclaredJobs } from '../../../shared/definitions/checks.js';
+import type { PutScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/PutScheduleResponse.js';
+import { withEndlessRepeat } from '../../../shared/job/library/shorthands.js';
+import { checkJob, checkJobFields } from '../../../shared/job/check-job.js';
 import {
   checkBackfill,
   checkPreview,
@@ -101,18 +105,36 @@ export interface NewPreview extends CronReading {
 }
 
 /**
- * Manages existing schedules through ScheduleService. All methods throw LtsError: INVALID_ARGUMENT, NOT_FOUND,
+ * Manages schedules through ScheduleService. All methods throw LtsError: INVALID_ARGUMENT, NOT_FOUND,
  * NO_TRACKER, DEADLINE_PASSED.
  */
 export class Schedules {
   readonly #deps: CallDeps;
   readonly #timeoutMs: number;
   readonly #requireOpen: () => void;
+  readonly #submitNodeGroup: string;
 
-  constructor(deps: CallDeps, timeoutMs: number, requireOpen: () => void) {
+  constructor(deps: CallDeps, timeoutMs: number, requireOpen: () => void, submitNodeGroup = '') {
     this.#deps = deps;
     this.#timeoutMs = timeoutMs;
     this.#requireOpen = requireOpen;
+    this.#submitNodeGroup = submitNodeGroup;
+  }
+
+  /**
+   * Makes the schedule exist as given, and changes nothing if it already does. Its suspension and its count stay, and so
+   * does its next time unless the times change. Throws NOT_CHANGEABLE if an owner declares it or a single job has its
+   * task, and OLDER_TRACKER before 0.25.0.
+   */
+  async put(schedule: JobInput): Promise<PutScheduleResponse__Output> {
+    const job = checkJob(withEndlessRepeat(schedule), this.#submitNodeGroup);
+    const { node_group = '' } = job;
+    checkDeclaredJobs(node_group, [job]);
+    const reply = await this.#call('ScheduleService/PutSchedule', { node_group, job }).catch((error: unknown) => {
+      throw error instanceof LtsError && error.reason === 'UNSUPPORTED' ? needsUpdate('schedules.put') : error;
+    });
+    for (const warning of reply.warnings) this.#deps.warn?.(`${job.task_id}: ${warning}`);
+    return reply;
   }
 
   /** Returns the schedule with its next ten scheduled times. */

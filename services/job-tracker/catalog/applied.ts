@@ -2,6 +2,9 @@
 import type { DefinitionChange__Output } from '../../../shared/grpc/generated/lts/v1/DefinitionChange.js';
 import type { Catalog, DocumentKind } from './catalog.js';
 
+/** A short hash for each field that a definition sets. A hash is empty while its field is being written. */
+export type FieldHashes = Record<string, string>;
+
 /** The definitions of one owner in one group. An empty entry stays, because its revision fences older replicas. */
 export interface Applied {
   nodeGroup: string;
@@ -9,6 +12,8 @@ export interface Applied {
   revision: number;
   /** Each task with the hash of its last applied definition. The hash is empty while a change is under way. */
   schedules: [taskId: string, hash: string][];
+  /** The fields of each task as they were last declared. Trackers before 0.25.0 drop this member. */
+  fields?: [taskId: string, hashes: FieldHashes][];
   /** The types whose failure handlers it declares. */
   handlers: string[];
 }

@@ -12,12 +12,17 @@
 import {
   checkDeclaredJobs,
   checkedHandlers,
+  keepEditsSince,
   maxDefinitions,
   ownerCheck,
   revisionCheck,
 } from '../../../shared/definitions/checks.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { ReceivedOf, ReplyOf } from '../../../shared/grpc/methods.js';
+import { refuse } from '../../../shared/job/field-checks.js';
+import { isOlder } from '../../../shared/older-releases.js';
+import { requireVersion } from '../lead/require-updated.js';
 import { groupCheck, taskIdCheck } from '../../../shared/job/job-names.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import type { Ownership } from '../lead/ownership.js';
@@ -27,6 +32,7 @@ import type { Entry } from './catalog.js';
 import { requireRoom } from './entry-borders.js';
 import { handlerSteps } from './declared-handlers.js';
 import { checkedSchedules, type DeclaredScheduleDeps, DeclaredSchedules } from './declared-schedules.js';
+import { putSchedule } from './put-schedule.js';
 import { recordUnowned } from './unowned-schedules.js';
 
 export interface DefinitionDeps extends DeclaredScheduleDeps {
@@ -60,6 +66,7 @@ export class Definitions {
     return {
       groups: groups.toSorted((a, b) => (a.node_group < b.node_group ? -1 : 1)),
       knows_undoes: true,
+      knows_keep_edits: !this.#deps.view.older.some(({ version }) => isOlder(version, keepEditsSince)),
     };
   }
 
@@ -69,6 +76,7 @@ export class Definitions {
     groupCheck(nodeGroup, 'node_group');
     ownerCheck(given.owner, 'owner');
     revisionCheck(0)(given.revision, 'revision');
+    if (given.keep_edits) requireVersion('keep_edits', keepEditsSince, this.#deps.view.older);
     const request = {
       ...given,
       jobs: checkedSchedules(nodeGroup, given.jobs),
@@ -87,7 +95,32 @@ export class Definitions {
     return this.#inTurn(nodeGroup, async () => ({ changes: await recordUnowned(this.#deps, request) }));
   }
 
-  async #inTurn(nodeGroup: string, work: () => Promise<Reply>): Promise<Reply> {
+  /** Throws INVALID_ARGUMENT, NOT_OWNER, and the errors of `putSchedule`. */
+  async put(
+    { node_group: nodeGroup, job: given }: ReceivedOf<'ScheduleService/PutSchedule'>,
+    record: Recorder,
+  ): Promise<ReplyOf<'ScheduleService/PutSchedule'>> {
+    groupCheck(nodeGroup, 'node_group');
+    if (given === null) return refuse('job', undefined, 'give the schedule');
+    const [job] = checkedSchedules(nodeGroup, [given]) as [Job__Output];
+    return this.#inTurn(nodeGroup, () => {
+      const { requireSameEpoch } = this.#fence(nodeGroup);
+      return putSchedule(this.#deps, { job, isSameTypeOnly: given.same_type_only, requireSameEpoch, record });
+    });
+  }
+
+  /** Returns the partition of a group, and a check that this tracker has owned it ever since. Throws NOT_OWNER. */
+  #fence(nodeGroup: string): { owned: OwnedPartition; requireSameEpoch: () => void } {
+    const { ownership, groups } = this.#deps;
+    const owned = groups.partitions.get(ownership.require(nodeGroup)) as OwnedPartition;
+    // Commits use the present epoch. If the partition has been elsewhere meanwhile, the plan is outdated.
+    const requireSameEpoch = (): void => {
+      if (groups.partitions.get(ownership.require(nodeGroup)) !== owned) throw ownership.notOwner(nodeGroup);
+    };
+    return { owned, requireSameEpoch };
+  }
+
+  async #inTurn<T>(nodeGroup: string, work: () => Promise<T>): Promise<T> {
     const turn = (this.#last.get(nodeGroup) ?? Promise.resolve()).then(work);
     const over = turn.catch(() => undefined);
     this.#last.set(nodeGroup, over);
@@ -99,22 +132,18 @@ export class Definitions {
   }
 
   async #apply(request: Request, record: Recorder): Promise<Reply> {
-    const { catalog, ownership, groups } = this.#deps;
+    const { catalog } = this.#deps;
     const { node_group: nodeGroup, owner, revision, force } = request;
-    const owned = groups.partitions.get(ownership.require(nodeGroup)) as OwnedPartition;
-    // Commits use the present epoch. If the partition has been elsewhere meanwhile, the plan is outdated.
-    const requireSameEpoch = (): void => {
-      if (groups.partitions.get(ownership.require(nodeGroup)) !== owned) throw ownership.notOwner(nodeGroup);
-    };
+    const { owned, requireSameEpoch } = this.#fence(nodeGroup);
     await catalog.refresh();
     let entry = catalog.documents(appliedEntries).get(`${nodeGroup} ${owner}`);
     if (entry !== undefined && entry.value.revision > revision && !force) return { superseded: true };
-    const schedules = new DeclaredSchedules(this.#deps, request, entry?.value.schedules ?? [], requireSameEpoch);
+    const schedules = new DeclaredSchedules(this.#deps, request, entry?.value, requireSameEpoch);
     const types = new Set(entry?.value.handlers);
     const { writes, deletes } = handlerSteps(catalog, request, types, owned);
     // A handler exists before the first run of a new schedule can fail.
     const stages = [writes, ...(await schedules.plan()), deletes];
-    const applied = (): Applied => ({ nodeGroup, owner, revision, schedules: schedules.hashes, handlers: [...types] });
+    const applied = (): Applied => ({ nodeGroup, owner, revision, ...schedules.hashes, handlers: [...types] });
     this.#requireRoom(applied(), request, entry === undefined);
     const changes = stages.flat().map(({ change }) => change);
     if (request.dry_run) return { changes };

@@ -32,6 +32,7 @@ export function handlerSteps(
     name,
     outcome: `DEFINITION_OUTCOME_${outcome}`,
     changed_fields: fields,
+    kept_fields: [],
     warnings: [],
     refusal: '',
   });

@@ -1,39 +1,40 @@
-import { createHash } from 'node:crypto';
-import { isDeepStrictEqual } from 'node:util';
 import { checkDeclaredJobs } from '../../../shared/definitions/checks.js';
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { ReceivedOf } from '../../../shared/grpc/methods.js';
-import { requireAccepted } from '../../../shared/grpc/submit-refusal.js';
 import { withoutSecrets } from '../../../shared/job/built-in-jobs.js';
 import { refuseSchedulerFields } from '../../../shared/job/check-job.js';
 import type { Values } from '../../../shared/job/field-checks.js';
-import { givenFields } from '../../../shared/job/given-fields.js';
 import { voidSettings } from '../../../shared/job/warnings/void-settings.js';
-import { changeableFields, jobFieldNamed } from '../../../shared/job/job-fields.js';
 import { readJob } from '../../../shared/job/read-job.js';
 import { hasTimeLeft } from '../../../shared/schedule/schedule-plan.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import type { Admission } from '../admit/admission.js';
 import { checkCalendar } from '../admit/check-calendar.js';
 import { refuseCircle } from '../admit/follower-circle.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import { requireUpdated } from '../lead/require-updated.js';
-import type { ScheduleControl } from '../manage/schedules/schedule-control.js';
 import type { Calendars } from '../schedule/calendars.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import type { WithStatus } from '../store/status-store.js';
-import { type Applied, scheduleOwners, type Step } from './applied.js';
+import { type Applied, type FieldHashes, scheduleOwners, type Step } from './applied.js';
 import type { Catalog } from './catalog.js';
 import { isFinal } from '../store/instance-state.js';
+import { fieldHashesOf, hashOfValue, pendingHashes, withKeptEdits } from './kept-edits.js';
+import {
+  createSchedule,
+  definitionOf,
+  differingFields,
+  pickFields,
+  type ScheduleWrite,
+  type ScheduleWriteDeps,
+  taskInUse,
+  updateSchedule,
+} from './schedule-writes.js';
 
-export interface DeclaredScheduleDeps {
+export interface DeclaredScheduleDeps extends ScheduleWriteDeps {
   catalog: Catalog;
   calendars: Calendars;
-  admission: Pick<Admission, 'submit'>;
-  schedules: Pick<ScheduleControl, 'update' | 'remove'>;
-  store: WithStatus<'findSchedule' | 'findInstance'>;
   view: Pick<ClusterView, 'older'>;
   newId: (now: number) => string;
   clock: Clock;
@@ -66,18 +67,22 @@ export class DeclaredSchedules {
   readonly #deps: DeclaredScheduleDeps;
   readonly #request: Request;
   readonly #hashes: Map<string, string>;
+  readonly #fieldHashes: Map<string, FieldHashes>;
+  readonly #keepsEdits: boolean;
   readonly #requireSameEpoch: () => void;
 
-  constructor(deps: DeclaredScheduleDeps, request: Request, known: Applied['schedules'], requireSameEpoch: () => void) {
+  constructor(deps: DeclaredScheduleDeps, request: Request, known: Applied | undefined, requireSameEpoch: () => void) {
     this.#deps = deps;
     this.#request = request;
-    this.#hashes = new Map(known);
+    this.#hashes = new Map(known?.schedules);
+    this.#fieldHashes = new Map(known?.fields);
+    this.#keepsEdits = request.keep_edits && !request.force;
     this.#requireSameEpoch = requireSameEpoch;
   }
 
   /** The names for the entry, as of the steps that have run. */
-  get hashes(): Applied['schedules'] {
-    return [...this.#hashes];
+  get hashes(): Pick<Applied, 'schedules' | 'fields'> {
+    return { schedules: [...this.#hashes], fields: [...this.#fieldHashes].filter(([task]) => this.#hashes.has(task)) };
   }
 
   /** Returns the steps in stages. Those of one stage may run at the same time. Throws an LtsError. */
@@ -101,34 +106,70 @@ export class DeclaredSchedules {
 
   async #stepOf(job: Job__Output): Promise<Step> {
     const { node_group: nodeGroup, task_id: task } = job;
-    const { dry_run: isDryRun, force } = this.#request;
     const row = await this.#deps.store.status.findSchedule(nodeGroup, task);
-    const [known, hash] = [this.#hashes.get(task), hashOf(job)];
     const stored = row?.job && decodeJob(row.job);
-    // A dry run must not confirm the guess of a hidden value.
-    const compared = (each: Job__Output): Values => definitionOf(isDryRun ? withoutSecrets(each) : each);
-    const [before, after] = [stored ? compared(stored) : {}, compared(job)];
-    const changed = changeableFields.filter((name) => !isDeepStrictEqual(before[name], after[name]));
-    this.#hashes.set(task, hash);
-    if (!stored && known === hash && !force)
-      return this.#step(task, 'ENDED', ['it has ended or was deleted; force or a new definition creates it again']);
+    const merged = stored && this.#keepsEdits ? this.#withEdits(job, stored) : job;
+    const step = await this.#stepTo(merged ?? job, job, stored, row?.state === 'SUSPENDED');
+    if (merged === undefined) step.change.warnings.push(editsConflict);
+    else if (merged !== job) step.change.kept_fields = differingFields(this.#compared(merged), this.#compared(job));
+    return step;
+  }
+
+  #withEdits(job: Job__Output, stored: Job__Output): Job__Output | undefined {
+    // Without hashes of its fields, either the whole definition is known, or all fields that it sets count as new.
+    const isKnown = this.#hashes.get(job.task_id) === hashOf(job);
+    const applied = this.#fieldHashes.get(job.task_id) ?? (isKnown ? fieldHashesOf(job) : {});
+    return withKeptEdits(job, stored, applied, !this.#request.dry_run);
+  }
+
+  /** A dry run must not confirm the guess of a hidden value. */
+  #compared(job: Job__Output): Values {
+    return definitionOf(this.#request.dry_run ? withoutSecrets(job) : job);
+  }
+
+  /** Plans the step after which the schedule is `job`, which is the declared one with the edits that are kept. */
+  async #stepTo(
+    job: Job__Output,
+    declared: Job__Output,
+    stored: Job__Output | undefined,
+    isSuspended: boolean,
+  ): Promise<Step> {
+    const task = job.task_id;
+    const known = this.#hashes.get(task);
+    const knownFields = this.#fieldHashes.get(task);
+    const hash = hashOf(declared);
+    const fieldHashes = fieldHashesOf(declared);
+    const before = stored ? this.#compared(stored) : {};
+    const after = this.#compared(job);
+    const changed = differingFields(before, after);
+    const markApplied = (): void => {
+      this.#hashes.set(task, hash);
+      this.#fieldHashes.set(task, fieldHashes);
+    };
+    const isOver = changed.length > 0 && !hasTimeLeft(job, this.#deps.clock.now());
+    if (isOver && isSuspended && this.#keepsEdits) return this.#step(task, 'UNCHANGED', [noTimeLeft, staysSuspended]);
+    markApplied();
+    if (!stored && known === hash && !this.#request.force) return this.#step(task, 'ENDED', [hasEnded]);
     if (stored && changed.length === 0 && known !== undefined) return this.#step(task, 'UNCHANGED');
-    if (changed.length > 0 && !hasTimeLeft(job, this.#deps.clock.now()))
-      return stored ? this.#deleteStep(stored, hash) : this.#step(task, 'ENDED', [noTimeLeft]);
-    if (!stored && isDryRun) await refuseSingleJob(this.#deps.store, job);
+    this.#fieldHashes.set(task, pendingHashes(knownFields ?? {}, fieldHashes));
+    if (isOver) return stored ? this.#deleteStep(stored, hash) : this.#step(task, 'ENDED', [noTimeLeft]);
+    if (!stored && this.#request.dry_run) await refuseSingleJob(this.#deps.store, job);
     const { change } = this.#step(task, stored ? 'CHANGED' : 'CREATED', await this.#check(job));
     if (stored) change.changed_fields = [...(known === undefined ? ['owner'] : []), ...changed];
     this.#hashes.set(task, '');
-    const pick = (values: Values): Values => Object.fromEntries(changed.map((name) => [name, values[name]]));
     const run: Step['run'] = async () => {
       const id = this.#deps.newId(this.#deps.clock.now());
-      if (!stored) change.warnings = await this.#create(job, id);
-      else if (changed.length > 0 && !(await this.#update(job, changed, id, change.warnings))) {
-        await this.#delete(task);
-        Object.assign(change, this.#step(task, 'DELETED', [noTimeLeft]).change);
+      const write = { job, id, requireSameEpoch: this.#requireSameEpoch };
+      if (!stored) change.warnings = await createSchedule(this.#deps, write);
+      if (stored && changed.length > 0 && !(await this.#update(write, changed, change.warnings))) {
+        const isDeleted = await this.#delete(task);
+        const warnings = isDeleted ? [noTimeLeft] : [noTimeLeft, staysSuspended];
+        Object.assign(change, this.#step(task, isDeleted ? 'DELETED' : 'UNCHANGED', warnings).change);
+        if (!isDeleted) return { before: {}, after: {} };
       }
-      this.#hashes.set(task, hash);
-      return { before: pick(before), after: { instance_id: id, fields: change.changed_fields, job: pick(after) } };
+      markApplied();
+      const written = { instance_id: id, fields: change.changed_fields, job: pickFields(after, changed) };
+      return { before: pickFields(before, changed), after: written };
     };
     return { change, run };
   }
@@ -147,6 +188,7 @@ export class DeclaredSchedules {
 
   async #dropStep(task: string): Promise<Step[]> {
     const row = await this.#deps.store.status.findSchedule(this.#request.node_group, task);
+    if (row?.state === 'SUSPENDED' && this.#keepsEdits) return [this.#step(task, 'UNCHANGED', [staysSuspended])];
     if (row?.job !== undefined) return [this.#deleteStep(decodeJob(row.job))];
     this.#hashes.delete(task);
     return [];
@@ -156,71 +198,60 @@ export class DeclaredSchedules {
   #deleteStep(stored: Job__Output, hash?: string): Step {
     const task = stored.task_id;
     this.#hashes.set(task, '');
+    const { change } = this.#step(task, 'DELETED', hash === undefined ? [] : [noTimeLeft]);
     const run: Step['run'] = async () => {
-      await this.#delete(task);
+      if (!(await this.#delete(task))) {
+        Object.assign(change, this.#step(task, 'UNCHANGED', [staysSuspended]).change);
+        return { before: {}, after: {} };
+      }
       if (hash === undefined) this.#hashes.delete(task);
       else this.#hashes.set(task, hash);
       return { before: definitionOf(stored), after: {} };
     };
-    return { ...this.#step(task, 'DELETED', hash === undefined ? [] : [noTimeLeft]), run };
+    return { change, run };
   }
 
   #step(name: string, outcome: Outcome, warnings: string[] = []): Step {
-    const base = { node_group: this.#request.node_group, kind: 'schedule', changed_fields: [], refusal: '' };
+    const base = {
+      node_group: this.#request.node_group,
+      kind: 'schedule',
+      changed_fields: [],
+      kept_fields: [],
+      refusal: '',
+    };
     return { change: { ...base, name, outcome: `DEFINITION_OUTCOME_${outcome}`, warnings } };
   }
 
-  /** Returns the warnings of the submit. */
-  async #create(job: Job__Output, id: string): Promise<string[]> {
-    this.#requireSameEpoch();
-    const [result = {}] = await this.#deps.admission.submit([encodeJob({ ...job, instance_id: id })], false);
-    const { outcome, existing_instance_id: existing, message } = requireAccepted(result);
-    if (outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED') throw taskInUse(job, existing);
-    return message ? [message] : [];
-  }
-
   /** Returns false if the schedule has ended meanwhile, or would have no run left. Adds to `warnings`. */
-  async #update(
-    job: Job__Output,
-    changed: readonly string[],
-    instanceId: string,
-    warnings: string[],
-  ): Promise<boolean> {
-    // A named timing field would move the next fire. Content that is not named would count as hidden.
-    const fields = changeableFields.filter((name) => changed.includes(name) || jobFieldNamed(name)?.kind === 'content');
-    const name = { nodeGroup: job.node_group, taskId: job.task_id };
+  async #update(write: ScheduleWrite, changed: readonly string[], warnings: string[]): Promise<boolean> {
     try {
-      const checkStart = this.#requireSameEpoch;
-      const updated = await this.#deps.schedules.update({
-        ...name,
-        instanceId,
-        change: job,
-        fields,
-        version: 0,
-        checkStart,
-      });
-      warnings.push(...updated.warnings.filter((each) => !warnings.includes(each)));
-      return true;
+      const added = await updateSchedule(this.#deps, write, changed);
+      warnings.push(...(added ?? []).filter((each) => !warnings.includes(each)));
+      return added !== undefined;
     } catch (error) {
-      const { reason } = toLtsError(error);
-      if (reason === 'NEVER_FIRES' || (reason === 'NOT_FOUND' && !(await this.#isLive(job.task_id)))) return false;
+      if (toLtsError(error).reason === 'NEVER_FIRES') return false;
       throw error;
     }
   }
 
-  async #isLive(task: string): Promise<boolean> {
-    return (await this.#deps.store.status.findSchedule(this.#request.node_group, task)) !== undefined;
-  }
-
-  async #delete(taskId: string): Promise<void> {
+  /** Returns false if the schedule stays. Its state is read again, because it may have been suspended since the plan. */
+  async #delete(taskId: string): Promise<boolean> {
+    const { store, schedules } = this.#deps;
+    const nodeGroup = this.#request.node_group;
+    if (this.#keepsEdits && (await store.status.findSchedule(nodeGroup, taskId))?.state === 'SUSPENDED') return false;
     this.#requireSameEpoch();
-    await this.#deps.schedules.remove({ nodeGroup: this.#request.node_group, taskId }).catch((error: unknown) => {
+    await schedules.remove({ nodeGroup, taskId }).catch((error: unknown) => {
       if (toLtsError(error).reason !== 'NOT_FOUND') throw error;
     });
+    return true;
   }
 }
 
 const noTimeLeft = 'its definition has no time left';
+const hasEnded =
+  'it has ended or was deleted; force or a new definition creates it again. For a schedule that users switch off and on, use schedules.put (PutSchedule) in place of a declaration';
+const editsConflict = 'its edits do not fit its new definition, so they are undone';
+const staysSuspended = 'it is not deleted, because it is suspended and keep_edits is set; delete it by hand';
 
 /** Throws INVALID_ARGUMENT if the followers of a job form a circle once these jobs are stored. */
 export function refuseCircleAmong(
@@ -242,25 +273,9 @@ export async function refuseSingleJob(store: WithStatus<'findInstance'>, job: Jo
   if (run?.scheduledAt === 0 && !isFinal(run.state)) throw taskInUse(job, run.id);
 }
 
-function taskInUse({ task_id: task, node_group: group }: Job__Output, id: string | undefined): LtsError {
-  return new LtsError(
-    'NOT_CHANGEABLE',
-    `task ${task} of group ${group} has a job that waits or runs (${id}); cancel it, or apply again later`,
-  );
-}
-
-function definitionOf(job: Job__Output): Values {
-  return Object.fromEntries(Object.entries(givenFields(job)).filter(([name]) => changeableFields.includes(name)));
-}
-
 /** Hidden values do not count: a new password must not bring back a schedule that has ended. */
 export function hashOf(job: Job__Output): string {
-  const sorted = (_: string, value: unknown): unknown =>
-    typeof value === 'object' && value !== null && !Array.isArray(value)
-      ? Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)))
-      : value;
-  const text = JSON.stringify(definitionOf(withoutSecrets(job)), sorted);
-  return createHash('sha256').update(text).digest('base64url').slice(0, 16);
+  return hashOfValue(definitionOf(withoutSecrets(job)), 16);
 }
 
 /**

@@ -87,6 +87,7 @@ export function scheduleService(handlers: Handlers, deps: ScheduleDeps): Record<
       return { ...page, schedules: await withDocuments(deps, page.schedules ?? []) };
     },
     ApplyDefinitions: (request, call) => applyDefinitions(deps, request, call),
+    PutSchedule: (request, call) => putSchedule(deps, request, call),
     ListAppliedGroups: ({ owner }) => deps.definitions.groupsOf(owner),
     SuspendSchedule: async (request) => {
       const { schedule, nextTimes, changed, runs } = await schedules.suspend(nameIn(request));
@@ -196,6 +197,15 @@ function applyDefinitions(
   refuseUnknown(unknownJobField(request));
   if (request.unowned) return definitions.record(request);
   return definitions.apply(request, (change) => audit.recordChange(call, change));
+}
+
+function putSchedule(
+  { definitions, audit }: ScheduleDeps,
+  request: ReceivedOf<'ScheduleService/PutSchedule'>,
+  call: IncomingCall,
+): Promise<ReplyOf<'ScheduleService/PutSchedule'>> {
+  refuseUnknown(unknownJobField(request));
+  return definitions.put(request, (change) => audit.recordChange(call, change));
 }
 
 async function updateSchedule(

@@ -23,8 +23,8 @@ const shortFields: ReadonlySet<number> = new Set([
   ...builtInFields,
 ]);
 
-/** The use of a job: a submission, a schedule of ApplyDefinitions, the values of an update, or a step. */
-export type JobUse = 'submit' | 'define' | 'update' | 'step';
+/** The use of a job: a submission, a schedule of ApplyDefinitions or of PutSchedule, the values of an update, or a step. */
+export type JobUse = 'submit' | 'define' | 'put' | 'update' | 'step';
 
 /** Returns the bytes of a job in its full form, or the same buffer if there is nothing to convert. */
 export function expandJob(bytes: Buffer, use: JobUse, newId: () => string): Buffer {
@@ -72,7 +72,8 @@ function repeatsWithoutCount(job: Job__Output, bytes: Buffer): boolean {
 /** Derives the default task id and the due time from the id, so that a resend with that id has the same content. */
 function derivedFromId(job: Job__Output, use: JobUse, newId: () => string): Job {
   const isUnnamed = use === 'submit' && job.task_id === '' && !needsTaskId(job);
-  const delayMs = job.trigger_time === 0 ? durationMs(job.delay) : undefined;
+  // PutSchedule refuses a delay, which would move the schedule at each call.
+  const delayMs = job.trigger_time === 0 && use !== 'put' ? durationMs(job.delay) : undefined;
   if (!isUnnamed && delayMs === undefined) return {};
   const id = use === 'submit' && isId(job.instance_id) ? job.instance_id : newId();
   return {

@@ -234,6 +234,15 @@ describe.each(nodes)('at the %s', (node) => {
       { inputs: { earlier: 'chosen' } },
     ];
     for (const job of refused) expect(await declare(job)).toContain('NOT_PERMITTED');
+    const saved = { node_group: own, task_id: `put-${node}` };
+    const put = (job: Job): Promise<string> =>
+      answerText(address, token, 'ScheduleService/PutSchedule', {
+        node_group: own,
+        job: { ...saved, type: 'echo', ...yearly, ...job },
+      });
+    for (const job of refused) expect(await put(job)).toContain('NOT_PERMITTED');
+    expect(await put({})).toContain('DEFINITION_OUTCOME_CREATED');
+    await scene.admin('ScheduleService/DeleteSchedule', saved);
     expect(await declare({ title: 'changed' })).toContain('DEFINITION_OUTCOME_CHANGED');
     const { versions } = await scene.admin('ScheduleService/ListScheduleVersions', {
       node_group: own,

@@ -204,7 +204,7 @@ it('warns before it deletes or changes a schedule that code owns', async () => {
   expect(await page.getByRole('dialog').textContent()).toContain('billing-api declares this schedule');
   await confirm(page, 'Delete owned?', 'Back');
   await button(page, 'Edit').click();
-  await shows('Its next apply undoes this change');
+  await shows('Its next apply undoes this change, unless it uses the option keep_edits');
   await fill(page, { priority: '5' });
   await button(page, 'Save').click();
   expect(await page.getByRole('dialog').textContent()).toContain('billing-api declares this schedule');

@@ -138,6 +138,27 @@ describe.each(storesFor('postgres'))('declared definitions on %s', (store) => {
     }
   });
 
+  it('keep their edits with lts apply --keep-edits', async () => {
+    const name = { task_id: 'edited', node_group: 'edits' };
+    const path = file({ jobs: [{ ...name, ...never }] });
+    await suite.lts('apply', path, '--owner', 'editor');
+    await suite.client.schedules.update({ ...name, title: 'By hand' });
+    expect(await suite.lts('apply', path, '--owner', 'editor', '--keep-edits')).toMatch(/its edits of title are kept/);
+    expect((await suite.client.schedules.get(name)).job?.title).toBe('By hand');
+    expect(await suite.lts('apply', path, '--owner', 'editor')).toMatch(/CHANGED .* title/);
+  });
+
+  it('are not needed for put, which has its namespace and one audit entry for each change', async () => {
+    const client = new JobClient({ gateway: suite.address, namespace: 'saved' });
+    onTestFinished(() => client.close());
+    for (const title of ['first', 'first', 'second']) await client.schedules.put(job('put', { title }));
+    expect((await client.schedules.get(named('put'))).job).toMatchObject({
+      node_group: `saved:${group}`,
+      title: 'second',
+    });
+    expect((await suite.lts('audit', 'list', '--limit', '1000')).match(/PutSchedule/g)).toHaveLength(2);
+  });
+
   it('of one name are apart in each namespace', async () => {
     const client = new JobClient({ gateway: suite.address, namespace: 'test' });
     onTestFinished(() => client.close());

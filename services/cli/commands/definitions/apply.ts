@@ -144,13 +144,14 @@ async function heldBack(
 
 /** Separates the definitions that --owner declares from the others. */
 function byOwner(all: Definitions, options: Options): { owned?: OwnedDefinitions; others: Definitions } {
-  const { owner, revision, force, dryRun: isDryRun, prune: prunes } = options;
+  const { owner, revision, force, dryRun: isDryRun, prune: prunes, keepEdits: keepsEdits } = options;
   if (owner === undefined && revision !== undefined) throw new UsageError('--revision needs --owner');
+  if (owner === undefined && keepsEdits) throw new UsageError('--keep-edits needs --owner');
   if (owner === undefined) return { others: all };
   const handlers = all.entries.flatMap(({ kind, value }) => (kind === 'handler' ? [value] : []));
   const entries = all.entries.filter(({ kind }) => kind !== 'handler');
   return {
-    owned: { owner, revision, force, isDryRun, prunes, jobs: all.jobs, handlers },
+    owned: { owner, revision, force, isDryRun, prunes, keepsEdits, jobs: all.jobs, handlers },
     others: { ...all, jobs: [], entries },
   };
 }

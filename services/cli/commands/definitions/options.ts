@@ -29,6 +29,12 @@ export const applyOptions = {
     default: false,
     description: 'Creates schedules again that have ended or were deleted. With --owner, applies a lower revision too.',
   },
+  keepEdits: {
+    schema: bool(),
+    default: false,
+    description:
+      'With --owner: writes only the fields of a schedule that have changed in the files, and deletes no suspended schedule. --force overrides it.',
+  },
   sharedCalendars: {
     schema: bool(),
     default: false,

@@ -43,6 +43,7 @@ export const enAudit = {
     SignalJob: words('Send a signal', 'signalled', 'signal', jobs),
     ChangeWorkflow: words('Approve, reject or change a step', 'decided about', 'decide about', jobs),
     SubmitJob: words('Make a schedule', 'made', 'make', schedule),
+    PutSchedule: words('Save a schedule', 'saved', 'save', schedule),
     UpdateSchedule: words('Change a schedule', 'changed', 'change', schedule),
     DismissPeriods: words('Dismiss periods', 'dismissed', 'dismiss', (what) => `periods of ${schedule(what)}`),
     SkipNextTime: words('Skip a time', 'changed', 'change', (what) => `whether ${schedule(what)} skips its next time`),

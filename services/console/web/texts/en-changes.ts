@@ -33,7 +33,7 @@ export const enChanges = {
   releaseTitle: (task: string): string => `Release ${task}?`,
   releaseHelp: 'The steps that are ready begin at once.',
   owned: (owner: string): string =>
-    `The application ${owner} declares this schedule. Its next apply undoes this change, so change it in the code too.`,
+    `The application ${owner} declares this schedule. Its next apply undoes this change, unless it uses the option keep_edits. Without that option, change the code too.`,
   ownedDelete: (owner: string): string =>
     `The application ${owner} declares this schedule, and can create it again. Remove it from the code too.`,
   changedMeanwhile: (fields: string): string =>

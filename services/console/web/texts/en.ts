@@ -308,7 +308,7 @@ export const en = {
   lastRuns: 'Last runs',
   allRuns: 'All runs',
   neverRan: 'It has not run yet.',
-  declaredBy: 'Owner (undoes edits)',
+  declaredBy: 'Owner (may undo edits)',
   runsSoFar: 'Fired so far',
   changed: 'Changed',
   suspendedHint: 'It fires again after "Resume".',

@@ -299,7 +299,7 @@ export const zhCN = {
   lastRuns: '最近运行',
   allRuns: '全部运行',
   neverRan: '还没有运行过。',
-  declaredBy: '所有者（会撤销手动修改）',
+  declaredBy: '所有者（可能撤销手动修改）',
   runsSoFar: '已运行次数',
   changed: '修改时间',
   suspendedHint: '点击“恢复”后会再次触发。',

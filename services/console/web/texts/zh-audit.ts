@@ -26,6 +26,7 @@ export const zhAudit = {
     SignalJob: words('发送信号', '发送', (what) => `信号给${jobs(what)}`),
     ChangeWorkflow: words('审批或处理步骤', '处理', jobs),
     SubmitJob: words('新建定时计划', '新建', schedule),
+    PutSchedule: words('保存定时计划', '保存', schedule),
     UpdateSchedule: words('修改定时计划', '修改', schedule),
     DismissPeriods: words('忽略周期', '忽略', (what) => `${schedule(what)} 的周期`),
     SkipNextTime: words('跳过下次触发', '更改', (what) => `${schedule(what)} 是否跳过下次触发`),

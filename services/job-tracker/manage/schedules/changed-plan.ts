@@ -14,7 +14,7 @@ import { replacedSeries } from '../../store/ran-record.js';
 import { RanTimes } from '../../schedule/ran-times.js';
 
 /** Fields that determine the scheduled times, except for the end. */
-const timingFields = [
+export const timingFields: readonly string[] = [
   'cron_expression',
   'cron_dialect',
   'time_zone',

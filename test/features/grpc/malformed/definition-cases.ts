@@ -25,6 +25,17 @@ export const definitionRpcs: Record<string, RequestRpc> = {
       }),
     ],
   },
+  'ScheduleService/PutSchedule': {
+    type: 'PutScheduleRequest',
+    valid: () => ({ node_group: 'declared', job: { ...job, task_id: 'put' } }),
+    cases: [
+      refused('nothing', {}, /node_group is ""/),
+      refused('no job', { node_group: 'declared' }, /give the schedule/),
+      refused('a job of another group', { node_group: 'other', job }, /is for group other/),
+      refused('a delay', { node_group: 'declared', job: { ...job, delay: '1h' } }, /give start_time/),
+      refused('a result without a run', { node_group: 'declared', job: { ...job, known_result: 'x' } }, /known_result/),
+    ],
+  },
   'ScheduleService/ListAppliedGroups': {
     type: 'ListAppliedGroupsRequest',
     valid: () => ({ owner: 'app' }),
