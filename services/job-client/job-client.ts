@@ -300,10 +300,10 @@ export class JobClient {
 
   /**
    * Returns a run with its job, by `instance_id` or as the newest run of a task. `run_state` has the checkpoint and the
-   * signals unless it has succeeded, for callers who may see payloads. Throws INSTANCE_NOT_FOUND.
+   * signals unless it has succeeded, for callers who may see payloads, and `parts` counts its parts. Throws INSTANCE_NOT_FOUND.
    */
   async get(name: RunName): Promise<Instance> {
-    return readInstance(this.#open, checkJobName(name));
+    return readInstance(this.#open, { ...checkJobName(name), with_parts: true });
   }
 
   /**

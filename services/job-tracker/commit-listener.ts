@@ -1,8 +1,9 @@
 import { builtInTypes } from '../../shared/job/built-in-jobs.js';
 import { addsShardsInTurns, announceChange, announceStep } from './dispatch/announce-step.js';
 import { freshResult, resultTaskOf } from './feedback/fresh-result.js';
+import type { Execution } from './queue/owned-groups.js';
 import type { CommitListener } from './queue/follow-commits.js';
-import { batchOf } from '../../shared/workflow/batches.js';
+import { batchOf, isJobPart } from '../../shared/workflow/batches.js';
 import type { TrackerDeps, Wired } from './wire-tracker.js';
 
 /** Passes each committed change of a run to the components that act on it. */
@@ -37,15 +38,14 @@ export function commitListener(
     },
     keyHeld: () => wired().keyHolds.check(),
     queuedEnded: (id) => wake(wired().runParts.runOf(id)),
-    stepEnded: (...end) => announceStep(groups, directory, ...end),
+    stepEnded: (step, ...end) => {
+      if (!isJobPart(step.policy)) announceStep(groups, directory, step, ...end);
+    },
     attemptEnded: (execution, isRetried) => {
       directory.ofGroup(execution.nodeGroup)[isRetried ? 'failed' : 'passed'](execution);
       directory.ended(execution);
       wired().problems.attemptEnded(execution, isRetried);
-      const { parent, step, origin } = execution.policy;
-      if (parent === undefined || step) return;
-      const isBusy = groups.runningParts.has(parent, batchOf({ origin }) && origin);
-      if (!isBusy || addsShardsInTurns(groups.executions.get(parent))) wake(parent);
+      if (wakesItsRun(groups, execution)) wake(execution.policy.parent);
     },
     waitsUntil: (partition, at) => wired().dueTimer.dueAt(partition, at),
     resultOwed: (group, id, execution, finish) => {
@@ -65,4 +65,13 @@ export function commitListener(
     },
     counter,
   };
+}
+
+/** Whether the run of a part must hear that this attempt has ended. Steps have reports of their own. */
+function wakesItsRun({ runningParts, executions }: TrackerDeps['groups'], { policy }: Execution): boolean {
+  const { parent, step, origin } = policy;
+  if (parent === undefined || (step && !isJobPart(policy))) return false;
+  const isBusy = runningParts.has(parent, batchOf(policy) && origin);
+  const run = executions.get(parent);
+  return !isBusy || run?.givesPartsInTurns === true || addsShardsInTurns(run);
 }

@@ -2,7 +2,9 @@
 export { TaskTracker } from './task-tracker.js';
 export type { TaskTrackerOptions } from './options.js';
 export {
+  type BatchOptions,
   type EndedParts,
+  type JobPart,
   type NamedPart,
   type NewPart,
   type PartInput,

@@ -15,7 +15,7 @@ import { plainJson } from '../../shared/text/plain-json.js';
 import { isTruncated, truncationOf } from '../../shared/text/truncated.js';
 import { delayOf, keepDelay } from '../../shared/time/relative-time.js';
 import type { Outcome } from './run/outcome.js';
-import type { Runner, RunnerContext } from './run/runner.js';
+import type { JobPart, PartResult, Runner, RunnerContext } from './run/runner.js';
 import { asKey } from '../../shared/job/names/hashed-names.js';
 import { withTypedTaskId } from './typed/typed-task-id.js';
 import { withGenerated } from './typed/generated-values.js';
@@ -44,6 +44,9 @@ export type JobTypeDefinition<Input, Output> = Omit<JobInput, Fixed | Computed |
 /** Fields of one job, which replace the defaults of its type. */
 export type JobOptions = Partial<Omit<JobInput, Fixed>>;
 
+/** Fields of one step or part, which replace the defaults of its type. */
+type StepJobOptions = Omit<AsInput<OrUndefined<NewStepJob>>, Fixed>;
+
 /** A job type, from which producers make jobs and workers their runner. */
 export interface JobType<Input, Output = Input> {
   readonly type: string;
@@ -52,8 +55,10 @@ export interface JobType<Input, Output = Input> {
    * in the payload.
    */
   job(payload: Input, options?: JobOptions): NewJob;
-  /** Makes the job of a step or part. Without a payload, a step gets its `input`, its item or that of its workflow. */
-  step(payload?: Input, options?: Omit<AsInput<OrUndefined<NewStepJob>>, Fixed>): NewStepJob;
+  /** Makes the job of a step. Without a payload, the step gets its `input`, its item or that of its workflow. */
+  step(payload?: Input, options?: StepJobOptions): NewStepJob;
+  /** Makes a part for `runParts`, which has the group, key and retries of this type. The name is unique within its run. */
+  part(name: string, payload: Input, options?: StepJobOptions): JobPart;
   /** Makes the runners of this type, to spread into others. A payload that no worker can read ends FAILED without a retry. */
   runner(run: (payload: Output, context: RunnerContext) => unknown): Record<string, Runner>;
   /** Makes the runners for jobs of this type that have failed for good. They run once `failureHandler` is applied. */
@@ -73,9 +78,12 @@ export interface JobTypeWithResult<Input, Output, Returned, Result> extends JobT
   runner(
     run: (payload: Output, context: RunnerContext) => Returned | Outcome | PromiseLike<Returned | Outcome>,
   ): Record<string, Runner>;
-  /** Reads the result of a run from `get`, `wait` or `onResult`. Throws INVALID_ARGUMENT if it has none that fits. */
-  result(run: { state: string; message: string }): Result;
+  /** Reads the result of a part, or of a run from `get`, `wait` or `onResult`. Throws INVALID_ARGUMENT if none fits. */
+  result(run: EndedRun | EndedPart): Result;
 }
+
+type EndedRun = { state: string; message: string };
+type EndedPart = Pick<PartResult, 'name' | 'succeeded' | 'result'>;
 
 /** Defines a job type. Throws INVALID_ARGUMENT for an invalid default. */
 export function jobType<Input = unknown, Output = Input, Returned = unknown, Result = Returned>(
@@ -118,12 +126,13 @@ export function jobType(definition: Definition): JobType<unknown> {
       return delayMs === undefined ? named : keepDelay(named, Number(job.trigger_time), delayMs);
     },
     step(payload, options = {}) {
-      const all = Object.entries({
-        ...defaults,
-        ...(payload === undefined ? keyOfStep(type, key, options) : fieldsOf(definition, payloads, payload, false)),
-      });
-      const inherited = all.filter(([name]) => typeof jobFieldNamed(name)?.inSteps === 'string');
-      return checkJobFields({ ...Object.fromEntries(inherited), ...onlyDefined(options), type }) as NewStepJob;
+      const own =
+        payload === undefined ? keyOfStep(type, key, options) : fieldsOf(definition, payloads, payload, false);
+      return stepJobOf({ ...defaults, ...own, type }, options);
+    },
+    part(name, payload, options = {}) {
+      const job = stepJobOf({ ...defaults, ...fieldsOf(definition, payloads, payload, false), type }, options);
+      return { ...job, name, as_job: true };
     },
     runner: (run) => ({
       [type]: marked(async (context) => {
@@ -166,7 +175,17 @@ function fieldsOf(definition: Definition, checker: Checker<unknown>, payload: un
   return { ...Object.fromEntries(computed), ...(json && { payload: json, content_type: 'application/json' }) };
 }
 
-function readResult(checker: Checker<unknown>, { state, message }: { state: string; message: string }): unknown {
+/** Returns the job of a step or part, without the defaults that only a whole run can have. */
+function stepJobOf(fields: Values & { type: string }, options: object): NewStepJob {
+  const inherited = Object.entries(fields).filter(([name]) => typeof jobFieldNamed(name)?.inSteps === 'string');
+  return checkJobFields({ ...Object.fromEntries(inherited), ...onlyDefined(options), type: fields.type }) as NewStepJob;
+}
+
+function readResult(checker: Checker<unknown>, ended: EndedRun | EndedPart): unknown {
+  const isPart = !('state' in ended);
+  if (isPart && !ended.succeeded)
+    throw new LtsError('INVALID_ARGUMENT', `part ${ended.name} has no result, because it has failed: ${ended.result}`);
+  const { state, message } = isPart ? { state: 'SUCCEEDED', message: ended.result } : ended;
   if (!state.endsWith('SUCCEEDED')) refuse('state', state, 'only a run that has succeeded has a result');
   try {
     if (isTruncated(message)) throw new Error(`it ${truncationOf(message)}; store large data elsewhere`);

@@ -18,6 +18,7 @@ import type { JobInput } from '../../shared/job/new-job.js';
 import { plainJson } from '../../shared/text/plain-json.js';
 import { systemClock, type Timer } from '../../shared/time/clock.js';
 import { batchOf, takenBy } from '../../shared/workflow/batches.js';
+import { proxiedStep } from '../../shared/workflow/step-elsewhere.js';
 import { OwnerCalls, type OwnerRequest } from './parts/owner-calls.js';
 import { ReportBuffer } from './report/report-buffer.js';
 import { DecodedJob } from './run/decoded-job.js';
@@ -166,6 +167,13 @@ type ListedPart = Record<'instance_id' | 'state' | 'message', string> & {
   job: Pick<DecodedJob['fields'], 'task_id' | 'parent'>;
 };
 
+/** Returns a part in another group as the job that it would be there. */
+function withoutProxy(part: DecodedJob): DecodedJob {
+  const { task_id, parent } = part.fields;
+  const job = proxiedStep(part.fields)?.job;
+  return job ? new DecodedJob(encodeJob({ ...job, task_id, parent })) : part;
+}
+
 /** Answers the calls of a run in the place of a tracker. Each part has ended as soon as it is added. */
 class RecordedCalls extends OwnerCalls {
   #checkpoint: string;
@@ -223,7 +231,7 @@ class RecordedCalls extends OwnerCalls {
   }
 
   #add(bytes: Buffer): object {
-    const part = new DecodedJob(bytes);
+    const part = withoutProxy(new DecodedJob(bytes));
     const first = this.parts.get(part.taskId);
     const batch = batchOf(first?.fields.parent);
     if (first === undefined) this.parts.set(part.taskId, part);
@@ -234,7 +242,7 @@ class RecordedCalls extends OwnerCalls {
     return { outcome: 'SUBMIT_OUTCOME_ACCEPTED', instance_id: '' };
   }
 
-  #batch({ batch, page_token: token }: ReadBatchRequest): object {
+  #batch({ batch, page_token: token, max_parallel: room }: ReadBatchRequest): object {
     const results = this.#list({})
       .filter(({ job }) => batchOf(job.parent) === batch)
       .map(({ instance_id, job, state, message: result }) => ({
@@ -246,7 +254,7 @@ class RecordedCalls extends OwnerCalls {
       }))
       .toReversed();
     const failed = results.filter(({ succeeded }) => !succeeded).length;
-    return { ended: true, failed, results, next_page_token: token ? '' : 'results' };
+    return { ended: true, failed, results, next_page_token: token ? '' : 'results', room, has_job_parts: true };
   }
 
   /** Lists all parts in these states on one page, newest first. */

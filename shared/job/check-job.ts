@@ -139,4 +139,10 @@ function checkPart(job: Job | Job__Output): void {
   if (job.need_feedback) refuse('need_feedback', true, 'the result of a part is for its run');
   if (job.limit_key && !job.parent.step)
     refuse('limit_key', job.limit_key, 'a part has no key; its run keeps the place of the key');
+  if (job.workflow && !job.parent.step)
+    refuse(
+      'workflow',
+      job.workflow,
+      'only a part that is a job can be a workflow; give it to runParts with as_job: true',
+    );
 }

@@ -4,6 +4,7 @@ import type { Job } from '../grpc/generated/lts/v1/Job.js';
 import type { RetryPolicy } from '../grpc/generated/lts/v1/RetryPolicy.js';
 import { dataPeriodCheck } from '../calendar/data-period.js';
 import { inputsCheck, rerunCheck, workflowCheck } from '../workflow/workflow-fields.js';
+import { partStepName } from '../workflow/step-elsewhere.js';
 import { undoesSince } from '../workflow/undoes.js';
 import { builtInFields, withBuiltInType } from './built-in-jobs.js';
 import { placementCheck } from './check-placement.js';
@@ -112,6 +113,9 @@ const laterFlowMember = { since: '0.23.0', capability: 'flow2' } as const;
 const archiveMember = { since: '0.24.0', capability: 'archive-options' } as const;
 const nameMember = { since: anyNameSince, capability: 'names' } as const;
 const allocationMember = { since: '0.23.0', capability: 'allocation' } as const;
+
+/** An older worker would take the proxy of a part for an ordinary workflow, and submit its job under another id. */
+const newerStepNames = new RegExp(`^${partStepName.replace('.', '\\.')}$|${otherThan(olderStepForm).source}`, 's');
 
 const withHiddenQuery = (url: string): string => url.replace(/([?#]).+/s, `$1${hiddenValue}`);
 
@@ -293,7 +297,7 @@ export const jobFields: JobFields = {
       'steps.on_any_failure': flowMember,
       'steps.undoes': { since: undoesSince, capability: 'undoes', values: [true, false] },
       total_timeout: laterFlowMember,
-      'steps.name': { ...nameMember, values: otherThan(olderStepForm) },
+      'steps.name': { ...nameMember, values: newerStepNames },
       'steps.for_each.signal_suffix': laterFlowMember,
     },
   },
@@ -321,7 +325,7 @@ export const changeableFields: readonly string[] = fieldsWhere(
 );
 
 /** Checks the job of a step, which can be any job except a schedule. */
-function stepJobCheck(value: unknown, field: string): unknown {
+export function stepJobCheck(value: unknown, field: string): unknown {
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     return refuse(field, value, 'give an object');
   if (field.split('.workflow').length > maxWorkflowDepth)

@@ -58,4 +58,4 @@ export const parentCheck = message({
   },
 });
 
-export const rootRunCheck = message({ task_id: taskIdCheck, scheduled_time: time, scheduled: flag });
+export const rootRunCheck = message({ task_id: taskIdCheck, scheduled_time: time, scheduled: flag, under_key: flag });

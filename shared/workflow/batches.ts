@@ -11,7 +11,17 @@ export function batchOf(part: { origin?: string | undefined } | null | undefined
   return part?.origin?.startsWith(prefix) ? part.origin.slice(prefix.length) : undefined;
 }
 
+/** Whether a part of a batch is a job of its own, like a step: it has its key, and owns the parts that it adds. */
+export function isJobPart(
+  part: { origin?: string | undefined; step?: boolean | undefined } | null | undefined,
+): boolean {
+  return part?.step === true && batchOf(part) !== undefined;
+}
+
 export const batchesSince = '0.24.0';
+/** First release that has such parts, and `max_parallel`. */
+export const jobPartsSince = '0.25.0';
+export const maxParallelParts = 1_000;
 
 /** The origin with which a part adds a part that has no name. The tracker replaces it by that of the adder. */
 export const unnamedOrigin = '0';

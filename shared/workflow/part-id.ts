@@ -27,6 +27,15 @@ export function partIdOf(runId: string, name: string): string {
   if (numberForm.test(name)) return numberedId(runId, Number(name));
   // Each length has a range of its own, above that of the plain numbers.
   if (paddedForm.test(name)) return numberedId(runId, name.length * 2 ** 32 + Number(name));
+  return hashedPartIdOf(runId, name);
+}
+
+/**
+ * Derives an id that depends on the whole id of the run. The prefix has only 22 bits besides the time, and all parts of a
+ * run have the same time. So among a thousand parts that have parts of their own, two may well share their prefix, and
+ * would give the same number the same id. The batches of such parts therefore use this form for numbers too.
+ */
+export function hashedPartIdOf(runId: string, name: string): string {
   return idWith(runId, createHash('sha256').update(`${name} of ${runId}`).digest('hex').slice(0, 13));
 }
 
@@ -35,9 +44,12 @@ export function olderPartIdOf(runId: string, name: string): string {
   return numberedId(runId, Number(name));
 }
 
-/** Returns the ids under which a part may be stored. A row under one of them may be that of another number's part. */
+/** Returns the ids under which a part may be stored. A row under one of them may be that of another number, or run. */
 export function possiblePartIds(runId: string, name: string): string[] {
-  return [partIdOf(runId, name), ...(paddedForm.test(name) ? [olderPartIdOf(runId, name)] : [])];
+  const ids = [partIdOf(runId, name)];
+  if (paddedForm.test(name)) ids.push(olderPartIdOf(runId, name));
+  if (paddedForm.test(name) || numberForm.test(name)) ids.push(hashedPartIdOf(runId, name));
+  return ids;
 }
 
 function numberedId(runId: string, number: number): string {

@@ -4,8 +4,11 @@ import { stepOfPart } from './changed-steps.js';
 
 /*
  * A step in another group is a job of that group. In the workflow it is a proxy: an inner workflow of the same name with
- * this one step, whose worker submits the job and waits for it.
+ * this one step, whose worker submits the job and waits for it. A part of a batch reaches another group in the same way.
  */
+
+/** Name of the step in the proxy of a part. The part's own name may be any text, which that of a step may not. */
+export const partStepName = 'lts.part';
 
 /** The proxy of a step whose job runs in another group. */
 export function proxyOf(name: string, job: Job): Job {
@@ -18,10 +21,12 @@ export function onlyStepElsewhere({ workflow, node_group: group }: Job): Step | 
   return more === undefined && !step?.for_each && (step?.job?.node_group || group) !== group ? step : undefined;
 }
 
-/** The step that a proxy stands for. Undefined for any other job. */
+/** The step that a proxy stands for, or the part as a step with its name. Undefined for any other job. */
 export function proxiedStep(job: Job): Step | undefined {
   const step = onlyStepElsewhere(job);
-  if (step === undefined || job.parent?.step !== true || step.name !== stepOfPart(job.task_id ?? '')) return undefined;
+  if (step === undefined || job.parent?.step !== true) return undefined;
+  if (step.name === partStepName) return { name: job.task_id ?? '', job: step.job ?? null };
+  if (step.name !== stepOfPart(job.task_id ?? '')) return undefined;
   if (job.workflow?.total_timeout) return undefined;
   return step.disabled || step.optional || job.workflow?.on_failure === 'FAILURE_ACTION_HOLD' ? undefined : step;
 }

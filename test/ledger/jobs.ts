@@ -6,6 +6,7 @@ import {
   DoNotRetry,
   durable,
   type DurableContext,
+  type JobPart,
   Outcome,
   Postpone,
   type NamedPart,
@@ -160,11 +161,18 @@ async function runSteps(context: DurableContext, ledger: Ledger, host: Host): Pr
       );
 }
 
-/** A third of the works use `addParts`. That follows from another choice, so that each seed keeps its application. */
+/**
+ * A third of the works use `addParts`, and a third parts that are jobs, one at a time and in both groups. That follows from
+ * another choice, so that each seed keeps its application.
+ */
 async function giveParts(context: DurableContext | RunnerContext, i: number, parts: NamedPart[]): Promise<void> {
   const { onAbort } = JSON.parse(context.job.extParams['work'] ?? '') as Work;
-  if (onAbort === 'ignore') await context.addParts(parts);
-  else if ((await context.runParts(`line ${i}`, parts)).failed > 0) throw new DoNotRetry('broken parts');
+  if (onAbort === 'ignore') return void (await context.addParts(parts));
+  const jobs = parts.map((part, n): JobPart => ({ ...part, as_job: true, node_group: n === 0 ? 'a' : 'b' }));
+  const { failed } = await (onAbort === 'throw'
+    ? context.runParts(`line ${i}`, jobs, { max_parallel: 1 })
+    : context.runParts(`line ${i}`, parts));
+  if (failed > 0) throw new DoNotRetry('broken parts');
 }
 
 function partsOf(place: string, i: number, line: Line): NamedPart[] {

@@ -47,8 +47,10 @@ type GetInstanceRequest struct {
 	RequestId string `protobuf:"bytes,9,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// Internal. Asks for `schedule_stream`. Since 0.24.0.
 	WithScheduleStream *bool `protobuf:"varint,10,opt,name=with_schedule_stream,json=withScheduleStream,proto3,oneof" json:"with_schedule_stream,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// Returns `parts` of the instance. Servers before 0.25.0 ignore it.
+	WithParts     *bool `protobuf:"varint,11,opt,name=with_parts,json=withParts,proto3,oneof" json:"with_parts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetInstanceRequest) Reset() {
@@ -147,6 +149,13 @@ func (x *GetInstanceRequest) GetRequestId() string {
 func (x *GetInstanceRequest) GetWithScheduleStream() bool {
 	if x != nil && x.WithScheduleStream != nil {
 		return *x.WithScheduleStream
+	}
+	return false
+}
+
+func (x *GetInstanceRequest) GetWithParts() bool {
+	if x != nil && x.WithParts != nil {
+		return *x.WithParts
 	}
 	return false
 }
@@ -460,7 +469,7 @@ var File_ltspb_admin_service_proto protoreflect.FileDescriptor
 
 const file_ltspb_admin_service_proto_rawDesc = "" +
 	"\n" +
-	"\x19ltspb/admin_service.proto\x12\x05ltspb\x1a\x14ltspb/instance.proto\x1a\x0fltspb/job.proto\"\xfa\x02\n" +
+	"\x19ltspb/admin_service.proto\x12\x05ltspb\x1a\x14ltspb/instance.proto\x1a\x0fltspb/job.proto\"\xad\x03\n" +
 	"\x12GetInstanceRequest\x12\x1f\n" +
 	"\vinstance_id\x18\x01 \x01(\tR\n" +
 	"instanceId\x12\x17\n" +
@@ -477,8 +486,11 @@ const file_ltspb_admin_service_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\t \x01(\tR\trequestId\x125\n" +
 	"\x14with_schedule_stream\x18\n" +
-	" \x01(\bH\x00R\x12withScheduleStream\x88\x01\x01B\x17\n" +
-	"\x15_with_schedule_stream\"\x90\x02\n" +
+	" \x01(\bH\x00R\x12withScheduleStream\x88\x01\x01\x12\"\n" +
+	"\n" +
+	"with_parts\x18\v \x01(\bH\x01R\twithParts\x88\x01\x01B\x17\n" +
+	"\x15_with_schedule_streamB\r\n" +
+	"\v_with_parts\"\x90\x02\n" +
 	"\x13GetInstanceResponse\x12+\n" +
 	"\binstance\x18\x01 \x01(\v2\x0f.ltspb.InstanceR\binstance\x12$\n" +
 	"\x0eleft_out_parts\x18\x02 \x01(\tR\fleftOutParts\x12:\n" +

@@ -414,7 +414,9 @@ type Instance struct {
 	// True if its content was erased: `job` has only names and times, and the message is empty. Since 0.24.0.
 	Erased bool `protobuf:"varint,26,opt,name=erased,proto3" json:"erased,omitempty"`
 	// Name of its data period: the month, date or instant at which that starts. Lists leave it out for parts.
-	Period        string `protobuf:"bytes,27,opt,name=period,proto3" json:"period,omitempty"`
+	Period string `protobuf:"bytes,27,opt,name=period,proto3" json:"period,omitempty"`
+	// The counts of its parts, shards or steps. Only GetInstance with with_parts returns them, and only if there are any.
+	Parts         *PartCounts `protobuf:"bytes,28,opt,name=parts,proto3,oneof" json:"parts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -638,6 +640,86 @@ func (x *Instance) GetPeriod() string {
 	return ""
 }
 
+func (x *Instance) GetParts() *PartCounts {
+	if x != nil {
+		return x.Parts
+	}
+	return nil
+}
+
+// How many parts of a run are done. The parts of those parts are not counted, unless they were added by addParts.
+type PartCounts struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Number of all parts, including those that max_parallel still holds back.
+	Total int32 `protobuf:"varint,1,opt,name=total,proto3" json:"total,omitempty"`
+	// Number of the parts that have succeeded.
+	Succeeded int32 `protobuf:"varint,2,opt,name=succeeded,proto3" json:"succeeded,omitempty"`
+	// Number of the parts that have ended in any other way.
+	Failed int32 `protobuf:"varint,3,opt,name=failed,proto3" json:"failed,omitempty"`
+	// True if max_parallel holds back an unknown number of further parts, which `total` does not include.
+	HasMore       bool `protobuf:"varint,4,opt,name=has_more,json=hasMore,proto3" json:"has_more,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PartCounts) Reset() {
+	*x = PartCounts{}
+	mi := &file_ltspb_instance_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PartCounts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PartCounts) ProtoMessage() {}
+
+func (x *PartCounts) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_instance_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PartCounts.ProtoReflect.Descriptor instead.
+func (*PartCounts) Descriptor() ([]byte, []int) {
+	return file_ltspb_instance_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *PartCounts) GetTotal() int32 {
+	if x != nil {
+		return x.Total
+	}
+	return 0
+}
+
+func (x *PartCounts) GetSucceeded() int32 {
+	if x != nil {
+		return x.Succeeded
+	}
+	return 0
+}
+
+func (x *PartCounts) GetFailed() int32 {
+	if x != nil {
+		return x.Failed
+	}
+	return 0
+}
+
+func (x *PartCounts) GetHasMore() bool {
+	if x != nil {
+		return x.HasMore
+	}
+	return false
+}
+
 // The state that a run keeps between its attempts.
 type RunState struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -655,7 +737,7 @@ type RunState struct {
 
 func (x *RunState) Reset() {
 	*x = RunState{}
-	mi := &file_ltspb_instance_proto_msgTypes[1]
+	mi := &file_ltspb_instance_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -667,7 +749,7 @@ func (x *RunState) String() string {
 func (*RunState) ProtoMessage() {}
 
 func (x *RunState) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_instance_proto_msgTypes[1]
+	mi := &file_ltspb_instance_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -680,7 +762,7 @@ func (x *RunState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunState.ProtoReflect.Descriptor instead.
 func (*RunState) Descriptor() ([]byte, []int) {
-	return file_ltspb_instance_proto_rawDescGZIP(), []int{1}
+	return file_ltspb_instance_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *RunState) GetCheckpoint() string {
@@ -732,7 +814,7 @@ type LogLine struct {
 
 func (x *LogLine) Reset() {
 	*x = LogLine{}
-	mi := &file_ltspb_instance_proto_msgTypes[2]
+	mi := &file_ltspb_instance_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -744,7 +826,7 @@ func (x *LogLine) String() string {
 func (*LogLine) ProtoMessage() {}
 
 func (x *LogLine) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_instance_proto_msgTypes[2]
+	mi := &file_ltspb_instance_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -757,7 +839,7 @@ func (x *LogLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLine.ProtoReflect.Descriptor instead.
 func (*LogLine) Descriptor() ([]byte, []int) {
-	return file_ltspb_instance_proto_rawDescGZIP(), []int{2}
+	return file_ltspb_instance_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *LogLine) GetInstanceId() string {
@@ -806,7 +888,7 @@ var File_ltspb_instance_proto protoreflect.FileDescriptor
 
 const file_ltspb_instance_proto_rawDesc = "" +
 	"\n" +
-	"\x14ltspb/instance.proto\x12\x05ltspb\x1a\x0fltspb/job.proto\"\x87\a\n" +
+	"\x14ltspb/instance.proto\x12\x05ltspb\x1a\x0fltspb/job.proto\"\xbf\a\n" +
 	"\bInstance\x12\x1f\n" +
 	"\vinstance_id\x18\x01 \x01(\tR\n" +
 	"instanceId\x12\x1c\n" +
@@ -841,7 +923,15 @@ const file_ltspb_instance_proto_rawDesc = "" +
 	"\tend_cause\x18\x18 \x01(\x0e2\x0f.ltspb.EndCauseR\bendCause\x12\x1a\n" +
 	"\brepaired\x18\x19 \x01(\bR\brepaired\x12\x16\n" +
 	"\x06erased\x18\x1a \x01(\bR\x06erased\x12\x16\n" +
-	"\x06period\x18\x1b \x01(\tR\x06period\"\xca\x02\n" +
+	"\x06period\x18\x1b \x01(\tR\x06period\x12,\n" +
+	"\x05parts\x18\x1c \x01(\v2\x11.ltspb.PartCountsH\x00R\x05parts\x88\x01\x01B\b\n" +
+	"\x06_parts\"s\n" +
+	"\n" +
+	"PartCounts\x12\x14\n" +
+	"\x05total\x18\x01 \x01(\x05R\x05total\x12\x1c\n" +
+	"\tsucceeded\x18\x02 \x01(\x05R\tsucceeded\x12\x16\n" +
+	"\x06failed\x18\x03 \x01(\x05R\x06failed\x12\x19\n" +
+	"\bhas_more\x18\x04 \x01(\bR\ahasMore\"\xca\x02\n" +
 	"\bRunState\x12\x1e\n" +
 	"\n" +
 	"checkpoint\x18\x01 \x01(\tR\n" +
@@ -926,32 +1016,34 @@ func file_ltspb_instance_proto_rawDescGZIP() []byte {
 }
 
 var file_ltspb_instance_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_ltspb_instance_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_ltspb_instance_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_ltspb_instance_proto_goTypes = []any{
 	(InstanceState)(0),  // 0: ltspb.InstanceState
 	(AttemptOutcome)(0), // 1: ltspb.AttemptOutcome
 	(EndCause)(0),       // 2: ltspb.EndCause
 	(LogLevel)(0),       // 3: ltspb.LogLevel
 	(*Instance)(nil),    // 4: ltspb.Instance
-	(*RunState)(nil),    // 5: ltspb.RunState
-	(*LogLine)(nil),     // 6: ltspb.LogLine
-	nil,                 // 7: ltspb.RunState.SignalsEntry
-	nil,                 // 8: ltspb.RunState.SignalTimesEntry
-	(*Job)(nil),         // 9: ltspb.Job
+	(*PartCounts)(nil),  // 5: ltspb.PartCounts
+	(*RunState)(nil),    // 6: ltspb.RunState
+	(*LogLine)(nil),     // 7: ltspb.LogLine
+	nil,                 // 8: ltspb.RunState.SignalsEntry
+	nil,                 // 9: ltspb.RunState.SignalTimesEntry
+	(*Job)(nil),         // 10: ltspb.Job
 }
 var file_ltspb_instance_proto_depIdxs = []int32{
-	9, // 0: ltspb.Instance.job:type_name -> ltspb.Job
-	0, // 1: ltspb.Instance.state:type_name -> ltspb.InstanceState
-	5, // 2: ltspb.Instance.run_state:type_name -> ltspb.RunState
-	2, // 3: ltspb.Instance.end_cause:type_name -> ltspb.EndCause
-	7, // 4: ltspb.RunState.signals:type_name -> ltspb.RunState.SignalsEntry
-	8, // 5: ltspb.RunState.signal_times:type_name -> ltspb.RunState.SignalTimesEntry
-	3, // 6: ltspb.LogLine.level:type_name -> ltspb.LogLevel
-	7, // [7:7] is the sub-list for method output_type
-	7, // [7:7] is the sub-list for method input_type
-	7, // [7:7] is the sub-list for extension type_name
-	7, // [7:7] is the sub-list for extension extendee
-	0, // [0:7] is the sub-list for field type_name
+	10, // 0: ltspb.Instance.job:type_name -> ltspb.Job
+	0,  // 1: ltspb.Instance.state:type_name -> ltspb.InstanceState
+	6,  // 2: ltspb.Instance.run_state:type_name -> ltspb.RunState
+	2,  // 3: ltspb.Instance.end_cause:type_name -> ltspb.EndCause
+	5,  // 4: ltspb.Instance.parts:type_name -> ltspb.PartCounts
+	8,  // 5: ltspb.RunState.signals:type_name -> ltspb.RunState.SignalsEntry
+	9,  // 6: ltspb.RunState.signal_times:type_name -> ltspb.RunState.SignalTimesEntry
+	3,  // 7: ltspb.LogLine.level:type_name -> ltspb.LogLevel
+	8,  // [8:8] is the sub-list for method output_type
+	8,  // [8:8] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_ltspb_instance_proto_init() }
@@ -960,13 +1052,14 @@ func file_ltspb_instance_proto_init() {
 		return
 	}
 	file_ltspb_job_proto_init()
+	file_ltspb_instance_proto_msgTypes[0].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ltspb_instance_proto_rawDesc), len(file_ltspb_instance_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   5,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

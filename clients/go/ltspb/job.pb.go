@@ -1712,7 +1712,10 @@ type RootRun struct {
 	// Scheduled time of the run, as scheduled_time in its Task, in milliseconds since 1970 UTC.
 	ScheduledTime int64 `protobuf:"varint,2,opt,name=scheduled_time,json=scheduledTime,proto3" json:"scheduled_time,omitempty"`
 	// True if it is a run of a schedule.
-	Scheduled     bool `protobuf:"varint,3,opt,name=scheduled,proto3" json:"scheduled,omitempty"`
+	Scheduled bool `protobuf:"varint,3,opt,name=scheduled,proto3" json:"scheduled,omitempty"`
+	// Internal. True if a run around this one has a limit_key, in any group. Its steps and parts then take no key of their
+	// own, because a run that holds one key while it waits for another could wait for ever. Since 0.25.0.
+	UnderKey      *bool `protobuf:"varint,1000,opt,name=under_key,json=underKey,proto3,oneof" json:"under_key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1764,6 +1767,13 @@ func (x *RootRun) GetScheduledTime() int64 {
 func (x *RootRun) GetScheduled() bool {
 	if x != nil {
 		return x.Scheduled
+	}
+	return false
+}
+
+func (x *RootRun) GetUnderKey() bool {
+	if x != nil && x.UnderKey != nil {
+		return *x.UnderKey
 	}
 	return false
 }
@@ -2906,7 +2916,9 @@ type Parent struct {
 	// parameters and shard succeeded in that earlier run and added no parts, this one succeeds with the same result,
 	// without running. Unset: it runs.
 	Repeats string `protobuf:"bytes,3,opt,name=repeats,proto3" json:"repeats,omitempty"`
-	// Internal. True if the part is a step of a workflow. It then owns the parts that it adds, and can wait for them.
+	// Internal. True if the part is a job of its own: a step of a workflow or, from 0.25.0, a part of a batch. It then has
+	// its limit_key, owns the parts that it adds, and can wait for them. To run in another group, a part of a batch is a
+	// workflow with the single step "lts.part", which has the job.
 	Step bool `protobuf:"varint,4,opt,name=step,proto3" json:"step,omitempty"`
 	// Output only. Id of the part that has added this one. Empty if the run itself has.
 	AddedBy string `protobuf:"bytes,5,opt,name=added_by,json=addedBy,proto3" json:"added_by,omitempty"`
@@ -3690,11 +3702,14 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"\x05pause\x18\x03 \x01(\x03H\x00R\x05pause\x88\x01\x01\x12\x18\n" +
 	"\awindows\x18\x04 \x03(\tR\awindows\x12\x1b\n" +
 	"\ttime_zone\x18\x05 \x01(\tR\btimeZoneB\b\n" +
-	"\x06_pause\"g\n" +
+	"\x06_pause\"\x98\x01\n" +
 	"\aRootRun\x12\x17\n" +
 	"\atask_id\x18\x01 \x01(\tR\x06taskId\x12%\n" +
 	"\x0escheduled_time\x18\x02 \x01(\x03R\rscheduledTime\x12\x1c\n" +
-	"\tscheduled\x18\x03 \x01(\bR\tscheduled\"\x96\x01\n" +
+	"\tscheduled\x18\x03 \x01(\bR\tscheduled\x12!\n" +
+	"\tunder_key\x18\xe8\a \x01(\bH\x00R\bunderKey\x88\x01\x01B\f\n" +
+	"\n" +
+	"_under_key\"\x96\x01\n" +
 	"\x04Wait\x12\x18\n" +
 	"\atimeout\x18\x01 \x01(\x03R\atimeout\x12\x16\n" +
 	"\x06signal\x18\x02 \x01(\tR\x06signal\x12\x1a\n" +
@@ -4073,6 +4088,7 @@ func file_ltspb_job_proto_init() {
 	}
 	file_ltspb_job_proto_msgTypes[0].OneofWrappers = []any{}
 	file_ltspb_job_proto_msgTypes[2].OneofWrappers = []any{}
+	file_ltspb_job_proto_msgTypes[3].OneofWrappers = []any{}
 	file_ltspb_job_proto_msgTypes[6].OneofWrappers = []any{}
 	file_ltspb_job_proto_msgTypes[7].OneofWrappers = []any{}
 	file_ltspb_job_proto_msgTypes[9].OneofWrappers = []any{}

@@ -29,7 +29,10 @@ export function instanceName(id: string | undefined, options: ValuesOf<typeof ru
 }
 
 /** Reads one instance. Throws INSTANCE_NOT_FOUND. */
-export async function readInstance(target: Target, name: InstanceName & { wait?: number }): Promise<Instance__Output> {
+export async function readInstance(
+  target: Target,
+  name: InstanceName & { wait?: number; with_parts?: boolean },
+): Promise<Instance__Output> {
   const { instance } = await target.call('AdminService/GetInstance', name);
   if (instance === null)
     throw new LtsError('INSTANCE_NOT_FOUND', `the answer for ${name.instance_id || name.task_id} holds no instance`);

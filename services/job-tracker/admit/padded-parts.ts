@@ -11,7 +11,7 @@ import type { ClusterView } from '../lead/cluster-view.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 import type { WithStatus } from '../store/status-store.js';
-import { runIdOf } from './to-part.js';
+import { isInBatchOfPart, runIdOf } from './to-part.js';
 
 interface PaddedPartDeps {
   groups: Pick<OwnedGroups, 'executions'>;
@@ -37,10 +37,11 @@ export class PaddedParts {
    * Resolves with the id of a part, for one attempt in the order of the calls, since that is the order of the results.
    * Undefined if the part has its usual id and need not wait for another.
    */
-  idOf({ parent, task_id: name }: Job__Output): Promise<string> | undefined {
+  idOf(job: Job__Output): Promise<string> | undefined {
+    const { parent, task_id: name } = job;
     const adder = this.#deps.groups.executions.get(parent?.instance_id ?? '');
     const before = adder && this.#newest.get(adder);
-    if (adder === undefined || !(before || paddedForm.test(name))) return undefined;
+    if (adder === undefined || isInBatchOfPart(adder, job) || !(before || paddedForm.test(name))) return undefined;
     const id = this.#choose(runIdOf(adder), name);
     const answer = Promise.allSettled([before, id]).then(() => id);
     const forget = (): void => void (this.#newest.get(adder) === answer && this.#newest.delete(adder));

@@ -1,4 +1,5 @@
 import { type LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { readJob } from '../../../shared/job/read-job.js';
@@ -120,12 +121,13 @@ export class PartAdmission {
   }
 
   /** Admits a part with its result or state from an earlier run, or with its early signal. */
-  async #admitAfterSearch({ job, bytes, adder, id }: NewPart, reply: Reply): Promise<void> {
+  async #admitAfterSearch({ job, bytes: given, adder, id }: NewPart, reply: Reply): Promise<void> {
     const { groups, ownership, store, clock } = this.#deps;
     try {
       const group = groups.groups.get(job.node_group);
       const findings = isOfRerun(job) ? await this.#knownResults.of(job) : noFindings;
-      const { known, earlierWait, warnings } = findings;
+      const { known, earlierWait, warnings, repeats } = findings;
+      const bytes = repeats ? Buffer.concat([given, encodeJob({ repeats })]) : given;
       const result = known.kind === 'result' ? known.result : await earlySignal(store, job);
       // The group may have moved meanwhile, and the attempt may be over.
       if (group !== undefined && !this.#writer.isOpen(group)) throw ownership.notOwner(group.name);

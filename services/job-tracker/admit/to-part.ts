@@ -8,7 +8,8 @@ import { ownsParts } from '../queue/running-parts.js';
 import type { RunPolicy } from '../store/queue-rows.js';
 import type { Admit } from '../store/transitions.js';
 import { partKey } from '../store/task-key.js';
-import { partIdOf } from '../../../shared/workflow/part-id.js';
+import { batchOf, isJobPart } from '../../../shared/workflow/batches.js';
+import { hashedPartIdOf, partIdOf } from '../../../shared/workflow/part-id.js';
 import { toAdmit } from './to-admit.js';
 import { stepKeyOf } from '../store/key-store.js';
 import { forEachOfRun } from '../../../shared/workflow/step-items.js';
@@ -71,7 +72,8 @@ export function toPartOf(
   const stored = asPartOf(bytes, { runId, repeats: job.parent?.repeats ?? '', knownResult, isStep, addedBy });
   // A part with a known result can run on any node.
   const placed = knownResult === undefined || !job.placement ? job : { ...decodeJob(bytes), placement: null };
-  const admit = toAdmit(placed, partIdOf(runId, job.task_id), stored, partition, now, false);
+  const idOf = isInBatchOfPart(adder, job) ? hashedPartIdOf : partIdOf;
+  const admit = toAdmit(placed, idOf(runId, job.task_id), stored, partition, now, false);
   // Workers in other languages name no root run.
   if (!job.workflow) admit.policy.rootTime ??= adder.policy.rootTime ?? adder.scheduledAt;
   admit.policy.limitKey = isStep && knownResult === undefined ? keyOfStep(adder, job, admit.policy) : undefined;
@@ -87,17 +89,24 @@ export function toPartOf(
     ...(job.wait && knownResult !== undefined && { dueAt: now }),
     clientId: true,
     taskId: partKey(runId, job.task_id),
-    priority: job.priority ?? priorityOf(adder, isStep),
+    priority: job.priority ?? priorityOf(adder, isStep && !isJobPart(job.parent)),
     replaceOnExist: false,
     policy: partPolicy(admit.policy, runId, isStep || undefined),
   };
 }
 
+/** Whether a part belongs to a batch of a run that is itself a part of a batch. */
+export function isInBatchOfPart(adder: Adder, { parent }: Job__Output): boolean {
+  return isJobPart(adder.policy) && batchOf(parent) !== undefined;
+}
+
 /** A step runs under the key of a run around it, if there is one, so no run holds one key while it waits for another. */
-function keyOfStep(adder: Adder, { wait, trigger_time: time }: Job__Output, own: RunPolicy): string | undefined {
+function keyOfStep(adder: Adder, job: Job__Output, own: RunPolicy): string | undefined {
   // Waits, and the parts that record holds and decisions, do no work.
-  if (wait || time > 0 || !ownsParts(adder)) return undefined;
-  return adder.policy.limitKey === undefined ? own.limitKey : stepKeyOf(adder.policy.limitKey);
+  const isRecord = job.trigger_time > 0 && !isJobPart(job.parent);
+  if (job.wait || isRecord || !ownsParts(adder)) return undefined;
+  if (adder.policy.limitKey !== undefined) return stepKeyOf(adder.policy.limitKey);
+  return job.root_run?.under_key ? undefined : own.limitKey;
 }
 
 /**

@@ -11,7 +11,7 @@ export async function findPart(
 ): Promise<InstanceRow | undefined> {
   for (const id of possiblePartIds(runId, name)) {
     const row = await store.status.findInstance({ id });
-    if (row?.taskId === name) return row;
+    if (row?.taskId === name && row.parent === runId) return row;
   }
   return undefined;
 }

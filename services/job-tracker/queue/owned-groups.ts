@@ -88,6 +88,8 @@ export interface Execution extends Omit<ExecutingRow, 'taskId'> {
   loggedAt?: number;
   /** In a rerun: the last wait of the earlier runs from which it has added a part, as far as this owner has seen. */
   reachedWait?: number;
+  /** Whether it has a batch with `max_parallel`, so that it must hear of the end of each part. */
+  givesPartsInTurns?: boolean;
   /** Whether its progress or its text has changed since then. */
   hasReported?: boolean;
   /** Whether its last checkpoint may have a durable step that is tried again. */

@@ -19,6 +19,7 @@ import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { toInstance, withoutPayload } from './instance-views.js';
 import type { RunEnds } from './run-ends.js';
 import type { Searches } from './searches.js';
+import { partCountsOf } from '../admit/batches/part-counts.js';
 import { stepCountsOf } from './step-counts.js';
 import { runPages } from '../store/find-runs.js';
 import { liveStates } from '../../../shared/job/run-states.js';
@@ -30,6 +31,7 @@ export type Target = Pick<GetInstanceRequest__Output, 'instance_id' | 'task_id' 
 
 export interface FindDeps {
   store: WithStatus<
+    | 'countParts'
     | 'findInstance'
     | 'findSchedule'
     | 'listInstances'
@@ -73,10 +75,11 @@ export async function getInstance(deps: WaitDeps, request: GetInstanceRequest__O
       signal_times: row.signalTimes ?? {},
     };
   const steps = request.with_steps && (await stepCountsOf(store, row));
+  const parts = request.with_parts && (await partCountsOf(store, groups, row.id));
   const execution = request.ended_wait > 0 ? groups.executions.get(row.id) : undefined;
   const leftOut = execution && (await leftOutAtWait(store, execution, request.ended_wait));
   return {
-    instance: { ...instance, ...steps, retried_as: rerun?.id ?? '' },
+    instance: { ...instance, ...steps, ...(parts && { parts }), retried_as: rerun?.id ?? '' },
     ...(request.with_schedule_stream && (await scheduleStreamOf(store, row))),
     ...(leftOut && { left_out_parts: leftOut.message, left_out_cause: leftOut.endCause ?? 'END_CAUSE_ORDINARY' }),
   };

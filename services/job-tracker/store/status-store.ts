@@ -29,6 +29,8 @@ export interface StatusStore extends JournalQueries, ScheduleQueries, KeyQueries
    * `listByIds` with `findJobs`. Other runs of the same millisecond may have rows in it.
    */
   listPartOutlines(runId: string, beforeId?: string): Promise<PartOutline[]>;
+  /** Counts the stored parts of a run. */
+  countParts(runId: string): Promise<PartCount>;
   /**
    * Returns these instances in their order, undefined where there is none. Only ended ones need to have their job, and
    * none its run state. The list ends with the row that brings it to `pageBytes`.
@@ -126,6 +128,12 @@ export interface PartOutline extends Pick<InstanceRow, 'seq' | 'id' | 'taskId' |
   hadCheckpoint: boolean;
   /** Id of the part that has added it. Undefined if the run itself has. */
   addedBy: string | undefined;
+}
+
+export interface PartCount {
+  stored: number;
+  ended: number;
+  succeeded: number;
 }
 
 /** The state of an instance. */

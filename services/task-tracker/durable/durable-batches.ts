@@ -14,10 +14,10 @@ export function durableBatches(
   step: DurableContext['step'],
 ): DurableContext['runParts'] {
   const calls = new Map<string, number>();
-  return async (name, parts) => {
+  return async (name, parts, options) => {
     const { batches } = context.parts;
     if (attempt.isInStep) {
-      const ended = await batches.run(name, parts);
+      const ended = await batches.run(name, parts, options);
       return ended.failed > 0 ? attempt.waitInStep(Promise.resolve(ended)) : ended;
     }
     const count = (calls.get(name) ?? 0) + 1;
@@ -25,14 +25,28 @@ export function durableBatches(
     // Without quotes, the batch `mails (2)` would pass for the second call of `mails`.
     const entry =
       batchWaitPrefix + (/["(]/.test(name) ? JSON.stringify(name) : name) + (count > 1 ? ` (${count})` : '');
-    const invalid = await attempt.addParts(() => batches.give(name, parts), entry);
+    let given!: ReturnType<typeof batches.give>;
+    // The other branches stand still only until `max_parallel` makes the further parts wait.
+    const giveUntilFull = (): Promise<unknown> =>
+      new Promise((resolve, reject) => {
+        given = batches.give(name, parts, options, () => resolve(undefined));
+        given.then(resolve, reject);
+      });
+    await attempt.addParts(giveUntilFull, entry);
+    const areAllGiven = given.then(
+      () => true,
+      () => false,
+    );
     let ended: EndedParts | undefined;
     const wait = async (): Promise<{ failed: number }> => {
+      // An error of the parts' source is none of this step, and must not stay in the journal. It is thrown below.
+      if (!(await areAllGiven)) return { failed: 0 };
       ended ??= await batches.wait(name, (page) => attempt.hold(page));
       return { failed: ended.failed };
     };
     // It repeats no work, so it is tried again even in a run that works at most once.
     const stored = await step(entry, wait, { retries: 3 });
+    const invalid = await attempt.hold(given);
     // A replay may have given further parts.
     if ((await attempt.hold(wait())).failed > 0 && stored.failed === 0) await step(`${entry} (later)`, wait);
     if (invalid) throw invalid;

@@ -140,7 +140,7 @@ function contextOf(context: RunnerContext, attempt: DurableAttempt, defaults: St
   Object.assign(own, {
     waitForParts,
     addParts: (parts) => addParts(parts).catch(invalid.reject),
-    runParts: (name, parts) => runParts(name, parts).catch(invalid.reject),
+    runParts: (name, parts, options) => runParts(name, parts, options).catch(invalid.reject),
   } satisfies Partial<DurableContext>);
   const get = (target: RunnerContext, name: PropertyKey): unknown =>
     Reflect.get(Object.hasOwn(own, name) ? own : target, name);

@@ -1,19 +1,24 @@
 /* `runParts`. The JobTracker knows the parts of each batch, so the worker only gives parts, waits and reads. */
 import { toLtsError } from '../../../shared/errors/lts-error.js';
 import type { BatchResult__Output } from '../../../shared/grpc/generated/lts/v1/BatchResult.js';
+import type { ReadBatchRequest } from '../../../shared/grpc/generated/lts/v1/ReadBatchRequest.js';
 import type { ReadBatchResponse__Output } from '../../../shared/grpc/generated/lts/v1/ReadBatchResponse.js';
+import { message, whole } from '../../../shared/job/field-checks.js';
 import { InvalidName, nameCheck } from '../../../shared/job/names/name-rule.js';
 import { isTruncatedResult, truncationOf } from '../../../shared/text/truncated.js';
-import { batchesSince } from '../../../shared/workflow/batches.js';
+import { batchesSince, jobPartsSince, maxParallelParts } from '../../../shared/workflow/batches.js';
 import { failForDeletedRun } from '../run/noted-cause.js';
 import { DoNotRetry } from '../run/outcome.js';
-import type { EndedParts, PartResult, RunnerContext } from '../run/runner.js';
+import type { BatchOptions, EndedParts, PartResult, RunnerContext } from '../run/runner.js';
 import type { OwnerCalls } from './owner-calls.js';
+import { PartWindow } from './part-window.js';
 import type { PartsOwner } from './parts-owner.js';
 import type { RunParts } from './run-parts.js';
 
 type Page = Promise<ReadBatchResponse__Output>;
 type GivenParts = Parameters<RunnerContext['runParts']>[1];
+
+const optionsCheck = message({ max_parallel: whole(1, maxParallelParts, '') });
 
 /** The batches of one attempt. */
 export class Batches {
@@ -25,14 +30,16 @@ export class Batches {
   readonly #owner: PartsOwner;
   readonly #calls: OwnerCalls;
   readonly #parts: RunParts;
+  /** The window of the last call with each name. */
+  readonly #windows = new Map<string, PartWindow>();
   #supported: Page | undefined;
 
   constructor(owner: PartsOwner, calls: OwnerCalls, parts: RunParts) {
     [this.#owner, this.#calls, this.#parts] = [owner, calls, parts];
   }
 
-  run(name: string, parts: GivenParts): Promise<EndedParts> {
-    const ended: Promise<EndedParts> = this.give(name, parts)
+  run(name: string, parts: GivenParts, options?: BatchOptions): Promise<EndedParts> {
+    const ended: Promise<EndedParts> = this.give(name, parts, options)
       .then(async (invalid) => {
         const result = await this.wait(name);
         if (invalid) throw invalid;
@@ -43,15 +50,34 @@ export class Batches {
     return ended;
   }
 
-  /** Resolves with the error for a part with an invalid name. Throw it only after the parts before that one have ended. */
-  async give(name: string, parts: GivenParts): Promise<InvalidName | undefined> {
+  /**
+   * Resolves with the error for a part with an invalid name. Throw it only after the parts before that one have ended.
+   *
+   * @param onFull called whenever further parts must wait for the end of others
+   */
+  async give(
+    name: string,
+    parts: GivenParts,
+    options?: BatchOptions,
+    onFull?: () => void,
+  ): Promise<InvalidName | undefined> {
     nameCheck(name, 'the name of a batch');
+    const { max_parallel: maxParallel = 0 } = optionsCheck(options ?? {}, 'options') as BatchOptions;
     if (this.#owner.isPart)
-      throw new DoNotRetry('a part or shard cannot wait for parts; let it return addParts(…), and its run waits');
+      throw new DoNotRetry(
+        'a part or shard cannot wait for parts; make the part with type.part(name, payload) or as_job: true, or let it return addParts(…)',
+      );
     // An older tracker might run the parts without their batch.
-    await (this.#supported ??= this.#read(''));
+    const { has_job_parts: hasJobParts } = await (this.#supported ??= this.#read(''));
+    const size = Array.isArray(parts) ? parts.length : 0;
+    const window = new PartWindow(maxParallel, {
+      nodeGroup: this.#owner.nodeGroup,
+      requireSupport: () => requireJobParts(hasJobParts),
+      waitForRoom: (limit) => this.#waitForRoom(name, { max_parallel: limit, has_more: true, size }, onFull),
+    });
+    this.#windows.set(name, window);
     try {
-      await this.#parts.addToBatch(name, parts, (id) => {
+      await this.#parts.addToBatch(name, parts, window, (id) => {
         if (!this.joined.has(id)) this.#joinedCounts.set(name, (this.#joinedCounts.get(name) ?? 0) + 1);
         this.joined.add(id);
       });
@@ -62,26 +88,38 @@ export class Batches {
     }
   }
 
+  async #waitForRoom(name: string, request: ReadBatchRequest, onFull?: () => void): Promise<number> {
+    let { room } = await this.#read(name, request);
+    if (room > 0) return room;
+    onFull?.();
+    await this.#parts.waitWhile(async () => {
+      ({ room } = await this.#read(name, request));
+      return room === 0;
+    });
+    return room;
+  }
+
   /** @param hold is put around each read of results */
   async wait(name: string, hold: (page: Page) => Page = (page) => page): Promise<EndedParts> {
     let end!: ReadBatchResponse__Output;
-    await this.#parts.waitWhile(async () => !(end = await this.#read(name)).ended);
+    const request = { max_parallel: this.#windows.get(name)?.maxParallel ?? 0 };
+    await this.#parts.waitWhile(async () => !(end = await this.#read(name, request)).ended);
     return { failed: end.failed, results: () => this.#results(name, end.next_page_token, hold) };
   }
 
   async *#results(name: string, token: string, hold: (page: Page) => Page): AsyncIterable<PartResult> {
-    for (let page: Page | undefined = this.#read(name, token); page;) {
+    for (let page: Page | undefined = this.#read(name, { page_token: token }); page;) {
       const { results, next_page_token: next }: ReadBatchResponse__Output = await hold(page);
-      page = next === '' ? undefined : this.#read(name, next);
+      page = next === '' ? undefined : this.#read(name, { page_token: next });
       page?.catch(() => undefined);
       yield* results.map(toResult);
     }
   }
 
-  async #read(batch: string, page_token = ''): Page {
+  async #read(batch: string, more: ReadBatchRequest = {}): Page {
     const { signal, instanceId: instance_id, nodeGroup: node_group, fencingToken: fencing_token } = this.#owner;
     const joined = this.#joinedCounts.get(batch) ?? 0;
-    const request = { instance_id, node_group, fencing_token, batch, joined, page_token };
+    const request = { instance_id, node_group, fencing_token, batch, joined, ...more };
     try {
       const reply = await this.#calls.call(signal, 'JobService/ReadBatch', request);
       return reply.refusal ? failForDeletedRun(signal) : reply;
@@ -92,6 +130,13 @@ export class Batches {
       });
     }
   }
+}
+
+function requireJobParts(areKnown: boolean): void {
+  if (areKnown) return;
+  throw new Error(
+    `type.part, as_job and max_parallel need JobTrackers and gateways of ${jobPartsSince} or newer; update them`,
+  );
 }
 
 /** A truncated result throws when it is read, since work on a part of a list would succeed. */

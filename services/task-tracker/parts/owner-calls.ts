@@ -57,6 +57,8 @@ export class OwnerCalls {
   holdsWaits = false;
   /** Number of connections that are being opened. */
   connecting = 0;
+  /** Number of runs of this worker that wait for a job in another group. */
+  proxies = 0;
   #address: string;
   /** Address of the work stream. The owner is found again from there when the one in use is lost. */
   readonly #home: { address: string; isRelayed: boolean };

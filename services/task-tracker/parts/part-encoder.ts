@@ -5,8 +5,12 @@ import { inNamespace, namespaceOf } from '../../../shared/namespace/names.js';
 import { traceFields } from '../../../shared/trace/trace-context.js';
 import { contentHashOf } from '../../../shared/workflow/part-content.js';
 import { unnamedOrigin } from '../../../shared/workflow/batches.js';
+import { rootForJobs, rootForPlainParts } from '../../../shared/workflow/passed-root.js';
+import { partStepName, proxyOf } from '../../../shared/workflow/step-elsewhere.js';
 import { DoNotRetry } from '../run/outcome.js';
-import type { PartInput } from '../run/runner.js';
+import type { JobPart, PartInput } from '../run/runner.js';
+import { keysOfSteps, withoutKeys } from '../workflow/step-job.js';
+import { checkedJobOf, isElsewhere, isGivenAsJob } from './job-part.js';
 import type { PartsOwner } from './parts-owner.js';
 import type { Part } from './send-parts.js';
 import { checkPartName } from '../../../shared/job/names/name-rule.js';
@@ -30,7 +34,7 @@ export class PartEncoder {
   readonly #owner: PartsOwner;
   readonly #warnedFields = new Set<string>();
   /** Encoded fields that make a job a part, for these numbers. Appending them is the fastest way to set them. */
-  #parent: (PartPlace & { occurrence: number; bytes: Buffer }) | undefined;
+  #parent: (PartPlace & { occurrence: number; isJob: boolean; bytes: Buffer }) | undefined;
   /** In a retry, the number of unnamed parts with each content. */
   readonly #occurrences = new Map<string, number>();
 
@@ -44,22 +48,20 @@ export class PartEncoder {
     place?: PartPlace,
   ): Part {
     const { nodeGroup, taskId, isPart, repeats } = this.#owner;
+    if (isGivenAsJob(part))
+      throw new DoNotRetry(`part ${name} is a job of its own, which addParts cannot add; give it to runParts`);
     // `step()` of a job type also makes parts.
     if (key)
       this.#warnOnce(
         'limit_key',
-        `the limit_key ${key} does not apply to parts; to limit them, set max_running or starts_per_second of their group`,
+        `the limit_key ${key} does not apply to this part; make it with type.part(name, payload), or give it as_job: true`,
       );
     if (group && inNamespace(namespaceOf(nodeGroup), group) !== nodeGroup)
       this.#warnOnce(
         'node_group',
-        `the node_group ${group} does not apply to parts, which run in ${nodeGroup}; for another group, use a workflow step or client.submit`,
+        `the node_group ${group} does not apply to this part, which runs in ${nodeGroup}; make it with type.part(name, payload), or give it as_job: true`,
       );
-    if (this.#owner.isAtMostOnce && !part.on_worker_loss)
-      this.#warnOnce(
-        'on_worker_loss',
-        'on_worker_loss FAIL of a run does not apply to its parts; give each part FAIL or REQUEUE',
-      );
+    this.#warnOfWorkerLoss(part);
     // The numbers begin at 1 in each attempt, so the part would silently count as one that is added already.
     if (name === undefined && this.#owner.isResumed)
       throw new LtsError(
@@ -79,6 +81,36 @@ export class PartEncoder {
     return { name: unique, bytes: Buffer.concat([bytes, this.#parentFields(occurrence, at)]) };
   }
 
+  /** Encodes a part of a batch that is a job of its own. */
+  encodeJobPart(part: JobPart, place: PartPlace): Part {
+    const { name } = part;
+    const { nodeGroup, limitKey, root } = this.#owner;
+    this.#warnOfWorkerLoss(part);
+    let job = checkedJobOf(part, nodeGroup);
+    const lostKey = (limitKey || root.under_key) && (job.limit_key || keysOfSteps(job)[0]);
+    if (lostKey) {
+      const around = limitKey ? `this run has the key ${limitKey}` : 'a run around this one has a key';
+      this.#warnOnce(
+        'limit_key',
+        `the limits of the key ${lostKey} do not apply to part ${name} and its like, because ${around}; limit them with max_parallel of runParts`,
+      );
+      job = withoutKeys(job);
+    }
+    this.count++;
+    this.hasNames = true;
+    const stored = isElsewhere(part, nodeGroup) ? proxyOf(partStepName, job) : job;
+    const bytes = encodeJob({ ...stored, task_id: name, node_group: nodeGroup });
+    return { name, bytes: Buffer.concat([bytes, this.#parentFields(0, place, true)]) };
+  }
+
+  #warnOfWorkerLoss(part: Pick<PartInput, 'on_worker_loss'>): void {
+    if (this.#owner.isAtMostOnce && !part.on_worker_loss)
+      this.#warnOnce(
+        'on_worker_loss',
+        'on_worker_loss FAIL of a run does not apply to its parts; give each part FAIL or REQUEUE',
+      );
+  }
+
   #warnOnce(field: string, text: string): void {
     if (!this.#warnedFields.has(field)) this.#owner.warn(text);
     this.#warnedFields.add(field);
@@ -91,18 +123,22 @@ export class PartEncoder {
     return count;
   }
 
-  #parentFields(occurrence: number, place: PartPlace | undefined): Buffer {
-    const { instanceId, fencingToken, repeats, root, period, trace } = this.#owner;
+  #parentFields(occurrence: number, place: PartPlace | undefined, isJob = false): Buffer {
+    const { instanceId, fencingToken, repeats, period, trace } = this.#owner;
     const waitNumber = place?.waitNumber ?? this.waitNumber;
     const origin = place?.origin ?? '';
     const last = this.#parent;
-    if (last?.occurrence === occurrence && last.waitNumber === waitNumber && last.origin === origin) return last.bytes;
+    const isSamePlace = last?.waitNumber === waitNumber && last.origin === origin;
+    if (isSamePlace && last.occurrence === occurrence && last.isJob === isJob) return last.bytes;
+    const root = isJob ? rootForJobs(this.#owner.root, this.#owner.limitKey) : rootForPlainParts(this.#owner.root);
     const parent = { instance_id: instanceId, fencing_token: fencingToken, occurrence, wait_number: waitNumber };
     const bytes = Buffer.concat([
       encodeJob({ root_run: root, ...(period && { data_period: period }), ...traceFields(trace) }),
-      encodeJob({ parent: { ...parent, ...(repeats && { repeats }), ...(origin && { origin }) } }),
+      encodeJob({
+        parent: { ...parent, ...(repeats && { repeats }), ...(origin && { origin }), ...(isJob && { step: true }) },
+      }),
     ]);
-    this.#parent = { occurrence, waitNumber, origin, bytes };
+    this.#parent = { occurrence, isJob, waitNumber, origin, bytes };
     return bytes;
   }
 }

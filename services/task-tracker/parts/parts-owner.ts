@@ -20,6 +20,8 @@ export interface PartsOwner {
   repeats: string;
   /** The outermost run, which may be this one. */
   root: RootRun;
+  /** The `limit_key` of the run, if it has one. */
+  limitKey?: string | undefined;
   /** The data period, which the parts inherit. */
   period?: FixedPeriod | undefined;
   /** The trace that the parts continue. */

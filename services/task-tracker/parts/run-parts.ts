@@ -11,15 +11,18 @@ import { lastWaitNumber } from '../../../shared/job/repeats.js';
 import { isTruncated, truncationOf } from '../../../shared/text/truncated.js';
 import { traceFields } from '../../../shared/trace/trace-context.js';
 import { batchOf, originOfBatch } from '../../../shared/workflow/batches.js';
+import { rootForJobs } from '../../../shared/workflow/passed-root.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
 import { succeedsOrSleeps } from '../run/settle.js';
 import type { EndedParts, PartInput, PartResult } from '../run/runner.js';
 import { requireCurrent, requireStored } from './confirm-wait.js';
 import { unlessNotFound } from './find-instance.js';
+import { isGivenAsJob } from './job-part.js';
 import { NewsWatch } from './news-watch.js';
 import { oldestFirst, type ReadPage } from './oldest-first.js';
 import type { OwnerCalls } from './owner-calls.js';
 import { checkPartNames, PartEncoder, type PartPlace } from './part-encoder.js';
+import type { PartWindow } from './part-window.js';
 import type { PartsOwner } from './parts-owner.js';
 import { ReplayedWaits } from './frozen-wait/replayed-waits.js';
 import { sendAll } from './send-all.js';
@@ -160,6 +163,7 @@ export class RunParts {
   async addToBatch(
     batch: string,
     parts: Iterable<PartInput> | AsyncIterable<PartInput>,
+    window: PartWindow,
     onJoined: (id: string) => void,
   ): Promise<void> {
     if (!this.#hasAdded) this.#owner.onFirstAdd?.();
@@ -167,10 +171,11 @@ export class RunParts {
     const place = { waitNumber: this.#encoder.waitNumber++, origin: originOfBatch(batch) };
     const partOf = (part: PartInput): Part => {
       if (!part.name) throw new DoNotRetry(`a part of batch ${batch} has no name; build one from your own ids`);
-      return this.#encoder.encode(part, false, place);
+      return isGivenAsJob(part) ? this.#encoder.encodeJobPart(part, place) : this.#encoder.encode(part, false, place);
     };
     checkPartNames(parts);
-    await sendAll(this.#calls, this.#owner, parts, partOf, (_name, id) => (this.#newestId = id), onJoined);
+    for await (const turn of window.turnsOf(parts))
+      await sendAll(this.#calls, this.#owner, turn, partOf, (_name, id) => (this.#newestId = id), onJoined);
   }
 
   /** Waits without a slot for some of the parts. Code of the runner follows. */
@@ -249,7 +254,8 @@ export class RunParts {
 
   /** Adds steps of a workflow. Returns the ids of their runs by name. */
   async addSteps(steps: readonly NewStep[]): Promise<ReadonlyMap<string, string>> {
-    const { instanceId, fencingToken, root, period, trace } = this.#owner;
+    const { instanceId, fencingToken, period, trace } = this.#owner;
+    const root = rootForJobs(this.#owner.root, this.#owner.limitKey);
     const ids = new Map<string, string>();
     const partOf = ({ job, repeats, repeatsParts }: NewStep): Part => {
       const parent = { instance_id: instanceId, fencing_token: fencingToken, step: true, ...(repeats && { repeats }) };

@@ -128,7 +128,7 @@ export class JobContext implements RunnerContext {
   }
 
   get runParts(): RunnerContext['runParts'] {
-    return (name, parts) => this.parts.batches.run(name, parts);
+    return (name, parts, options) => this.parts.batches.run(name, parts, options);
   }
 
   get addParts(): RunnerContext['addParts'] {
@@ -285,6 +285,7 @@ export class JobContext implements RunnerContext {
         mayHaveSlept: this.attempt > 1 && (hasParts || isPart),
         repeats,
         root,
+        limitKey: run.job.limitKey,
         period: this.fixedPeriod,
         trace: run.trace,
         signal,

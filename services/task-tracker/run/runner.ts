@@ -2,7 +2,7 @@ import type { Mastership } from '../../../shared/master/master-lease.js';
 import type { GrpcCall__Output } from '../../../shared/grpc/generated/lts/v1/GrpcCall.js';
 import type { Script__Output } from '../../../shared/grpc/generated/lts/v1/Script.js';
 import type { WebCall__Output } from '../../../shared/grpc/generated/lts/v1/WebCall.js';
-import type { AsInput, CommonFields, OrUndefined } from '../../../shared/job/new-fields.js';
+import type { AsInput, CommonFields, NewStepJob, OrUndefined } from '../../../shared/job/new-fields.js';
 import type { TraceContext } from '../../../shared/trace/trace-context.js';
 import type { AbortReason } from '../session/messages.js';
 import { shareClass } from '../../../shared/errors/share-class.js';
@@ -75,6 +75,18 @@ export type PartInput = AsInput<NewPart>;
 
 /** A part as `runParts` takes it. */
 export type NamedPart = PartInput & { name: string };
+
+/**
+ * A part that is a job of its own, as `part` of a job type makes it. It runs in its `node_group` under its `limit_key`,
+ * and can have parts itself.
+ */
+export type JobPart = AsInput<OrUndefined<NewStepJob>> & { name: string; as_job: true };
+
+/** Options of `runParts`. */
+export interface BatchOptions {
+  /** Maximum number of its parts that have begun and not ended, up to 1,000. Default: no limit. */
+  max_parallel?: number | undefined;
+}
 
 /** Result of one part. */
 export interface PartResult {
@@ -156,11 +168,15 @@ export interface RunnerContext {
   /** Shard to process. A job without shards is shard 0 of 1. */
   readonly shard: Shard;
   /**
-   * Runs parts, which are jobs in this group, and waits for them without a slot. Reports every part that was ever given
+   * Runs parts, such as those of `type.part`, and waits for them without a slot. Reports every part that was ever given
    * under this `name`, also by earlier attempts. A part whose name has succeeded does not run again. Failed parts do not
-   * fail the run: check `failed`. Not available in a part or shard, or with `thread: true`.
+   * fail the run: check `failed`. Not available in a shard, in a part without `as_job`, or with `thread: true`.
    */
-  readonly runParts: (name: string, parts: Iterable<NamedPart> | AsyncIterable<NamedPart>) => Promise<EndedParts>;
+  readonly runParts: (
+    name: string,
+    parts: Iterable<NamedPart | JobPart> | AsyncIterable<NamedPart | JobPart>,
+    options?: BatchOptions,
+  ) => Promise<EndedParts>;
   /**
    * Adds parts: jobs in this group that run on any of its workers. Resolves with their number when they are stored. A
    * later attempt that adds them again reuses the existing ones. Not available with `thread: true`.

@@ -6,17 +6,25 @@ import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { checkJob } from '../../../shared/job/check-job.js';
 import { elsewhereId } from '../../../shared/workflow/elsewhere-id.js';
-import { onlyStepElsewhere, proxiedStep, taskOfStep, unknownEnd } from '../../../shared/workflow/step-elsewhere.js';
+import {
+  onlyStepElsewhere,
+  partStepName,
+  proxiedStep,
+  taskOfStep,
+  unknownEnd,
+} from '../../../shared/workflow/step-elsewhere.js';
 import { traceFields } from '../../../shared/trace/trace-context.js';
 import { earlierRuns, findInstance, type JobRef, requireEarlierRuns, unlessNotFound } from '../parts/find-instance.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 import { sendParts } from '../parts/send-parts.js';
 import { Outcome } from '../run/outcome.js';
 import type { WorkflowContext } from './run-workflow.js';
-import { withDataOf } from './step-job.js';
+import { withDataOf, withoutKeys } from './step-job.js';
 import { messageOf } from '../../../shared/errors/lts-error.js';
 
 const maxPollPauseMs = 1_000;
+/** Minimum pause for each run that waits on this worker, so that all of them together poll 500 times a second at most. */
+const pollPausePerRunMs = 2;
 /** Time for which a stopping run tries to reach the owner of the other group. */
 const ownerTimeoutMs = 60_000;
 
@@ -42,10 +50,12 @@ export async function runElsewhere(context: WorkflowContext, run: Job__Output, s
   const { instanceId, attempt, root, signal, log } = context;
   const jobRef = jobRefOf(context, step);
   const calls = context.calls.elsewhere();
+  context.calls.proxies++;
   const find = (): Promise<Instance__Output | undefined> => findInstance(calls, signal, jobRef);
   const submit = async (): Promise<void> => {
+    const own = withDataOf(run, step, undefined);
     const job = checkJob({
-      ...withDataOf(run, step, undefined),
+      ...(root.under_key ? withoutKeys(own) : own),
       ...jobRef,
       task_id: taskOfStep(run.parent?.instance_id || instanceId, step.name ?? ''),
       inputs: run.inputs,
@@ -58,10 +68,12 @@ export async function runElsewhere(context: WorkflowContext, run: Job__Output, s
   };
   try {
     if (attempt === 1 || (await find()) === undefined) await submit();
-    log.info(`the step runs in group ${jobRef.node_group} as ${jobRef.instance_id}`);
+    log.info(
+      `the ${run.workflow?.steps[0]?.name === partStepName ? 'part' : 'step'} runs in group ${jobRef.node_group} as ${jobRef.instance_id}`,
+    );
     context.idleWhen(() => true);
     // A rewind of the store may lose the job. The id of one that the retention has deleted is refused.
-    const ended = await endOf(calls, signal, async () => (await find()) ?? submit().then(find));
+    const ended = await endOf(context.calls, signal, async () => (await find()) ?? submit().then(find));
     if (ended === undefined) return forgotten(signal, jobRef);
     noteCause(signal, endCauseOf(ended));
     return ended.state === 'INSTANCE_STATE_SUCCEEDED' ? Outcome.success(ended.message) : Outcome.failed(ended.message);
@@ -72,6 +84,7 @@ export async function runElsewhere(context: WorkflowContext, run: Job__Output, s
     if (why === 'cancelled' || why === 'timeout') await cancelAndWait(calls, jobRef);
     throw error;
   } finally {
+    context.calls.proxies--;
     await calls.close();
   }
 }
@@ -105,7 +118,7 @@ async function earlierJobOf(
 
 /** Polls a job until it has ended. Undefined if there is no such job. */
 async function endOf(
-  { clock }: OwnerCalls,
+  calls: OwnerCalls,
   signal: AbortSignal | undefined,
   read: () => Promise<Instance__Output | undefined>,
 ): Promise<Instance__Output | undefined> {
@@ -114,7 +127,8 @@ async function endOf(
     if (instance === undefined || instance.ended_at > 0) return instance;
     // The pause delays noticing the end by at most a twentieth of the elapsed time.
     pauseMs = Math.min(Math.max(20, waitedMs / 20), maxPollPauseMs);
-    await clock.sleep(pauseMs, signal);
+    pauseMs = Math.max(pauseMs, calls.proxies * pollPausePerRunMs);
+    await calls.clock.sleep(pauseMs, signal);
   }
 }
 

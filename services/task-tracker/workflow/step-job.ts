@@ -33,14 +33,14 @@ export function jobOfStep(run: Job__Output, step: Step, plan: StepPlan, item: It
     : item
       ? jobOfItem(run, step, item)
       : withDataOf(run, step, step.input ? inputOf(step.input, plan) : undefined);
-  const job = run.limit_key ? withoutKeys(own) : own;
+  const job = run.limit_key || run.root_run?.under_key ? withoutKeys(own) : own;
   const inputs = inputsOfStep(run, step, plan);
   const isElsewhere = (job.node_group || run.node_group) !== run.node_group;
   return { ...(isElsewhere ? proxyOf(name, job) : job), task_id: name, node_group: run.node_group, inputs };
 }
 
 /** Removes the keys at any depth. A run that holds a key while it waits for another, in any group, could wait for ever. */
-function withoutKeys({ limit_key: _key, ...job }: Job): Job {
+export function withoutKeys({ limit_key: _key, ...job }: Job): Job {
   return job.workflow ? { ...job, workflow: withJobs(job.workflow, withoutKeys) } : job;
 }
 

@@ -1,4 +1,5 @@
 import type { RunnerContext, Runners } from '../../../services/task-tracker/index.js';
+import { jobType } from '../../../services/task-tracker/job-type.js';
 import { systemClock } from '../../../shared/time/clock.js';
 
 /** How long the steps of a run with parts took, in milliseconds. */
@@ -32,12 +33,17 @@ async function map({ job, addParts, waitForParts }: RunnerContext): Promise<MapT
   return { added, ended, read: since() - ended, failed, results: count };
 }
 
+const work = jobType<string>({ type: 'work', node_group: 'subtasks' });
+
 /** Runs named parts by the call that the job's type names. Returns the milliseconds up to the last result. */
 async function mapNamed({ job, runParts, addParts, waitForParts }: RunnerContext): Promise<number> {
   const { parts: length, text: payload } = job.json<MapOrder>();
-  const parts = Array.from({ length }, (_, at) => ({ name: `row-${at}`, type: 'work', payload }));
   const from = systemClock.monotonic();
-  const { results } = await (job.type === 'runParts' ? runParts('rows', parts) : addParts(parts).then(waitForParts));
+  const names = Array.from({ length }, (_, at) => `row-${at}`);
+  const parts = names.map((name) =>
+    job.type === 'typedParts' ? work.part(name, payload) : { name, type: 'work', payload },
+  );
+  const { results } = await (job.type === 'addParts' ? addParts(parts).then(waitForParts) : runParts('rows', parts));
   let count = 0;
   for await (const { succeeded } of results()) if (succeeded) count++;
   if (count !== length) throw new Error(`${count} of ${length} parts succeeded`);
@@ -53,7 +59,7 @@ const startedAfter = ({ job }: RunnerContext): number => systemClock.now() - Num
 
 /** By the role of a worker process: what it runs. */
 const roles: Record<string, Runners> = {
-  mapper: { map, addParts: mapNamed, runParts: mapNamed },
+  mapper: { map, addParts: mapNamed, runParts: mapNamed, typedParts: mapNamed },
   worker: {
     work: () => undefined,
     start: startedAfter,

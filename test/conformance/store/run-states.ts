@@ -87,6 +87,8 @@ export function runStates(fixture: () => StoreFixture): void {
     expect(await status.listPartOutlines(runId)).toEqual(expected);
     expect(await status.listPartOutlines(runId, idOf('3'))).toEqual(expected.slice(2));
     expect(await status.listPartOutlines(runId, idOf('1'))).toEqual([]);
+    expect(await status.countParts(runId)).toEqual({ stored: 4, ended: 3, succeeded: 2 });
+    expect(await status.countParts(idOf('1'))).toEqual({ stored: 0, ended: 0, succeeded: 0 });
     expect((await row(idOf('1')))?.runState).toBeUndefined();
   });
 

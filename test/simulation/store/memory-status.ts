@@ -147,6 +147,18 @@ export class MemoryStatus implements StatusStore {
     return { rows, nextBefore: rows.length === filter.limit ? rows.at(-1)?.id : undefined };
   }
 
+  async countParts(runId: string): ReturnType<StatusStore['countParts']> {
+    const parts = await this.#run('countParts', ({ tables }) =>
+      [...tables.byId.values()].filter(({ policy, state }) => policy.parent === runId && state !== 'IGNORED'),
+    );
+    const rows = parts.map((row) => instanceRow(row, undefined));
+    return {
+      stored: rows.length,
+      ended: rows.filter(({ endedAt }) => endedAt > 0).length,
+      succeeded: rows.filter(({ state }) => state === 'SUCCEEDED').length,
+    };
+  }
+
   listPartOutlines(runId: string, beforeId?: string): Promise<PartOutline[]> {
     const { from, before } = partIds(runId);
     return this.#run('listPartOutlines', ({ tables }) =>

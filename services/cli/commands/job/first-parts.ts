@@ -11,6 +11,14 @@ const maxShownParts = 20;
 const failedStates: InstanceState[] = ['INSTANCE_STATE_FAILED', 'INSTANCE_STATE_LOST', 'INSTANCE_STATE_CANCELLED'];
 const runningStates: InstanceState[] = ['INSTANCE_STATE_EXECUTING', 'INSTANCE_STATE_CANCELLING'];
 
+/** Says how many parts of a run are done. Empty if it has none. */
+export function partCountText(counts: Instance__Output['parts']): string {
+  if (!counts) return '';
+  const { total, succeeded, failed, has_more: hasMore } = counts;
+  const done = `${succeeded + failed} of ${hasMore ? 'more than ' : ''}${total} done`;
+  return failed === 0 ? done : `${done}, ${failed} of them without success`;
+}
+
 /** Formats the first parts of a run, failed and running ones first. Returns undefined if it has none. */
 export async function firstParts(target: Target, parent: string): Promise<string | undefined> {
   const read = async (states: InstanceState[]): Promise<ListInstancesResponse__Output> =>

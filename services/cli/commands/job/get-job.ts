@@ -16,7 +16,7 @@ import {
   waitEntries,
   waitsOfSteps,
 } from './describe-waits.js';
-import { firstParts } from './first-parts.js';
+import { firstParts, partCountText } from './first-parts.js';
 import { instanceName, periodOf, readAttempts, readInstance, stateOf } from '../../runs/instances.js';
 import { formatRows } from '../../output/columns.js';
 import { formatParams, formatRecord, formatTime, shortName } from '../../output/output.js';
@@ -24,7 +24,7 @@ import { originalTaskId } from '../../../../shared/job/names/shown-task-id.js';
 
 /** lts job get: shows one run with its job and its attempts. */
 export const getJob: ClientHandler<ValuesOf<typeof runOptions>> = async ({ args, options, target, output }) => {
-  const instance = await readInstance(target, instanceName(args[0], options));
+  const instance = await readInstance(target, { ...instanceName(args[0], options), with_parts: true });
   const attempts = await readAttempts(target, instance.instance_id);
   const steps = await listSteps((request) => target.call('AdminService/ListInstances', request), instance);
   const hasParts = steps.length === 0 && !output.isJson;
@@ -105,6 +105,7 @@ function describe(instance: Instance__Output, durable: DurableState): string {
     ['run again as', instance.retried_as],
     ['trace id', trace === undefined ? '' : traceIdOf(trace)],
     ['worker', instance.task_tracker],
+    ['parts', job?.workflow ? '' : partCountText(instance.parts)],
     [
       'progress',
       instance.progress === 0 && instance.progress_text === ''

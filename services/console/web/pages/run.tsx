@@ -34,7 +34,7 @@ import { escapeInvisible } from '../format.js';
 
 /** Page of one run: wait causes, attempts, log and actions. */
 export function Run({ id }: { id: string }): JSX.Element {
-  const found = useWatch('AdminService/GetInstance', { instance_id: id, with_steps: true });
+  const found = useWatch('AdminService/GetInstance', { instance_id: id, with_steps: true, with_parts: true });
   return (
     <Loaded watched={found}>{({ instance }) => (instance === undefined ? null : <RunDetails run={instance} />)}</Loaded>
   );
@@ -78,7 +78,7 @@ function RunDetails({ run }: { run: RunData }): JSX.Element {
         {({ attempts: list = [] }) => list.length > Number(isWorkflow) && <Timeline run={run} attempts={list} />}
       </Loaded>
       <RunState run={run} />
-      {mayHaveParts && <Parts id={id} sharding={job.sharding} />}
+      {mayHaveParts && <Parts id={id} sharding={job.sharding} total={run.parts} />}
       {!isWorkflow &&
         !run.erased &&
         num(run.attempt) > 0 &&
@@ -248,7 +248,15 @@ function PayloadEditor({ chosen, isBinary }: { chosen: { text: string }; isBinar
 }
 
 /** Lists the shards or other parts of a run, if it has any. */
-function Parts({ id, sharding }: { id: string; sharding: Job['sharding'] }): JSX.Element {
+function Parts({
+  id,
+  sharding,
+  total,
+}: {
+  id: string;
+  sharding: Job['sharding'];
+  total: RunData['parts'];
+}): JSX.Element {
   const found = useWatch('AdminService/ListInstances', { parent: id, page_size: 200, with_steps: true });
   const runs = found.data?.instances ?? [];
   if (runs.length === 0 && sharding === undefined) return <></>;
@@ -260,12 +268,19 @@ function Parts({ id, sharding }: { id: string; sharding: Job['sharding'] }): JSX
     const parameter = sharding?.parameters?.[Number(name)];
     return parameter === undefined ? name : `${name} · ${parameter}`;
   };
+  const isWholeList = !found.data?.next_page_token;
   const shown = [...bad, ...runs.filter((run) => !bad.includes(run))].slice(0, 20);
   return (
     <section>
       <h2>{t.parts}</h2>
       <p class="tally">
-        {[...counts].map(([state, [first, ...more]]) => (
+        {total && (
+          <strong>
+            {t.partsDone(num(total.succeeded) + num(total.failed), num(total.total), total.has_more === true)}
+            {num(total.failed) > 0 && t.partsFailed(num(total.failed))}
+          </strong>
+        )}
+        {(isWholeList || !total ? [...counts] : []).map(([state, [first, ...more]]) => (
           <span key={state}>
             {first && <StateMark run={first} />} {more.length + 1}
           </span>

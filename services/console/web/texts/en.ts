@@ -249,6 +249,9 @@ export const en = {
   part: 'Part',
   parts: 'Parts',
   allParts: 'All parts',
+  partsDone: (done: number, total: number, hasMore: boolean): string =>
+    `${done.toLocaleString('en')} of ${hasMore ? 'more than ' : ''}${total.toLocaleString('en')} done`,
+  partsFailed: (failed: number): string => `, ${failed.toLocaleString('en')} of them without success`,
   cancel: 'Cancel',
   cancelTitle: (count: number): string => `Cancel ${counted(count, 'run')}?`,
   cancelRuns: (count: number): string => (count === 1 ? 'Cancel the run' : `Cancel ${count} runs`),

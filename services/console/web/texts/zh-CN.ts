@@ -247,6 +247,8 @@ export const zhCN = {
   part: '子任务',
   parts: '子任务',
   allParts: '全部子任务',
+  partsDone: (done, total, hasMore) => `已结束 ${number(done)} 个，共${hasMore ? '超过' : ''} ${number(total)} 个`,
+  partsFailed: (failed) => `，其中 ${number(failed)} 个未成功`,
   cancel: '取消',
   cancelTitle: (count) => `取消 ${number(count)} 条运行？`,
   cancelRuns: (count) => (count === 1 ? '取消该运行' : `取消 ${number(count)} 条运行`),

@@ -34,6 +34,8 @@ export class Batch {
   /** Members that `addParts` has stored. The store does not know their batch. */
   readonly joined = new Set<Member>();
   failed = 0;
+  /** While the worker holds parts back: the number that it gives in all, or 0 if that is unknown. */
+  plannedSize: number | undefined;
   /** The newest check of its end. Checks run one after the other. */
   checking: Promise<unknown> = Promise.resolve();
 }
@@ -83,6 +85,17 @@ export class BatchIndex {
     }
   }
 
+  /** Returns the number of parts that the run will have, and whether its worker holds back an unknown number of others. */
+  plan(): { total: number; hasMore: boolean } {
+    const plan = { total: this.members.size, hasMore: false };
+    for (const { members, owed, plannedSize } of this.#batches.values()) {
+      const stored = members.length - owed.size;
+      plan.total += Math.max((plannedSize ?? 0) - stored, owed.size);
+      plan.hasMore ||= plannedSize === 0;
+    }
+    return plan;
+  }
+
   get nameCount(): number {
     return this.#byName.size;
   }
@@ -105,9 +118,14 @@ export function batchIndexOf(store: ObstacleStore, run: Execution): Promise<Batc
   return index;
 }
 
+/** Returns the index of an attempt that has used batches, without reading the store. */
+export function knownIndexOf(run: Execution | undefined): Promise<BatchIndex> | undefined {
+  return run && indexes.get(run);
+}
+
 /** Enters a committed part if its run has an index, ahead of all later uses of that. */
 export function enterCommitted(run: Execution | undefined, { id, taskId: key, type, policy, job }: Admit): void {
-  (run && indexes.get(run))?.then(
+  knownIndexOf(run)?.then(
     (index) => {
       const addedBy = batchOf(policy) ? undefined : decodeJob(job).parent?.added_by;
       index.enter({ id, taskId: namesOf(key, 0).taskId, type, origin: policy.origin, addedBy });

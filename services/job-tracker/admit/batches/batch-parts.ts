@@ -2,7 +2,7 @@
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import type { Parent__Output } from '../../../../shared/grpc/generated/lts/v1/Parent.js';
 import type { SubmitResult } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { batchOf, unnamedOrigin } from '../../../../shared/workflow/batches.js';
+import { batchOf, isJobPart, unnamedOrigin } from '../../../../shared/workflow/batches.js';
 import { requireSameBatch } from '../../queue/find-part.js';
 import type { Execution } from '../../queue/owned-groups.js';
 import type { ObstacleStore } from '../../rerun/history/done-work.js';
@@ -18,14 +18,22 @@ import { anyNameSince } from '../../../../shared/job/names/name-rule.js';
 export function inheritOrigin(parent: Parent__Output, adder: Execution | undefined): void {
   if (adder === undefined || ownsParts(adder)) return;
   const batch = batchOf(adder.policy);
+  if (isJobPart(parent))
+    throw new LtsError('INVALID_ARGUMENT', 'it is a job of its own, which only a run or another such part can add');
   if (batch && parent.origin === unnamedOrigin)
     throw new LtsError('INVALID_ARGUMENT', `it needs a name, because its adder is in batch ${batch}`);
   parent.origin = adder.policy.origin ?? '';
 }
 
 /** Throws INVALID_ARGUMENT if the id of a part is that of another, as 12 and 0012 share one on trackers up to 0.24.0. */
-function requireOwnId(stored: InstanceRow | undefined, name: string): void {
-  if (stored === undefined || stored.taskId === name) return;
+function requireOwnId(stored: InstanceRow | undefined, name: string, runId: string | undefined): void {
+  if (stored === undefined) return;
+  if (stored.parent !== runId)
+    throw new LtsError(
+      'INVALID_ARGUMENT',
+      `its number gives it the id of a part of run ${stored.parent}; put a letter before the numbers, as in row-${name}`,
+    );
+  if (stored.taskId === name) return;
   throw new LtsError(
     'INVALID_ARGUMENT',
     `JobTrackers before ${anyNameSince} cannot tell it from part ${stored.taskId}; when all are updated, retry the run with --only-failed`,
@@ -47,7 +55,8 @@ export async function answerByName(
   const hasChanged = answer.reason === 'INSTANCE_ID_CONFLICT';
   if (answer.reason && !hasChanged) return answer;
   const partName = namesOf(taskId, 0).taskId;
-  if (hasChanged && /^\d+$/.test(partName)) requireOwnId(await store.status.findInstance({ id }), partName);
+  if (hasChanged && /^\d+$/.test(partName))
+    requireOwnId(await store.status.findInstance({ id }), partName, policy.parent);
   const [name, index] = [batchOf(policy) ?? '', run && (await batchIndexOf(store, run))];
   const [member, batch] = [index?.members.get(id), index?.batch(name)];
   if (!batch || member?.batch !== batch) {

@@ -1,17 +1,20 @@
 /* Serves ReadBatch: completes a batch from the runs that its run repeats, finds its end, and lists its results. */
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import type { Reason } from '../../../../shared/errors/reasons.js';
-import { asRepeated, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
+import { asRepeated, encodeJob, readGivenFields } from '../../../../shared/grpc/codecs/job-codec.js';
+import type { Parent } from '../../../../shared/grpc/generated/lts/v1/Parent.js';
 import type { ReadBatchRequest__Output } from '../../../../shared/grpc/generated/lts/v1/ReadBatchRequest.js';
 import type { ReadBatchResponse } from '../../../../shared/grpc/generated/lts/v1/ReadBatchResponse.js';
 import { isId } from '../../../../shared/ids.js';
-import { refuse } from '../../../../shared/job/field-checks.js';
+import { refuse, whole } from '../../../../shared/job/field-checks.js';
 import { groupCheck } from '../../../../shared/job/job-names.js';
 import { nameCheck } from '../../../../shared/job/names/name-rule.js';
 import { earlierRunGone } from '../../../../shared/job/repeats.js';
 import { liveStates } from '../../../../shared/job/run-states.js';
 import { isTruncated } from '../../../../shared/text/truncated.js';
-import { originOfBatch } from '../../../../shared/workflow/batches.js';
+import { isOlder } from '../../../../shared/older-releases.js';
+import { jobPartsSince, maxParallelParts, originOfBatch } from '../../../../shared/workflow/batches.js';
+import type { ClusterView } from '../../lead/cluster-view.js';
 import type { Ownership } from '../../lead/ownership.js';
 import type { Execution, OwnedGroups } from '../../queue/owned-groups.js';
 import type { ObstacleStore } from '../../rerun/history/done-work.js';
@@ -25,6 +28,7 @@ export interface BatchDeps {
   groups: Pick<OwnedGroups, 'executions'>;
   ownership: Pick<Ownership, 'require'>;
   admission: Pick<Admission, 'submit'>;
+  view: Pick<ClusterView, 'older'>;
 }
 
 /** Parts in one commit or read. Other jobs of the group wait meanwhile. */
@@ -43,9 +47,14 @@ async function answer(deps: BatchDeps, request: ReadBatchRequest__Output): Promi
   if (!isId(instance_id)) refuse('instance_id', instance_id, 'use that of the task');
   if (name !== '') nameCheck(name, 'batch');
   if (!/^(\d+\.\d+\.\d+)?$/.test(token)) refuse('page_token', token, 'use the next_page_token of a reply');
+  const maxParallel = whole(
+    request.has_more ? 1 : 0,
+    maxParallelParts,
+    '',
+  )(request.max_parallel, 'max_parallel') as number;
   const run = currentAttempt(deps, request);
   const index = await batchIndexOf(deps.store, run);
-  if (name === '') return {};
+  if (name === '') return { has_job_parts: !deps.view.older.some(({ version }) => isOlder(version, jobPartsSince)) };
   const [batch, { earlierIds }] = [index.batch(name), index];
   const [runs, from = 0, size = 0] = token === '' ? [earlierIds.length] : token.split('.').map(Number);
   // A new owner lacks the parts that have joined, and has another order if an earlier run is deleted.
@@ -55,15 +64,22 @@ async function answer(deps: BatchDeps, request: ReadBatchRequest__Output): Promi
     const next = from + results.length;
     return { ended: true, results, next_page_token: next < size ? `${runs}.${next}.${size}` : '' };
   }
+  if (maxParallel > 0) run.givesPartsInTurns = true;
+  batch.plannedSize = request.has_more ? Math.max(request.size, 0) : undefined;
+  if (request.has_more) return { room: await inTurn(batch, () => roomIn(deps, batch, maxParallel)) };
   const parent = { instance_id, fencing_token, repeats: earlierIds[0] ?? '', origin: originOfBatch(name) };
-  const checked = batch.checking.then(() => advance(deps, batch, encodeJob({ parent })));
-  batch.checking = checked.catch(() => undefined);
-  await checked;
+  await inTurn(batch, () => advance(deps, batch, parent, maxParallel));
   const [live] = batch.open;
   // A cancel ends the parts before the worker learns of it.
   if (currentAttempt(deps, request) !== run || run.cancelling || live) return { awaited_type: live?.type ?? '' };
   if (batch.joined.size > 0 || earlierIds.length > 0) batch.members.sort((a, b) => a.rank - b.rank);
   return { ended: true, failed: batch.failed, next_page_token: `${runs}.0.${batch.members.length}` };
+}
+
+function inTurn<T>(batch: Batch, check: () => Promise<T>): Promise<T> {
+  const checked = batch.checking.then(check);
+  batch.checking = checked.catch(() => undefined);
+  return checked;
 }
 
 function lost(): LtsError {
@@ -78,35 +94,66 @@ function currentAttempt({ ownership, groups }: BatchDeps, request: ReadBatchRequ
   throw new LtsError('ATTEMPT_OVER', `the attempt is not the current one of run ${id} in group ${group}`);
 }
 
+/** Returns how many further parts of a batch may begin. */
+async function roomIn(deps: BatchDeps, batch: Batch, maxParallel: number): Promise<number> {
+  await readEnds(deps, batch, maxParallel);
+  return Math.max(maxParallel - batch.open.size, 0);
+}
+
 /** Goes on until a part is live or all have ended. Parts of parts are copied only after their adders could give them. */
-async function advance(deps: BatchDeps, batch: Batch, parent: Buffer): Promise<void> {
+async function advance(deps: BatchDeps, batch: Batch, parent: Parent, maxParallel: number): Promise<void> {
   for (let depth = 0; depth === 0 || (batch.open.size === 0 && batch.owed.size > 0); depth++) {
-    const ids = [...batch.owed.values()].flatMap((each) => (each.depth <= depth ? each.id : []));
-    while (ids.length > 0) ids.splice(0, await copy(deps, ids.slice(0, copiesAtOnce), parent));
-    await readEnds(deps, batch);
+    const owed = owedIds(batch, depth);
+    while (batch.owed.size > 0) {
+      const room = maxParallel > 0 ? await roomIn(deps, batch, maxParallel) : copiesAtOnce;
+      const ids = take(owed, Math.min(room, copiesAtOnce));
+      if (ids.length === 0) break;
+      while (ids.length > 0) ids.splice(0, await copy(deps, ids, parent));
+    }
+    await readEnds(deps, batch, 1);
   }
 }
 
+function* owedIds(batch: Batch, maxDepth: number): Iterator<string> {
+  for (const { id, depth } of batch.owed.values()) if (depth <= maxDepth) yield id;
+}
+
+function take<T>(items: Iterator<T>, count: number): T[] {
+  const taken: T[] = [];
+  while (taken.length < count) {
+    const next = items.next();
+    if (next.done) break;
+    taken.push(next.value);
+  }
+  return taken;
+}
+
 /** Adds the first of these parts of earlier runs as they were, with their hidden values. Returns their number. */
-async function copy({ store, admission }: BatchDeps, ids: readonly string[], parent: Buffer): Promise<number> {
+async function copy({ store, admission }: BatchDeps, ids: readonly string[], parent: Parent): Promise<number> {
   const jobs = await store.status.findJobs(ids);
   if (jobs.some(({ length }) => length === 0)) throw new RefusedWork('END_CAUSE_EARLIER_RUN_DELETED', earlierRunGone);
-  const copies = jobs.map((job) => Buffer.concat([asRepeated(job, { repeats: '', rerun: null }), parent]));
+  const asPart = encodeJob({ parent });
+  const asJob = encodeJob({ parent: { ...parent, step: true } });
+  const copies = jobs.map((job) =>
+    Buffer.concat([asRepeated(job, { repeats: '', rerun: null }), readGivenFields(job).parent?.step ? asJob : asPart]),
+  );
   for (const [at, { reason, message }] of (await admission.submit(copies, false)).entries())
     if (reason) throw new LtsError(reason as Reason, `part ${ids[at]} of an earlier run was refused: ${message}`);
   return jobs.length;
 }
 
-/** Reads the open members from the oldest on, in growing pages, until one is live. */
-async function readEnds({ store }: BatchDeps, batch: Batch): Promise<void> {
-  for (let size = 10, isLive = false; !isLive && batch.open.size > 0; size = Math.min(size * 4, statesAtOnce)) {
-    const page = new Map<string, Member>();
-    for (const member of batch.open) if (page.set(member.id, member).size === size) break;
+/** Reads the open members from the oldest on, in growing pages, until it has found that many live ones. */
+async function readEnds({ store }: BatchDeps, batch: Batch, maxLive: number): Promise<void> {
+  const members = batch.open.values();
+  let live = 0;
+  for (let size = Math.max(maxLive, 10); live < maxLive; size = Math.min(size * 4, statesAtOnce)) {
+    const page = new Map(take(members, size).map((member) => [member.id, member]));
+    if (page.size === 0) return;
     const states = await store.status.findStates([...page.keys()]);
-    const ended = states.filter(({ state }) => !liveStates.some((live) => live === state));
+    const ended = states.filter(({ state }) => !liveStates.some((each) => each === state));
     for (const { id } of ended) batch.open.delete(page.get(id) as Member);
     batch.failed += ended.filter(({ state }) => state !== 'SUCCEEDED').length;
-    isLive = ended.length < page.size;
+    live += page.size - ended.length;
   }
 }
 

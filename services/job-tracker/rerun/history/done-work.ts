@@ -34,10 +34,10 @@ export async function mayHaveDoneWork(store: ObstacleStore, id: string): Promise
     wasCutInWork(store, run);
   // Any part shows that the code which adds it has run, such as the hook `before`.
   const doneStates = job.on_worker_loss === 'ON_WORKER_LOSS_FAIL' ? [] : (['SUCCEEDED', 'LOST'] as const);
+  const hasWork = (part: InstanceRow): Promise<boolean> =>
+    part.step ? mayHaveDoneWork(store, part.id) : hasOwnWork(part);
   if (!job.workflow)
-    return (
-      (await hasOwnWork(row)) || (await hasParts(store, row, doneStates)) || someFailedPart(store, row, hasOwnWork)
-    );
+    return (await hasOwnWork(row)) || (await hasParts(store, row, doneStates)) || someFailedPart(store, row, hasWork);
   const there = await runElsewhere(store, row);
   if (there) return (await mayHaveDoneWork(store, there.id)) || areRerunAlone(store, [there]);
   for await (const parts of partPages(store, row))

@@ -10,6 +10,7 @@ import { contentFields } from '../../../../shared/workflow/part-content.js';
 import { type ObstacleStore, succeededAlone } from './done-work.js';
 import { checkChangedPart } from './changed-part.js';
 import { inheritedBy } from './inherited.js';
+import { takeOverJobPart } from './job-parts.js';
 import { checkOtherAdders, checkRenamed, earlierNameOf } from './moved-parts.js';
 import { refuseRacingStep } from './racing-step.js';
 import { withRepeated, withReruns } from '../../store/find-runs.js';
@@ -21,7 +22,7 @@ import type { InstanceRow } from '../../store/status-store.js';
 import type { RunState } from '../../store/run-state-store.js';
 import { repeatedState, stateLeftBy } from './repeated-state.js';
 import { onlyStepElsewhere } from '../../../../shared/workflow/step-elsewhere.js';
-import { batchOf } from '../../../../shared/workflow/batches.js';
+import { batchOf, isJobPart } from '../../../../shared/workflow/batches.js';
 import { isBeyondDeleted } from './deleted-runs.js';
 import { refusingErased } from './erased-work.js';
 
@@ -42,6 +43,8 @@ export interface Findings {
   earlierWait: number;
   /** Facts of the earlier runs that the policy of the job must keep. */
   inherited?: Inherited | undefined;
+  /** For a part that is a job of its own: the id that it had in an earlier run. It goes on from there. */
+  repeats?: string;
 }
 
 const nothing: Known = { kind: 'nothing' };
@@ -117,6 +120,7 @@ export class KnownResults {
 
   async #search(job: Job__Output, runId: string): Promise<Findings> {
     if (job.parent && !job.parent.step && runId !== '') return this.#searchPart(job, runId);
+    if (isJobPart(job.parent) && runId !== '') return this.#searchJobPart(job, runId);
     const known = runId === '' ? await this.#stateOf(job) : knownResult(await this.#resultOfStep(job, runId));
     if (known.kind === 'result' || (job.parent && !job.parent.step)) return { ...noFindings, known };
     const inherited = await inheritedBy(this.#store, job, known.kind === 'state' ? known.state : undefined);
@@ -163,6 +167,21 @@ export class KnownResults {
       runId = olderRunId;
     }
     return { known: nothing, warnings, earlierWait };
+  }
+
+  /** Finds the newest earlier run that has a part of this name. That part has taken over what the older ones had. */
+  async #searchJobPart(job: Job__Output, newestRunId: string): Promise<Findings> {
+    let runId: string | undefined = newestRunId;
+    for (let depth = 1; runId && depth <= maxRepeats; depth++) {
+      const earlier = await findPart(this.#store, runId, job.task_id);
+      if (earlier)
+        return earlier.nodeGroup === job.node_group ? takeOverJobPart(this.#store, job, earlier) : noFindings;
+      const run = this.#run(job, runId);
+      run.repeats ??= this.#repeatedBy(runId);
+      runId = await run.repeats;
+    }
+    if (runId === undefined) await this.#refuseUnknownPart(job);
+    return noFindings;
   }
 
   /** Returns undefined if the earlier run belongs to another group. */

@@ -11,6 +11,7 @@ import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import { lacksDeletedParts } from '../../../../shared/job/ends/end-cause.js';
 import { lastWaitNumber } from '../../../../shared/job/repeats.js';
 import { runStates } from '../../../../shared/job/run-states.js';
+import { isJobPart } from '../../../../shared/workflow/batches.js';
 import { hasSavedSteps } from '../../../../shared/workflow/journal.js';
 import { contentHashOf } from '../../../../shared/workflow/part-content.js';
 import { withReruns } from '../../store/find-runs.js';
@@ -130,7 +131,7 @@ async function notInPlace(store: OwedStore, rows: readonly InstanceRow[], later:
     const namesakes = [...parts].flatMap((part) => possiblePartIds(runId, part.taskId).map((id) => ({ id, part })));
     for await (const { row, job } of withJobs(store, namesakes)) {
       const namesake = decodeJob(job);
-      if (namesake.task_id !== row.part.taskId) continue;
+      if (namesake.task_id !== row.part.taskId || namesake.parent?.instance_id !== runId) continue;
       if (placeOf(row.part.taskId) && contentHashOf(namesake) !== row.part.content) row.part.isDisplaced = true;
       else parts.delete(row.part);
     }
@@ -152,7 +153,7 @@ async function addIfOwed(
   const isHalfDone =
     last.endedAt === 0 ||
     versions.some(({ runState }) => hasSavedSteps(runState?.checkpoint)) ||
-    (await someHasParts(store, versions.slice(1)));
+    (await someHasParts(store, isJobPart(part) ? versions : versions.slice(1)));
   // Without saved work, other content at its position counts as a correction.
   if (!isHalfDone && (isDisplaced || others.length >= maxFound)) return;
   const key = isHalfDone || later.length > 0 ? await run.positions.keyOf(name) : name;

@@ -36,13 +36,15 @@ async function counterpartsOf(store: Store, row: InstanceRow): Promise<InstanceR
   const ownName = row.parent === undefined ? row.taskId.slice(taskOfStep(run.id, '').length) : row.taskId;
   const isStep = Boolean(jobOf(run).workflow);
   const name = isStep ? stepOfPart(ownName) : ownName;
-  const siblings = isStep ? await partsNamed(store, run, name, true) : [];
+  const isElsewhere = row.parent === undefined;
+  const siblings = isStep || isElsewhere ? await partsNamed(store, run, name, isStep) : [];
   // For a job in another group, these include the reruns of its proxy.
   const found = (await withReruns(store, siblings)).filter(({ seq }) => seq > row.seq);
   const laterRuns = await withReruns(store, [run, ...(await counterpartsOf(store, run))]);
   const positions = new PartPositions(store, run);
   for (const later of laterRuns.slice(1)) {
-    const parts = isStep ? await partsNamed(store, later, name, true) : await sameWork(store, row, positions, later);
+    const isNamed = isStep || isElsewhere || row.step;
+    const parts = await (isNamed ? partsNamed(store, later, name, isStep) : sameWork(store, row, positions, later));
     const mayAdd = isStep ? later.state !== 'SUCCEEDED' : later.endedAt === 0;
     const isProxy = later.nodeGroup !== run.nodeGroup;
     found.push(...(isProxy || (parts.length === 0 && mayAdd) ? [later] : parts));

@@ -52,12 +52,18 @@ export async function cutPart(store: ObstacleStore, run: InstanceRow): Promise<s
 /** Returns a text if an at-most-once part of a batch was cut off. Unlike with `addParts`, the runner cannot leave it out. */
 export async function cutBatchPart(store: ObstacleStore, run: InstanceRow): Promise<string | undefined> {
   for await (const rows of partPages(store, run, ['FAILED', 'LOST', 'CANCELLED']))
-    for (const { id } of rows.filter((each) => batchOf(each) && isCutOff(each))) {
+    for (const { id } of rows.filter((each) => batchOf(each) && mayBeCutOff(each))) {
       const part = await store.status.findInstance({ id });
-      if (part && (await wasCutInWork(store, part)) && !(await succeededAlone(store, part)))
+      const work = part && ((await runElsewhere(store, part)) ?? part);
+      if (part && work && (await wasCutInWork(store, work)) && !(await succeededAlone(store, part)))
         return `part ${part.taskId} (${id}) is at-most-once, was cut off and may have done its work, but would run again even if the runner leaves it out; check each such part, and let the runner give those that are done a type that does nothing`;
     }
   return undefined;
+}
+
+/** The row of a proxy does not show how its job has ended. */
+function mayBeCutOff(part: InstanceRow): boolean {
+  return isCutOff(part) || (part.type === builtInTypes.workflow && part.attempts > 0);
 }
 
 /** Whether a run was stopped in its work. */

@@ -2,7 +2,7 @@
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import { journalOf } from '../../queue/stored-journal.js';
 import { cutBatchPart } from './repeated-code.js';
-import { batchOf } from '../../../../shared/workflow/batches.js';
+import { batchOf, isJobPart } from '../../../../shared/workflow/batches.js';
 import type { Rerun } from '../../../../shared/grpc/generated/lts/v1/Rerun.js';
 import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
 import { PartSurvey } from '../../../../shared/workflow/part-survey.js';
@@ -11,7 +11,7 @@ import { withFollowers } from '../../../../shared/workflow/order-steps.js';
 import { planWorkflowRerun } from '../../../../shared/rerun/plan-workflow.js';
 import { proxiedStep } from '../../../../shared/workflow/step-elsewhere.js';
 import { forEachOfRun, withItemSteps } from '../../../../shared/workflow/step-items.js';
-import { obstacle, type PlanRow } from '../../../../shared/rerun/plan.js';
+import { obstacle, type PlanRow, remark } from '../../../../shared/rerun/plan.js';
 import { isCompletedWithoutParts, isForDeletedRun, isUnknownEnd } from '../../../../shared/job/ends/end-cause.js';
 import { leaseMsOf } from '../../dispatch/poll-incarnation.js';
 import { reviewAdders } from '../history/adding-parts.js';
@@ -23,7 +23,7 @@ import {
   runElsewhere,
   succeededAlone,
 } from '../history/done-work.js';
-import { hasParts, partOutlines, withJobs } from '../../queue/part-pages.js';
+import { hasParts, partOutlines, partPages, withJobs } from '../../queue/part-pages.js';
 import { storedSteps } from '../../status/stored-steps.js';
 import { withRepeated, withReruns } from '../../store/find-runs.js';
 import type { InstanceRow, PartOutline } from '../../store/status-store.js';
@@ -52,7 +52,42 @@ export async function runnerObstacles(store: ObstacleStore, row: InstanceRow): P
     obstacle('REPEATS', await lateSuccessOfParts(store, row)),
     obstacle('REPEATS', await lostCheckpoint(store, row)),
     await reviewAdders(store, row),
+    await reviewJobParts(store, row),
   ].flat();
+}
+
+/** Limits for the review of failed parts that are jobs, each of which takes about ten reads. */
+const maxReviewedParts = 1_000;
+const reviewsAtOnce = 20;
+
+/** Reviews the failed parts that are jobs of their own, as the failed steps of a workflow are. Stops at an obstacle. */
+async function reviewJobParts(store: ObstacleStore, run: InstanceRow): Promise<PlanRow[]> {
+  let reviewed = 0;
+  for await (const rows of partPages(store, run, ['FAILED', 'LOST', 'CANCELLED'])) {
+    const parts = rows.filter((part) => isJobPart(part) && part.attempts > 0);
+    while (parts.length > 0) {
+      if (reviewed >= maxReviewedParts)
+        return remark(
+          'NOTE',
+          `only ${maxReviewedParts} of its failed parts were checked for work that they have undone`,
+        );
+      const next = parts.splice(0, reviewsAtOnce);
+      reviewed += next.length;
+      const found = (await Promise.all(next.map(({ id }) => reviewJobPart(store, id)))).find(
+        (obstacles) => obstacles.length > 0,
+      );
+      if (found) return found;
+    }
+  }
+  return [];
+}
+
+async function reviewJobPart(store: ObstacleStore, id: string): Promise<PlanRow[]> {
+  const part = await store.status.findInstance({ id });
+  // A cancel can come between the success of a job in another group and its proxy's next poll. The rerun keeps that result.
+  if (part === undefined || (await runElsewhere(store, part))?.state === 'SUCCEEDED') return [];
+  const obstacles = (await reviewStep(store, id, undefined)).filter((row) => row.force_reason);
+  return obstacles.map((row) => ({ ...row, text: `part ${part.taskId} cannot go on: ${row.text}` }));
 }
 
 /** Returns a text if the runner may have recorded work as done that it has missed. A new run would succeed without it. */

@@ -1,7 +1,7 @@
 import { addedByPrefix } from '../../../../shared/grpc/codecs/job-codec.js';
 import { partIds, partPrefixOf } from '../../../../shared/workflow/part-id.js';
 import type { IdRange, PartOutline } from '../status-store.js';
-import { namesOf } from '../task-key.js';
+import { namesOf, partsTask, storedFormOf, unguardedRunKeys } from '../task-key.js';
 import { stateOf } from './codes.js';
 import { policyOf } from './policy-text.js';
 
@@ -28,6 +28,12 @@ export interface OutlineColumns {
 export function outlineSearch(runId: string, beforeId?: string): IdRange & { addedBy: Buffer } {
   const { from, before } = partIds(runId);
   return { from, before: beforeId ?? before, addedBy: addedByPrefix(partPrefixOf(runId)) };
+}
+
+/** Returns the range of the ids of a run's parts, and the start of their keys. Other runs may have ids in that range. */
+export function countSearch(runId: string): IdRange & { keyStart: string } {
+  const [keyStart] = unguardedRunKeys(storedFormOf(partsTask(runId)));
+  return { ...partIds(runId), keyStart };
 }
 
 export function toOutline(id: string, data: OutlineColumns): PartOutline {

@@ -44,12 +44,10 @@ function textOf(policy: RunPolicy): string {
     return '';
   const head = [policy.maxRetryTimes, policy.timeoutMs, policy.maxLost, policy.failOnLoss ? 1 : 0];
   const more: Further[] = [];
-  if (parent !== undefined)
-    more.push(
-      step
-        ? { parent, step, basePriority: policy.basePriority, hasItems: policy.hasItems }
-        : { parent, occurrence: policy.occurrence, waitNumber: policy.waitNumber, origin: policy.origin },
-    );
+  if (parent !== undefined) {
+    const { basePriority, hasItems, occurrence, waitNumber, origin } = policy;
+    more.push({ parent, step, basePriority, hasItems, occurrence, waitNumber, origin });
+  }
   if (rootTime !== undefined) more.push({ rootTime });
   if (followers !== undefined) more.push({ followers });
   if (titled) more.push({ titled });
@@ -67,8 +65,8 @@ function textOf(policy: RunPolicy): string {
 
 /** Rare fields of a policy. A placement is its text, in a list if it does not bind. */
 type Further =
-  | Pick<RunPolicy, 'parent' | 'step' | 'basePriority' | 'hasItems' | 'inherited'>
-  | Pick<RunPolicy, 'parent' | 'occurrence' | 'waitNumber' | 'origin'>
+  | Pick<RunPolicy, 'parent' | 'step' | 'basePriority' | 'hasItems' | 'occurrence' | 'waitNumber' | 'origin'>
+  | Pick<RunPolicy, 'inherited'>
   | { rootTime: number }
   | { followers: readonly string[] }
   | { titled: true }

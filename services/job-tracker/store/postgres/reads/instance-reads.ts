@@ -7,6 +7,7 @@ import type {
   InstanceTarget,
   KnownState,
   LivePage,
+  PartCount,
   PartOutline,
 } from '../../status-store.js';
 import { stateCodes, stateOf } from '../../common/codes.js';
@@ -17,6 +18,7 @@ import {
   toInstanceRow,
 } from '../../common/instance-columns.js';
 import {
+  countSearch,
   maxOutlineBytes,
   maxOutlineRows,
   type OutlineColumns,
@@ -114,6 +116,12 @@ const outlinesSelect = `SELECT i.seq, i.id, i.task_id AS "taskId", i.type, i.pol
     SELECT seq, id, task_id, type, policy, job FROM lts.instance i WHERE id >= $1 AND id < $2 AND ${isInstance} ORDER BY id DESC LIMIT ${maxOutlineRows}) q) i
   LEFT JOIN LATERAL (SELECT state, checkpoint FROM lts.ended WHERE id = i.id AND id >= $1 AND id < $2 OFFSET 0) e ON true
   WHERE i.bytes < ${maxOutlineBytes} ORDER BY i.id DESC`;
+
+const partCountSelect = `SELECT count(*)::int AS stored, count(e.state)::int AS ended,
+    (count(*) FILTER (WHERE e.state = ${stateCodes.SUCCEEDED}))::int AS succeeded
+  FROM lts.instance i
+  LEFT JOIN LATERAL (SELECT state FROM lts.ended WHERE id = i.id AND id >= $1 AND id < $2 OFFSET 0) e ON true
+  WHERE i.id >= $1 AND i.id < $2 AND ${isInstance} AND starts_with(i.task_id, $3)`;
 
 const statesSelect = `SELECT i.id, g.name AS "nodeGroup", i.created_at AS "createdAt",
     coalesce(e.state, nullif(l.state, 0), ${stateCodes.WAITING}) AS state
@@ -225,6 +233,12 @@ export class InstanceReads {
       [before],
     );
     return rows[0]?.seq;
+  }
+
+  async countParts(runId: string): Promise<PartCount> {
+    const { from, before, keyStart } = countSearch(runId);
+    const { rows } = await this.#read<PartCount>(partCountSelect, [from, before, keyStart]);
+    return rows[0] as PartCount;
   }
 
   async listPartOutlines(runId: string, beforeId?: string): Promise<PartOutline[]> {

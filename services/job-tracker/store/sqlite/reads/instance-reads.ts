@@ -8,6 +8,7 @@ import type {
   InstanceRow,
   KnownState,
   LivePage,
+  PartCount,
   PartOutline,
 } from '../../status-store.js';
 import { stateCodes, stateOf } from '../../common/codes.js';
@@ -18,6 +19,7 @@ import {
   toInstanceRow,
 } from '../../common/instance-columns.js';
 import {
+  countSearch,
   maxOutlineBytes,
   maxOutlineRows,
   type OutlineColumns,
@@ -92,6 +94,12 @@ const outlinesSelect = `SELECT i.seq, i.id, i.task_id AS taskId, i.type, i.polic
   FROM instance i LEFT JOIN ended e ON e.seq = i.seq
   WHERE i.id >= unhex(@from, '-') AND i.id < unhex(@before, '-') AND ${isInstance} ORDER BY i.id DESC LIMIT ${maxOutlineRows}`;
 
+const partCountSelect = `SELECT count(*) AS stored, count(e.seq) AS ended,
+    count(*) FILTER (WHERE e.state = ${stateCodes.SUCCEEDED}) AS succeeded
+  FROM instance i LEFT JOIN ended e ON e.seq = i.seq
+  WHERE i.id >= unhex(@from, '-') AND i.id < unhex(@before, '-') AND ${isInstance}
+    AND substr(i.task_id, 1, length(@keyStart)) = @keyStart`;
+
 const statesSelect = `SELECT i.id, g.name AS nodeGroup, i.created_at AS createdAt, ${stateColumn} AS state
   FROM json_each(?) v CROSS JOIN instance i ON i.id = unhex(v.value, '-') ${joins} WHERE ${isInstance}`;
 
@@ -122,6 +130,7 @@ export class InstanceReads {
   readonly #scanEnd: Statement<[number, number], number>;
   readonly #fitting: Statement<[object], InstanceData>;
   readonly #byIds: Statement<[object], InstanceData>;
+  readonly #partCount: Statement<[object], PartCount>;
   readonly #outlines: Statement<[object], OutlineColumns & { id: Buffer; bytes: number }>;
   readonly #states: Statement<[string], Pick<InstanceData, keyof KnownState>>;
   readonly #ignored: Statement<[string]>;
@@ -158,6 +167,7 @@ export class InstanceReads {
     this.#fitting = db.prepare(fittingSelect);
     this.#byIds = db.prepare(byIdsSelect);
     this.#outlines = db.prepare(outlinesSelect);
+    this.#partCount = db.prepare(partCountSelect);
     this.#states = db.prepare(statesSelect);
     this.#ignored = db.prepare(`SELECT 1 FROM instance WHERE id = unhex(?, '-') AND answer = ${answers.duplicate}`);
     this.#jobs = db.prepare<[string], Buffer>(jobsSelect).pluck();
@@ -251,6 +261,10 @@ export class InstanceReads {
     const { rows, full } = page(found, limit, ({ message }) => message);
     const next = full ? rows.at(-1)?.id : end;
     return { rows: rows.map((row) => instanceRow(row)), nextBefore: next && idFromBytes(next) };
+  }
+
+  countParts(runId: string): PartCount {
+    return this.#partCount.get(countSearch(runId)) as PartCount;
   }
 
   listPartOutlines(runId: string, beforeId?: string): PartOutline[] {

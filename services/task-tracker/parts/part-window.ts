@@ -1,0 +1,81 @@
+/*
+ * `max_parallel` of a batch. The worker gives parts in turns, each as large as the room that the JobTracker reports. That
+ * counts the stored parts, so the limit also holds for an attempt that follows a lost worker.
+ */
+import { maxParallelParts } from '../../../shared/workflow/batches.js';
+import type { PartInput } from '../run/runner.js';
+import { isElsewhere, isGivenAsJob } from './job-part.js';
+
+type Parts = Iterable<PartInput> | AsyncIterable<PartInput>;
+
+export interface PartWindowDeps {
+  /** Group of the run. */
+  nodeGroup: string;
+  /** Throws if the JobTrackers know neither `max_parallel` nor parts that are jobs. */
+  requireSupport: () => void;
+  /** Resolves with the number of further parts that may begin, as soon as there is room for one. */
+  waitForRoom: (maxParallel: number) => Promise<number>;
+}
+
+export class PartWindow {
+  /** 0 means no limit. */
+  maxParallel: number;
+  readonly #deps: PartWindowDeps;
+
+  constructor(maxParallel: number, deps: PartWindowDeps) {
+    this.maxParallel = maxParallel;
+    this.#deps = deps;
+  }
+
+  /** Divides the parts into turns. The caller stores all parts of a turn before it asks for the next. */
+  async *turnsOf(parts: Parts): AsyncIterable<AsyncIterable<PartInput>> {
+    if (this.maxParallel > 0) this.#deps.requireSupport();
+    const source = new Source(parts);
+    try {
+      await source.advance();
+      while (!source.isDone) {
+        const room = this.maxParallel > 0 ? await this.#deps.waitForRoom(this.maxParallel) : Infinity;
+        yield this.#turn(source, room);
+      }
+    } finally {
+      await source.close();
+    }
+  }
+
+  async *#turn(source: Source, room: number): AsyncIterable<PartInput> {
+    for (let given = 0; given < room && !source.isDone; given++) {
+      const { part } = source;
+      if (isGivenAsJob(part)) this.#deps.requireSupport();
+      // The proxy of each part in another group polls, so their number always has a limit.
+      if (this.maxParallel === 0 && isGivenAsJob(part) && isElsewhere(part, this.#deps.nodeGroup)) {
+        this.maxParallel = maxParallelParts;
+        return;
+      }
+      yield part;
+      await source.advance();
+    }
+  }
+}
+
+/** The parts of the runner, read one ahead. */
+class Source {
+  readonly #iterator: Iterator<PartInput> | AsyncIterator<PartInput>;
+  isDone = false;
+  part: PartInput = {};
+
+  constructor(parts: Parts) {
+    this.#iterator = Symbol.asyncIterator in parts ? parts[Symbol.asyncIterator]() : parts[Symbol.iterator]();
+  }
+
+  async advance(): Promise<void> {
+    const next = await this.#iterator.next();
+    this.isDone = next.done === true;
+    // A list of promises works with `for await` too.
+    this.part = await Promise.resolve(next.value as PartInput);
+  }
+
+  /** Lets a generator release its cursor or file. */
+  async close(): Promise<void> {
+    if (!this.isDone) await this.#iterator.return?.();
+  }
+}
