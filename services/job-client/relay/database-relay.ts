@@ -61,13 +61,13 @@ export class DatabaseRelay {
   /** A relay that cannot read its database reports nothing, so that it cannot hide the reports of one that can. */
   async #check(): Promise<void> {
     try {
-      const tables = await findTables(this.#database);
+      const { tables, place } = await findTables(this.#database);
       if (this.#isClosed) return;
       this.#serve(tables);
       const counts = await Promise.all(tables.map((table) => countRows(this.#database, table)));
       this.#failure = '';
       const refused = counts.reduce((sum, each) => sum + each.refused, 0);
-      await this.#report(refused, Math.max(...counts.map((each) => each.oldestAgeMs)));
+      await this.#report(place, refused, Math.max(...counts.map((each) => each.oldestAgeMs)));
     } catch (error) {
       this.#failure = messageOf(error);
       if (!this.#isClosed && this.#throttle.shouldLog(this.#failure)) this.#log.error('outbox.failed', { error });
@@ -107,8 +107,8 @@ export class DatabaseRelay {
   };
 
   /** Ignores a failure: the next report follows, and trackers before 0.25.0 lack the method. */
-  async #report(refused: number, oldestAgeMs: number): Promise<void> {
-    const request = { database: this.#database.name.slice(-200), refused, oldest_age: oldestAgeMs };
+  async #report(place: string, refused: number, oldestAgeMs: number): Promise<void> {
+    const request = { database: place.slice(-200), refused, oldest_age: oldestAgeMs };
     await callOwner(this.#client, 'AdminService/ReportRelay', request, callTimeoutMs).catch(() => undefined);
   }
 }

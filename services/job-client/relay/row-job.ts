@@ -1,12 +1,15 @@
 import { LtsError, messageOf } from '../../../shared/errors/lts-error.js';
-import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
-import { derivedId } from '../../../shared/ids.js';
+import { readGivenFields, withTriggerTime } from '../../../shared/grpc/codecs/job-codec.js';
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import { derivedId, isId, timeOfId } from '../../../shared/ids.js';
+import { isSchedule } from '../../../shared/job/check-schedule.js';
 import { refuse } from '../../../shared/job/field-checks.js';
 import { expandJob } from '../../../shared/job/short/expand-job.js';
 import { encodeJsonJob } from '../../../shared/json-api/methods.js';
 import { parseRequest } from '../../../shared/json-api/parse-request.js';
 import type { WaitingRow } from '../transactional/relay-table.js';
 import { maxJobBytes } from '../transactional/sql-outbox.js';
+import { withSqlValues } from './sql-values.js';
 
 /** A row of lts_submit. Drivers return a `bigint` column as number or string. */
 export interface StoredRow {
@@ -31,21 +34,28 @@ export function readRowJob(row: StoredRow): Pick<WaitingRow, 'instance_id' | 'ta
     const defaultId = derivedId(row.nonce, Number(row.created_at));
     const bytes = expandJob(encodeJsonJob(jobJson(row, defaultId)), 'submit', () => defaultId);
     if (bytes.length > maxJobBytes) refuse('the job', `${bytes.length} bytes long`, 'at most 4 MiB');
-    const { instance_id: id, task_id } = readGivenFields(bytes);
-    return { instance_id: row.instance_id ?? id, task_id, job: bytes };
+    const job = readGivenFields(bytes);
+    return { instance_id: row.instance_id ?? job.instance_id, task_id: job.task_id, job: withInsertTime(job, bytes) };
   } catch (error) {
     const reason = error instanceof LtsError ? error : new LtsError('INVALID_ARGUMENT', messageOf(error));
     return { instance_id: row.instance_id ?? '', task_id: '', job: reason };
   }
 }
 
+/** Lets `start_within` count from the insert, so that a job that is useless by now does not run after an outage. */
+function withInsertTime(job: Job__Output, bytes: Buffer): Buffer {
+  if (job.start_within === 0 || job.trigger_time !== 0 || isSchedule(job) || !isId(job.instance_id)) return bytes;
+  return withTriggerTime(bytes, timeOfId(job.instance_id));
+}
+
 function jobJson({ job, node_group: group }: StoredRow, defaultId: string): Members {
   if (job === null) throw new LtsError('INVALID_ARGUMENT', 'the job is too long; at most 4 MiB are possible');
-  const parsed = parseRequest(job.toString());
+  const text = job.toString();
+  const parsed = parseRequest(text);
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed))
     throw new LtsError('INVALID_ARGUMENT', 'the column job is no JSON object; give one such as {"type":"mail"}');
   // The JSON of protobuf has two spellings of each name.
-  const { nodeGroup, instanceId, ...members } = parsed as Members;
+  const { nodeGroup, instanceId, ...members } = withSqlValues(parsed as Members, text);
   const ownGroup = members['node_group'] || nodeGroup || group;
   if (ownGroup !== group)
     refuse('node_group', ownGroup, 'the column node_group has another one; leave it out of the job');

@@ -23,7 +23,7 @@ interface DialectParts {
   remove: string;
   /** Makes an INSERT that does nothing if its key is in use. */
   insertIfNew(rest: string): string;
-  /** Lists the names of those of the two tables that exist. */
+  /** Lists those of the two tables that exist, with `name` and, unless it is the usual one, `schema`. */
   tables: string;
 }
 
@@ -59,10 +59,13 @@ const dialects: Record<Dialect, DialectParts> = {
     number: 'CAST(? AS bigint)',
     jobBytes: 'octet_length(job)',
     isGroupListed: 'node_group IN (SELECT json_array_elements_text(CAST(? AS json)))',
+    // A wait for a lock would outlast its connection, and so use up the connections of the application.
     remove: `WITH listed AS (SELECT CAST(value ->> 0 AS bigint) AS seq, value ->> 1 AS nonce FROM json_array_elements(CAST(? AS json)))
-      DELETE FROM lts_submit WHERE seq = ANY (ARRAY(SELECT seq FROM listed)) AND nonce = ANY (ARRAY(SELECT nonce FROM listed))`,
+      DELETE FROM lts_submit WHERE seq = ANY (ARRAY(SELECT seq FROM lts_submit
+        WHERE seq = ANY (ARRAY(SELECT seq FROM listed)) AND nonce = ANY (ARRAY(SELECT nonce FROM listed)) FOR UPDATE SKIP LOCKED))`,
     insertIfNew: (rest) => `INSERT ${rest} ON CONFLICT DO NOTHING`,
-    tables: "SELECT name FROM unnest(ARRAY['lts_submit', 'lts_outbox']) name WHERE to_regclass(name) IS NOT NULL",
+    tables: `SELECT relname AS name, nullif(CAST(CAST(relnamespace AS regnamespace) AS text), 'public') AS schema
+      FROM pg_class WHERE oid IN (to_regclass('lts_submit'), to_regclass('lts_outbox'))`,
   },
   mysql: {
     schema: [
@@ -132,6 +135,8 @@ export function submitStatements(dialect: Dialect, table = 'lts_submit'): Submit
 function statementsIn(dialect: DialectParts, table: string) {
   const { now, number, jobBytes, isGroupListed } = dialect;
   const waiting = 'FROM lts_submit WHERE error IS NULL';
+  // The jobs of lts_outbox are not text.
+  const jobStart = table === 'lts_submit' ? 'substr(job, 1, 200)' : 'task_id';
   return {
     tables: dialect.tables,
     peek: `SELECT (SELECT seq ${waiting} AND NOT ${isGroupListed} ORDER BY seq DESC LIMIT 1) AS last_seq,
@@ -155,7 +160,8 @@ function statementsIn(dialect: DialectParts, table: string) {
     release: `DELETE FROM lts_outbox_relay WHERE id = ${leaseId} AND holder = ?`,
     count: `SELECT count(*) - count(error) AS waiting, count(error) AS refused,
       ${now} - min(CASE WHEN error IS NULL THEN created_at END) AS age FROM ${table}`,
-    listRefused: `SELECT seq, node_group, created_at, error FROM ${table} WHERE error IS NOT NULL AND seq > ${number} ORDER BY seq LIMIT 1000`,
+    listRefused: `SELECT seq, node_group, created_at, error, ${jobStart} AS job FROM ${table}
+      WHERE error IS NOT NULL AND seq > ${number} ORDER BY seq LIMIT 1000`,
     resend: `UPDATE ${table} SET instance_id = coalesce(nullif(?, ''), instance_id), error = NULL WHERE seq = ${number} AND error IS NOT NULL`,
   };
 }

@@ -37,8 +37,11 @@ export class SubmitTable implements RelayTable {
   }
 
   async refuse({ seq, stored }: SubmitRow, error: string): Promise<boolean> {
-    const values = [error.slice(0, maxErrorLength).toWellFormed(), String(seq), stored.nonce, stored.instance_id ?? ''];
-    return (await this.#database.change(this.#sql.refuse, values)) > 0;
+    const key = [String(seq), stored.nonce, stored.instance_id ?? ''];
+    const store = (text: string): Promise<number> =>
+      this.#database.change(this.#sql.refuse, [text.slice(0, maxErrorLength).toWellFormed(), ...key]);
+    // A database in LATIN1 cannot store every character that the error quotes from the job.
+    return (await store(error).catch(() => store(error.replaceAll(/\P{ASCII}/gu, '?')))) > 0;
   }
 
   counts(): Promise<OutboxCounts> {

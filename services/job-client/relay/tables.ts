@@ -15,16 +15,26 @@ export interface RefusedTableRow {
   node_group: string;
   created_at: number;
   error: string;
+  /** The start of the job's JSON, or its task id in lts_outbox. */
+  job: string;
+}
+
+/** The tables that a database has. */
+export interface FoundTables {
+  tables: TableName[];
+  /** The name of the database, with the schema if that is not the usual one. It names the outbox in problems. */
+  place: string;
 }
 
 /** Returns the tables that the database has. Throws CONFIG_INVALID if it has none. */
-export async function findTables(database: Database): Promise<TableName[]> {
-  const rows = await database.rows<{ name: TableName }>(submitStatements(database.dialect).tables);
+export async function findTables(database: Database): Promise<FoundTables> {
+  const found = await database.rows<{ name: TableName; schema?: string | null }>(
+    submitStatements(database.dialect).tables,
+  );
+  const rows = found.toSorted((a, b) => b.name.localeCompare(a.name));
+  const schema = rows[0]?.schema;
   if (rows.length > 0)
-    return rows
-      .map(({ name }) => name)
-      .toSorted()
-      .toReversed();
+    return { tables: rows.map(({ name }) => name), place: schema ? `${database.name}/${schema}` : database.name };
   const advice = `add the SQL of "lts outbox schema ${database.dialect}" to its migrations`;
   throw new LtsError(
     'CONFIG_INVALID',
@@ -49,7 +59,7 @@ export async function* refusedRows(database: Database, table: TableName): AsyncG
     if (rows.length === 0) return;
     for (const row of rows) {
       after = Number(row.seq);
-      yield { table, ...row, seq: after, created_at: Number(row.created_at) };
+      yield { table, ...row, seq: after, created_at: Number(row.created_at), job: String(row.job) };
     }
   }
 }

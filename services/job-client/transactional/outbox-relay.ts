@@ -138,15 +138,25 @@ export class OutboxRelay {
         if (result.refused > 0) break;
         throw new LtsError(
           'CONFIG_INVALID',
-          `a deleted row of ${this.#table.name} is still there; let query commit its writes`,
+          `a deleted row of ${this.#table.name} is still there; end the transaction that locks it, or let query commit its writes`,
         );
       }
       [first] = rows;
-      await this.#settle(await sendRows(this.#deps, rows, signal), result);
+      const { answers, slowGroups } = await sendRows(this.#deps, rows, signal);
+      await this.#settle(answers, result);
+      if (slowGroups.length > 0) await this.#relayOthers([...skipped, ...result.postponed, ...slowGroups], result);
     }
     for (const group of this.#backoffs.keys())
       if (!skipped.includes(group) && !result.postponed.includes(group)) this.#backoffs.delete(group);
     return result;
+  }
+
+  /** Relays one page of the other groups. The rows of one key go one by one, and thousands of them take many seconds. */
+  async #relayOthers(skipped: readonly string[], result: FlushResult): Promise<void> {
+    const { lastSeq } = await this.#table.peek(skipped);
+    const rows = lastSeq > 0 ? await this.#table.page(skipped, lastSeq) : [];
+    const { answers } = await sendRows(this.#deps, rows, this.#closing.signal);
+    await this.#settle(answers, result);
   }
 
   async #settle(answers: readonly Answer[], result: FlushResult): Promise<void> {
@@ -168,7 +178,7 @@ export class OutboxRelay {
         this.#postpone(names.node_group, answer.error, result);
       } else if (await this.#table.refuse(answer.row, answer.error)) {
         result.refused++;
-        log.error('outbox.refused', { ...fields, why: answer.error });
+        log.error('outbox.refused', { ...fields, seq: String(answer.row.seq), why: answer.error });
         void this.#report(this.#options.onRefused, { ...names, error: answer.error });
       }
     }

@@ -28,12 +28,21 @@ interface Outgoing {
   bytes: Buffer;
 }
 
+/** The answers for a page, and the groups that have needed many calls in a row for it. */
+export interface SentPage {
+  answers: Answer[];
+  slowGroups: string[];
+}
+
+/** Number of calls in a row from which a group counts as slow. */
+const slowRounds = 50;
+
 /**
  * Sends the rows of a page. Groups do not wait for each other. Within a group, a row goes only after the answers for the
  * earlier rows of its task and its key. Rows get no answer if their group is postponed before their turn, or after the
  * signal.
  */
-export async function sendRows(deps: SendDeps, rows: readonly WaitingRow[], signal: AbortSignal): Promise<Answer[]> {
+export async function sendRows(deps: SendDeps, rows: readonly WaitingRow[], signal: AbortSignal): Promise<SentPage> {
   const answers: Answer[] = [];
   const roundsByGroup = new Map<string, Outgoing[][]>();
   /** Number of rounds that each task and key has used. */
@@ -59,7 +68,8 @@ export async function sendRows(deps: SendDeps, rows: readonly WaitingRow[], sign
     }
   };
   await Promise.all([...roundsByGroup.values()].map(sendGroup));
-  return answers;
+  const slowGroups = [...roundsByGroup].flatMap(([group, rounds]) => (rounds.length >= slowRounds ? group : []));
+  return { answers, slowGroups };
 }
 
 /** Whether a row with this error can only be accepted under another id. */

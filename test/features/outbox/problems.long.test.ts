@@ -50,3 +50,42 @@ it('refused rows, old rows and a relay that has stopped each cause a notice, and
   startRelay();
   await eventually(async () => !/outbox/i.test(await run('problem', 'list')), { everyMs: 1_000 });
 });
+
+it('each schema of a database in LATIN1 is an outbox of its own, and an error that it cannot store blocks no row', async () => {
+  const cluster = await Cluster.start();
+  onTestFinished(() => cluster.stop());
+  const server = await startShopDatabase('postgres');
+  onTestFinished(() => server.stop());
+  const admin = await openSession(server.url);
+  await admin.run("CREATE DATABASE latin ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0");
+  await admin.close();
+  const counts = { eu: 1, us: 2 };
+  for (const [schema, count] of Object.entries(counts)) {
+    const url = new URL(server.url);
+    url.pathname = '/latin';
+    url.searchParams.set('options', `-csearch_path=${schema}`);
+    const db = await openSession(url.href);
+    await db.run(`CREATE SCHEMA ${schema}`);
+    await createTables(db, 'postgres');
+    for (let at = 0; at < count; at++) await db.run(insertSql, 'shop', '{"delay":"\\u5317\\u4eac"}');
+    await db.run(insertSql, 'shop', '{"type":"mail"}');
+    const trackers = cluster.addresses.join();
+    const relay = new ServiceProcess([
+      'relay',
+      '--from',
+      url.href,
+      '--trackers',
+      trackers,
+      '--data-dir',
+      cluster.folder,
+    ]);
+    onTestFinished(() => relay.kill());
+    await eventually(async () => (await db.run('SELECT seq FROM lts_submit WHERE error IS NULL')).length === 0);
+    await db.close();
+  }
+  const problems = async (): Promise<string> =>
+    (await lts(['problem', 'list', '--target', cluster.addresses.join()])).out;
+  const isListed = (text: string): boolean =>
+    /latin\/eu has 1 refused/.test(text) && /latin\/us has 2 refused/.test(text);
+  expect(await eventually(async () => isListed(await problems()), { everyMs: 1_000 })).toBe(true);
+});

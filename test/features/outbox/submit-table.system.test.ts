@@ -140,6 +140,59 @@ describe.each(kinds)('the table lts_submit on %s', (kind) => {
     expect((await client.get({ node_group: group, task_id: 'close' })).due_at).toBe(insertedAt + 7_200_000);
   });
 
+  it('takes numbers as names, and a time with a fraction', async () => {
+    const names = '"task_id":9007199254740993,"limit_key":42,"ext_params":{"order":7,"gift":true}';
+    await insert(`{${names},"trigger_time":4102444800000.602000}`);
+    await relayed();
+    expect(await client.get({ node_group: group, task_id: '9007199254740993' })).toMatchObject({
+      due_at: 4_102_444_800_001,
+      job: { limit_key: '42', ext_params: { order: '7', gift: 'true' } },
+    });
+  });
+
+  it('counts start_within from the insert', async () => {
+    await db.run('BEGIN');
+    await insert({ task_id: 'code', start_within: '30m', payload_text: 'expired' });
+    await insert({ start_within: '2h', payload_text: 'in time' });
+    await db.run('UPDATE lts_submit SET created_at = created_at - 3600000');
+    await db.run('COMMIT');
+    await hasRun('in time');
+    await expect(client.wait({ node_group: group, task_id: 'code' })).rejects.toThrow('start_within');
+    expect(recorder.payloads).toEqual(['in time']);
+  });
+
+  it.skipIf(kind !== 'sqlite')('lets the row of another group pass many rows of one key', async () => {
+    await db.run('BEGIN');
+    for (let at = 0; at < 1_100; at++) await db.run(insertSql, 'news', `{"task_id":"news-${at}","limit_key":"tenant"}`);
+    await insert({ task_id: 'urgent' });
+    await db.run('COMMIT');
+    await relayed();
+    const urgent = await client.get({ node_group: group, task_id: 'urgent' });
+    const later = await client.get({ node_group: 'news', task_id: 'news-600' });
+    expect(urgent.created_at).toBeLessThan(later.created_at);
+  });
+
+  it.skipIf(kind !== 'postgres')(
+    'deletes the other rows while a transaction locks one, and runs each once',
+    async () => {
+      const open = await openSession(database.url);
+      onTestFinished(async () => void (await open.close()));
+      // No row is relayed while another relay has the lease.
+      await db.run(`INSERT INTO lts_outbox_relay VALUES (2, 'another relay', ${Date.now() + 29_000})
+      ON CONFLICT (id) DO UPDATE SET holder = excluded.holder, until = excluded.until`);
+      await insert({ payload_text: 'locked' });
+      await open.run('BEGIN');
+      await open.run('UPDATE lts_submit SET job = job');
+      await insert({ payload_text: 'free' });
+      await db.run('DELETE FROM lts_outbox_relay');
+      await eventually(async () => (await db.run("SELECT seq FROM lts_submit WHERE job LIKE '%free%'")).length === 0);
+      await open.run('COMMIT');
+      await relayed();
+      await Promise.all([hasRun('locked'), hasRun('free')]);
+      expect(recorder.payloads.toSorted()).toEqual(['free', 'locked']);
+    },
+  );
+
   it.skipIf(kind === 'sqlite')(
     'relays other rows while a transaction is open, and its row only after its commit',
     async () => {
@@ -165,6 +218,7 @@ describe.each(kinds)('the table lts_submit on %s', (kind) => {
     const invalid: [object | string, RegExp][] = [
       [{ tpye: 'mail', limit_key: 'k' }, /^INVALID_ARGUMENT: .*tpye/],
       ['[1]', /no JSON object/],
+      [{ payload: { order: 7 } }, /give JSON as payload_json/],
       [{ node_group: 'other' }, /the column node_group has another one/],
       [{ delay: 'soon' }, /delay/],
       [{ task_id: 'x'.repeat(5_000) }, /task_id/],
@@ -180,6 +234,7 @@ describe.each(kinds)('the table lts_submit on %s', (kind) => {
       refused: invalid.length,
       refused_rows: invalid.map(([, error]) => ({ node_group: group, error: expect.stringMatching(error) as string })),
     });
+    expect((await outbox('status')).out).toContain('"tpye":"mail"');
     expect(recorder.payloads).toEqual(['behind']);
   });
 

@@ -30,7 +30,7 @@ export const printSchema: ClientHandler<object> = async ({ args: [name = ''], ou
 export const showStatus: ClientHandler<ValuesOf<typeof outboxStatusOptions>> = ({ options, output }) =>
   withDatabase(options, async (database) => {
     const status = { waiting: 0, oldest_age: 0, refused: 0, refused_rows: [] as RefusedTableRow[] };
-    for (const table of await findTables(database)) {
+    for (const table of (await findTables(database)).tables) {
       const { waiting, oldestAgeMs, refused } = await countRows(database, table);
       status.waiting += waiting;
       status.oldest_age = Math.max(status.oldest_age, oldestAgeMs);
@@ -50,8 +50,8 @@ export const showStatus: ClientHandler<ValuesOf<typeof outboxStatusOptions>> = (
 
 function tableOf(rows: readonly RefusedTableRow[]): { head: string[]; rows: (string | number)[][] } {
   return {
-    head: ['table', 'seq', 'group', 'inserted', 'error'],
-    rows: rows.map((row) => [row.table, row.seq, row.node_group, formatTime(row.created_at), row.error]),
+    head: ['table', 'seq', 'group', 'inserted', 'error', 'job'],
+    rows: rows.map((row) => [row.table, row.seq, row.node_group, formatTime(row.created_at), row.error, row.job]),
   };
 }
 
@@ -84,7 +84,7 @@ export const resendRows: ClientHandler<ValuesOf<typeof outboxResendOptions>> = (
 };
 
 async function* allRefusedRows(database: Database): AsyncGenerator<RefusedTableRow> {
-  for (const table of await findTables(database)) yield* refusedRows(database, table);
+  for (const table of (await findTables(database)).tables) yield* refusedRows(database, table);
 }
 
 async function withDatabase(

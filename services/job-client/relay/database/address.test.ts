@@ -8,6 +8,9 @@ it.each([
   ['postgres://db/shop?password=s3cret', 'postgres', 'db:5432/shop'],
   ['mysql://shop:s3c@ret@db/shop?sslmode=no-verify', 'mysql', 'db:3306/shop'],
   ['mariadb://root@localhost/shop?socket=/run/mysqld/mysqld.sock', 'mysql', 'localhost:3306/shop'],
+  ['postgresql+psycopg://shop:s3cret@db/shop', 'postgres', 'db:5432/shop'],
+  ['mysql+pymysql://shop@db/shop?charset=utf8mb4&sslmode=verify-full', 'mysql', 'db:3306/shop'],
+  ['mysql://shop@10.0.0.7/shop?sslmode=no-verify', 'mysql', '10.0.0.7:3306/shop'],
   ['sqlite:data/订单 1.db', 'sqlite', resolve('data/订单 1.db')],
   ['sqlite:///var/shop.db', 'sqlite', resolve('/var/shop.db')],
 ])('names %s without its password', (url, dialect, name) => {
@@ -20,6 +23,8 @@ it.each([
   ['postgres://shop:12#s3cret@db/shop', /escape special characters/],
   ['mysql://shop:s3cret%@db/shop', /escape special characters/],
   ['postgres://shop:s3cret@one:5432,two:5432/shop', /give one host/],
+  ['mysql://shop:s3cret@10.0.0.7/shop?sslmode=verify-full', /host name/],
+  ['mysql://shop:s3cret@[::1]/shop?sslrootcert=ca.pem', /host name/],
   ['mysql://shop:s3cret@db', /names no database/],
   ['mysql://shop:s3cret@db/shop?useSSL=true', /takes only sslmode/],
   ['mysql://shop:s3cret@db/shop?sslmode=require', /takes only sslmode/],

@@ -1,3 +1,4 @@
+import { isIP } from 'node:net';
 import { resolve } from 'node:path';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 
@@ -22,10 +23,14 @@ const mysqlParameters: Readonly<Record<string, RegExp>> = {
   sslmode: /^(disable|no-verify|verify-full)$/,
   sslrootcert: /./,
   socket: /./,
+  // The relay always speaks UTF-8.
+  charset: /^utf8(mb4)?$/i,
 };
 
 /** Parses the URL of a database. Throws CONFIG_INVALID, which never shows the URL. */
-export function readAddress(text: string): DatabaseAddress {
+export function readAddress(given: string): DatabaseAddress {
+  // SQLAlchemy names its driver in the scheme.
+  const text = given.replace(/^(\w+)\+\w+:\/\//, '$1://');
   const file = /^sqlite:(?:\/\/)?(.+)$/.exec(text)?.[1];
   if (file !== undefined) return { dialect: 'sqlite', name: resolve(file) };
   const scheme = /^(postgres|postgresql|mysql|mariadb):\/\//.exec(text)?.[1];
@@ -41,7 +46,11 @@ export function readAddress(text: string): DatabaseAddress {
 }
 
 /** A parameter of another driver, such as useSSL, must not be ignored silently. */
-function checkMysqlParameters({ searchParams }: URL): void {
+function checkMysqlParameters({ searchParams, hostname }: URL): void {
+  const mode = searchParams.get('sslmode') ?? (searchParams.has('sslrootcert') ? 'verify-full' : '');
+  // The driver would accept a certificate for localhost.
+  if (mode === 'verify-full' && isIP(hostname.replace(/^\[(.*)\]$/, '$1')))
+    throw invalid("MySQL's certificate can be checked only against a host name; give that in place of the IP address");
   for (const [name, value] of searchParams)
     if (!Object.hasOwn(mysqlParameters, name) || !mysqlParameters[name]?.test(value))
       throw invalid(
