@@ -3,6 +3,7 @@ package lts
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -48,6 +49,10 @@ func (t JobType[T]) Handle(w *Worker, handler func(context.Context, *Job[T]) err
 	if w.handlers[t.name] != nil {
 		panic(fmt.Sprintf("lts: type %q has a handler already", t.name))
 	}
+	declared := &ltspb.Job{}
+	for _, option := range t.defaults {
+		option(declared)
+	}
 	w.handlers[t.name] = func(ctx context.Context, attempt *Attempt) error {
 		job := &Job[T]{Attempt: attempt}
 		if err := decode(attempt.Fields.Payload, &job.Payload); err != nil {
@@ -60,7 +65,25 @@ func (t JobType[T]) Handle(w *Worker, handler func(context.Context, *Job[T]) err
 		if err := validate(&job.Payload); err != nil {
 			return unreadable(err)
 		}
-		return handler(ctx, job)
+		// A panic leaves this error in place.
+		err := errPanicked
+		defer func() { warnOfMissingRetries(ctx, attempt, declared.MaxRetryTimes, err) }()
+		err = handler(ctx, job)
+		return err
+	}
+}
+
+var errPanicked = errors.New("the handler has panicked")
+
+// warnOfMissingRetries logs why a failed job gets none of the retries that its type declares.
+func warnOfMissingRetries(ctx context.Context, attempt *Attempt, declared int32, err error) {
+	if err == nil || declared == 0 || attempt.Fields.MaxRetryTimes > 0 {
+		return
+	}
+	switch failure(err, context.Cause(ctx)).Outcome {
+	case ltspb.AttemptOutcome_ATTEMPT_OUTCOME_EXCEPTION, ltspb.AttemptOutcome_ATTEMPT_OUTCOME_LATER:
+		attempt.Logger.Warn(fmt.Sprintf("lts: this job has no retries, although its type declares %d; "+
+			"to get them, submit the job with Submit of the type, or give it max_retry_times", declared))
 	}
 }
 

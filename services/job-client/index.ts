@@ -11,7 +11,14 @@ export type { MasterListener, Mastership } from '../../shared/master/master-leas
 export type { OpenTelemetryApi } from '../../shared/trace/open-telemetry.js';
 export { newId } from '../../shared/ids.js';
 export { joinMetrics } from '../../shared/metrics/scrape.js';
-export { type CancelledJobs, type Instance, JobClient, type ResultOptions, type SubmittedJob } from './job-client.js';
+export {
+  type CancelledJobs,
+  type Instance,
+  JobClient,
+  type ResultOptions,
+  type SubmittedJob,
+  type SubmittedTypedJob,
+} from './job-client.js';
 export type { JobClientOptions } from './options.js';
 export type { JobFilter, JobName, JobRetry, RunErasure, RunName, RunRetry } from './jobs/check-requests.js';
 export type { MessageOptions } from './jobs/messages.js';

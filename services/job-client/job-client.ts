@@ -57,7 +57,7 @@ import { type AppliedDefinitions, applyDefinitions, type Definitions } from './s
 import { Calendars } from './schedules/calendars.js';
 import { Schedules } from './schedules/schedules.js';
 import type { JobInput } from '../../shared/job/new-job.js';
-import type { TypedJob } from '../../shared/job/library/typed-job.js';
+import { type ResultType, type TypedJob, withReaderOf, withResultOf } from '../../shared/job/library/typed-job.js';
 import { fromValues } from './submit/pending-job.js';
 import { refusedValue, ResultList } from './submit/submitter.js';
 import { atTestTime } from './submit/test-time.js';
@@ -70,6 +70,8 @@ export type Instance = Instance__Output;
 
 /** Outcome of a submit. */
 export type SubmittedJob = SubmitResult__Output;
+/** The outcome of submitting a job of a type with a `result` schema. `wait` adds the typed `result` for it. */
+export type SubmittedTypedJob<Result> = SubmittedJob & ResultType<Result>;
 
 /** Outcome of a cancel. */
 export type CancelledJobs = CancelJobResponse__Output;
@@ -180,6 +182,8 @@ export class JobClient {
    * Throws LtsError otherwise. If its `mayBeStored` is true, the outcome is unknown and the job may run: send it again
    * with the same `request_id`, or with `instance_id: error.instanceId`.
    */
+  submit<Result>(job: TypedJob<Result>): Promise<SubmittedTypedJob<Result>>;
+  submit(job: JobInput): Promise<SubmittedJob>;
   submit(job: JobInput): Promise<SubmittedJob> {
     if (this.#tracer === undefined) return this.#submit(job);
     return withSendSpan(this.#tracer, [job], (trace) => this.#submit(job, trace));
@@ -192,7 +196,7 @@ export class JobClient {
     if (!this.#deps.submitter.hasRoom) await this.#deps.submitter.whenRoom();
     this.#deps.submitter.submit(pending);
     const [result] = (await list.all()) as [SubmittedJob];
-    return requireAccepted(result, ` (instance_id ${pending.instanceId})`);
+    return withReaderOf(job, requireAccepted(result, ` (instance_id ${pending.instanceId})`));
   }
 
   /**
@@ -200,6 +204,8 @@ export class JobClient {
    * unconfirmed job has the outcome REJECTED and a reason. With `may_be_stored` it may run anyway: send it again with
    * its `instance_id`. Applies backpressure while too many jobs are in flight.
    */
+  submitMany<Result>(jobs: readonly TypedJob<Result>[]): Promise<SubmittedTypedJob<Result>[]>;
+  submitMany(jobs: readonly JobInput[]): Promise<SubmittedJob[]>;
   async submitMany(jobs: readonly JobInput[]): Promise<SubmittedJob[]> {
     this.#requireOpen();
     if (!Array.isArray(jobs)) throw new LtsError('INVALID_ARGUMENT', 'jobs is no array; give one, such as [...jobs]');
@@ -219,7 +225,7 @@ export class JobClient {
         list.settle(index, refusedValue(error));
       }
     }
-    return list.all();
+    return (await list.all()).map((result, index) => withReaderOf(jobs[index], result));
   }
 
   /** Submits the committed rows of an outbox, until the relay or the client is closed. Start one in every replica. */
@@ -249,10 +255,19 @@ export class JobClient {
     return runJob(this.#runDeps, job, options);
   }
 
-  /** Waits like `run` for a job that was submitted before. Throws INSTANCE_NOT_FOUND. */
+  /**
+   * Waits like `run` for a job that was submitted before. Throws INSTANCE_NOT_FOUND. For the reply to the submit of a
+   * typed job, the run has its typed `result`; reading that throws INVALID_ARGUMENT if it was truncated.
+   */
+  wait<Result>(
+    run: SubmittedTypedJob<Result>,
+    options?: RunOptions,
+  ): Promise<unknown extends Result ? Instance : Instance & { result: Result }>;
+  wait(run: RunName, options?: RunOptions): Promise<Instance>;
   async wait(run: RunName, options: RunOptions = {}): Promise<Instance> {
     const { instance_id: id, task_id: task = '', request_id: request } = checkJobName(run);
-    return waitForSuccess(this.#runDeps, { name: id || request || task, id }, runFinder(this.#deps, run), options);
+    const name = { name: id || request || task, id };
+    return withResultOf(run, await waitForSuccess(this.#runDeps, name, runFinder(this.#deps, run), options));
   }
 
   get #runDeps(): RunJobDeps {

@@ -22,7 +22,7 @@ export {
   type Allocate,
 } from './run/runner.js';
 export { DoNotRetry, Outcome, Postpone, RetryLater, type RetryWhen } from './run/outcome.js';
-export { type AroundHook, type Hooks, withHooks } from './run/hooks.js';
+export { type AroundHook, type FailedTry, type Hooks, type StepErrorHook, withHooks } from './run/hooks.js';
 export { durable } from './durable/durable.js';
 export {
   type AsJson,

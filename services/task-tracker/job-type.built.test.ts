@@ -85,7 +85,7 @@ describe('what does not fit is refused', () => {
 
   it('as the runner would read it', () => {
     const at = new Date(0);
-    expect(() => jobType({ ...anyType, payload: z.date() }).job(at)).toThrow(refusal(/expected date, received string/));
+    expect(jobType({ ...anyType, payload: z.date() }).job(at)).toMatchObject(jsonJob(JSON.stringify(at)));
     expect(jobType({ ...anyType, payload: z.coerce.date() }).job(at)).toMatchObject(jsonJob(JSON.stringify(at)));
     expect(() => jobType(anyType).job({ ids: new Set([1]) })).toThrow(refusal(/a Set in ids/));
   });

@@ -14,6 +14,7 @@ import { warnOnce } from '../../shared/log/process-warnings.js';
 import { plainJson } from '../../shared/text/plain-json.js';
 import { isTruncated, truncationOf } from '../../shared/text/truncated.js';
 import { delayOf, keepDelay } from '../../shared/time/relative-time.js';
+import type { JobContext } from './run/job-context.js';
 import type { Outcome } from './run/outcome.js';
 import type { JobPart, PartResult, Runner, RunnerContext } from './run/runner.js';
 import { asKey } from '../../shared/job/names/hashed-names.js';
@@ -136,6 +137,8 @@ export function jobType(definition: Definition): JobType<unknown> {
     },
     runner: (run) => ({
       [type]: marked(async (context) => {
+        // A test may pass a context of its own.
+        if (defaults.max_retry_times) (context as Partial<JobContext>).noteDeclaredRetries?.(defaults.max_retry_times);
         const returned = run(await payloadOf(payloads, context), context);
         return results ? storedResult(results, returned, context) : returned;
       }),
@@ -150,7 +153,7 @@ export function jobType(definition: Definition): JobType<unknown> {
 type Definition = JobTypeDefinition<unknown, unknown> & { result?: PayloadSchema };
 
 /**
- * Returns the fields for a payload. It is checked as the runner will read it: a Date is a string by then.
+ * Returns the fields for a payload. It is checked as the runner will read it, after JSON.
  *
  * @param runsOnce false if the job may be that of many runs, which must not share a generated value
  */
@@ -160,8 +163,15 @@ function fieldsOf(definition: Definition, checker: Checker<unknown>, payload: un
     warnOnce(
       `the payload of ${type} has a ${name}, which the runner gets as JSON; give the type a schema that restores it`,
     );
-  const given = plainJson(payload, 'payload', schema ? undefined : onConverted);
-  const output = checker.read(given, payload);
+  let hasBigInt = false;
+  const onBigInt = (): void => {
+    hasBigInt = true;
+  };
+  const given = schema
+    ? plainJson(payload, 'payload', undefined, onBigInt)
+    : plainJson(payload, 'payload', onConverted);
+  if (hasBigInt) checker.requireBigInts(payload, given);
+  const output = checker.read(given);
   const json = schema && runsOnce ? withGenerated(checker, given, output) : given;
   const computed = computedFields.map((name) => {
     const field = definition[name];

@@ -5,11 +5,21 @@ import { LtsError, messageOf } from '../errors/lts-error.js';
  * into others, such as a Map or NaN.
  *
  * @param onConverted called for each Date and Buffer
+ * @param onBigInt called for each BigInt, which then becomes a text. Without it, a BigInt is refused
  */
-export function plainJson(root: unknown, field: string, onConverted?: (kind: string) => void): string {
+export function plainJson(
+  root: unknown,
+  field: string,
+  onConverted?: (kind: string) => void,
+  onBigInt?: () => void,
+): string {
   function refuseLossy(this: Record<string, unknown>, name: string, value: unknown): unknown {
     if (onConverted && (this[name] instanceof Date || this[name] instanceof Uint8Array))
       onConverted(this[name].constructor.name);
+    if (onBigInt && typeof value === 'bigint') {
+      onBigInt();
+      return String(value);
+    }
     const kind = lossyKindOf(this[name], value);
     if (kind === undefined) return value;
     throw new LtsError('INVALID_ARGUMENT', `${field} has ${kind}${name && ` in ${name}`}; give plain JSON values`);

@@ -399,7 +399,12 @@ type SubmitResult struct {
 	// REJECTED and NOT_OWNER: the reason is temporary, so the same job may be accepted later.
 	MayRepeat bool `protobuf:"varint,9,opt,name=may_repeat,json=mayRepeat,proto3" json:"may_repeat,omitempty"`
 	// Internal. For a refused part or step of a retry: the cause that its attempt reports if it fails. Since 0.24.0.
-	EndCause      *EndCause `protobuf:"varint,10,opt,name=end_cause,json=endCause,proto3,enum=ltspb.EndCause,oneof" json:"end_cause,omitempty"`
+	EndCause *EndCause `protobuf:"varint,10,opt,name=end_cause,json=endCause,proto3,enum=ltspb.EndCause,oneof" json:"end_cause,omitempty"`
+	// True if the request_id was stored before, so that this submission has started nothing. The outcome is that of the
+	// first one, which may be an earlier try of the same call. Since 0.25.0.
+	Resent *bool `protobuf:"varint,11,opt,name=resent,proto3,oneof" json:"resent,omitempty"`
+	// With `resent`: the present state of the first run. Not set if there is none, as for a schedule or an ignored duplicate.
+	FirstRunState *InstanceState `protobuf:"varint,12,opt,name=first_run_state,json=firstRunState,proto3,enum=ltspb.InstanceState,oneof" json:"first_run_state,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -502,6 +507,20 @@ func (x *SubmitResult) GetEndCause() EndCause {
 		return *x.EndCause
 	}
 	return EndCause_END_CAUSE_UNSPECIFIED
+}
+
+func (x *SubmitResult) GetResent() bool {
+	if x != nil && x.Resent != nil {
+		return *x.Resent
+	}
+	return false
+}
+
+func (x *SubmitResult) GetFirstRunState() InstanceState {
+	if x != nil && x.FirstRunState != nil {
+		return *x.FirstRunState
+	}
+	return InstanceState_INSTANCE_STATE_UNSPECIFIED
 }
 
 // Names the job to cancel: by instance_id, by request_id or by task_id.
@@ -702,7 +721,7 @@ const file_ltspb_job_service_proto_rawDesc = "" +
 	"\x03job\x18\x01 \x01(\v2\n" +
 	".ltspb.JobR\x03job\"@\n" +
 	"\x11SubmitJobResponse\x12+\n" +
-	"\x06result\x18\x01 \x01(\v2\x13.ltspb.SubmitResultR\x06result\"\xf1\x02\n" +
+	"\x06result\x18\x01 \x01(\v2\x13.ltspb.SubmitResultR\x06result\"\xf0\x03\n" +
 	"\fSubmitResult\x12\x1f\n" +
 	"\vinstance_id\x18\x01 \x01(\tR\n" +
 	"instanceId\x12.\n" +
@@ -716,9 +735,13 @@ const file_ltspb_job_service_proto_rawDesc = "" +
 	"\n" +
 	"may_repeat\x18\t \x01(\bR\tmayRepeat\x121\n" +
 	"\tend_cause\x18\n" +
-	" \x01(\x0e2\x0f.ltspb.EndCauseH\x00R\bendCause\x88\x01\x01B\f\n" +
+	" \x01(\x0e2\x0f.ltspb.EndCauseH\x00R\bendCause\x88\x01\x01\x12\x1b\n" +
+	"\x06resent\x18\v \x01(\bH\x01R\x06resent\x88\x01\x01\x12A\n" +
+	"\x0ffirst_run_state\x18\f \x01(\x0e2\x14.ltspb.InstanceStateH\x02R\rfirstRunState\x88\x01\x01B\f\n" +
 	"\n" +
-	"_end_cause\"\xf6\x01\n" +
+	"_end_causeB\t\n" +
+	"\a_resentB\x12\n" +
+	"\x10_first_run_state\"\xf6\x01\n" +
 	"\x10CancelJobRequest\x12\x1f\n" +
 	"\vinstance_id\x18\x01 \x01(\tR\n" +
 	"instanceId\x12\x17\n" +
@@ -781,19 +804,21 @@ var file_ltspb_job_service_proto_goTypes = []any{
 	(*CancelJobResponse)(nil),      // 8: ltspb.CancelJobResponse
 	(*Job)(nil),                    // 9: ltspb.Job
 	(EndCause)(0),                  // 10: ltspb.EndCause
+	(InstanceState)(0),             // 11: ltspb.InstanceState
 }
 var file_ltspb_job_service_proto_depIdxs = []int32{
 	9,  // 0: ltspb.SubmitJobRequest.job:type_name -> ltspb.Job
 	6,  // 1: ltspb.SubmitJobResponse.result:type_name -> ltspb.SubmitResult
 	0,  // 2: ltspb.SubmitResult.outcome:type_name -> ltspb.SubmitOutcome
 	10, // 3: ltspb.SubmitResult.end_cause:type_name -> ltspb.EndCause
-	10, // 4: ltspb.CancelJobRequest.end_cause:type_name -> ltspb.EndCause
-	1,  // 5: ltspb.CancelJobResponse.outcome:type_name -> ltspb.CancelOutcome
-	6,  // [6:6] is the sub-list for method output_type
-	6,  // [6:6] is the sub-list for method input_type
-	6,  // [6:6] is the sub-list for extension type_name
-	6,  // [6:6] is the sub-list for extension extendee
-	0,  // [0:6] is the sub-list for field type_name
+	11, // 4: ltspb.SubmitResult.first_run_state:type_name -> ltspb.InstanceState
+	10, // 5: ltspb.CancelJobRequest.end_cause:type_name -> ltspb.EndCause
+	1,  // 6: ltspb.CancelJobResponse.outcome:type_name -> ltspb.CancelOutcome
+	7,  // [7:7] is the sub-list for method output_type
+	7,  // [7:7] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_ltspb_job_service_proto_init() }

@@ -111,6 +111,7 @@ const filterFields: Record<keyof ListInstancesRequest, FieldCheck> = {
   by_arrival: flag,
   not_in_output: flag,
   with_steps: flag,
+  limit_key: searchText,
 };
 const stepNames = texts(1_000);
 const eraseFields: Record<keyof EraseJobsRequest, FieldCheck> = {

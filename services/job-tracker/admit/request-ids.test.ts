@@ -2,16 +2,23 @@ import { expect, it } from 'vitest';
 import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import type { RequestRow } from '../store/request-store.js';
+import type { KnownState } from '../store/status-store.js';
 import { RequestIds } from './request-ids.js';
 import { contentHashOf, requestKeyOf } from './request-key.js';
 
 const requested = encodeJob({ task_id: 'requested', node_group: 'g', request_id: 'r' });
 
+/** Fails for other ids, so that a fresh submit cannot read a state. */
+async function findStates(ids: readonly string[]): Promise<KnownState[]> {
+  expect(ids).toEqual(['first']);
+  return [{ id: 'first', nodeGroup: 'g', createdAt: 1, state: 'READY' }];
+}
+
 function requestIds(findRequests: () => Promise<RequestRow[]>, admit: (task: string) => SubmitResult): RequestIds {
   return new RequestIds({
     admission: { submit: (jobs) => Promise.resolve(jobs.map((job) => admit(decodeJob(job).task_id))) },
     ownership: { serving: true, requireAccepting: () => undefined },
-    store: { status: { findRequests } },
+    store: { status: { findRequests, findStates } },
   });
 }
 
@@ -37,7 +44,9 @@ it('answers with the run that another owner has stored since the read', async ()
     () => Promise.resolve(reads.shift() ?? []),
     () => ({ outcome: 'SUBMIT_OUTCOME_REJECTED', reason: 'INVALID_ARGUMENT' }),
   );
-  expect(await ids.submit([requested], false)).toEqual([{ instance_id: 'first', outcome: 'SUBMIT_OUTCOME_ACCEPTED' }]);
+  expect(await ids.submit([requested], false)).toEqual([
+    { instance_id: 'first', outcome: 'SUBMIT_OUTCOME_ACCEPTED', resent: true, first_run_state: 'INSTANCE_STATE_READY' },
+  ]);
 });
 
 it('the stored key is the start of what sha256sum prints for group, line break and id', () => {

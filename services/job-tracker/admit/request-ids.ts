@@ -15,6 +15,7 @@ import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitR
 import { groupCheck } from '../../../shared/job/job-names.js';
 import { readJob } from '../../../shared/job/read-job.js';
 import type { Ownership } from '../lead/ownership.js';
+import type { InstanceState } from '../store/instance-state.js';
 import type { RequestRow } from '../store/request-store.js';
 import type { WithStatus } from '../store/status-store.js';
 import { type Admission, batchJobs } from './admission.js';
@@ -24,7 +25,7 @@ import { contentHashOf, requestKeyOf } from './request-key.js';
 export interface RequestIdDeps {
   admission: Pick<Admission, 'submit'>;
   ownership: Pick<Ownership, 'serving' | 'requireAccepting'>;
-  store: WithStatus<'findRequests'>;
+  store: WithStatus<'findRequests' | 'findStates'>;
 }
 
 /** A job of a batch. An invalid one has only its bytes, and gets its error from the admission. */
@@ -102,10 +103,14 @@ export class RequestIds {
   async #answerStored(sent: readonly SentJob[]): Promise<void> {
     const keys = sent.flatMap(({ key }) => key ?? []);
     if (keys.length === 0) return;
-    const rows = new Map((await this.#deps.store.status.findRequests(keys)).map((row) => [row.key, row]));
+    const { status } = this.#deps.store;
+    const found = await status.findRequests(keys);
+    if (found.length === 0) return;
+    const rows = new Map(found.map((row) => [row.key, row]));
+    const states = new Map((await status.findStates(found.map(({ id }) => id))).map(({ id, state }) => [id, state]));
     for (const each of sent) {
       const row = rows.get(each.key ?? '');
-      if (row !== undefined && each.job !== undefined) each.result = answerAgain(row, each.job);
+      if (row !== undefined && each.job !== undefined) each.result = answerAgain(row, each.job, states.get(row.id));
     }
   }
 }
@@ -120,13 +125,18 @@ function read(bytes: Buffer, isLate: boolean): SentJob {
 }
 
 /** A job of another type is certainly other work. Another payload may only have a newer timestamp. */
-function answerAgain({ id, type, content, first, existingId }: RequestRow, job: Job__Output): SubmitResult {
+function answerAgain(
+  { id, type, content, first, existingId }: RequestRow,
+  job: Job__Output,
+  state: InstanceState | undefined,
+): SubmitResult {
   const advice = 'give each job a request_id of its own';
   if (type !== (job.type || 'default')) {
     const message = `request_id ${quoted(job.request_id ?? '')} belongs to ${id}, a job of type ${type}; ${advice}`;
     return refusal(job.instance_id, new LtsError('REQUEST_ID_CONFLICT', message));
   }
-  const result = toFirstAnswer(id, first, existingId);
+  const result: SubmitResult = { ...toFirstAnswer(id, first, existingId), resent: true };
+  if (state !== undefined) result.first_run_state = `INSTANCE_STATE_${state}`;
   if (content === contentHashOf(job)) return result;
   return {
     ...result,

@@ -13,6 +13,7 @@ import type { Ownership } from '../lead/ownership.js';
 import { type InstanceState } from '../store/instance-state.js';
 import { isChosen } from '../store/group-choice.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
+import { mainKeyOf, storedKeyOf } from '../store/key-store.js';
 import { partsTask } from '../store/task-key.js';
 import type { InstanceFilter, InstanceRow, StatusStore, WithStatus } from '../store/status-store.js';
 import { page, pageBytes } from '../store/page.js';
@@ -26,6 +27,7 @@ import { TextSearch } from './text-search.js';
 import { type JobTexts, runsWithTexts } from './titles.js';
 import { listed, withJobs } from './with-jobs.js';
 import { pageSize, pageToken } from '../../../shared/grpc/pages.js';
+import { asKey } from '../../../shared/job/names/hashed-names.js';
 import { searchText } from '../../../shared/job/names/name-rule.js';
 
 export interface ListDeps {
@@ -66,8 +68,14 @@ export async function listInstances(
     instances,
     next_page_token: next,
     filtered: request.text !== '',
+    ...(request.limit_key !== '' && { filtered_by_key: true }),
     searched_after: isCut || rows.length === limit || !isSearch ? 0 : await arrivalAt(store, Number(next)),
   };
+}
+
+/** Whether the request has a filter that no index covers. */
+function needsScan({ cause, text, limit_key: key }: ListInstancesRequest__Output): boolean {
+  return cause + text + key !== '';
 }
 
 /** Searches among all instances. */
@@ -77,7 +85,7 @@ async function search(
   filter: Omit<InstanceFilter, 'before'>,
 ): Promise<TokenPage> {
   const placed = { ...filter, before: pageToken(request.page_token) };
-  const wantsAll = (request.parent !== '' || request.with_parts) && request.cause + request.text === '';
+  const wantsAll = (request.parent !== '' || request.with_parts) && !needsScan(request);
   const { rows, nextBefore } = await (wantsAll
     ? deps.store.status.listInstances(placed)
     : listWanted(deps, placed, request));
@@ -94,7 +102,7 @@ async function partsOf(
   if (nodeGroup === undefined || !isChosen(nodeGroup, filter.nodeGroup))
     return { rows: [], next: '', tokenOf: () => '' };
   const found =
-    request.cause + request.text === '' && !request.by_arrival && isPartsToken(token)
+    !needsScan(request) && !request.by_arrival && isPartsToken(token)
       ? await listParts(deps.store, parent, { ...filter, nodeGroup }, token)
       : undefined;
   return found ?? search(deps, request, { ...filter, nodeGroup });
@@ -130,8 +138,13 @@ async function wantedOf(
   request: ListInstancesRequest__Output,
 ): Promise<InstancePage> {
   const { parent, with_parts: withParts, cause, text, in_payloads: inPayloads } = request;
+  // A typed job has a hash in place of a long key.
+  const key = storedKeyOf(asKey(request.limit_key));
   const fitting = rows.filter(
-    (row) => (parent !== '' || withParts || row.parent === undefined) && (cause === '' || causeOf(row) === cause),
+    (row) =>
+      (parent !== '' || withParts || row.parent === undefined) &&
+      (cause === '' || causeOf(row) === cause) &&
+      (key === '' || mainKeyOf(row.limitKey ?? '') === key),
   );
   if (text === '') return { rows: fitting, nextBefore };
   const wanted = new TextSearch(text);
@@ -165,6 +178,7 @@ async function wantedOf(
 function instanceFilter(request: ListInstancesRequest__Output): Omit<InstanceFilter, 'limit' | 'before'> {
   const { time_from: from, time_before: until } = request;
   searchText(request.text, 'text');
+  searchText(request.limit_key, 'limit_key');
   refuseSeconds('time_from', from);
   refuseSeconds('time_before', until);
   if (from < 0 || until < 0 || (until > 0 && until <= from))

@@ -172,7 +172,7 @@ export interface InstanceRow {
   state: InstanceState;
   /** Whether the instance waits for an earlier run of the same task. */
   blocked: boolean;
-  /** The key of its policy. Only `findInstance` returns it. */
+  /** The key of its policy. */
   limitKey?: string | undefined;
   /** Whether its policy has the mark of `only-waits.ts`. */
   onlyWaits?: true | undefined;

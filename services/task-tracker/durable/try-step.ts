@@ -7,6 +7,7 @@ import type { Clock, Timer } from '../../../shared/time/clock.js';
 import { delayOf } from '../../../shared/time/relative-time.js';
 import type { JournalEntry, StepError } from '../../../shared/workflow/journal.js';
 import { isError, messageOfError } from '../run/error-text.js';
+import { reportStepError } from '../run/hooks.js';
 import { completed } from '../run/lazy-result.js';
 import { DoNotRetry, Outcome, Postpone, RetryLater } from '../run/outcome.js';
 import { resultJson } from '../run/result-json.js';
@@ -51,7 +52,13 @@ export async function tryStep(context: RunnerContext, outer: WatchedSignal, step
     own.close();
   }
   context.signal.throwIfAborted();
-  return entryOfFailure(context, step, ending);
+  const entry = entryOfFailure(context, step, ending);
+  // A step that only postpones itself uses no try.
+  if (entry.tries !== step.tries) {
+    const error = ending instanceof Outcome ? new Error(ending.message) : ending;
+    reportStepError(error, { step: name, tries: step.tries + 1, isLast: entry.until === undefined }, context);
+  }
+  return entry;
 }
 
 /** At the timeout the step's signal aborts, and its function is no longer awaited. */

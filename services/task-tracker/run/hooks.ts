@@ -1,5 +1,5 @@
 import { unknownOptions } from '../../../shared/config/unknown-options.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { LtsError, messageOf } from '../../../shared/errors/lts-error.js';
 import { withDeadline } from '../../../shared/time/deadline.js';
 import { originKey } from '../typed/idle-runners.js';
 import { completed } from './lazy-result.js';
@@ -11,10 +11,25 @@ import type { EndedParts, Runner, RunnerContext, Runners, RunnerWithOptions } fr
  */
 export type AroundHook = (context: RunnerContext, next: () => Promise<unknown>) => unknown;
 
+/** A try of a durable step that has failed. */
+export interface FailedTry {
+  /** Name of the step. */
+  readonly step: string;
+  /** Number of the try, from 1. */
+  readonly tries: number;
+  /** Whether no further try follows, so that the step fails. */
+  readonly isLast: boolean;
+}
+
+/** Sees what a step has thrown. It is not awaited, and cannot change the outcome. */
+export type StepErrorHook = (error: unknown, failed: FailedTry, context: RunnerContext) => unknown;
+
 /** The hooks of some runners. */
 export interface Hooks {
   /** Code around each attempt, and around `before` and `after` of shards. The first one is outermost. */
   around?: readonly AroundHook[] | undefined;
+  /** Called for each failed try of a durable step, also for a timeout. `around` sees only the end of an attempt. */
+  onStepError?: StepErrorHook | undefined;
   /** Has no effect: durable runners run inside any hook. */
   allowDurable?: boolean | undefined;
   /** Runs before the worker takes its first job, and once in each thread of `thread: true`. Its error ends the start. */
@@ -31,6 +46,9 @@ export const stopHookTimeoutMs = 10_000;
  */
 const lifecycleName = 'light-task-scheduler.lifecycle';
 
+/** The `onStepError` hooks of each attempt, by its job. */
+const stepErrorHooks = new WeakMap<object, readonly StepErrorHook[]>();
+
 /** Starts the hooks for one more worker, and resolves with the function that stops them after the last one. */
 type Lifecycle = () => Promise<() => Promise<void>>;
 
@@ -39,20 +57,23 @@ export function withHooks(runners: Runner, hooks: Hooks): Runner;
 export function withHooks(runners: Exclude<Runners, Runner>, hooks: Hooks): Exclude<Runners, Runner>;
 export function withHooks(runners: Runners, hooks: Hooks): Runners;
 export function withHooks(runners: Runners, hooks: Hooks): Runners {
-  const { around = [], start, stop } = hooks;
-  const problems = unknownOptions(hooks, ['around', 'allowDurable', 'start', 'stop']);
+  const { around = [], onStepError, start, stop } = hooks;
+  const problems = unknownOptions(hooks, ['around', 'onStepError', 'allowDurable', 'start', 'stop']);
   if (
     !Array.isArray(around) ||
-    [...around, start, stop].some((each) => !['function', 'undefined'].includes(typeof each))
+    [...around, onStepError, start, stop].some((each) => !['function', 'undefined'].includes(typeof each))
   )
-    problems.push('give a list of functions as around, and functions as start and stop');
+    problems.push('give a list of functions as around, and functions as onStepError, start and stop');
   if (problems.length > 0) throw new LtsError('CONFIG_INVALID', `hooks: ${problems.join('; ')}`);
   const wrap = <More extends [] | [EndedParts]>(run: (context: RunnerContext, ...more: More) => unknown): typeof run =>
     // The check of the runners names an entry that is no function.
-    around.length === 0 || typeof run !== 'function'
+    (around.length === 0 && !onStepError) || typeof run !== 'function'
       ? run
       : Object.assign<typeof run, object>(
-          (context, ...more) => callThrough(around, context, () => run(context, ...more)),
+          (context, ...more) => {
+            if (onStepError) stepErrorHooks.set(context.job, [...(stepErrorHooks.get(context.job) ?? []), onStepError]);
+            return callThrough(around, context, () => run(context, ...more));
+          },
           { [originKey]: Reflect.get(run, originKey) as unknown },
         );
   const wrapEntry = (entry: Runner | RunnerWithOptions): Runner | RunnerWithOptions => {
@@ -99,6 +120,14 @@ async function callThrough(
   // A hook that forgets to call `next` or to pass on its outcome must not make a success.
   if (running === undefined) throw new Error('a hook has neither called next nor returned a result');
   return running;
+}
+
+/** Passes a failed try to the hooks of its attempt. An error of a hook goes to the log of the run. */
+export function reportStepError(error: unknown, failed: FailedTry, context: RunnerContext): void {
+  for (const hook of new Set(stepErrorHooks.get(context.job)))
+    new Promise((resolve) => resolve(hook(error, failed, context))).catch((thrown: unknown) =>
+      context.log.warn(`the hook onStepError has failed: ${messageOf(thrown)}`),
+    );
 }
 
 function lifecycleOf({ start, stop }: Hooks): Lifecycle {

@@ -47,6 +47,11 @@ export class JobContext implements RunnerContext {
     this.#firstCheckpoint = run.facts.state?.checkpoint;
   }
 
+  /** Called by a typed runner whose type declares retries. */
+  noteDeclaredRetries(count: number): void {
+    this.#run.declaredRetries = count;
+  }
+
   get job(): RunnerJob {
     return this.#run.job;
   }

@@ -5,9 +5,8 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import { refuse } from '../../../shared/job/field-checks.js';
 import { warnOnce } from '../../../shared/log/process-warnings.js';
 import { systemClock } from '../../../shared/time/clock.js';
-import { type Checker, fromJson, valueAt } from './schema.js';
-
-type Path = readonly string[];
+import { type Path, valueAt } from './restored-values.js';
+import { type Checker, fromJson } from './schema.js';
 
 const maxDepth = 16;
 const uuidForm = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/;
@@ -60,7 +59,10 @@ export function withGenerated(checker: Checker<unknown>, json: string, output: u
   const generated = added.filter((path) => differs(path) || isPresent(valueAt(output, path)));
   if (generated.length === 0) return json;
   const fixed = JSON.stringify(generated.reduce((root, path) => withValue(root, path, valueAt(output, path)), input));
-  const checked = checker.validate(fromJson(fixed));
+  // Workers before 0.25.0 restore no Date, so a payload that they can read must not gain one.
+  const plain = checker.validateAsIs(fromJson(json));
+  const needsRestoring = 'issues' in plain && plain.issues !== undefined;
+  const checked = needsRestoring ? checker.validate(fromJson(fixed)) : checker.validateAsIs(fromJson(fixed));
   if ('value' in checked && !checked.issues && !generated.some(differsIn(checked.value))) return fixed;
   for (const path of generated.filter((each) => !uuidForm.test(String(valueAt(output, each))))) {
     const problem = `the schema of ${checker.type} generates ${nameOf(path)} anew for each attempt; give the value to job()`;

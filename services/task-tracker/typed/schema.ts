@@ -1,6 +1,7 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { refuse } from '../../../shared/job/field-checks.js';
 import { isPromiseLike } from '../run/lazy-result.js';
+import { asDate, asDateOrBigInt, convertedAt, type Path, pathsWhere, valueAt } from './restored-values.js';
 
 /** A schema of any library that implements Standard Schema, such as Zod, Valibot or ArkType. */
 export interface PayloadSchema<Input = unknown, Output = Input> {
@@ -33,16 +34,75 @@ export class Checker<Output> {
       refuse(field, schema, 'give a Standard Schema, such as one of Zod 3.24 or newer');
   }
 
+  /** Checks a JSON value. Where the schema refuses a text, it gets the Date or BigInt that the text stands for. */
   validate(value: unknown): Validated<Output> | Promise<Validated<Output>> {
+    const checked = this.validateAsIs(value);
+    return isPromiseLike(checked) || !checked.issues ? checked : this.#validateRestored(value, checked.issues);
+  }
+
+  #validateRestored(json: unknown, firstIssues: readonly Issue[]): Validated<Output> {
+    let value = json;
+    let issues = firstIssues;
+    // A schema may report further issues only when the first ones are gone.
+    for (;;) {
+      const next = convertedAt(value, issues.map(pathOf), asDateOrBigInt);
+      const checked = next === undefined ? undefined : this.#validateQuietly(next);
+      if (checked === undefined) break;
+      if (!checked.issues) return checked;
+      value = next;
+      issues = checked.issues;
+    }
+    // A union reports one issue for all its members.
+    const texts = issues
+      .map(pathOf)
+      .flatMap((path) => pathsWhere(valueAt(value, path), (each) => typeof each === 'string', path));
+    for (const convert of [asDate, asDateOrBigInt]) {
+      const next = convertedAt(value, texts, convert);
+      const checked = next === undefined ? undefined : this.#validateQuietly(next);
+      if (checked && !checked.issues) return checked;
+    }
+    // Digits that do not fit as a BigInt either were more likely meant as a text or a number.
+    const firstByPath = new Map(firstIssues.map((issue) => [pathOf(issue).join('.'), issue]));
+    const reported = (issue: Issue): Issue =>
+      typeof valueAt(value, pathOf(issue)) === 'bigint' ? (firstByPath.get(pathOf(issue).join('.')) ?? issue) : issue;
+    return { issues: issues.map(reported) };
+  }
+
+  /** Returns undefined if a transform of the schema fails on the value. */
+  #validateQuietly(value: unknown): Validated<Output> | undefined {
+    try {
+      const checked = this.validateAsIs(value);
+      if (!isPromiseLike(checked)) return checked;
+      checked.then(undefined, () => undefined);
+    } catch {
+      // The issues of the value as it came are reported instead.
+    }
+    return undefined;
+  }
+
+  /** Throws INVALID_ARGUMENT if the schema refuses a BigInt of the given value, or if one would arrive as a text. */
+  requireBigInts(given: unknown, json: string): void {
+    const paths = pathsWhere(given, (each) => typeof each === 'bigint');
+    const direct = this.#validateQuietly(given);
+    const refused = direct?.issues?.filter((issue) => typeof valueAt(given, pathOf(issue)) === 'bigint') ?? [];
+    if (refused.length > 0) throw new LtsError('INVALID_ARGUMENT', this.textOf(refused));
+    const output = this.read(json);
+    const lost = paths.find(
+      (path) => typeof valueAt(direct, ['value', ...path]) === 'bigint' && typeof valueAt(output, path) !== 'bigint',
+    );
+    if (lost !== undefined)
+      throw new LtsError(
+        'INVALID_ARGUMENT',
+        `${[this.#field, ...lost].join('.')} is a BigInt that would arrive as a text; give ${this.type} a schema that takes no text there`,
+      );
+  }
+
+  validateAsIs(value: unknown): Validated<Output> | Promise<Validated<Output>> {
     return this.#schema === undefined ? { value: value as Output } : this.#schema['~standard'].validate(value);
   }
 
-  /**
-   * Returns the output for a JSON text. Throws INVALID_ARGUMENT.
-   *
-   * @param given the value that the text was made from
-   */
-  read(json: string, given?: unknown): Output {
+  /** Returns the output for a JSON text. Throws INVALID_ARGUMENT. */
+  read(json: string): Output {
     const checked = this.validate(fromJson(json));
     if (isPromiseLike(checked)) {
       checked.then(undefined, () => undefined);
@@ -51,17 +111,14 @@ export class Checker<Output> {
         `the schema of ${this.type} is asynchronous, as all of Yup are, or one of its transforms or refinements has thrown; check such things in the runner`,
       );
     }
-    if (checked.issues) throw new LtsError('INVALID_ARGUMENT', this.textOf(checked.issues, given));
+    if (checked.issues) throw new LtsError('INVALID_ARGUMENT', this.textOf(checked.issues));
     return checked.value;
   }
 
-  textOf(issues: readonly Issue[], given?: unknown): string {
-    const named = issues.slice(0, maxNamedIssues).map(({ path = [], message }) => {
-      const keys = path.map((each) => String(typeof each === 'object' ? each.key : each));
-      const hint =
-        valueAt(given, keys) instanceof Date ? ' (a Date travels as an ISO string; check that, and transform it)' : '';
-      return `${[this.#field, ...keys].join('.')}: ${message}${hint}`;
-    });
+  textOf(issues: readonly Issue[]): string {
+    const named = issues
+      .slice(0, maxNamedIssues)
+      .map((issue) => `${[this.#field, ...pathOf(issue)].join('.')}: ${issue.message}`);
     const more = issues.length > maxNamedIssues ? `; and ${issues.length - maxNamedIssues} more` : '';
     return `the ${this.#field} does not fit the type ${this.type}: ${named.join('; ')}${more}`;
   }
@@ -71,6 +128,6 @@ export function fromJson(json: string): unknown {
   return json === '' ? undefined : JSON.parse(json);
 }
 
-export function valueAt(root: unknown, path: readonly string[]): unknown {
-  return path.reduce((value, name) => (value as Record<string, unknown> | null | undefined)?.[name], root);
+function pathOf({ path = [] }: Issue): Path {
+  return Array.from(path, (each) => String(typeof each === 'object' ? each.key : each));
 }

@@ -41,7 +41,7 @@ export async function storedResult(
   const value = given instanceof Outcome ? await valueIn(checker, given.message) : given;
   try {
     const json = resultJson(value, (text) => context.log.warn(text));
-    checker.read(json, value);
+    checker.read(json);
     return given instanceof Outcome ? Outcome.success(json) : json;
   } catch (error) {
     // A runner that stops halfway has no result.

@@ -115,7 +115,8 @@ const submitOutcomes = [
 ] as const;
 
 function writeSubmitResult(w: WireWriter, result: SubmitResult): void {
-  if (result.end_cause !== undefined) return w.giveUp();
+  if (result.end_cause !== undefined || result.resent !== undefined || result.first_run_state !== undefined)
+    return w.giveUp();
   w.text(1, result.instance_id);
   w.enum(2, result.outcome, submitOutcomes);
   w.text(3, result.reason);

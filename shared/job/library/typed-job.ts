@@ -13,3 +13,24 @@ export type TypedJob<Result> = NewJob & {
 export interface WithResultReader {
   readonly [resultReader]?: (run: { state: string; message: string }) => unknown;
 }
+
+/** Carries the type of a result for the compiler. It is a method, so that a spread drops it as it drops the reader. */
+export declare class ResultType<Result> {
+  '~result'?(): Result;
+}
+
+/** Lets the reply to a submit read the result of its job. The reply still compares and prints as before. */
+export function withReaderOf<Reply extends object>(job: unknown, reply: Reply): Reply {
+  const value = (job as WithResultReader | undefined)?.[resultReader];
+  return value === undefined ? reply : Object.defineProperty(reply, resultReader, { value });
+}
+
+/** Adds `result` to a run. It is read on use, so that a caller who does not need it gets no error from it. */
+export function withResultOf<Run extends { state: string; message: string }>(reply: unknown, run: Run): Run {
+  const read = (reply as WithResultReader)[resultReader];
+  if (read === undefined) return run;
+  const copy = { ...run };
+  const set = (value: unknown): void =>
+    void Object.defineProperty(copy, 'result', { value, writable: true, enumerable: true });
+  return Object.defineProperty(copy, 'result', { get: () => read(run), set, configurable: true });
+}

@@ -62,6 +62,9 @@ it('the Go module passes its own tests under the race detector', async () => {
   for (const type of ['number', 'fields'])
     expect(await logOf('job', `TestNoPayload-${type}`)).toEqual([expect.stringContaining('the job has no payload')]);
   for (const type of ['empty', 'bytes']) expect(await logOf('job', `TestNoPayload-${type}`)).toEqual([]);
+  for (const task of ['fails', 'panics'])
+    expect(await logOf(task, 'TestMissingRetries')).toEqual([expect.stringContaining('its type declares 3')]);
+  for (const task of ['final', 'retried']) expect(await logOf(task, 'TestMissingRetries')).toEqual([]);
   expect(await logOf('plain')).toEqual(['begun a=1 g.b=2']);
   expect(await logOf('cancelled')).toContainEqual(expect.stringContaining('returned nil after the end of its context'));
   await eventually(async () => !(await suite.lts('feedback', 'list', '--json')).includes('TestReceive'));

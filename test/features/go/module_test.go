@@ -91,6 +91,27 @@ func TestPayloads(t *testing.T) {
 	contains(t, resultOf(kind.Submit(ctx, client, map[string]any{"a": strings.Repeat("é", 50_000)})), "was truncated")
 }
 
+// go.system.test.ts reads the logs of these runs.
+func TestMissingRetries(t *testing.T) {
+	t.Parallel()
+	worker := lts.NewWorker(client, t.Name(), lts.WorkerOptions{})
+	lts.Define[string](t.Name(), "job", lts.Retries(3)).Handle(worker, func(_ context.Context, job *lts.Job[string]) error {
+		switch job.Payload {
+		case "panics":
+			panic("down")
+		case "final":
+			return lts.DoNotRetry(errors.New("down"))
+		}
+		return lts.RetryAfter(time.Millisecond, errors.New("down"))
+	})
+	go worker.Run(t.Context())
+	plain := lts.Define[string](t.Name(), "job")
+	for _, how := range []string{"fails", "panics", "final"} {
+		contains(t, resultOf(plain.Submit(ctx, client, how, lts.TaskID(how))), "down")
+	}
+	contains(t, resultOf(plain.Submit(ctx, client, "fails", lts.TaskID("retried"), lts.Retries(1))), "down")
+}
+
 type retention struct{ Days int }
 
 func (r retention) ValidatePayload() error {

@@ -174,3 +174,19 @@ it('shows the key and start_within of a schedule, and keeps them through an edit
   const { job } = await cluster.client.schedules.get(nightly);
   expect(job).toMatchObject({ limit_key: 'acme', start_within: 120_000, max_retry_times: 5 });
 });
+
+it('lists the runs of a key, and cancels only these', async () => {
+  const tab = await openPage(browser);
+  const { page } = tab;
+  await page.goto(`${cluster.url}runs?group=mail`);
+  await rowOf(page, 'mail-20').waitFor();
+  await page.locator('input[name=key]').fill('tenant-2');
+  await page.keyboard.press('Enter');
+  await rowOf(page, 'mail-20').waitFor({ state: 'detached' });
+  await rowOf(page, 'mail-2').waitFor();
+  expect(await faultsOf(tab)).toEqual([]);
+  await page.getByRole('button', { name: 'Cancel all that fit' }).click();
+  await confirm(page);
+  const { instances } = await cluster.client.list({ node_group: 'mail', states: ['CANCELLED'] });
+  expect(instances.map(({ job }) => job?.task_id)).toEqual(['mail-2']);
+});

@@ -48,6 +48,23 @@ describe('typed jobs in Python', () => {
     expect(await worker.result()).not.toContain('WARNING');
   });
 
+  it('say in their log that they have failed without the retries of their type', async () => {
+    const code = `
+@app.job('flaky', retries=1, retry_delay='1ms')
+def flaky(how: str) -> None: raise DoNotRetry('down') if how == 'final' else OSError('down')
+threading.Thread(target=app.worker().run, daemon=True).start()
+for how, retries in (('fails', 0), ('final', 0), ('retried', 1)):
+    print(fails(flaky.using(task_id=how, retries=retries).submit(how).result).split(':')[0])
+app.client.wait(pid.submit().instance_id)`;
+    expect((await lines('flaky', code)).filter((line) => line === 'JobFailed')).toHaveLength(3);
+    const hintsOf = async (task_id: string): Promise<unknown[]> =>
+      (await suite.client.logs({ task_id, node_group: 'flaky' })).filter(({ text }) =>
+        text.includes('type declares 1'),
+      );
+    expect(await hintsOf('fails')).toHaveLength(1);
+    expect([await hintsOf('final'), await hintsOf('retried')]).toEqual([[], []]);
+  });
+
   it('return each supported type as it was given, and refuse the nearest wrong value', async () => {
     const code = `
 import enum, pathlib, uuid, datetime as dt

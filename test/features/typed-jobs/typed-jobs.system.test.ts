@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { describe, expect, expectTypeOf, it } from 'vitest';
 import { z } from 'zod';
 import { type JobOptions, jobType } from '../../../services/task-tracker/job-type.js';
+import { DoNotRetry, Outcome } from '../../../services/task-tracker/index.js';
 import { scene } from '../../harness/played/scene.js';
 
 const node_group = 'g';
@@ -106,7 +107,16 @@ describe('a default that the schema generates', () => {
 it.each<[string, z.ZodType, unknown]>([
   ['anew for each attempt', z.object({}).transform(() => ({ key: Math.random() })), {}],
   ['1970', z.object({ at: z.coerce.date() }), { at: null }],
-  ['a Date travels as an ISO string', z.object({ at: z.date() }), { at: new Date(0) }],
+  ['payload.at: Too small', z.object({ at: z.date().min(1) }), { at: new Date(0) }],
+  ['payload.id: Too small', z.object({ id: z.bigint().positive() }), { id: -1n }],
+  ['payload.id is a BigInt that would arrive as a text', z.object({ id: z.any() }), { id: 1n }],
+  ['expected string, received bigint', z.object({ id: z.string() }), { id: 1n }],
+  [
+    'type a: payload.n: Invalid input: expected number, received string',
+    z.object({ at: z.date(), n: z.number() }),
+    { at: new Date(0), n: '7' },
+  ],
+  ['Too small', z.preprocess((text: string) => text.trim(), z.string().min(5)), '12'],
   ['has thrown', z.string().transform((text) => new URL(text)), 'nope'],
 ])('refuses a payload with the cause: %s', (cause, payload, value) => {
   expect(() => jobType({ type: 'a', node_group, payload }).job(value)).toThrow(cause);
@@ -128,4 +138,76 @@ it('a typed result keeps its type, and is never cut or wrong', async () => {
   await expect(client.run(echo.job([]))).rejects.toThrow(
     'FAILED: the runner has returned, but the result does not fit',
   );
+});
+
+it('a Date and a BigInt arrive as the schema says, and texts that look like them stay texts', async () => {
+  const line = z.object({ id: z.bigint(), coerced: z.coerce.bigint(), paid: z.date().nullable(), zip: z.string() });
+  const event = z.union([z.object({ sent: z.date(), zip: z.string() }), z.object({ read: z.date() })]);
+  const payload = z.object({ lines: z.array(line), event, note: z.string() });
+  const row = jobType({
+    type: 'row',
+    node_group,
+    payload,
+    result: z.date(),
+    task_id: ({ lines }) => `${lines[0]?.id}`,
+  });
+  const at = new Date('2027-01-31T10:00:00.123Z');
+  const given = {
+    lines: [
+      { id: 9_007_199_254_740_993n, coerced: -5n, paid: at, zip: '10115' },
+      { id: 0n, coerced: 1n, paid: null, zip: '0' },
+    ],
+    event: { sent: at, zip: '10115' },
+    note: '2027-01-31T10:00:00.123Z',
+  };
+  const arrived: unknown[] = [];
+  const { lts } = await scene(() => row.runner((got) => (arrived.push(got) ? at : new Date(0))));
+  const run = await lts.client.run(row.job(given));
+  expect([arrived, run.result, run.job?.task_id]).toEqual([[given], at, '9007199254740993']);
+});
+
+it('wait keeps the type of the result, and fails for an unreadable one only when that is read', async () => {
+  const text = jobType({ type: 'text', node_group, payload: z.number(), result: z.object({ text: z.string() }) });
+  const { client } = (await scene(() => text.runner((length) => ({ text: 'x'.repeat(length) })))).lts;
+  const submitted = await client.submit(text.job(2));
+  const { result } = await client.wait(submitted);
+  expectTypeOf(result).toEqualTypeOf<{ text: string }>();
+  const many = await Promise.all(
+    (await client.submitMany([text.job(1), text.job(70_000)])).map((each) => client.wait(each)),
+  );
+  expect([result, many[0]?.result]).toEqual([{ text: 'xx' }, { text: 'x' }]);
+  expect(() => many[1]?.result).toThrow(/cannot be read/);
+
+  expectTypeOf(await client.wait({ ...submitted })).not.toHaveProperty('result');
+  const plain = await client.submit({ node_group, task_id: 'plain' });
+  const run = await client.wait(plain);
+  expectTypeOf(run).not.toHaveProperty('result');
+  const fake: Pick<typeof client, 'submit' | 'wait'> = { submit: async () => plain, wait: async () => run };
+  expect(await fake.wait('id')).not.toHaveProperty('result');
+});
+
+it('a job that fails without the retries of its type says so in its log', async () => {
+  const send = jobType({ type: 'send', node_group, payload: z.string(), max_retry_times: 3 });
+  const { lts } = await scene(() =>
+    send.runner(async (how, { signal }) => {
+      if (how === 'throws') throw new Error('down');
+      if (how === 'gives up') throw new DoNotRetry('no such address');
+      if (how === 'hangs')
+        await new Promise((_, reject) => signal.addEventListener('abort', () => reject(new Error('stopped'))));
+      return how === 'later' ? Outcome.later('busy') : undefined;
+    }),
+  );
+  const plain = ['throws', 'later', 'hangs', 'gives up', 'succeeds'].map((how) => ({
+    node_group,
+    type: 'send',
+    task_id: how,
+    payload_json: how,
+    execution_timeout: 5_000,
+  }));
+  const runs = await lts.client.submitMany([...plain, send.job('throws')]);
+  await lts.advance('1h', { whileRunning: true });
+  await lts.settle();
+  const hint = /no retries, although its type declares 3.*job\(\).*max_retry_times/;
+  const logs = await Promise.all(runs.map((run) => lts.client.logs(run)));
+  expect(logs.map((lines) => lines.filter(({ text }) => hint.test(text)).length)).toEqual([1, 1, 1, 0, 0, 0]);
 });

@@ -6,11 +6,20 @@ import { restartableScene, task } from '../../harness/played/effects.js';
 const job = { ...task, request_id: 'invoice 17/ü\0' };
 const name = { node_group: 'g', request_id: job.request_id };
 
+/** The reply to a resend, from that to the first submission. */
+const resent = (first: object, state?: string): object => ({
+  ...first,
+  resent: true,
+  ...(state && { first_run_state: `INSTANCE_STATE_${state}` }),
+});
+
 it('a resend returns the first run, also after its end; another group or id is other work', async () => {
   const { lts, client, effects } = await restartableScene();
   const first = await client.submit({ ...job, delay: '1h' });
+  expect(first.resent).toBeUndefined();
+  expect(await client.submit(job)).toMatchObject(resent(first, 'WAITING'));
   await lts.advance('2h');
-  expect(await client.submit({ ...job, delay: '1h' })).toEqual(first);
+  expect(await client.submit({ ...job, delay: '1h' })).toMatchObject(resent(first, 'SUCCEEDED'));
   expect(await client.run({ ...job, task_id: 'renamed' })).toMatchObject({ instance_id: first.instance_id });
   await client.run({ ...job, task_id: 'elsewhere', node_group: 'other' });
   await client.run({ ...job, task_id: 'next', request_id: 'invoice 18' });
@@ -26,14 +35,16 @@ it('concurrent and batched resends make one run each, in the order of their key'
   const resends = jobs.slice(0, 300);
   const results = await client.submitMany([...jobs.slice(0, 300), ...resends, ...resends, ...jobs.slice(300)]);
   await lts.settle({ busyTimeoutMs: 120_000 });
-  expect(results.slice(300, 900)).toEqual([...results.slice(0, 300), ...results.slice(0, 300)]);
+  expect(results.slice(300, 900)).toMatchObject(
+    [...results.slice(0, 300), ...results.slice(0, 300)].map((first) => resent(first)),
+  );
   expect(effects).toEqual(tasks);
 });
 
 it('other content gets a warning, and another type a refusal', async () => {
   const { lts, client, effects } = await restartableScene();
   const first = await client.submit({ ...job, ext_params: { a: '1', b: '2' } });
-  expect(await client.submit({ ...job, ext_params: { b: '2', a: '1' }, type: 'default' })).toEqual(first);
+  expect(await client.submit({ ...job, ext_params: { b: '2', a: '1' }, type: 'default' })).toMatchObject(resent(first));
   for (const other of [{ payload_text: 'new' }, { task_id: 'other' }, { cron_expression: '@daily' }])
     expect(await client.submit({ ...job, ext_params: { a: '1', b: '2' }, ...other })).toMatchObject({
       instance_id: first.instance_id,
@@ -61,7 +72,11 @@ it('an ignored duplicate stays ignored after the other job has ended', async () 
   await client.submit({ ...task, delay: '1m' });
   const ignored = await client.submit(job);
   await lts.advance('1m');
-  expect(await client.submit(job)).toEqual({ ...ignored, outcome: 'SUBMIT_OUTCOME_DUPLICATE_IGNORED' });
+  expect(await client.submit(job)).toEqual({
+    ...resent(ignored),
+    _resent: 'resent',
+    outcome: 'SUBMIT_OUTCOME_DUPLICATE_IGNORED',
+  });
   await expect(client.cancel(name)).rejects.toThrow(`${ignored.existing_instance_id} had its task_id`);
   await lts.settle();
   expect(effects).toEqual(['t']);
@@ -91,7 +106,11 @@ it('retries, handlers, fires and shards do not inherit it', async () => {
   await lts.advance('1m');
   await client.retry({ instance_id });
   const schedule = { ...job, type: 'shard', cron_expression: '@hourly', sharding: { count: 2 } };
-  expect(await client.submit(schedule)).toEqual(await client.submit(schedule));
+  const first = await client.submit(schedule);
+  expect(await client.submit(schedule)).toEqual({ ...resent(first), _resent: 'resent' });
+  expect(await client.submit(charge.job({}, { request_id: 'charge' }))).toMatchObject(
+    resent({ instance_id }, 'FAILED'),
+  );
   await lts.advance('2h');
   expect(effects).toEqual(['charge', 'handler', 'charge', 'shard', 'shard', 'shard', 'shard']);
   expect(await client.submit(charge.job({}, { request_id: 'charge' }))).toMatchObject({ instance_id, message: '' });

@@ -59,7 +59,6 @@ export class MemoryStatus implements StatusStore {
       return {
         ...instanceRow(row, row.job),
         ...keptStateOf(row),
-        limitKey: row.policy.limitKey,
         ...(Boolean(row.kept?.unseen?.length) && { unseenSignals: row.kept?.unseen }),
         ...(row.kept?.signalTimes && { signalTimes: row.kept.signalTimes }),
         ...(row.kept?.isAsleep && { isAsleep: true as const }),
@@ -438,6 +437,7 @@ function instanceRow(row: Row, job: Buffer | undefined): InstanceRow {
     blocked: row.state === 'BLOCKED',
     titled: row.policy.titled,
     ...(demandsPeriods(row.policy.placement) && { mayHavePeriod: true }),
+    ...(row.policy.limitKey !== undefined && { limitKey: row.policy.limitKey }),
     ...(row.policy.step && { step: true }),
     ...(row.policy.erased && { erased: true }),
     ...(row.policy.placement?.onlyWaits && { onlyWaits: true }),

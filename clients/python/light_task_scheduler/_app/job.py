@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, cast
 from .._awaiting import resolve
 from .._client import Client
 from .._durations import Duration
-from .._errors import UnreadablePayload
+from .._errors import DoNotRetry, Sleep, UnreadablePayload
 from .._jobs import is_schedule
 from .._own_tasks import package_of
 from .._task import Task
@@ -118,8 +118,20 @@ class Job(Generic[Arguments, Returned, Result]):
             arguments = self._signature.read_arguments(task.payload)
         except (TypeError, ValueError) as error:
             raise UnreadablePayload(f"the payload does not fit {self._fields['type']}: {error}") from error
-        result = call_job(task, self._function, (), arguments)
+        try:
+            result = call_job(task, self._function, (), arguments)
+        except BaseException as error:
+            self._warn_of_missing_retries(task, error)
+            raise
         return self._signature.write_result(result, functools.partial(task.log, level="WARN"))
+
+    def _warn_of_missing_retries(self, task: Task, error: BaseException) -> None:
+        declared = self._fields.get("max_retry_times")
+        stop = task._link.stop_reason
+        would_retry = stop == "TIMEOUT" if stop else not isinstance(error, (DoNotRetry, Sleep))
+        if declared and would_retry and not task.job.get("max_retry_times"):
+            advice = "to get them, submit the job with submit() of its function, or give it max_retry_times"
+            task.log(f"this job has no retries, although its type declares {declared}; {advice}", "WARN")
 
 
 class AsyncJob(Job[Any, Any, Any]):

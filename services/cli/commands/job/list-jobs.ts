@@ -46,6 +46,7 @@ export const listJobs: ClientHandler<ValuesOf<typeof listJobsOptions>> = async (
     states: (options.state ?? []).map((state): InstanceState => `INSTANCE_STATE_${state}`),
     type: options.type ?? '',
     task_tracker: options.worker ?? '',
+    limit_key: options.limitKey ?? '',
     parent: options.parent ?? '',
     cause: options.cause ?? '',
     text: options.text ?? '',

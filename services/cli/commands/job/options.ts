@@ -9,6 +9,10 @@ export const listJobsOptions = {
   type: { schema: text({ max: 255 }), description: 'Only this type.' },
   state: { schema: list(choice(runStates)), description: 'Only these states. Can be repeated.' },
   worker: { schema: text({ word: 'id' }), description: 'Only jobs that run on this TaskTracker or ended on it.' },
+  limitKey: {
+    schema: text({ max: 1_000 }),
+    description: 'Only jobs with this limit_key. Faster with --group and --from.',
+  },
   cause: causeOption,
   text: {
     schema: text({ max: 1_000 }),

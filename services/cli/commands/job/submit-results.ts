@@ -39,7 +39,10 @@ function messageOf(result: SubmitResult__Output): string {
   if (result.may_be_stored)
     return `${result.reason}: ${result.message}; it may be stored: submit it again only with this instance id`;
   if (result.reason !== '') return `${result.reason}: ${result.message}`;
-  return result.existing_instance_id === '' ? result.message : `in place: ${result.existing_instance_id}`;
+  const text = result.existing_instance_id === '' ? result.message : `in place: ${result.existing_instance_id}`;
+  if (!result.resent) return text;
+  const state = result.first_run_state && `the first run is ${shortName(result.first_run_state, 'INSTANCE_STATE')}`;
+  return [text, 'resent, so nothing new starts', state].filter(Boolean).join('; ');
 }
 
 const exits: readonly ExitName[] = ['ok', 'unavailable', 'refused', 'timeout'];

@@ -72,6 +72,7 @@ function readFilter(query: URLSearchParams): Request<'AdminService/ListInstances
     with_parts: query.has('parts'),
     with_steps: true,
     ...(text('text') === '' ? {} : { text: text('text'), in_payloads: query.has('payloads') }),
+    ...(text('key') === '' ? {} : { limit_key: text('key') }),
     page_token: text('before'),
     states,
     ...timesOf(query),
@@ -120,6 +121,7 @@ export function Filters({ queues, first }: { queues: readonly Queue[]; first: Ru
         <Field name="task" label={t.task} />
         <Field name="type" label={t.type} />
         <Field name="group" label={t.group} values={queues.map((queue) => queue.node_group ?? '')} />
+        <Field name="key" label={t.limitKey} />
         <Field name="worker" label={t.worker} />
         <TimeRangeSelect />
         {(query.has('text') || group !== null) && (

@@ -70,7 +70,11 @@ function BulkActionButton(): JSX.Element | null {
       <ActionButton
         method="JobService/RetryJobs"
         group={group}
-        onClick={() => attempt(filter.text ? retryFound(filter, which) : retryAll(group === '' ? [] : [group], which))}
+        onClick={() =>
+          attempt(
+            filter.text || filter.limit_key ? retryFound(filter, which) : retryAll(group === '' ? [] : [group], which),
+          )
+        }
       >
         {t.allAgain}
       </ActionButton>
@@ -78,7 +82,7 @@ function BulkActionButton(): JSX.Element | null {
   }
   const usual = { '': ['WAITING', 'READY'], waiting: ['WAITING'], ready: ['READY'], running: ['EXECUTING'] }[choice];
   if (usual === undefined || query.has('cause')) return null;
-  const isById = Boolean(filter.text || filter.task_id || filter.task_tracker);
+  const isById = Boolean(filter.text || filter.limit_key || filter.task_id || filter.task_tracker);
   const live = { type: filter.type ?? '', due_from: from, due_before: before };
   return (
     <ActionButton

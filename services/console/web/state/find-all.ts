@@ -6,18 +6,22 @@ import type { Watched } from './live.js';
 /** Maximum number of runs or schedules that a page changes one by one. */
 const maxFoundItems = 10_000;
 
-type Search = Pick<Request<'ScheduleService/ListSchedules'>, 'text' | 'overdue' | 'by_next_time' | 'failing'>;
+type Search = Pick<Request<'ScheduleService/ListSchedules'>, 'text' | 'overdue' | 'by_next_time' | 'failing'> &
+  Pick<Request<'AdminService/ListInstances'>, 'limit_key'>;
 
 interface Page {
   filtered?: boolean;
+  filtered_by_key?: boolean;
   next_page_token?: string;
 }
 
 /** Returns a failure if the server ignored the search, as older servers do for some filters. */
 function ignoredSearchFailure(
   page: Page,
-  { text, overdue, by_next_time: byTime, failing }: Search,
+  { text, overdue, by_next_time: byTime, failing, limit_key: key }: Search,
 ): Failure | undefined {
+  if (key && page.filtered_by_key !== true)
+    return { code: 'unimplemented', reason: 'UNSUPPORTED', message: t.search.tooOld('0.25.0') };
   const isIgnored = page.filtered !== true && Boolean(text || overdue || byTime || failing);
   return isIgnored
     ? { code: 'unimplemented', reason: 'UNSUPPORTED', message: t.search.tooOld(failing ? '0.22.0' : '0.14.0') }

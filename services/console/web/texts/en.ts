@@ -99,6 +99,7 @@ export const en = {
   submittedJobs: (count: number): string => counted(count, 'job'),
   group: 'Group',
   worker: 'Worker',
+  limitKey: 'Key',
   workers: 'Workers',
   when: 'When',
   took: 'Ran',

@@ -99,6 +99,7 @@ export const zhCN = {
   submittedJobs: (count) => `${count} 个任务`,
   group: '分组',
   worker: '执行节点',
+  limitKey: '键',
   workers: '执行节点',
   when: '时间',
   took: '运行时长',

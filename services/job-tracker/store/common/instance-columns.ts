@@ -67,7 +67,7 @@ export function toInstanceRow(
   if (data.lastWorker !== null) row.lastAttempt = { worker: data.lastWorker, assignedAt: data.assignedAt ?? 0 };
   if (data.unseen && data.unseen !== '[]') row.unseenSignals = JSON.parse(data.unseen) as string[];
   if (data.signalTimes) row.signalTimes = JSON.parse(data.signalTimes) as Record<string, number>;
-  if (data.job !== null) row.limitKey = policy.limitKey;
+  if (policy.limitKey !== undefined) row.limitKey = policy.limitKey;
   if (policy.placement?.onlyWaits) row.onlyWaits = true;
   if (demandsChunks(policy.placement)) row.demandsChunks = true;
   if (policy.placement && demandsPeriods(policy.placement)) row.mayHavePeriod = true;

@@ -45,6 +45,10 @@ public class TypedCases extends ClientCases {
       if (action.matches("finish|notice")) while (!Thread.currentThread().isInterrupted()) java.util.concurrent.locks.LockSupport.park();
       if (action.equals("leave")) while (!job.stopped()) java.util.concurrent.locks.LockSupport.park();
     });
+    var flaky = JobType.of("flaky", String.class).retries(1).with(job -> job.with(fields -> fields.getRetryPolicyBuilder().setDelay(1)));
+    worker.voidRunner(flaky, (how, job) -> {
+      throw how.equals("final") ? new DoNotRetry("down") : new IllegalStateException("down");
+    });
     print("foreign", () -> worker.runner(JobType.of("other", "t", Void.class), (none, job) -> null));
     worker.start();
     print("bean", () -> client.run(ECHO.job(new Order()), PATIENT).getMessage());
@@ -52,6 +56,8 @@ public class TypedCases extends ClientCases {
     print("number", () -> client.run(number, PATIENT).getMessage());
     for (var action : List.of("finish", "notice", "leave"))
       print(action, () -> client.run(ACT.executionTimeout(Duration.ofSeconds(3)).job(action), PATIENT).getState());
+    for (var how : List.of("fails", "final")) client.submit(flaky.retries(0).job(how).taskId(how));
+    print("retried", () -> client.run(flaky.job("fails").taskId("retried"), PATIENT));
     client.run(ACT.job("follow").trace("00-" + "a".repeat(32) + "-" + "b".repeat(16) + "-01", null), PATIENT);
     print("trace", () -> client.getByRequestId("typed", "next").getJob().getTraceParent());
     client.submit(ACT.job("").taskId("one").delay(Duration.ofDays(1)));

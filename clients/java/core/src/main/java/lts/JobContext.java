@@ -23,6 +23,8 @@ public final class JobContext {
   boolean hasReturned;
   /** Whether the runner is that of a {@link JobType}, whose return is a success unless it has noticed a stop. */
   volatile boolean isTyped;
+  /** Retries that the {@link JobType} of the runner declares. */
+  volatile int declaredRetries;
   /** Whether {@link #markDone} was called. */
   volatile boolean isMarkedDone;
   /** The error with which {@link #argument} has refused the payload, or null. */

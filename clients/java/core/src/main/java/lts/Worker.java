@@ -57,6 +57,7 @@ public final class Worker implements AutoCloseable {
       throw new IllegalArgumentException("the type " + name + " is of group " + group + ", but the worker of " + poll.getNodeGroup());
     return runner(name, job -> {
       job.isTyped = true;
+      job.declaredRetries = type.template.fields().getMaxRetryTimes();
       if (succeedsAfterInterrupt) job.markDone();
       return handler.run((T) job.argument(type.payloadClass), job);
     });
