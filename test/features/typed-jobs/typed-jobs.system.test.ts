@@ -178,6 +178,7 @@ it('wait keeps the type of the result, and fails for an unreadable one only when
   expect([result, many[0]?.result]).toEqual([{ text: 'xx' }, { text: 'x' }]);
   expect(() => many[1]?.result).toThrow(/cannot be read/);
 
+  // oxlint-disable-next-line typescript/no-misused-spread -- a copy has no reader, so it must have no type either
   expectTypeOf(await client.wait({ ...submitted })).not.toHaveProperty('result');
   const plain = await client.submit({ node_group, task_id: 'plain' });
   const run = await client.wait(plain);
