@@ -38,6 +38,17 @@ async function openSite(): Promise<Site> {
   return { folder, startTracker };
 }
 
+/** Starts a tracker of each release, of which the new one has the partition. The old one could not open a migrated store. */
+async function startBoth({ startTracker }: Site): Promise<{ first: ServiceProcess; older: ServiceProcess }> {
+  const older = await startTracker(old, 'old');
+  const first = await startTracker(current, 'new');
+  const target = ['--target', await older.address()];
+  await eventually(() => current.json('node', 'drain', 'old', ...target));
+  await first.says('owner.taken');
+  await current.json('node', 'undrain', 'old', ...target);
+  return { first, older };
+}
+
 function connect(trackers: string[]): JobClient {
   const client = new JobClient({ trackers, log: false, submitTimeout: 60_000 });
   onTestFinished(() => client.close());
@@ -45,9 +56,8 @@ function connect(trackers: string[]): JobClient {
 }
 
 it('parts with padded names run once while their run moves between the releases', async () => {
-  const { startTracker } = await openSite();
-  const first = await startTracker(current, 'new');
-  const older = await startTracker(old, 'old');
+  const site = await openSite();
+  const { first, older } = await startBoth(site);
   const trackers = await Promise.all([first.address(), older.address()]);
   const client = connect(trackers);
   const ran: string[] = [];
@@ -90,7 +100,7 @@ it('parts with padded names run once while their run moves between the releases'
   await first.stop();
   await eventually(() => client.signal(run, 'second'));
   await asleep(2);
-  await startTracker(current, 'newer');
+  await site.startTracker(current, 'newer');
   // The client and the worker learn of it only from the older tracker.
   await eventually(async () => (await current.lts('node', 'list', '--target', trackers[1])).out.includes('newer'));
   await older.stop();
@@ -116,4 +126,37 @@ it('a workflow with steps in another script waits for an agent that knows such n
   expect(await client.get(wide)).toMatchObject({ state: 'INSTANCE_STATE_READY', attempt: 0 });
   startAgent(current, 'current');
   expect((await client.wait(wide)).state).toBe('INSTANCE_STATE_SUCCEEDED');
+});
+
+it('a part in another group waits for the update of all trackers, and for a worker that knows its proxy', async () => {
+  const site = await openSite();
+  const { first, older } = await startBoth(site);
+  const address = await first.address();
+  const client = connect([address]);
+  const options = ['--trackers', address, '--group', node_group, '--node-id', 'old', '--allow-programs', 'pwd'];
+  const agent = old.start('agent', ...options, '--data-dir', join(site.folder, 'agent'));
+  onTestFinished(async () => void (await agent.stop()));
+  const sent: string[] = [];
+  const parts = ['a@x', 'b@x'].map((name) => ({ name, as_job: true, node_group: 'mail', type: 'mail' }) as const);
+  const runners: Runners = {
+    month: async ({ runParts }) => (await runParts('mails', parts)).failed,
+    mail: ({ job }) => void sent.push(job.taskId.slice(-3)),
+  };
+  for (const nodeGroup of [node_group, 'mail']) {
+    const worker = new TaskTracker({ trackers: [address], nodeGroup, runners, dataDir: false, log: false });
+    onTestFinished(() => worker.drain());
+    await worker.start();
+  }
+  await eventually(async () =>
+    /old.*0\.24\.0[^]*old.*0\.24\.0/.test((await current.lts('node', 'list', '--target', address)).out),
+  );
+  const month = { task_id: 'month', node_group, type: 'month' };
+  await expect(client.run(month)).rejects.toThrow('need JobTrackers and gateways of 0.25.0');
+  expect(sent).toEqual([]);
+
+  await older.stop();
+  const run = await client.run({ ...month, max_retry_times: 100, retry_policy: { delay: 200 } });
+  expect([run.message, sent.toSorted()]).toEqual(['0', ['a@x', 'b@x']]);
+  const { instances } = await client.list({ parent: run.instance_id });
+  expect(instances.map((proxy) => proxy.last_task_tracker === 'old')).toEqual([false, false]);
 });
