@@ -45,7 +45,7 @@ class DoNotRetry(Exception):
 
 
 class UnreadablePayload(DoNotRetry):
-    """The payload does not fit a typed job, whose function has not begun. The tracker offers the job to other workers."""
+    """The payload does not fit a typed job, whose function has not begun. The job goes to other workers."""
 
 
 class RetryLater(Exception):
