@@ -41,7 +41,7 @@ import {
   readLogs,
 } from './jobs/read-runs.js';
 import { runJob, type RunJobDeps, type RunOptions, waitForSuccess } from './jobs/run-job.js';
-import { signalJob } from './jobs/signal-job.js';
+import { callTimeoutMs, signalJob } from './jobs/signal-job.js';
 import { EndWaiter, readInstance } from './jobs/wait-for-end.js';
 import { Limits } from './limits/limits.js';
 import { clientMetrics } from './metrics.js';
@@ -64,6 +64,7 @@ import { atTestTime } from './submit/test-time.js';
 import { withSendSpan } from './submit/send-span.js';
 import type { Relay, RelayOptions, SqlOutbox } from './transactional/types.js';
 import { Workflows } from './workflows/workflows.js';
+import { sendBatch } from './submit/send-batch.js';
 
 /** A run of a job. */
 export type Instance = Instance__Output;
@@ -102,7 +103,10 @@ export class JobClient {
   /** Sets the limits of groups and keys. */
   readonly limits: Limits;
   /** Sends messages to durable runs. */
-  readonly messages: Messages = new Messages(() => this.#open);
+  readonly messages: Messages = new Messages(
+    () => this.#open,
+    (job) => this.#prepareStart(job),
+  );
   /** Lists the steps of workflow runs, changes running ones, and decides about approvals. */
   readonly workflows: Workflows;
   readonly #deps: ClientDeps;
@@ -197,6 +201,20 @@ export class JobClient {
     this.#deps.submitter.submit(pending);
     const [result] = (await list.all()) as [SubmittedJob];
     return withReaderOf(job, requireAccepted(result, ` (instance_id ${pending.instanceId})`));
+  }
+
+  /** A start bypasses the FailStore, because its message cannot wait there. */
+  #prepareStart(job: JobInput): () => Promise<string> {
+    const deps = this.#open;
+    const list = new ResultList(1, this.#deps.submitter.outcomes);
+    const checked = fromValues(atTestTime(job, deps.clock), this.#nodeGroup, list, 0, undefined, this.#namespace);
+    const pending = { ...checked, noFailStore: true as const };
+    return async () => {
+      const { jobs: unsent, why } = await sendBatch(deps, [pending], callTimeoutMs);
+      if (unsent.length > 0) throw why;
+      const result = requireAccepted((await list.all())[0] as SubmittedJob, '');
+      return result.existing_instance_id || result.instance_id;
+    };
   }
 
   /**

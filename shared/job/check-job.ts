@@ -108,6 +108,12 @@ function checkConsistency(job: Job | Job__Output): void {
     refuse('ignore_on_exist', true, 'the job has replace_on_exist; give only one');
   if (job.max_debounce && (!job.replace_on_exist || job.parent || isSchedule(job)))
     refuse('max_debounce', job.max_debounce, 'it needs replace_on_exist, and a job that is no schedule and no part');
+  if (job.passes_messages && !canPassMessages(job))
+    refuse(
+      'passes_messages',
+      true,
+      'it needs a job with a durable runner that is no schedule and no part, and has no shards',
+    );
   if (job.suspended && !isSchedule(job)) refuse('suspended', true, 'only schedules can be suspended');
   if (job.limit_key && job.priority === urgentPriority)
     refuse(
@@ -145,4 +151,8 @@ function checkPart(job: Job | Job__Output): void {
       job.workflow,
       'only a part that is a job can be a workflow; give it to runParts with as_job: true',
     );
+}
+
+function canPassMessages(job: Job | Job__Output): boolean {
+  return !(job.parent || job.sharding || job.type?.startsWith('lts.') || isSchedule(job));
 }

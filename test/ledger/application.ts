@@ -1,5 +1,6 @@
 /** A random application with its events, as plain data. It stays valid without any item of a list, and without any flag. */
 import { Random } from '../chaos/random.js';
+import { messagesOf, type PlannedMessage } from './digests.js';
 
 /** One line of a runner. `flaky` throws once, and `broken` fails until an operator retries. */
 export type Line = 'effect' | 'sleep' | 'postpone' | 'signal' | 'flaky' | 'broken' | 'parts' | 'brokenParts';
@@ -53,6 +54,7 @@ export interface Application {
   events: Planned<Disturbance>[];
   /** Actions of operators, in both runs. */
   actions: Planned<Action>[];
+  messages?: PlannedMessage[];
 }
 
 /** Makes the application of a seed. Even seeds have operators. */
@@ -75,9 +77,14 @@ export function applicationOf(seed: number): Application {
   });
   // Actions and priorities depend on timing, so only events that delay nothing go with them.
   const kinds: readonly Disturbance[] = hasOperators ? ['stop', 'restart', 'resend', 'apply'] : invisible;
+  const events = some(random, 3, 7, () => plan(random.pick(kinds)));
   return {
     jobs,
-    events: some(random, 3, 7, () => plan(random.pick(kinds))),
+    events,
+    messages: messagesOf(
+      seed,
+      events.some(({ kind }) => kind === 'retention'),
+    ),
     actions: hasOperators ? [...some(random, 1, 4, () => random.pick(actions)), 'retryFilter' as const].map(plan) : [],
   };
 }

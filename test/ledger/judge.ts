@@ -1,5 +1,6 @@
 /** Judges ledgers. Each violation is a rule, a colon and the details. */
 import { type Application, isWait, type RootJob, treeOf, type Work } from './application.js';
+import { messageViolations } from './digests.js';
 import { dependenciesOf, effectsOf } from './jobs.js';
 import type { Entry } from './ledger.js';
 
@@ -35,6 +36,7 @@ export function* violations(application: Application, entries: readonly Entry[])
     yield* unapproved(root, entries);
   }
   yield* overlaps(application, entries);
+  yield* messageViolations(application.messages ?? [], entries);
   for (const task of subjectsOf(entries, 'live')) yield `never ends: ${task}`;
   for (const task of subjectsOf(entries, 'noted'))
     if (countOf(entries, 'seen', task) === 0) yield `signal lost: ${task}`;

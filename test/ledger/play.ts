@@ -1,5 +1,6 @@
 import type { Instance__Output } from '../../shared/grpc/generated/lts/v1/Instance.js';
 import type { Application, Disturbance, Planned } from './application.js';
+import { Digests } from './digests.js';
 import { runnersOf } from './jobs.js';
 import { type Entry, Ledger } from './ledger.js';
 import { People } from './people.js';
@@ -28,11 +29,13 @@ class Play {
   readonly #stage: Stage;
   readonly #ledger = new Ledger();
   readonly #people: People;
+  readonly #digests: Digests;
   readonly #workers = new Map<number, PlayedWorker>();
 
   constructor(application: Application, isDisturbed: boolean, stage: Stage) {
     [this.#application, this.#isDisturbed, this.#stage] = [application, isDisturbed, stage];
     this.#people = new People(application, stage, this.#ledger);
+    this.#digests = new Digests(application.messages ?? [], stage, this.#ledger);
   }
 
   async run(): Promise<Entry[]> {
@@ -40,7 +43,9 @@ class Play {
     await this.#do(this.#people.apply());
     await this.#startWorkers();
     await stage.advance(1_000);
-    const lastPlanned = Math.max(...[...jobs, ...events, ...actions].map(({ at }) => at));
+    const lastPlanned = Math.max(
+      ...[...jobs, ...events, ...actions, ...(this.#application.messages ?? [])].map(({ at }) => at),
+    );
     for (
       let [minute, idle] = [0, 0];
       minute <= lastPlanned || (idle < stuckMinutes && (await this.#live()).length > 0);
@@ -49,6 +54,7 @@ class Play {
       const before = entries.length;
       await this.#minute(minute);
       await stage.advance(minuteMs);
+      await this.#digests.repair();
       idle = entries.length > before ? 0 : idle + 1;
     }
     for (const { job, state } of await this.#live()) this.#ledger.write('live', job?.task_id ?? '', state);
@@ -59,6 +65,7 @@ class Play {
     const { jobs, events, actions } = this.#application;
     const isNow = ({ at }: { at: number }): boolean => at === minute;
     for (const job of jobs.filter(isNow)) if (!job.scheduled) await this.#do(this.#people.submit(job));
+    await this.#do(this.#digests.send(minute));
     for (const event of events.filter(isNow)) if (this.#isDisturbed) await this.#disturb(event);
     if (minute % 3 === 2) await this.#stage.during(this.#people.answer());
     for (const { kind, job } of actions.filter(isNow)) {
@@ -105,7 +112,10 @@ class Play {
       if (!this.#workers.has(index))
         this.#workers.set(
           index,
-          await this.#stage.startWorker(group, (host) => ({ runners: runnersOf(this.#ledger, host), stopWaitMs })),
+          await this.#stage.startWorker(group, (host) => ({
+            runners: { ...runnersOf(this.#ledger, host), digest: this.#digests.runner(host) },
+            stopWaitMs,
+          })),
         );
     await this.#stage.settle();
   }

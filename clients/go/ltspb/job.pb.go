@@ -1003,6 +1003,9 @@ type Job struct {
 	StartWithin int64 `protobuf:"varint,47,opt,name=start_within,json=startWithin,proto3" json:"start_within,omitempty"`
 	// Ignores this submission while any run of its task lives. Otherwise it waits behind one that is running.
 	IgnoreOnExist bool `protobuf:"varint,60,opt,name=ignore_on_exist,json=ignoreOnExist,proto3" json:"ignore_on_exist,omitempty"`
+	// If the run succeeds with unread messages, a new run of the same job gets them. That run fails if it receives none.
+	// `messages.sendOrStart` sets it. Only for a job with a durable runner that is no schedule and no part. Since 0.25.0.
+	PassesMessages *bool `protobuf:"varint,70,opt,name=passes_messages,json=passesMessages,proto3,oneof" json:"passes_messages,omitempty"`
 	// Refuses this submission with INVALID_ARGUMENT if it would replace a job or schedule of another type, or be ignored as
 	// its duplicate. Typed jobs without replace_on_exist set it. Trackers before 0.23.0 ignore it.
 	SameTypeOnly bool `protobuf:"varint,1010,opt,name=same_type_only,json=sameTypeOnly,proto3" json:"same_type_only,omitempty"`
@@ -1437,6 +1440,13 @@ func (x *Job) GetStartWithin() int64 {
 func (x *Job) GetIgnoreOnExist() bool {
 	if x != nil {
 		return x.IgnoreOnExist
+	}
+	return false
+}
+
+func (x *Job) GetPassesMessages() bool {
+	if x != nil && x.PassesMessages != nil {
+		return *x.PassesMessages
 	}
 	return false
 }
@@ -3595,7 +3605,7 @@ var File_ltspb_job_proto protoreflect.FileDescriptor
 
 const file_ltspb_job_proto_rawDesc = "" +
 	"\n" +
-	"\x0fltspb/job.proto\x12\x05ltspb\"\xac\x17\n" +
+	"\x0fltspb/job.proto\x12\x05ltspb\"\xee\x17\n" +
 	"\x03Job\x12\x17\n" +
 	"\atask_id\x18\x01 \x01(\tR\x06taskId\x12\x1d\n" +
 	"\n" +
@@ -3657,7 +3667,8 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"\asecrets\x18- \x03(\tR\asecrets\x12\x1b\n" +
 	"\tlimit_key\x18. \x01(\tR\blimitKey\x12!\n" +
 	"\fstart_within\x18/ \x01(\x03R\vstartWithin\x12&\n" +
-	"\x0fignore_on_exist\x18< \x01(\bR\rignoreOnExist\x12%\n" +
+	"\x0fignore_on_exist\x18< \x01(\bR\rignoreOnExist\x12,\n" +
+	"\x0fpasses_messages\x18F \x01(\bH\aR\x0epassesMessages\x88\x01\x01\x12%\n" +
 	"\x0esame_type_only\x18\xf2\a \x01(\bR\fsameTypeOnly\x12'\n" +
 	"\x0fwarn_other_type\x18\xf3\a \x01(\bR\rwarnOtherType\x12!\n" +
 	"\fmax_debounce\x18= \x01(\x03R\vmaxDebounce\x12-\n" +
@@ -3676,7 +3687,7 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"\fnominal_time\x18\xed\a \x01(\x03R\vnominalTime\x12#\n" +
 	"\x03pin\x18\xee\a \x01(\v2\x10.ltspb.WorkerPinR\x03pin\x12\x17\n" +
 	"\x06sample\x18\xf4\a \x01(\bR\x06sample\x12.\n" +
-	"\x10original_task_id\x18\xf5\a \x01(\tH\aR\x0eoriginalTaskId\x88\x01\x01\x1a<\n" +
+	"\x10original_task_id\x18\xf5\a \x01(\tH\bR\x0eoriginalTaskId\x88\x01\x01\x1a<\n" +
 	"\x0eExtParamsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a9\n" +
@@ -3689,7 +3700,8 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"\t_priorityB\v\n" +
 	"\t_max_lostB\x15\n" +
 	"\x13_rely_on_prev_cycleB\x0f\n" +
-	"\r_known_resultB\x13\n" +
+	"\r_known_resultB\x12\n" +
+	"\x10_passes_messagesB\x13\n" +
 	"\x11_original_task_idJ\x06\b\xe7\a\x10\xe8\a\"C\n" +
 	"\tWorkerPin\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x1d\n" +

@@ -1,7 +1,10 @@
 import type { RunMessage__Output } from '../../../shared/grpc/generated/lts/v1/RunMessage.js';
+import type { SendMessageRequest } from '../../../shared/grpc/generated/lts/v1/SendMessageRequest.js';
 import type { SendMessageResponse__Output } from '../../../shared/grpc/generated/lts/v1/SendMessageResponse.js';
 import { newId } from '../../../shared/ids.js';
-import { message } from '../../../shared/job/field-checks.js';
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
+import type { JobInput } from '../../../shared/job/new-job.js';
+import { message, refuse } from '../../../shared/job/field-checks.js';
 import { messageIdCheck } from '../../../shared/job/run-state.js';
 import { unreadMessages } from '../../../shared/workflow/unread-messages.js';
 import { type CallDeps, callOwner } from '../discover/call-owner.js';
@@ -17,13 +20,21 @@ export interface MessageOptions {
 
 const optionsCheck = message({ id: messageIdCheck });
 
+/** Maximum runs that one message starts or finds, each of which has ended before the message came. */
+const maxStarts = 10;
+
+/** Checks a job, and returns a function that submits it. That resolves with the id of its run, or of the live one. */
+type PrepareStart = (job: JobInput) => () => Promise<string>;
+
 /** Messages to durable runs, which take them with `receive`. */
 export class Messages {
   readonly #deps: () => CallDeps;
+  readonly #prepareStart: PrepareStart;
 
   /** @internal */
-  constructor(deps: () => CallDeps) {
+  constructor(deps: () => CallDeps, prepareStart: PrepareStart) {
     this.#deps = deps;
+    this.#prepareStart = prepareStart;
   }
 
   /**
@@ -39,6 +50,59 @@ export class Messages {
     const { id = newId() } = optionsCheck(options, 'options') as MessageOptions;
     const request = { ...(await signalRequest(this.#deps(), run, name, value)), message_id: id };
     return callOwner(this.#deps(), 'JobService/SendMessage', request, callTimeoutMs);
+  }
+
+  /**
+   * Sends a message to the live run of the job's task, and starts the job first if none lives. A run that was started in this
+   * way and succeeds passes its unread messages to a new run. Throws like `send` and `submit`, and INVALID_ARGUMENT if the
+   * live run has another type or was started otherwise. After an error, call it again with the same `id`.
+   */
+  async sendOrStart(
+    job: JobInput,
+    name: string,
+    value?: unknown,
+    options: MessageOptions = {},
+  ): Promise<SendMessageResponse__Output> {
+    const { id = newId() } = optionsCheck(options, 'options') as MessageOptions;
+    for (const field of ['instance_id', 'request_id'] as const)
+      if (job[field])
+        refuse(field, job[field], 'it names one run, but messages may start many; give the message an id');
+    const passingJob = { ...job, ignore_on_exist: true, passes_messages: true };
+    let start = this.#prepareStart(passingJob);
+    const task = { task_id: job.task_id ?? '', node_group: job.node_group };
+    const request = {
+      ...(await signalRequest(this.#deps(), task, name, value)),
+      message_id: id,
+      job_type: job.type || 'default',
+    };
+    for (let starts = 0; starts < maxStarts; starts++) {
+      const reply =
+        (await this.#sendIfLive(request)) ??
+        (await this.#sendIfLive({ ...request, task_id: '', instance_id: await start() }));
+      if (reply !== undefined) return reply;
+      start = this.#prepareStart(passingJob);
+    }
+    throw new LtsError(
+      'NOT_CHANGEABLE',
+      `task ${task.task_id} has no run that takes the message: it is a schedule, or ${maxStarts} runs have ended at once`,
+    );
+  }
+
+  /** Resolves with undefined if no live run takes the message. */
+  async #sendIfLive(request: SendMessageRequest): Promise<SendMessageResponse__Output | undefined> {
+    let reply: SendMessageResponse__Output;
+    try {
+      reply = await callOwner(this.#deps(), 'JobService/SendMessage', request, callTimeoutMs);
+    } catch (error) {
+      const { reason } = toLtsError(error);
+      if (reason === 'INSTANCE_NOT_FOUND' || reason === 'NOT_CHANGEABLE') return undefined;
+      throw error;
+    }
+    if (reply.has_checked_type) return reply;
+    throw new LtsError(
+      'OLDER_TRACKER',
+      `run ${reply.instance_id} has the message, but may end without it: sendOrStart needs JobTrackers and gateways of 0.25.0`,
+    );
   }
 
   /** Lists the messages that a live or ended run has not received, oldest first. */

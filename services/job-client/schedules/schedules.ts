@@ -77,6 +77,7 @@ type Fixed =
   | 'request_id'
   | 'replace_on_exist'
   | 'ignore_on_exist'
+  | 'passes_messages'
   | 'same_type_only'
   | 'warn_other_type'
   | 'original_task_id'

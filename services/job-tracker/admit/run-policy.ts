@@ -24,6 +24,7 @@ export function policyOf(job: Job__Output): RunPolicy {
   if (job.limit_key !== '') policy.limitKey = storedKeyOf(job.limit_key);
   if (job.start_within > 0) policy.startWithinMs = job.start_within;
   if (job.max_debounce > 0) policy.maxDebounceMs = job.max_debounce;
+  if (job.passes_messages) policy.passesMessages = 'first';
   const placement = placementOf(job);
   if (placement !== undefined) policy.placement = placement;
   return policy;

@@ -140,6 +140,7 @@ const ownFields = Object.keys({
   origin: true,
   inherited: true,
   erased: true,
+  passesMessages: true,
 } satisfies Record<Exclude<keyof RunPolicy, 'parent' | 'step'>, true>) as Exclude<keyof RunPolicy, 'parent' | 'step'>[];
 
 let lastPolicy: RunPolicy | undefined;

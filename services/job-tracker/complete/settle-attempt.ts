@@ -9,6 +9,7 @@ import type { AttemptEnd, Finish } from '../store/transitions.js';
 import { decide, type EndHints } from './decide.js';
 import type { Followers } from './followers.js';
 import { type Failure, type LeftOutDeps, leftOutParts } from '../rerun/history/left-out-parts.js';
+import { passMessages, type PassMessagesDeps } from './pass-messages.js';
 import { refuseSleep } from './refuse-sleep.js';
 import type { RunParts } from './run-parts.js';
 
@@ -35,11 +36,12 @@ interface Ending {
 }
 
 interface SettlementDeps extends LeftOutDeps {
+  store: LeftOutDeps['store'] & PassMessagesDeps['store'];
   pipeline: CommitPipeline;
   follow: FollowCommits;
   followers: Pick<Followers, 'before'>;
   runParts: Pick<RunParts, 'hasUnfinished' | 'cancelBeforeEnd'>;
-  groups: Pick<OwnedGroups, 'executions' | 'runningParts' | 'isInDoubt'>;
+  groups: Pick<OwnedGroups, 'executions' | 'group' | 'runningParts' | 'isInDoubt'>;
   clock: Pick<Clock, 'now' | 'after'>;
 }
 
@@ -60,18 +62,23 @@ export class AttemptSettlement {
     const { clock } = this.#deps;
     const refusal = end.outcome === 'SLEEPS' && refuseSleep(execution.attempt, (hints.retryAt ?? 0) - clock.now());
     execution.finishing = true;
-    this.#settle({ execution, end: refusal ? { ...end, ...refusal } : end, hints, settled }).catch((error: unknown) => {
+    const ending = { execution, end: refusal ? { ...end, ...refusal } : end, hints, settled };
+    const settling = this.#settle(ending).catch((error: unknown) => {
       execution.finishing = false;
       settled(false, toLtsError(error));
     });
+    if (end.outcome === 'SUCCESS' && execution.policy.passesMessages)
+      execution.passingMessages = settling.then(() => void (execution.passingMessages = undefined));
   }
 
-  /** The effects in their order: check parts, stop parts, start followers, commit. A plain job awaits only the commit. */
+  /** The effects in their order: check parts, pass messages, stop parts, start followers, commit. A plain job awaits only the commit. */
   async #settle(ending: Ending): Promise<void> {
     const { execution, end } = ending;
     const { runParts, followers, clock } = this.#deps;
     const check = end.outcome === 'SUCCESS' && !ending.hints.partsChecked && this.#checkParts(execution, ending.hints);
-    const failure = check && (await check);
+    let failure = check && (await check);
+    if (!failure && end.outcome === 'SUCCESS' && execution.policy.passesMessages)
+      failure = await passMessages(this.#deps, execution);
     if (failure)
       ending.end = { ...end, ...failure, truncated: false, outcome: execution.cancelling ? 'CANCELLED' : 'FAILED' };
     const { outcome } = ending.end;

@@ -70,6 +70,8 @@ export interface Execution extends Omit<ExecutingRow, 'taskId'> {
   partition: number;
   /** Whether the end of the attempt is being committed. */
   finishing: boolean;
+  /** Set while a success that passes messages on is being settled. New messages wait for it. It never rejects. */
+  passingMessages?: Promise<void> | undefined;
   /** Whether the attempt is being sent again, so that nobody else may send it. */
   resending: boolean;
   /** False if neither its run nor one around it has a signal. Undefined if that is not known. */

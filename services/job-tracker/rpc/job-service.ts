@@ -24,6 +24,7 @@ import { restKey } from '../manage/rest-key.js';
 import type { ShardLoads } from '../catalog/shard-loads.js';
 import { type BatchDeps, readBatch } from '../admit/batches/read-batch.js';
 import { eraseJobs, type EraseRequestDeps } from '../erase/erase-request.js';
+import { EarlierRuns } from '../manage/earlier-runs.js';
 
 export type JobDeps = RerunDeps &
   CancelManyDeps &
@@ -44,6 +45,7 @@ export type JobDeps = RerunDeps &
 /** Serves JobService. Jobs arrive as their bytes. */
 export function jobService(handlers: Handlers, deps: JobDeps): Record<string, UntypedHandleCall> {
   const { requestIds, cancellation, groups, audit } = deps;
+  const earlierRuns = new EarlierRuns(deps);
   const submit = async (jobs: readonly Buffer[], late: boolean, call: IncomingCall): Promise<SubmitResult[]> => {
     const results = await requestIds.submit(jobs, late);
     // Tasks of the same commit leave first, so that no job begins later because its reply is being written.
@@ -75,7 +77,7 @@ export function jobService(handlers: Handlers, deps: JobDeps): Record<string, Un
     SignalJob: async (request, call) => ({
       instance_id: await signalJob({ ...deps, checkStart: startCheckOf(call) }, request),
     }),
-    SendMessage: (request, call) => sendMessage({ ...deps, checkStart: startCheckOf(call) }, request),
+    SendMessage: (request, call) => sendMessage({ ...deps, earlierRuns, checkStart: startCheckOf(call) }, request),
     ListMessages: (request) => listMessages(deps, request),
     SaveJournals: (request) => saveJournals(deps, request),
     ReadJournal: (request) => readChunks(deps, request),

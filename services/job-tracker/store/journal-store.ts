@@ -37,6 +37,34 @@ export interface SendMessage {
   messageId: string;
   value: string;
   at: number;
+  /** Further runs whose messages make this one `known`. */
+  earlierIds?: readonly string[] | undefined;
+}
+
+/**
+ * Moves the unread messages of a run behind those of the run that waits for it. Their ids stay with both. It applies only
+ * while the attempt with this fence runs.
+ */
+export interface PassMessages {
+  kind: 'passMessages';
+  partition: number;
+  nodeGroup: string;
+  id: string;
+  fence: number;
+  nextId: string;
+  /** The text of the next run's new policy. */
+  policy?: string | undefined;
+}
+
+export interface PassMessagesOutcome {
+  kind: 'passMessages';
+  applied: boolean;
+}
+
+/** The messages of a run. Those that it has passed on count as received. */
+export interface MessageCounts {
+  unread: number;
+  received: number;
 }
 
 export interface MessageRow {
@@ -51,6 +79,7 @@ export interface MessageRow {
 /** Each read returns at most a page. */
 export interface JournalQueries {
   listChunks(id: string, first: number, last: number, withResults: boolean): Promise<JournalChunk[]>;
+  countMessages(id: string): Promise<MessageCounts>;
   /** Lists unread messages after a number, oldest first. No names means all. */
   listMessages(
     id: string,

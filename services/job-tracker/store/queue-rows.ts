@@ -69,6 +69,8 @@ export interface RunPolicy {
   maxDebounceMs?: number | undefined;
   /** Set if the run is a rerun whose earlier runs have failed parts or a withheld checkpoint. */
   inherited?: Inherited | undefined;
+  /** Set if a success passes unread messages on: `successor` if the run was started by those of another. */
+  passesMessages?: 'first' | 'successor' | undefined;
   /** Whether the run has ended, and its content was erased. */
   erased?: true | undefined;
 }

@@ -178,6 +178,8 @@ export interface InstanceRow {
   onlyWaits?: true | undefined;
   /** Whether the run has the mark of `journal-store.ts`. */
   demandsChunks?: true | undefined;
+  /** Whether its policy passes unread messages on. */
+  passesMessages?: true | undefined;
   /** Set if a waiting instance waits for something other than a time. `dueAt` is then its first due time. */
   waitsFor?: WaitsFor | undefined;
   /** Whether it is a run of a schedule that somebody has asked for, by a trigger or a backfill. */

@@ -1,5 +1,5 @@
 import type { Limit, LimitOutcome } from './group-limits.js';
-import type { SendMessage } from './journal-store.js';
+import type { PassMessages, PassMessagesOutcome, SendMessage } from './journal-store.js';
 import type { EndCause } from '../../../shared/job/ends/end-cause.js';
 import type { AttemptOutcome, FinalState } from './instance-state.js';
 import type { FreeKey, HeldRun, Hurry, HurryOutcome, LimitKey, Rest } from './key-store.js';
@@ -42,6 +42,7 @@ export type Transition =
   | Save
   | Signal
   | SendMessage
+  | PassMessages
   | See;
 
 /** Step 1: accepts a job. */
@@ -205,6 +206,7 @@ export interface Outcomes {
   save: SaveOutcome;
   signal: SignalOutcome;
   message: MessageOutcome;
+  passMessages: PassMessagesOutcome;
   see: { kind: 'see' };
 }
 

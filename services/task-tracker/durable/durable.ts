@@ -63,7 +63,7 @@ export function durable<Result, Leading extends unknown[] = []>(
       await requireEarlierRuns(context as JobContext, fields);
     const given = args.with(at, contextOf(context, attempt, policy)) as [...Leading, DurableContext];
     const result = await attempt.run(async () => completed(body(...given)));
-    if (endingOf(result) === undefined && attempt.entries.some(({ receives }) => receives))
+    if (endingOf(result) === undefined && !fields?.passes_messages && attempt.entries.some(({ receives }) => receives))
       await warnOfUnread(context as JobContext);
     keepSeenFailures(context as JobContext, attempt.entries);
     return result as Awaited<Result>;

@@ -66,5 +66,8 @@ export async function warnOfUnread({ calls, clock, log, instanceId: instance_id 
     .catch(() => undefined);
   const reply = await Promise.race([read, clock.sleep(5_000, limit.signal).catch(() => undefined)]);
   limit.abort();
-  if (reply?.messages.length) log.warn(`the run ends with unread messages; see: lts job get ${instance_id}`);
+  if (reply?.messages.length)
+    log.warn(
+      `the run ends with unread messages; see: lts job get ${instance_id}. With messages.sendOrStart, the next run gets them`,
+    );
 }

@@ -1,7 +1,11 @@
 import { beforeEach, expect, it } from 'vitest';
 import { ruleForChunks } from '../../../services/job-tracker/store/placement-rule.js';
 import { policyText } from '../../../services/job-tracker/store/common/policy-text.js';
-import { type JournalChange, type SendMessage } from '../../../services/job-tracker/store/journal-store.js';
+import {
+  type JournalChange,
+  type PassMessages,
+  type SendMessage,
+} from '../../../services/job-tracker/store/journal-store.js';
 import type { Save } from '../../../services/job-tracker/store/run-state-store.js';
 import { derivedId, newId } from '../../../shared/ids.js';
 import type { JournalChunk } from '../../../shared/workflow/journal-chunks.js';
@@ -40,6 +44,8 @@ export function journals(fixture: () => StoreFixture): void {
   const send = async (...all: SendMessage[]): Promise<unknown[]> =>
     (await open.commit(all)).map((each) => 'result' in each && each.result);
   const received = [{ name: 'item', message_id: 'a' }];
+
+  passedMessages(fixture);
 
   it('stores chunks, receipts and the mark only with a new save of the current attempt that has no gap', async () => {
     const policy = policyText({ ...defaultPolicy, placement: ruleForChunks(undefined) });
@@ -116,5 +122,37 @@ export function journals(fixture: () => StoreFixture): void {
       ['b'],
       ['known'],
     ]);
+  });
+}
+
+/** Messages that go to the next run of a task. */
+function passedMessages(fixture: () => StoreFixture): void {
+  it('moves unread messages only from the current attempt to the run behind it, and both know their ids', async () => {
+    const open = await OpenStore.of(fixture().connect());
+    const { status } = open.store;
+    const [id, nextId, otherId] = [newId(), newId(), newId()];
+    const seq = await open.running({ id, taskId: 'digest' });
+    await open.admitted({ id: nextId, taskId: 'digest' });
+    await open.admitted({ id: otherId, taskId: 'other' });
+    const received = [{ name: 'item', message_id: 'a' }];
+    await open.commit([...['a', 'c', 'b'].map((each) => message(id, each)), saveJournal(id, 1, 'x', { received })]);
+    const policy = policyText({ ...defaultPolicy, passesMessages: 'successor' });
+    const pass: PassMessages = { kind: 'passMessages', partition: 0, nodeGroup: 'group', id, fence: 1, nextId, policy };
+    const refused = await open.commit([
+      { ...pass, fence: 2 },
+      { ...pass, nextId: otherId },
+    ]);
+    expect(refused).toMatchObject([{ applied: false }, { applied: false }]);
+    expect(await status.countMessages(id)).toEqual({ unread: 2, received: 1 });
+
+    await open.commit([pass, message(id, 'd'), pass, finish(seq)]);
+    expect(await status.countMessages(id)).toEqual({ unread: 0, received: 4 });
+    expect((await status.listMessages(nextId, [], 0, 9)).rows.map(({ value }) => value)).toEqual(['c', 'b', 'd']);
+    expect(await status.findInstance({ id: nextId })).toMatchObject({
+      passesMessages: true,
+      runState: { signals: {} },
+    });
+    const again = ['a', 'b', 'e'].map((each) => message(nextId, each, { earlierIds: [id] }));
+    expect(await open.commit(again)).toMatchObject([{ result: 'known' }, { result: 'known' }, { result: 'stored' }]);
   });
 }

@@ -11,6 +11,8 @@ export interface Probe {
   fails?: true;
   /** Whether the job is submitted again while it waits, and while it runs. */
   isDuplicated?: true;
+  /** Whether the job gets a message while it runs. */
+  isMessaged?: true;
   /** A job of the same task that is submitted first. */
   earlier?: Job;
 }
@@ -77,6 +79,7 @@ export const probes: readonly Probe[] = [
   { base: { replace_on_exist: true }, setting: { warn_other_type: true }, earlier: { type: 'other' } },
   { base: { replace_on_exist: true }, setting: { same_type_only: true }, earlier: { type: 'other' } },
   { base: { replace_on_exist: true }, setting: { request_id: mark }, isDuplicated: true },
+  { setting: { passes_messages: true }, isMessaged: true },
   { setting: { ignore_on_exist: true }, isDuplicated: true },
   { base: { trigger_time: later }, setting: { max_debounce: minuteMs }, isDuplicated: true },
   { base: { trigger_time: later, replace_on_exist: true }, setting: { max_debounce: minuteMs }, isDuplicated: true },

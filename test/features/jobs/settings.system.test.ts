@@ -104,6 +104,9 @@ async function observe(jobs: readonly { job: Job; probe: Probe }[]): Promise<(st
   const first = await startWorkers();
   await stage.advance(2 * minuteMs);
   await duplicate();
+  for (const [i, { probe }] of jobs.entries())
+    if (probe.isMessaged)
+      await stage.during(client.messages.send({ node_group: 'g', task_id: `${i}` }, 'a').catch(() => undefined));
   for (const worker of first) await stage.kill(worker);
   await startWorkers();
   await stage.advance(30 * minuteMs);

@@ -283,6 +283,14 @@ export class MemoryStatus implements StatusStore {
     });
   }
 
+  countMessages(id: string): Promise<{ unread: number; received: number }> {
+    return this.#run('countMessages', ({ tables }) => {
+      const row = tables.byId.get(id);
+      const unread = unreadOf(row).length;
+      return { unread, received: Object.keys(row?.kept?.messages ?? {}).length - unread };
+    });
+  }
+
   listMessages(
     id: string,
     names: readonly string[],
@@ -439,6 +447,7 @@ function instanceRow(row: Row, job: Buffer | undefined): InstanceRow {
     ...(demandsPeriods(row.policy.placement) && { mayHavePeriod: true }),
     ...(row.policy.limitKey !== undefined && { limitKey: row.policy.limitKey }),
     ...(row.policy.step && { step: true }),
+    ...(row.policy.passesMessages && { passesMessages: true }),
     ...(row.policy.erased && { erased: true }),
     ...(row.policy.placement?.onlyWaits && { onlyWaits: true }),
     ...(demandsChunks(row.policy.placement) && { demandsChunks: true }),

@@ -1,7 +1,12 @@
 import { journalPrefix } from '../../../shared/workflow/journal.js';
 import { policyOf } from '../../../services/job-tracker/store/common/policy-text.js';
 import { maxUnreadMessages } from '../../../shared/job/run-state.js';
-import type { MessageRow, SendMessage } from '../../../services/job-tracker/store/journal-store.js';
+import type {
+  MessageRow,
+  PassMessages,
+  PassMessagesOutcome,
+  SendMessage,
+} from '../../../services/job-tracker/store/journal-store.js';
 import { signalRefusal } from '../../../services/job-tracker/store/common/run-state-columns.js';
 import type {
   MessageOutcome,
@@ -20,7 +25,10 @@ import type { KeptState, Row, Tables } from './rows.js';
  * Checkpoints, signals and sleep.
  */
 
-function liveRow(tables: Tables, { id, partition, nodeGroup }: Save | Signal | SendMessage): Row | undefined {
+function liveRow(
+  tables: Tables,
+  { id, partition, nodeGroup }: Pick<Save, 'id' | 'partition' | 'nodeGroup'>,
+): Row | undefined {
   const row = tables.live.get(tables.byId.get(id)?.seq ?? -1);
   return row?.partition === partition && row.nodeGroup === nodeGroup ? row : undefined;
 }
@@ -83,7 +91,10 @@ export function unreadOf(row: Row | undefined): MessageRow[] {
 export function sendMessage(tables: Tables, t: SendMessage): MessageOutcome {
   const { kind, name, value, at } = t;
   const [any, row, key] = [tables.byId.get(t.id), liveRow(tables, t), `${name} ${t.messageId}`];
-  if (any?.nodeGroup === t.nodeGroup && any.kept?.messages?.[key] !== undefined) return { kind, result: 'known' };
+  const isKnown = [t.id, ...(t.earlierIds ?? [])].some(
+    (id) => tables.byId.get(id)?.kept?.messages?.[key] !== undefined,
+  );
+  if (any?.nodeGroup === t.nodeGroup && isKnown) return { kind, result: 'known' };
   if (row === undefined || row.state === 'BLOCKED') return { kind, result: 'refused' };
   const unread = unreadOf(row);
   if (unread.length >= maxUnreadMessages) return { kind, result: 'full' };
@@ -94,6 +105,26 @@ export function sendMessage(tables: Tables, t: SendMessage): MessageOutcome {
   row.dueAt = at;
   noteKey(tables, row);
   return { kind, result: 'woke' };
+}
+
+export function passMessages(tables: Tables, t: PassMessages): PassMessagesOutcome {
+  const row = liveRow(tables, t);
+  const next = liveRow(tables, { ...t, id: t.nextId });
+  if (row === undefined || !runs(row) || row.fence !== t.fence || next?.state !== 'BLOCKED' || next.key !== row.key)
+    return { kind: t.kind, applied: false };
+  const kept = { ...row.kept?.messages };
+  const passed = { ...next.kept?.messages };
+  let number = unreadOf(next).at(-1)?.number ?? 0;
+  for (const message of unreadOf(row)) {
+    const key = `${message.name} ${message.message_id}`;
+    number++;
+    if (passed[key] === undefined) passed[key] = { ...message, number };
+    kept[key] = null;
+  }
+  row.kept = { ...row.kept, messages: kept };
+  next.kept = { signals: {}, ...next.kept, messages: passed };
+  if (t.policy) Object.assign(next, { policy: policyOf(t.policy) });
+  return { kind: t.kind, applied: true };
 }
 
 /** Returns the state with which a new run begins. */

@@ -38,7 +38,7 @@ import { areTooMany, endRuns } from './end-runs.js';
 import { freeKey, giveTurns, hurry, limitKey, rest, startInKey } from './keys.js';
 import { attemptOf, newlyReady, type Row, type Tables, taskKey } from './rows.js';
 import { withRequest } from './requests.js';
-import { keptStateOf, save, see, sendMessage, signal, firstState } from './run-states.js';
+import { keptStateOf, passMessages, save, see, sendMessage, signal, firstState } from './run-states.js';
 import { alter, cancelSchedule, enroll, fire, release } from './schedule-transitions.js';
 import { parkedUntil } from '../../../services/job-tracker/store/run-state-store.js';
 import { erasedJob, isErasedJob } from '../../../services/job-tracker/store/common/erased-job.js';
@@ -86,6 +86,8 @@ export function applyTransition(tables: Tables, t: Transition): Outcome {
       return hurry(tables, t);
     case 'message':
       return sendMessage(tables, t);
+    case 'passMessages':
+      return passMessages(tables, t);
     case 'see':
       return see(tables, t);
     case 'save':

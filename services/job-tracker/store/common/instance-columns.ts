@@ -71,6 +71,7 @@ export function toInstanceRow(
   if (policy.placement?.onlyWaits) row.onlyWaits = true;
   if (demandsChunks(policy.placement)) row.demandsChunks = true;
   if (policy.placement && demandsPeriods(policy.placement)) row.mayHavePeriod = true;
+  if (policy.passesMessages) row.passesMessages = true;
   if (data.isAsleep) row.isAsleep = true;
   const hookMark = data.checkpoint && hookMarkIn(data.checkpoint);
   if (hookMark) row.hookMark = hookMark;

@@ -35,6 +35,7 @@ function textOf(policy: RunPolicy): string {
     policy.maxDebounceMs === undefined &&
     policy.inherited === undefined &&
     policy.erased === undefined &&
+    policy.passesMessages === undefined &&
     retry === undefined &&
     policy.maxRetryTimes === 0 &&
     policy.timeoutMs === 0 &&
@@ -53,6 +54,7 @@ function textOf(policy: RunPolicy): string {
   if (titled) more.push({ titled });
   if (policy.erased) more.push({ erased: true });
   if (policy.inherited !== undefined) more.push({ inherited: policy.inherited });
+  if (policy.passesMessages !== undefined) more.push({ passesMessages: policy.passesMessages });
   // postgres/functions/keys/key_of.sql finds the key in this text.
   if (limitKey !== undefined) more.push({ limitKey });
   // postgres/functions/commit/admit_beside.sql finds this one in the text of a stored run.
@@ -67,6 +69,7 @@ function textOf(policy: RunPolicy): string {
 type Further =
   | Pick<RunPolicy, 'parent' | 'step' | 'basePriority' | 'hasItems' | 'occurrence' | 'waitNumber' | 'origin'>
   | Pick<RunPolicy, 'inherited'>
+  | Pick<RunPolicy, 'passesMessages'>
   | { rootTime: number }
   | { followers: readonly string[] }
   | { titled: true }

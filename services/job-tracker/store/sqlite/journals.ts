@@ -2,7 +2,13 @@
 import type { Database } from 'better-sqlite3';
 import { maxUnreadMessages } from '../../../../shared/job/run-state.js';
 import type { JournalChunk } from '../../../../shared/workflow/journal-chunks.js';
-import { chunksPerPage, type JournalChange, type MessageRow, type SendMessage } from '../journal-store.js';
+import {
+  chunksPerPage,
+  type JournalChange,
+  type MessageCounts,
+  type MessageRow,
+  type SendMessage,
+} from '../journal-store.js';
 import { page } from '../page.js';
 import { statement } from './statement.js';
 
@@ -30,7 +36,11 @@ export function copyJournal(db: Database, seq: number, earlierId: string): boole
 
 export function hasMessage(db: Database, seq: number, t: SendMessage): boolean {
   const text = 'SELECT 1 FROM message WHERE seq = @seq AND name = @name AND message_id = @messageId';
-  return statement(db, text).get({ ...t, seq }) !== undefined;
+  if (statement(db, text).get({ ...t, seq }) !== undefined) return true;
+  const earlier = `SELECT 1 FROM message WHERE ${ofRun} AND name = ? AND message_id = ?`;
+  return (
+    t.earlierIds?.some((id) => statement<string[]>(db, earlier).get(id, t.name, t.messageId) !== undefined) === true
+  );
 }
 
 /** Returns false if the run has no room for it. */
@@ -38,6 +48,23 @@ export function addMessage(db: Database, seq: number, t: SendMessage): boolean {
   const text = `INSERT INTO message SELECT @seq, @name, @messageId, coalesce(max(number), 0) + 1, CAST(@at AS INTEGER), @value
     FROM message WHERE seq = @seq AND number IS NOT NULL HAVING count(*) < ${maxUnreadMessages}`;
   return statement(db, text).run({ ...t, seq }).changes > 0;
+}
+
+/** Moves the unread messages of a run behind those of another. */
+export function moveMessages(db: Database, seq: number, nextSeq: number): void {
+  const copy = `INSERT OR IGNORE INTO message SELECT @nextSeq, name, message_id,
+      row_number() OVER (ORDER BY number) + (SELECT coalesce(max(number), 0) FROM message WHERE seq = @nextSeq), at, value
+    FROM message WHERE seq = @seq AND number IS NOT NULL`;
+  statement(db, copy).run({ seq, nextSeq });
+  statement<[number]>(
+    db,
+    'UPDATE message SET number = NULL, at = NULL, value = NULL WHERE seq = ? AND number IS NOT NULL',
+  ).run(seq);
+}
+
+export function countMessages(db: Database, id: string): MessageCounts {
+  const text = `SELECT count(number) AS unread, count(*) - count(number) AS received FROM message WHERE ${ofRun}`;
+  return statement<[string], MessageCounts>(db, text).get(id) as MessageCounts;
 }
 
 export function listChunks(

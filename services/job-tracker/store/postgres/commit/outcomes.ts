@@ -194,6 +194,7 @@ function withoutEffect(t: Transition): Outcome | Pick<Admit | Enroll, 'kind'> {
       return { kind: 'start', started: false };
     case 'reassign':
     case 'finish':
+    case 'passMessages':
       return { kind: t.kind, applied: false };
     case 'cancel':
       return { kind: 'cancel', cancelled: [], cancelling: [], ended: [] };

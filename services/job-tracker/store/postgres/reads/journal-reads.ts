@@ -1,5 +1,5 @@
 import type { JournalChunk } from '../../../../../shared/workflow/journal-chunks.js';
-import { chunksPerPage, type JournalQueries, type MessageRow } from '../../journal-store.js';
+import { chunksPerPage, type JournalQueries, type MessageCounts, type MessageRow } from '../../journal-store.js';
 import { page } from '../../page.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 import { byteLimited } from './page-bytes.js';
@@ -17,9 +17,12 @@ const messagesSql = `SELECT number, name, message_id, value, at FROM (${byteLimi
   'number',
 )}) m ORDER BY number`;
 
+const countsSql = `SELECT count(number)::int AS unread, (count(*) - count(number))::int AS received FROM lts.message WHERE id = $1`;
+
 export function journalReads(read: RunStatement): JournalQueries {
   return {
     listChunks: async (...values) => (await read<JournalChunk>(chunksSql, values)).rows,
+    countMessages: async (id) => (await read<MessageCounts>(countsSql, [id])).rows[0] as MessageCounts,
     listMessages: async (id, names, after, limit) =>
       page((await read<MessageRow>(messagesSql, [id, names, after, limit])).rows, limit, ({ value }) => value),
   };

@@ -9,7 +9,7 @@ import { enroll } from './enroll.js';
 import { fire } from './fire.js';
 import { hurry } from './hurry.js';
 import { freeKey, limitKey, rest, storeNotedKeys } from './key-turns.js';
-import { save, see, sendMessage, signal } from './run-states.js';
+import { passMessages, save, see, sendMessage, signal } from './run-states.js';
 import { finish, late, promote, reassign, start } from './run-transitions.js';
 import { refused } from '../../common/refused.js';
 import type { Limit, LimitOutcome } from '../../group-limits.js';
@@ -152,6 +152,8 @@ function apply(w: WriterState, t: Transition): Outcome {
       return hurry(w, t);
     case 'message':
       return sendMessage(w, t);
+    case 'passMessages':
+      return passMessages(w, t);
     case 'see':
       return see(w, t);
     case 'save':

@@ -1,6 +1,6 @@
 import { journalPrefix } from '../../../../../shared/workflow/journal.js';
-import type { SendMessage } from '../../journal-store.js';
-import { addMessage, copyJournal, hasMessage, storeChange } from '../journals.js';
+import type { PassMessages, PassMessagesOutcome, SendMessage } from '../../journal-store.js';
+import { addMessage, copyJournal, hasMessage, moveMessages, storeChange } from '../journals.js';
 import { runStateColumns, runStateOf, signalRefusal } from '../../common/run-state-columns.js';
 import type { MessageOutcome, RunState, Save, SaveOutcome, See, Signal, SignalOutcome } from '../../run-state-store.js';
 import { heldUntil } from '../../schedule-store.js';
@@ -68,6 +68,20 @@ export function sendMessage(w: WriterState, t: SendMessage): MessageOutcome {
   return { kind: 'message', result: 'woke' };
 }
 
+/** Moves the unread messages of a running attempt to the run that waits behind it. */
+export function passMessages(w: WriterState, t: PassMessages): PassMessagesOutcome {
+  const seq = seqOf(w, t) ?? -1;
+  const facts = factsOf(w, seq, t.partition);
+  const nextSeq = facts && w.sql.task.get(facts.groupId, facts.taskId)?.nextSeq;
+  if (!nextSeq || nextSeq !== w.sql.seqById.get(t.nextId)?.seq || w.states.hasFence.get(seq, t.fence) === undefined)
+    return { kind: 'passMessages', applied: false };
+  moveMessages(w.db, seq, nextSeq);
+  w.states.noteMessage.get(nextSeq);
+  if (t.policy) w.sql.setPolicy.run(t.policy, nextSeq);
+  w.hasStates = 1;
+  return { kind: 'passMessages', applied: true };
+}
+
 function isNotDue(w: WriterState, seq: number, dueAt: number, { at, partition }: Signal | SendMessage): boolean {
   return dueAt > at && dueAt < heldUntil && w.sql.waitingCounts.get(partition, dueAt, seq) !== undefined;
 }
@@ -89,7 +103,7 @@ export function fallAsleep(w: WriterState, seq: number): boolean {
   return w.states.sleep.get(seq) === 1;
 }
 
-function seqOf(w: WriterState, { id, nodeGroup, partition }: Save | Signal | See): number | undefined {
+function seqOf(w: WriterState, { id, nodeGroup, partition }: Save | Signal | See | PassMessages): number | undefined {
   const found = w.sql.seqById.get(id);
   const isOwn = found !== undefined && found.groupId === w.names.knownGroup(nodeGroup);
   return isOwn && factsOf(w, found.seq, partition) !== undefined ? found.seq : undefined;

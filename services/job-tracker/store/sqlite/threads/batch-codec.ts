@@ -55,6 +55,7 @@ const kinds = [
   'signal',
   'see',
   'message',
+  'passMessages',
 ] as const;
 const kindCodes = Object.fromEntries(kinds.map((kind, code) => [kind, code])) as Record<Transition['kind'], number>;
 
@@ -144,6 +145,7 @@ export class BatchPacker {
       case 'save':
       case 'signal':
       case 'message':
+      case 'passMessages':
       case 'see':
         // These are rare, so they need no columns.
         this.#strings.push(JSON.stringify(t));
@@ -290,6 +292,7 @@ export class BatchReader {
       case 'save':
       case 'signal':
       case 'message':
+      case 'passMessages':
       case 'see':
         return JSON.parse(this.text()) as Transition;
       case 'late': {

@@ -1,5 +1,5 @@
 import type { Database } from 'better-sqlite3';
-import { listChunks, listMessages } from '../journals.js';
+import { countMessages, listChunks, listMessages } from '../journals.js';
 import { bindAll, methodsOf } from '../../common/facets.js';
 import { listAudit, listRevocations } from '../audit.js';
 import { catalogReads } from '../catalog.js';
@@ -22,7 +22,16 @@ const callsOf = (db: Database) => ({
   ...methodsOf(new QueueReads(db)),
   ...methodsOf(new KeyReads(db)),
   ...methodsOf(new ScheduleReads(db)),
-  ...bindAll(db, { listAudit, listRevocations, readCounts, listReleases, listChunks, listMessages, size: usedBytes }),
+  ...bindAll(db, {
+    listAudit,
+    listRevocations,
+    readCounts,
+    listReleases,
+    listChunks,
+    listMessages,
+    countMessages,
+    size: usedBytes,
+  }),
   ...bindAll(db, { ...catalogReads, findPastPeriods, listPastPeriods, findRequests, findOwed, listDuplicates }),
   close: (): void => void db.close(),
 });

@@ -59,7 +59,11 @@ BEGIN
       RETURN QUERY SELECT * FROM own.hurry(t.ord, t.part, p_group, v_id, v_at);
     WHEN 'message' THEN
       RETURN QUERY SELECT * FROM own.send_message(t.ord, t.part, p_group, v_id,
-        p_name => v_args ->> 'name', p_message_id => v_args ->> 'messageId', p_value => t.value, p_at => v_at);
+        p_name => v_args ->> 'name', p_message_id => v_args ->> 'messageId', p_value => t.value, p_at => v_at,
+        p_earlier => ARRAY(SELECT jsonb_array_elements_text(v_args -> 'earlierIds')::uuid));
+    WHEN 'passMessages' THEN
+      RETURN QUERY SELECT * FROM own.pass_messages(t.ord, t.part, p_group, v_id,
+        p_fence => (v_args ->> 'fence')::bigint, p_next => (v_args ->> 'nextId')::uuid, p_policy => v_args ->> 'policy');
     WHEN 'signal' THEN
       RETURN QUERY SELECT * FROM own.signal(t.ord, t.part, p_group, v_id,
         p_name => v_args ->> 'name', p_value => t.value, p_ends_wait => (v_args ->> 'endsWait')::boolean, p_at => v_at);

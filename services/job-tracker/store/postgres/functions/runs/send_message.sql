@@ -1,11 +1,12 @@
 -- Stores a message, and makes its run due if it sleeps.
-CREATE FUNCTION own.send_message(p_ord int, p_part int, p_group int, p_id uuid, p_name text, p_message_id text, p_value text, p_at bigint)
+CREATE FUNCTION own.send_message(p_ord int, p_part int, p_group int, p_id uuid, p_name text, p_message_id text, p_value text, p_at bigint, p_earlier uuid[])
 RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_seq CONSTANT bigint := (SELECT seq FROM lts.instance WHERE id = p_id AND group_id + 0 = p_group);
   v_run record;
 BEGIN
-  IF v_seq IS NOT NULL AND EXISTS (SELECT FROM lts.message WHERE id = p_id AND name = p_name AND message_id = p_message_id) THEN
+  IF v_seq IS NOT NULL AND EXISTS (SELECT FROM unnest(p_id || p_earlier) r (id),
+    LATERAL (SELECT FROM lts.message m WHERE m.id = r.id AND name = p_name AND message_id = p_message_id OFFSET 0) m) THEN
     RETURN NEXT own.outcome('set', p_ord, '{"result":"known"}');
     RETURN;
   END IF;
