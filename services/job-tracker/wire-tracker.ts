@@ -17,6 +17,7 @@ import { OpenServers } from './status/open-servers.js';
 import { DiskGuard } from './queue/disk-guard.js';
 import { checkIdTime, type IdCheck } from './admit/check-id.js';
 import { Enrollment } from './admit/enrollment.js';
+import { passMessages } from './admit/pass-messages.js';
 import { AttemptSettlement } from './complete/settle-attempt.js';
 import { SubmitStreams } from '../../shared/grpc/submit-streams.js';
 import { Followers } from './complete/followers.js';
@@ -368,7 +369,12 @@ function wireRunPath(deps: Foundation & Peers, { config, incarnation }: TrackerP
       wired().problems.followerMissed({ node_group, subject, instance_id: id, leader: taskId }),
   });
   const path = { guarded, counter, releases, follow, runParts, dispatcher, dueTimer, oldestReady, repairLocks, logs };
-  const settlement = new AttemptSettlement({ ...deps, ...path, followers });
+  const settlement = new AttemptSettlement({
+    ...deps,
+    ...path,
+    followers,
+    passMessages: (run) => passMessages({ ...deps, follow }, run),
+  });
   const lost = new LostAttempts(groups, settlement, directory, leases, clock, log);
   return { ...path, lost, results: new ResultIntake(groups, pipeline, settlement, directory, lost, log) };
 }

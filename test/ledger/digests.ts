@@ -27,7 +27,7 @@ const group = 'b';
  */
 export function messagesOf(seed: number, forgets: boolean): PlannedMessage[] {
   const random = new Random(seed + 1_000_000);
-  const times = Array.from({ length: random.whole(3, 10) }, () => random.whole(0, 6)).toSorted();
+  const times = Array.from({ length: random.whole(3, 10) }, () => random.whole(0, 6)).toSorted((a, b) => a - b);
   return times.map((at, i) => ({
     id: `m${i}`,
     tenant: random.pick(['ann', 'ann', 'bob']),

@@ -10,6 +10,7 @@ import {
   Outcome,
   Postpone,
   type NamedPart,
+  type Runner,
   type RunnerContext,
   type Runners,
   withHooks,
@@ -89,7 +90,7 @@ function stepsOf(step: Work, workflow: Work): Step[] {
   ];
 }
 
-export function runnersOf(ledger: Ledger, host: Host): Runners {
+export function runnersOf(ledger: Ledger, host: Host, digest: Runner): Runners {
   const noteSignal: AroundHook = ({ signals, rootTaskId }, next) => {
     if (signals['note'] !== undefined) ledger.write('seen', rootTaskId);
     return next();
@@ -97,6 +98,7 @@ export function runnersOf(ledger: Ledger, host: Host): Runners {
   const runners: Runners = {
     lines: { run: (context) => runLines(context, ledger, host), allocate },
     steps: { run: durable((context) => runSteps(context, ledger, host)), allocate },
+    digest,
     list: () => indexes,
     undo: ({ job }) => ledger.write('undone', job.text()),
     alarm: ({ job }) => ledger.write('alarm', job.taskId.replace('failure:', '')),

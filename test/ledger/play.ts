@@ -113,7 +113,7 @@ class Play {
         this.#workers.set(
           index,
           await this.#stage.startWorker(group, (host) => ({
-            runners: { ...runnersOf(this.#ledger, host), digest: this.#digests.runner(host) },
+            runners: runnersOf(this.#ledger, host, this.#digests.runner(host)),
             stopWaitMs,
           })),
         );

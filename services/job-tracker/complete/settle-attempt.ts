@@ -9,7 +9,6 @@ import type { AttemptEnd, Finish } from '../store/transitions.js';
 import { decide, type EndHints } from './decide.js';
 import type { Followers } from './followers.js';
 import { type Failure, type LeftOutDeps, leftOutParts } from '../rerun/history/left-out-parts.js';
-import { passMessages, type PassMessagesDeps } from './pass-messages.js';
 import { refuseSleep } from './refuse-sleep.js';
 import type { RunParts } from './run-parts.js';
 
@@ -36,13 +35,14 @@ interface Ending {
 }
 
 interface SettlementDeps extends LeftOutDeps {
-  store: LeftOutDeps['store'] & PassMessagesDeps['store'];
   pipeline: CommitPipeline;
   follow: FollowCommits;
   followers: Pick<Followers, 'before'>;
   runParts: Pick<RunParts, 'hasUnfinished' | 'cancelBeforeEnd'>;
-  groups: Pick<OwnedGroups, 'executions' | 'group' | 'runningParts' | 'isInDoubt'>;
+  groups: Pick<OwnedGroups, 'executions' | 'runningParts' | 'isInDoubt'>;
   clock: Pick<Clock, 'now' | 'after'>;
+  /** See `admit/pass-messages.ts`. */
+  passMessages: (run: Execution) => Promise<Failure | undefined>;
 }
 
 /**
@@ -78,7 +78,7 @@ export class AttemptSettlement {
     const check = end.outcome === 'SUCCESS' && !ending.hints.partsChecked && this.#checkParts(execution, ending.hints);
     let failure = check && (await check);
     if (!failure && end.outcome === 'SUCCESS' && execution.policy.passesMessages)
-      failure = await passMessages(this.#deps, execution);
+      failure = await this.#deps.passMessages(execution);
     if (failure)
       ending.end = { ...end, ...failure, truncated: false, outcome: execution.cancelling ? 'CANCELLED' : 'FAILED' };
     const { outcome } = ending.end;

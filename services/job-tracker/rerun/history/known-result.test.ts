@@ -25,6 +25,7 @@ function resultsOf(parts: readonly Job[], state: InstanceRow['state'] = 'SUCCEED
     return {
       id,
       taskId: earlier.task_id,
+      parent: run,
       nodeGroup: earlier.node_group,
       state,
       attempts: 1,

@@ -44,6 +44,7 @@ const frozen: Record<string, string> = {
   '0038_paused_until.sql': '46adffc44d15c8a557bd21c9a99998ce18d7701af8fb9bfcd790d6da786e8625',
   '0039_group_retention.sql': '5c2c82b021b75275ca4f9664ffb4e10d5192a02c312a28728fd5f9b160ef2291',
   '0040_journals.sql': 'e9832574242fe1bcb760125bce7040d4bb24e244ac2dadeaa5785a918554e997',
+  '0041_key_hold.sql': 'e18ecd53fcc0ea08e9d0b1d36c6e07d8e2c268d98a020a85768befbb437787a6',
 };
 
 describe('the migrations of PostgreSQL', () => {

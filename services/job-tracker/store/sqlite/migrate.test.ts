@@ -41,6 +41,7 @@ const frozen: Record<string, string> = {
   '0031_paused_until.sql': 'f36cafc02323e72b5a084560b3af6a34d54051495bb6911b855458ef541543d6',
   '0032_group_retention.sql': 'dfa0562a80cd2e2e26cbd518e5bdb74b55143aea57b8e3c1d20595035d205c15',
   '0033_journals.sql': '6190100c315e653308f30a919b9006804898eedea3ba1fbaf41ccf40c311c987',
+  '0034_key_hold.sql': '13918729c2eb7ef48d5f2edace1bf922182a97edb1b3b309e0068988152d2347',
 };
 
 describe('the migrations', () => {
