@@ -165,7 +165,7 @@ export const jobFields: JobFields = {
   },
   replace_on_exist: { ...rootField, kind: 'identity', check: flag, form: 'flag' },
   ignore_on_exist: { ...rootField, kind: 'identity', check: flag, form: 'flag', since: '0.23.0' },
-  passes_messages: { ...rootField, check: flag, form: 'flag', since: '0.25.0' },
+  passes_messages: { ...rootField, kind: 'identity', check: flag, form: 'flag', since: '0.25.0' },
   same_type_only: { ...rootField, kind: 'identity', check: flag, form: 'flag' },
   warn_other_type: { ...rootField, kind: 'identity', check: flag, form: 'flag' },
   max_debounce: { ...rootField, kind: 'identity', check: milliseconds, form: 'number', since: '0.23.0' },

@@ -59,7 +59,7 @@ export function ownerCalls(around: Surroundings): OwnerCalls {
     }
   };
   const elsewhere = (): OwnerCalls => ownerCalls(around);
-  return { clock, call, news, elsewhere, close: () => Promise.resolve() } as unknown as OwnerCalls;
+  return { clock, call, news, elsewhere, proxies: 0, close: () => Promise.resolve() } as unknown as OwnerCalls;
 }
 
 /** Checks the limit of the run to which this part was just added. */
