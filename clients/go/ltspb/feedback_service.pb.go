@@ -469,7 +469,9 @@ type JobResult struct {
 	// other job.
 	ScheduledTime int64 `protobuf:"varint,12,opt,name=scheduled_time,json=scheduledTime,proto3" json:"scheduled_time,omitempty"`
 	// True if the message was truncated. It then ends in "… [truncated]".
-	Truncated     bool `protobuf:"varint,13,opt,name=truncated,proto3" json:"truncated,omitempty"`
+	Truncated bool `protobuf:"varint,13,opt,name=truncated,proto3" json:"truncated,omitempty"`
+	// Type of the job, or "default" if it has none. Since 0.25.0.
+	Type          *string `protobuf:"bytes,14,opt,name=type,proto3,oneof" json:"type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -595,6 +597,13 @@ func (x *JobResult) GetTruncated() bool {
 	return false
 }
 
+func (x *JobResult) GetType() string {
+	if x != nil && x.Type != nil {
+		return *x.Type
+	}
+	return ""
+}
+
 var File_ltspb_feedback_service_proto protoreflect.FileDescriptor
 
 const file_ltspb_feedback_service_proto_rawDesc = "" +
@@ -624,7 +633,7 @@ const file_ltspb_feedback_service_proto_rawDesc = "" +
 	"\x15WatchFeedbackResponse\x12*\n" +
 	"\aresults\x18\x01 \x03(\v2\x10.ltspb.JobResultR\aresults\x12*\n" +
 	"\x06master\x18\x02 \x01(\v2\x12.ltspb.GroupMasterR\x06master\x12*\n" +
-	"\awaiting\x18\x03 \x03(\v2\x10.ltspb.JobResultR\awaiting\"\xc2\x03\n" +
+	"\awaiting\x18\x03 \x03(\v2\x10.ltspb.JobResultR\awaiting\"\xe4\x03\n" +
 	"\tJobResult\x12\x1f\n" +
 	"\vfeedback_id\x18\x01 \x01(\tR\n" +
 	"feedbackId\x12\x1f\n" +
@@ -644,7 +653,9 @@ const file_ltspb_feedback_service_proto_rawDesc = "" +
 	"deliveries\x18\v \x01(\x05R\n" +
 	"deliveries\x12%\n" +
 	"\x0escheduled_time\x18\f \x01(\x03R\rscheduledTime\x12\x1c\n" +
-	"\ttruncated\x18\r \x01(\bR\ttruncatedB Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
+	"\ttruncated\x18\r \x01(\bR\ttruncated\x12\x17\n" +
+	"\x04type\x18\x0e \x01(\tH\x00R\x04type\x88\x01\x01B\a\n" +
+	"\x05_typeB Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
 
 var (
 	file_ltspb_feedback_service_proto_rawDescOnce sync.Once
@@ -700,6 +711,7 @@ func file_ltspb_feedback_service_proto_init() {
 		(*WatchFeedbackRequest_Ack)(nil),
 		(*WatchFeedbackRequest_Alive)(nil),
 	}
+	file_ltspb_feedback_service_proto_msgTypes[6].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -8,6 +8,7 @@ import { FeedbackDelivery, maxFailures } from './feedback-delivery.js';
 import type { Receiver } from './receiver.js';
 
 const row = (seq: number): FeedbackRow => ({
+  type: 'mail',
   seq,
   id: `id-${seq}`,
   taskId: `t${seq}`,

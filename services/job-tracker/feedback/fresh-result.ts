@@ -18,7 +18,7 @@ export function resultTaskOf(bytes: Buffer): string | undefined {
 
 /** Returns the row that the commit of this end has stored, without its place in the queue. Undefined if it is not known. */
 export function freshResult(
-  { id, nodeGroup, attempt, resultTask: taskId }: Execution,
+  { id, type, nodeGroup, attempt, resultTask: taskId }: Execution,
   { next, at: endedAt, end: { outcome, message } }: Pick<Finish, 'next' | 'at' | 'end'>,
   submitNodeGroup: string,
 ): FeedbackRow | undefined {
@@ -27,6 +27,7 @@ export function freshResult(
     seq: 0,
     id,
     taskId,
+    type,
     nodeGroup,
     submitNodeGroup,
     scheduledAt: 0,

@@ -161,5 +161,6 @@ export function toJobResult(row: FeedbackRow): JobResult {
     deliveries: row.deliveries,
     truncated: isTruncated(row.message),
     scheduled_time: row.scheduledAt,
+    type: row.type,
   };
 }

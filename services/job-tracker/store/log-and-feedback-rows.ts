@@ -16,6 +16,7 @@ export interface FeedbackRow {
   seq: number;
   id: string;
   taskId: string;
+  type: string;
   nodeGroup: string;
   submitNodeGroup: string;
   /** The scheduled time of a run. 0 for any other job. */

@@ -86,11 +86,11 @@ export function cancelling(fixture: () => StoreFixture): void {
 
   it('owes the result of a cancelled job that wants one', async () => {
     const open = await opened();
-    const job = admit({ needFeedback: true, submitNodeGroup: 'clients' });
+    const job = admit({ type: 'mail', needFeedback: true, submitNodeGroup: 'clients' });
     await open.one(job);
     expect(await open.one(cancel({ id: job.id }))).toMatchObject({ cancelled: [{ owedTo: 'clients' }] });
     expect(await open.store.readFeedback('clients', allPartitions, 0, t0, 10)).toMatchObject([
-      { id: job.id, state: 'CANCELLED', outcome: undefined, attempt: 0, endedAt: t0 + 4 },
+      { id: job.id, type: 'mail', state: 'CANCELLED', outcome: undefined, attempt: 0, endedAt: t0 + 4 },
     ]);
   });
 

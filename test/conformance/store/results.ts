@@ -26,6 +26,7 @@ export function results(fixture: () => StoreFixture): void {
         seq: expect.any(Number),
         id: second.id,
         taskId: 'second',
+        type: second.type,
         nodeGroup: 'group',
         submitNodeGroup: 'clients',
         scheduledAt: 0,

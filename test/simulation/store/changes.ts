@@ -71,11 +71,12 @@ export function end(tables: Tables, row: Row, state: FinalState, at: number, mes
   };
   tables.live.delete(row.seq);
   if (row.owes === undefined || state === 'REPLACED') return undefined;
-  const { id, taskId, nodeGroup, owes, outcome, attempts, key, scheduledAt } = row;
+  const { id, taskId, type, nodeGroup, owes, outcome, attempts, key, scheduledAt } = row;
   tables.feedback.set(id, {
     seq: ++tables.lastOwed,
     id,
     taskId,
+    type,
     nodeGroup,
     submitNodeGroup: owes,
     scheduledAt: isRunKey(key) ? scheduledAt : 0,

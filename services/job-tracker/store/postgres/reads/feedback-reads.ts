@@ -17,7 +17,7 @@ const maxCountedResults = 100_000;
 const dueSelect = `SELECT * FROM ${own}due_feedback($1, $2, $3, $4, $5)`;
 
 /** Reads by the index (client_id, part, …) of the queue: a page from each partition, then the first rows of all pages. */
-const listSelect = `SELECT f.owed AS seq, f.id, i.task_id AS "taskId", i.due_at AS "scheduledAt", g.name AS "nodeGroup", c.name AS "submitNodeGroup",
+const listSelect = `SELECT f.owed AS seq, f.id, i.task_id AS "taskId", i.type, i.due_at AS "scheduledAt", g.name AS "nodeGroup", c.name AS "submitNodeGroup",
     e.state, e.outcome, e.message, e.attempts AS attempt, e.ended_at AS "endedAt", f.deliveries, f.dead, f.next_at AS "nextAt", f.last_error AS "lastError"
   FROM (
     SELECT q.* FROM lts.client_group n CROSS JOIN lts.meta CROSS JOIN LATERAL generate_series(0, meta.partitions - 1) AS p(part)
@@ -25,7 +25,7 @@ const listSelect = `SELECT f.owed AS seq, f.id, i.task_id AS "taskId", i.due_at 
       SELECT * FROM lts.feedback WHERE client_id = n.client_id AND feedback.part = p.part AND feedback.dead = d.dead AND owed > d.seq ORDER BY owed LIMIT $3) q
     WHERE ${own}is_chosen(n.name, $1) AND (d.dead OR NOT $2) ORDER BY q.dead DESC, q.owed LIMIT $3) f
   JOIN lts.client_group c USING (client_id)
-  CROSS JOIN LATERAL (SELECT group_id, task_id, due_at FROM lts.instance WHERE id = f.id OFFSET 0) i
+  CROSS JOIN LATERAL (SELECT group_id, task_id, type, due_at FROM lts.instance WHERE id = f.id OFFSET 0) i
   CROSS JOIN LATERAL (SELECT * FROM lts.ended WHERE id = f.id OFFSET 0) e JOIN lts.node_group g USING (group_id) ORDER BY f.dead DESC, f.owed`;
 
 const countSelect = `SELECT c.name AS "submitNodeGroup", q.owed, q.dead FROM lts.client_group c CROSS JOIN LATERAL (

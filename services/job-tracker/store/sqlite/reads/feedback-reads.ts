@@ -13,7 +13,7 @@ interface FeedbackData extends Omit<FeedbackRow, 'id' | 'state' | 'outcome' | 'd
   dead: number;
 }
 
-const select = `SELECT f.owed AS seq, i.id, i.task_id AS taskId, i.due_at AS scheduledAt, g.name AS nodeGroup, c.name AS submitNodeGroup, e.state, e.outcome, e.message,
+const select = `SELECT f.owed AS seq, i.id, i.task_id AS taskId, i.type, i.due_at AS scheduledAt, g.name AS nodeGroup, c.name AS submitNodeGroup, e.state, e.outcome, e.message,
     e.attempts AS attempt, e.ended_at AS endedAt, f.deliveries, f.dead, f.next_at AS nextAt, f.last_error AS lastError
   FROM client_group c CROSS JOIN feedback f ON f.client_id = c.client_id CROSS JOIN instance i ON i.seq = f.seq
   CROSS JOIN ended e ON e.seq = f.seq CROSS JOIN node_group g ON g.group_id = i.group_id`;
