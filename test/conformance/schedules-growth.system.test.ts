@@ -85,7 +85,8 @@ it('PostgreSQL changes schedules without live runs without calling the functions
   await open.store.close();
   await rowsRead();
   const called = await fixture.sql(
-    `SELECT funcname, calls::int FROM pg_stat_user_functions
+    `SELECT funcname, calls::int
+     FROM (SELECT regexp_replace(funcname, '^r\\d+_\\d+_[0-9a-f]+_', '') AS funcname, calls FROM pg_stat_user_functions) f
      WHERE funcname IN ('has_runs', 'has_more_runs', 'let_go_on', 'stop_runs')`,
   );
   expect(called).toEqual([{ funcname: 'has_runs', calls: 3 }]);

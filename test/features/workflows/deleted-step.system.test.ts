@@ -13,7 +13,8 @@ it('says that the end of a step is unknown if its job is deleted, and starts no 
     throw name === 'JobService/SubmitJobs' ? forgottenId(newId()) : new LtsError('INSTANCE_NOT_FOUND', 'gone');
   };
   const calls = { elsewhere: () => ({ call, close: async () => undefined }) };
-  const context = { calls, attempt: 2, instanceId: newId(), dueAt: 1, signal: new AbortController().signal };
+  const { signal } = new AbortController();
+  const context = { calls, attempt: 2, instanceId: newId(), dueAt: 1, root: {}, signal };
   const ship = { name: 'ship', job: { node_group: 'depot' } };
   const { message } = await runElsewhere(context as unknown as WorkflowContext, decodeJob(Buffer.alloc(0)), ship);
   expect(message).toMatch(/^its end is unknown: group depot .* may have succeeded$/);
