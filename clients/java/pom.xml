@@ -89,6 +89,10 @@
           <version>3.1.4</version>
         </plugin>
         <plugin>
+          <artifactId>maven-deploy-plugin</artifactId>
+          <version>3.1.4</version>
+        </plugin>
+        <plugin>
           <artifactId>maven-dependency-plugin</artifactId>
           <version>3.8.1</version>
         </plugin>
@@ -105,9 +109,9 @@
   </build>
 
   <profiles>
-    <!-- Adds what Maven Central requires: sources, Javadoc and signatures. -->
+    <!-- Adds the jars with sources and Javadoc. -->
     <profile>
-      <id>release</id>
+      <id>sources</id>
       <build>
         <plugins>
           <plugin>
@@ -125,6 +129,14 @@
             </configuration>
             <executions><execution><goals><goal>jar</goal></goals></execution></executions>
           </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- Signs the jars and uploads them to Maven Central, which also requires the profile above. -->
+    <profile>
+      <id>release</id>
+      <build>
+        <plugins>
           <plugin>
             <artifactId>maven-gpg-plugin</artifactId>
             <version>3.2.8</version>

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { serverName } from '../../shared/access/access.js';
 import { accessFiles } from '../../shared/access/access-folder.js';
 import { parseAddress } from '../../shared/config/address.js';
@@ -17,6 +17,7 @@ import { agentSettings, taskTrackerSettings } from '../task-tracker/config.js';
 import { settingsFor, type StandaloneConfig } from './config.js';
 import { sampleRunners } from './sample-runners.js';
 import { joinMetrics } from '../../shared/metrics/scrape.js';
+import { packageRoot } from '../../shared/package-root.js';
 import { Started } from '../../shared/started.js';
 import { inNamespace } from '../../shared/namespace/names.js';
 import { shellWord } from '../../shared/text/shell-word.js';
@@ -189,6 +190,8 @@ function describe(
   const admin = access === undefined ? undefined : join(access, 'admin');
   const target = `${gateway === '127.0.0.1:7400' ? '' : ` --target ${gateway}`}${admin === undefined ? '' : ` --access ${shellWord(admin)}`}`;
   const job = { task_id: 'hello-2', node_group: group, type: 'echo', payload_text: 'world' };
+  // The archive of the server has its own Node.js beside the package, and no npx.
+  const lts = dirname(process.execPath) === dirname(packageRoot) ? 'lts' : 'npx lts';
   const shown = typeof pages === 'object' ? pages.url : `not started: ${pages}`;
   return [
     ...(pages === undefined ? [] : [`  console (browsers)      ${shown}`]),
@@ -200,9 +203,9 @@ function describe(
     `  data                    ${join(dataDir)}`,
     '',
     'Try in another terminal:',
-    `  npx lts job submit --task-id hello --group ${group} --type echo --payload world --wait${target}`,
+    `  ${lts} job submit --task-id hello --group ${group} --type echo --payload world --wait${target}`,
     `  ${submitByGrpc(job, gateway, admin, requireCertificate)}`,
-    `  npx lts job list${target}`,
+    `  ${lts} job list${target}`,
     '',
     'Ctrl+C shuts it down.',
   ];

@@ -31,6 +31,8 @@ describe('the Python library', () => {
       'test/harness/libraries/runners.py',
       'test/harness/libraries/conformance/program.py',
       'test/features/python/programs/shop.py',
+      'deploy/release/server_module.py',
+      'deploy/release/server_wheel.py',
     ].map((path) => join(packageRoot, path));
     const files = [join(pythonFolder, 'light_task_scheduler'), ...programs];
     const types = new Program(systemPart('mypy'), [

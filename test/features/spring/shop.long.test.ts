@@ -26,7 +26,7 @@ beforeAll(async () => {
     cwd: folder,
   });
   await run('tar', ['-xf', stdout.trim().split('\n').at(-1) ?? ''], { cwd: folder });
-  await maven(join(folder, 'package/clients/java'), repository, '-Prelease', '-Dgpg.skip', 'install');
+  await maven(join(folder, 'package/clients/java'), repository, '-Psources,release', '-Dgpg.skip', 'install');
 }, buildTimeoutMs);
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 

@@ -1,0 +1,22 @@
+// System parts: python.
+import { mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { expect, it } from 'vitest';
+import { version } from '../../../shared/version.js';
+import { expectWorkingServer, packServer } from './packed-server.js';
+import { runTool } from './tools/run-tool.js';
+import { testFolder } from './tools/test-folder.js';
+
+it('the archive runs a job outside the checkout, without Node.js on the PATH', async () => {
+  const { archive } = await packServer();
+  const name = `lts-server-${version}-${process.platform}-${process.arch}`;
+  expect(basename(archive)).toBe(`${name}.tar.gz`);
+  const home = join(testFolder(), 'Zoë’s tools');
+  mkdirSync(join(home, 'bin'), { recursive: true });
+  await runTool('tar', ['-xzf', archive], { cwd: home });
+  symlinkSync(`../${name}/bin/lts`, join(home, 'bin/lts'));
+
+  await expectWorkingServer(join(home, 'bin/lts'));
+  expect(readFileSync(join(home, name, 'LICENSE-NODE'), 'utf8')).toContain('Node.js');
+  expect(readdirSync(join(home, name, 'lib/package/node_modules'))).not.toContain('vitest');
+});

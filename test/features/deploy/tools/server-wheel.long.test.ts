@@ -1,0 +1,28 @@
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { systemPart } from '../../../kit/system-parts.js';
+import { expectWorkingServer, packServer } from '../packed-server.js';
+import { runTool } from './run-tool.js';
+import { testFolder } from './test-folder.js';
+
+it('the wheel runs a job outside the checkout, without Node.js on the PATH', async () => {
+  const { wheel } = await packServer();
+  const environment = join(testFolder(), 'venv');
+  const python = join(environment, 'bin/python');
+  await runTool(systemPart('pip'), ['-m', 'venv', '--without-pip', environment]);
+  const source = ['--no-index', '--find-links', join(wheel, '..')];
+  await runTool(systemPart('pip'), [
+    '-m',
+    'pip',
+    '--python',
+    python,
+    'install',
+    ...source,
+    'light-task-scheduler-server',
+  ]);
+
+  await expectWorkingServer(join(environment, 'bin/lts'));
+  const program = 'from light_task_scheduler_server import launcher; print(launcher(), end="")';
+  const launcher = await runTool(python, ['-c', program]);
+  expect(await runTool(launcher, ['test-server'], { input: '{"call":"advance","by":"1d"}\n' })).toMatch(/\n{}\n$/);
+});
