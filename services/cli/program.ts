@@ -15,6 +15,7 @@ import { Output } from './output/output.js';
 import { processSettings } from './options/process-settings.js';
 import { watchRepeats } from './options/repeated-flags.js';
 import type { ServiceCommand } from './commands/service/service-command.js';
+import { addTestServer } from './commands/service/test-server.js';
 import { outputSettings, storeSettings, trackerSettings } from './commands/store/options.js';
 import { type StoreCommand } from './commands/store/store-command.js';
 import { UsageError } from './usage-error.js';
@@ -50,6 +51,7 @@ export function createProgram(
     ...Object.keys(processSettings.fields),
   ];
   for (const service of services) addService(program, service, otherKeys);
+  addTestServer(program);
   addConfig(program, services, otherKeys, end);
   const parents = new Map<string, Command>();
   for (const row of clientCommands) addClientCommand(parentOf(program, row, nouns, parents), row, otherKeys, end);

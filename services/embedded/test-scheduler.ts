@@ -83,6 +83,8 @@ export class PlayedScheduler implements TestScheduler {
   readonly address: string;
   readonly tracker: RunningJobTracker;
   readonly clock: TestClock;
+  /** Called in each round of `settle`. Resolves with the names of what is at work in other processes. */
+  checkOutside: (() => Promise<readonly string[]>) | undefined;
   readonly #progress: { calls: number };
   readonly #started: Started;
   #isAdvancing = false;
@@ -116,8 +118,9 @@ export class PlayedScheduler implements TestScheduler {
       await clock.quiet();
       clock.hurry();
       await this.tracker.handleFailures();
+      const outside = (await this.checkOutside?.()) ?? [];
       await clock.quiet();
-      const busy = whileRunning ? [] : clock.busy;
+      const busy = whileRunning ? [] : [...clock.busy, ...outside];
       if (this.#progress.calls > before) progressAt = realMs();
       quiet = this.#progress.calls > before || busy.length > 0 ? 0 : quiet + 1;
       if (busy.length === 0) continue;

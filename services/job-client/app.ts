@@ -38,6 +38,8 @@ export interface JobClientDeps {
 export interface RunningJobClient {
   /** Listen address, as host:port. */
   readonly address: string;
+  /** URL of the JSON API. Undefined if it is off. */
+  readonly httpUrl: string | undefined;
   /** Startup message for the user. */
   readonly lines: readonly string[];
   /** Returns its metrics in the text format of Prometheus. */
@@ -91,6 +93,7 @@ export async function startJobClient(
   const warnings = access && logWarnings(access.warnings, log, clock);
   return {
     address,
+    httpUrl: ports.httpUrl,
     lines: ports.httpUrl === undefined ? [] : [`  JSON API                ${ports.httpUrl}`],
     metrics: () => clientMetrics(deps),
     drain: async () => {

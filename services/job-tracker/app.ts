@@ -30,6 +30,7 @@ import {
 import { loadSharedTimelines } from './lead/shared-timelines.js';
 import { refuseSecondStore } from './lead/store-identity.js';
 import { lostAfterOf } from './lost-after.js';
+import { outsideWork } from './status/watches/outside-work.js';
 import { lockAfterDrain, lockAlone, makeFolder } from './store/store-folder.js';
 import { admitRegistry } from './store/named-registry.js';
 import type { QueueStore } from './store/queue-store.js';
@@ -73,6 +74,8 @@ export interface RunningJobTracker {
   saveCounts(): Promise<void>;
   /** Returns the first time up to `until` at which a run is due or a schedule fires. Undefined if there is none. */
   nextDue(until: number): Promise<number | undefined>;
+  /** Names the work that workers and receivers in other processes still have. */
+  outsideWork(): Promise<string[]>;
   /**
    * Shuts down gracefully: stops admitting, flushes, releases its partitions and notifies workers and clients. Never
    * rejects.
@@ -131,6 +134,7 @@ export async function startJobTracker(config: JobTrackerConfig, deps: JobTracker
     handleFailures: () => tracker.deps.failureHandlers.pass(),
     saveCounts: () => tracker.deps.counter.save(),
     nextDue: (until) => tracker.nextDue(until),
+    outsideWork: () => outsideWork(tracker.deps),
     drain: async () => {
       leaving = true;
       await leave(opened, log, clock);

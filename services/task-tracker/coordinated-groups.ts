@@ -6,7 +6,7 @@ import type { ResponseOf } from '../../shared/grpc/methods.js';
 import { answerOf, startCall } from '../../shared/grpc/unary-call.js';
 import { LogThrottle } from '../../shared/log/log-throttle.js';
 import type { Logger } from '../../shared/log/logger.js';
-import { systemClock as clock, type Timer } from '../../shared/time/clock.js';
+import type { Clock, Timer } from '../../shared/time/clock.js';
 import type { TaskTracker } from './task-tracker.js';
 
 export interface CoordinatedDeps {
@@ -15,6 +15,7 @@ export interface CoordinatedDeps {
   /** Makes the coordinator of a group. Undefined if the group is not for this agent. */
   workerFor: (group: string) => TaskTracker | undefined;
   log: Logger;
+  clock: Clock;
 }
 
 const roundMs = 1_000;
@@ -27,14 +28,15 @@ export class CoordinatedGroups {
   readonly #deps: CoordinatedDeps;
   readonly #groups = new Map<string, { worker: TaskTracker; neededAt: number }>();
   readonly #clients = new Map<string, Client>();
-  readonly #throttle = new LogThrottle(clock);
+  readonly #throttle: LogThrottle;
   #timer: Timer;
   #isDraining = false;
   #hasAnswer = false;
 
   constructor(deps: CoordinatedDeps) {
     this.#deps = deps;
-    this.#timer = clock.after(roundMs, () => void this.#round());
+    this.#throttle = new LogThrottle(deps.clock);
+    this.#timer = deps.clock.after(roundMs, () => void this.#round());
   }
 
   get state(): { leaving: boolean; unready: string } {
@@ -49,7 +51,8 @@ export class CoordinatedGroups {
   }
 
   async #round(): Promise<void> {
-    const { live } = this.#deps.trackers;
+    const { trackers, clock } = this.#deps;
+    const { live } = trackers;
     for (const [address, client] of this.#clients)
       if (!live.includes(address) && this.#clients.delete(address)) client.close();
     const answers = await Promise.all(live.map((address) => this.#neededAt(address)));
@@ -63,10 +66,11 @@ export class CoordinatedGroups {
 
   async #neededAt(address: string): Promise<string[] | undefined> {
     const call = { name: 'AdminService/ListNodes', request: { to_coordinate: true } } as const;
+    const deadline = this.#deps.clock.now() + callTimeoutMs;
     try {
       const client = this.#clients.get(address) ?? openClient(Client, address, this.#deps.access);
       this.#clients.set(address, client);
-      const answer = await answerOf((done) => startCall(client, call, clock.now() + callTimeoutMs, done));
+      const answer = await answerOf((done) => startCall(client, call, deadline, done));
       const { nodes } = answer as ResponseOf<typeof call.name>;
       return nodes.flatMap((node) => (node.needs_coordinator ? node.node_group : []));
     } catch (error) {
@@ -80,7 +84,7 @@ export class CoordinatedGroups {
     try {
       const worker = known ?? this.#deps.workerFor(group);
       if (worker === undefined) return;
-      this.#groups.set(group, { worker, neededAt: clock.monotonic() });
+      this.#groups.set(group, { worker, neededAt: this.#deps.clock.monotonic() });
       if (known === undefined) void this.#run(group, worker);
     } catch (error) {
       this.#warn({ group }, error);
@@ -88,12 +92,16 @@ export class CoordinatedGroups {
   }
 
   async #run(group: string, worker: TaskTracker): Promise<void> {
+    const joining = this.#deps.clock.test?.watch(() => [`the coordinator that joins group ${group}`]);
+    const stopWatching = (): void => joining?.cancel();
+    worker.connected.then(stopWatching, stopWatching);
     try {
       await worker.start();
       await worker.closed;
     } catch (error) {
       this.#warn({ group }, error);
     }
+    stopWatching();
     this.#groups.delete(group);
   }
 

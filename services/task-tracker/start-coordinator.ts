@@ -3,11 +3,11 @@ import { hostname } from 'node:os';
 import { GroupSet } from '../../shared/access/group-set.js';
 import { requireOwnRole } from '../../shared/access/own-role.js';
 import { formatAddress } from '../../shared/config/address.js';
+import { clockFor } from '../../shared/grpc/in-process.js';
 import { openHealthSocket } from '../../shared/health-socket/health-socket.js';
 import type { Logger } from '../../shared/log/logger.js';
 import { inNamespace } from '../../shared/namespace/names.js';
 import { reportToProbes } from '../../shared/probes/probe-reports.js';
-import { systemClock } from '../../shared/time/clock.js';
 import type { AgentConfig } from './config.js';
 import { CoordinatedGroups } from './coordinated-groups.js';
 import { onlyWorkflows } from './run/runner-table.js';
@@ -29,7 +29,8 @@ export async function startCoordinator(config: AgentConfig, log: Logger): Promis
   const nodeId = `coordinator-${(config.nodeId ?? `${hostname()}-${randomBytes(4).toString('hex')}`).slice(-100)}`;
   const trackers = config.trackers.map(formatAddress);
   if (zookeeper !== undefined) await loadZooKeeper();
-  const { owners, close } = clusterWatchOf({ ...config, trackers }, log, systemClock)();
+  const clock = clockFor(trackers);
+  const { owners, close } = clusterWatchOf({ ...config, trackers }, log, clock)();
   const coordinator = { max_runs: config.maxCoordinated, other_groups: access === undefined || config.crossGroupSteps };
   const workerFor = (nodeGroup: string): TaskTracker | undefined => {
     if (!groups.has(nodeGroup)) return undefined;
@@ -50,7 +51,7 @@ export async function startCoordinator(config: AgentConfig, log: Logger): Promis
       log,
     });
   };
-  const coordinated = new CoordinatedGroups({ trackers: owners, access, workerFor, log });
+  const coordinated = new CoordinatedGroups({ trackers: owners, access, workerFor, log, clock });
   const socket = config.disk
     ? openHealthSocket({ dataDir, service: 'agent', state: () => ({ nodeId, address: '', ...coordinated.state }), log })
     : reportToProbes(() => coordinated.state);

@@ -7,6 +7,7 @@ import { withDelay, withEndlessRepeat } from '../job/library/shorthands.js';
 import { withTimes } from '../job/library/written-times.js';
 import { durationFields } from '../job/new-fields.js';
 import { ExactNumber } from '../text/exact-json.js';
+import type { Clock } from '../time/clock.js';
 import { parseDuration } from '../time/duration.js';
 import { refuseBrokenName } from '../job/names/valid-text.js';
 
@@ -18,17 +19,17 @@ const durationNames: ReadonlySet<string> = new Set([...durationFields, 'wait', '
  * Converts a message of `parseRequest` to the JSON of protobuf. It may have the forms of files and of the Node.js client,
  * such as "30s", short enum values and `after: "load"`. Anything invalid is left to the decoder. Throws INVALID_ARGUMENT.
  */
-export function canonicalJson(type: DescMessage, json: unknown): unknown {
+export function canonicalJson(type: DescMessage, json: unknown, clock: Clock): unknown {
   if (type.typeName === 'lts.v1.Edge' && typeof json === 'string') return { step: json };
   if (!hasMembers(json)) return json;
-  const members = type.typeName === 'lts.v1.Job' ? expandJob(json) : { ...json };
+  const members = type.typeName === 'lts.v1.Job' ? expandJob(json, clock) : { ...json };
   for (const [name, value] of Object.entries(members)) {
     const field = type.fields.find((each) => each.name === name || each.jsonName === name);
     if (field === undefined) continue;
     if (field.fieldKind === 'map') members[name] = mapOf(field, value);
-    else if (Array.isArray(value)) members[name] = value.map((each) => valueOf(field, each));
+    else if (Array.isArray(value)) members[name] = value.map((each) => valueOf(field, each, clock));
     else if (field.message?.typeName === 'lts.v1.Edge' && typeof value === 'string') members[name] = [{ step: value }];
-    else members[name] = valueOf(field, value);
+    else members[name] = valueOf(field, value, clock);
   }
   return members;
 }
@@ -37,8 +38,8 @@ function hasMembers(json: unknown): json is Members {
   return typeof json === 'object' && json !== null && !Array.isArray(json) && !(json instanceof ExactNumber);
 }
 
-function expandJob(given: Members): Members {
-  const job = withPayload(withDelay(withTimes(given)) as Members);
+function expandJob(given: Members, clock: Clock): Members {
+  const job = withPayload(withDelay(withTimes(given), clock) as Members);
   if (job['cron_expression']) job['cron_expression'] = joinedCron(job['cron_expression']);
   withBuiltInType(job);
   return job;
@@ -80,15 +81,15 @@ function refuseNoRuns(job: Members): void {
     refuse('repeat_count', 0, 'give how many runs there are in all, -1 without end');
 }
 
-function valueOf(field: DescField, value: unknown): unknown {
+function valueOf(field: DescField, value: unknown, clock: Clock): unknown {
   // In the job of an update, a missing count means that it stays.
   const isNewJob = field.parent.name.startsWith('SubmitJob') && hasMembers(value);
   // The encoding drops a 0, and a missing count means "without end".
   if (field.message?.name === 'Job' && field.parent.name !== 'UpdateScheduleRequest' && hasMembers(value))
     refuseNoRuns(value);
   if (field.message && isNewJob && !('repeatCount' in value || 'dailyWindow' in value))
-    return canonicalJson(field.message, withEndlessRepeat(value));
-  if (field.message !== undefined) return canonicalJson(field.message, value);
+    return canonicalJson(field.message, withEndlessRepeat(value), clock);
+  if (field.message !== undefined) return canonicalJson(field.message, value, clock);
   if (field.name === 'equals') return textOf(value);
   // The decoder reads a number of any kind from a string, and refuses one that does not fit.
   if (value instanceof ExactNumber && field.scalar !== ScalarType.STRING) return value.text;

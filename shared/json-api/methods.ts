@@ -14,6 +14,7 @@ import {
 import { FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt';
 import { LtsError, messageOf } from '../errors/lts-error.js';
 import { packageRoot } from '../package-root.js';
+import { type Clock, systemClock } from '../time/clock.js';
 import { canonicalJson } from './canonical-json.js';
 
 /**
@@ -30,8 +31,8 @@ const registry = createFileRegistry(
 export interface UnaryMethod {
   /** Method path, such as /lts.v1.JobService/SubmitJob. */
   path: string;
-  /** Converts JSON to the bytes of the request. Throws INVALID_ARGUMENT. */
-  encode(json: unknown): Buffer;
+  /** Converts JSON to the bytes of the request. Delays count by the clock. Throws INVALID_ARGUMENT. */
+  encode(json: unknown, clock?: Clock): Buffer;
   /** Converts the bytes of the response to JSON with the names of the contract. */
   decode(bytes: Uint8Array): JsonValue;
 }
@@ -63,14 +64,14 @@ function pathOf(method: DescMethod): string {
 function toUnary(method: DescMethod): UnaryMethod {
   return {
     path: pathOf(method),
-    encode: (json) => Buffer.from(toBinary(method.input, readMessage(method.input, json))),
+    encode: (json, clock) => Buffer.from(toBinary(method.input, readMessage(method.input, json, clock))),
     decode: (bytes) => toJson(method.output, fromBinary(method.output, bytes), { registry, useProtoFieldName: true }),
   };
 }
 
-function readMessage(type: DescMessage, json: unknown): Message {
+function readMessage(type: DescMessage, json: unknown, clock: Clock = systemClock): Message {
   if (!isWithinDepth(json, maxRequestDepth)) throw new LtsError('INVALID_ARGUMENT', 'the request is nested too deeply');
-  const canonical = canonicalJson(type, json);
+  const canonical = canonicalJson(type, json, clock);
   try {
     return fromJson(type, canonical as JsonValue, { registry });
   } catch (error) {

@@ -4,6 +4,7 @@ import { mayWait, rpcAt } from '../access/rpc-table.js';
 import { LtsError } from '../errors/lts-error.js';
 import { maxMessageBytes } from '../grpc/options.js';
 import type { Logger } from '../log/logger.js';
+import type { Clock } from '../time/clock.js';
 import { afterPause } from '../time/process-pause.js';
 import { toFailure } from './failure.js';
 import { unaryMethods } from './methods.js';
@@ -34,7 +35,7 @@ export const limited: MiddlewareHandler = (context, next) =>
  * Serves every unary method of the contract over HTTP, in the unary form of the Connect protocol: `POST
  * /lts.v1.JobService/SubmitJob` with JSON or protobuf. `send` makes the call, and returns the bytes of the response.
  */
-export function unaryRoutes(send: (call: HttpCall, context: Context) => Promise<Buffer>): Hono {
+export function unaryRoutes(send: (call: HttpCall, context: Context) => Promise<Buffer>, clock?: Clock): Hono {
   const app = new Hono();
   app.post('/:service{lts\\.v1\\.\\w+}/:method', limited, async (context) => {
     const { service, method: name } = context.req.param();
@@ -43,7 +44,7 @@ export function unaryRoutes(send: (call: HttpCall, context: Context) => Promise<
       throw new LtsError('UNSUPPORTED', `there is no unary method ${service}/${name}; streams need gRPC`);
     const isJson = readContentType(context) === 'application/json';
     const request = isJson
-      ? method.encode(parseRequest(await context.req.text()))
+      ? method.encode(parseRequest(await context.req.text()), clock)
       : Buffer.from(await context.req.arrayBuffer());
     const rpc = rpcAt(method.path);
     // A change that outlives its caller could undo what that caller does next.

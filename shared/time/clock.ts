@@ -24,6 +24,8 @@ export interface TestTime {
   watch(busy: () => readonly string[]): Timer;
   /** Makes a UUIDv7 of this time. The ids keep their order, whatever ids of the real time are made in between. */
   newId(this: void, nowMs: number): string;
+  /** Returns real monotonic milliseconds, for what happens on the network. */
+  realMs(this: void): number;
 }
 
 /**

@@ -31,6 +31,7 @@ export const realMs: () => number = real.monotonic;
 export class TestClock extends SystemClock {
   readonly test: TestTime = {
     newId: idGenerator(randomFillSync),
+    realMs,
     watch: (busy) => {
       this.#watched.add(busy);
       return { cancel: () => void this.#watched.delete(busy) };

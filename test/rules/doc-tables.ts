@@ -77,6 +77,7 @@ function commandsTable(): string {
     ['command', 'what it does'],
     [
       ...services,
+      ['`lts test-server`', 'Runs a scheduler for [tests in other languages](../guides/testing.md#other-languages).'],
       ['`lts config [service]`', 'Prints the settings in force and where each comes from.'],
       ...ours,
       ...stores,

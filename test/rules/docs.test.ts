@@ -160,6 +160,7 @@ describe('the commands in the pages', () => {
       ...storeCommands.map(({ name }) => `store ${name}`),
       ...serviceCommands.map(({ name }) => name),
       'config',
+      'test-server',
       ...aliases.keys(),
     ]);
     const unknown = used.filter((command) => !known.has(command) && !known.has(command.split(' ')[0] ?? ''));

@@ -8,7 +8,7 @@ export type Headings = Readonly<Record<string, RegExp>>;
 const oneOf = (...patterns: string[]): RegExp => new RegExp(`^(?:${patterns.join('|')})$`);
 
 export const commandHeadings: Headings = {
-  Services: oneOf('standalone|job-client|job-tracker|task-tracker|agent|relay|xxl-bridge|console|config'),
+  Services: oneOf('standalone|job-client|job-tracker|task-tracker|agent|relay|xxl-bridge|console|test-server|config'),
   Jobs: oneOf('job|workflow|step|queue|key|failure|type|handler|outbox'),
   'Schedules and files': oneOf('schedule|calendar|apply|export|import'),
   Alerts: oneOf('problem|alert|channel|silence'),

@@ -1,6 +1,6 @@
 import { checkCallerFolder } from '../../../shared/access/access-folder.js';
 import { formatAddress } from '../../../shared/config/address.js';
-import { accessFor } from '../../../shared/grpc/in-process.js';
+import { accessFor, clockFor } from '../../../shared/grpc/in-process.js';
 import { openHealthSocket } from '../../../shared/health-socket/health-socket.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import { Scrape } from '../../../shared/metrics/scrape.js';
@@ -30,6 +30,8 @@ export interface RunningRelay {
   failure(): string;
   /** Returns its metrics in the text format of Prometheus. */
   metrics(): string;
+  /** Submits the rows that wait now. Rejects if the database cannot be read. */
+  flush(): Promise<void>;
   /** Stops after the jobs in flight. Other rows stay for the next relay. Never rejects. */
   drain(): Promise<void>;
 }
@@ -44,10 +46,11 @@ export function openRelay(
   const database = new Database(url, passwordFile);
   if (given.access !== undefined) checkCallerFolder(given.access, systemClock.now());
   const access = given.access ?? accessFor(trackers);
+  const clock = clockFor(trackers);
   const client = wireClient({
-    router: toRouter({ trackers, gateway, access }, log, systemClock),
+    router: toRouter({ trackers, gateway, access }, log, clock),
     log,
-    clock: systemClock,
+    clock,
     access,
     submitTimeoutMs,
     // Rows never go into a FailStore, since their table keeps them.
@@ -67,6 +70,7 @@ export function openRelay(
       addOutboxes(scrape, states.length > 0 ? states : [beforeFirstRead]);
       return scrape.text();
     },
+    flush: () => relay.flush(),
     drain: () => relay.close(),
   };
 }

@@ -47,6 +47,12 @@ export class DatabaseRelay {
     return this.#failure;
   }
 
+  /** Submits the rows that wait now. Rejects if the database cannot be read. */
+  async flush(): Promise<void> {
+    if (this.#relays.size === 0) this.#serve((await findTables(this.#database)).tables);
+    for (const relay of this.#relays.values()) await relay.flush();
+  }
+
   /** Stops the relays, and closes the client and the database. Never rejects. */
   async close(): Promise<void> {
     this.#isClosed = true;
@@ -91,7 +97,7 @@ export class DatabaseRelay {
     const table =
       name === 'lts_outbox' && database.dialect !== 'mysql'
         ? new OutboxTable(database.dialect, (sql, values) => database.rows(sql, values))
-        : new SubmitTable(database);
+        : new SubmitTable(database, this.#client.clock);
     return this.#groups === undefined ? table : restrictedTable(table, this.#groups, this.#groupOf);
   }
 

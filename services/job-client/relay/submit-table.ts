@@ -1,3 +1,5 @@
+import type { Clock } from '../../../shared/time/clock.js';
+import { insertTime } from '../submit/test-time.js';
 import type { OutboxCounts, RelayTable, WaitingRow } from '../transactional/relay-table.js';
 import type { Database } from './database/database.js';
 import { readRowJob, type StoredRow } from './row-job.js';
@@ -11,9 +13,11 @@ export class SubmitTable implements RelayTable {
   readonly name = 'lts_submit';
   readonly #database: Database;
   readonly #sql: SubmitStatements;
+  readonly #clock: Clock;
 
-  constructor(database: Database) {
+  constructor(database: Database, clock: Clock) {
     this.#database = database;
+    this.#clock = clock;
     this.#sql = submitStatements(database.dialect);
   }
 
@@ -26,6 +30,7 @@ export class SubmitTable implements RelayTable {
     const rows = await this.#database.rows<StoredRow>(this.#sql.page, [JSON.stringify(skippedGroups), String(lastSeq)]);
     return rows
       .toSorted((a, b) => Number(a.seq) - Number(b.seq))
+      .map((row) => ({ ...row, created_at: insertTime(row.created_at, this.#clock) }))
       .map((row) => ({ ...readRowJob(row), seq: row.seq, node_group: row.node_group, stored: row }));
   }
 

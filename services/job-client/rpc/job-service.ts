@@ -10,6 +10,7 @@ import { callerLeft, type Handlers, type IncomingCall } from '../../../shared/gr
 import type { ClientDeps } from '../wire-client.js';
 import { fromBytes, type PendingJob } from '../submit/pending-job.js';
 import { refusedValue, ResultList } from '../submit/submitter.js';
+import { msUntil } from '../submit/test-time.js';
 import { isWorkerCall, passedMetadata } from './passed-metadata.js';
 
 const maxJobs = 1_000;
@@ -50,7 +51,7 @@ export function jobService(
       }
     });
     if (ofWorker) await deps.submitter.submitAs(passedMetadata(call, true), ofWorker);
-    const leftMs = Number(call.getDeadline?.() ?? Infinity) - deps.clock.now();
+    const leftMs = msUntil(Number(call.getDeadline?.() ?? Infinity), deps.clock);
     const timer = Number.isFinite(leftMs) ? deps.submitter.answerWithin(leftMs, submitted) : undefined;
     const results = await list.all();
     timer?.cancel();

@@ -32,7 +32,7 @@ export function serveJsonApi(
   app.use(refuseCrossSite(allowedHosts, access !== undefined));
   app.route(
     '/',
-    unaryRoutes((call, context) => handle(handlers, call, context)),
+    unaryRoutes((call, context) => handle(handlers, call, context), clock),
   );
   answerFailures(app, log);
   const answer = getRequestListener(app.fetch);

@@ -15,13 +15,14 @@ import { formatAddress } from '../../../shared/config/address.js';
 import { accessFor } from '../../../shared/grpc/in-process.js';
 import { exceptPlainText } from '../../../shared/grpc/plain-text.js';
 import { addReflection } from '../../../shared/grpc/reflection.js';
+import type { ShortRequestDeps } from '../../../shared/grpc/short-requests.js';
 import { SubmitStreams } from '../../../shared/grpc/submit-streams.js';
-import { newId } from '../../../shared/ids.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { JobClientConfig } from '../config.js';
 import type { ClientDeps } from '../wire-client.js';
 import { callOwner } from '../discover/call-owner.js';
 import { EndWaiter, readInstance } from '../jobs/wait-for-end.js';
+import { newJobId } from '../submit/test-time.js';
 import { AccessSync } from './access-sync.js';
 import { failStoreService } from './fail-store-service.js';
 import { FeedbackRelays } from './feedback-relay.js';
@@ -62,7 +63,7 @@ export function serve(
   const handlers = createHandlers(log, {
     authorize: tokens && exceptPlainText(sync.authorize),
     guard: new GroupGuard(groupAt(deps)),
-    shortRequests: { groupOf: async (id) => deps.unsentJobs?.groupOf(id) ?? groupAt(deps)(id), newId: () => newId() },
+    shortRequests: shortRequestDeps(deps),
     observe: sync.observe,
     handling: sync.count,
     refused: sync.refused,
@@ -103,6 +104,13 @@ export function serve(
       workers.endAll();
       await Promise.all([relays.leaveAll(), sync.close()]);
     },
+  };
+}
+
+function shortRequestDeps(deps: ClientDeps): ShortRequestDeps {
+  return {
+    groupOf: async (id) => deps.unsentJobs?.groupOf(id) ?? groupAt(deps)(id),
+    newId: () => newJobId(deps.clock),
   };
 }
 

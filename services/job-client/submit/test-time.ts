@@ -23,3 +23,13 @@ export function atTestTime(given: JobInput | undefined, clock: Clock): unknown {
 export function newJobId(clock: Clock): string {
   return clock.test?.newId(clock.now()) ?? newId();
 }
+
+/** Returns the time until the deadline of a call. In a test it is endless, because callers have the real clock. */
+export function msUntil(deadline: number, clock: Clock): number {
+  return clock.test ? Number.POSITIVE_INFINITY : deadline - clock.now();
+}
+
+/** Returns the time of the insert of a row. A test moves its time only after it has read all rows. */
+export function insertTime(storedTime: number | string, clock: Clock): number | string {
+  return clock.test ? clock.now() : storedTime;
+}

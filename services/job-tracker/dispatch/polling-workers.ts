@@ -35,6 +35,8 @@ interface PollingDeps {
   /** Called at the first poll of a process that names its start. */
   joined?(): void;
   graceMs: number;
+  /** Returns real monotonic milliseconds, if the clock is that of a test. */
+  realMs?: (() => number) | undefined;
   clock: Clock;
   log: Logger;
 }
@@ -92,9 +94,9 @@ export class PollingWorkers {
 
   /** Takes the goodbye of a caller, in a group that is open here. */
   leave(request: LeaveGroupRequest__Output): void {
-    const { directory, clock } = this.#deps;
+    const { directory } = this.#deps;
     // The first poll of a caller may still be on its way, so an unknown caller is noted too.
-    if (this.#leftAt.size < pollLimits.perTracker) this.#leftAt.set(keyOf(request), clock.monotonic());
+    if (this.#leftAt.size < pollLimits.perTracker) this.#leftAt.set(keyOf(request), this.#realMs());
     for (const [worker, stream] of this.#streams) {
       const { group, identity, processId } = worker;
       if (group !== request.node_group || identity.nodeId !== request.node_id) continue;
@@ -108,14 +110,23 @@ export class PollingWorkers {
 
   /** Forgets the callers that are gone. Call this about every second. */
   sweep(): void {
-    const now = this.#deps.clock.monotonic();
+    const now = this.#realMs();
     for (const [worker, stream] of this.#streams) this.#forgetIfGone(worker, stream);
     for (const [key, leftAt] of this.#leftAt) if (now - leftAt > latePollsMs) this.#leftAt.delete(key);
   }
 
+  /** Returns the workers that have no open poll, and have not said goodbye. */
+  betweenPolls(): Worker[] {
+    return [...this.#streams].flatMap(([worker, { wanted }]) => (wanted === 0 && worker.available ? worker : []));
+  }
+
+  #realMs(): number {
+    return this.#deps.realMs?.() ?? this.#deps.clock.monotonic();
+  }
+
   #hasJustLeft(caller: Caller): boolean {
     const leftAt = this.#leftAt.size === 0 ? undefined : this.#leftAt.get(keyOf(caller));
-    return leftAt !== undefined && this.#deps.clock.monotonic() - leftAt <= latePollsMs;
+    return leftAt !== undefined && this.#realMs() - leftAt <= latePollsMs;
   }
 
   #forgetIfGone(worker: Worker, { session, isIdle }: PollStream): void {

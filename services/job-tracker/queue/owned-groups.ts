@@ -92,6 +92,8 @@ export interface Execution extends Omit<ExecutingRow, 'taskId'> {
   reachedWait?: number;
   /** Whether it has a batch with `max_parallel`, so that it must hear of the end of each part. */
   givesPartsInTurns?: boolean;
+  /** The `max_parallel` of a batch of which it still has parts to give, otherwise 0. */
+  partsWanted?: number;
   /** Whether its progress or its text has changed since then. */
   hasReported?: boolean;
   /** Whether its last checkpoint may have a durable step that is tried again. */

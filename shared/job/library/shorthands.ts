@@ -1,5 +1,5 @@
 import { isId, timeOfId } from '../../ids.js';
-import { systemClock } from '../../time/clock.js';
+import { type Clock, systemClock } from '../../time/clock.js';
 import { keepDelay } from '../../time/relative-time.js';
 import { milliseconds, refuse, type Values } from '../field-checks.js';
 
@@ -21,7 +21,7 @@ export function withShorthands<T>(given: T): T {
 }
 
 /** Converts `delay` to `trigger_time`. Throws INVALID_ARGUMENT. */
-export function withDelay<T>(given: T): T {
+export function withDelay<T>(given: T, clock: Clock = systemClock): T {
   const job = given as Values | null | undefined;
   if (job?.['delay'] === undefined) return job as T;
   const { delay, ...fields } = job;
@@ -29,6 +29,6 @@ export function withDelay<T>(given: T): T {
   if (fields['trigger_time']) refuse('delay', delay, 'the job has trigger_time; give only one');
   const [delayMs, id] = [delayMsOf(delay, 'delay'), fields['instance_id']];
   // A job that is sent again under its id must have the same content.
-  const at = (typeof id === 'string' && isId(id) ? timeOfId(id) : systemClock.now()) + delayMs;
+  const at = (typeof id === 'string' && isId(id) ? timeOfId(id) : clock.now()) + delayMs;
   return keepDelay({ ...fields, trigger_time: at }, at, delayMs) as T;
 }

@@ -65,6 +65,7 @@ async function answer(deps: BatchDeps, request: ReadBatchRequest__Output): Promi
     return { ended: true, results, next_page_token: next < size ? `${runs}.${next}.${size}` : '' };
   }
   if (maxParallel > 0) run.givesPartsInTurns = true;
+  run.partsWanted = request.has_more ? maxParallel : 0;
   batch.plannedSize = request.has_more ? Math.max(request.size, 0) : undefined;
   if (request.has_more) return { room: await inTurn(batch, () => roomIn(deps, batch, maxParallel)) };
   const parent = { instance_id, fencing_token, repeats: earlierIds[0] ?? '', origin: originOfBatch(name) };
