@@ -67,7 +67,11 @@ async function answer(deps: BatchDeps, request: ReadBatchRequest__Output): Promi
   if (maxParallel > 0) run.givesPartsInTurns = true;
   run.partsWanted = request.has_more ? maxParallel : 0;
   batch.plannedSize = request.has_more ? Math.max(request.size, 0) : undefined;
-  if (request.has_more) return { room: await inTurn(batch, () => roomIn(deps, batch, maxParallel)) };
+  if (request.has_more) {
+    const room = await inTurn(batch, () => roomIn(deps, batch, maxParallel));
+    const [oldest] = batch.open;
+    return { room, awaited_type: oldest?.type ?? '' };
+  }
   const parent = { instance_id, fencing_token, repeats: earlierIds[0] ?? '', origin: originOfBatch(name) };
   await inTurn(batch, () => advance(deps, batch, parent, maxParallel));
   const [live] = batch.open;
