@@ -15,8 +15,14 @@ milliseconds, as in the contract.
 
 from ._app.app import App
 from ._app.context import JobContext, current_job
-from ._app.job import Job, Run
+from ._app.job import Job
+from ._app.limits import GroupLimits, KeyLimits, Limits
+from ._app.live_schedules import Schedules, ScheduleStatus
+from ._app.new_job import NewJob
 from ._app.options import JobOptions
+from ._app.run import Run
+from ._app.status import JobResult, PartCounts, RunState, RunStatus
+from ._app.workflow import Step, Workflow
 from ._client import Client
 from ._errors import BatchFailed, DoNotRetry, JobFailed, LtsError, RetryLater, Sleep, Stopped
 from ._jobs import new_id
@@ -26,7 +32,8 @@ from ._task import Period, Shard, Task
 from ._worker import Worker
 
 __all__ = [
-    "App", "BatchFailed", "Client", "DoNotRetry", "EndedParts", "Job", "JobContext", "JobFailed", "JobOptions",
-    "LtsError", "PartResult", "Period", "RetryLater", "Run", "Shard", "Sleep", "Stopped", "Task", "TaskLogHandler",
-    "Worker", "current_job", "new_id",
+    "App", "BatchFailed", "Client", "DoNotRetry", "EndedParts", "GroupLimits", "Job", "JobContext", "JobFailed",
+    "JobOptions", "JobResult", "KeyLimits", "Limits", "LtsError", "NewJob", "PartCounts", "PartResult", "Period",
+    "RetryLater", "Run", "RunState", "RunStatus", "ScheduleStatus", "Schedules", "Shard", "Sleep", "Step", "Stopped",
+    "Task", "TaskLogHandler", "Worker", "Workflow", "current_job", "new_id",
 ]  # fmt: skip

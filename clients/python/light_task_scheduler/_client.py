@@ -17,6 +17,7 @@ from ._http import CALL_TIMEOUT, Consoles, retry_pause
 from ._jobs import batches, is_schedule, new_job, with_ids
 from ._namespace import check_namespace, in_namespace, require_own_run
 from ._outbox import SubmitRow, ainsert_row, insert_row, new_row
+from ._played import Played
 from ._texts import broken_name_refusal
 from ._threads import off_loop
 from ._values import Json, encode
@@ -150,12 +151,13 @@ class Client:
         body = encode(in_namespace(self._namespace, with_ids(method, request)))
         retry_for = self._timeout if retry_for is None else seconds_of(retry_for)
         until = time.monotonic() + retry_for
+        consoles = Played.consoles or self._consoles
         # A console that hangs must leave time for another.
-        longest = min((until - time.monotonic()) / min(self._consoles.count, 2), CALL_TIMEOUT)
+        longest = min((until - time.monotonic()) / min(consoles.count, 2), CALL_TIMEOUT)
         for failures in itertools.count():
             left = self._timeout if retry_for == 0 else max(min(until - time.monotonic(), longest), 0.05)
             try:
-                reply = self._consoles.post(method, body, left if timeout is None else seconds_of(timeout))
+                reply = consoles.post(method, body, left if timeout is None else seconds_of(timeout))
                 break
             except LtsError as error:
                 pause = retry_pause(failures)

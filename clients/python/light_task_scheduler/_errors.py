@@ -36,6 +36,16 @@ class JobFailed(Exception):
         super().__init__(instance)
         self.instance = instance
 
+    @property
+    def state(self) -> str:
+        """The final state, such as FAILED or CANCELLED."""
+        return str(self.instance["state"]).removeprefix("INSTANCE_STATE_")
+
+    @property
+    def message(self) -> str:
+        """The error of the last attempt."""
+        return str(self.instance.get("message", ""))
+
     def __str__(self) -> str:
         return f"run {self.instance['instance_id']} ended {self.instance['state']}: {self.instance.get('message', '')}"
 

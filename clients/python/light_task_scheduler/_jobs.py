@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import base64
 import os
-import time
 import uuid
 import warnings
 from collections.abc import Iterable, Iterator, Mapping
@@ -12,6 +11,7 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from ._errors import LtsError
+from ._played import now_ms
 from ._texts import TEXT_MAPS, mended
 from ._values import Json, encode, plain
 
@@ -23,7 +23,7 @@ _METHODS_WITH_ID = ("TriggerSchedule", "TriggerOnNode", "BackfillSchedule", "Upd
 def new_id() -> str:
     """Returns a UUIDv7 (RFC 9562), as `instance_id` needs it."""
     rest = int.from_bytes(os.urandom(10), "big")
-    return str(uuid.UUID(int=time.time_ns() // 1_000_000 << 80 | 7 << 76 | rest >> 68 << 64 | 2 << 62 | rest % 2**62))
+    return str(uuid.UUID(int=now_ms() << 80 | 7 << 76 | rest >> 68 << 64 | 2 << 62 | rest % 2**62))
 
 
 def with_ids(method: str, request: Json) -> Json:

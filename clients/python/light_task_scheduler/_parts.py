@@ -15,12 +15,18 @@ from ._errors import DoNotRetry, LtsError, Stopped
 from ._http import CALL_TIMEOUT, retry_pause
 from ._jobs import batches, written_job
 from ._link import Link, interruption
+from ._namespace import in_namespace
 from ._older_servers import KEPT_PREFIX, has_kept_outcome
+from ._played import now_ms
 from ._replay import ReplayedWaits
 from ._texts import name_refusal
 from ._values import Json, encode
 
 _LOSS_WARNING = "on_worker_loss FAIL of a run does not apply to its parts; give each part FAIL or REQUEUE"
+_KEY_WARNING = (
+    "the limits of the key {} do not apply to part {} and its like, because a run around them has a key; "
+    "limit them with max_parallel of run_parts"
+)
 _LIVE_STATES = ["WAITING", "READY", "EXECUTING", "CANCELLING"]
 _FAILED_STATES = ["FAILED", "LOST", "CANCELLED"]
 # Other jobs of the group wait for the commit of a batch.
@@ -31,7 +37,7 @@ _OUTCOME_PREFIX = "ATTEMPT_OUTCOME_"
 
 
 class PartResult(NamedTuple):
-    """The end of one part. `result` is its result or its error."""
+    """The end of one part. `result` is its result or its error as text, and `Job.result` reads the typed result."""
 
     name: str
     instance_id: str
@@ -63,6 +69,9 @@ class Parts:
         self._seen_failures = 0
         #: For each batch, the ids of the given parts that `add` had stored.
         self.joined: dict[str, set[str]] = {}
+        #: Whether the JobTrackers know max_parallel and parts that are jobs. None until the first batch has asked.
+        self.has_job_parts: bool | None = None
+        self._warns_of_key = bool(self._job.get("limit_key") or self._job.get("root_run", {}).get("under_key"))
 
     def add(self, parts: Iterable[Mapping[str, Any]]) -> int:
         if isinstance(parts, (list, tuple)) and self._task["attempt"] > 1:
@@ -139,7 +148,7 @@ class Parts:
             end = interruption(self._link.stop_reason)
             if end["outcome"] == "INTERRUPTED" and self._link.stop_reason != _PARTS_LOST:
                 outcome, delay = _OUTCOME_PREFIX + ending["outcome"], ending.get("delay", 0)
-                retry_at = delay and round(time.time() * 1000) + delay
+                retry_at = delay and now_ms() + delay
                 kept = dict(outcome=outcome, retryAt=retry_at, signals=self._signals, failures=seen)
                 end["message"] = f"{KEPT_PREFIX}{encode(kept).decode()}\n{ending['message']}"
                 end["end_cause"] = "END_CAUSE_OUTCOME_KEPT"
@@ -170,7 +179,7 @@ class Parts:
         if ending["outcome"] == "SLEEPS" and self._signals > kept["signals"]:
             ending["delay"] = 1
         elif kept["retryAt"]:
-            ending["delay"] = max(1, kept["retryAt"] - round(time.time() * 1000))
+            ending["delay"] = max(1, kept["retryAt"] - now_ms())
         return ending
 
     def _earlier_attempts(self) -> list[Json]:
@@ -187,15 +196,22 @@ class Parts:
         job = written_job(part)
         if job.get("name") in (None, ""):
             raise DoNotRetry("a part has no name; give each one that is unique in its run and the same in each attempt")
-        for field in ("task_id", "node_group", "limit_key", "delay"):
+        is_job = job.pop("as_job", False)
+        if is_job and not batch:
+            raise DoNotRetry(f"part {job['name']} is a job of its own, which add_parts cannot add; use run_parts")
+        for field in ("task_id", "delay") if is_job else ("task_id", "node_group", "limit_key", "delay"):
             if field in job:
                 raise DoNotRetry(f"part {job['name']} has a {field}, which parts cannot have")
         if self._warns_of_loss and "on_worker_loss" not in job:
             self._warns_of_loss = False
             self._link.log(_LOSS_WARNING, "WARN")
+        if is_job:
+            job = self._stored_job_part(job)
         job.update({key: self._job[key] for key in ("node_group", "trace_parent", "trace_state") if key in self._job})
         job["parent"] = {key: self._task[key] for key in ("instance_id", "fencing_token")}
         job["parent"]["wait_number"] = self._wait_number
+        if is_job:
+            job["parent"]["step"] = True
         job["task_id"] = str(job.pop("name"))
         if refusal := name_refusal("the name of a part", job["task_id"]):
             raise LtsError("INVALID_ARGUMENT", refusal)
@@ -204,6 +220,21 @@ class Parts:
         elif self._task["attempt"] > 1:
             self.replay.check_part(job)
         return job
+
+    def runs_elsewhere(self, part: Mapping[str, Any]) -> bool:
+        """Whether a part is a job of another group than its run."""
+        group = in_namespace(self._client._namespace, part.get("node_group"), "node_group")
+        return bool(group) and group != self._job["node_group"]
+
+    def _stored_job_part(self, job: Json) -> Json:
+        """In its run, a workflow with one step stands for a part of another group."""
+        if self._warns_of_key and job.get("limit_key"):
+            self._warns_of_key = False
+            self._link.log(_KEY_WARNING.format(job["limit_key"], job["name"]), "WARN")
+        if not self.runs_elsewhere(job):
+            return job
+        name = job.pop("name")
+        return {"name": name, "type": "lts.workflow", "workflow": {"steps": [{"name": "lts.part", "job": job}]}}
 
     def _send(self, jobs: list[Json], joined: set[str] | None = None) -> None:
         for failures in itertools.count():

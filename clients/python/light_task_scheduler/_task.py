@@ -106,7 +106,10 @@ class Task:
         #: Values of the signals that the run had when this attempt began, by name.
         self.signals: dict[str, str] = state.get("signals", {})
         self._node_id: str = node.get("node_id", "")
-        self._has_retry: bool = task.get("retry_times", 0) < self.job.get("max_retry_times", 0)
+        #: Retries that the run has used. Unlike `attempt`, it does not count sleeps, deployments and lost workers.
+        self.retries_used: int = task.get("retry_times", 0)
+        #: Retries that remain. At 0, an exception of this attempt fails the run.
+        self.retries_left: int = max(self.job.get("max_retry_times", 0) - self.retries_used, 0)
         # The checkpoint that was read last, by its JSON.
         self._parsed: dict[str, Any] = {}
         self._lock = threading.Lock()
@@ -202,14 +205,14 @@ class Task:
         """Like time.sleep, but raises Stopped as soon as the attempt must stop."""
         self._link.sleep(seconds_of(seconds))
 
-    def run_parts(self, name: str, parts: Iterable[Mapping[str, Any]]) -> EndedParts:
-        """Runs parts, each with a `name` and the fields of a job, and waits for them without a slot.
+    def run_parts(self, name: str, parts: Iterable[Mapping[str, Any]], *, max_parallel: int = 0) -> EndedParts:
+        """Runs parts, each from `Job.part` or with a `name` and the fields of a job, and waits for them without a slot.
 
         Reports every part that was ever given under this name. Failed parts do not fail the run: check `failed`.
         """
         if is_on_event_loop():
             raise DoNotRetry("the wait would block the event loop; use await asyncio.to_thread(task.run_parts, ...)")
-        return run_batch(self._parts, name, parts)
+        return run_batch(self._parts, name, parts, max_parallel)
 
     def add_parts(self, parts: Iterable[Mapping[str, Any]]) -> int:
         """Stores parts, each with a `name` and the fields of a job, and returns their number."""

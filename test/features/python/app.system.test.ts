@@ -7,6 +7,7 @@ import { timeOfId } from '../../../shared/ids.js';
 import { packageRoot } from '../../../shared/package-root.js';
 import { stateOf, Suite } from '../../harness/one-process/suite.js';
 import { eventually } from '../../kit/eventually.js';
+import { ltsLauncher } from '../../kit/lts-launcher.js';
 import { systemPart } from '../../kit/system-parts.js';
 import { fieldCases, fieldVerdicts, outboxSchema, startRelay } from '../../harness/libraries/outbox.js';
 import { exampleOf, Program, pythonFolder } from '../../harness/libraries/programs.js';
@@ -41,11 +42,27 @@ describe('typed jobs in Python', () => {
     writeFileSync(join(suite.folder, 'jobs.py'), exampleOf('jobs.py', suite.consoleUrl));
     const worker = command('', 'jobs:app');
     for (const library of [pythonFolder, join(packageRoot, 'dist/python')]) {
-      const code = exampleOf('test_jobs.py', '') + exampleOf('send.py', '');
+      const code = exampleOf('test_recorded.py', '') + exampleOf('send.py', '');
       expect(await start('', ['-c', code], library).result()).toBe('sent order 7 to 2 people\n');
     }
     worker.child.kill('SIGTERM');
     expect(await worker.result()).not.toContain('WARNING');
+  });
+
+  it('run the test, the workflow and the parts of the guide on a test server', async () => {
+    for (const name of ['jobs.py', 'reports.py'])
+      writeFileSync(join(suite.folder, name), exampleOf(name, suite.consoleUrl));
+    const code = `${exampleOf('test_jobs.py', '')}
+import contextlib, os, reports
+from light_task_scheduler.testing import Scheduler
+os.environ['LTS_BIN'] = ${JSON.stringify(ltsLauncher())}
+with contextlib.closing(Scheduler()) as scheduler, scheduler as lts:
+    lts.busy_timeout = 200
+    test_reminder(lts)
+    with lts.worker(reports.app):
+        print(reports.words.submit().result(), reports.count_book.submit({'1': 'to be', '2': 'or'}).result())`;
+    expect(await start('', ['-c', code]).result()).toBe('6 3\n');
+    expect((await suite.client.list({ node_group: 'reports' })).instances).toEqual([]);
   });
 
   it('say in their log that they have failed without the retries of their type', async () => {

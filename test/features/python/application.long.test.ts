@@ -5,8 +5,9 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { packageRoot } from '../../../shared/package-root.js';
-import { Server } from '../../harness/libraries/conformance/server.js';
+import { olderRelease, Server } from '../../harness/libraries/conformance/server.js';
 import { Suite } from '../../harness/one-process/suite.js';
+import { ltsLauncher } from '../../kit/lts-launcher.js';
 import { startPostgres } from '../../kit/postgres.js';
 import { systemPart } from '../../kit/system-parts.js';
 import { outboxSchema, startRelay } from '../../harness/libraries/outbox.js';
@@ -30,6 +31,7 @@ beforeAll(async () => {
     'opentelemetry-sdk',
     'psycopg[binary,pool]',
     'pymysql',
+    'pytest-django',
     'sqlalchemy[asyncio]',
     'uvicorn',
   ];
@@ -56,6 +58,12 @@ it('the FastAPI service of the guide bills each order once, through a deployment
   );
   expect(effects).toEqual({ tries: 40, exact: 40 });
 });
+
+it('an application passes its tests of the typed API with the fixture of pytest', async () => {
+  const tests = join(packageRoot, 'test/features/python/typed');
+  const env = { LTS_BIN: ltsLauncher(), OUTBOX_SCHEMA: await outboxSchema('sqlite') };
+  expect(await start(['-B', '-m', 'pytest', '-p', 'no:cacheprovider', tests], env).result()).toMatch(/= \d+ passed in/);
+}, 900_000);
 
 it('typed jobs take the types of Pydantic, and continue the traces of OpenTelemetry', async () => {
   const code = `
@@ -254,12 +262,14 @@ it('the backend for django.tasks runs the tasks that it has found, with a pool t
   writeFileSync(join(folder, 'shop/tasks.py'), exampleOf('tasks.py', '') + moreTasks);
   const env = { DJANGO_SETTINGS_MODULE: 'shop.settings', DATABASE_URL: postgres.url };
   await start(['-m', 'django', 'migrate', '--run-syncdb'], env).result();
-  const worker = start(['-m', 'django', 'lts_worker', '--queue', 'default', '--processes', '4'], env);
+  const ownerFlags = ['--owner', 'shop', '--revision', '1', '--keep-edits'];
+  const worker = start(['-m', 'django', 'lts_worker', '--queue', 'default', '--processes', '4', ...ownerFlags], env);
   expect(await start(['-c', enqueues], env).result()).toMatch(/enqueued bill READY[^]*enqueued counts READY/);
   worker.child.kill('SIGTERM');
   const output = await worker.result();
   const started = 'started declines RUNNING';
   expect(output.match(/^\w+ declines \w+$/gm)).toEqual([started, started, started, 'finished declines FAILED']);
+  expect(output).toContain('schedule shop.tasks.count_invoices of group default: created');
   expect(output).toContain('finished counts SUCCESSFUL');
   expect(output).toContain('finished sleeps_in_vain FAILED');
   expect(output).not.toContain('do not inherit');
@@ -309,6 +319,26 @@ it.each(['postgres', 'mariadb', 'sqlite'] as const)(
   },
 );
 
+it.each(['postgres', 'sqlite'] as const)(
+  'the tasks of Django pass their tests with the fixture, on %s',
+  async (kind) => {
+    const database = await startShopDatabase(kind);
+    onTestFinished(() => database.stop());
+    const project = join(folder, `tested-${kind}`);
+    cpSync(join(packageRoot, 'test/features/python/django'), project, { recursive: true });
+    const testFile = kind === 'sqlite' ? `DATABASES['default']['TEST'] = {'NAME': '${project}/test.db'}\n` : '';
+    const settings = `${djangoDatabases[kind]}${testFile}del DATABASES['other']\n${exampleOf('settings.py', suite.consoleUrl)}`;
+    appendFileSync(join(project, 'shop/settings.py'), settings);
+    writeFileSync(join(project, 'shop/tasks.py'), exampleOf('tasks.py', ''));
+    writeFileSync(join(project, 'test_tasks.py'), exampleOf('test_tasks.py', ''));
+    const env = { PYTHONPATH: project, DJANGO_SETTINGS_MODULE: 'shop.settings', DATABASE_URL: database.url };
+    await migrate(project, env);
+    expect(await start(['-m', 'pytest', project], { ...env, LTS_BIN: ltsLauncher() }).result()).toMatch(
+      /= 4 passed in/,
+    );
+  },
+);
+
 it('typed jobs join the transactions of SQLAlchemy and psycopg, and refuse what would lose the insert', async () => {
   const postgres = await startPostgres();
   onTestFinished(() => postgres.stop());
@@ -354,3 +384,19 @@ print(*sorted(ran))`;
     'AsyncConnection AsyncSession Connection Connection Session scoped_session',
   ]);
 });
+
+it('on an older server, typed jobs refuse keep_edits, and have a status', async () => {
+  olderRelease();
+  const server = new Server('older');
+  onTestFinished(() => server.close());
+  await server.start();
+  const code = `
+from light_task_scheduler import App, Client, LtsError
+app = App(Client('http://${server.addresses.json}'), 'older')
+note = app.job('note')(lambda: None)
+note.using(every='1h').schedule()
+try: app.apply('python', 1, keep_edits=True)
+except LtsError as error: print(error)
+print(app.schedules.get('note'), note.run(app.client.submit(node_group='older')['instance_id']).status().state)`;
+  expect(await start(['-c', code]).result()).toMatch(/^UNSUPPORTED: keep_edits needs .*\nNone READY\n$/);
+}, 900_000);

@@ -6,7 +6,7 @@ import asyncio
 import contextlib
 import inspect
 import threading
-from collections.abc import Coroutine, Iterator
+from collections.abc import Coroutine, Iterable, Iterator
 from functools import partial
 from typing import TYPE_CHECKING, Any, Callable, Protocol, overload
 
@@ -18,10 +18,17 @@ from .._values import Json
 from .._worker import Worker
 from .context import job_scope
 from .feedback import Receiver
-from .job import Arguments, AsyncJob, Job, Result
+from .job import Arguments, AsyncJob, Job
+from .limits import Limits
+from .live_schedules import Schedules
+from .new_job import NewJob, are_in_transaction, submit_all
 from .options import JobOptions, fields_of
 from .recording import RecordingClient
+from .run import Result, Run, stored_run
 from .schedules import apply_schedules, warn_of_missing_schedules
+from .signature import UntypedResult
+from .status import JobResult
+from .workflow import Step, Workflow
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -45,6 +52,7 @@ class App(Hooks):
     def __init__(self, client: Client, group: str) -> None:
         super().__init__()
         self.client, self.group = client, group
+        self.schedules, self.limits = Schedules(self), Limits(self)
         self._runners: dict[str, Callable[[Task], object]] = {}
         self._schedules: list[Json] = []
         self._has_applied = False
@@ -65,6 +73,24 @@ class App(Hooks):
 
         return register
 
+    def workflow(self, name: str, /, *steps: Step, **options: Unpack[JobOptions]) -> Workflow:
+        """Joins steps to a workflow. The name is its title, and the task_id of its schedule."""
+        return Workflow(self, name, steps, options)
+
+    def submit_many(self, jobs: Iterable[NewJob[Result]]) -> list[Run[Result]]:
+        """Submits jobs from `Job.job` in few calls. Raises BatchFailed unless all are durable."""
+        return submit_all(self.client, list(jobs))
+
+    async def asubmit_many(self, jobs: Iterable[NewJob[Result]]) -> list[Run[Result]]:
+        given = list(jobs)
+        if are_in_transaction(given):
+            return [await job._asubmit(self.client) for job in given]
+        return await off_loop(lambda: submit_all(self.client, given))
+
+    def run(self, instance_id: str) -> Run[Any]:
+        """Returns the run of any job by its id. Its result is JSON, or else text. `Job.run` has the typed result."""
+        return stored_run(self.client, instance_id, UntypedResult())
+
     def worker(self, **options: Any) -> Worker:
         """Returns a Worker with these options, for the jobs and hooks that are registered when it starts."""
         worker = Worker(self.client, self.group, **options)
@@ -73,26 +99,27 @@ class App(Hooks):
         worker._after_start = self._check_schedules
         return worker
 
-    def apply(self, owner: str, revision: int) -> Json:
+    def apply(self, owner: str, revision: int, *, keep_edits: bool = False) -> Json:
         """Makes the declared schedules the only ones of this owner. Returns `changes` and `superseded`.
 
         The revision starts at 1 and grows with each deployment. A lower one changes nothing.
+        With `keep_edits`, a field that was edited in the console stays until its declaration changes.
         """
-        result = apply_schedules(self.client, owner, revision, self._schedules)
+        result = apply_schedules(self.client, owner, revision, self._schedules, keep_edits)
         self._has_applied = True
         return result
 
-    async def aapply(self, owner: str, revision: int) -> Json:
-        return await off_loop(lambda: self.apply(owner, revision))
+    async def aapply(self, owner: str, revision: int, *, keep_edits: bool = False) -> Json:
+        return await off_loop(lambda: self.apply(owner, revision, keep_edits=keep_edits))
 
-    def receive(self, group: str, handler: Callable[[Json], object], stop: threading.Event | None = None) -> None:
+    def receive(self, group: str, handler: Callable[[JobResult], object], stop: threading.Event | None = None) -> None:
         """Handles the results of jobs with `result_to=group` until `stop`, or on the main thread SIGTERM or SIGINT.
 
         A result is acknowledged after its handler has returned. The receivers of a group share its results.
         """
         Receiver(self.client, group, handler, stop or threading.Event(), None).run()
 
-    async def areceive(self, group: str, handler: Callable[[Json], object]) -> None:
+    async def areceive(self, group: str, handler: Callable[[JobResult], object]) -> None:
         """Like `receive`, with an async handler on the caller's loop. A cancel ends it after the running handler."""
         stop = threading.Event()
         ended = off_loop(Receiver(self.client, group, handler, stop, asyncio.get_running_loop()).run)

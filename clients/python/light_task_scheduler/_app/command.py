@@ -10,6 +10,7 @@ from .._errors import LtsError
 from .._logs import TaskLogHandler
 from .._values import Json
 from .._worker import Worker
+from .app import App
 
 
 def duration(text: str) -> float:
@@ -33,6 +34,21 @@ _FLAGS: dict[str, Json] = {
 def add_worker_flags(parser: ArgumentParser) -> None:
     for name, settings in _FLAGS.items():
         parser.add_argument(f"--{name.replace('_', '-')}", **settings)
+    parser.add_argument("--owner", help="first apply the declared schedules under this name")
+    parser.add_argument("--revision", type=int, help="number of the deployment, for --owner")
+    parser.add_argument("--keep-edits", action="store_true", help="keep what was edited in the console, for --owner")
+
+
+def owner_flags_error(flags: Json) -> str:
+    if (flags["owner"] is None) != (flags["revision"] is None):
+        return "give --owner and --revision together"
+    return "--keep-edits needs --owner" if flags["keep_edits"] and flags["owner"] is None else ""
+
+
+def apply_by_flags(app: App, flags: Json) -> None:
+    if flags["owner"] is not None:
+        set_up_logs()
+        app.apply(flags["owner"], flags["revision"], keep_edits=flags["keep_edits"])
 
 
 def worker_options(flags: Json) -> Json:

@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
+import functools
 import importlib
 import json
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from contextvars import ContextVar
 from typing import Any
 
+from .._batches import whole_results
+from .._parts import EndedParts
 from .._task import Task
 from .._threads import off_loop
 from .._values import Json
@@ -28,6 +32,8 @@ class JobContext:
         self.log, self.progress, self.sleep = task.log, task.progress, task.sleep
         self.save, self.run_parts = task.save, task.run_parts
         self.save_now = task.save_now
+        self.retries_used, self.retries_left = task.retries_used, task.retries_left
+        self.task_id: str = task.job.get("task_id", "")
 
     @property
     def checkpoint(self) -> Any:
@@ -37,6 +43,12 @@ class JobContext:
     async def asave(self, value: object) -> None:
         """Like `save`, without blocking the event loop."""
         await off_loop(lambda: self.save(value))
+
+    async def arun_parts(self, name: str, parts: Iterable[Mapping[str, Any]], *, max_parallel: int = 0) -> EndedParts:
+        """Like `run_parts`, without blocking the event loop. It has read the results when it returns."""
+        ended = await asyncio.to_thread(self.run_parts, name, parts, max_parallel=max_parallel)
+        results = await asyncio.to_thread(ended.results, allow_truncated=True)
+        return EndedParts(ended.failed, functools.partial(whole_results, results))
 
     def check_stop(self) -> None:
         """Raises Stopped after a cancel, the time limit, a lost lease or the grace time of a shutdown."""

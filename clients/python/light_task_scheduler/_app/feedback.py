@@ -15,6 +15,7 @@ from .._link import Link
 from .._logs import logger
 from .._signals import on_signals
 from .._values import Json
+from .status import JobResult
 
 _RESULT_LEASE_MS = 30_000
 _RESULT_PAUSE = 0.5
@@ -25,7 +26,7 @@ class Receiver:
         self,
         client: Client,
         group: str,
-        handler: Callable[[Json], object],
+        handler: Callable[[JobResult], object],
         stop: threading.Event,
         loop: asyncio.AbstractEventLoop | None,
     ) -> None:
@@ -47,7 +48,7 @@ class Receiver:
 
     def _handle(self, result: Json) -> bool:
         try:
-            resolve(self._handler({"message": "", **result}), Link(self._loop))
+            resolve(self._handler(JobResult(result)), Link(self._loop))
         except Exception:
             logger.exception("the handler has failed for the result of run %s", result["instance_id"])
             return False

@@ -1,26 +1,26 @@
-"""A typed job, and its submitted runs."""
+"""A typed job."""
 
 from __future__ import annotations
 
-import asyncio
 import copy
 import functools
 import typing
-import warnings
 from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, cast
 
 from .._awaiting import resolve
-from .._client import Client
-from .._durations import Duration
 from .._errors import DoNotRetry, Sleep, UnreadablePayload
 from .._jobs import is_schedule
 from .._own_tasks import package_of
+from .._parts import PartResult
 from .._task import Task
 from .._threads import off_loop
-from .._values import Json
-from .context import trace_fields
-from .options import JobOptions, fields_of, without_db
+from .._values import Json, truncated_kind
+from .new_job import NewJob
+from .options import JobOptions, fields_of, step_fields
+from .run import Result, Run, find_run, stored_run
 from .signature import JobSignature
+from .status import JobResult, RunStatus
+from .workflow import Step
 
 if TYPE_CHECKING:
     from typing_extensions import ParamSpec, Unpack
@@ -31,37 +31,8 @@ else:
     ParamSpec = getattr(typing, "ParamSpec", TypeVar)
 
 Arguments = ParamSpec("Arguments")
-Result = TypeVar("Result")
 #: The value of a direct call: the result, or a coroutine with it.
 Returned = TypeVar("Returned")
-
-
-class Run(Generic[Result]):
-    """A submitted job."""
-
-    def __init__(self, client: Client, reply: Json, signature: JobSignature) -> None:
-        self._client, self._signature = client, signature
-        #: Whether the job was ignored because of its task_id. This is then the run that was there first.
-        self.is_duplicate: bool = reply["outcome"] == "SUBMIT_OUTCOME_DUPLICATE_IGNORED"
-        self.instance_id: str = reply["existing_instance_id" if self.is_duplicate else "instance_id"]
-
-    def result(self, timeout: Duration | None = None) -> Result:
-        """Waits for the return value. Raises JobFailed, or TimeoutError after the timeout."""
-        return self._result_of(self._client.wait(self.instance_id, timeout))
-
-    async def aresult(self, timeout: Duration | None = None) -> Result:
-        return self._result_of(await asyncio.wrap_future(self._client._begin_wait(self.instance_id, timeout)))
-
-    def cancel(self) -> Json:
-        return self._client.cancel(self.instance_id)
-
-    async def acancel(self) -> Json:
-        return await off_loop(self.cancel)
-
-    def _result_of(self, run: Json) -> Result:
-        if run.get("truncated"):
-            raise ValueError(f"run {self.instance_id} has succeeded, but its result was truncated at 64 KiB")
-        return cast(Result, self._signature.read_result(run["message"]))
 
 
 class Job(Generic[Arguments, Returned, Result]):
@@ -70,6 +41,8 @@ class Job(Generic[Arguments, Returned, Result]):
     def __init__(self, app: App, function: Callable[Arguments, Returned], fields: Json) -> None:
         functools.update_wrapper(self, function)
         self._app, self._function, self._fields, self._signature = app, function, fields, JobSignature(function)
+        self._defaults = fields
+        self.type: str = fields["type"]
 
     def __call__(self, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> Returned:
         return self._function(*args, **kwargs)
@@ -85,37 +58,58 @@ class Job(Generic[Arguments, Returned, Result]):
 
         Raises TypeError for arguments that do not fit their annotations.
         """
-        return self._send(self._with_payload(args, kwargs))
+        return self._new_job(args, kwargs)._submit(self._app.client)
 
     async def asubmit(self, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> Run[Result]:
         """Like `submit`, without blocking the event loop. The job may be stored although the call is cancelled."""
-        job = self._with_payload(args, kwargs)
-        db = self._fields.get("db")
-        if db is None:
-            return await off_loop(functools.partial(self._send, job))
-        return Run(self._app.client, await self._app.client._ainsert(db, _for_submit(job)), self._signature)
+        return await self._new_job(args, kwargs)._asubmit(self._app.client)
+
+    def job(self, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> NewJob[Result]:
+        """Returns the job with these arguments, for `App.submit_many` or `App.schedules.put`."""
+        return self._new_job(args, kwargs)
 
     def schedule(self, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> None:
         """Declares a schedule for `App.apply`, by the option `cron` or `every`. Its task_id defaults to the type."""
         if not is_schedule(self._fields):
             raise TypeError('a schedule needs its times, as in job.using(cron="0 3 * * *").schedule()')
-        self._app._schedules.append({"task_id": self._fields["type"], **self._with_payload(args, kwargs)})
+        self._app._schedules.append({"task_id": self._fields["type"], **self._new_job(args, kwargs)._fields})
 
-    def _with_payload(self, args: Any, kwargs: Any) -> Json:
+    def step(self, /, *args: Any, **kwargs: Any) -> Step:
+        """Returns a step for `App.workflow`. Leave the arguments out if `input` or `for_each` supplies one."""
+        fields = self._new_job(args, kwargs)._fields if args or kwargs else self._fields
+        return Step(step_fields(fields, self._defaults), self._signature)
+
+    def part(self, name: str, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> Json:
+        """Returns a part for `run_parts`, with the group, key and retries of this job. Its name is unique in a run."""
+        return {**step_fields(self._new_job(args, kwargs)._fields, self._defaults), "name": name, "as_job": True}
+
+    def run(self, instance_id: str) -> Run[Result]:
+        """Returns the run with a stored id. It makes no call."""
+        return stored_run(self._app.client, instance_id, self._signature)
+
+    def find(self, task_id: str) -> Run[Result] | None:
+        """Returns the newest run with this task_id, or None."""
+        return find_run(self._app.client, self._fields["node_group"], task_id, self._signature)
+
+    async def afind(self, task_id: str) -> Run[Result] | None:
+        return await off_loop(lambda: self.find(task_id))
+
+    def result(self, ended: PartResult | JobResult | RunStatus | str) -> Result:
+        """Reads the return value from a part, a received result, a status, or an entry of `current_job().inputs`."""
+        text = ended if isinstance(ended, str) else ended.result if isinstance(ended, PartResult) else ended.message
+        if not isinstance(ended, str) and not ended.succeeded:
+            raise ValueError(f"run {ended.instance_id} has no result, because it has not succeeded: {text:.200}")
+        if truncated_kind(text) == "result":
+            raise ValueError(f"the result of {self.type} was truncated at 64 KiB; store large data elsewhere")
+        return cast(Result, self._signature.read_result(text))
+
+    def _new_job(self, args: Any, kwargs: Any) -> NewJob[Result]:
         payload = self._signature.write_arguments(args, kwargs)
-        return {**without_db(self._fields), "payload": payload, "content_type": "application/json"}
-
-    def _send(self, job: Json) -> Run[Result]:
-        client = self._app.client
-        db = self._fields.get("db")
-        reply = client.submit(**_for_submit(job)) if db is None else client._insert(db, _for_submit(job))
-        if "message" in reply:
-            warnings.warn(reply["message"], stacklevel=3)
-        return Run(self._app.client, reply, self._signature)
+        return NewJob({**self._fields, "payload": payload, "content_type": "application/json"}, self._signature)
 
     def _perform(self, task: Task) -> object:
         try:
-            arguments = self._signature.read_arguments(task.payload)
+            arguments = self._signature.read_job(task.job, task.payload)
         except (TypeError, ValueError) as error:
             raise UnreadablePayload(f"the payload does not fit {self._fields['type']}: {error}") from error
         try:
@@ -139,12 +133,6 @@ class AsyncJob(Job[Any, Any, Any]):
 
     async def __call__(self, /, *args: Any, **kwargs: Any) -> Any:
         return await self._function(*args, **kwargs)
-
-
-def _for_submit(job: Json) -> Json:
-    """Adds the current trace, and the guard against a job of another type with the same task_id."""
-    guard = "warn_other_type" if job.get("replace_on_exist") else "same_type_only"
-    return {guard: True, **({} if "trace_parent" in job else trace_fields()), **job}
 
 
 def call_job(task: Task, function: Callable[..., object], args: Any, kwargs: Json) -> object:

@@ -55,7 +55,7 @@ class RecordingClient(Client):
             raise RuntimeError(f"app.testing() only records jobs, and has no server for {method}")
         if "poll" in request:
             time.sleep(0.05)
-        return {}
+        return {"knows_keep_edits": True} if method == "ScheduleService/ListAppliedGroups" else {}
 
     @contextlib.contextmanager
     def replacing(self, client: Client) -> Iterator[None]:

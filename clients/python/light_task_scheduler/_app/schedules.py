@@ -12,7 +12,7 @@ from .._namespace import in_namespace
 from .._values import Json
 
 
-def apply_schedules(client: Client, owner: str, revision: int, schedules: list[Json]) -> Json:
+def apply_schedules(client: Client, owner: str, revision: int, schedules: list[Json], keep_edits: bool) -> Json:
     if revision < 1:
         raise ValueError("the revision must be at least 1")
     owner = in_namespace(client._namespace, owner, "node_group")
@@ -22,7 +22,10 @@ def apply_schedules(client: Client, owner: str, revision: int, schedules: list[J
     result: Json = {"changes": [], "superseded": False}
 
     def list_groups() -> set[str]:
-        groups = client.call("ScheduleService/ListAppliedGroups", {"owner": owner}).get("groups", ())
+        reply = client.call("ScheduleService/ListAppliedGroups", {"owner": owner})
+        if keep_edits and not reply.get("knows_keep_edits"):
+            raise LtsError("UNSUPPORTED", "keep_edits needs JobTrackers and gateways of 0.25.0 or newer; update them")
+        groups = reply.get("groups", ())
         result["superseded"] |= any(int(each.get("revision", 0)) > revision for each in groups)
         return {each["node_group"] for each in groups}
 
@@ -30,7 +33,9 @@ def apply_schedules(client: Client, owner: str, revision: int, schedules: list[J
         for group in sorted(groups):
             if not result["superseded"]:
                 jobs = own.get(group, []) if fields["revision"] else []
-                request = {"owner": owner, "node_group": group, "jobs": jobs, **fields}
+                request: Json = {"owner": owner, "node_group": group, "jobs": jobs, **fields}
+                if keep_edits:
+                    request["keep_edits"] = True
                 reply = client.call("ScheduleService/ApplyDefinitions", request)
                 result["changes"] += reply.get("changes", ())
                 result["superseded"] = bool(fields["revision"] and reply.get("superseded"))

@@ -12,9 +12,40 @@ import warnings
 from functools import cached_property
 from typing import Any, Callable
 
-from .._values import Json, encode
+from .._values import Json, encode, truncated_kind
 from .changes import changes_between
 from .codec import parse_exactly, read_typed, write_typed
+
+# The content type of an item of for_each that is a string.
+_STRING_ITEM = "text/plain; item=string"
+
+
+def _step_readings(job: Json, payload: bytes) -> list[object]:
+    """Returns the values that the payload of a step may mean, the likelier first. Strings come without quotes."""
+    text = payload.decode()
+    is_string = job.get("content_type") == _STRING_ITEM
+    is_input = bool(text) and text in job.get("inputs", {}).values()
+    is_step = "root_run" in job or job.get("parent", {}).get("step")
+    if truncated_kind(text) == "result" or not (is_step or is_string or is_input):
+        return []
+    try:
+        value = parse_exactly(text)
+    except ValueError:
+        return [text] if is_string or is_input else []
+    if is_string or is_input:
+        return [text, value] if is_string else [value, text]
+    # An object that a submitter has written names the arguments, and may be for another version of the function.
+    return [] if isinstance(value, dict) and job.get("content_type") == "application/json" else [value]
+
+
+class UntypedResult:
+    """Reads the result of a job whose function is unknown: as JSON, or else as text."""
+
+    def read_result(self, text: str) -> Any:
+        try:
+            return parse_exactly(text or "null")
+        except ValueError:
+            return text
 
 
 def _signature_of(function: Callable[..., object]) -> inspect.Signature:
@@ -52,6 +83,20 @@ class JobSignature:
         arguments = {name: read_typed(hint, given[name], name) for name, hint in self._hints.items() if name in given}
         self._signature.bind(**arguments)
         return arguments
+
+    def read_job(self, job: Json, payload: bytes) -> Json:
+        """Like `read_arguments`. If that fails for a step, its whole payload is the only required argument."""
+        try:
+            return self.read_arguments(payload)
+        except (TypeError, ValueError) as error:
+            required = [name for name, each in self._signature.parameters.items() if each.default is each.empty]
+            problems = [str(error)]
+            for value in _step_readings(job, payload) if len(required) == 1 else ():
+                try:
+                    return {required[0]: read_typed(self._hints[required[0]], value, required[0])}
+                except (TypeError, ValueError) as further:
+                    problems.append(str(further))
+            raise TypeError("; ".join(problems[:2])) from error
 
     def write_result(self, result: object, warn: Callable[[str], None]) -> object:
         """Returns JSON, or the text of a function with `-> str`. The worker handles values without a JSON form."""

@@ -1,1 +1,5 @@
-"""The Django app. Its backend for django.tasks and its command lts_worker need Django 6."""
+"""The backend for django.tasks, its worker command, and tasks with options of their own."""
+
+from .options import task
+
+__all__ = ["task"]

@@ -25,8 +25,10 @@ from .. import Client, DoNotRetry, LtsError, Sleep, Task
 from .._app.context import trace_fields
 from .._app.job import call_job
 from .._app.options import fields_of, without_db
+from .._jobs import is_schedule
 from .._threads import off_loop
 from .._values import Json
+from .options import SCHEDULE_OPTIONS, task_options
 from .outbox import find_row
 
 #: The tasks that this process has defined, by import path. No path from a job is ever imported.
@@ -103,7 +105,7 @@ class Backend(BaseTaskBackend):
         except BaseException as error:
             stop = attempt._link.stop_reason if attempt._link.saw_stop else ""
             uses_retry = stop in ("", "TIMEOUT") and not isinstance(error, Sleep)
-            if isinstance(error, DoNotRetry) or stop == "CANCELLED" or uses_retry and not attempt._has_retry:
+            if isinstance(error, DoNotRetry) or stop == "CANCELLED" or uses_retry and not attempt.retries_left:
                 result.errors.append(_error(f"{type(error).__name__}: {error}\n{traceback.format_exc()}"))
                 self._finish(result, status=TaskResultStatus.FAILED)
             raise
@@ -114,17 +116,31 @@ class Backend(BaseTaskBackend):
         _update(result, finished_at=timezone.now(), **fields)
         task_finished.send_robust(type(self), task_result=result)
 
+    def declared_schedules(self) -> list[Json]:
+        """Returns a schedule for each task of this backend that has the option `cron` or `every`."""
+        tasks = [each for each in known_tasks.values() if each.backend == self.alias]
+        jobs = [self._fields_of(each, task_options.get(each.module_path, {})) for each in tasks]
+        no_arguments: Json = {"args": [], "kwargs": {}}
+        return [{"task_id": job["type"], **job, "payload_json": no_arguments} for job in jobs if is_schedule(job)]
+
+    def _fields_of(self, task: Any, options: Json) -> Json:
+        place = {"node_group": task.queue_name, "type": task.module_path}
+        return {**fields_of(options, self._fields), **place, "priority": _DEFAULT_PRIORITY - int(task.priority)}
+
     def _job(self, task: Any, args: Any, kwargs: Json) -> Json:
         self.validate_task(task)
-        job = {**trace_fields(), **self._fields, "node_group": task.queue_name, "type": task.module_path}
-        job["priority"] = _DEFAULT_PRIORITY - int(task.priority)
+        own = task_options.get(task.module_path, {})
+        options = {name: value for name, value in own.items() if name not in SCHEDULE_OPTIONS}
+        job = {**trace_fields(), **self._fields_of(task, options)}
         if task.run_after:
             job["trigger_time"] = round(task.run_after.timestamp() * 1000)
         return {**job, "payload_json": normalize_json({"args": args, "kwargs": kwargs})}
 
     def _submit(self, job: Json) -> Any:
         reply = self.client.submit(**job) if self._db is None else self.client._insert(self._db, job)
-        result = self._result(reply["instance_id"], job, job["payload_json"])
+        is_duplicate = reply["outcome"] == "SUBMIT_OUTCOME_DUPLICATE_IGNORED"
+        run_id = reply["existing_instance_id" if is_duplicate else "instance_id"]
+        result = self._result(run_id, job, job["payload_json"])
         _update(result, enqueued_at=timezone.now())
         return result
 

@@ -6,6 +6,7 @@ import json
 import time
 from collections.abc import Sequence
 from typing import Any
+from urllib.parse import quote
 
 from django.core import checks
 from django.db import Error, NotSupportedError, connections, router
@@ -70,3 +71,18 @@ def find_row(alias: str, instance_id: str) -> Json | None:
         cursor.execute(f"SELECT job, created_at, error FROM lts_submit WHERE {ROW_ID_SQL} = %s", [instance_id])
         row = cursor.fetchone()
     return {"job": json.loads(row[0]), "created_at": row[1], "error": row[2]} if row else None
+
+
+def database_url(alias: str) -> str:
+    """Returns the URL by which a relay reaches a database of Django, which in a test is the test database."""
+    connection = connections[alias]
+    settings = connection.settings_dict
+    if connection.vendor == "sqlite":
+        if connection.is_in_memory_db():
+            advice = f'give DATABASES["{alias}"] a file, with "TEST": {{"NAME": "test.sqlite3"}}'
+            raise ValueError(f"no relay reaches a database in memory; {advice}")
+        return f"sqlite:{settings['NAME']}"
+    user = ":".join(quote(settings[name], safe="") for name in ("USER", "PASSWORD") if settings[name])
+    place = f"{quote(settings['HOST'] or 'localhost', safe='')}{settings['PORT'] and ':'}{settings['PORT']}"
+    scheme = "postgres" if connection.vendor == "postgresql" else "mysql"
+    return f"{scheme}://{user}{user and '@'}{place}/{quote(settings['NAME'], safe='')}"

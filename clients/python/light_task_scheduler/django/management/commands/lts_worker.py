@@ -3,26 +3,13 @@
 from __future__ import annotations
 
 from argparse import ArgumentParser
-from collections.abc import Iterator
 from typing import Any
 
 from django.core.management.base import BaseCommand, CommandError
-from django.db import close_old_connections, reset_queries
-from django.tasks import task_backends
-from django.utils.module_loading import autodiscover_modules
 
-from .... import App, Task
-from ...._app.command import add_worker_flags, run_with_logs, worker_options
-from ...backend import Backend, known_tasks
-
-
-def _like_a_request(task: Task) -> Iterator[None]:
-    reset_queries()
-    close_old_connections()
-    try:
-        yield
-    finally:
-        close_old_connections()
+from .... import LtsError
+from ...._app.command import add_worker_flags, apply_by_flags, owner_flags_error, run_with_logs, worker_options
+from ...worker import build_worker
 
 
 def _queues_of(flag: str | list[str]) -> list[str]:
@@ -40,17 +27,11 @@ class Command(BaseCommand):
         add_worker_flags(parser)
 
     def handle(self, **flags: Any) -> None:
-        backend = task_backends[flags["backend"]]
-        queues = _queues_of(flags["queue"] or "default")
-        for queue in queues:
-            if not isinstance(backend, Backend) or backend.queues and queue not in backend.queues:
-                raise CommandError(f"TASKS[{backend.alias!r}] is no backend of LTS with the queue {queue!r}")
-        autodiscover_modules("tasks")
-        if not known_tasks:
-            raise CommandError("no task was found; define or import them in tasks.py of an installed app")
-        worker = App(backend.client, queues[0]).worker(**worker_options(flags))
-        worker._groups = queues
-        worker.around(_like_a_request)
-        for path in known_tasks:
-            worker.runner(path)(backend.perform)
+        if problem := owner_flags_error(flags):
+            raise CommandError(problem)
+        app, worker = build_worker(flags["backend"], _queues_of(flags["queue"] or "default"), **worker_options(flags))
+        try:
+            apply_by_flags(app, flags)
+        except (ValueError, LtsError) as error:
+            raise CommandError(error) from None
         run_with_logs(worker)

@@ -1,0 +1,105 @@
+"""A submitted job."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Generic, Protocol, TypeVar, cast
+
+from .._client import Client
+from .._durations import Duration
+from .._errors import LtsError
+from .._threads import off_loop
+from .._values import Json, encode
+from .codec import write_typed
+from .status import RunStatus, run_status
+
+Result = TypeVar("Result")
+
+
+class ResultReader(Protocol):
+    def read_result(self, text: str) -> object:
+        ...
+
+
+class Run(Generic[Result]):
+    """A submitted job. Store its `instance_id`, and get it back with `Job.run`."""
+
+    def __init__(self, client: Client, reply: Json, signature: ResultReader) -> None:
+        self._client, self._signature = client, signature
+        #: Whether the job was ignored because of its task_id. This is then the run that was there first.
+        self.is_duplicate: bool = reply["outcome"] == "SUBMIT_OUTCOME_DUPLICATE_IGNORED"
+        self.instance_id: str = reply["existing_instance_id" if self.is_duplicate else "instance_id"]
+
+    def result(self, timeout: Duration | None = None) -> Result:
+        """Waits for the return value. Raises JobFailed, or TimeoutError after the timeout."""
+        return self._result_of(self._client.wait(self.instance_id, timeout))
+
+    async def aresult(self, timeout: Duration | None = None) -> Result:
+        return self._result_of(await asyncio.wrap_future(self._client._begin_wait(self.instance_id, timeout)))
+
+    def status(self) -> RunStatus:
+        """Returns the state and the progress, without waiting."""
+        request = {**self._client._name(self.instance_id), "without_payload": True}
+        try:
+            reply = self._client.call("AdminService/GetInstance", {**request, "with_parts": True})
+        except LtsError as error:
+            # Gateways before 0.25.0 refuse the field.
+            if error.reason != "INVALID_ARGUMENT":
+                raise
+            reply = self._client.call("AdminService/GetInstance", request)
+        return run_status(reply["instance"])
+
+    async def astatus(self) -> RunStatus:
+        return await off_loop(self.status)
+
+    def cancel(self) -> Json:
+        return self._client.cancel(self.instance_id)
+
+    async def acancel(self) -> Json:
+        return await off_loop(self.cancel)
+
+    def signal(self, name: str, value: object = "") -> None:
+        """Stores a signal, and wakes the run if it sleeps. A value that is no text travels as JSON."""
+        self._tell("JobService/SignalJob", {"name": name, "value": _as_text(value)})
+
+    async def asignal(self, name: str, value: object = "") -> None:
+        await off_loop(lambda: self.signal(name, value))
+
+    def send(self, name: str, value: object = "", *, message_id: str = "") -> None:
+        """Sends a message to a durable run. A second one with the same name and `message_id` is ignored."""
+        self._tell("JobService/SendMessage", {"name": name, "value": _as_text(value), "message_id": message_id})
+
+    async def asend(self, name: str, value: object = "", *, message_id: str = "") -> None:
+        await off_loop(lambda: self.send(name, value, message_id=message_id))
+
+    def _tell(self, method: str, request: Json) -> None:
+        # The lookup keeps the call within the namespace, and finds the run behind a request_id.
+        name = {**self._client._name(self.instance_id), "without_payload": True}
+        run = self._client.call("AdminService/GetInstance", name)["instance"]
+        found = {"instance_id": run["instance_id"], "node_group": run["job"]["node_group"]}
+        self._client.call(method, {**found, **request})
+
+    def _result_of(self, run: Json) -> Result:
+        if run.get("truncated"):
+            raise ValueError(f"run {self.instance_id} has succeeded, but its result was truncated at 64 KiB")
+        return cast(Result, self._signature.read_result(run["message"]))
+
+
+def stored_run(client: Client, instance_id: str, reader: ResultReader) -> Run[Result]:
+    if not isinstance(instance_id, str):
+        raise TypeError(f"run() takes the instance_id of a submitted run, not {instance_id!r:.80}; use submit()")
+    return Run(client, {"instance_id": instance_id, "outcome": "SUBMIT_OUTCOME_ACCEPTED"}, reader)
+
+
+def find_run(client: Client, group: str, task_id: str, reader: ResultReader) -> Run[Result] | None:
+    request = {"node_group": group, "task_id": task_id, "without_payload": True}
+    try:
+        return stored_run(client, client.call("AdminService/GetInstance", request)["instance"]["instance_id"], reader)
+    except LtsError as error:
+        if error.reason != "INSTANCE_NOT_FOUND":
+            raise
+        return None
+
+
+def _as_text(value: object) -> str:
+    return value if isinstance(value, str) else encode(write_typed(value, "value")).decode()

@@ -1,0 +1,33 @@
+"""The options of single tasks. Django's own decorator has no place for them."""
+
+from __future__ import annotations
+
+import importlib
+from typing import Any, Callable
+
+from .._app.options import JobOptions, fields_of
+
+#: The options that `task` was given, by the import path of the task.
+task_options: dict[str, dict[str, Any]] = {}
+#: The options that apply to the schedule of a task, and not to an enqueue.
+SCHEDULE_OPTIONS = ("cron", "time_zone", "every", "overlap")
+
+
+def task(function: Callable[..., Any] | None = None, **options: Any) -> Any:
+    """Like `django.tasks.task`, and also takes JobOptions such as `retries` and `timeout`.
+
+    They replace those in JOB of the backend. With `cron` or `every`, the task also has a schedule, without arguments.
+    """
+    if "db" in options:
+        raise TypeError("db applies to all tasks of a backend; set it in JOB of the setting TASKS")
+    own = {name: value for name, value in options.items() if name in JobOptions.__annotations__ and name != "priority"}
+    for_django = {name: value for name, value in options.items() if name not in own}
+    # Refuses a wrong value at the import, and not at the first enqueue.
+    fields_of(own)
+
+    def define(function: Callable[..., Any]) -> Any:
+        defined = importlib.import_module("django.tasks").task(function, **for_django)
+        task_options[defined.module_path] = own
+        return defined
+
+    return define if function is None else define(function)

@@ -1,0 +1,89 @@
+"""Schedules and limits."""
+
+from datetime import datetime, timezone
+
+import pytest
+
+from light_task_scheduler import App, Client, LtsError, Sleep, current_job
+
+new_year = datetime(2030, 1, 1, tzinfo=timezone.utc)
+
+
+def test_a_schedule_of_a_user(lts, app, note, effects):
+    lts.reset(now=new_year)
+    daily = note.using(task_id="digest", cron="0 8 * * *", time_zone="Europe/Berlin")
+    with lts.worker(app):
+        app.schedules.put(daily.job("a"))
+        assert app.schedules.get("digest").next_time == new_year.replace(hour=7)
+        lts.advance("2d")
+        app.schedules.suspend("digest")
+        app.schedules.put(daily.job("b"))
+        lts.advance("2d")
+        assert effects == ["a", "a"] and app.schedules.get("digest").is_suspended
+        assert app.schedules.trigger("digest").result() == "b"
+        app.schedules.resume("digest")
+        lts.advance("1d")
+        app.schedules.delete("digest")
+        lts.advance("2d")
+        assert effects == ["a", "a", "b", "b"] and app.schedules.get("digest") is None
+        with pytest.raises(LtsError):
+            app.schedules.suspend("digest")
+        app.schedules.put(daily.job("c"))
+        lts.advance("1d")
+    assert effects[4:] == ["c"]
+
+
+@pytest.mark.parametrize("keep_edits, runs", [(True, 24), (False, 1)])
+def test_keep_edits(lts, app, note, effects, keep_edits, runs):
+    lts.reset(now=new_year)
+    note.using(cron="0 8 * * *").schedule("tick")
+    app.apply("shop", 1, keep_edits=keep_edits)
+    edit = {"node_group": "shop", "task_id": "note", "job": {"cron_expression": "30 * * * *"}}
+    lts.client.call("ScheduleService/UpdateSchedule", edit)
+    app.apply("shop", 2, keep_edits=keep_edits)
+    with lts.worker(app, schedules=False):
+        lts.advance("1d")
+    assert len(effects) == runs
+
+
+@pytest.mark.parametrize("overlap, runs", [("DISCARD_LATER", 1), ("CONCURRENT", 3)])
+def test_overlap(lts, app, effects, overlap, runs):
+    lts.reset(now=new_year)
+
+    @app.job("long")
+    def long() -> None:
+        effects.append(current_job().instance_id)
+        raise Sleep("1d")
+
+    long.using(cron="30 * * * *", overlap=overlap).schedule()
+    with lts.worker(app):
+        lts.advance("3h")
+    assert len(effects) == runs
+
+
+def test_limits_of_a_group_and_its_keys(lts, app, note, effects):
+    app.limits.set_group(key_starts_per_second=0.1)
+    app.limits.set_key("big", starts_per_second=100)
+    app.limits.set_key("paused", paused=True)
+    with lts.worker(app):
+        app.submit_many(note.using(limit_key=key).job(key) for key in ("small", "big", "paused") * 4)
+        lts.advance("15s")
+        assert [effects.count(key) for key in ("small", "big", "paused")] == [2, 4, 0]
+        app.limits.set_group(key_starts_per_second=None)
+        app.limits.set_key("paused", paused=False)
+        lts.settle()
+    assert len(effects) == 12
+    with pytest.raises(TypeError, match="max_running"):
+        app.limits.set_group(concurrency=1)
+
+
+def test_a_namespace_applies_to_the_new_calls(lts, app, effects):
+    inner = App(Client(namespace="test"), "shop")
+    tick = inner.job("tick")(lambda: effects.append(current_job().job["node_group"]))
+    parent = inner.job("parent")(lambda: current_job().run_parts("all", [tick.part("one")]).failed)
+    with lts.worker(inner):
+        inner.schedules.put(tick.using(task_id="tick", cron="0 0 1 1 *").job())
+        inner.schedules.trigger("tick").result()
+        inner.workflow("flow", parent.step()).submit().result()
+    assert effects == ["test:shop"] * 2
+    assert app.schedules.get("tick") is None
