@@ -22,8 +22,10 @@ type Job[T any] struct {
 type Attempt struct {
 	// RunID is the same in all attempts, and so serves as an idempotency key.
 	RunID string
-	// Number counts the attempts from 1.
+	// Number counts the attempts from 1, also those after a sleep, a deployment or a lost worker.
 	Number int
+	// RetriesUsed counts the retries before this attempt. If RetriesLeft is 0, an error of this attempt fails the run.
+	RetriesUsed, RetriesLeft int
 	// FencingToken grows with every attempt of the same task.
 	FencingToken int64
 	// ScheduledTime is the time at which the run was first due.
@@ -38,6 +40,8 @@ type Attempt struct {
 	Logger *slog.Logger
 
 	store func(sequence int64, checkpoint string) error
+	// parts is nil in a job of NewTestJob.
+	parts *attemptParts
 
 	mutex                            sync.Mutex
 	saves                            int64
@@ -54,6 +58,7 @@ func NewTestJob[T any](payload T) *Job[T] {
 func newAttempt(task *ltspb.Task, log *slog.Logger, store func(int64, string) error) *Attempt {
 	return &Attempt{
 		RunID: task.InstanceId, Number: int(task.Attempt), FencingToken: task.FencingToken,
+		RetriesUsed: int(task.RetryTimes), RetriesLeft: int(max(task.Job.MaxRetryTimes-task.RetryTimes, 0)),
 		ScheduledTime: time.UnixMilli(task.ScheduledTime), Shard: cmp.Or(task.Job.Shard, &ltspb.Shard{Count: 1}),
 		Signals: task.RunState.GetSignals(), Fields: task.Job, Logger: log,
 		store: store, checkpoint: task.RunState.GetCheckpoint(),
@@ -63,12 +68,9 @@ func newAttempt(task *ltspb.Task, log *slog.Logger, store func(int64, string) er
 // SetResult sets the result of a success: a string as it is, and any other value as JSON.
 // A value without a JSON form causes only a warning, because the work is done.
 func (a *Attempt) SetResult(value any) {
-	text, ok := value.(string)
-	if !ok {
-		data, err := json.Marshal(value)
-		if text = string(data); err != nil {
-			a.Logger.Warn("lts: the result is left empty", "error", err)
-		}
+	text, err := encodeText(value)
+	if err != nil {
+		a.Logger.Warn("lts: the result is left empty", "error", err)
 	}
 	a.mutex.Lock()
 	defer a.mutex.Unlock()
@@ -125,4 +127,13 @@ func (a *Attempt) Input(step string) (string, error) {
 		return "", DoNotRetry(fmt.Errorf("the result of step %s was truncated at 64 KiB", step))
 	}
 	return a.Fields.Inputs[step], nil
+}
+
+// DecodeInput reads the result of an earlier step into a *string as text, or into any other pointer as JSON.
+func (a *Attempt) DecodeInput(step string, into any) error {
+	text, ok := a.Fields.Inputs[step]
+	if !ok {
+		return DoNotRetry(fmt.Errorf("lts: the job has no result of step %s; name that step in After", step))
+	}
+	return decodeResult("step "+step, true, text, into)
 }

@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/url"
+	"path"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -19,6 +20,8 @@ import (
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
+
+	"light-task-scheduler/lts/internal/testclock"
 )
 
 const (
@@ -104,6 +107,9 @@ func (c *Client) Close() (err error) {
 	return err
 }
 
+// now returns the time of day, which with a test server is the time of the test.
+func (c *Client) now() time.Time { return testclock.Now(c.gateways[0].address) }
+
 // try makes a call once.
 func (c *Client) try(ctx context.Context, timeout time.Duration, method string, request, reply proto.Message) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
@@ -149,11 +155,23 @@ func (c *Client) call(ctx context.Context, method string, request, reply proto.M
 	timeout := min(time.Until(deadline), callTimeout) / time.Duration(min(len(c.gateways), 2))
 	for failures := 0; ; failures++ {
 		err := c.try(ctx, timeout, method, request, reply)
+		if lacksNewerMethod(method, err) {
+			return needsUpdate(path.Base(method))
+		}
 		if !isTransient(err) {
 			return err
 		}
 		if !pause(ctx, retryPause(failures)) {
 			return fmt.Errorf("%w (%w)", err, ctx.Err())
+		}
+	}
+}
+
+// throughOutages repeats a call of Client.call after transient errors, until the context ends.
+func throughOutages(ctx context.Context, call func() error) error {
+	for {
+		if err := call(); !isTransient(err) || ctx.Err() != nil {
+			return err
 		}
 	}
 }

@@ -3,6 +3,7 @@ package lts
 import (
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -23,6 +24,26 @@ type Error struct {
 }
 
 func (e *Error) Error() string { return "lts: " + e.Reason + ": " + e.Message }
+
+// ErrNotFound is what errors.Is finds in the Error for an unknown run or schedule.
+var ErrNotFound = errors.New("lts: not found")
+
+// Is lets errors.Is find ErrNotFound.
+func (e *Error) Is(target error) bool {
+	return target == ErrNotFound && (e.Reason == "NOT_FOUND" || e.Reason == "INSTANCE_NOT_FOUND")
+}
+
+// newerMethods are the calls that some supported servers lack.
+var newerMethods = []string{"ReadBatch", "SendMessage", "PutSchedule"}
+
+// lacksNewerMethod recognizes an older gateway by the text of its gRPC library, which gives no reason.
+func lacksNewerMethod(method string, err error) bool {
+	return isTransient(err) && slices.Contains(newerMethods, path.Base(method)) && strings.Contains(err.Error(), "does not implement")
+}
+
+func needsUpdate(feature string) error {
+	return &Error{Reason: "UNSUPPORTED", Message: feature + " needs JobTrackers and gateways of 0.25.0 or newer; update them"}
+}
 
 // RunError is the error of Client.Wait for a run that has ended in another state than SUCCEEDED.
 type RunError struct{ Instance *ltspb.Instance }

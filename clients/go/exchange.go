@@ -1,6 +1,7 @@
 package lts
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"time"
@@ -20,6 +21,8 @@ const (
 	maxItems        = 1_000
 	maxWaitingLines = 20_000
 	maxLogTries     = 5
+	// maxWaitingRuns may wait for parts, or one for each slot, before the worker takes no more runs of their types.
+	maxWaitingRuns = 16
 )
 
 // lane is one kind of exchange. Each has at most one open call, so log lines never cost a lease or a result.
@@ -79,13 +82,35 @@ func (s *session) exchange(l *lane, request *ltspb.ExchangeTasksRequest, settle 
 
 // poll asks for the free slots, and for those that the ends of the same call free. It is nil without any.
 func (s *session) poll(ends int) *ltspb.TakeTasksRequest {
-	free := s.Slots - len(s.running) - len(s.ended) - s.asked + ends
-	if free <= 0 || s.isClosing() {
+	waiting, unwanted := s.waitingRuns()
+	free := s.Slots - len(s.running) + waiting - len(s.ended) - s.asked + ends
+	if free <= 0 || s.isClosing() || len(unwanted) == len(s.offer.Types) {
 		return nil
 	}
 	poll := proto.CloneOf(s.offer)
 	poll.MaxTasks = int32(min(free, 100))
+	if len(unwanted) > 0 {
+		poll.Types = slices.DeleteFunc(poll.Types, func(name string) bool { return unwanted[name] })
+		// Those types may soon be wanted again.
+		poll.Wait = new(pollWait.Milliseconds() / 10)
+	}
 	return poll
+}
+
+// waitingRuns counts the runs that have waited for parts. If there are many, it also returns their types, so that the
+// worker does not begin the whole backlog. A type that one of them waits for is always wanted.
+func (s *session) waitingRuns() (count int, unwanted map[string]bool) {
+	if len(s.waiting) < max(s.Slots, maxWaitingRuns) {
+		return len(s.waiting), nil
+	}
+	unwanted = map[string]bool{}
+	for h := range s.waiting {
+		unwanted[cmp.Or(h.task.Job.Type, "default")] = true
+	}
+	for _, awaitedType := range s.waiting {
+		delete(unwanted, awaitedType)
+	}
+	return len(s.waiting), unwanted
 }
 
 func (s *session) sendPoll() {
@@ -142,9 +167,11 @@ func (s *session) sendExtensions() {
 	var sent []*heldAttempt
 	request, size, now := &ltspb.ExchangeTasksRequest{}, 0, time.Now()
 	for h := range s.running {
-		isDue := now.Sub(h.renewedAt) > min(s.Lease/5, 2*time.Second)
+		isWaiting := s.waiting[h] != ""
+		isDue := now.Sub(h.renewedAt) > min(s.Lease/5, 2*time.Second) || isWaiting && !h.hasToldOfWait
 		if s.extensions.isReady() && isDue && size < maxCallBytes && len(sent) < maxItems {
 			item := h.extension()
+			item.Waiting = isWaiting
 			h.attempt.mutex.Lock()
 			item.Progress, item.Text = h.attempt.progress, h.attempt.progressText
 			h.attempt.mutex.Unlock()
@@ -166,7 +193,7 @@ func (s *session) sendExtensions() {
 			case answer.Stop == ltspb.StopReason_STOP_REASON_TIMEOUT:
 				h.stop(ErrTimeout)
 			}
-			h.renewedAt = now
+			h.renewedAt, h.hasToldOfWait = now, request.Extends[i].Waiting
 		}
 	})
 }

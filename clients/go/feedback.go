@@ -11,12 +11,22 @@ import (
 	"light-task-scheduler/lts/ltspb"
 )
 
-// Result is the end of a run that was submitted with ResultTo.
+// Result is the end of a run with all fields of the contract, as Client.Receive gives it.
 type Result = ltspb.JobResult
 
-// Receive calls the handler with one result of a group at a time, until the context ends or the gateway refuses.
+// ReceiveResults calls the handler with one result of a group at a time, until the context ends or the gateway refuses.
 // A result is acknowledged after the handler has returned nil. After an error, a panic or 30 s it is delivered again,
 // to any receiver of the group.
+func (c *Client) ReceiveResults(ctx context.Context, group string, handler func(context.Context, RunResult) error) error {
+	return c.Receive(ctx, group, func(ctx context.Context, result *Result) error {
+		return handler(ctx, RunResult{
+			RunID: result.InstanceId, Type: result.GetType(), TaskID: result.TaskId,
+			State: stateOf(result.State), Message: result.Message, EndedAt: timeOf(result.EndedAt),
+		})
+	})
+}
+
+// Receive is ReceiveResults with all fields of the contract.
 func (c *Client) Receive(ctx context.Context, group string, handler func(context.Context, *Result) error) error {
 	warner := warner{log: c.log}
 	for {

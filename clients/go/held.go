@@ -15,6 +15,7 @@ import (
 type heldAttempt struct {
 	task    *ltspb.Task
 	attempt *Attempt
+	parts   *attemptParts
 	log     *slog.Logger
 	timeout time.Duration
 	// ctx is the handler's context, which stop ends. dropLease also ends its saves.
@@ -24,7 +25,9 @@ type heldAttempt struct {
 	isReported, wasSent  bool
 	hasDroppedLines      bool
 	unsentLines          int
-	end                  *ltspb.EndTaskRequest
+	// hasToldOfWait is true once the tracker knows that the attempt waits for parts.
+	hasToldOfWait bool
+	end           *ltspb.EndTaskRequest
 }
 
 func (s *session) begin(task *ltspb.Task, leasedAt time.Time) {
@@ -44,8 +47,13 @@ func (s *session) begin(task *ltspb.Task, leasedAt time.Time) {
 		h.ctx, release = context.WithTimeoutCause(h.ctx, h.timeout, ErrTimeout)
 	}
 	toRun := runLog{send: func(line *ltspb.LogLine) { s.post(func() { s.queueLine(h, line) }) }}
-	save := func(sequence int64, value string) error { return s.save(lease, task, sequence, value) }
+	save := func(sequence int64, value string) error { return s.save(lease, h, sequence, value) }
 	h.attempt = newAttempt(task, slog.New(slog.NewMultiHandler(h.log.Handler(), toRun)), save)
+	h.parts = &attemptParts{
+		client: s.client, task: task, warn: h.attempt.Logger.Warn, stop: h.stop, joined: map[string]map[string]bool{},
+		onWait: func(awaitedType string) { s.post(func() { s.noteWait(h, awaitedType) }) },
+	}
+	h.attempt.parts = h.parts
 	s.running[h] = true
 	go func() {
 		end := failure(errors.New("the handler has called runtime.Goexit"), nil)
@@ -66,10 +74,18 @@ func (h *heldAttempt) perform(handler Handler) *ltspb.EndTaskRequest {
 			h.attempt.Logger.Warn(fmt.Sprintf("lts: the %s of step %s in the inputs was truncated at 64 KiB", kind, step))
 		}
 	}
-	if err := handler(h.ctx, h.attempt); err != nil {
+	err := handler(h.ctx, h.attempt)
+	stop := context.Cause(h.ctx)
+	if stop == errPartsLost {
+		err = cmp.Or(err, stop)
+	}
+	if err == nil && stop == nil || isSleep(err) {
+		err = cmp.Or(h.parts.awaitEarlierParts(h.ctx), err)
+	}
+	if err != nil {
 		return h.failed(err)
 	}
-	if stop := context.Cause(h.ctx); stop != nil {
+	if stop != nil {
 		h.attempt.Logger.Warn("lts: the handler has returned nil after the end of its context, which is a success; "+
 			"return ctx.Err() for unfinished work", "cause", stop)
 	}
@@ -84,16 +100,20 @@ func (h *heldAttempt) failed(err error) *ltspb.EndTaskRequest {
 	return end
 }
 
-func (s *session) save(lease context.Context, task *ltspb.Task, sequence int64, value string) error {
+func (s *session) noteWait(h *heldAttempt, awaitedType string) {
+	if s.running[h] {
+		s.waiting[h] = awaitedType
+	}
+}
+
+func (s *session) save(lease context.Context, h *heldAttempt, sequence int64, value string) error {
 	request := &ltspb.SaveCheckpointRequest{
-		NodeGroup: s.group, InstanceId: task.InstanceId, FencingToken: task.FencingToken, Sequence: sequence, Value: value,
+		NodeGroup: s.group, InstanceId: h.task.InstanceId, FencingToken: h.task.FencingToken, Sequence: sequence, Value: value,
+		LastPart: h.parts.newestPart(),
 	}
-	for {
-		err := s.client.call(lease, "/lts.v1.JobService/SaveCheckpoint", request, &ltspb.SaveCheckpointResponse{})
-		if !isTransient(err) || lease.Err() != nil {
-			return err
-		}
-	}
+	return throughOutages(lease, func() error {
+		return s.client.call(lease, "/lts.v1.JobService/SaveCheckpoint", request, &ltspb.SaveCheckpointResponse{})
+	})
 }
 
 // isLeaseOver is true a little early, so that the handler has stopped before the next attempt begins.
@@ -129,8 +149,12 @@ func (s *session) finish(h *heldAttempt, end *ltspb.EndTaskRequest) {
 	}
 	end.InstanceId, end.Attempt, end.FencingToken = h.task.InstanceId, h.task.Attempt, h.task.FencingToken
 	end.Message = sendable(end.Message, maxTextBytes)
+	if h.parts != nil {
+		h.parts.complete(end)
+	}
 	h.end = end
 	h.dropLease(nil)
 	delete(s.running, h)
+	delete(s.waiting, h)
 	s.ended = append(s.ended, h)
 }

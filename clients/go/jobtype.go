@@ -33,7 +33,25 @@ func (t JobType[T]) Submit(ctx context.Context, c *Client, payload T, options ..
 	return c.submit(ctx, job)
 }
 
-// Schedule declares a schedule for Client.Apply. It needs the option Cron or Every.
+// Job returns a job for Client.SubmitMany.
+func (t JobType[T]) Job(payload T, options ...Option) NewJob {
+	job, err := t.job(payload, options)
+	return NewJob{job, err}
+}
+
+// Name returns the name of the type, as results have it.
+func (t JobType[T]) Name() string { return t.name }
+
+// Run returns the run with a stored id. It makes no call.
+func (t JobType[T]) Run(id string) Run { return Run{ID: id, group: t.group} }
+
+// Find returns the newest run with a TaskID in the group of this type, or ErrNotFound.
+func (t JobType[T]) Find(ctx context.Context, c *Client, taskID string) (Run, error) {
+	instance, err := c.getInstance(ctx, &ltspb.GetInstanceRequest{NodeGroup: t.group, TaskId: taskID, WithoutPayload: true})
+	return t.Run(instance.GetInstanceId()), err
+}
+
+// Schedule returns a schedule for Client.ApplySchedules or Client.PutSchedule. It needs the option Cron or Every.
 func (t JobType[T]) Schedule(taskID string, payload T, options ...Option) Schedule {
 	job, err := t.job(payload, options)
 	job.TaskId = taskID
@@ -49,13 +67,11 @@ func (t JobType[T]) Handle(w *Worker, handler func(context.Context, *Job[T]) err
 	if w.handlers[t.name] != nil {
 		panic(fmt.Sprintf("lts: type %q has a handler already", t.name))
 	}
-	declared := &ltspb.Job{}
-	for _, option := range t.defaults {
-		option(declared)
-	}
+	declared := t.withOptions(&ltspb.Job{}, nil)
 	w.handlers[t.name] = func(ctx context.Context, attempt *Attempt) error {
-		job := &Job[T]{Attempt: attempt}
-		if err := decode(attempt.Fields.Payload, &job.Payload); err != nil {
+		payload, err := decodePayload[T](attempt.Fields)
+		job := &Job[T]{payload, attempt}
+		if err != nil {
 			return unreadable(fmt.Errorf("the payload does not fit %T: %w", job.Payload, err))
 		}
 		if len(attempt.Fields.Payload) == 0 && hasFields(reflect.TypeFor[T]()) {
@@ -66,7 +82,7 @@ func (t JobType[T]) Handle(w *Worker, handler func(context.Context, *Job[T]) err
 			return unreadable(err)
 		}
 		// A panic leaves this error in place.
-		err := errPanicked
+		err = errPanicked
 		defer func() { warnOfMissingRetries(ctx, attempt, declared.MaxRetryTimes, err) }()
 		err = handler(ctx, job)
 		return err
@@ -95,11 +111,17 @@ func (t JobType[T]) job(payload T, options []Option) (job *ltspb.Job, err error)
 		job.ContentType = "application/json"
 		job.Payload, err = json.Marshal(&payload)
 	}
-	for _, option := range slices.Concat(t.defaults, options) {
-		option(job)
-	}
+	t.withOptions(job, options)
 	if err == nil {
 		err = validate(&payload)
 	}
 	return job, err
+}
+
+// withOptions applies the defaults of the type, and then these options.
+func (t JobType[T]) withOptions(job *ltspb.Job, options []Option) *ltspb.Job {
+	for _, option := range slices.Concat(t.defaults, options) {
+		option(job)
+	}
+	return job
 }

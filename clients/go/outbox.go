@@ -6,6 +6,8 @@ import (
 	"fmt"
 
 	"google.golang.org/protobuf/encoding/protojson"
+
+	"light-task-scheduler/lts/internal/testclock"
 )
 
 // Dialect is the kind of a database, which decides how a statement names its parameters.
@@ -55,7 +57,7 @@ func (t JobType[T]) SubmitTx(ctx context.Context, tx Tx, payload T, options ...O
 	if err != nil {
 		return Run{}, err
 	}
-	run := prepareSubmit(ctx, job)
+	run := prepareSubmit(ctx, job, testclock.Now(testclock.Outbox))
 	mendedJob, err := withValidText(job)
 	if err != nil {
 		return Run{}, err

@@ -54,6 +54,11 @@ func Sleep(delay time.Duration) error {
 	return &outcomeError{errors.New("asked to sleep"), ltspb.AttemptOutcome_ATTEMPT_OUTCOME_SLEEPS, max(delay, 1)}
 }
 
+func isSleep(err error) bool {
+	chosen, ok := errors.AsType[*outcomeError](err)
+	return ok && chosen.outcome == ltspb.AttemptOutcome_ATTEMPT_OUTCOME_SLEEPS
+}
+
 // failure returns the end for a handler's error. A stop takes precedence, because it has probably caused the error.
 func failure(err, stop error) *ltspb.EndTaskRequest {
 	end := &ltspb.EndTaskRequest{

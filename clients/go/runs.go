@@ -4,11 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"time"
 
 	"light-task-scheduler/lts/ltspb"
 )
 
-// Run names a submitted job. Run{ID: id} is enough for one that a tracker has.
+// Run names a submitted job. Store its ID, and get it back with JobType.Run.
 type Run struct {
 	ID string
 	// Duplicate is true if the job was ignored because of its TaskID. ID then names the run that was there first.
@@ -20,8 +21,9 @@ type Run struct {
 }
 
 // prepareSubmit gives a job its id, its trace and the guard against another type with its TaskID.
-func prepareSubmit(ctx context.Context, job *ltspb.Job) Run {
-	job.InstanceId = cmp.Or(job.InstanceId, newID())
+func prepareSubmit(ctx context.Context, job *ltspb.Job, now time.Time) Run {
+	countDelayFrom(now, job)
+	job.InstanceId = cmp.Or(job.InstanceId, newIDAt(now))
 	job.SameTypeOnly = job.SameTypeOnly || !job.ReplaceOnExist
 	job.WarnOtherType = !job.SameTypeOnly
 	injectTrace(ctx, job)
@@ -29,26 +31,32 @@ func prepareSubmit(ctx context.Context, job *ltspb.Job) Run {
 }
 
 func (c *Client) submit(ctx context.Context, job *ltspb.Job) (Run, error) {
-	run := prepareSubmit(ctx, job)
+	run := prepareSubmit(ctx, job, c.now())
 	var reply ltspb.SubmitJobResponse
 	if err := c.call(ctx, "/lts.v1.JobService/SubmitJob", &ltspb.SubmitJobRequest{Job: job}, &reply); err != nil {
 		return run, err
 	}
-	result := reply.GetResult()
+	return c.acceptedRun(ctx, run, reply.GetResult()), nil
+}
+
+func (c *Client) acceptedRun(ctx context.Context, run Run, result *ltspb.SubmitResult) Run {
 	if result.GetMessage() != "" {
 		c.log.WarnContext(ctx, "lts: "+result.Message, "run", result.InstanceId)
 	}
 	if result.GetOutcome() == ltspb.SubmitOutcome_SUBMIT_OUTCOME_DUPLICATE_IGNORED {
-		return Run{ID: result.ExistingInstanceId, Duplicate: true, group: run.group}, nil
+		return Run{ID: result.ExistingInstanceId, Duplicate: true, group: run.group}
 	}
 	run.ID = result.GetInstanceId()
 	run.isOnItsWay = result.GetOutcome() == ltspb.SubmitOutcome_SUBMIT_OUTCOME_STORED_LOCALLY
-	return run, nil
+	return run
 }
 
-// Get returns a run in any state.
+// Get returns a run with all fields of the contract. Status has the usual ones.
 func (c *Client) Get(ctx context.Context, run Run) (*ltspb.Instance, error) {
-	request := &ltspb.GetInstanceRequest{InstanceId: run.ID, NodeGroup: run.group, RequestId: run.requestID}
+	return c.getInstance(ctx, &ltspb.GetInstanceRequest{InstanceId: run.ID, NodeGroup: run.group, RequestId: run.requestID})
+}
+
+func (c *Client) getInstance(ctx context.Context, request *ltspb.GetInstanceRequest) (*ltspb.Instance, error) {
 	var reply ltspb.GetInstanceResponse
 	err := c.call(ctx, "/lts.v1.AdminService/GetInstance", request, &reply)
 	return reply.Instance, err
@@ -68,11 +76,7 @@ func (c *Client) Wait(ctx context.Context, run Run, result any) error {
 	if instance.Truncated && result != nil {
 		return fmt.Errorf("lts: run %s has succeeded, but its result was truncated at 64 KiB", run.ID)
 	}
-	if text, ok := result.(*string); ok {
-		*text = instance.Message
-		return nil
-	}
-	return decode([]byte(instance.Message), result)
+	return decodeText(instance.Message, result)
 }
 
 // Cancel cancels a run. The outcome tells whether it had ended before.

@@ -4,6 +4,9 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"light-task-scheduler/lts/ltspb"
 )
@@ -14,27 +17,49 @@ type Schedule struct {
 	err error
 }
 
-// Applied is the outcome of Client.Apply.
+func (s Schedule) jobAt(now time.Time) (*ltspb.Job, error) {
+	job := &ltspb.Job{}
+	proto.Merge(job, s.job)
+	countDelayFrom(now, job)
+	return job, s.err
+}
+
+// ApplyOptions name the application and the deployment that declare schedules.
+type ApplyOptions struct {
+	Owner string
+	// Revision starts at 1 and grows with each deployment. A lower one changes nothing.
+	Revision int64
+	// KeepEdits keeps a field that was edited in the console until its declaration changes.
+	KeepEdits bool
+}
+
+// Applied is the outcome of Client.ApplySchedules.
 type Applied struct {
 	Changes []*ltspb.DefinitionChange
 	// Superseded is true if a higher revision has been applied.
 	Superseded bool
 }
 
-// Apply makes these the only schedules of an owner, in all groups. The revision starts at 1 and grows with each
-// deployment. A lower one changes nothing, so each replica may call Apply at its start.
+// Apply is ApplySchedules without KeepEdits.
 func (c *Client) Apply(ctx context.Context, owner string, revision int64, schedules ...Schedule) (Applied, error) {
+	return c.ApplySchedules(ctx, ApplyOptions{Owner: owner, Revision: revision}, schedules...)
+}
+
+// ApplySchedules makes these the only schedules of an owner, in all groups. Each replica may call it at its start.
+func (c *Client) ApplySchedules(ctx context.Context, options ApplyOptions, schedules ...Schedule) (Applied, error) {
+	revision := options.Revision
 	if revision < 1 {
 		return Applied{}, &Error{Reason: "INVALID_ARGUMENT", Message: "the revision must be at least 1"}
 	}
 	jobs := map[string][]*ltspb.Job{}
 	for _, each := range schedules {
-		if each.err != nil {
-			return Applied{}, each.err
+		job, err := each.jobAt(c.now())
+		if err != nil {
+			return Applied{}, err
 		}
-		jobs[each.job.NodeGroup] = append(jobs[each.job.NodeGroup], each.job)
+		jobs[job.NodeGroup] = append(jobs[job.NodeGroup], job)
 	}
-	a := applier{client: c, owner: owner, revision: revision}
+	a := applier{client: c, ApplyOptions: options}
 	own, known := slices.Sorted(maps.Keys(jobs)), a.listGroups(ctx)
 	// New groups are claimed with revision 0 before the second look, so one of two replicas sees the other.
 	for _, group := range own {
@@ -57,10 +82,9 @@ func (c *Client) Apply(ctx context.Context, owner string, revision int64, schedu
 // applier makes no further call after an error or a higher revision.
 type applier struct {
 	Applied
-	client   *Client
-	owner    string
-	revision int64
-	err      error
+	ApplyOptions
+	client *Client
+	err    error
 }
 
 func (a *applier) listGroups(ctx context.Context) (names []string) {
@@ -68,11 +92,14 @@ func (a *applier) listGroups(ctx context.Context) (names []string) {
 		return nil
 	}
 	var reply ltspb.ListAppliedGroupsResponse
-	request := &ltspb.ListAppliedGroupsRequest{Owner: a.owner}
+	request := &ltspb.ListAppliedGroupsRequest{Owner: a.Owner}
 	a.err = a.client.call(ctx, "/lts.v1.ScheduleService/ListAppliedGroups", request, &reply)
+	if a.err == nil && a.KeepEdits && !reply.KnowsKeepEdits {
+		a.err = needsUpdate("KeepEdits")
+	}
 	for _, group := range reply.Groups {
 		names = append(names, group.NodeGroup)
-		a.Superseded = a.Superseded || group.Revision > a.revision
+		a.Superseded = a.Superseded || group.Revision > a.Revision
 	}
 	return names
 }
@@ -82,7 +109,7 @@ func (a *applier) send(ctx context.Context, request *ltspb.ApplyDefinitionsReque
 		return
 	}
 	var reply ltspb.ApplyDefinitionsResponse
-	request.Owner = a.owner
+	request.Owner, request.KeepEdits = a.Owner, a.KeepEdits
 	a.err = a.client.call(ctx, "/lts.v1.ScheduleService/ApplyDefinitions", request, &reply)
 	a.Changes, a.Superseded = append(a.Changes, reply.Changes...), reply.Superseded && request.Revision > 0
 }

@@ -26,6 +26,8 @@ type session struct {
 	events chan func()
 
 	running map[*heldAttempt]bool
+	// waiting has the running attempts that have waited for parts, each with a type that it awaits. They take no slot.
+	waiting map[*heldAttempt]string
 	// ended has the attempts whose end is not stored yet. They keep their slots, so that none pile up.
 	ended []*heldAttempt
 	lines []heldLine
@@ -42,6 +44,7 @@ func newSession(ctx context.Context, w *Worker, handlers map[string]Handler, off
 	s := &session{
 		WorkerOptions: w.options, warner: warner{log: w.client.log}, client: w.client, group: w.group,
 		handlers: handlers, offer: offer, events: make(chan func(), 1_024), running: map[*heldAttempt]bool{},
+		waiting: map[*heldAttempt]string{},
 	}
 	s.ctx, s.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	return s

@@ -33,6 +33,24 @@ func decode(data []byte, into any) error {
 	return decoder.Decode(into)
 }
 
+// encodeText returns a string as it is, and any other value as JSON.
+func encodeText(value any) (string, error) {
+	if text, ok := value.(string); ok {
+		return text, nil
+	}
+	data, err := json.Marshal(value)
+	return string(data), err
+}
+
+// decodeText reads what encodeText has written.
+func decodeText(text string, into any) error {
+	if target, ok := into.(*string); ok {
+		*target = text
+		return nil
+	}
+	return decode([]byte(text), into)
+}
+
 // sendable returns the start of a text as valid UTF-8, which protobuf requires.
 func sendable(text string, maxBytes int) string {
 	return mended(text[:min(len(text), maxBytes)])
@@ -57,9 +75,11 @@ func milliseconds(length time.Duration) int64 {
 }
 
 // newID returns a UUIDv7.
-func newID() string {
+func newID() string { return newIDAt(time.Now()) }
+
+func newIDAt(now time.Time) string {
 	var id [16]byte
-	binary.BigEndian.PutUint64(id[:], uint64(time.Now().UnixMilli())<<16)
+	binary.BigEndian.PutUint64(id[:], uint64(now.UnixMilli())<<16)
 	rand.Read(id[6:])
 	id[6], id[8] = id[6]&0x0f|0x70, id[8]&0x3f|0x80
 	return fmt.Sprintf("%x-%x-%x-%x-%x", id[:4], id[4:6], id[6:8], id[8:10], id[10:])

@@ -83,6 +83,21 @@ func (w *Worker) Run(ctx context.Context) error {
 	return newSession(ctx, w, handlers, offer).run(ctx.Done())
 }
 
+// WaitUntilConnected returns when the scheduler lists the worker, which must be running. It needs the role read.
+func (w *Worker) WaitUntilConnected(ctx context.Context) error {
+	isOwn := func(node *ltspb.Node) bool { return node.NodeGroup == w.group && node.NodeId == w.options.NodeID }
+	for {
+		var reply ltspb.ListNodesResponse
+		err := w.client.call(ctx, "/lts.v1.AdminService/ListNodes", &ltspb.ListNodesRequest{}, &reply)
+		if err != nil || slices.ContainsFunc(reply.Nodes, isOwn) {
+			return err
+		}
+		if !pause(ctx, 20*time.Millisecond) {
+			return fmt.Errorf("lts: the worker of group %s has not connected: %w", w.group, ctx.Err())
+		}
+	}
+}
+
 func newNodeID() string {
 	host, _ := os.Hostname()
 	return fmt.Sprintf("%.100s-%d-%06x", host, os.Getpid(), rand.N(1<<24))

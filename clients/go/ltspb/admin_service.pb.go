@@ -21,6 +21,145 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// Kinds of nodes.
+type NodeKind int32
+
+const (
+	// Not set.
+	NodeKind_NODE_KIND_UNSPECIFIED NodeKind = 0
+	// A JobTracker.
+	NodeKind_NODE_KIND_JOB_TRACKER NodeKind = 1
+	// A TaskTracker.
+	NodeKind_NODE_KIND_TASK_TRACKER NodeKind = 2
+	// A JobClient that receives results.
+	NodeKind_NODE_KIND_JOB_CLIENT NodeKind = 3
+	// A JobClient gateway. Listed only with with_gateways.
+	NodeKind_NODE_KIND_GATEWAY NodeKind = 4
+)
+
+// Enum value maps for NodeKind.
+var (
+	NodeKind_name = map[int32]string{
+		0: "NODE_KIND_UNSPECIFIED",
+		1: "NODE_KIND_JOB_TRACKER",
+		2: "NODE_KIND_TASK_TRACKER",
+		3: "NODE_KIND_JOB_CLIENT",
+		4: "NODE_KIND_GATEWAY",
+	}
+	NodeKind_value = map[string]int32{
+		"NODE_KIND_UNSPECIFIED":  0,
+		"NODE_KIND_JOB_TRACKER":  1,
+		"NODE_KIND_TASK_TRACKER": 2,
+		"NODE_KIND_JOB_CLIENT":   3,
+		"NODE_KIND_GATEWAY":      4,
+	}
+)
+
+func (x NodeKind) Enum() *NodeKind {
+	p := new(NodeKind)
+	*p = x
+	return p
+}
+
+func (x NodeKind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (NodeKind) Descriptor() protoreflect.EnumDescriptor {
+	return file_ltspb_admin_service_proto_enumTypes[0].Descriptor()
+}
+
+func (NodeKind) Type() protoreflect.EnumType {
+	return &file_ltspb_admin_service_proto_enumTypes[0]
+}
+
+func (x NodeKind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use NodeKind.Descriptor instead.
+func (NodeKind) EnumDescriptor() ([]byte, []int) {
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{0}
+}
+
+// States of a node.
+type NodeState int32
+
+const (
+	// Not set.
+	NodeState_NODE_STATE_UNSPECIFIED NodeState = 0
+	// Connected.
+	NodeState_NODE_STATE_ONLINE NodeState = 1
+	// The stream of the node is lost, and its grace time has not ended yet.
+	NodeState_NODE_STATE_LOST NodeState = 2
+	// The node responds, but the thread that runs its tasks is blocked.
+	NodeState_NODE_STATE_BLOCKED NodeState = 3
+	// The node is shutting down.
+	NodeState_NODE_STATE_DRAINING NodeState = 4
+	// Connected, but drained: the node gets no more work until UndrainNode.
+	NodeState_NODE_STATE_DRAINED NodeState = 5
+	// A tracker that nobody reaches at its advertised address, or that did not answer the gateway's request for this list.
+	NodeState_NODE_STATE_UNREACHABLE NodeState = 6
+	// A worker that went without a Goodbye, and whose grace time has ended, or a gateway that went with stored entries.
+	// Listed only with with_gone.
+	NodeState_NODE_STATE_GONE NodeState = 7
+	// A tracker that does not reach the store or the registry. Its `health` says why.
+	NodeState_NODE_STATE_CUT_OFF NodeState = 8
+)
+
+// Enum value maps for NodeState.
+var (
+	NodeState_name = map[int32]string{
+		0: "NODE_STATE_UNSPECIFIED",
+		1: "NODE_STATE_ONLINE",
+		2: "NODE_STATE_LOST",
+		3: "NODE_STATE_BLOCKED",
+		4: "NODE_STATE_DRAINING",
+		5: "NODE_STATE_DRAINED",
+		6: "NODE_STATE_UNREACHABLE",
+		7: "NODE_STATE_GONE",
+		8: "NODE_STATE_CUT_OFF",
+	}
+	NodeState_value = map[string]int32{
+		"NODE_STATE_UNSPECIFIED": 0,
+		"NODE_STATE_ONLINE":      1,
+		"NODE_STATE_LOST":        2,
+		"NODE_STATE_BLOCKED":     3,
+		"NODE_STATE_DRAINING":    4,
+		"NODE_STATE_DRAINED":     5,
+		"NODE_STATE_UNREACHABLE": 6,
+		"NODE_STATE_GONE":        7,
+		"NODE_STATE_CUT_OFF":     8,
+	}
+)
+
+func (x NodeState) Enum() *NodeState {
+	p := new(NodeState)
+	*p = x
+	return p
+}
+
+func (x NodeState) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (NodeState) Descriptor() protoreflect.EnumDescriptor {
+	return file_ltspb_admin_service_proto_enumTypes[1].Descriptor()
+}
+
+func (NodeState) Type() protoreflect.EnumType {
+	return &file_ltspb_admin_service_proto_enumTypes[1]
+}
+
+func (x NodeState) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use NodeState.Descriptor instead.
+func (NodeState) EnumDescriptor() ([]byte, []int) {
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{1}
+}
+
 // Names the instance: by instance_id, or by task_id and node_group.
 type GetInstanceRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -465,6 +604,1338 @@ func (x *RefusedWait) GetMessage() string {
 	return ""
 }
 
+// Filter for instances. An instance must match every field that is set.
+type ListInstancesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Group of the instances. Empty means all groups.
+	NodeGroup string `protobuf:"bytes,1,opt,name=node_group,json=nodeGroup,proto3" json:"node_group,omitempty"`
+	// Task of the instances. Empty means all tasks.
+	TaskId string `protobuf:"bytes,2,opt,name=task_id,json=taskId,proto3" json:"task_id,omitempty"`
+	// States of the instances. Empty means all states.
+	States []InstanceState `protobuf:"varint,3,rep,packed,name=states,proto3,enum=ltspb.InstanceState" json:"states,omitempty"`
+	// Maximum number of instances in the page. Default 50, maximum 1,000.
+	PageSize int32 `protobuf:"varint,4,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	// next_page_token of the previous page. Empty means the first page, with the newest instances.
+	PageToken string `protobuf:"bytes,5,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// Type of the jobs. Empty means all types.
+	Type string `protobuf:"bytes,6,opt,name=type,proto3" json:"type,omitempty"`
+	// Node id of the TaskTracker on which the instances run or ended. Empty means all.
+	TaskTracker string `protobuf:"bytes,7,opt,name=task_tracker,json=taskTracker,proto3" json:"task_tracker,omitempty"`
+	// Start of the time range, inclusive, in milliseconds since 1970 UTC. Ended instances are compared by their end,
+	// live ones by the time at which they are due. 0 means no start.
+	TimeFrom int64 `protobuf:"varint,8,opt,name=time_from,json=timeFrom,proto3" json:"time_from,omitempty"`
+	// End of the time range, exclusive, compared in the same way. 0 means no end.
+	TimeBefore int64 `protobuf:"varint,9,opt,name=time_before,json=timeBefore,proto3" json:"time_before,omitempty"`
+	// Returns the complete jobs, with their payloads. Pages are then shorter.
+	WithJobs bool `protobuf:"varint,10,opt,name=with_jobs,json=withJobs,proto3" json:"with_jobs,omitempty"`
+	// Id of a run whose parts to list. Empty lists runs without their parts.
+	Parent string `protobuf:"bytes,11,opt,name=parent,proto3" json:"parent,omitempty"`
+	// Lists the parts of runs, too.
+	WithParts bool `protobuf:"varint,12,opt,name=with_parts,json=withParts,proto3" json:"with_parts,omitempty"`
+	// Groups of the instances, by name or by a prefix with a trailing asterisk, such as etl-*. Maximum 1,000.
+	// Ignored if node_group is set. Empty means all groups.
+	NodeGroups []string `protobuf:"bytes,13,rep,name=node_groups,json=nodeGroups,proto3" json:"node_groups,omitempty"`
+	// Id of the cause for which the instances failed, as in StatisticsService.ListFailures. Empty means any.
+	Cause string `protobuf:"bytes,14,opt,name=cause,proto3" json:"cause,omitempty"`
+	// Substring of the task_id, title, description, type or message (case-insensitive), or a whole instance_id. Maximum
+	// 1,000 characters.
+	// The search has no index: a call reads up to 20,000 instances that match the other fields, so give a time range, and
+	// follow next_page_token.
+	Text string `protobuf:"bytes,15,opt,name=text,proto3" json:"text,omitempty"`
+	// Also searches payloads and ext_params for `text`. Needs the permission to see them in all searched groups.
+	InPayloads bool `protobuf:"varint,16,opt,name=in_payloads,json=inPayloads,proto3" json:"in_payloads,omitempty"`
+	// With `parent`: sorts the parts by arrival, newest first. Otherwise, which is faster, parts with non-numeric names
+	// come first in no particular order, then those with numeric names, highest first.
+	ByArrival bool `protobuf:"varint,17,opt,name=by_arrival,json=byArrival,proto3" json:"by_arrival,omitempty"`
+	// Excludes the output of failed scripts and web calls from the search for `text`. The server sets it for callers who
+	// may not see that output in all searched groups.
+	NotInOutput bool `protobuf:"varint,18,opt,name=not_in_output,json=notInOutput,proto3" json:"not_in_output,omitempty"`
+	// Returns failed_steps and skipped_steps. Servers before 0.22.0 ignore it.
+	WithSteps bool `protobuf:"varint,19,opt,name=with_steps,json=withSteps,proto3" json:"with_steps,omitempty"`
+	// limit_key under which the instances run. Empty means any. Like `text`, it has no index: a call reads up to 20,000
+	// instances that match the other fields. Servers before 0.25.0 ignore it, so check filtered_by_key.
+	LimitKey      string `protobuf:"bytes,20,opt,name=limit_key,json=limitKey,proto3" json:"limit_key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListInstancesRequest) Reset() {
+	*x = ListInstancesRequest{}
+	mi := &file_ltspb_admin_service_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListInstancesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListInstancesRequest) ProtoMessage() {}
+
+func (x *ListInstancesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_admin_service_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListInstancesRequest.ProtoReflect.Descriptor instead.
+func (*ListInstancesRequest) Descriptor() ([]byte, []int) {
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ListInstancesRequest) GetNodeGroup() string {
+	if x != nil {
+		return x.NodeGroup
+	}
+	return ""
+}
+
+func (x *ListInstancesRequest) GetTaskId() string {
+	if x != nil {
+		return x.TaskId
+	}
+	return ""
+}
+
+func (x *ListInstancesRequest) GetStates() []InstanceState {
+	if x != nil {
+		return x.States
+	}
+	return nil
+}
+
+func (x *ListInstancesRequest) GetPageSize() int32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *ListInstancesRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+func (x *ListInstancesRequest) GetType() string {
+	if x != nil {
+		return x.Type
+	}
+	return ""
+}
+
+func (x *ListInstancesRequest) GetTaskTracker() string {
+	if x != nil {
+		return x.TaskTracker
+	}
+	return ""
+}
+
+func (x *ListInstancesRequest) GetTimeFrom() int64 {
+	if x != nil {
+		return x.TimeFrom
+	}
+	return 0
+}
+
+func (x *ListInstancesRequest) GetTimeBefore() int64 {
+	if x != nil {
+		return x.TimeBefore
+	}
+	return 0
+}
+
+func (x *ListInstancesRequest) GetWithJobs() bool {
+	if x != nil {
+		return x.WithJobs
+	}
+	return false
+}
+
+func (x *ListInstancesRequest) GetParent() string {
+	if x != nil {
+		return x.Parent
+	}
+	return ""
+}
+
+func (x *ListInstancesRequest) GetWithParts() bool {
+	if x != nil {
+		return x.WithParts
+	}
+	return false
+}
+
+func (x *ListInstancesRequest) GetNodeGroups() []string {
+	if x != nil {
+		return x.NodeGroups
+	}
+	return nil
+}
+
+func (x *ListInstancesRequest) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *ListInstancesRequest) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *ListInstancesRequest) GetInPayloads() bool {
+	if x != nil {
+		return x.InPayloads
+	}
+	return false
+}
+
+func (x *ListInstancesRequest) GetByArrival() bool {
+	if x != nil {
+		return x.ByArrival
+	}
+	return false
+}
+
+func (x *ListInstancesRequest) GetNotInOutput() bool {
+	if x != nil {
+		return x.NotInOutput
+	}
+	return false
+}
+
+func (x *ListInstancesRequest) GetWithSteps() bool {
+	if x != nil {
+		return x.WithSteps
+	}
+	return false
+}
+
+func (x *ListInstancesRequest) GetLimitKey() string {
+	if x != nil {
+		return x.LimitKey
+	}
+	return ""
+}
+
+// One page of instances.
+type ListInstancesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The instances, newest first. Without with_jobs, a job has only task_id, node_group, type and priority.
+	Instances []*Instance `protobuf:"bytes,1,rep,name=instances,proto3" json:"instances,omitempty"`
+	// Token for the next page. Empty means that this is the last page. A page can be short although another one
+	// follows.
+	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// Progress of the search, set in a short page that another page follows: all instances accepted after this time
+	// have been searched. In milliseconds since 1970 UTC.
+	SearchedAfter int64 `protobuf:"varint,3,opt,name=searched_after,json=searchedAfter,proto3" json:"searched_after,omitempty"`
+	// True if `text` was given and applied. Servers of 0.1.0 ignore it and return all instances.
+	Filtered bool `protobuf:"varint,4,opt,name=filtered,proto3" json:"filtered,omitempty"`
+	// True if limit_key was given and applied.
+	FilteredByKey *bool `protobuf:"varint,5,opt,name=filtered_by_key,json=filteredByKey,proto3,oneof" json:"filtered_by_key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListInstancesResponse) Reset() {
+	*x = ListInstancesResponse{}
+	mi := &file_ltspb_admin_service_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListInstancesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListInstancesResponse) ProtoMessage() {}
+
+func (x *ListInstancesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_admin_service_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListInstancesResponse.ProtoReflect.Descriptor instead.
+func (*ListInstancesResponse) Descriptor() ([]byte, []int) {
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ListInstancesResponse) GetInstances() []*Instance {
+	if x != nil {
+		return x.Instances
+	}
+	return nil
+}
+
+func (x *ListInstancesResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+func (x *ListInstancesResponse) GetSearchedAfter() int64 {
+	if x != nil {
+		return x.SearchedAfter
+	}
+	return 0
+}
+
+func (x *ListInstancesResponse) GetFiltered() bool {
+	if x != nil {
+		return x.Filtered
+	}
+	return false
+}
+
+func (x *ListInstancesResponse) GetFilteredByKey() bool {
+	if x != nil && x.FilteredByKey != nil {
+		return *x.FilteredByKey
+	}
+	return false
+}
+
+// Limits of a node group. A field that is not set means that the group has no such limit.
+type GroupLimits struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Maximum number of jobs that wait or are ready. Further jobs are refused with BACKLOG_FULL; 0 refuses every new
+	// job. Replaces the tracker's setting backlog_limit for this group.
+	Backlog *int64 `protobuf:"varint,1,opt,name=backlog,proto3,oneof" json:"backlog,omitempty"`
+	// Maximum number of attempts that run at the same time, over all workers. 0 pauses the group.
+	MaxRunning *int32 `protobuf:"varint,2,opt,name=max_running,json=maxRunning,proto3,oneof" json:"max_running,omitempty"`
+	// Maximum number of attempts that start per second, from 0.000001 to 1,000,000. Unused starts are saved for one
+	// second.
+	StartsPerSecond *float64 `protobuf:"fixed64,3,opt,name=starts_per_second,json=startsPerSecond,proto3,oneof" json:"starts_per_second,omitempty"`
+	// True while the group is paused: no attempt starts. Running attempts continue, jobs are accepted, and the other
+	// limits are kept.
+	Paused *bool `protobuf:"varint,4,opt,name=paused,proto3,oneof" json:"paused,omitempty"`
+	// Maximum number of simultaneous attempts for each limit_key, from 1.
+	KeyMaxRunning *int32 `protobuf:"varint,5,opt,name=key_max_running,json=keyMaxRunning,proto3,oneof" json:"key_max_running,omitempty"`
+	// Maximum number of attempts that start per second for each limit_key, from 0.000001 to 10,000. Unused starts are saved
+	// for one second.
+	KeyStartsPerSecond *float64 `protobuf:"fixed64,6,opt,name=key_starts_per_second,json=keyStartsPerSecond,proto3,oneof" json:"key_starts_per_second,omitempty"`
+	// Runs the jobs of each limit_key one after the other: by priority, then in the order of their acceptance. A run that
+	// waits for its retry keeps its place.
+	KeyInOrder *bool `protobuf:"varint,7,opt,name=key_in_order,json=keyInOrder,proto3,oneof" json:"key_in_order,omitempty"`
+	// Spaces the starts of all rates of the group and of its keys evenly: unused starts are saved for 20 ms only.
+	EvenStarts *bool `protobuf:"varint,8,opt,name=even_starts,json=evenStarts,proto3,oneof" json:"even_starts,omitempty"`
+	// Time from the end of a run to the erasure of its content, as by EraseJobs. A run with an undelivered result waits for
+	// its delivery. Milliseconds, from a minute to 3,660 days. This and the next two fields need JobTrackers from 0.24.0.
+	EraseAfter *int64 `protobuf:"varint,9,opt,name=erase_after,json=eraseAfter,proto3,oneof" json:"erase_after,omitempty"`
+	// Time for which ended runs stay readable, if that is longer than the retention. Milliseconds, in the same range.
+	KeepFor *int64 `protobuf:"varint,10,opt,name=keep_for,json=keepFor,proto3,oneof" json:"keep_for,omitempty"`
+	// Like keep_for, for runs that are FAILED, LOST or MISSED, and for the manual runs of schedules, which may repair them.
+	KeepFailedFor *int64 `protobuf:"varint,11,opt,name=keep_failed_for,json=keepFailedFor,proto3,oneof" json:"keep_failed_for,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GroupLimits) Reset() {
+	*x = GroupLimits{}
+	mi := &file_ltspb_admin_service_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GroupLimits) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GroupLimits) ProtoMessage() {}
+
+func (x *GroupLimits) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_admin_service_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GroupLimits.ProtoReflect.Descriptor instead.
+func (*GroupLimits) Descriptor() ([]byte, []int) {
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *GroupLimits) GetBacklog() int64 {
+	if x != nil && x.Backlog != nil {
+		return *x.Backlog
+	}
+	return 0
+}
+
+func (x *GroupLimits) GetMaxRunning() int32 {
+	if x != nil && x.MaxRunning != nil {
+		return *x.MaxRunning
+	}
+	return 0
+}
+
+func (x *GroupLimits) GetStartsPerSecond() float64 {
+	if x != nil && x.StartsPerSecond != nil {
+		return *x.StartsPerSecond
+	}
+	return 0
+}
+
+func (x *GroupLimits) GetPaused() bool {
+	if x != nil && x.Paused != nil {
+		return *x.Paused
+	}
+	return false
+}
+
+func (x *GroupLimits) GetKeyMaxRunning() int32 {
+	if x != nil && x.KeyMaxRunning != nil {
+		return *x.KeyMaxRunning
+	}
+	return 0
+}
+
+func (x *GroupLimits) GetKeyStartsPerSecond() float64 {
+	if x != nil && x.KeyStartsPerSecond != nil {
+		return *x.KeyStartsPerSecond
+	}
+	return 0
+}
+
+func (x *GroupLimits) GetKeyInOrder() bool {
+	if x != nil && x.KeyInOrder != nil {
+		return *x.KeyInOrder
+	}
+	return false
+}
+
+func (x *GroupLimits) GetEvenStarts() bool {
+	if x != nil && x.EvenStarts != nil {
+		return *x.EvenStarts
+	}
+	return false
+}
+
+func (x *GroupLimits) GetEraseAfter() int64 {
+	if x != nil && x.EraseAfter != nil {
+		return *x.EraseAfter
+	}
+	return 0
+}
+
+func (x *GroupLimits) GetKeepFor() int64 {
+	if x != nil && x.KeepFor != nil {
+		return *x.KeepFor
+	}
+	return 0
+}
+
+func (x *GroupLimits) GetKeepFailedFor() int64 {
+	if x != nil && x.KeepFailedFor != nil {
+		return *x.KeepFailedFor
+	}
+	return 0
+}
+
+// Limits of one limit_key. A field that is not set means that the key_* field of the group applies.
+type KeyLimits struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Maximum number of simultaneous attempts, from 1.
+	MaxRunning *int32 `protobuf:"varint,1,opt,name=max_running,json=maxRunning,proto3,oneof" json:"max_running,omitempty"`
+	// Maximum number of attempts that start per second, from 0.000001 to 10,000.
+	StartsPerSecond *float64 `protobuf:"fixed64,2,opt,name=starts_per_second,json=startsPerSecond,proto3,oneof" json:"starts_per_second,omitempty"`
+	// Runs the jobs one after the other, whatever max_running says.
+	InOrder *bool `protobuf:"varint,3,opt,name=in_order,json=inOrder,proto3,oneof" json:"in_order,omitempty"`
+	// True while the key is paused: none of its attempts starts. The other limits are kept.
+	Paused        *bool `protobuf:"varint,4,opt,name=paused,proto3,oneof" json:"paused,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyLimits) Reset() {
+	*x = KeyLimits{}
+	mi := &file_ltspb_admin_service_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeyLimits) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeyLimits) ProtoMessage() {}
+
+func (x *KeyLimits) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_admin_service_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeyLimits.ProtoReflect.Descriptor instead.
+func (*KeyLimits) Descriptor() ([]byte, []int) {
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *KeyLimits) GetMaxRunning() int32 {
+	if x != nil && x.MaxRunning != nil {
+		return *x.MaxRunning
+	}
+	return 0
+}
+
+func (x *KeyLimits) GetStartsPerSecond() float64 {
+	if x != nil && x.StartsPerSecond != nil {
+		return *x.StartsPerSecond
+	}
+	return 0
+}
+
+func (x *KeyLimits) GetInOrder() bool {
+	if x != nil && x.InOrder != nil {
+		return *x.InOrder
+	}
+	return false
+}
+
+func (x *KeyLimits) GetPaused() bool {
+	if x != nil && x.Paused != nil {
+		return *x.Paused
+	}
+	return false
+}
+
+// Changes the own limits of one key.
+type SetKeyLimitsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Name of the group. Required.
+	NodeGroup string `protobuf:"bytes,1,opt,name=node_group,json=nodeGroup,proto3" json:"node_group,omitempty"`
+	// The key. Required. It need not have jobs yet.
+	LimitKey string `protobuf:"bytes,2,opt,name=limit_key,json=limitKey,proto3" json:"limit_key,omitempty"`
+	// New limits. A field that is not set keeps its limit; -1 removes the limit.
+	Limits *KeyLimits `protobuf:"bytes,3,opt,name=limits,proto3" json:"limits,omitempty"`
+	// Removes the own limits of the key before `limits` is applied. A pause stays.
+	Clear bool `protobuf:"varint,4,opt,name=clear,proto3" json:"clear,omitempty"`
+	// If set, the call fails with VERSION_CONFLICT unless these are all own limits of the key.
+	ExpectedLimits *KeyLimits `protobuf:"bytes,5,opt,name=expected_limits,json=expectedLimits,proto3" json:"expected_limits,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *SetKeyLimitsRequest) Reset() {
+	*x = SetKeyLimitsRequest{}
+	mi := &file_ltspb_admin_service_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetKeyLimitsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetKeyLimitsRequest) ProtoMessage() {}
+
+func (x *SetKeyLimitsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_admin_service_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetKeyLimitsRequest.ProtoReflect.Descriptor instead.
+func (*SetKeyLimitsRequest) Descriptor() ([]byte, []int) {
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *SetKeyLimitsRequest) GetNodeGroup() string {
+	if x != nil {
+		return x.NodeGroup
+	}
+	return ""
+}
+
+func (x *SetKeyLimitsRequest) GetLimitKey() string {
+	if x != nil {
+		return x.LimitKey
+	}
+	return ""
+}
+
+func (x *SetKeyLimitsRequest) GetLimits() *KeyLimits {
+	if x != nil {
+		return x.Limits
+	}
+	return nil
+}
+
+func (x *SetKeyLimitsRequest) GetClear() bool {
+	if x != nil {
+		return x.Clear
+	}
+	return false
+}
+
+func (x *SetKeyLimitsRequest) GetExpectedLimits() *KeyLimits {
+	if x != nil {
+		return x.ExpectedLimits
+	}
+	return nil
+}
+
+// Limits after the change.
+type SetKeyLimitsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// All own limits of the key.
+	Limits *KeyLimits `protobuf:"bytes,1,opt,name=limits,proto3" json:"limits,omitempty"`
+	// Names a limit that has no effect. Empty if there is none.
+	Warning       string `protobuf:"bytes,2,opt,name=warning,proto3" json:"warning,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetKeyLimitsResponse) Reset() {
+	*x = SetKeyLimitsResponse{}
+	mi := &file_ltspb_admin_service_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetKeyLimitsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetKeyLimitsResponse) ProtoMessage() {}
+
+func (x *SetKeyLimitsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_admin_service_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetKeyLimitsResponse.ProtoReflect.Descriptor instead.
+func (*SetKeyLimitsResponse) Descriptor() ([]byte, []int) {
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *SetKeyLimitsResponse) GetLimits() *KeyLimits {
+	if x != nil {
+		return x.Limits
+	}
+	return nil
+}
+
+func (x *SetKeyLimitsResponse) GetWarning() string {
+	if x != nil {
+		return x.Warning
+	}
+	return ""
+}
+
+// Changes limits of one group.
+type SetGroupLimitsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Name of the group. The group need not have jobs yet.
+	NodeGroup string `protobuf:"bytes,1,opt,name=node_group,json=nodeGroup,proto3" json:"node_group,omitempty"`
+	// New limits. A field that is not set keeps its limit; -1 removes the limit.
+	Limits *GroupLimits `protobuf:"bytes,2,opt,name=limits,proto3" json:"limits,omitempty"`
+	// If set, the call fails with VERSION_CONFLICT unless these are all limits of the group.
+	ExpectedLimits *GroupLimits `protobuf:"bytes,3,opt,name=expected_limits,json=expectedLimits,proto3" json:"expected_limits,omitempty"`
+	// Pauses the group for this time, in milliseconds, at most 366 days. A group that is paused without an end stays so.
+	// Leave out `limits.paused`. Since 0.24.0.
+	PauseFor      *int64 `protobuf:"varint,4,opt,name=pause_for,json=pauseFor,proto3,oneof" json:"pause_for,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetGroupLimitsRequest) Reset() {
+	*x = SetGroupLimitsRequest{}
+	mi := &file_ltspb_admin_service_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetGroupLimitsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetGroupLimitsRequest) ProtoMessage() {}
+
+func (x *SetGroupLimitsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_admin_service_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetGroupLimitsRequest.ProtoReflect.Descriptor instead.
+func (*SetGroupLimitsRequest) Descriptor() ([]byte, []int) {
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *SetGroupLimitsRequest) GetNodeGroup() string {
+	if x != nil {
+		return x.NodeGroup
+	}
+	return ""
+}
+
+func (x *SetGroupLimitsRequest) GetLimits() *GroupLimits {
+	if x != nil {
+		return x.Limits
+	}
+	return nil
+}
+
+func (x *SetGroupLimitsRequest) GetExpectedLimits() *GroupLimits {
+	if x != nil {
+		return x.ExpectedLimits
+	}
+	return nil
+}
+
+func (x *SetGroupLimitsRequest) GetPauseFor() int64 {
+	if x != nil && x.PauseFor != nil {
+		return *x.PauseFor
+	}
+	return 0
+}
+
+// Limits after the change.
+type SetGroupLimitsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// All limits of the group.
+	Limits *GroupLimits `protobuf:"bytes,1,opt,name=limits,proto3" json:"limits,omitempty"`
+	// End of a pause with `pause_for`, in milliseconds since 1970 UTC.
+	PausedUntil   *int64 `protobuf:"varint,2,opt,name=paused_until,json=pausedUntil,proto3,oneof" json:"paused_until,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetGroupLimitsResponse) Reset() {
+	*x = SetGroupLimitsResponse{}
+	mi := &file_ltspb_admin_service_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetGroupLimitsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetGroupLimitsResponse) ProtoMessage() {}
+
+func (x *SetGroupLimitsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_admin_service_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetGroupLimitsResponse.ProtoReflect.Descriptor instead.
+func (*SetGroupLimitsResponse) Descriptor() ([]byte, []int) {
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *SetGroupLimitsResponse) GetLimits() *GroupLimits {
+	if x != nil {
+		return x.Limits
+	}
+	return nil
+}
+
+func (x *SetGroupLimitsResponse) GetPausedUntil() int64 {
+	if x != nil && x.PausedUntil != nil {
+		return *x.PausedUntil
+	}
+	return 0
+}
+
+// An empty request.
+type ListNodesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Internal. Id of an instance, to list only the workers that may run its shards, one for each node id. Ask the owner
+	// of its group. After a change of the owner, the call fails with UNAVAILABLE (LOADING) while workers may still
+	// reconnect.
+	MayRun string `protobuf:"bytes,1,opt,name=may_run,json=mayRun,proto3" json:"may_run,omitempty"`
+	// Also lists the workers that went without a Goodbye within the last day, with the state GONE.
+	WithGone bool `protobuf:"varint,2,opt,name=with_gone,json=withGone,proto3" json:"with_gone,omitempty"`
+	// Also lists the gateways, and with with_gone those that went with stored entries. A gateway that reaches no tracker
+	// then lists only itself, instead of failing.
+	WithGateways bool `protobuf:"varint,3,opt,name=with_gateways,json=withGateways,proto3" json:"with_gateways,omitempty"`
+	// Internal. Lists only one worker of each group that needs a shared coordinator. Trackers before 0.23.0 ignore it.
+	ToCoordinate  bool `protobuf:"varint,4,opt,name=to_coordinate,json=toCoordinate,proto3" json:"to_coordinate,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListNodesRequest) Reset() {
+	*x = ListNodesRequest{}
+	mi := &file_ltspb_admin_service_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListNodesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListNodesRequest) ProtoMessage() {}
+
+func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_admin_service_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListNodesRequest.ProtoReflect.Descriptor instead.
+func (*ListNodesRequest) Descriptor() ([]byte, []int) {
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *ListNodesRequest) GetMayRun() string {
+	if x != nil {
+		return x.MayRun
+	}
+	return ""
+}
+
+func (x *ListNodesRequest) GetWithGone() bool {
+	if x != nil {
+		return x.WithGone
+	}
+	return false
+}
+
+func (x *ListNodesRequest) GetWithGateways() bool {
+	if x != nil {
+		return x.WithGateways
+	}
+	return false
+}
+
+func (x *ListNodesRequest) GetToCoordinate() bool {
+	if x != nil {
+		return x.ToCoordinate
+	}
+	return false
+}
+
+// The nodes.
+type ListNodesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Trackers first, then workers, then receivers of results, then gateways.
+	Nodes []*Node `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	// host:port of trackers whose workers and receivers are missing in this reply. A gateway lists the trackers that
+	// did not answer; a tracker lists all other trackers that own partitions.
+	Missing       []string `protobuf:"bytes,2,rep,name=missing,proto3" json:"missing,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListNodesResponse) Reset() {
+	*x = ListNodesResponse{}
+	mi := &file_ltspb_admin_service_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListNodesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListNodesResponse) ProtoMessage() {}
+
+func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_admin_service_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListNodesResponse.ProtoReflect.Descriptor instead.
+func (*ListNodesResponse) Descriptor() ([]byte, []int) {
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *ListNodesResponse) GetNodes() []*Node {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
+func (x *ListNodesResponse) GetMissing() []string {
+	if x != nil {
+		return x.Missing
+	}
+	return nil
+}
+
+// One node of the cluster.
+type Node struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Kind of the node.
+	Kind NodeKind `protobuf:"varint,1,opt,name=kind,proto3,enum=ltspb.NodeKind" json:"kind,omitempty"`
+	// Id of the node.
+	NodeId string `protobuf:"bytes,2,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	// Group of the node. Empty for trackers and gateways.
+	NodeGroup string `protobuf:"bytes,3,opt,name=node_group,json=nodeGroup,proto3" json:"node_group,omitempty"`
+	// Id of the process start of the node.
+	Incarnation string `protobuf:"bytes,4,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
+	// host:port for trackers and gateways; for other nodes the address from which they connected.
+	Address string `protobuf:"bytes,5,opt,name=address,proto3" json:"address,omitempty"`
+	// State of the node.
+	State NodeState `protobuf:"varint,6,opt,name=state,proto3,enum=ltspb.NodeState" json:"state,omitempty"`
+	// Workers: maximum number of tasks at the same time.
+	WorkThreads int32 `protobuf:"varint,7,opt,name=work_threads,json=workThreads,proto3" json:"work_threads,omitempty"`
+	// Workers: number of tasks that run now.
+	Running int32 `protobuf:"varint,8,opt,name=running,proto3" json:"running,omitempty"`
+	// Time since which the node is known, in milliseconds since 1970 UTC.
+	Since int64 `protobuf:"varint,9,opt,name=since,proto3" json:"since,omitempty"`
+	// Version of the library that the node uses.
+	Version string `protobuf:"bytes,10,opt,name=version,proto3" json:"version,omitempty"`
+	// Process id on its host.
+	Pid int32 `protobuf:"varint,11,opt,name=pid,proto3" json:"pid,omitempty"`
+	// Host name of the node.
+	Host string `protobuf:"bytes,12,opt,name=host,proto3" json:"host,omitempty"`
+	// Clock of the node minus the clock of the store, in milliseconds, from the latest measurement of the tracker that
+	// answers. Set for workers and for that tracker itself. Not set means unknown.
+	ClockOffset *int64 `protobuf:"varint,13,opt,name=clock_offset,json=clockOffset,proto3,oneof" json:"clock_offset,omitempty"`
+	// True if the node is the master of its group.
+	Master bool `protobuf:"varint,14,opt,name=master,proto3" json:"master,omitempty"`
+	// Token of the mastership. 0 if the node is not the master.
+	MasterToken int64 `protobuf:"varint,15,opt,name=master_token,json=masterToken,proto3" json:"master_token,omitempty"`
+	// Trackers: version of the time zone rules (tzdata) that they use to compute times. Empty means unknown.
+	Tzdata string `protobuf:"bytes,16,opt,name=tzdata,proto3" json:"tzdata,omitempty"`
+	// Workers: number of runs that were asked to stop, by their timeout or a cancel, and have not ended. Each occupies a
+	// slot.
+	Stopping int32 `protobuf:"varint,17,opt,name=stopping,proto3" json:"stopping,omitempty"`
+	// Workers: their tags.
+	Tags []string `protobuf:"bytes,18,rep,name=tags,proto3" json:"tags,omitempty"`
+	// Workers: release of their code, as they report it.
+	Release string `protobuf:"bytes,19,opt,name=release,proto3" json:"release,omitempty"`
+	// Workers: load of their host, as in Pong, in steps of 0.05. 0 means unknown or idle.
+	Load float64 `protobuf:"fixed64,20,opt,name=load,proto3" json:"load,omitempty"`
+	// Gone nodes: time at which they were last heard, in milliseconds since 1970 UTC.
+	LastSeen int64 `protobuf:"varint,21,opt,name=last_seen,json=lastSeen,proto3" json:"last_seen,omitempty"`
+	// Workers: the resources that they offer, sorted by name.
+	Resources []*NodeResource `protobuf:"bytes,22,rep,name=resources,proto3" json:"resources,omitempty"`
+	// Gateways: number of entries in their FailStore, including dead ones. Not set means unknown.
+	Stored *int32 `protobuf:"varint,23,opt,name=stored,proto3,oneof" json:"stored,omitempty"`
+	// Workers: true for the shared coordinator of `lts agent --coordinate`.
+	Coordinator bool `protobuf:"varint,24,opt,name=coordinator,proto3" json:"coordinator,omitempty"`
+	// Internal. True in the answer to `to_coordinate`.
+	NeedsCoordinator bool `protobuf:"varint,25,opt,name=needs_coordinator,json=needsCoordinator,proto3" json:"needs_coordinator,omitempty"`
+	// Trackers: what they do not reach, and whether they can be reached.
+	Health        *TrackerHealth `protobuf:"bytes,26,opt,name=health,proto3" json:"health,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Node) Reset() {
+	*x = Node{}
+	mi := &file_ltspb_admin_service_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Node) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Node) ProtoMessage() {}
+
+func (x *Node) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_admin_service_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Node.ProtoReflect.Descriptor instead.
+func (*Node) Descriptor() ([]byte, []int) {
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *Node) GetKind() NodeKind {
+	if x != nil {
+		return x.Kind
+	}
+	return NodeKind_NODE_KIND_UNSPECIFIED
+}
+
+func (x *Node) GetNodeId() string {
+	if x != nil {
+		return x.NodeId
+	}
+	return ""
+}
+
+func (x *Node) GetNodeGroup() string {
+	if x != nil {
+		return x.NodeGroup
+	}
+	return ""
+}
+
+func (x *Node) GetIncarnation() string {
+	if x != nil {
+		return x.Incarnation
+	}
+	return ""
+}
+
+func (x *Node) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *Node) GetState() NodeState {
+	if x != nil {
+		return x.State
+	}
+	return NodeState_NODE_STATE_UNSPECIFIED
+}
+
+func (x *Node) GetWorkThreads() int32 {
+	if x != nil {
+		return x.WorkThreads
+	}
+	return 0
+}
+
+func (x *Node) GetRunning() int32 {
+	if x != nil {
+		return x.Running
+	}
+	return 0
+}
+
+func (x *Node) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+func (x *Node) GetVersion() string {
+	if x != nil {
+		return x.Version
+	}
+	return ""
+}
+
+func (x *Node) GetPid() int32 {
+	if x != nil {
+		return x.Pid
+	}
+	return 0
+}
+
+func (x *Node) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
+}
+
+func (x *Node) GetClockOffset() int64 {
+	if x != nil && x.ClockOffset != nil {
+		return *x.ClockOffset
+	}
+	return 0
+}
+
+func (x *Node) GetMaster() bool {
+	if x != nil {
+		return x.Master
+	}
+	return false
+}
+
+func (x *Node) GetMasterToken() int64 {
+	if x != nil {
+		return x.MasterToken
+	}
+	return 0
+}
+
+func (x *Node) GetTzdata() string {
+	if x != nil {
+		return x.Tzdata
+	}
+	return ""
+}
+
+func (x *Node) GetStopping() int32 {
+	if x != nil {
+		return x.Stopping
+	}
+	return 0
+}
+
+func (x *Node) GetTags() []string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
+func (x *Node) GetRelease() string {
+	if x != nil {
+		return x.Release
+	}
+	return ""
+}
+
+func (x *Node) GetLoad() float64 {
+	if x != nil {
+		return x.Load
+	}
+	return 0
+}
+
+func (x *Node) GetLastSeen() int64 {
+	if x != nil {
+		return x.LastSeen
+	}
+	return 0
+}
+
+func (x *Node) GetResources() []*NodeResource {
+	if x != nil {
+		return x.Resources
+	}
+	return nil
+}
+
+func (x *Node) GetStored() int32 {
+	if x != nil && x.Stored != nil {
+		return *x.Stored
+	}
+	return 0
+}
+
+func (x *Node) GetCoordinator() bool {
+	if x != nil {
+		return x.Coordinator
+	}
+	return false
+}
+
+func (x *Node) GetNeedsCoordinator() bool {
+	if x != nil {
+		return x.NeedsCoordinator
+	}
+	return false
+}
+
+func (x *Node) GetHealth() *TrackerHealth {
+	if x != nil {
+		return x.Health
+	}
+	return nil
+}
+
+// The connections of one tracker. Each fault is empty while that connection works, and for trackers before 0.25.0.
+type TrackerHealth struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Node id of the tracker.
+	NodeId string `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	// Why it has not been able to use the store for a session timeout.
+	StoreFault string `protobuf:"bytes,2,opt,name=store_fault,json=storeFault,proto3" json:"store_fault,omitempty"`
+	// Why it does not reach the registry.
+	RegistryFault string `protobuf:"bytes,3,opt,name=registry_fault,json=registryFault,proto3" json:"registry_fault,omitempty"`
+	// Its advertised address and the results of the calls to it, if no tracker, gateway or worker reaches it.
+	AddressFault  string `protobuf:"bytes,4,opt,name=address_fault,json=addressFault,proto3" json:"address_fault,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TrackerHealth) Reset() {
+	*x = TrackerHealth{}
+	mi := &file_ltspb_admin_service_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TrackerHealth) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TrackerHealth) ProtoMessage() {}
+
+func (x *TrackerHealth) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_admin_service_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TrackerHealth.ProtoReflect.Descriptor instead.
+func (*TrackerHealth) Descriptor() ([]byte, []int) {
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *TrackerHealth) GetNodeId() string {
+	if x != nil {
+		return x.NodeId
+	}
+	return ""
+}
+
+func (x *TrackerHealth) GetStoreFault() string {
+	if x != nil {
+		return x.StoreFault
+	}
+	return ""
+}
+
+func (x *TrackerHealth) GetRegistryFault() string {
+	if x != nil {
+		return x.RegistryFault
+	}
+	return ""
+}
+
+func (x *TrackerHealth) GetAddressFault() string {
+	if x != nil {
+		return x.AddressFault
+	}
+	return ""
+}
+
+// A resource that a worker offers. Amounts have the form of Placement.resources.
+type NodeResource struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Name of the resource, such as gpu.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Amount that the worker offers.
+	Offered string `protobuf:"bytes,2,opt,name=offered,proto3" json:"offered,omitempty"`
+	// Amount that the attempts on its node need together.
+	Used          string `protobuf:"bytes,3,opt,name=used,proto3" json:"used,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NodeResource) Reset() {
+	*x = NodeResource{}
+	mi := &file_ltspb_admin_service_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeResource) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeResource) ProtoMessage() {}
+
+func (x *NodeResource) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_admin_service_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeResource.ProtoReflect.Descriptor instead.
+func (*NodeResource) Descriptor() ([]byte, []int) {
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *NodeResource) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *NodeResource) GetOffered() string {
+	if x != nil {
+		return x.Offered
+	}
+	return ""
+}
+
+func (x *NodeResource) GetUsed() string {
+	if x != nil {
+		return x.Used
+	}
+	return ""
+}
+
 var File_ltspb_admin_service_proto protoreflect.FileDescriptor
 
 const file_ltspb_admin_service_proto_rawDesc = "" +
@@ -515,7 +1986,171 @@ const file_ltspb_admin_service_proto_rawDesc = "" +
 	"\vinstance_id\x18\x01 \x01(\tR\n" +
 	"instanceId\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x18\n" +
-	"\amessage\x18\x03 \x01(\tR\amessageB Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
+	"\amessage\x18\x03 \x01(\tR\amessage\"\xec\x04\n" +
+	"\x14ListInstancesRequest\x12\x1d\n" +
+	"\n" +
+	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x17\n" +
+	"\atask_id\x18\x02 \x01(\tR\x06taskId\x12,\n" +
+	"\x06states\x18\x03 \x03(\x0e2\x14.ltspb.InstanceStateR\x06states\x12\x1b\n" +
+	"\tpage_size\x18\x04 \x01(\x05R\bpageSize\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x05 \x01(\tR\tpageToken\x12\x12\n" +
+	"\x04type\x18\x06 \x01(\tR\x04type\x12!\n" +
+	"\ftask_tracker\x18\a \x01(\tR\vtaskTracker\x12\x1b\n" +
+	"\ttime_from\x18\b \x01(\x03R\btimeFrom\x12\x1f\n" +
+	"\vtime_before\x18\t \x01(\x03R\n" +
+	"timeBefore\x12\x1b\n" +
+	"\twith_jobs\x18\n" +
+	" \x01(\bR\bwithJobs\x12\x16\n" +
+	"\x06parent\x18\v \x01(\tR\x06parent\x12\x1d\n" +
+	"\n" +
+	"with_parts\x18\f \x01(\bR\twithParts\x12\x1f\n" +
+	"\vnode_groups\x18\r \x03(\tR\n" +
+	"nodeGroups\x12\x14\n" +
+	"\x05cause\x18\x0e \x01(\tR\x05cause\x12\x12\n" +
+	"\x04text\x18\x0f \x01(\tR\x04text\x12\x1f\n" +
+	"\vin_payloads\x18\x10 \x01(\bR\n" +
+	"inPayloads\x12\x1d\n" +
+	"\n" +
+	"by_arrival\x18\x11 \x01(\bR\tbyArrival\x12\"\n" +
+	"\rnot_in_output\x18\x12 \x01(\bR\vnotInOutput\x12\x1d\n" +
+	"\n" +
+	"with_steps\x18\x13 \x01(\bR\twithSteps\x12\x1b\n" +
+	"\tlimit_key\x18\x14 \x01(\tR\blimitKey\"\xf2\x01\n" +
+	"\x15ListInstancesResponse\x12-\n" +
+	"\tinstances\x18\x01 \x03(\v2\x0f.ltspb.InstanceR\tinstances\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12%\n" +
+	"\x0esearched_after\x18\x03 \x01(\x03R\rsearchedAfter\x12\x1a\n" +
+	"\bfiltered\x18\x04 \x01(\bR\bfiltered\x12+\n" +
+	"\x0ffiltered_by_key\x18\x05 \x01(\bH\x00R\rfilteredByKey\x88\x01\x01B\x12\n" +
+	"\x10_filtered_by_key\"\x82\x05\n" +
+	"\vGroupLimits\x12\x1d\n" +
+	"\abacklog\x18\x01 \x01(\x03H\x00R\abacklog\x88\x01\x01\x12$\n" +
+	"\vmax_running\x18\x02 \x01(\x05H\x01R\n" +
+	"maxRunning\x88\x01\x01\x12/\n" +
+	"\x11starts_per_second\x18\x03 \x01(\x01H\x02R\x0fstartsPerSecond\x88\x01\x01\x12\x1b\n" +
+	"\x06paused\x18\x04 \x01(\bH\x03R\x06paused\x88\x01\x01\x12+\n" +
+	"\x0fkey_max_running\x18\x05 \x01(\x05H\x04R\rkeyMaxRunning\x88\x01\x01\x126\n" +
+	"\x15key_starts_per_second\x18\x06 \x01(\x01H\x05R\x12keyStartsPerSecond\x88\x01\x01\x12%\n" +
+	"\fkey_in_order\x18\a \x01(\bH\x06R\n" +
+	"keyInOrder\x88\x01\x01\x12$\n" +
+	"\veven_starts\x18\b \x01(\bH\aR\n" +
+	"evenStarts\x88\x01\x01\x12$\n" +
+	"\verase_after\x18\t \x01(\x03H\bR\n" +
+	"eraseAfter\x88\x01\x01\x12\x1e\n" +
+	"\bkeep_for\x18\n" +
+	" \x01(\x03H\tR\akeepFor\x88\x01\x01\x12+\n" +
+	"\x0fkeep_failed_for\x18\v \x01(\x03H\n" +
+	"R\rkeepFailedFor\x88\x01\x01B\n" +
+	"\n" +
+	"\b_backlogB\x0e\n" +
+	"\f_max_runningB\x14\n" +
+	"\x12_starts_per_secondB\t\n" +
+	"\a_pausedB\x12\n" +
+	"\x10_key_max_runningB\x18\n" +
+	"\x16_key_starts_per_secondB\x0f\n" +
+	"\r_key_in_orderB\x0e\n" +
+	"\f_even_startsB\x0e\n" +
+	"\f_erase_afterB\v\n" +
+	"\t_keep_forB\x12\n" +
+	"\x10_keep_failed_for\"\xdd\x01\n" +
+	"\tKeyLimits\x12$\n" +
+	"\vmax_running\x18\x01 \x01(\x05H\x00R\n" +
+	"maxRunning\x88\x01\x01\x12/\n" +
+	"\x11starts_per_second\x18\x02 \x01(\x01H\x01R\x0fstartsPerSecond\x88\x01\x01\x12\x1e\n" +
+	"\bin_order\x18\x03 \x01(\bH\x02R\ainOrder\x88\x01\x01\x12\x1b\n" +
+	"\x06paused\x18\x04 \x01(\bH\x03R\x06paused\x88\x01\x01B\x0e\n" +
+	"\f_max_runningB\x14\n" +
+	"\x12_starts_per_secondB\v\n" +
+	"\t_in_orderB\t\n" +
+	"\a_paused\"\xcc\x01\n" +
+	"\x13SetKeyLimitsRequest\x12\x1d\n" +
+	"\n" +
+	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x1b\n" +
+	"\tlimit_key\x18\x02 \x01(\tR\blimitKey\x12(\n" +
+	"\x06limits\x18\x03 \x01(\v2\x10.ltspb.KeyLimitsR\x06limits\x12\x14\n" +
+	"\x05clear\x18\x04 \x01(\bR\x05clear\x129\n" +
+	"\x0fexpected_limits\x18\x05 \x01(\v2\x10.ltspb.KeyLimitsR\x0eexpectedLimits\"Z\n" +
+	"\x14SetKeyLimitsResponse\x12(\n" +
+	"\x06limits\x18\x01 \x01(\v2\x10.ltspb.KeyLimitsR\x06limits\x12\x18\n" +
+	"\awarning\x18\x02 \x01(\tR\awarning\"\xcf\x01\n" +
+	"\x15SetGroupLimitsRequest\x12\x1d\n" +
+	"\n" +
+	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12*\n" +
+	"\x06limits\x18\x02 \x01(\v2\x12.ltspb.GroupLimitsR\x06limits\x12;\n" +
+	"\x0fexpected_limits\x18\x03 \x01(\v2\x12.ltspb.GroupLimitsR\x0eexpectedLimits\x12 \n" +
+	"\tpause_for\x18\x04 \x01(\x03H\x00R\bpauseFor\x88\x01\x01B\f\n" +
+	"\n" +
+	"_pause_for\"}\n" +
+	"\x16SetGroupLimitsResponse\x12*\n" +
+	"\x06limits\x18\x01 \x01(\v2\x12.ltspb.GroupLimitsR\x06limits\x12&\n" +
+	"\fpaused_until\x18\x02 \x01(\x03H\x00R\vpausedUntil\x88\x01\x01B\x0f\n" +
+	"\r_paused_until\"\x92\x01\n" +
+	"\x10ListNodesRequest\x12\x17\n" +
+	"\amay_run\x18\x01 \x01(\tR\x06mayRun\x12\x1b\n" +
+	"\twith_gone\x18\x02 \x01(\bR\bwithGone\x12#\n" +
+	"\rwith_gateways\x18\x03 \x01(\bR\fwithGateways\x12#\n" +
+	"\rto_coordinate\x18\x04 \x01(\bR\ftoCoordinate\"P\n" +
+	"\x11ListNodesResponse\x12!\n" +
+	"\x05nodes\x18\x01 \x03(\v2\v.ltspb.NodeR\x05nodes\x12\x18\n" +
+	"\amissing\x18\x02 \x03(\tR\amissing\"\xb9\x06\n" +
+	"\x04Node\x12#\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x0f.ltspb.NodeKindR\x04kind\x12\x17\n" +
+	"\anode_id\x18\x02 \x01(\tR\x06nodeId\x12\x1d\n" +
+	"\n" +
+	"node_group\x18\x03 \x01(\tR\tnodeGroup\x12 \n" +
+	"\vincarnation\x18\x04 \x01(\tR\vincarnation\x12\x18\n" +
+	"\aaddress\x18\x05 \x01(\tR\aaddress\x12&\n" +
+	"\x05state\x18\x06 \x01(\x0e2\x10.ltspb.NodeStateR\x05state\x12!\n" +
+	"\fwork_threads\x18\a \x01(\x05R\vworkThreads\x12\x18\n" +
+	"\arunning\x18\b \x01(\x05R\arunning\x12\x14\n" +
+	"\x05since\x18\t \x01(\x03R\x05since\x12\x18\n" +
+	"\aversion\x18\n" +
+	" \x01(\tR\aversion\x12\x10\n" +
+	"\x03pid\x18\v \x01(\x05R\x03pid\x12\x12\n" +
+	"\x04host\x18\f \x01(\tR\x04host\x12&\n" +
+	"\fclock_offset\x18\r \x01(\x03H\x00R\vclockOffset\x88\x01\x01\x12\x16\n" +
+	"\x06master\x18\x0e \x01(\bR\x06master\x12!\n" +
+	"\fmaster_token\x18\x0f \x01(\x03R\vmasterToken\x12\x16\n" +
+	"\x06tzdata\x18\x10 \x01(\tR\x06tzdata\x12\x1a\n" +
+	"\bstopping\x18\x11 \x01(\x05R\bstopping\x12\x12\n" +
+	"\x04tags\x18\x12 \x03(\tR\x04tags\x12\x18\n" +
+	"\arelease\x18\x13 \x01(\tR\arelease\x12\x12\n" +
+	"\x04load\x18\x14 \x01(\x01R\x04load\x12\x1b\n" +
+	"\tlast_seen\x18\x15 \x01(\x03R\blastSeen\x121\n" +
+	"\tresources\x18\x16 \x03(\v2\x13.ltspb.NodeResourceR\tresources\x12\x1b\n" +
+	"\x06stored\x18\x17 \x01(\x05H\x01R\x06stored\x88\x01\x01\x12 \n" +
+	"\vcoordinator\x18\x18 \x01(\bR\vcoordinator\x12+\n" +
+	"\x11needs_coordinator\x18\x19 \x01(\bR\x10needsCoordinator\x12,\n" +
+	"\x06health\x18\x1a \x01(\v2\x14.ltspb.TrackerHealthR\x06healthB\x0f\n" +
+	"\r_clock_offsetB\t\n" +
+	"\a_stored\"\x95\x01\n" +
+	"\rTrackerHealth\x12\x17\n" +
+	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x1f\n" +
+	"\vstore_fault\x18\x02 \x01(\tR\n" +
+	"storeFault\x12%\n" +
+	"\x0eregistry_fault\x18\x03 \x01(\tR\rregistryFault\x12#\n" +
+	"\raddress_fault\x18\x04 \x01(\tR\faddressFault\"P\n" +
+	"\fNodeResource\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
+	"\aoffered\x18\x02 \x01(\tR\aoffered\x12\x12\n" +
+	"\x04used\x18\x03 \x01(\tR\x04used*\x8d\x01\n" +
+	"\bNodeKind\x12\x19\n" +
+	"\x15NODE_KIND_UNSPECIFIED\x10\x00\x12\x19\n" +
+	"\x15NODE_KIND_JOB_TRACKER\x10\x01\x12\x1a\n" +
+	"\x16NODE_KIND_TASK_TRACKER\x10\x02\x12\x18\n" +
+	"\x14NODE_KIND_JOB_CLIENT\x10\x03\x12\x15\n" +
+	"\x11NODE_KIND_GATEWAY\x10\x04*\xe5\x01\n" +
+	"\tNodeState\x12\x1a\n" +
+	"\x16NODE_STATE_UNSPECIFIED\x10\x00\x12\x15\n" +
+	"\x11NODE_STATE_ONLINE\x10\x01\x12\x13\n" +
+	"\x0fNODE_STATE_LOST\x10\x02\x12\x16\n" +
+	"\x12NODE_STATE_BLOCKED\x10\x03\x12\x17\n" +
+	"\x13NODE_STATE_DRAINING\x10\x04\x12\x16\n" +
+	"\x12NODE_STATE_DRAINED\x10\x05\x12\x1a\n" +
+	"\x16NODE_STATE_UNREACHABLE\x10\x06\x12\x13\n" +
+	"\x0fNODE_STATE_GONE\x10\a\x12\x16\n" +
+	"\x12NODE_STATE_CUT_OFF\x10\bB Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
 
 var (
 	file_ltspb_admin_service_proto_rawDescOnce sync.Once
@@ -529,30 +2164,60 @@ func file_ltspb_admin_service_proto_rawDescGZIP() []byte {
 	return file_ltspb_admin_service_proto_rawDescData
 }
 
-var file_ltspb_admin_service_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_ltspb_admin_service_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_ltspb_admin_service_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_ltspb_admin_service_proto_goTypes = []any{
-	(*GetInstanceRequest)(nil),  // 0: ltspb.GetInstanceRequest
-	(*GetInstanceResponse)(nil), // 1: ltspb.GetInstanceResponse
-	(*WatchEndsRequest)(nil),    // 2: ltspb.WatchEndsRequest
-	(*AwaitedRun)(nil),          // 3: ltspb.AwaitedRun
-	(*WatchEndsResponse)(nil),   // 4: ltspb.WatchEndsResponse
-	(*RefusedWait)(nil),         // 5: ltspb.RefusedWait
-	(*Instance)(nil),            // 6: ltspb.Instance
-	(EndCause)(0),               // 7: ltspb.EndCause
-	(*StreamSettings)(nil),      // 8: ltspb.StreamSettings
+	(NodeKind)(0),                  // 0: ltspb.NodeKind
+	(NodeState)(0),                 // 1: ltspb.NodeState
+	(*GetInstanceRequest)(nil),     // 2: ltspb.GetInstanceRequest
+	(*GetInstanceResponse)(nil),    // 3: ltspb.GetInstanceResponse
+	(*WatchEndsRequest)(nil),       // 4: ltspb.WatchEndsRequest
+	(*AwaitedRun)(nil),             // 5: ltspb.AwaitedRun
+	(*WatchEndsResponse)(nil),      // 6: ltspb.WatchEndsResponse
+	(*RefusedWait)(nil),            // 7: ltspb.RefusedWait
+	(*ListInstancesRequest)(nil),   // 8: ltspb.ListInstancesRequest
+	(*ListInstancesResponse)(nil),  // 9: ltspb.ListInstancesResponse
+	(*GroupLimits)(nil),            // 10: ltspb.GroupLimits
+	(*KeyLimits)(nil),              // 11: ltspb.KeyLimits
+	(*SetKeyLimitsRequest)(nil),    // 12: ltspb.SetKeyLimitsRequest
+	(*SetKeyLimitsResponse)(nil),   // 13: ltspb.SetKeyLimitsResponse
+	(*SetGroupLimitsRequest)(nil),  // 14: ltspb.SetGroupLimitsRequest
+	(*SetGroupLimitsResponse)(nil), // 15: ltspb.SetGroupLimitsResponse
+	(*ListNodesRequest)(nil),       // 16: ltspb.ListNodesRequest
+	(*ListNodesResponse)(nil),      // 17: ltspb.ListNodesResponse
+	(*Node)(nil),                   // 18: ltspb.Node
+	(*TrackerHealth)(nil),          // 19: ltspb.TrackerHealth
+	(*NodeResource)(nil),           // 20: ltspb.NodeResource
+	(*Instance)(nil),               // 21: ltspb.Instance
+	(EndCause)(0),                  // 22: ltspb.EndCause
+	(*StreamSettings)(nil),         // 23: ltspb.StreamSettings
+	(InstanceState)(0),             // 24: ltspb.InstanceState
 }
 var file_ltspb_admin_service_proto_depIdxs = []int32{
-	6, // 0: ltspb.GetInstanceResponse.instance:type_name -> ltspb.Instance
-	7, // 1: ltspb.GetInstanceResponse.left_out_cause:type_name -> ltspb.EndCause
-	8, // 2: ltspb.GetInstanceResponse.schedule_stream:type_name -> ltspb.StreamSettings
-	3, // 3: ltspb.WatchEndsRequest.runs:type_name -> ltspb.AwaitedRun
-	6, // 4: ltspb.WatchEndsResponse.instances:type_name -> ltspb.Instance
-	5, // 5: ltspb.WatchEndsResponse.refusals:type_name -> ltspb.RefusedWait
-	6, // [6:6] is the sub-list for method output_type
-	6, // [6:6] is the sub-list for method input_type
-	6, // [6:6] is the sub-list for extension type_name
-	6, // [6:6] is the sub-list for extension extendee
-	0, // [0:6] is the sub-list for field type_name
+	21, // 0: ltspb.GetInstanceResponse.instance:type_name -> ltspb.Instance
+	22, // 1: ltspb.GetInstanceResponse.left_out_cause:type_name -> ltspb.EndCause
+	23, // 2: ltspb.GetInstanceResponse.schedule_stream:type_name -> ltspb.StreamSettings
+	5,  // 3: ltspb.WatchEndsRequest.runs:type_name -> ltspb.AwaitedRun
+	21, // 4: ltspb.WatchEndsResponse.instances:type_name -> ltspb.Instance
+	7,  // 5: ltspb.WatchEndsResponse.refusals:type_name -> ltspb.RefusedWait
+	24, // 6: ltspb.ListInstancesRequest.states:type_name -> ltspb.InstanceState
+	21, // 7: ltspb.ListInstancesResponse.instances:type_name -> ltspb.Instance
+	11, // 8: ltspb.SetKeyLimitsRequest.limits:type_name -> ltspb.KeyLimits
+	11, // 9: ltspb.SetKeyLimitsRequest.expected_limits:type_name -> ltspb.KeyLimits
+	11, // 10: ltspb.SetKeyLimitsResponse.limits:type_name -> ltspb.KeyLimits
+	10, // 11: ltspb.SetGroupLimitsRequest.limits:type_name -> ltspb.GroupLimits
+	10, // 12: ltspb.SetGroupLimitsRequest.expected_limits:type_name -> ltspb.GroupLimits
+	10, // 13: ltspb.SetGroupLimitsResponse.limits:type_name -> ltspb.GroupLimits
+	18, // 14: ltspb.ListNodesResponse.nodes:type_name -> ltspb.Node
+	0,  // 15: ltspb.Node.kind:type_name -> ltspb.NodeKind
+	1,  // 16: ltspb.Node.state:type_name -> ltspb.NodeState
+	20, // 17: ltspb.Node.resources:type_name -> ltspb.NodeResource
+	19, // 18: ltspb.Node.health:type_name -> ltspb.TrackerHealth
+	19, // [19:19] is the sub-list for method output_type
+	19, // [19:19] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_ltspb_admin_service_proto_init() }
@@ -564,18 +2229,25 @@ func file_ltspb_admin_service_proto_init() {
 	file_ltspb_job_proto_init()
 	file_ltspb_admin_service_proto_msgTypes[0].OneofWrappers = []any{}
 	file_ltspb_admin_service_proto_msgTypes[1].OneofWrappers = []any{}
+	file_ltspb_admin_service_proto_msgTypes[7].OneofWrappers = []any{}
+	file_ltspb_admin_service_proto_msgTypes[8].OneofWrappers = []any{}
+	file_ltspb_admin_service_proto_msgTypes[9].OneofWrappers = []any{}
+	file_ltspb_admin_service_proto_msgTypes[12].OneofWrappers = []any{}
+	file_ltspb_admin_service_proto_msgTypes[13].OneofWrappers = []any{}
+	file_ltspb_admin_service_proto_msgTypes[16].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ltspb_admin_service_proto_rawDesc), len(file_ltspb_admin_service_proto_rawDesc)),
-			NumEnums:      0,
-			NumMessages:   6,
+			NumEnums:      2,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
 		GoTypes:           file_ltspb_admin_service_proto_goTypes,
 		DependencyIndexes: file_ltspb_admin_service_proto_depIdxs,
+		EnumInfos:         file_ltspb_admin_service_proto_enumTypes,
 		MessageInfos:      file_ltspb_admin_service_proto_msgTypes,
 	}.Build()
 	File_ltspb_admin_service_proto = out.File

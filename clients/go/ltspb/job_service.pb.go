@@ -281,6 +281,455 @@ func (*SaveCheckpointResponse) Descriptor() ([]byte, []int) {
 	return file_ltspb_job_service_proto_rawDescGZIP(), []int{1}
 }
 
+// A batch of the current attempt's run: the parts whose Parent.origin is "batch:" and its name.
+type ReadBatchRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Id of the run. Required.
+	InstanceId string `protobuf:"bytes,1,opt,name=instance_id,json=instanceId,proto3" json:"instance_id,omitempty"`
+	// Group of the run. Required.
+	NodeGroup string `protobuf:"bytes,2,opt,name=node_group,json=nodeGroup,proto3" json:"node_group,omitempty"`
+	// Fencing token of the attempt, as in its Task. Required.
+	FencingToken int64 `protobuf:"varint,3,opt,name=fencing_token,json=fencingToken,proto3" json:"fencing_token,omitempty"`
+	// Name of the batch. Empty only checks that the run can have batches.
+	Batch string `protobuf:"bytes,4,opt,name=batch,proto3" json:"batch,omitempty"`
+	// Number of the parts of the batch for which this attempt has got DUPLICATE_IGNORED, because they were stored without
+	// a batch. A JobTracker that knows fewer answers PARENT_OVER.
+	Joined int32 `protobuf:"varint,5,opt,name=joined,proto3" json:"joined,omitempty"`
+	// next_page_token of the previous reply. Empty asks whether the batch has ended.
+	PageToken string `protobuf:"bytes,6,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// Maximum number of parts of the batch that have not ended, up to 1,000. 0 means no limit. The worker keeps it for the
+	// parts that it gives, and the JobTracker for those that it takes over from earlier runs. Since 0.25.0.
+	MaxParallel int32 `protobuf:"varint,7,opt,name=max_parallel,json=maxParallel,proto3" json:"max_parallel,omitempty"`
+	// True if the worker has further parts. The call then asks only for `room`. Needs max_parallel.
+	HasMore bool `protobuf:"varint,8,opt,name=has_more,json=hasMore,proto3" json:"has_more,omitempty"`
+	// With has_more: the number of parts that the worker gives in all, for the counts of the run. 0 means unknown.
+	Size          int32 `protobuf:"varint,9,opt,name=size,proto3" json:"size,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadBatchRequest) Reset() {
+	*x = ReadBatchRequest{}
+	mi := &file_ltspb_job_service_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadBatchRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadBatchRequest) ProtoMessage() {}
+
+func (x *ReadBatchRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_job_service_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadBatchRequest.ProtoReflect.Descriptor instead.
+func (*ReadBatchRequest) Descriptor() ([]byte, []int) {
+	return file_ltspb_job_service_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *ReadBatchRequest) GetInstanceId() string {
+	if x != nil {
+		return x.InstanceId
+	}
+	return ""
+}
+
+func (x *ReadBatchRequest) GetNodeGroup() string {
+	if x != nil {
+		return x.NodeGroup
+	}
+	return ""
+}
+
+func (x *ReadBatchRequest) GetFencingToken() int64 {
+	if x != nil {
+		return x.FencingToken
+	}
+	return 0
+}
+
+func (x *ReadBatchRequest) GetBatch() string {
+	if x != nil {
+		return x.Batch
+	}
+	return ""
+}
+
+func (x *ReadBatchRequest) GetJoined() int32 {
+	if x != nil {
+		return x.Joined
+	}
+	return 0
+}
+
+func (x *ReadBatchRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+func (x *ReadBatchRequest) GetMaxParallel() int32 {
+	if x != nil {
+		return x.MaxParallel
+	}
+	return 0
+}
+
+func (x *ReadBatchRequest) GetHasMore() bool {
+	if x != nil {
+		return x.HasMore
+	}
+	return false
+}
+
+func (x *ReadBatchRequest) GetSize() int32 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
+// The state of a batch, or a page of its results.
+type ReadBatchResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// True if all parts of the batch have ended.
+	Ended bool `protobuf:"varint,1,opt,name=ended,proto3" json:"ended,omitempty"`
+	// Number of the parts that did not succeed. Set with `ended`, in the reply to a call without page_token.
+	Failed int32 `protobuf:"varint,2,opt,name=failed,proto3" json:"failed,omitempty"`
+	// Type of a part that has not ended.
+	AwaitedType string `protobuf:"bytes,3,opt,name=awaited_type,json=awaitedType,proto3" json:"awaited_type,omitempty"`
+	// The results, in the order in which their names were first stored. Only calls with page_token return them.
+	Results []*BatchResult `protobuf:"bytes,4,rep,name=results,proto3" json:"results,omitempty"`
+	// Token for the first or the next page of results. Empty means that there is none.
+	NextPageToken string `protobuf:"bytes,5,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// Error with which the attempt must fail, because the retention has deleted a run that it repeats.
+	Refusal string `protobuf:"bytes,6,opt,name=refusal,proto3" json:"refusal,omitempty"`
+	// The cause to report with that failure.
+	EndCause EndCause `protobuf:"varint,7,opt,name=end_cause,json=endCause,proto3,enum=ltspb.EndCause" json:"end_cause,omitempty"`
+	// With has_more: the number of further parts that the worker may give now.
+	Room int32 `protobuf:"varint,8,opt,name=room,proto3" json:"room,omitempty"`
+	// In the reply to an empty `batch`: true if all JobTrackers know max_parallel and parts with Parent.step.
+	HasJobParts   bool `protobuf:"varint,9,opt,name=has_job_parts,json=hasJobParts,proto3" json:"has_job_parts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadBatchResponse) Reset() {
+	*x = ReadBatchResponse{}
+	mi := &file_ltspb_job_service_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadBatchResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadBatchResponse) ProtoMessage() {}
+
+func (x *ReadBatchResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_job_service_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadBatchResponse.ProtoReflect.Descriptor instead.
+func (*ReadBatchResponse) Descriptor() ([]byte, []int) {
+	return file_ltspb_job_service_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ReadBatchResponse) GetEnded() bool {
+	if x != nil {
+		return x.Ended
+	}
+	return false
+}
+
+func (x *ReadBatchResponse) GetFailed() int32 {
+	if x != nil {
+		return x.Failed
+	}
+	return 0
+}
+
+func (x *ReadBatchResponse) GetAwaitedType() string {
+	if x != nil {
+		return x.AwaitedType
+	}
+	return ""
+}
+
+func (x *ReadBatchResponse) GetResults() []*BatchResult {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
+func (x *ReadBatchResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+func (x *ReadBatchResponse) GetRefusal() string {
+	if x != nil {
+		return x.Refusal
+	}
+	return ""
+}
+
+func (x *ReadBatchResponse) GetEndCause() EndCause {
+	if x != nil {
+		return x.EndCause
+	}
+	return EndCause_END_CAUSE_UNSPECIFIED
+}
+
+func (x *ReadBatchResponse) GetRoom() int32 {
+	if x != nil {
+		return x.Room
+	}
+	return 0
+}
+
+func (x *ReadBatchResponse) GetHasJobParts() bool {
+	if x != nil {
+		return x.HasJobParts
+	}
+	return false
+}
+
+// The end of one part of a batch.
+type BatchResult struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Name of the part.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Id of the part in this run.
+	InstanceId string `protobuf:"bytes,2,opt,name=instance_id,json=instanceId,proto3" json:"instance_id,omitempty"`
+	// True if the part has SUCCEEDED.
+	Succeeded bool `protobuf:"varint,3,opt,name=succeeded,proto3" json:"succeeded,omitempty"`
+	// Its result or its error.
+	Result string `protobuf:"bytes,4,opt,name=result,proto3" json:"result,omitempty"`
+	// True if that was truncated at 64 KiB.
+	Truncated     bool `protobuf:"varint,5,opt,name=truncated,proto3" json:"truncated,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BatchResult) Reset() {
+	*x = BatchResult{}
+	mi := &file_ltspb_job_service_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BatchResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BatchResult) ProtoMessage() {}
+
+func (x *BatchResult) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_job_service_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BatchResult.ProtoReflect.Descriptor instead.
+func (*BatchResult) Descriptor() ([]byte, []int) {
+	return file_ltspb_job_service_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *BatchResult) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *BatchResult) GetInstanceId() string {
+	if x != nil {
+		return x.InstanceId
+	}
+	return ""
+}
+
+func (x *BatchResult) GetSucceeded() bool {
+	if x != nil {
+		return x.Succeeded
+	}
+	return false
+}
+
+func (x *BatchResult) GetResult() string {
+	if x != nil {
+		return x.Result
+	}
+	return ""
+}
+
+func (x *BatchResult) GetTruncated() bool {
+	if x != nil {
+		return x.Truncated
+	}
+	return false
+}
+
+// A signal to a run, named by instance_id or by task_id.
+type SignalJobRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Id of the run.
+	InstanceId string `protobuf:"bytes,1,opt,name=instance_id,json=instanceId,proto3" json:"instance_id,omitempty"`
+	// Task whose newest run gets the signal, if instance_id is empty.
+	TaskId string `protobuf:"bytes,2,opt,name=task_id,json=taskId,proto3" json:"task_id,omitempty"`
+	// Group of the run. Required with task_id.
+	NodeGroup string `protobuf:"bytes,3,opt,name=node_group,json=nodeGroup,proto3" json:"node_group,omitempty"`
+	// Name of the signal. Required. Any text of up to 1,000 bytes without control characters, except @decision. A run
+	// can have 16 names.
+	Name string `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`
+	// Value of the signal: a text without NUL. The values of a run can have 64 KiB together.
+	Value         string `protobuf:"bytes,5,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SignalJobRequest) Reset() {
+	*x = SignalJobRequest{}
+	mi := &file_ltspb_job_service_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SignalJobRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SignalJobRequest) ProtoMessage() {}
+
+func (x *SignalJobRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_job_service_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SignalJobRequest.ProtoReflect.Descriptor instead.
+func (*SignalJobRequest) Descriptor() ([]byte, []int) {
+	return file_ltspb_job_service_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *SignalJobRequest) GetInstanceId() string {
+	if x != nil {
+		return x.InstanceId
+	}
+	return ""
+}
+
+func (x *SignalJobRequest) GetTaskId() string {
+	if x != nil {
+		return x.TaskId
+	}
+	return ""
+}
+
+func (x *SignalJobRequest) GetNodeGroup() string {
+	if x != nil {
+		return x.NodeGroup
+	}
+	return ""
+}
+
+func (x *SignalJobRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *SignalJobRequest) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+// Reply to a signal. It is durable in the store.
+type SignalJobResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Id of the run that has the signal.
+	InstanceId    string `protobuf:"bytes,1,opt,name=instance_id,json=instanceId,proto3" json:"instance_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SignalJobResponse) Reset() {
+	*x = SignalJobResponse{}
+	mi := &file_ltspb_job_service_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SignalJobResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SignalJobResponse) ProtoMessage() {}
+
+func (x *SignalJobResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_job_service_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SignalJobResponse.ProtoReflect.Descriptor instead.
+func (*SignalJobResponse) Descriptor() ([]byte, []int) {
+	return file_ltspb_job_service_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *SignalJobResponse) GetInstanceId() string {
+	if x != nil {
+		return x.InstanceId
+	}
+	return ""
+}
+
 // One job to submit.
 type SubmitJobRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -292,7 +741,7 @@ type SubmitJobRequest struct {
 
 func (x *SubmitJobRequest) Reset() {
 	*x = SubmitJobRequest{}
-	mi := &file_ltspb_job_service_proto_msgTypes[2]
+	mi := &file_ltspb_job_service_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -304,7 +753,7 @@ func (x *SubmitJobRequest) String() string {
 func (*SubmitJobRequest) ProtoMessage() {}
 
 func (x *SubmitJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_service_proto_msgTypes[2]
+	mi := &file_ltspb_job_service_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -317,7 +766,7 @@ func (x *SubmitJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitJobRequest.ProtoReflect.Descriptor instead.
 func (*SubmitJobRequest) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_service_proto_rawDescGZIP(), []int{2}
+	return file_ltspb_job_service_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SubmitJobRequest) GetJob() *Job {
@@ -338,7 +787,7 @@ type SubmitJobResponse struct {
 
 func (x *SubmitJobResponse) Reset() {
 	*x = SubmitJobResponse{}
-	mi := &file_ltspb_job_service_proto_msgTypes[3]
+	mi := &file_ltspb_job_service_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -350,7 +799,7 @@ func (x *SubmitJobResponse) String() string {
 func (*SubmitJobResponse) ProtoMessage() {}
 
 func (x *SubmitJobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_service_proto_msgTypes[3]
+	mi := &file_ltspb_job_service_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -363,12 +812,124 @@ func (x *SubmitJobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitJobResponse.ProtoReflect.Descriptor instead.
 func (*SubmitJobResponse) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_service_proto_rawDescGZIP(), []int{3}
+	return file_ltspb_job_service_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SubmitJobResponse) GetResult() *SubmitResult {
 	if x != nil {
 		return x.Result
+	}
+	return nil
+}
+
+// A batch of jobs.
+type SubmitJobsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// 1 to 1,000 jobs, at most 4 MiB in all.
+	Jobs []*Job `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`
+	// Internal. True if the jobs come late, from a FailStore. A job with replace_on_exist then replaces a waiting
+	// instance only if its own instance_id is newer.
+	FromFailStore bool `protobuf:"varint,2,opt,name=from_fail_store,json=fromFailStore,proto3" json:"from_fail_store,omitempty"`
+	// True if the caller keeps the jobs itself until a tracker has them. A gateway then replies REJECTED with may_repeat
+	// in place of STORED_LOCALLY. Gateways of 0.14.1 ignore it.
+	NoFailStore   bool `protobuf:"varint,3,opt,name=no_fail_store,json=noFailStore,proto3" json:"no_fail_store,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SubmitJobsRequest) Reset() {
+	*x = SubmitJobsRequest{}
+	mi := &file_ltspb_job_service_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SubmitJobsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SubmitJobsRequest) ProtoMessage() {}
+
+func (x *SubmitJobsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_job_service_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SubmitJobsRequest.ProtoReflect.Descriptor instead.
+func (*SubmitJobsRequest) Descriptor() ([]byte, []int) {
+	return file_ltspb_job_service_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *SubmitJobsRequest) GetJobs() []*Job {
+	if x != nil {
+		return x.Jobs
+	}
+	return nil
+}
+
+func (x *SubmitJobsRequest) GetFromFailStore() bool {
+	if x != nil {
+		return x.FromFailStore
+	}
+	return false
+}
+
+func (x *SubmitJobsRequest) GetNoFailStore() bool {
+	if x != nil {
+		return x.NoFailStore
+	}
+	return false
+}
+
+// Outcomes of a batch.
+type SubmitJobsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One outcome per job, in the order of the request.
+	Results       []*SubmitResult `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SubmitJobsResponse) Reset() {
+	*x = SubmitJobsResponse{}
+	mi := &file_ltspb_job_service_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SubmitJobsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SubmitJobsResponse) ProtoMessage() {}
+
+func (x *SubmitJobsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_job_service_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SubmitJobsResponse.ProtoReflect.Descriptor instead.
+func (*SubmitJobsResponse) Descriptor() ([]byte, []int) {
+	return file_ltspb_job_service_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *SubmitJobsResponse) GetResults() []*SubmitResult {
+	if x != nil {
+		return x.Results
 	}
 	return nil
 }
@@ -411,7 +972,7 @@ type SubmitResult struct {
 
 func (x *SubmitResult) Reset() {
 	*x = SubmitResult{}
-	mi := &file_ltspb_job_service_proto_msgTypes[4]
+	mi := &file_ltspb_job_service_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -423,7 +984,7 @@ func (x *SubmitResult) String() string {
 func (*SubmitResult) ProtoMessage() {}
 
 func (x *SubmitResult) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_service_proto_msgTypes[4]
+	mi := &file_ltspb_job_service_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -436,7 +997,7 @@ func (x *SubmitResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitResult.ProtoReflect.Descriptor instead.
 func (*SubmitResult) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_service_proto_rawDescGZIP(), []int{4}
+	return file_ltspb_job_service_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SubmitResult) GetInstanceId() string {
@@ -545,7 +1106,7 @@ type CancelJobRequest struct {
 
 func (x *CancelJobRequest) Reset() {
 	*x = CancelJobRequest{}
-	mi := &file_ltspb_job_service_proto_msgTypes[5]
+	mi := &file_ltspb_job_service_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -557,7 +1118,7 @@ func (x *CancelJobRequest) String() string {
 func (*CancelJobRequest) ProtoMessage() {}
 
 func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_service_proto_msgTypes[5]
+	mi := &file_ltspb_job_service_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -570,7 +1131,7 @@ func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelJobRequest.ProtoReflect.Descriptor instead.
 func (*CancelJobRequest) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_service_proto_rawDescGZIP(), []int{5}
+	return file_ltspb_job_service_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *CancelJobRequest) GetInstanceId() string {
@@ -637,7 +1198,7 @@ type CancelJobResponse struct {
 
 func (x *CancelJobResponse) Reset() {
 	*x = CancelJobResponse{}
-	mi := &file_ltspb_job_service_proto_msgTypes[6]
+	mi := &file_ltspb_job_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -649,7 +1210,7 @@ func (x *CancelJobResponse) String() string {
 func (*CancelJobResponse) ProtoMessage() {}
 
 func (x *CancelJobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_service_proto_msgTypes[6]
+	mi := &file_ltspb_job_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -662,7 +1223,7 @@ func (x *CancelJobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelJobResponse.ProtoReflect.Descriptor instead.
 func (*CancelJobResponse) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_service_proto_rawDescGZIP(), []int{6}
+	return file_ltspb_job_service_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *CancelJobResponse) GetOutcome() CancelOutcome {
@@ -716,12 +1277,60 @@ const file_ltspb_job_service_proto_rawDesc = "" +
 	"\tlast_part\x18\x06 \x01(\tH\x00R\blastPart\x88\x01\x01B\f\n" +
 	"\n" +
 	"_last_part\"\x18\n" +
-	"\x16SaveCheckpointResponse\"0\n" +
+	"\x16SaveCheckpointResponse\"\x96\x02\n" +
+	"\x10ReadBatchRequest\x12\x1f\n" +
+	"\vinstance_id\x18\x01 \x01(\tR\n" +
+	"instanceId\x12\x1d\n" +
+	"\n" +
+	"node_group\x18\x02 \x01(\tR\tnodeGroup\x12#\n" +
+	"\rfencing_token\x18\x03 \x01(\x03R\ffencingToken\x12\x14\n" +
+	"\x05batch\x18\x04 \x01(\tR\x05batch\x12\x16\n" +
+	"\x06joined\x18\x05 \x01(\x05R\x06joined\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x06 \x01(\tR\tpageToken\x12!\n" +
+	"\fmax_parallel\x18\a \x01(\x05R\vmaxParallel\x12\x19\n" +
+	"\bhas_more\x18\b \x01(\bR\ahasMore\x12\x12\n" +
+	"\x04size\x18\t \x01(\x05R\x04size\"\xba\x02\n" +
+	"\x11ReadBatchResponse\x12\x14\n" +
+	"\x05ended\x18\x01 \x01(\bR\x05ended\x12\x16\n" +
+	"\x06failed\x18\x02 \x01(\x05R\x06failed\x12!\n" +
+	"\fawaited_type\x18\x03 \x01(\tR\vawaitedType\x12,\n" +
+	"\aresults\x18\x04 \x03(\v2\x12.ltspb.BatchResultR\aresults\x12&\n" +
+	"\x0fnext_page_token\x18\x05 \x01(\tR\rnextPageToken\x12\x18\n" +
+	"\arefusal\x18\x06 \x01(\tR\arefusal\x12,\n" +
+	"\tend_cause\x18\a \x01(\x0e2\x0f.ltspb.EndCauseR\bendCause\x12\x12\n" +
+	"\x04room\x18\b \x01(\x05R\x04room\x12\"\n" +
+	"\rhas_job_parts\x18\t \x01(\bR\vhasJobParts\"\x96\x01\n" +
+	"\vBatchResult\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1f\n" +
+	"\vinstance_id\x18\x02 \x01(\tR\n" +
+	"instanceId\x12\x1c\n" +
+	"\tsucceeded\x18\x03 \x01(\bR\tsucceeded\x12\x16\n" +
+	"\x06result\x18\x04 \x01(\tR\x06result\x12\x1c\n" +
+	"\ttruncated\x18\x05 \x01(\bR\ttruncated\"\x95\x01\n" +
+	"\x10SignalJobRequest\x12\x1f\n" +
+	"\vinstance_id\x18\x01 \x01(\tR\n" +
+	"instanceId\x12\x17\n" +
+	"\atask_id\x18\x02 \x01(\tR\x06taskId\x12\x1d\n" +
+	"\n" +
+	"node_group\x18\x03 \x01(\tR\tnodeGroup\x12\x12\n" +
+	"\x04name\x18\x04 \x01(\tR\x04name\x12\x14\n" +
+	"\x05value\x18\x05 \x01(\tR\x05value\"4\n" +
+	"\x11SignalJobResponse\x12\x1f\n" +
+	"\vinstance_id\x18\x01 \x01(\tR\n" +
+	"instanceId\"0\n" +
 	"\x10SubmitJobRequest\x12\x1c\n" +
 	"\x03job\x18\x01 \x01(\v2\n" +
 	".ltspb.JobR\x03job\"@\n" +
 	"\x11SubmitJobResponse\x12+\n" +
-	"\x06result\x18\x01 \x01(\v2\x13.ltspb.SubmitResultR\x06result\"\xf0\x03\n" +
+	"\x06result\x18\x01 \x01(\v2\x13.ltspb.SubmitResultR\x06result\"\x7f\n" +
+	"\x11SubmitJobsRequest\x12\x1e\n" +
+	"\x04jobs\x18\x01 \x03(\v2\n" +
+	".ltspb.JobR\x04jobs\x12&\n" +
+	"\x0ffrom_fail_store\x18\x02 \x01(\bR\rfromFailStore\x12\"\n" +
+	"\rno_fail_store\x18\x03 \x01(\bR\vnoFailStore\"C\n" +
+	"\x12SubmitJobsResponse\x12-\n" +
+	"\aresults\x18\x01 \x03(\v2\x13.ltspb.SubmitResultR\aresults\"\xf0\x03\n" +
 	"\fSubmitResult\x12\x1f\n" +
 	"\vinstance_id\x18\x01 \x01(\tR\n" +
 	"instanceId\x12.\n" +
@@ -791,34 +1400,45 @@ func file_ltspb_job_service_proto_rawDescGZIP() []byte {
 }
 
 var file_ltspb_job_service_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_ltspb_job_service_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_ltspb_job_service_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_ltspb_job_service_proto_goTypes = []any{
 	(SubmitOutcome)(0),             // 0: ltspb.SubmitOutcome
 	(CancelOutcome)(0),             // 1: ltspb.CancelOutcome
 	(*SaveCheckpointRequest)(nil),  // 2: ltspb.SaveCheckpointRequest
 	(*SaveCheckpointResponse)(nil), // 3: ltspb.SaveCheckpointResponse
-	(*SubmitJobRequest)(nil),       // 4: ltspb.SubmitJobRequest
-	(*SubmitJobResponse)(nil),      // 5: ltspb.SubmitJobResponse
-	(*SubmitResult)(nil),           // 6: ltspb.SubmitResult
-	(*CancelJobRequest)(nil),       // 7: ltspb.CancelJobRequest
-	(*CancelJobResponse)(nil),      // 8: ltspb.CancelJobResponse
-	(*Job)(nil),                    // 9: ltspb.Job
-	(EndCause)(0),                  // 10: ltspb.EndCause
-	(InstanceState)(0),             // 11: ltspb.InstanceState
+	(*ReadBatchRequest)(nil),       // 4: ltspb.ReadBatchRequest
+	(*ReadBatchResponse)(nil),      // 5: ltspb.ReadBatchResponse
+	(*BatchResult)(nil),            // 6: ltspb.BatchResult
+	(*SignalJobRequest)(nil),       // 7: ltspb.SignalJobRequest
+	(*SignalJobResponse)(nil),      // 8: ltspb.SignalJobResponse
+	(*SubmitJobRequest)(nil),       // 9: ltspb.SubmitJobRequest
+	(*SubmitJobResponse)(nil),      // 10: ltspb.SubmitJobResponse
+	(*SubmitJobsRequest)(nil),      // 11: ltspb.SubmitJobsRequest
+	(*SubmitJobsResponse)(nil),     // 12: ltspb.SubmitJobsResponse
+	(*SubmitResult)(nil),           // 13: ltspb.SubmitResult
+	(*CancelJobRequest)(nil),       // 14: ltspb.CancelJobRequest
+	(*CancelJobResponse)(nil),      // 15: ltspb.CancelJobResponse
+	(EndCause)(0),                  // 16: ltspb.EndCause
+	(*Job)(nil),                    // 17: ltspb.Job
+	(InstanceState)(0),             // 18: ltspb.InstanceState
 }
 var file_ltspb_job_service_proto_depIdxs = []int32{
-	9,  // 0: ltspb.SubmitJobRequest.job:type_name -> ltspb.Job
-	6,  // 1: ltspb.SubmitJobResponse.result:type_name -> ltspb.SubmitResult
-	0,  // 2: ltspb.SubmitResult.outcome:type_name -> ltspb.SubmitOutcome
-	10, // 3: ltspb.SubmitResult.end_cause:type_name -> ltspb.EndCause
-	11, // 4: ltspb.SubmitResult.first_run_state:type_name -> ltspb.InstanceState
-	10, // 5: ltspb.CancelJobRequest.end_cause:type_name -> ltspb.EndCause
-	1,  // 6: ltspb.CancelJobResponse.outcome:type_name -> ltspb.CancelOutcome
-	7,  // [7:7] is the sub-list for method output_type
-	7,  // [7:7] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	6,  // 0: ltspb.ReadBatchResponse.results:type_name -> ltspb.BatchResult
+	16, // 1: ltspb.ReadBatchResponse.end_cause:type_name -> ltspb.EndCause
+	17, // 2: ltspb.SubmitJobRequest.job:type_name -> ltspb.Job
+	13, // 3: ltspb.SubmitJobResponse.result:type_name -> ltspb.SubmitResult
+	17, // 4: ltspb.SubmitJobsRequest.jobs:type_name -> ltspb.Job
+	13, // 5: ltspb.SubmitJobsResponse.results:type_name -> ltspb.SubmitResult
+	0,  // 6: ltspb.SubmitResult.outcome:type_name -> ltspb.SubmitOutcome
+	16, // 7: ltspb.SubmitResult.end_cause:type_name -> ltspb.EndCause
+	18, // 8: ltspb.SubmitResult.first_run_state:type_name -> ltspb.InstanceState
+	16, // 9: ltspb.CancelJobRequest.end_cause:type_name -> ltspb.EndCause
+	1,  // 10: ltspb.CancelJobResponse.outcome:type_name -> ltspb.CancelOutcome
+	11, // [11:11] is the sub-list for method output_type
+	11, // [11:11] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_ltspb_job_service_proto_init() }
@@ -829,15 +1449,15 @@ func file_ltspb_job_service_proto_init() {
 	file_ltspb_instance_proto_init()
 	file_ltspb_job_proto_init()
 	file_ltspb_job_service_proto_msgTypes[0].OneofWrappers = []any{}
-	file_ltspb_job_service_proto_msgTypes[4].OneofWrappers = []any{}
-	file_ltspb_job_service_proto_msgTypes[5].OneofWrappers = []any{}
+	file_ltspb_job_service_proto_msgTypes[11].OneofWrappers = []any{}
+	file_ltspb_job_service_proto_msgTypes[12].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ltspb_job_service_proto_rawDesc), len(file_ltspb_job_service_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   7,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -86,6 +86,818 @@ func (DefinitionOutcome) EnumDescriptor() ([]byte, []int) {
 	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{0}
 }
 
+// Names the schedule.
+type GetScheduleRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The group of the job. Required.
+	NodeGroup string `protobuf:"bytes,1,opt,name=node_group,json=nodeGroup,proto3" json:"node_group,omitempty"`
+	// The task. Required.
+	TaskId string `protobuf:"bytes,2,opt,name=task_id,json=taskId,proto3" json:"task_id,omitempty"`
+	// Returns only a live schedule, and NOT_FOUND for an ended one. This is cheaper: a live schedule is a single row,
+	// whereas an ended one needs a search among everything that has ended.
+	LiveOnly      bool `protobuf:"varint,3,opt,name=live_only,json=liveOnly,proto3" json:"live_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetScheduleRequest) Reset() {
+	*x = GetScheduleRequest{}
+	mi := &file_ltspb_schedule_service_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetScheduleRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetScheduleRequest) ProtoMessage() {}
+
+func (x *GetScheduleRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_schedule_service_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetScheduleRequest.ProtoReflect.Descriptor instead.
+func (*GetScheduleRequest) Descriptor() ([]byte, []int) {
+	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *GetScheduleRequest) GetNodeGroup() string {
+	if x != nil {
+		return x.NodeGroup
+	}
+	return ""
+}
+
+func (x *GetScheduleRequest) GetTaskId() string {
+	if x != nil {
+		return x.TaskId
+	}
+	return ""
+}
+
+func (x *GetScheduleRequest) GetLiveOnly() bool {
+	if x != nil {
+		return x.LiveOnly
+	}
+	return false
+}
+
+// The schedule that was found.
+type GetScheduleResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The schedule as it is now.
+	Schedule      *Schedule `protobuf:"bytes,1,opt,name=schedule,proto3" json:"schedule,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetScheduleResponse) Reset() {
+	*x = GetScheduleResponse{}
+	mi := &file_ltspb_schedule_service_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetScheduleResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetScheduleResponse) ProtoMessage() {}
+
+func (x *GetScheduleResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_schedule_service_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetScheduleResponse.ProtoReflect.Descriptor instead.
+func (*GetScheduleResponse) Descriptor() ([]byte, []int) {
+	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *GetScheduleResponse) GetSchedule() *Schedule {
+	if x != nil {
+		return x.Schedule
+	}
+	return nil
+}
+
+// Names the schedule to suspend.
+type SuspendScheduleRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The group of the job. Required.
+	NodeGroup string `protobuf:"bytes,1,opt,name=node_group,json=nodeGroup,proto3" json:"node_group,omitempty"`
+	// The task. Required.
+	TaskId        string `protobuf:"bytes,2,opt,name=task_id,json=taskId,proto3" json:"task_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SuspendScheduleRequest) Reset() {
+	*x = SuspendScheduleRequest{}
+	mi := &file_ltspb_schedule_service_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SuspendScheduleRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SuspendScheduleRequest) ProtoMessage() {}
+
+func (x *SuspendScheduleRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_schedule_service_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SuspendScheduleRequest.ProtoReflect.Descriptor instead.
+func (*SuspendScheduleRequest) Descriptor() ([]byte, []int) {
+	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *SuspendScheduleRequest) GetNodeGroup() string {
+	if x != nil {
+		return x.NodeGroup
+	}
+	return ""
+}
+
+func (x *SuspendScheduleRequest) GetTaskId() string {
+	if x != nil {
+		return x.TaskId
+	}
+	return ""
+}
+
+// Outcome of the suspend.
+type SuspendScheduleResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The schedule as it is now.
+	Schedule *Schedule `protobuf:"bytes,1,opt,name=schedule,proto3" json:"schedule,omitempty"`
+	// False if the schedule was already suspended.
+	Changed bool `protobuf:"varint,2,opt,name=changed,proto3" json:"changed,omitempty"`
+	// Ids of runs that continue, at most 1,000. They are not retried.
+	RunningInstanceIds []string `protobuf:"bytes,3,rep,name=running_instance_ids,json=runningInstanceIds,proto3" json:"running_instance_ids,omitempty"`
+	// Ids of waiting runs that were cancelled, at most 1,000.
+	CancelledInstanceIds []string `protobuf:"bytes,4,rep,name=cancelled_instance_ids,json=cancelledInstanceIds,proto3" json:"cancelled_instance_ids,omitempty"`
+	// Total number of runs that continue.
+	RunningCount int64 `protobuf:"varint,5,opt,name=running_count,json=runningCount,proto3" json:"running_count,omitempty"`
+	// Total number of waiting runs that were cancelled, excluding those that `more` refers to.
+	CancelledCount int64 `protobuf:"varint,6,opt,name=cancelled_count,json=cancelledCount,proto3" json:"cancelled_count,omitempty"`
+	// True if there were too many waiting runs to cancel before this reply. The others are cancelled soon after it, and
+	// none of them starts.
+	More          bool `protobuf:"varint,7,opt,name=more,proto3" json:"more,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SuspendScheduleResponse) Reset() {
+	*x = SuspendScheduleResponse{}
+	mi := &file_ltspb_schedule_service_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SuspendScheduleResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SuspendScheduleResponse) ProtoMessage() {}
+
+func (x *SuspendScheduleResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_schedule_service_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SuspendScheduleResponse.ProtoReflect.Descriptor instead.
+func (*SuspendScheduleResponse) Descriptor() ([]byte, []int) {
+	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *SuspendScheduleResponse) GetSchedule() *Schedule {
+	if x != nil {
+		return x.Schedule
+	}
+	return nil
+}
+
+func (x *SuspendScheduleResponse) GetChanged() bool {
+	if x != nil {
+		return x.Changed
+	}
+	return false
+}
+
+func (x *SuspendScheduleResponse) GetRunningInstanceIds() []string {
+	if x != nil {
+		return x.RunningInstanceIds
+	}
+	return nil
+}
+
+func (x *SuspendScheduleResponse) GetCancelledInstanceIds() []string {
+	if x != nil {
+		return x.CancelledInstanceIds
+	}
+	return nil
+}
+
+func (x *SuspendScheduleResponse) GetRunningCount() int64 {
+	if x != nil {
+		return x.RunningCount
+	}
+	return 0
+}
+
+func (x *SuspendScheduleResponse) GetCancelledCount() int64 {
+	if x != nil {
+		return x.CancelledCount
+	}
+	return 0
+}
+
+func (x *SuspendScheduleResponse) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
+}
+
+// Names the schedule to resume.
+type ResumeScheduleRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The group of the job. Required.
+	NodeGroup string `protobuf:"bytes,1,opt,name=node_group,json=nodeGroup,proto3" json:"node_group,omitempty"`
+	// The task. Required.
+	TaskId        string `protobuf:"bytes,2,opt,name=task_id,json=taskId,proto3" json:"task_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ResumeScheduleRequest) Reset() {
+	*x = ResumeScheduleRequest{}
+	mi := &file_ltspb_schedule_service_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ResumeScheduleRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ResumeScheduleRequest) ProtoMessage() {}
+
+func (x *ResumeScheduleRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_schedule_service_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ResumeScheduleRequest.ProtoReflect.Descriptor instead.
+func (*ResumeScheduleRequest) Descriptor() ([]byte, []int) {
+	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *ResumeScheduleRequest) GetNodeGroup() string {
+	if x != nil {
+		return x.NodeGroup
+	}
+	return ""
+}
+
+func (x *ResumeScheduleRequest) GetTaskId() string {
+	if x != nil {
+		return x.TaskId
+	}
+	return ""
+}
+
+// Outcome of the resume.
+type ResumeScheduleResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The schedule as it is now.
+	Schedule *Schedule `protobuf:"bytes,1,opt,name=schedule,proto3" json:"schedule,omitempty"`
+	// False if the schedule was already active.
+	Changed       bool `protobuf:"varint,2,opt,name=changed,proto3" json:"changed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ResumeScheduleResponse) Reset() {
+	*x = ResumeScheduleResponse{}
+	mi := &file_ltspb_schedule_service_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ResumeScheduleResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ResumeScheduleResponse) ProtoMessage() {}
+
+func (x *ResumeScheduleResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_schedule_service_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ResumeScheduleResponse.ProtoReflect.Descriptor instead.
+func (*ResumeScheduleResponse) Descriptor() ([]byte, []int) {
+	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ResumeScheduleResponse) GetSchedule() *Schedule {
+	if x != nil {
+		return x.Schedule
+	}
+	return nil
+}
+
+func (x *ResumeScheduleResponse) GetChanged() bool {
+	if x != nil {
+		return x.Changed
+	}
+	return false
+}
+
+// Names the schedule to delete.
+type DeleteScheduleRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The group of the job. Required.
+	NodeGroup string `protobuf:"bytes,1,opt,name=node_group,json=nodeGroup,proto3" json:"node_group,omitempty"`
+	// The task. Required.
+	TaskId        string `protobuf:"bytes,2,opt,name=task_id,json=taskId,proto3" json:"task_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteScheduleRequest) Reset() {
+	*x = DeleteScheduleRequest{}
+	mi := &file_ltspb_schedule_service_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteScheduleRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteScheduleRequest) ProtoMessage() {}
+
+func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_schedule_service_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteScheduleRequest.ProtoReflect.Descriptor instead.
+func (*DeleteScheduleRequest) Descriptor() ([]byte, []int) {
+	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *DeleteScheduleRequest) GetNodeGroup() string {
+	if x != nil {
+		return x.NodeGroup
+	}
+	return ""
+}
+
+func (x *DeleteScheduleRequest) GetTaskId() string {
+	if x != nil {
+		return x.TaskId
+	}
+	return ""
+}
+
+// Outcome of the delete.
+type DeleteScheduleResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Ids of runs that continue, at most 1,000. They are not retried.
+	RunningInstanceIds []string `protobuf:"bytes,1,rep,name=running_instance_ids,json=runningInstanceIds,proto3" json:"running_instance_ids,omitempty"`
+	// Ids of waiting runs that were cancelled, at most 1,000.
+	CancelledInstanceIds []string `protobuf:"bytes,2,rep,name=cancelled_instance_ids,json=cancelledInstanceIds,proto3" json:"cancelled_instance_ids,omitempty"`
+	// Total number of runs that continue.
+	RunningCount int64 `protobuf:"varint,3,opt,name=running_count,json=runningCount,proto3" json:"running_count,omitempty"`
+	// Total number of waiting runs that were cancelled, excluding those that `more` refers to.
+	CancelledCount int64 `protobuf:"varint,4,opt,name=cancelled_count,json=cancelledCount,proto3" json:"cancelled_count,omitempty"`
+	// True if there were too many waiting runs to cancel before this reply. The others are cancelled soon after it, and
+	// none of them starts.
+	More          bool `protobuf:"varint,5,opt,name=more,proto3" json:"more,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteScheduleResponse) Reset() {
+	*x = DeleteScheduleResponse{}
+	mi := &file_ltspb_schedule_service_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteScheduleResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteScheduleResponse) ProtoMessage() {}
+
+func (x *DeleteScheduleResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_schedule_service_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteScheduleResponse.ProtoReflect.Descriptor instead.
+func (*DeleteScheduleResponse) Descriptor() ([]byte, []int) {
+	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *DeleteScheduleResponse) GetRunningInstanceIds() []string {
+	if x != nil {
+		return x.RunningInstanceIds
+	}
+	return nil
+}
+
+func (x *DeleteScheduleResponse) GetCancelledInstanceIds() []string {
+	if x != nil {
+		return x.CancelledInstanceIds
+	}
+	return nil
+}
+
+func (x *DeleteScheduleResponse) GetRunningCount() int64 {
+	if x != nil {
+		return x.RunningCount
+	}
+	return 0
+}
+
+func (x *DeleteScheduleResponse) GetCancelledCount() int64 {
+	if x != nil {
+		return x.CancelledCount
+	}
+	return 0
+}
+
+func (x *DeleteScheduleResponse) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
+}
+
+// Names the schedule to run now, with changes for this run.
+type TriggerScheduleRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The group of the job. Required.
+	NodeGroup string `protobuf:"bytes,1,opt,name=node_group,json=nodeGroup,proto3" json:"node_group,omitempty"`
+	// The task. Required.
+	TaskId string `protobuf:"bytes,2,opt,name=task_id,json=taskId,proto3" json:"task_id,omitempty"`
+	// UUIDv7 of the new run. Generate it to be able to repeat the call safely. If it is empty, the scheduler generates
+	// it.
+	InstanceId string `protobuf:"bytes,3,opt,name=instance_id,json=instanceId,proto3" json:"instance_id,omitempty"`
+	// Parameters for this run, in place of all parameters of the job. Empty means those of the job.
+	ExtParams map[string]string `protobuf:"bytes,4,rep,name=ext_params,json=extParams,proto3" json:"ext_params,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Payload for this run. Unset means that of the job.
+	Payload []byte `protobuf:"bytes,5,opt,name=payload,proto3,oneof" json:"payload,omitempty"`
+	// Scheduled time of the run, such as a missed one, in milliseconds since 1970 UTC. Cannot be in the future. 0 means
+	// now; a schedule that runs each data period once then repairs its last period, if that has failed and no other is due.
+	ScheduledTime int64 `protobuf:"varint,6,opt,name=scheduled_time,json=scheduledTime,proto3" json:"scheduled_time,omitempty"`
+	// If set, the call fails with VERSION_CONFLICT when the schedule has a run with a later `created_at`. Pass that of the
+	// newest run that you have seen, or 1, so that two callers start one run. Trackers before 0.23.0 ignore it.
+	UnlessRunAfter int64 `protobuf:"varint,7,opt,name=unless_run_after,json=unlessRunAfter,proto3" json:"unless_run_after,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *TriggerScheduleRequest) Reset() {
+	*x = TriggerScheduleRequest{}
+	mi := &file_ltspb_schedule_service_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TriggerScheduleRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TriggerScheduleRequest) ProtoMessage() {}
+
+func (x *TriggerScheduleRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_schedule_service_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TriggerScheduleRequest.ProtoReflect.Descriptor instead.
+func (*TriggerScheduleRequest) Descriptor() ([]byte, []int) {
+	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *TriggerScheduleRequest) GetNodeGroup() string {
+	if x != nil {
+		return x.NodeGroup
+	}
+	return ""
+}
+
+func (x *TriggerScheduleRequest) GetTaskId() string {
+	if x != nil {
+		return x.TaskId
+	}
+	return ""
+}
+
+func (x *TriggerScheduleRequest) GetInstanceId() string {
+	if x != nil {
+		return x.InstanceId
+	}
+	return ""
+}
+
+func (x *TriggerScheduleRequest) GetExtParams() map[string]string {
+	if x != nil {
+		return x.ExtParams
+	}
+	return nil
+}
+
+func (x *TriggerScheduleRequest) GetPayload() []byte {
+	if x != nil {
+		return x.Payload
+	}
+	return nil
+}
+
+func (x *TriggerScheduleRequest) GetScheduledTime() int64 {
+	if x != nil {
+		return x.ScheduledTime
+	}
+	return 0
+}
+
+func (x *TriggerScheduleRequest) GetUnlessRunAfter() int64 {
+	if x != nil {
+		return x.UnlessRunAfter
+	}
+	return 0
+}
+
+// The new run.
+type TriggerScheduleResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Id of the run.
+	InstanceId string `protobuf:"bytes,1,opt,name=instance_id,json=instanceId,proto3" json:"instance_id,omitempty"`
+	// True if the run waits for the end of the current one.
+	Waits bool `protobuf:"varint,2,opt,name=waits,proto3" json:"waits,omitempty"`
+	// For a schedule that runs each data period once: that the run repeats a period, or is not for that of the present
+	// time.
+	Warnings []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// The plan, which includes the warnings.
+	Plan          []*PlanRow `protobuf:"bytes,4,rep,name=plan,proto3" json:"plan,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TriggerScheduleResponse) Reset() {
+	*x = TriggerScheduleResponse{}
+	mi := &file_ltspb_schedule_service_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TriggerScheduleResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TriggerScheduleResponse) ProtoMessage() {}
+
+func (x *TriggerScheduleResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_schedule_service_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TriggerScheduleResponse.ProtoReflect.Descriptor instead.
+func (*TriggerScheduleResponse) Descriptor() ([]byte, []int) {
+	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *TriggerScheduleResponse) GetInstanceId() string {
+	if x != nil {
+		return x.InstanceId
+	}
+	return ""
+}
+
+func (x *TriggerScheduleResponse) GetWaits() bool {
+	if x != nil {
+		return x.Waits
+	}
+	return false
+}
+
+func (x *TriggerScheduleResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
+func (x *TriggerScheduleResponse) GetPlan() []*PlanRow {
+	if x != nil {
+		return x.Plan
+	}
+	return nil
+}
+
+// One schedule without an owner.
+type PutScheduleRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The group. Required.
+	NodeGroup string `protobuf:"bytes,1,opt,name=node_group,json=nodeGroup,proto3" json:"node_group,omitempty"`
+	// The whole job, of this group and with a task_id. Omitted fields get their defaults. instance_id, request_id and
+	// replace_on_exist are ignored, `delay` is refused, and `suspended` counts only when the schedule is created.
+	Job           *Job `protobuf:"bytes,2,opt,name=job,proto3" json:"job,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PutScheduleRequest) Reset() {
+	*x = PutScheduleRequest{}
+	mi := &file_ltspb_schedule_service_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PutScheduleRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PutScheduleRequest) ProtoMessage() {}
+
+func (x *PutScheduleRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_schedule_service_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PutScheduleRequest.ProtoReflect.Descriptor instead.
+func (*PutScheduleRequest) Descriptor() ([]byte, []int) {
+	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *PutScheduleRequest) GetNodeGroup() string {
+	if x != nil {
+		return x.NodeGroup
+	}
+	return ""
+}
+
+func (x *PutScheduleRequest) GetJob() *Job {
+	if x != nil {
+		return x.Job
+	}
+	return nil
+}
+
+// Outcome of PutSchedule.
+type PutScheduleResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// CREATED, CHANGED or UNCHANGED.
+	Outcome DefinitionOutcome `protobuf:"varint,1,opt,name=outcome,proto3,enum=ltspb.DefinitionOutcome" json:"outcome,omitempty"`
+	// With CHANGED: names of the fields that have changed.
+	ChangedFields []string `protobuf:"bytes,2,rep,name=changed_fields,json=changedFields,proto3" json:"changed_fields,omitempty"`
+	// Effects that the caller may not expect.
+	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PutScheduleResponse) Reset() {
+	*x = PutScheduleResponse{}
+	mi := &file_ltspb_schedule_service_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PutScheduleResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PutScheduleResponse) ProtoMessage() {}
+
+func (x *PutScheduleResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_schedule_service_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PutScheduleResponse.ProtoReflect.Descriptor instead.
+func (*PutScheduleResponse) Descriptor() ([]byte, []int) {
+	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *PutScheduleResponse) GetOutcome() DefinitionOutcome {
+	if x != nil {
+		return x.Outcome
+	}
+	return DefinitionOutcome_DEFINITION_OUTCOME_UNSPECIFIED
+}
+
+func (x *PutScheduleResponse) GetChangedFields() []string {
+	if x != nil {
+		return x.ChangedFields
+	}
+	return nil
+}
+
+func (x *PutScheduleResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
 // All definitions of an owner in one group.
 type ApplyDefinitionsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -122,7 +934,7 @@ type ApplyDefinitionsRequest struct {
 
 func (x *ApplyDefinitionsRequest) Reset() {
 	*x = ApplyDefinitionsRequest{}
-	mi := &file_ltspb_schedule_service_proto_msgTypes[0]
+	mi := &file_ltspb_schedule_service_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -134,7 +946,7 @@ func (x *ApplyDefinitionsRequest) String() string {
 func (*ApplyDefinitionsRequest) ProtoMessage() {}
 
 func (x *ApplyDefinitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_schedule_service_proto_msgTypes[0]
+	mi := &file_ltspb_schedule_service_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -147,7 +959,7 @@ func (x *ApplyDefinitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyDefinitionsRequest.ProtoReflect.Descriptor instead.
 func (*ApplyDefinitionsRequest) Descriptor() ([]byte, []int) {
-	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{0}
+	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ApplyDefinitionsRequest) GetNodeGroup() string {
@@ -233,7 +1045,7 @@ type ApplyDefinitionsResponse struct {
 
 func (x *ApplyDefinitionsResponse) Reset() {
 	*x = ApplyDefinitionsResponse{}
-	mi := &file_ltspb_schedule_service_proto_msgTypes[1]
+	mi := &file_ltspb_schedule_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -245,7 +1057,7 @@ func (x *ApplyDefinitionsResponse) String() string {
 func (*ApplyDefinitionsResponse) ProtoMessage() {}
 
 func (x *ApplyDefinitionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_schedule_service_proto_msgTypes[1]
+	mi := &file_ltspb_schedule_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -258,7 +1070,7 @@ func (x *ApplyDefinitionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyDefinitionsResponse.ProtoReflect.Descriptor instead.
 func (*ApplyDefinitionsResponse) Descriptor() ([]byte, []int) {
-	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{1}
+	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ApplyDefinitionsResponse) GetChanges() []*DefinitionChange {
@@ -300,7 +1112,7 @@ type DefinitionChange struct {
 
 func (x *DefinitionChange) Reset() {
 	*x = DefinitionChange{}
-	mi := &file_ltspb_schedule_service_proto_msgTypes[2]
+	mi := &file_ltspb_schedule_service_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -312,7 +1124,7 @@ func (x *DefinitionChange) String() string {
 func (*DefinitionChange) ProtoMessage() {}
 
 func (x *DefinitionChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_schedule_service_proto_msgTypes[2]
+	mi := &file_ltspb_schedule_service_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -325,7 +1137,7 @@ func (x *DefinitionChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DefinitionChange.ProtoReflect.Descriptor instead.
 func (*DefinitionChange) Descriptor() ([]byte, []int) {
-	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{2}
+	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DefinitionChange) GetNodeGroup() string {
@@ -395,7 +1207,7 @@ type ListAppliedGroupsRequest struct {
 
 func (x *ListAppliedGroupsRequest) Reset() {
 	*x = ListAppliedGroupsRequest{}
-	mi := &file_ltspb_schedule_service_proto_msgTypes[3]
+	mi := &file_ltspb_schedule_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -407,7 +1219,7 @@ func (x *ListAppliedGroupsRequest) String() string {
 func (*ListAppliedGroupsRequest) ProtoMessage() {}
 
 func (x *ListAppliedGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_schedule_service_proto_msgTypes[3]
+	mi := &file_ltspb_schedule_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -420,7 +1232,7 @@ func (x *ListAppliedGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAppliedGroupsRequest.ProtoReflect.Descriptor instead.
 func (*ListAppliedGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{3}
+	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ListAppliedGroupsRequest) GetOwner() string {
@@ -446,7 +1258,7 @@ type ListAppliedGroupsResponse struct {
 
 func (x *ListAppliedGroupsResponse) Reset() {
 	*x = ListAppliedGroupsResponse{}
-	mi := &file_ltspb_schedule_service_proto_msgTypes[4]
+	mi := &file_ltspb_schedule_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -458,7 +1270,7 @@ func (x *ListAppliedGroupsResponse) String() string {
 func (*ListAppliedGroupsResponse) ProtoMessage() {}
 
 func (x *ListAppliedGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_schedule_service_proto_msgTypes[4]
+	mi := &file_ltspb_schedule_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -471,7 +1283,7 @@ func (x *ListAppliedGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAppliedGroupsResponse.ProtoReflect.Descriptor instead.
 func (*ListAppliedGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{4}
+	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListAppliedGroupsResponse) GetGroups() []*AppliedGroup {
@@ -508,7 +1320,7 @@ type AppliedGroup struct {
 
 func (x *AppliedGroup) Reset() {
 	*x = AppliedGroup{}
-	mi := &file_ltspb_schedule_service_proto_msgTypes[5]
+	mi := &file_ltspb_schedule_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -520,7 +1332,7 @@ func (x *AppliedGroup) String() string {
 func (*AppliedGroup) ProtoMessage() {}
 
 func (x *AppliedGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_schedule_service_proto_msgTypes[5]
+	mi := &file_ltspb_schedule_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -533,7 +1345,7 @@ func (x *AppliedGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppliedGroup.ProtoReflect.Descriptor instead.
 func (*AppliedGroup) Descriptor() ([]byte, []int) {
-	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{5}
+	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AppliedGroup) GetNodeGroup() string {
@@ -554,7 +1366,74 @@ var File_ltspb_schedule_service_proto protoreflect.FileDescriptor
 
 const file_ltspb_schedule_service_proto_rawDesc = "" +
 	"\n" +
-	"\x1cltspb/schedule_service.proto\x12\x05ltspb\x1a\x1bltspb/catalog_service.proto\x1a\x0fltspb/job.proto\"\xd9\x02\n" +
+	"\x1cltspb/schedule_service.proto\x12\x05ltspb\x1a\x1bltspb/catalog_service.proto\x1a\x0fltspb/job.proto\x1a\x10ltspb/plan.proto\x1a\x14ltspb/schedule.proto\"i\n" +
+	"\x12GetScheduleRequest\x12\x1d\n" +
+	"\n" +
+	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x17\n" +
+	"\atask_id\x18\x02 \x01(\tR\x06taskId\x12\x1b\n" +
+	"\tlive_only\x18\x03 \x01(\bR\bliveOnly\"B\n" +
+	"\x13GetScheduleResponse\x12+\n" +
+	"\bschedule\x18\x01 \x01(\v2\x0f.ltspb.ScheduleR\bschedule\"P\n" +
+	"\x16SuspendScheduleRequest\x12\x1d\n" +
+	"\n" +
+	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x17\n" +
+	"\atask_id\x18\x02 \x01(\tR\x06taskId\"\xaa\x02\n" +
+	"\x17SuspendScheduleResponse\x12+\n" +
+	"\bschedule\x18\x01 \x01(\v2\x0f.ltspb.ScheduleR\bschedule\x12\x18\n" +
+	"\achanged\x18\x02 \x01(\bR\achanged\x120\n" +
+	"\x14running_instance_ids\x18\x03 \x03(\tR\x12runningInstanceIds\x124\n" +
+	"\x16cancelled_instance_ids\x18\x04 \x03(\tR\x14cancelledInstanceIds\x12#\n" +
+	"\rrunning_count\x18\x05 \x01(\x03R\frunningCount\x12'\n" +
+	"\x0fcancelled_count\x18\x06 \x01(\x03R\x0ecancelledCount\x12\x12\n" +
+	"\x04more\x18\a \x01(\bR\x04more\"O\n" +
+	"\x15ResumeScheduleRequest\x12\x1d\n" +
+	"\n" +
+	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x17\n" +
+	"\atask_id\x18\x02 \x01(\tR\x06taskId\"_\n" +
+	"\x16ResumeScheduleResponse\x12+\n" +
+	"\bschedule\x18\x01 \x01(\v2\x0f.ltspb.ScheduleR\bschedule\x12\x18\n" +
+	"\achanged\x18\x02 \x01(\bR\achanged\"O\n" +
+	"\x15DeleteScheduleRequest\x12\x1d\n" +
+	"\n" +
+	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x17\n" +
+	"\atask_id\x18\x02 \x01(\tR\x06taskId\"\xe2\x01\n" +
+	"\x16DeleteScheduleResponse\x120\n" +
+	"\x14running_instance_ids\x18\x01 \x03(\tR\x12runningInstanceIds\x124\n" +
+	"\x16cancelled_instance_ids\x18\x02 \x03(\tR\x14cancelledInstanceIds\x12#\n" +
+	"\rrunning_count\x18\x03 \x01(\x03R\frunningCount\x12'\n" +
+	"\x0fcancelled_count\x18\x04 \x01(\x03R\x0ecancelledCount\x12\x12\n" +
+	"\x04more\x18\x05 \x01(\bR\x04more\"\xf8\x02\n" +
+	"\x16TriggerScheduleRequest\x12\x1d\n" +
+	"\n" +
+	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x17\n" +
+	"\atask_id\x18\x02 \x01(\tR\x06taskId\x12\x1f\n" +
+	"\vinstance_id\x18\x03 \x01(\tR\n" +
+	"instanceId\x12K\n" +
+	"\n" +
+	"ext_params\x18\x04 \x03(\v2,.ltspb.TriggerScheduleRequest.ExtParamsEntryR\textParams\x12\x1d\n" +
+	"\apayload\x18\x05 \x01(\fH\x00R\apayload\x88\x01\x01\x12%\n" +
+	"\x0escheduled_time\x18\x06 \x01(\x03R\rscheduledTime\x12(\n" +
+	"\x10unless_run_after\x18\a \x01(\x03R\x0eunlessRunAfter\x1a<\n" +
+	"\x0eExtParamsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\n" +
+	"\n" +
+	"\b_payload\"\x90\x01\n" +
+	"\x17TriggerScheduleResponse\x12\x1f\n" +
+	"\vinstance_id\x18\x01 \x01(\tR\n" +
+	"instanceId\x12\x14\n" +
+	"\x05waits\x18\x02 \x01(\bR\x05waits\x12\x1a\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\x12\"\n" +
+	"\x04plan\x18\x04 \x03(\v2\x0e.ltspb.PlanRowR\x04plan\"Q\n" +
+	"\x12PutScheduleRequest\x12\x1d\n" +
+	"\n" +
+	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x1c\n" +
+	"\x03job\x18\x02 \x01(\v2\n" +
+	".ltspb.JobR\x03job\"\x8c\x01\n" +
+	"\x13PutScheduleResponse\x122\n" +
+	"\aoutcome\x18\x01 \x01(\x0e2\x18.ltspb.DefinitionOutcomeR\aoutcome\x12%\n" +
+	"\x0echanged_fields\x18\x02 \x03(\tR\rchangedFields\x12\x1a\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\xd9\x02\n" +
 	"\x17ApplyDefinitionsRequest\x12\x1d\n" +
 	"\n" +
 	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x14\n" +
@@ -617,29 +1496,51 @@ func file_ltspb_schedule_service_proto_rawDescGZIP() []byte {
 }
 
 var file_ltspb_schedule_service_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_ltspb_schedule_service_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_ltspb_schedule_service_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_ltspb_schedule_service_proto_goTypes = []any{
 	(DefinitionOutcome)(0),            // 0: ltspb.DefinitionOutcome
-	(*ApplyDefinitionsRequest)(nil),   // 1: ltspb.ApplyDefinitionsRequest
-	(*ApplyDefinitionsResponse)(nil),  // 2: ltspb.ApplyDefinitionsResponse
-	(*DefinitionChange)(nil),          // 3: ltspb.DefinitionChange
-	(*ListAppliedGroupsRequest)(nil),  // 4: ltspb.ListAppliedGroupsRequest
-	(*ListAppliedGroupsResponse)(nil), // 5: ltspb.ListAppliedGroupsResponse
-	(*AppliedGroup)(nil),              // 6: ltspb.AppliedGroup
-	(*Job)(nil),                       // 7: ltspb.Job
-	(*FailureHandler)(nil),            // 8: ltspb.FailureHandler
+	(*GetScheduleRequest)(nil),        // 1: ltspb.GetScheduleRequest
+	(*GetScheduleResponse)(nil),       // 2: ltspb.GetScheduleResponse
+	(*SuspendScheduleRequest)(nil),    // 3: ltspb.SuspendScheduleRequest
+	(*SuspendScheduleResponse)(nil),   // 4: ltspb.SuspendScheduleResponse
+	(*ResumeScheduleRequest)(nil),     // 5: ltspb.ResumeScheduleRequest
+	(*ResumeScheduleResponse)(nil),    // 6: ltspb.ResumeScheduleResponse
+	(*DeleteScheduleRequest)(nil),     // 7: ltspb.DeleteScheduleRequest
+	(*DeleteScheduleResponse)(nil),    // 8: ltspb.DeleteScheduleResponse
+	(*TriggerScheduleRequest)(nil),    // 9: ltspb.TriggerScheduleRequest
+	(*TriggerScheduleResponse)(nil),   // 10: ltspb.TriggerScheduleResponse
+	(*PutScheduleRequest)(nil),        // 11: ltspb.PutScheduleRequest
+	(*PutScheduleResponse)(nil),       // 12: ltspb.PutScheduleResponse
+	(*ApplyDefinitionsRequest)(nil),   // 13: ltspb.ApplyDefinitionsRequest
+	(*ApplyDefinitionsResponse)(nil),  // 14: ltspb.ApplyDefinitionsResponse
+	(*DefinitionChange)(nil),          // 15: ltspb.DefinitionChange
+	(*ListAppliedGroupsRequest)(nil),  // 16: ltspb.ListAppliedGroupsRequest
+	(*ListAppliedGroupsResponse)(nil), // 17: ltspb.ListAppliedGroupsResponse
+	(*AppliedGroup)(nil),              // 18: ltspb.AppliedGroup
+	nil,                               // 19: ltspb.TriggerScheduleRequest.ExtParamsEntry
+	(*Schedule)(nil),                  // 20: ltspb.Schedule
+	(*PlanRow)(nil),                   // 21: ltspb.PlanRow
+	(*Job)(nil),                       // 22: ltspb.Job
+	(*FailureHandler)(nil),            // 23: ltspb.FailureHandler
 }
 var file_ltspb_schedule_service_proto_depIdxs = []int32{
-	7, // 0: ltspb.ApplyDefinitionsRequest.jobs:type_name -> ltspb.Job
-	8, // 1: ltspb.ApplyDefinitionsRequest.failure_handlers:type_name -> ltspb.FailureHandler
-	3, // 2: ltspb.ApplyDefinitionsResponse.changes:type_name -> ltspb.DefinitionChange
-	0, // 3: ltspb.DefinitionChange.outcome:type_name -> ltspb.DefinitionOutcome
-	6, // 4: ltspb.ListAppliedGroupsResponse.groups:type_name -> ltspb.AppliedGroup
-	5, // [5:5] is the sub-list for method output_type
-	5, // [5:5] is the sub-list for method input_type
-	5, // [5:5] is the sub-list for extension type_name
-	5, // [5:5] is the sub-list for extension extendee
-	0, // [0:5] is the sub-list for field type_name
+	20, // 0: ltspb.GetScheduleResponse.schedule:type_name -> ltspb.Schedule
+	20, // 1: ltspb.SuspendScheduleResponse.schedule:type_name -> ltspb.Schedule
+	20, // 2: ltspb.ResumeScheduleResponse.schedule:type_name -> ltspb.Schedule
+	19, // 3: ltspb.TriggerScheduleRequest.ext_params:type_name -> ltspb.TriggerScheduleRequest.ExtParamsEntry
+	21, // 4: ltspb.TriggerScheduleResponse.plan:type_name -> ltspb.PlanRow
+	22, // 5: ltspb.PutScheduleRequest.job:type_name -> ltspb.Job
+	0,  // 6: ltspb.PutScheduleResponse.outcome:type_name -> ltspb.DefinitionOutcome
+	22, // 7: ltspb.ApplyDefinitionsRequest.jobs:type_name -> ltspb.Job
+	23, // 8: ltspb.ApplyDefinitionsRequest.failure_handlers:type_name -> ltspb.FailureHandler
+	15, // 9: ltspb.ApplyDefinitionsResponse.changes:type_name -> ltspb.DefinitionChange
+	0,  // 10: ltspb.DefinitionChange.outcome:type_name -> ltspb.DefinitionOutcome
+	18, // 11: ltspb.ListAppliedGroupsResponse.groups:type_name -> ltspb.AppliedGroup
+	12, // [12:12] is the sub-list for method output_type
+	12, // [12:12] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_ltspb_schedule_service_proto_init() }
@@ -649,13 +1550,16 @@ func file_ltspb_schedule_service_proto_init() {
 	}
 	file_ltspb_catalog_service_proto_init()
 	file_ltspb_job_proto_init()
+	file_ltspb_plan_proto_init()
+	file_ltspb_schedule_proto_init()
+	file_ltspb_schedule_service_proto_msgTypes[8].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ltspb_schedule_service_proto_rawDesc), len(file_ltspb_schedule_service_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   6,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

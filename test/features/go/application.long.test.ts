@@ -1,13 +1,14 @@
 import { execFile } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { packageRoot } from '../../../shared/package-root.js';
 import { goFolder } from '../../kit/go.js';
+import { ltsLauncher } from '../../kit/lts-launcher.js';
 import { systemPart } from '../../kit/system-parts.js';
-import { Server } from '../../harness/libraries/conformance/server.js';
+import { olderRelease, Server } from '../../harness/libraries/conformance/server.js';
 import { startRelay } from '../../harness/libraries/outbox.js';
 import { exampleOf, Program } from '../../harness/libraries/programs.js';
 import { rollOut } from '../../harness/libraries/rollout.js';
@@ -16,15 +17,20 @@ import { createTables, openSession, startShopDatabase } from '../outbox/shop-dat
 const folder = mkdtempSync(join(tmpdir(), 'lts-go-service-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
 
-/** Builds a module with the library as the guide installs it, and returns its program. */
+/** Makes a folder a module with the library as the guide installs it, and runs a command there. */
+async function inModule(cwd: string, command: string): Promise<void> {
+  cpSync(goFolder, join(folder, 'lts/clients/go'), { recursive: true });
+  const env = { ...process.env, PATH: `${dirname(systemPart('go'))}:${process.env['PATH']}` };
+  const script = `go mod init ${basename(cwd)}\n${exampleOf('install.sh', '')}go vet -race\n${command}`;
+  await promisify(execFile)('/bin/sh', ['-ec', script], { cwd, env });
+}
+
+/** Builds a module, and returns its program. */
 async function build(name: string, source: string): Promise<string> {
   const cwd = join(folder, name);
-  cpSync(goFolder, join(folder, 'lts/clients/go'), { recursive: true });
   mkdirSync(cwd);
   writeFileSync(join(cwd, 'main.go'), source);
-  const env = { ...process.env, PATH: `${dirname(systemPart('go'))}:${process.env['PATH']}` };
-  const script = `go mod init ${name}\n${exampleOf('install.sh', '')}go vet -race\ngo build -race`;
-  await promisify(execFile)('/bin/sh', ['-ec', script], { cwd, env });
+  await inModule(cwd, 'go build -race');
   return join(cwd, name);
 }
 
@@ -44,6 +50,19 @@ it('the Go service of the guide bills each order once, through a deployment and 
   expect(effects).toEqual({ tries: 40, exact: 40 });
 });
 
+it('an application passes its tests of the typed API with ltstest', async () => {
+  const database = await startShopDatabase('postgres');
+  onTestFinished(() => database.stop());
+  const session = await openSession(database.url);
+  await createTables(session, 'postgres');
+  await session.close();
+  const cwd = join(folder, 'typed');
+  cpSync(join(packageRoot, 'test/features/go/typed'), cwd, { recursive: true });
+  await inModule(cwd, 'go test -race -c -o tests');
+  const env = { LTS_BIN: ltsLauncher(), DATABASE_URL: database.url, GORACE: 'halt_on_error=1' };
+  expect(await new Program(join(cwd, 'tests'), ['-test.parallel=2'], env).result()).toBe('PASS\n');
+}, 900_000);
+
 it.each(['postgres', 'mariadb'] as const)('database/sql on %s submits only the job of a commit', async (kind) => {
   const program = await build(kind, readFileSync(join(packageRoot, 'test/features/go/database_sql.go'), 'utf8'));
   const database = await startShopDatabase(kind);
@@ -59,3 +78,14 @@ it.each(['postgres', 'mariadb'] as const)('database/sql on %s submits only the j
   const output = await new Program(program, [...source, server.addresses.grpc]).result();
   expect(output.match(/^ran .*/gm)).toEqual(['ran 订单😀 committed']);
 });
+
+it('on an older server, the Go module refuses what that would ignore or lacks, and does the rest', async () => {
+  const program = await build('older', readFileSync(join(packageRoot, 'test/features/go/older_server.go'), 'utf8'));
+  olderRelease();
+  const server = new Server('older');
+  onTestFinished(() => server.close());
+  await server.start();
+  expect(await new Program(program, [server.addresses.grpc]).result()).toMatch(
+    /^.*PutSchedule needs .*\n.*KeepEdits needs .*\n<nil>\nWAITING <nil>\n$/,
+  );
+}, 900_000);

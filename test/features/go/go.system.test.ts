@@ -1,7 +1,7 @@
 // System parts: go.
 import { execFile } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
-import { delimiter, dirname, join } from 'node:path';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import Sqlite from 'better-sqlite3';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
@@ -10,11 +10,12 @@ import { version } from '../../../shared/version.js';
 import { Suite } from '../../harness/one-process/suite.js';
 import { eventually } from '../../kit/eventually.js';
 import { go, goFolder } from '../../kit/go.js';
+import { ltsLauncher } from '../../kit/lts-launcher.js';
 import { lastingPort } from '../../kit/ports.js';
 import { systemPart } from '../../kit/system-parts.js';
 import { describeConformance } from '../../harness/libraries/conformance/suite.js';
 import { fieldCases, fieldVerdicts, outboxSchema, startRelay } from '../../harness/libraries/outbox.js';
-import { Program } from '../../harness/libraries/programs.js';
+import { exampleOf, Program } from '../../harness/libraries/programs.js';
 
 const suite = new Suite();
 const programSource = join(packageRoot, 'test/harness/libraries/conformance/program.go');
@@ -89,6 +90,15 @@ it('SubmitTx checks a job as the scheduler does, and a wait for its run outlasts
   expect(errors.all()).toEqual([]);
 });
 
+it('the test of the guide plays three days on a test server, and a job with parts', async () => {
+  const sources = ['reports.go', 'reports_test.go'].map((name) => join(suite.folder, name));
+  for (const path of sources) writeFileSync(path, exampleOf(basename(path), ''));
+  const binary = join(suite.folder, 'reports');
+  await go('test', '-race', '-c', '-o', binary, ...sources);
+  expect(await new Program(binary, [], { ...env, LTS_BIN: ltsLauncher() }).result()).toBe('PASS\n');
+  await expect(new Program(binary, [], { PATH: '' }).result()).rejects.toThrow('docs/operations/install.md');
+}, 900_000);
+
 describeConformance({
   name: 'Go',
   program: () => [program],
@@ -108,5 +118,6 @@ describeConformance({
     'grace',
     'abandons',
     'names',
+    'batches',
   ],
 });

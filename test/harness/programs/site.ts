@@ -21,6 +21,7 @@ export class Site {
   readonly release: Release;
   client!: ClientLibrary.JobClient;
   consoleUrl = '';
+  gateway = '';
   server!: ServiceProcess;
   #tracker = '';
   #serverLine: [string, ...string[]] = [''];
@@ -40,7 +41,8 @@ export class Site {
     ];
     const server = (this.server = this.#start(this.release, ...this.#serverLine));
     const { JobClient } = await importFrom<typeof ClientLibrary>(this.release.root, 'job-client/index.js');
-    this.client = new JobClient({ gateway: await server.address() });
+    this.gateway = await server.address();
+    this.client = new JobClient({ gateway: this.gateway });
   }
 
   /** Kills the server, and starts it again. */

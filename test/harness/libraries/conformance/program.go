@@ -96,6 +96,23 @@ func waitForMany(ctx context.Context, job *lts.Job[action]) (string, error) {
 	return fmt.Sprint(rightResults.Load()), err
 }
 
+func runBatches(ctx context.Context, job *lts.Job[action]) (string, error) {
+	var lines []string
+	for at, name := range strings.Split(job.Payload.Text, "\n") {
+		part := lts.Define[action](options.Group, "obey").Part(fmt.Sprint("member-", at), action{Do: "return", Text: name})
+		ended, err := job.RunParts(ctx, name, []lts.Part{part}, lts.PartsOptions{})
+		if err != nil {
+			return "", err
+		}
+		results, err := ended.Results(ctx)
+		if err != nil {
+			return "", err
+		}
+		lines = append(lines, results[0].Message)
+	}
+	return strings.Join(lines, "\n"), nil
+}
+
 func obey(ctx context.Context, job *lts.Job[action]) (string, error) {
 	switch text := job.Payload.Text; job.Payload.Do {
 	case "return":
@@ -134,6 +151,8 @@ func obey(ctx context.Context, job *lts.Job[action]) (string, error) {
 			job.Logger.Info(fmt.Sprintf("%d %s", number, text))
 		}
 		job.Progress(0.5, "")
+	case "batches":
+		return runBatches(ctx, job)
 	case "waits":
 		return waitForMany(ctx, job)
 	case "block":

@@ -1,0 +1,291 @@
+package lts
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"light-task-scheduler/lts/ltspb"
+)
+
+// maxPartsPerCall is small, because other jobs of the group wait for the commit of a call.
+const maxPartsPerCall = 125
+
+// errPartsLost interrupts an attempt whose parts a restored store has lost. They would pass for ended ones.
+var errPartsLost = errors.New("the store has lost the parts of the run")
+
+// attemptParts gives the parts of one attempt to the JobTracker, which knows the members of each batch.
+type attemptParts struct {
+	client *Client
+	task   *ltspb.Task
+	warn   func(message string, args ...any)
+	// onWait frees the slot, and names a type that the run waits for.
+	onWait func(awaitedType string)
+	stop   context.CancelCauseFunc
+
+	keyWarning, lossWarning sync.Once
+
+	mutex       sync.Mutex
+	isSupported bool
+	// lastPart is the id of the newest part, which a restored store loses first.
+	lastPart string
+	// endCause is the cause that the attempt reports if it fails. The handler may have reworded the error.
+	endCause ltspb.EndCause
+	// joined has, for each batch, the ids of its parts that a worker of another library had stored without a batch.
+	joined map[string]map[string]bool
+}
+
+func (p *attemptParts) runBatch(ctx context.Context, batch string, parts []Part, maxParallel int) (EndedParts, error) {
+	if err := p.requireSupport(ctx); err != nil {
+		return EndedParts{}, err
+	}
+	// The proxy of each part in another group polls, so their number always has a limit.
+	if slices.ContainsFunc(parts, p.runsElsewhere) {
+		maxParallel = cmp.Or(maxParallel, maxParallelParts)
+	}
+	// The parts go in turns, each as large as the room that the JobTracker reports.
+	for rest := parts; len(rest) > 0; {
+		room := min(len(rest), maxParallelParts)
+		if maxParallel > 0 {
+			request := &ltspb.ReadBatchRequest{Batch: batch, MaxParallel: int32(maxParallel), HasMore: true, Size: int32(len(parts))}
+			reply, err := p.await(ctx, request)
+			if err != nil {
+				return EndedParts{}, err
+			}
+			room = min(room, int(reply.Room))
+		}
+		if err := p.add(ctx, batch, rest[:room]); err != nil {
+			return EndedParts{}, err
+		}
+		rest = rest[room:]
+	}
+	end, err := p.await(ctx, &ltspb.ReadBatchRequest{Batch: batch, MaxParallel: int32(maxParallel)})
+	if err == nil {
+		err = p.requireStored(ctx)
+	}
+	if err != nil {
+		return EndedParts{}, err
+	}
+	return EndedParts{Failed: int(end.Failed), parts: p, batch: batch, token: end.NextPageToken}, nil
+}
+
+// requireSupport asks once, because an older tracker would run the parts without their options.
+func (p *attemptParts) requireSupport(ctx context.Context) error {
+	p.mutex.Lock()
+	isSupported := p.isSupported
+	p.mutex.Unlock()
+	if isSupported {
+		return nil
+	}
+	reply, err := p.read(ctx, &ltspb.ReadBatchRequest{})
+	if hasReason(err, "UNSUPPORTED") || err == nil && !reply.HasJobParts {
+		return needsUpdate("RunParts")
+	}
+	p.locked(func() { p.isSupported = p.isSupported || err == nil })
+	return err
+}
+
+func (p *attemptParts) runsElsewhere(part Part) bool {
+	return part.job.NodeGroup != p.task.Job.NodeGroup
+}
+
+// storedJob returns the job of a part. The JobTracker adds what the part inherits from its run.
+func (p *attemptParts) storedJob(batch string, part Part) *ltspb.Job {
+	run, job := p.task.Job, proto.CloneOf(part.job)
+	if job.LimitKey != "" && (run.LimitKey != "" || run.GetRootRun().GetUnderKey()) {
+		p.keyWarning.Do(func() {
+			p.warn(fmt.Sprintf("lts: the limits of the key %s do not apply to part %s and its like, because a run around "+
+				"them has a key; limit them with MaxParallel", job.LimitKey, part.name))
+		})
+	}
+	if run.OnWorkerLoss == ltspb.OnWorkerLoss_ON_WORKER_LOSS_FAIL && job.OnWorkerLoss == 0 {
+		p.lossWarning.Do(func() {
+			p.warn("lts: on_worker_loss FAIL of a run does not apply to its parts; give each part FAIL or REQUEUE")
+		})
+	}
+	// In its run, a workflow with one step stands for a part of another group.
+	if p.runsElsewhere(part) {
+		job = &ltspb.Job{Type: workflowType, Workflow: &ltspb.Workflow{Steps: []*ltspb.Step{{Name: "lts.part", Job: job}}}}
+	}
+	job.TaskId, job.NodeGroup, job.TraceParent, job.TraceState = part.name, run.NodeGroup, run.TraceParent, run.TraceState
+	job.Parent = &ltspb.Parent{
+		InstanceId: p.task.InstanceId, FencingToken: p.task.FencingToken, Step: true, WaitNumber: 1, Origin: "batch:" + batch,
+	}
+	return job
+}
+
+// add returns when all these parts are stored.
+func (p *attemptParts) add(ctx context.Context, batch string, parts []Part) error {
+	jobs := make([]*ltspb.Job, len(parts))
+	for at, part := range parts {
+		jobs[at] = p.storedJob(batch, part)
+	}
+	for _, open := range inCalls(jobs, maxPartsPerCall, func(job *ltspb.Job) int { return proto.Size(job) }) {
+		for failures := 0; len(open) > 0; failures++ {
+			if failures > 0 && !pause(ctx, retryPause(failures)) {
+				return ctx.Err()
+			}
+			var err error
+			if open, err = p.send(ctx, batch, open); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// send makes one call, and returns the parts that were refused for a temporary reason.
+func (p *attemptParts) send(ctx context.Context, batch string, jobs []*ltspb.Job) (open []*ltspb.Job, err error) {
+	var results []*ltspb.SubmitResult
+	// A gateway that stored a part would add it later, when its run may have ended.
+	request := &ltspb.SubmitJobsRequest{Jobs: jobs, NoFailStore: true}
+	err = throughOutages(ctx, func() (err error) {
+		results, err = p.client.submitJobs(ctx, request)
+		return err
+	})
+	if err == nil {
+		err = p.requireStored(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for at, result := range results {
+		switch refusal := refusalOf(result); {
+		case refusal == nil:
+			p.noteStored(batch, result)
+		case isTransient(refusal):
+			open = append(open, jobs[at])
+		default:
+			p.locked(func() { p.endCause = result.GetEndCause() })
+			return nil, fmt.Errorf("lts: part %s was refused: %w", jobs[at].TaskId, refusal)
+		}
+	}
+	return open, nil
+}
+
+func (p *attemptParts) noteStored(batch string, result *ltspb.SubmitResult) {
+	if result.Outcome == ltspb.SubmitOutcome_SUBMIT_OUTCOME_ACCEPTED && result.Message != "" {
+		p.warn("lts: " + result.Message)
+	}
+	p.mutex.Lock()
+	defer p.mutex.Unlock()
+	p.lastPart = result.InstanceId
+	if result.Outcome == ltspb.SubmitOutcome_SUBMIT_OUTCOME_DUPLICATE_IGNORED {
+		if p.joined[batch] == nil {
+			p.joined[batch] = map[string]bool{}
+		}
+		p.joined[batch][result.InstanceId] = true
+	}
+}
+
+// await reads a batch until it has room or has ended, whichever the request asks for.
+func (p *attemptParts) await(ctx context.Context, request *ltspb.ReadBatchRequest) (*ltspb.ReadBatchResponse, error) {
+	for began := time.Now(); ; {
+		reply, err := p.read(ctx, request)
+		if err != nil || reply.Ended || reply.Room > 0 {
+			return reply, err
+		}
+		if err := p.pauseWait(ctx, reply.AwaitedType, began); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// awaitEarlierParts waits for the parts of earlier attempts that this one has not given again. Its end would cancel them.
+func (p *attemptParts) awaitEarlierParts(ctx context.Context) error {
+	if !p.task.HasParts || isPlainPart(p.task.Job) {
+		return nil
+	}
+	request := &ltspb.ListInstancesRequest{
+		NodeGroup: p.task.Job.NodeGroup, Parent: p.task.InstanceId, PageSize: 1,
+		States: []ltspb.InstanceState{
+			ltspb.InstanceState_INSTANCE_STATE_WAITING, ltspb.InstanceState_INSTANCE_STATE_READY,
+			ltspb.InstanceState_INSTANCE_STATE_EXECUTING, ltspb.InstanceState_INSTANCE_STATE_CANCELLING,
+		},
+	}
+	for began := time.Now(); ; {
+		var page ltspb.ListInstancesResponse
+		if err := p.call(ctx, "/lts.v1.AdminService/ListInstances", request, &page); err != nil {
+			return err
+		}
+		if request.PageToken = ""; len(page.Instances) > 0 {
+			if err := p.pauseWait(ctx, page.Instances[0].GetJob().GetType(), began); err != nil {
+				return err
+			}
+		} else if request.PageToken = page.NextPageToken; request.PageToken == "" {
+			return nil
+		}
+	}
+}
+
+// pauseWait frees the slot, and sleeps until the next poll of a wait.
+func (p *attemptParts) pauseWait(ctx context.Context, awaitedType string, began time.Time) error {
+	p.onWait(cmp.Or(awaitedType, "default"))
+	pause(ctx, min(max(time.Since(began)/10, 50*time.Millisecond), 2*time.Second))
+	return ctx.Err()
+}
+
+func (p *attemptParts) read(ctx context.Context, request *ltspb.ReadBatchRequest) (*ltspb.ReadBatchResponse, error) {
+	request.InstanceId, request.NodeGroup, request.FencingToken = p.task.InstanceId, p.task.Job.NodeGroup, p.task.FencingToken
+	p.locked(func() { request.Joined = int32(len(p.joined[request.Batch])) })
+	reply := &ltspb.ReadBatchResponse{}
+	if err := p.call(ctx, "/lts.v1.JobService/ReadBatch", request, reply); err != nil {
+		return nil, err
+	}
+	if reply.Refusal != "" {
+		p.locked(func() { p.endCause = reply.EndCause })
+		return nil, DoNotRetry(errors.New(reply.Refusal))
+	}
+	return reply, nil
+}
+
+func (p *attemptParts) requireStored(ctx context.Context) error {
+	last := p.newestPart()
+	if last == nil {
+		return nil
+	}
+	request := &ltspb.GetInstanceRequest{InstanceId: *last, NodeGroup: p.task.Job.NodeGroup, WithoutPayload: true}
+	err := p.call(ctx, "/lts.v1.AdminService/GetInstance", request, &ltspb.GetInstanceResponse{})
+	if errors.Is(err, ErrNotFound) {
+		p.stop(errPartsLost)
+		return errPartsLost
+	}
+	return err
+}
+
+// newestPart returns nil if the attempt has added no part.
+func (p *attemptParts) newestPart() *string {
+	p.mutex.Lock()
+	defer p.mutex.Unlock()
+	if p.lastPart == "" {
+		return nil
+	}
+	return new(p.lastPart)
+}
+
+// complete adds to the end of the attempt what the JobTracker must know about its parts.
+func (p *attemptParts) complete(end *ltspb.EndTaskRequest) {
+	end.LastPart = p.newestPart()
+	p.mutex.Lock()
+	defer p.mutex.Unlock()
+	isFailure := end.Outcome == ltspb.AttemptOutcome_ATTEMPT_OUTCOME_FAILED || end.Outcome == ltspb.AttemptOutcome_ATTEMPT_OUTCOME_EXCEPTION
+	if isFailure && p.endCause != 0 && end.GetEndCause() == ltspb.EndCause_END_CAUSE_ORDINARY {
+		end.EndCause = p.endCause.Enum()
+	}
+}
+
+func (p *attemptParts) call(ctx context.Context, method string, request, reply proto.Message) error {
+	return throughOutages(ctx, func() error { return p.client.call(ctx, method, request, reply) })
+}
+
+func (p *attemptParts) locked(change func()) {
+	p.mutex.Lock()
+	defer p.mutex.Unlock()
+	change()
+}

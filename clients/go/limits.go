@@ -1,0 +1,62 @@
+package lts
+
+import (
+	"context"
+
+	"light-task-scheduler/lts/ltspb"
+)
+
+// NoLimit removes a limit.
+const NoLimit = -1
+
+// GroupLimits are limits across all workers of a group. A zero field keeps its limit, and NoLimit removes it.
+// Set a flag with new(true) or new(false).
+type GroupLimits struct {
+	MaxRunning      int
+	StartsPerSecond float64
+	// EvenStarts spaces the starts evenly, without a burst.
+	EvenStarts *bool
+	// Backlog is the number of waiting jobs at which further ones are refused.
+	Backlog int
+	Paused  *bool
+	// The limits of each LimitKey of the group.
+	KeyMaxRunning      int
+	KeyStartsPerSecond float64
+	KeyInOrder         *bool
+}
+
+// KeyLimits replace the group's limits for one key. Their fields work as those of GroupLimits.
+type KeyLimits struct {
+	MaxRunning      int
+	StartsPerSecond float64
+	// InOrder runs the jobs of the key one after the other.
+	InOrder *bool
+	Paused  *bool
+}
+
+// SetGroupLimits changes the limits of a group. They apply at once, and survive restarts.
+func (c *Client) SetGroupLimits(ctx context.Context, group string, limits GroupLimits) error {
+	request := &ltspb.SetGroupLimitsRequest{NodeGroup: group, Limits: &ltspb.GroupLimits{
+		MaxRunning: unlessZero(int32(limits.MaxRunning)), StartsPerSecond: unlessZero(limits.StartsPerSecond),
+		EvenStarts: limits.EvenStarts, Backlog: unlessZero(int64(limits.Backlog)), Paused: limits.Paused,
+		KeyMaxRunning: unlessZero(int32(limits.KeyMaxRunning)), KeyStartsPerSecond: unlessZero(limits.KeyStartsPerSecond),
+		KeyInOrder: limits.KeyInOrder,
+	}}
+	return c.call(ctx, "/lts.v1.AdminService/SetGroupLimits", request, &ltspb.SetGroupLimitsResponse{})
+}
+
+// SetKeyLimits changes the limits of one key in a group.
+func (c *Client) SetKeyLimits(ctx context.Context, group, key string, limits KeyLimits) error {
+	request := &ltspb.SetKeyLimitsRequest{NodeGroup: group, LimitKey: key, Limits: &ltspb.KeyLimits{
+		MaxRunning: unlessZero(int32(limits.MaxRunning)), StartsPerSecond: unlessZero(limits.StartsPerSecond),
+		InOrder: limits.InOrder, Paused: limits.Paused,
+	}}
+	return c.call(ctx, "/lts.v1.AdminService/SetKeyLimits", request, &ltspb.SetKeyLimitsResponse{})
+}
+
+func unlessZero[T int32 | int64 | float64](value T) *T {
+	if value == 0 {
+		return nil
+	}
+	return &value
+}

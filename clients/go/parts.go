@@ -1,0 +1,119 @@
+package lts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"light-task-scheduler/lts/ltspb"
+)
+
+const maxParallelParts = 1_000
+
+// Part is a part for Attempt.RunParts.
+type Part struct {
+	name string
+	job  *ltspb.Job
+	err  error
+}
+
+// Part returns a part that has the group, key and retries of this type. Its name is unique within its run, and must be
+// the same in each attempt: build it from your own ids.
+func (t JobType[T]) Part(name string, payload T, options ...Option) Part {
+	job, err := t.childJob(&payload, options)
+	return Part{name, job, err}
+}
+
+// PartsOptions are the settings of one batch.
+type PartsOptions struct {
+	// MaxParallel limits the parts that have begun and not ended, up to 1,000. It holds across attempts.
+	// The default is no limit, or 1,000 if a part runs in another group.
+	MaxParallel int
+}
+
+// EndedParts is a batch whose parts have all ended.
+type EndedParts struct {
+	// Failed counts the parts that did not succeed.
+	Failed int
+
+	parts        *attemptParts
+	batch, token string
+}
+
+// PartResult is the end of one part.
+type PartResult struct {
+	Name, RunID string
+	Succeeded   bool
+	// Message is the result or the error, as text.
+	Message string
+	// Truncated is true if Message was cut at 64 KiB.
+	Truncated bool
+}
+
+// Decode reads the result into a *string as text, or into any other pointer as JSON. It returns an error for a part
+// that has failed, or whose result was truncated.
+func (p PartResult) Decode(into any) error {
+	return decodeResult("part "+p.Name, p.Succeeded, p.Message, into)
+}
+
+// RunParts runs a batch of parts, and waits for them without using a slot. A later attempt or a rerun that gives a name
+// again finds the first part, so only open work runs. The outcome covers every part that was ever given to this batch.
+// Failed parts do not fail the run: check Failed. Return an error of RunParts from the handler.
+func (a *Attempt) RunParts(ctx context.Context, batch string, parts []Part, options PartsOptions) (EndedParts, error) {
+	if err := a.checkBatch(batch, parts, options); err != nil {
+		return EndedParts{}, DoNotRetry(err)
+	}
+	return a.parts.runBatch(ctx, batch, parts, options.MaxParallel)
+}
+
+// checkBatch checks all parts before the first is sent, so that an invalid one starts no work.
+func (a *Attempt) checkBatch(batch string, parts []Part, options PartsOptions) error {
+	if a.parts == nil {
+		return errors.New("lts: RunParts needs a scheduler; in a test, use ltstest.Start")
+	}
+	if isPlainPart(a.Fields) {
+		return errors.New("lts: a shard or a part without a job type cannot wait for parts")
+	}
+	if options.MaxParallel < 0 || options.MaxParallel > maxParallelParts {
+		return require(false, "MaxParallel", options.MaxParallel, "1 to 1000")
+	}
+	if err := checkName("the name of a batch", batch); err != nil {
+		return err
+	}
+	for _, part := range parts {
+		if err := checkName("the name of a part", part.name); err != nil {
+			return err
+		}
+		if part.err != nil {
+			return fmt.Errorf("lts: part %s: %w", part.name, part.err)
+		}
+	}
+	return nil
+}
+
+// isPlainPart reports whether the parts of a job would belong to the run around it.
+func isPlainPart(job *ltspb.Job) bool { return job.Parent != nil && !job.Parent.Step }
+
+func checkName(subject, name string) error {
+	isValid := name != "" && len(name) <= 1_000 && utf8.ValidString(name) && !strings.ContainsFunc(name, unicode.IsControl)
+	return require(isValid, subject, name, "1 to 1,000 bytes of UTF-8 without control characters")
+}
+
+// Results reads the ends of all parts, in the order in which their names were first stored. Call it in the handler.
+func (e EndedParts) Results(ctx context.Context) ([]PartResult, error) {
+	var results []PartResult
+	for token := e.token; token != ""; {
+		page, err := e.parts.read(ctx, &ltspb.ReadBatchRequest{Batch: e.batch, PageToken: token})
+		if err != nil {
+			return nil, err
+		}
+		for _, part := range page.Results {
+			results = append(results, PartResult{part.Name, part.InstanceId, part.Succeeded, part.Result, part.Truncated})
+		}
+		token = page.NextPageToken
+	}
+	return results, nil
+}
