@@ -132,8 +132,8 @@ export function jobType(definition: Definition): JobType<unknown> {
       return stepJobOf({ ...defaults, ...own, type }, options);
     },
     part(name, payload, options = {}) {
-      const job = stepJobOf({ ...defaults, ...fieldsOf(definition, payloads, payload, false), type }, options);
-      return { ...job, name, as_job: true };
+      const fields = namingPart(name, () => fieldsOf(definition, payloads, payload, false));
+      return { ...stepJobOf({ ...defaults, ...fields, type }, options), name, as_job: true };
     },
     runner: (run) => ({
       [type]: marked(async (context) => {
@@ -228,4 +228,14 @@ function failureHandlerOf(type: string, defaults: Partial<JobInput>): NewFailure
 /** Removes the options that are undefined, which would otherwise replace their defaults. */
 function onlyDefined(options: object): object {
   return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined));
+}
+
+/** Adds the name of a part to an error about its payload, so that the row can be found among thousands. */
+function namingPart<T>(name: string, make: () => T): T {
+  try {
+    return make();
+  } catch (error) {
+    if (!(error instanceof LtsError)) throw error;
+    throw new LtsError(error.reason, `part ${name}: ${error.message}`, { field: error.field, cause: error });
+  }
 }

@@ -6,6 +6,7 @@ import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { JobInput } from '../../../shared/job/new-job.js';
 import { message, refuse } from '../../../shared/job/field-checks.js';
 import { messageIdCheck } from '../../../shared/job/run-state.js';
+import { backoffMs } from '../../../shared/time/backoff.js';
 import { unreadMessages } from '../../../shared/workflow/unread-messages.js';
 import { type CallDeps, callOwner } from '../discover/call-owner.js';
 import { checkJobName, type RunName } from './check-requests.js';
@@ -22,6 +23,8 @@ const optionsCheck = message({ id: messageIdCheck });
 
 /** Maximum runs that one message starts or finds, each of which has ended before the message came. */
 const maxStarts = 10;
+/** Maximum tries of one message while the tracker is busy with the searches for other tasks. */
+const maxBusyTries = 20;
 
 /** Checks a job, and returns a function that submits it. That resolves with the id of its run, or of the live one. */
 type PrepareStart = (job: JobInput) => () => Promise<string>;
@@ -92,7 +95,7 @@ export class Messages {
   async #sendIfLive(request: SendMessageRequest): Promise<SendMessageResponse__Output | undefined> {
     let reply: SendMessageResponse__Output;
     try {
-      reply = await callOwner(this.#deps(), 'JobService/SendMessage', request, callTimeoutMs);
+      reply = await this.#sendWithBackoff(request);
     } catch (error) {
       const { reason } = toLtsError(error);
       if (reason === 'INSTANCE_NOT_FOUND' || reason === 'NOT_CHANGEABLE') return undefined;
@@ -103,6 +106,18 @@ export class Messages {
       'OLDER_TRACKER',
       `run ${reply.instance_id} has the message, but may end without it: sendOrStart needs JobTrackers and gateways of 0.25.0`,
     );
+  }
+
+  /** The first message of each run makes the tracker search earlier runs, so a burst for many tasks must take turns. */
+  async #sendWithBackoff(request: SendMessageRequest): Promise<SendMessageResponse__Output> {
+    for (let tries = 1; ; tries++) {
+      try {
+        return await callOwner(this.#deps(), 'JobService/SendMessage', request, callTimeoutMs);
+      } catch (error) {
+        if (toLtsError(error).reason !== 'TOO_MANY_CALLS' || tries === maxBusyTries) throw error;
+      }
+      await this.#deps().clock.sleep(backoffMs(tries, 500, 10_000));
+    }
   }
 
   /** Lists the messages that a live or ended run has not received, oldest first. */

@@ -18,6 +18,8 @@ export interface PutOrder {
   record: (change: RecordedChange) => Promise<void>;
 }
 
+const staysActive = 'the schedule stays active, because `suspended` counts only for a new one; suspend it to stop it';
+
 /** Call it in the turn of the group. Throws NOT_CHANGEABLE, and the errors of a submit and of an update. */
 export async function putSchedule(
   deps: DeclaredScheduleDeps,
@@ -41,11 +43,14 @@ export async function putSchedule(
   const before = stored ? definitionOf(stored) : {};
   const after = definitionOf(job);
   const changed = differingFields(before, after);
-  if (changed.length === 0) return { outcome: 'DEFINITION_OUTCOME_UNCHANGED' };
+  const ignored = job.suspended && row?.state === 'ACTIVE' ? [staysActive] : [];
+  if (changed.length === 0) return { outcome: 'DEFINITION_OUTCOME_UNCHANGED', warnings: ignored };
 
   const write = { job, id: deps.newId(deps.clock.now()), requireSameEpoch };
   const updateWarnings = stored && (await updateSchedule(deps, write, changed));
-  const warnings = updateWarnings ? [...voidSettings(job), ...updateWarnings] : await createSchedule(deps, write);
+  const warnings = updateWarnings
+    ? [...voidSettings(job), ...updateWarnings, ...ignored]
+    : await createSchedule(deps, write);
   const outcome = updateWarnings ? 'DEFINITION_OUTCOME_CHANGED' : 'DEFINITION_OUTCOME_CREATED';
   const fields = updateWarnings ? changed : [];
   await record({

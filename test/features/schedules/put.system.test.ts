@@ -47,6 +47,20 @@ it('a suspension stays, omitted fields get their defaults, and a deleted schedul
   expect(sent).toEqual(['first', 'again']);
 });
 
+it('warns that suspended does not stop a schedule that exists', async () => {
+  const { lts } = await shop();
+  const { schedules } = lts.client;
+  const paused = { ...hourly, suspended: true };
+  expect((await schedules.put(paused)).warnings).toEqual([]);
+  expect((await schedules.put(paused)).warnings).toEqual([]);
+  await schedules.resume(name);
+  expect((await schedules.put(paused)).warnings).toEqual([expect.stringContaining('stays active')]);
+  expect((await schedules.put({ ...paused, title: 'New' })).warnings).toEqual([
+    expect.stringContaining('stays active'),
+  ]);
+  expect((await schedules.put(hourly)).warnings).toEqual([]);
+});
+
 it('put refuses what would not leave the schedule as given, and changes nothing then', async () => {
   const { lts } = await shop();
   const { schedules } = lts.client;

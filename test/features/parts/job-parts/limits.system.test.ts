@@ -205,3 +205,8 @@ it('runOnce shows a part in another group as its job, and the result of a failed
     addresses.slice(0, 2).map((to) => ['mail', 'mail', to]),
   );
 });
+
+it('names the part whose payload does not fit', () => {
+  const row = jobType({ type: 'row', node_group: 'import', payload: z.object({ mail: z.email() }) });
+  expect(() => row.part('line 731', { mail: 'zoë' })).toThrow(/^part line 731: .*mail/);
+});
