@@ -13,7 +13,7 @@ from .._values import Json, encode
 from .codec import write_typed
 from .status import RunStatus, run_status
 
-Result = TypeVar("Result")
+Result = TypeVar("Result", covariant=True)
 
 
 class ResultReader(Protocol):
