@@ -11,8 +11,8 @@ import {
   type ValuesOf,
 } from './settings.js';
 
-/** Variables that belong to the command itself and not to the settings of a service. */
-export const commandVariables = ['LTS_CONFIG', 'LTS_TARGET', 'LTS_TIMEOUT', 'LTS_OUTPUT'];
+/** Variables that belong to the command itself, or to the test fixtures that start it, and not to the settings of a service. */
+export const commandVariables = ['LTS_CONFIG', 'LTS_TARGET', 'LTS_TIMEOUT', 'LTS_OUTPUT', 'LTS_BIN'];
 
 /** The sources of settings, in order of precedence: flags, env, file, default. */
 export interface SettingSources {

@@ -17,7 +17,7 @@ export async function packServer(): Promise<{ archive: string; wheel: string }> 
 
 /** Starts `lts standalone` with nothing on the PATH, runs a job, opens the console, and stops it by a signal. */
 export async function expectWorkingServer(lts: string): Promise<void> {
-  const options = { cwd: testFolder(), env: { PATH: testFolder() } };
+  const options = { cwd: testFolder(), env: { PATH: testFolder(), LTS_BIN: lts } };
   const ports = ['listen', 'http-listen', 'tracker-listen', 'console-listen'].flatMap((name) => [
     `--${name}`,
     '127.0.0.1:0',

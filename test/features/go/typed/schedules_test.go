@@ -50,7 +50,6 @@ func TestKeepEditsAndOverlap(t *testing.T) {
 	}
 	apply(1, true)
 	edit := exec.Command(os.Getenv("LTS_BIN"), "schedule", "update", "--task-id", "long", "--group", "shop", "--cron", "30 * * * *", "--target", s.Address)
-	edit.Env = []string{}
 	if output, err := edit.CombinedOutput(); err != nil {
 		t.Fatal(string(output))
 	}
