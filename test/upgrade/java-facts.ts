@@ -25,7 +25,10 @@ export function javaSourceFacts(source: string): Facts {
   if (name === undefined) return {};
   if (code.includes('@ConfigurationProperties(')) return settingFacts(code);
   const declarations = kind?.endsWith('interface') ? /^(public | {2}[\w<])[^{;=]*/gm : /^( {2})?public [^{;=]*/gm;
-  return { [`java ${name}`]: (code.match(declarations) ?? []).map(signatureOf) };
+  const signatures = (code.match(declarations) ?? []).map(signatureOf);
+  // An attribute of an annotation may gain a default.
+  const attributes = kind === '@interface' ? signatures.map((each) => each.replace(/_default.*/, '')) : [];
+  return { [`java ${name}`]: [...new Set([...signatures, ...attributes])] };
 }
 
 /** Returns the public signatures of the Java library of a checkout. */

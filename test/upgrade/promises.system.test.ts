@@ -83,6 +83,7 @@ it.each([
 
 const annotation = `public @interface Runs {
   String value() default "default";
+  int retries();
 }`;
 
 const settings = `@ConfigurationProperties("lts")
@@ -91,8 +92,9 @@ public record Settings(
     @DefaultValue("8") int slots) {}`;
 
 it.each([
-  ['value', 'type', 1],
+  ['value', 'type', 2],
   [' default "default"', '', 1],
+  ['retries()', 'retries() default 0', 0],
   ['group', 'queue', 1],
   ['int slots', 'long slots', 1],
   ['group,', 'group,\n    String owner,', 0],

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { packageRoot } from '../../../shared/package-root.js';
 import { createAccess } from '../../kit/access-folder.js';
 import { eventually } from '../../kit/eventually.js';
+import { ltsLauncher } from '../../kit/lts-launcher.js';
 import { lts } from '../../kit/lts.js';
 import { lastingPort } from '../../kit/ports.js';
 import { ServiceProcess } from '../../kit/service-process.js';
@@ -45,12 +46,13 @@ const library: Library = {
     'names',
     'submit-many',
     'waits',
+    'batches',
   ],
 };
 
 function java(...args: string[]): Program {
   const [command, ...flags] = javaWith(classes);
-  return new Program(command, [...flags, ...args]);
+  return new Program(command, [...flags, ...args], { LTS_BIN: ltsLauncher() });
 }
 
 async function openStage(group: string, setup: Setup): Promise<Stage> {
@@ -95,6 +97,40 @@ it("runs the guide's worker of 15 lines and its client", async () => {
 
 it.runIf(sized(false, true))("runs the guide's broadcast", async () => {
   expect((await java('Sweep').result()).match(/(?<=^swept )\d/gm)).toEqual(['0', '1', '2', '3']);
+});
+
+it.runIf(sized(false, true))("runs the guide's fan-out and its test", async () => {
+  expect(await java('Words').result()).toContain('10 words\n');
+  expect((await java('ChargeTest').result()).match(/^[A-Z]+$/gm)).toEqual(['WAITING', 'SUCCEEDED']);
+  const [command, ...flags] = javaWith(classes);
+  const lost = new Program(command, [...flags, 'ChargeTest'], { LTS_BIN: join(server.folder, 'absent') });
+  await expect(lost.result()).rejects.toThrow('docs/operations/install.md');
+});
+
+it('has options, runs, limits, schedules, steps, parts and dataflow without protobuf, on a test server', async () => {
+  // An effect ends with the minute of the test in which it happened.
+  expect((await java('ApiCases').result()).match(/(?<=^> ).*/gm)).toEqual([
+    'backoff [last@3, 2/0/3@10, 3/1/2@11, 4/2/1@13, 5/3/0@16] FAILED 3',
+    'priority [urgent@63, usual@63, late@63]',
+    'duplicate false true true 2030-01-04T00:00:00Z',
+    'result Receipt[order=A-7, cents=990] 1.0',
+    'cancel true false false',
+    'failure CANCELLED []',
+    'ends [pay Receipt[order=A-7, cents=990], note CANCELLED]',
+    'keys [a1, b1, b2] 0.25 holding a1',
+    'unlimited [a2]',
+    'timeout FAILED [slow]',
+    'many [1] [good@6]',
+    'put CREATED UNCHANGED ScheduleInfo[taskId=hourly, type=note, title=Every hour, cron=0 * * * *, isSuspended=false, ' +
+      'nextTime=Optional[2030-01-01T01:00:00Z]]',
+    'delete true false false',
+    'fires [tick@60, by hand@210, tick@240, tick@420]',
+    'overlap [CONCURRENT@150, CONCURRENT@210, CONCURRENT@270, DISCARD_LATER@150, DISCARD_LATER@270, SERIAL@150, SERIAL@240]',
+    'workflow 79 of 2 SUCCEEDED [[1, 2], undone@0, went on@0]',
+    'parts [1, 4, 9, 16] Parts[total=4, succeeded=4, failed=0] [n1@10, n1@11, n2@10, n2@11, n3@11, n4@11]',
+    'failed-part FAILED 1 part did not succeed; the first is n5: too large',
+    'dataflow 5 [[1, 2], [3, 4], [5]]',
+  ]);
 });
 
 it('has typed jobs, mappers, hooks, traces, batches, namespaces and a context for unit tests', async () => {

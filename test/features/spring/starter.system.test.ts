@@ -145,6 +145,8 @@ it('refuses at the start what cannot work', async () => {
     ['MON#1', 'Scheduled', '--cron=0 0 9 1-7 * MON'],
     ['INVALID_ARGUMENT', 'Scheduled', '--cron=0 0 0 30 2 *'],
     ['needs spring.application.name', 'Scheduled', daily, '--spring.application.name='],
+    ['either cron or fixedDelay', 'Edited', '--delay=5s'],
+    ['needs a unit', 'Edited', '--times=', '--delay=5000'],
     ['started', 'Plain', '--spring.application.name='],
   ])
     expect(await start(...words)).toContain(cause);
@@ -187,6 +189,21 @@ it('warns of times that may be meant otherwise, and reads the dialect of Quartz'
   for (const day of ['31W', 'L-30'])
     expect(await start('Scheduled', `--cron=0 0 9 ${day} * *`)).toContain("some times differ from Spring's");
   for (const days of ['? * TUE#2', '* * 2']) expect(await start('Scheduled', `--cron=0 0 3 ${days}`)).toMatch(/]$/);
+});
+
+it("keeps an operator's payload over a start only with lts.keep-edits", async () => {
+  const start = starts('edits');
+  const name = { node_group: 'edits', task_id: 'report' };
+  const stored = async (): Promise<string> => {
+    const { job } = await server.client.schedules.get(name);
+    return `${job?.title}: ${job?.payload.toString()}`;
+  };
+  expect(await start('Edited', '--lts.keep-edits=true')).toBe('started');
+  await server.lts('schedule', 'update', '--group', 'edits', '--task-id', 'report', '--payload', '北京,7天');
+  await start('Edited', '--lts.keep-edits=true', '--title=Daily');
+  expect(await stored()).toBe('Daily: 北京,7天');
+  await start('Edited');
+  expect(await stored()).toBe('Report: all');
 });
 
 it('fires schedules whose type or task id is any text', async () => {
@@ -241,6 +258,7 @@ describe.runIf(sized(false, true))('with Spring', () => {
       'names',
       'submit-many',
       'waits',
+      'batches',
     ],
   });
 });

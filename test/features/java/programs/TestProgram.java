@@ -137,6 +137,7 @@ public class TestProgram {
         var period = job.period().orElseThrow();
         yield done(job, period.from().toEpochMilli() + " " + period.until().toEpochMilli() + " " + period.date());
       }
+      case "batches" -> done(job, runBatches(job, action.text.lines().toList()));
       case "waits" -> waitForMany(job, action.count);
       default -> obeyInJava(job, action);
     };
@@ -190,6 +191,15 @@ public class TestProgram {
       }
       default -> throw new IllegalArgumentException(action.name);
     };
+  }
+
+  static String runBatches(JobContext job, List<String> names) {
+    var results = new ArrayList<String>();
+    for (var name : names) {
+      var part = JobType.of("obey", Action.class).part("member-" + results.size(), new Action("return", name, null, null));
+      results.addAll(job.runParts(name, List.of(part)).results(String.class));
+    }
+    return String.join("\n", results);
   }
 
   static Object hold(JobContext job) throws InterruptedException {

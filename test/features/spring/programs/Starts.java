@@ -19,6 +19,11 @@ public class Starts {
     void run() {}
   }
 
+  static class Edited {
+    @LtsRunner("report") @LtsSchedule(cron = "${times:@daily}", fixedDelay = "${delay:}", payload = "all", title = "${title:Report}")
+    void run(String scope) {}
+  }
+
   static class Named {
     @LtsRunner("日结") @LtsSchedule(cron = "* * * * * *") String settle() {
       return "settled";

@@ -118,11 +118,11 @@ final class Checkpoints {
         .setInstanceId(attempt.task.getInstanceId())
         .setFencingToken(attempt.task.getFencingToken())
         .setSequence(save.sequence)
-        .setValue(save.value)
-        .build();
+        .setValue(save.value);
+    if (attempt.lastPart != null) request.setLastPart(attempt.lastPart);
     while (true) {
       try {
-        server.accept(request);
+        server.accept(request.build());
         recordStored(save);
         return;
       } catch (LtsException error) {

@@ -5,10 +5,12 @@ import io.grpc.MethodDescriptor;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -29,6 +31,8 @@ public final class Client implements AutoCloseable {
   /** The application's mapper, or null. */
   final Codec codec;
   final Namespace namespace;
+  /** The time of day, for ids and delays. Timeouts and leases do not use it. */
+  final Clock clock;
   private final UnaryOperator<NewJob> hooks;
   private final long timeoutMs;
 
@@ -38,41 +42,58 @@ public final class Client implements AutoCloseable {
   }
 
   public Client(String gateways, Access access) {
-    this(new Gateways(gateways, access), ConcurrentHashMap.newKeySet(), null, new Namespace(""), job -> job, 10_000);
+    this(new Gateways(gateways, access), ConcurrentHashMap.newKeySet(), null, new Namespace(""), job -> job, 10_000,
+        Clock.systemUTC());
   }
 
-  private Client(Gateways gateways, Set<Worker> workers, Codec codec, Namespace namespace, UnaryOperator<NewJob> hooks, long timeoutMs) {
+  private Client(Gateways gateways, Set<Worker> workers, Codec codec, Namespace namespace, UnaryOperator<NewJob> hooks, long timeoutMs,
+      Clock clock) {
     this.gateways = gateways;
     this.workers = workers;
     this.codec = codec;
     this.namespace = namespace;
     this.hooks = hooks;
     this.timeoutMs = timeoutMs;
+    this.clock = clock;
+  }
+
+  /** For integrations of frameworks: returns a client without a scheduler, whose calls throw an IllegalStateException. */
+  public static Client disabled(String reason) {
+    var client = new Client("localhost:7400").withHook(job -> {
+      throw new IllegalStateException(reason);
+    });
+    client.gateways.closedReason = reason;
+    client.gateways.close();
+    return client;
   }
 
   /** Returns a client on the same connections with another timeout for each call. The default is 10 s. */
   public Client withTimeout(Duration timeout) {
-    return new Client(gateways, workers, codec, namespace, hooks, Limits.millis("timeout", timeout));
+    return new Client(gateways, workers, codec, namespace, hooks, Limits.millis("timeout", timeout), clock);
   }
 
   /** Returns a client on the same connections that uses this mapper, as do its workers. */
   public Client withCodec(Codec mapper) {
-    return new Client(gateways, workers, mapper, namespace, hooks, timeoutMs);
+    return new Client(gateways, workers, mapper, namespace, hooks, timeoutMs, clock);
   }
 
   /** Returns a client on the same connections that puts {@code name:} before each group, as do its workers. */
   public Client withNamespace(String name) {
-    return new Client(gateways, workers, codec, new Namespace(name), hooks, timeoutMs);
+    return new Client(gateways, workers, codec, new Namespace(name), hooks, timeoutMs, clock);
   }
 
   /** Returns a client on the same connections that passes each new job and schedule through a hook, before its other hooks. */
   public Client withHook(UnaryOperator<NewJob> hook) {
-    return new Client(gateways, workers, codec, namespace, job -> hooks.apply(hook.apply(job)), timeoutMs);
+    return new Client(gateways, workers, codec, namespace, job -> hooks.apply(hook.apply(job)), timeoutMs, clock);
   }
 
   /** Returns a client on the same connections that submits jobs without a group to this one. */
   public Client withGroup(String group) {
     return withHook(job -> job.fields().getNodeGroup().isEmpty() ? job.with(fields -> fields.setNodeGroup(group)) : job);
+  }
+
+  Client withClock(Clock time) {
+    return new Client(gateways, workers, codec, namespace, hooks, timeoutMs, time);
   }
 
   /** Returns when the job is durable, or is the duplicate of a waiting one. After a transient error it may still run. */
@@ -87,8 +108,7 @@ public final class Client implements AutoCloseable {
    * @return the id of the run. After a rollback, {@link #await} for it lasts until its timeout
    */
   public String submitInTransaction(Connection connection, NewJob job) throws SQLException {
-    var fields = namespace.addTo(ValidText.of(build(job)));
-    JobChecks.check(fields);
+    var fields = buildChecked(job);
     SubmitTable.insert(connection, fields);
     noteOnItsWay(fields, fields.getInstanceId());
     return fields.getInstanceId();
@@ -118,13 +138,43 @@ public final class Client implements AutoCloseable {
     } catch (LtsException error) {
       while (results.size() < all.size()) results.add(rejection(all.get(results.size()), error));
     }
-    var rejected = results.stream().filter(result -> result.getOutcome() == SubmitOutcome.SUBMIT_OUTCOME_REJECTED
-        || result.getOutcome() == SubmitOutcome.SUBMIT_OUTCOME_NOT_OWNER).toList();
+    var rejected = results.stream().filter(BatchFailedException::isRejected).toList();
     if (!rejected.isEmpty()) throw new BatchFailedException(results, rejected);
     return results;
   }
 
+  /** Returns the handle of a run from its stored id. It makes no call. */
+  public Run run(String id) {
+    return new Run(this, id, false);
+  }
+
+  /** Returns the handle of a submitted job. For a duplicate, that is the run which was there before. */
+  public Run run(SubmitResult submitted) {
+    var isIgnored = submitted.getOutcome() == SubmitOutcome.SUBMIT_OUTCOME_DUPLICATE_IGNORED;
+    return new Run(this, isIgnored ? submitted.getExistingInstanceId() : submitted.getInstanceId(), isIgnored || submitted.getResent());
+  }
+
+  /** Returns the newest run with a {@link NewJob#taskId}, which may have ended. */
+  public Optional<Run> runOfTask(String group, String taskId) {
+    var request = GetInstanceRequest.newBuilder().setNodeGroup(group).setTaskId(taskId).setWithoutPayload(true).build();
+    return LtsException.unlessNotFound(() -> call(AdminServiceGrpc.getGetInstanceMethod(), request))
+        .map(reply -> run(reply.getInstance().getInstanceId()));
+  }
+
+  public ScheduleClient schedules(String group) {
+    return new ScheduleClient(this, group, false);
+  }
+
+  public LimitClient limits(String group) {
+    return new LimitClient(this, group);
+  }
+
   /** Receives the ends of jobs with {@link NewJob#feedbackTo} in the background. One receiver of the group gets each. */
+  public ResultReceiver listen(String submitGroup, ResultListener listener) {
+    return onResult(submitGroup, listener.asHandler(this));
+  }
+
+  /** As {@link #listen}, with the contract's form of a result. */
   public ResultReceiver onResult(String submitGroup, ResultHandler handler) {
     return new ResultReceiver(gateways, namespace.full(submitGroup), handler);
   }
@@ -167,7 +217,7 @@ public final class Client implements AutoCloseable {
     return apply(ApplyDefinitionsRequest.newBuilder().setNodeGroup(group).addAllJobs(jobs), owner, revision);
   }
 
-  private ApplyDefinitionsResponse apply(ApplyDefinitionsRequest.Builder request, String owner, long revision) {
+  ApplyDefinitionsResponse apply(ApplyDefinitionsRequest.Builder request, String owner, long revision) {
     request.setOwner(namespace.full(owner)).setRevision(revision);
     var reply = call(ScheduleServiceGrpc.getApplyDefinitionsMethod(), request.build());
     if (reply.getSuperseded()) Log.write(Level.WARNING, "no schedule is applied: " + owner + " has a higher revision than " + revision);
@@ -215,7 +265,7 @@ public final class Client implements AutoCloseable {
 
   /** Calls any unary method. It may be sent several times, so new jobs and runs get an instance_id if they lack one. */
   public <Q, R> R call(MethodDescriptor<Q, R> method, Q given) {
-    var request = namespace.addTo(RequestIds.addTo(ValidText.of(given)));
+    var request = namespace.addTo(RequestIds.addTo(ValidText.of(given), clock));
     // gRPC refuses such a request without a reason, which would look like the fault of a proxy.
     if (request instanceof MessageLite message && message.getSerializedSize() > 4 << 20)
       throw new LtsException("INVALID_ARGUMENT", "the request has more than 4 MiB; a payload may have 1 MiB", false, null);
@@ -261,11 +311,31 @@ public final class Client implements AutoCloseable {
     return result.setMayRepeat(error.isTransient()).setMayBeStored(error.isTransient()).build();
   }
 
-  private Job build(NewJob given) {
+  /** Returns a job for lts_submit, whose faults the scheduler would find only after the commit. */
+  Job buildChecked(NewJob job) {
+    var fields = namespace.addTo(ValidText.of(build(job)));
+    JobChecks.check(fields);
+    return fields;
+  }
+
+  /** Reads a run without its payload. One that this client has put into lts_submit or a FailStore gets the timeout to arrive. */
+  Instance find(String id) {
+    var request = nameOf(id).setWithoutPayload(true).setWithParts(true).build();
+    for (long until = Time.now() + timeoutMs; ; pause(100)) {
+      try {
+        return call(AdminServiceGrpc.getGetInstanceMethod(), request).getInstance();
+      } catch (LtsException error) {
+        var mayCome = error.reason().equals("INSTANCE_NOT_FOUND") && gateways.storedJobs.containsKey(id);
+        if (!mayCome || Time.now() >= until) throw error.about(id);
+      }
+    }
+  }
+
+  Job build(NewJob given) {
     var job = hooks.apply(given).written(codec);
     var outer = JobContext.current().map(context -> context.task().getJob()).orElse(null);
     var inheritsTrace = outer != null && job.fields().getTraceParent().isEmpty();
-    return (inheritsTrace ? job.trace(outer.getTraceParent(), outer.getTraceState()) : job).build();
+    return (inheritsTrace ? job.trace(outer.getTraceParent(), outer.getTraceState()) : job).build(clock);
   }
 
   /** Logs the warning of a result, and remembers the name of a job in a FailStore. */
@@ -308,7 +378,7 @@ public final class Client implements AutoCloseable {
   }
 
   private Instance poll(Waits waits, String id, int waitMs, long until) {
-    var client = new Client(waits.gateways, workers, codec, namespace, hooks, until(until).timeoutMs);
+    var client = new Client(waits.gateways, workers, codec, namespace, hooks, until(until).timeoutMs, clock);
     var request = nameOf(id).setWithoutPayload(true).setWait((int) Math.min(waitMs, client.timeoutMs / 3));
     return client.call(AdminServiceGrpc.getGetInstanceMethod(), request.build()).getInstance();
   }
@@ -318,10 +388,10 @@ public final class Client implements AutoCloseable {
   }
 
   private Client until(long deadline) {
-    return new Client(gateways, workers, codec, namespace, hooks, Math.min(timeoutMs, Math.max(200, deadline - Time.now())));
+    return new Client(gateways, workers, codec, namespace, hooks, Math.min(timeoutMs, Math.max(200, deadline - Time.now())), clock);
   }
 
-  private static void pause(long millis) {
+  static void pause(long millis) {
     try {
       Thread.sleep(millis);
     } catch (InterruptedException error) {

@@ -40,6 +40,8 @@ final class Gateways {
   private final Access access;
   private final AtomicInteger current = new AtomicInteger();
   private Waits waits;
+  /** The error of a call after the close. */
+  volatile String closedReason = "the client is closed";
 
   Gateways(String addresses, Access access) {
     this(Stream.of(addresses.strip().split("\\s*,\\s*", -1)).map(access::checked).toList(), access, 0);
@@ -54,7 +56,7 @@ final class Gateways {
 
   /** Opens the connections of the waits at their first use. */
   synchronized Waits waits() {
-    if (channels.get(0).isShutdown()) throw new IllegalStateException("the client is closed");
+    if (channels.get(0).isShutdown()) throw new IllegalStateException(closedReason);
     if (waits == null) waits = new Waits(new Gateways(addresses, access, current.get()));
     return waits;
   }
@@ -72,7 +74,7 @@ final class Gateways {
   <Q, R> ClientCall<Q, R> open(MethodDescriptor<Q, R> method, Deadline deadline, Consumer<R> onReply, CompletableFuture<R> result) {
     int index = current.get();
     var channel = channels.get(index);
-    if (channel.isShutdown()) throw new IllegalStateException("the client is closed");
+    if (channel.isShutdown()) throw new IllegalStateException(closedReason);
     var headers = new Metadata();
     var token = access.token.get().strip();
     if (!token.isEmpty()) headers.put(TOKEN, "Bearer " + token);

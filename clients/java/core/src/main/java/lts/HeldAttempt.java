@@ -3,6 +3,10 @@ package lts;
 import static lts.proto.AttemptOutcome.*;
 
 import java.lang.System.Logger.Level;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import lts.proto.*;
 
 /** An attempt from its lease to its stored result. Its first stop and its first end count. */
@@ -11,6 +15,8 @@ final class HeldAttempt {
     CANCELLED(ATTEMPT_OUTCOME_CANCELLED, "stopped by a cancel"),
     TIMEOUT(ATTEMPT_OUTCOME_EXCEPTION, "stopped at its time limit"),
     LEASE_LOST(ATTEMPT_OUTCOME_INTERRUPTED, "stopped because its lease was not renewed"),
+    ATTEMPT_OVER(ATTEMPT_OUTCOME_INTERRUPTED, "stopped because the scheduler takes no more parts from it"),
+    PARTS_LOST(ATTEMPT_OUTCOME_INTERRUPTED, "stopped because the store has lost its parts"),
     SHUTDOWN(ATTEMPT_OUTCOME_INTERRUPTED, "stopped by the shutdown of its worker");
 
     final AttemptOutcome outcome;
@@ -34,7 +40,15 @@ final class HeldAttempt {
   volatile long endedAt;
   /** Number of calls that have had the end. */
   int tries;
+  /** Id of the last part that the attempt has added, or null. */
+  volatile String lastPart;
+  /** The cause that the tracker has given for a refusal of parts, or null. */
+  volatile EndCause endCause;
+  /** Whether the attempt has waited for parts. The tracker must be told so in all later extensions. */
+  volatile boolean hasWaited;
 
+  /** For each batch that waits, the types of its parts. */
+  private final Map<Object, Set<String>> waits = new ConcurrentHashMap<>();
   private RunnerThread thread;
   /** Whether a call on the context has told the runner of the stop. */
   private boolean isStopReported;
@@ -49,8 +63,29 @@ final class HeldAttempt {
   }
 
   ExtendTaskRequest.Builder name() {
-    var name = ExtendTaskRequest.newBuilder().setInstanceId(task.getInstanceId());
+    var name = ExtendTaskRequest.newBuilder().setInstanceId(task.getInstanceId()).setWaiting(hasWaited);
     return name.setAttempt(task.getAttempt()).setFencingToken(task.getFencingToken());
+  }
+
+  /** Gives up the slot until {@link #endWait}. Returns false if this batch waits already. */
+  boolean beginWait(Object batch, Set<String> types) {
+    return waits.put(batch, types) == null;
+  }
+
+  void endWait(Object batch) {
+    waits.remove(batch);
+  }
+
+  boolean isWaiting() {
+    return !waits.isEmpty();
+  }
+
+  Stream<String> awaitedTypes() {
+    return waits.values().stream().flatMap(Set::stream);
+  }
+
+  String type() {
+    return JobType.nameOf(task.getJob().getType());
   }
 
   void run(Runner runner, JobContext job) {
@@ -152,6 +187,9 @@ final class HeldAttempt {
     if (end != null) return;
     endedAt = Time.now();
     outcome.setInstanceId(task.getInstanceId()).setAttempt(task.getAttempt()).setFencingToken(task.getFencingToken());
+    if (lastPart != null) outcome.setLastPart(lastPart);
+    var hasFailed = outcome.getOutcome() == ATTEMPT_OUTCOME_FAILED || outcome.getOutcome() == ATTEMPT_OUTCOME_EXCEPTION;
+    if (endCause != null && hasFailed) outcome.setEndCause(endCause);
     end = outcome.build();
   }
 }

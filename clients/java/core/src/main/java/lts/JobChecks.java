@@ -38,6 +38,16 @@ final class JobChecks {
     require(job.getPayload().size() <= MAX_PAYLOAD_BYTES, "the size of the payload", job.getPayload().size(), "at most 1 MiB");
   }
 
+  /** Whether a text can name a part or a batch. */
+  static boolean isName(String name) {
+    var hasControl = name.chars().anyMatch(Character::isISOControl);
+    return !name.isEmpty() && bytesOf(name) <= 1_000 && !hasControl && ValidText.mended(name).equals(name);
+  }
+
+  static String nameRefusal(String subject, String name) {
+    return "the name of " + subject + " is \"" + Limits.cut(name, 100) + "\"; give 1 to 1,000 bytes of text without control characters";
+  }
+
   private static void requireGroup(String field, String group) {
     require(GROUP.matcher(group).matches(), field, group, "1 to 64 of the characters A-Z a-z 0-9 . _ : -");
   }

@@ -1,13 +1,19 @@
 package lts;
 
+import com.google.gson.JsonPrimitive;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
+import java.time.Clock;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.util.Collection;
+import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import lts.proto.*;
 
 /** One attempt of a job, as its runner gets it. Any thread may use it. */
@@ -29,15 +35,20 @@ public final class JobContext {
   volatile boolean isMarkedDone;
   /** The error with which {@link #argument} has refused the payload, or null. */
   volatile RuntimeException payloadError;
+  /** Null in a {@link TestJob}. */
+  volatile Supplier<Batches> newBatches;
 
   final HeldAttempt attempt;
   final Checkpoints checkpoints;
   private final Codec codec;
+  private final Clock clock;
   private final Consumer<LogLine> logs;
+  private Batches batches;
 
-  JobContext(HeldAttempt attempt, Codec codec, Consumer<SaveCheckpointRequest> store, Consumer<LogLine> logs) {
+  JobContext(HeldAttempt attempt, Codec codec, Clock clock, Consumer<SaveCheckpointRequest> store, Consumer<LogLine> logs) {
     this.attempt = attempt;
     this.codec = codec;
+    this.clock = clock;
     this.logs = logs;
     checkpoints = new Checkpoints(attempt, store);
   }
@@ -50,6 +61,49 @@ public final class JobContext {
   /** All fields of the contract: ids, attempt, fencing token, signals, and the job. */
   public Task task() {
     return attempt.task;
+  }
+
+  /** The id of the run, which is the same in all its attempts. */
+  public String runId() {
+    return task().getInstanceId();
+  }
+
+  /** The task id of the job, or the name of a step or part. */
+  public String taskId() {
+    return task().getJob().getTaskId();
+  }
+
+  /** Number of this attempt, from 1. Sleeps and deployments raise it too, so use {@link #retriesUsed} to count failures. */
+  public int attempt() {
+    return task().getAttempt();
+  }
+
+  public int retriesUsed() {
+    return task().getRetryTimes();
+  }
+
+  /** 0 means that an exception now fails the run. */
+  public int retriesLeft() {
+    return Math.max(0, task().getJob().getMaxRetryTimes() - retriesUsed());
+  }
+
+  /** The time of day. It follows a {@link TestServer}, so use it for deadlines. */
+  public Instant now() {
+    return clock.instant();
+  }
+
+  /** The value of a signal, if the run had got it when this attempt began. A new signal ends a {@link Sleep}. */
+  public Optional<String> signal(String name) {
+    return Optional.ofNullable(task().getRunState().getSignalsMap().get(name));
+  }
+
+  public <T> Optional<T> signal(String name, Class<T> type) {
+    return signal(name).map(text -> mapper().readResult(text, type, "the signal " + name));
+  }
+
+  /** What an earlier step has returned, if that has run. For a list, give the class of an array. */
+  public <T> Optional<T> input(String step, Class<T> type) {
+    return input(step).map(text -> mapper().readResult(text, type, "the result of step " + step));
   }
 
   /** The result or error of an earlier step, if that has run. Throws {@link DoNotRetry} for a truncated result. */
@@ -85,7 +139,17 @@ public final class JobContext {
       return type == String.class && !isQuoted ? text() : mapper().read(text(), type);
     } catch (RuntimeException error) {
       payloadError = error;
-      throw error;
+      return itemAsText(type).orElseThrow(() -> error);
+    }
+  }
+
+  /** A step gets a string item without its quotes, which a mapper needs for a UUID, a date or an enum. */
+  private Optional<Object> itemAsText(Type type) {
+    if (!task().getJob().getParent().getStep()) return Optional.empty();
+    try {
+      return Optional.ofNullable(mapper().read(new JsonPrimitive(text()).toString(), type));
+    } catch (RuntimeException noSuchText) {
+      return Optional.empty();
     }
   }
 
@@ -100,6 +164,62 @@ public final class JobContext {
   /** A job without shards is number 0 of 1. */
   public Shard shard() {
     return task().getJob().hasShard() ? task().getJob().getShard() : Shard.newBuilder().setCount(1).build();
+  }
+
+  /** Number of this shard, from 0. */
+  public int shardIndex() {
+    return shard().getIndex();
+  }
+
+  /** Number of all shards, or 1 for a job without shards. */
+  public int shardCount() {
+    return shard().getCount();
+  }
+
+  public String shardParameter() {
+    return shard().getParameter();
+  }
+
+  /**
+   * Runs parts in parallel, and waits without a slot until all have ended. After a crash or a deployment the runner starts from the
+   * top, and a part whose name is known does not run again. Throws a CancellationException if the attempt must stop.
+   *
+   * @param name the name of this batch within the run
+   * @param parts is read while the first parts already run
+   */
+  public EndedParts runParts(String name, Iterable<JobPart> parts) {
+    return runBatch(name, parts.iterator(), sizeOf(parts), 0);
+  }
+
+  /** As {@link #runParts(String, Iterable)}, with at most {@code maxParallel} parts that have begun and not ended. */
+  public EndedParts runParts(String name, Iterable<JobPart> parts, int maxParallel) {
+    if (maxParallel < 1 || maxParallel > Batches.MAX_PARALLEL)
+      throw new IllegalArgumentException("maxParallel is " + maxParallel + "; give 1 to " + Batches.MAX_PARALLEL);
+    return runBatch(name, parts.iterator(), sizeOf(parts), maxParallel);
+  }
+
+  public EndedParts runParts(String name, Stream<JobPart> parts) {
+    try (parts) {
+      return runParts(name, parts::iterator);
+    }
+  }
+
+  public EndedParts runParts(String name, Stream<JobPart> parts, int maxParallel) {
+    try (parts) {
+      return runParts(name, parts::iterator, maxParallel);
+    }
+  }
+
+  private EndedParts runBatch(String name, Iterator<JobPart> parts, int size, int maxParallel) {
+    if (newBatches == null) throw new IllegalStateException("runParts needs a scheduler; test it with a TestServer or @LtsTest");
+    synchronized (this) {
+      if (batches == null) batches = newBatches.get();
+    }
+    return batches.run(name, parts, size, maxParallel);
+  }
+
+  private static int sizeOf(Iterable<JobPart> parts) {
+    return parts instanceof Collection<JobPart> all ? all.size() : 0;
   }
 
   public Optional<Period> period() {
@@ -151,8 +271,13 @@ public final class JobContext {
     log(LogLevel.LOG_LEVEL_INFO, text);
   }
 
+  /** Adds a warning to the log of the run. */
+  public void warn(String text) {
+    log(LogLevel.LOG_LEVEL_WARN, text);
+  }
+
   public void log(LogLevel level, String text) {
-    var line = LogLine.newBuilder().setAt(System.currentTimeMillis()).setLevel(level);
+    var line = LogLine.newBuilder().setAt(clock.millis()).setLevel(level);
     logs.accept(line.setText(Limits.cut(text, Limits.TEXT_LENGTH)).build());
   }
 

@@ -13,6 +13,11 @@ public final class JobFailedException extends RuntimeException {
     this.run = run;
   }
 
+  /** The state and the error of the run. */
+  public RunInfo info() {
+    return new RunInfo(run);
+  }
+
   public Instance run() {
     return run;
   }

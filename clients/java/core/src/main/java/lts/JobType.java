@@ -1,6 +1,7 @@
 package lts;
 
 import java.time.Duration;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /** The name, payload class and settings of a job, shared by submitters and runners. It is immutable. */
@@ -19,8 +20,11 @@ public final class JobType<T> {
 
   final NewJob template;
   final Class<T> payloadClass;
+  /** Null if the jobs have no key, or all the same one. */
+  private final Function<? super T, ?> keyOfPayload;
 
-  private JobType(NewJob template, Class<T> payloadClass) {
+  private JobType(NewJob template, Class<T> payloadClass, Function<? super T, ?> keyOfPayload) {
+    this.keyOfPayload = keyOfPayload;
     this.template = template;
     this.payloadClass = payloadClass;
   }
@@ -32,7 +36,11 @@ public final class JobType<T> {
 
   /** {@code Void.class} means no payload. */
   public static <T> JobType<T> of(String group, String name, Class<T> payloadClass) {
-    return new JobType<>(NewJob.of(group, name), payloadClass);
+    return new JobType<>(NewJob.of(group, name), payloadClass, null);
+  }
+
+  public String name() {
+    return nameOf(template.fields().getType());
   }
 
   public JobType<T> retries(int count) {
@@ -43,13 +51,68 @@ public final class JobType<T> {
     return with(job -> job.executionTimeout(limit));
   }
 
+  /** See {@link NewJob#retryDelay}. */
+  public JobType<T> retryDelay(Duration delay) {
+    return with(job -> job.retryDelay(delay));
+  }
+
+  /** See {@link NewJob#backoff}. */
+  public JobType<T> backoff(Duration first, Duration longest) {
+    return with(job -> job.backoff(first, longest));
+  }
+
+  /** See {@link NewJob#priority}. */
+  public JobType<T> priority(int priority) {
+    return with(job -> job.priority(priority));
+  }
+
+  /** Gives each job the {@link NewJob#key key} that this function finds in its payload, such as the id of a customer. */
+  public JobType<T> key(Function<? super T, ?> keyOf) {
+    return new JobType<>(template, payloadClass, keyOf);
+  }
+
   /** Changes any setting for all jobs of the type. */
   public JobType<T> with(UnaryOperator<NewJob> change) {
-    return new JobType<>(change.apply(template), payloadClass);
+    return new JobType<>(change.apply(template), payloadClass, keyOfPayload);
   }
 
   /** Returns a job to submit. The client writes the payload, so do not change that before the submit. */
   public NewJob job(T payload) {
-    return template.typed(payload);
+    var job = template.typed(payload);
+    if (keyOfPayload == null) return job;
+    var key = keyOfPayload.apply(payload);
+    if (key == null) throw new IllegalArgumentException("the key of a job of the type " + name() + " is null");
+    return job.key(key.toString());
+  }
+
+  /** Returns a job of a type whose payload is {@code Void}. */
+  public NewJob job() {
+    if (payloadClass != Void.class) throw new IllegalArgumentException("a job of the type " + name() + " needs a payload");
+    return job(null);
+  }
+
+  /**
+   * Returns a part for {@link JobContext#runParts}, with the group, key and retries of this type.
+   *
+   * @param name unique within the run, and the same in each attempt. Build it from your own ids
+   */
+  public JobPart part(String name, T payload) {
+    return new JobPart(name, job(payload));
+  }
+
+  /** Returns a step with the settings of this type. Its payload is its input, its item, or else that of the workflow. */
+  public JobStep step(String name) {
+    if (keyOfPayload != null) throw new IllegalArgumentException("the key of step " + name + " needs a payload; use step(name, payload)");
+    return new JobStep(name, template);
+  }
+
+  /** Returns a step with the settings of this type, and this payload. */
+  public JobStep step(String name, T payload) {
+    return new JobStep(name, job(payload));
+  }
+
+  /** A job without a type has the type "default". */
+  static String nameOf(String type) {
+    return type.isEmpty() ? "default" : type;
   }
 }

@@ -80,6 +80,18 @@ record Json(Codec codec, boolean isTyped) {
     }
   }
 
+  /** Reads what a runner has returned, of which a text is stored as it is. Throws {@link DoNotRetry} if it was truncated. */
+  <T> T readResult(String text, Class<T> type, String name) {
+    if (Limits.truncatedKind(text).equals("result")) throw new DoNotRetry(name + " was truncated at 64 KiB; store large data elsewhere");
+    if (type == String.class) return type.cast(text);
+    return type == Void.class ? null : read(text, type);
+  }
+
+  /** Returns a text as it is, and any other value as JSON. */
+  String textOf(Object value, String name) {
+    return value instanceof CharSequence ? value.toString() : write(value, name);
+  }
+
   /** Throws an IllegalArgumentException that names the member without a JSON form. */
   String write(Object value, String name) {
     if (codec == null) return tree(value, name, 0).toString();

@@ -3,6 +3,8 @@ package lts;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.security.cert.CertificateException;
+import java.util.Optional;
+import java.util.function.Supplier;
 
 /** A refusal or a failed call. */
 public final class LtsException extends RuntimeException {
@@ -35,6 +37,16 @@ public final class LtsException extends RuntimeException {
       default -> false;
     };
     return new LtsException(reason, status.getDescription(), isTransient, error);
+  }
+
+  /** Returns the reply of a call, or nothing if the run or schedule that it names does not exist. */
+  static <R> Optional<R> unlessNotFound(Supplier<R> call) {
+    try {
+      return Optional.of(call.get());
+    } catch (LtsException error) {
+      if (error.reason.endsWith("NOT_FOUND")) return Optional.empty();
+      throw error;
+    }
   }
 
   /** Stable reason, such as INVALID_ARGUMENT. UNREACHABLE means that no gateway has answered. */

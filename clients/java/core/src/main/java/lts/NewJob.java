@@ -1,15 +1,21 @@
 package lts;
 
 import com.google.protobuf.ByteString;
+import java.lang.System.Logger.Level;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Consumer;
+import lts.proto.BlockingStrategy;
 import lts.proto.CronDialect;
 import lts.proto.Job;
+import lts.proto.RepeatMode;
+import lts.proto.RetryLaw;
 
 /** A job to submit. It is immutable: each method returns a changed copy. */
 public final class NewJob {
@@ -20,21 +26,38 @@ public final class NewJob {
   /** Time from each submission to the start, or null. */
   private final Duration delay;
   private final Value value;
+  /** The steps of a workflow, whose payloads are yet to be written. */
+  private final List<JobStep> steps;
 
-  private NewJob(Job job, Duration delay, Value value) {
+  private NewJob(Job job, Duration delay, Value value, List<JobStep> steps) {
+    this.steps = steps;
     this.job = job;
     this.delay = delay;
     this.value = value;
   }
 
   public static NewJob of(String group, String type) {
-    return new NewJob(Job.newBuilder().setNodeGroup(group).setType(type).build(), null, null);
+    return new NewJob(Job.newBuilder().setNodeGroup(group).setType(type).build(), null, null, List.of());
+  }
+
+  /** Returns a workflow in the {@link Client#withGroup group of the client}. Its result is that of its last step. */
+  public static NewJob workflow(JobStep... steps) {
+    return workflow("", steps);
+  }
+
+  public static NewJob workflow(String group, JobStep... steps) {
+    if (steps.length == 0) throw new IllegalArgumentException("a workflow needs a step");
+    return new NewJob(Job.newBuilder().setNodeGroup(group).setType("lts.workflow").build(), null, null, List.of(steps));
   }
 
   /** Returns a UUIDv7 for {@link #instanceId}. */
   public static String newId() {
+    return newId(Clock.systemUTC());
+  }
+
+  static String newId(Clock clock) {
     var random = UUID.randomUUID();
-    long high = System.currentTimeMillis() << 16 | 0x7000 | random.getMostSignificantBits() & 0xfff;
+    long high = clock.millis() << 16 | 0x7000 | random.getMostSignificantBits() & 0xfff;
     return new UUID(high, random.getLeastSignificantBits()).toString();
   }
 
@@ -70,7 +93,7 @@ public final class NewJob {
       // A codec may know the value. Without one, the submit throws.
       fields.clearPayload();
     }
-    return new NewJob(fields.build(), delay, new Value(content, false));
+    return new NewJob(fields.build(), delay, new Value(content, false), steps);
   }
 
   /** Keeps the end of the job for a {@link Client#onResult receiver} of this group. */
@@ -88,15 +111,59 @@ public final class NewJob {
   }
 
   public NewJob at(Instant start) {
-    return new NewJob(job.toBuilder().setTriggerTime(start.toEpochMilli()).build(), null, value);
+    return new NewJob(job.toBuilder().setTriggerTime(start.toEpochMilli()).build(), null, value, steps);
   }
 
   public NewJob delay(Duration fromSubmission) {
-    return new NewJob(job, fromSubmission, value);
+    return new NewJob(job, fromSubmission, value, steps);
   }
 
   public NewJob retries(int count) {
     return with(fields -> fields.setMaxRetryTimes(count));
+  }
+
+  /** The same delay before each retry. Default: 30 s. */
+  public NewJob retryDelay(Duration length) {
+    return with(fields -> fields.clearRetryPolicy().getRetryPolicyBuilder().setDelay(Limits.millis("retryDelay", length)));
+  }
+
+  /** A delay before each retry that doubles from {@code first} up to {@code longest}. */
+  public NewJob backoff(Duration first, Duration longest) {
+    if (longest.compareTo(first) < 0) throw new IllegalArgumentException("the longest delay " + longest + " is below the first, " + first);
+    return with(fields -> fields.clearRetryPolicy().getRetryPolicyBuilder()
+        .setLaw(RetryLaw.RETRY_LAW_EXPONENTIAL)
+        .setDelay(Limits.millis("first", first))
+        .setMaxDelay(Limits.millis("longest", longest)));
+  }
+
+  /** Smaller numbers run first. Default: 100. */
+  public NewJob priority(int priority) {
+    return with(fields -> fields.setPriority(priority));
+  }
+
+  /** What the job shares with others of its group, such as a customer. Keys take turns, and each has {@link JobLimit limits}. */
+  public NewJob key(String key) {
+    return with(fields -> fields.setLimitKey(key));
+  }
+
+  /** Replaces the waiting job of the same {@link #taskId}, with its payload and time. By default, the new job is ignored. */
+  public NewJob replaceWaiting() {
+    return with(fields -> fields.setReplaceOnExist(true));
+  }
+
+  /** Runs this long after the last submit of its {@link #taskId}, with the last payload. */
+  public NewJob debounce(Duration quiet) {
+    return replaceWaiting().delay(quiet);
+  }
+
+  /** As {@link #debounce(Duration)}, but the job is due at most {@code longest} after the first submit. */
+  public NewJob debounce(Duration quiet, Duration longest) {
+    return debounce(quiet).with(fields -> fields.setMaxDebounce(Limits.millis("longest", longest)));
+  }
+
+  /** The name that the console shows, in any language. */
+  public NewJob title(String title) {
+    return with(fields -> fields.setTitle(title));
   }
 
   /** Time limit of each attempt. Zero means none. */
@@ -108,12 +175,17 @@ public final class NewJob {
     return with(fields -> fields.getShardingBuilder().setCount(count));
   }
 
+  /** Runs one shard for each parameter, unless {@link #shards} gives their number. */
+  public NewJob shardParameters(String... parameters) {
+    return with(fields -> fields.getShardingBuilder().clearParameters().addAllParameters(List.of(parameters)));
+  }
+
   /** Runs one shard for each worker. Every index runs: the shard of a worker that has left moves to another worker. */
   public NewJob broadcastEveryIndex() {
     return with(fields -> fields.getShardingBuilder().setBroadcast(true).setEveryIndex(true));
   }
 
-  /** Times for {@link Client#schedule}. */
+  /** Times for {@link ScheduleClient#put}. */
   public NewJob cron(String expression, ZoneId zone) {
     if (expression.isBlank()) throw new IllegalArgumentException("the cron expression is empty");
     return with(fields -> fields.setCronExpression(expression).setTimeZone(ianaName(zone)));
@@ -124,26 +196,42 @@ public final class NewJob {
     return cron(expression, zone).with(fields -> fields.setCronDialect(dialect));
   }
 
-  /** Interval for {@link Client#schedule}. */
+  /** Interval for {@link ScheduleClient#put}. */
   public NewJob every(Duration interval) {
     return with(fields -> fields.setRepeatInterval(Limits.millis("interval", interval)).setRepeatCount(-1));
+  }
+
+  /** Time from the end of one run of a schedule to the start of the next. */
+  public NewJob fixedDelay(Duration pause) {
+    return every(pause).with(fields -> fields.setRepeatMode(RepeatMode.REPEAT_MODE_FIXED_DELAY));
+  }
+
+  /** What a schedule does at a time when its previous run has not ended. */
+  public NewJob overlap(Overlap policy) {
+    return with(fields -> {
+      fields.clearBlockingPolicy().clearRelyOnPrevCycle();
+      if (policy == Overlap.CONCURRENT) fields.setRelyOnPrevCycle(false);
+      if (policy != Overlap.DISCARD_LATER)
+        fields.getBlockingPolicyBuilder().setStrategy(BlockingStrategy.valueOf("BLOCKING_STRATEGY_" + policy));
+    });
   }
 
   /** Sets any field of the contract. Its times and durations are milliseconds. */
   public NewJob with(Consumer<Job.Builder> change) {
     var fields = job.toBuilder();
     change.accept(fields);
-    return new NewJob(fields.build(), delay, fields.getPayload() == job.getPayload() ? value : null);
+    return new NewJob(fields.build(), delay, fields.getPayload() == job.getPayload() ? value : null, steps);
   }
 
   @Override
   public boolean equals(Object other) {
-    return other instanceof NewJob that && job.equals(that.job) && Objects.equals(delay, that.delay) && Objects.equals(value, that.value);
+    return other instanceof NewJob that && job.equals(that.job) && Objects.equals(delay, that.delay) && Objects.equals(value, that.value)
+        && steps.equals(that.steps);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(job, delay, value);
+    return Objects.hash(job, delay, value, steps);
   }
 
   /** Names the job without its payload, which may be confidential. */
@@ -159,7 +247,7 @@ public final class NewJob {
   }
 
   NewJob typed(Object content) {
-    return new NewJob(job.toBuilder().clearPayload().setContentType("application/json").build(), delay, new Value(content, true));
+    return new NewJob(job.toBuilder().clearPayload().setContentType("application/json").build(), delay, new Value(content, true), steps);
   }
 
   boolean isTyped() {
@@ -168,11 +256,26 @@ public final class NewJob {
 
   /** Returns the job with its final payload. {@code codec} may be null. */
   NewJob written(Codec codec) {
+    if (!steps.isEmpty()) {
+      var fields = job.toBuilder();
+      steps.forEach(step -> fields.getWorkflowBuilder().addSteps(step.written(codec)));
+      return new NewJob(fields.build(), delay, value, List.of()).written(codec);
+    }
     if (value == null || codec == null && !job.getPayload().isEmpty()) return this;
     var written = payload(new Json(codec, value.isTyped).write(value.content, "payload"));
     if (!value.isTyped || job.getTaskId().isEmpty() || isSchedule()) return written;
     // A job of another type with this task id must not be mistaken for a duplicate.
     return written.with(fields -> fields.setSameTypeOnly(!job.getReplaceOnExist()).setWarnOtherType(job.getReplaceOnExist()));
+  }
+
+  /** Returns the job of a step or part. Its run has the name, and gets the result. */
+  Job inner(Codec codec) {
+    if (delay != null || isSchedule()) throw new IllegalArgumentException("a step or part of " + job.getType() + " has a delay or times");
+    return written(codec).job.toBuilder()
+        .clearTaskId().clearInstanceId().clearRequestId()
+        .clearNeedFeedback().clearSubmitNodeGroup()
+        .clearReplaceOnExist().clearIgnoreOnExist().clearSameTypeOnly().clearWarnOtherType()
+        .build();
   }
 
   /** The names Etc/GMT have the opposite sign, and exist only for whole hours. */
@@ -188,11 +291,13 @@ public final class NewJob {
   }
 
   /** Returns the job of one submission. */
-  Job build() {
+  Job build(Clock clock) {
     if (isSchedule() && job.getTaskId().isEmpty())
       throw new IllegalArgumentException("a schedule needs a taskId, or each start of the application would add one more");
     var fields = job.toBuilder();
-    if (job.getInstanceId().isEmpty()) fields.setInstanceId(newId());
+    if (job.getInstanceId().isEmpty()) fields.setInstanceId(newId(clock));
+    if (job.getTaskId().isEmpty() && job.getReplaceOnExist())
+      Log.write(Level.WARNING, "a job of the type " + job.getType() + " replaces no other, because it has no taskId");
     if (job.getTaskId().isEmpty()) fields.setTaskId(fields.getInstanceId());
     // The delay counts from the time in the id, so that a job that is sent again has the same content.
     if (delay != null)

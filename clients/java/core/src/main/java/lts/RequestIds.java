@@ -1,6 +1,7 @@
 package lts;
 
 import com.google.protobuf.Message;
+import java.time.Clock;
 import java.util.Set;
 import lts.proto.*;
 
@@ -12,16 +13,16 @@ final class RequestIds {
   private RequestIds() {}
 
   @SuppressWarnings("unchecked")
-  static <Q> Q addTo(Q request) {
-    if (request instanceof SubmitJobRequest one) return (Q) one.toBuilder().setJob(addTo(one.getJob())).build();
+  static <Q> Q addTo(Q request, Clock clock) {
+    if (request instanceof SubmitJobRequest one) return (Q) one.toBuilder().setJob(addTo(one.getJob(), clock)).build();
     if (request instanceof SubmitJobsRequest many)
-      return (Q) many.toBuilder().clearJobs().addAllJobs(many.getJobsList().stream().map(RequestIds::addTo).toList()).build();
+      return (Q) many.toBuilder().clearJobs().addAllJobs(many.getJobsList().stream().map(job -> addTo(job, clock)).toList()).build();
     if (request instanceof SendMessageRequest sent && sent.getMessageId().isEmpty())
-      return (Q) sent.toBuilder().setMessageId(NewJob.newId()).build();
+      return (Q) sent.toBuilder().setMessageId(NewJob.newId(clock)).build();
     // A part is identified by its name.
     if (!TYPES_WITH_ID.contains(request.getClass()) || request instanceof Job job && job.hasParent()) return request;
     var message = (Message) request;
     var id = message.getDescriptorForType().findFieldByName("instance_id");
-    return message.hasField(id) ? request : (Q) message.toBuilder().setField(id, NewJob.newId()).build();
+    return message.hasField(id) ? request : (Q) message.toBuilder().setField(id, NewJob.newId(clock)).build();
   }
 }

@@ -1,12 +1,15 @@
 package lts;
 
 import java.lang.System.Logger.Level;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import lts.proto.*;
 
 /**
@@ -22,7 +25,12 @@ public final class ResultReceiver implements AutoCloseable {
   private static final long SILENCE_MS = 60_000;
   private static final long HANDLER_WAIT_MS = 30_000;
   private static final long LEAVE_MS = 5_000;
+  private static final int MAX_FAILED_IDS = 1_000;
 
+  /** Whether a handler has run since a {@link TestServer} has last looked. */
+  final AtomicBoolean hasHandled = new AtomicBoolean();
+  /** The results whose last delivery has failed, which a {@link TestServer} does not wait for. */
+  private final Set<String> failedIds = ConcurrentHashMap.newKeySet();
   private final Gateways gateways;
   private final FeedbackHello hello;
   private final ResultHandler handler;
@@ -48,6 +56,14 @@ public final class ResultReceiver implements AutoCloseable {
   CompletableFuture<Void> stop() {
     isClosed = true;
     return ended;
+  }
+
+  String group() {
+    return hello.getSubmitNodeGroup();
+  }
+
+  int failedCount() {
+    return failedIds.size();
   }
 
   private void run() {
@@ -95,10 +111,13 @@ public final class ResultReceiver implements AutoCloseable {
   }
 
   private FeedbackAck handle(JobResult result) {
+    failedIds.remove(result.getFeedbackId());
+    hasHandled.set(true);
     try {
       handler.handle(result);
       return FeedbackAck.newBuilder().addFeedbackIds(result.getFeedbackId()).build();
     } catch (Throwable error) {
+      if (failedIds.size() < MAX_FAILED_IDS) failedIds.add(result.getFeedbackId());
       var text = Outcomes.describe(error);
       Log.write(Level.WARNING, "the handler has failed for the result of run " + result.getInstanceId() + ": " + text);
       var failure = FeedbackFailure.newBuilder().setFeedbackId(result.getFeedbackId()).setMessage(Limits.cut(text, 1_024));

@@ -3,6 +3,7 @@ package lts;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,7 @@ import lts.proto.*;
  * for another. A fifth thread stops runners in time, and ends the session.
  *
  * <p>An attempt has its slot until its end is answered. A call that may bring tasks reserves their slots first.
+ * An attempt that waits for parts has a thread, but no slot.
  */
 final class Session {
   record Settings(TakeTasksRequest poll, Map<String, Runner> runners, int slots, long graceMs, long stopWaitMs) {}
@@ -39,6 +41,8 @@ final class Session {
   private static final long TICK_MS = 100;
   /** Time that a goodbye may take, and so delay the stop. */
   private static final long GOODBYE_MS = 500;
+  /** Runs that may wait for parts, each on its thread, before the worker takes no more of their types. */
+  private static final int MAX_WAITING_RUNS = 16;
 
   /** The first refusal of a poll. */
   final CompletableFuture<LtsException> refusal = new CompletableFuture<>();
@@ -143,17 +147,47 @@ final class Session {
   }
 
   private int reserve(int freed) {
-    int count = isStopping() ? 0 : Math.max(0, Math.min(100, settings.slots() - held.size() - reserved + freed));
+    int used = (int) held.stream().filter(attempt -> !attempt.isWaiting()).count();
+    int count = isStopping() || wantedTypes().isEmpty() ? 0 : Math.max(0, Math.min(100, settings.slots() - used - reserved + freed));
     reserved += count;
     return count;
   }
 
+  /** Leaves out the types of which enough runs wait. A type that one of them waits for is always wanted. */
+  private synchronized List<String> wantedTypes() {
+    var waiting = held.stream().filter(HeldAttempt::isWaiting).toList();
+    var all = settings.poll().getTypesList();
+    if (waiting.size() < Math.max(settings.slots(), MAX_WAITING_RUNS)) return all;
+    var unwanted = new HashSet<>(waiting.stream().map(HeldAttempt::type).toList());
+    waiting.stream().flatMap(HeldAttempt::awaitedTypes).forEach(unwanted::remove);
+    return all.stream().filter(type -> !unwanted.contains(type)).toList();
+  }
+
+  /** Frees the slot of an attempt, and tells the tracker at once: under a limit of the group, its parts need its place. */
+  private void onWait(HeldAttempt attempt) {
+    wake();
+    if (attempt.hasWaited) return;
+    attempt.hasWaited = true;
+    try {
+      exchange.call(ExchangeTasksRequest.newBuilder().addExtends(attempt.name()), POLL_WAIT_MS);
+    } catch (LtsException error) {
+      Log.write(Level.DEBUG, "the next extension will report the wait of " + attempt + ": " + error.getMessage());
+    } catch (InterruptedException stop) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
   /** Returns the answers to the ends, and frees the {@code count} reserved slots. */
-  private List<ExchangeAnswer> exchange(List<HeldAttempt> ends, int count, long waitMs, long timeoutMs)
+  private List<ExchangeAnswer> exchange(List<HeldAttempt> ends, int count, long longestWaitMs, long timeoutMs)
       throws InterruptedException {
     try {
       var request = ExchangeTasksRequest.newBuilder().addAllEnds(ends.stream().map(HeldAttempt::end).toList());
-      if (count > 0) request.setPoll(settings.poll().toBuilder().setMaxTasks(count).setWait(waitMs));
+      var types = wantedTypes();
+      // The other types may soon be wanted again.
+      long waitMs = types.size() < settings.poll().getTypesCount() ? longestWaitMs / 10 : longestWaitMs;
+      if (count > 0 && !types.isEmpty())
+        request.setPoll(settings.poll().toBuilder().clearTypes().addAllTypes(types).setMaxTasks(count).setWait(waitMs));
+      else if (ends.isEmpty()) return List.of();
       long dueAt = Time.now() + waitMs;
       var reply = exchange.call(request, timeoutMs);
       failure = null;
@@ -182,11 +216,11 @@ final class Session {
       if (attempt.isStarted) continue;
       if (isStopping()) attempt.stop(Stop.SHUTDOWN);
       if (attempt.end() != null || Time.now() - attempt.renewedAt > leaseMs / 3) continue;
-      var type = attempt.task.getJob().getType();
-      var job = new JobContext(attempt, client.codec, save -> client.call(JobServiceGrpc.getSaveCheckpointMethod(), save),
+      var job = new JobContext(attempt, client.codec, client.clock, save -> client.call(JobServiceGrpc.getSaveCheckpointMethod(), save),
           line -> logs.add(attempt, line));
+      job.newBatches = () -> new Batches(client, attempt, job::warn, () -> onWait(attempt));
       executor.execute(() -> {
-        attempt.run(settings.runners().get(type.isEmpty() ? "default" : type), job);
+        attempt.run(settings.runners().get(attempt.type()), job);
         wake();
       });
       attempt.isStarted = true;
@@ -203,7 +237,7 @@ final class Session {
       for (int bytes = 0; rest.hasNext() && bytes < Limits.BATCH_BYTES && batch.size() < Limits.BATCH_ITEMS; ) {
         var attempt = rest.next();
         batch.add(attempt);
-        request.addExtends(attempt.extension);
+        request.addExtends(attempt.extension.toBuilder().setWaiting(attempt.hasWaited));
         bytes += attempt.extension.getSerializedSize();
       }
       long sentAt = Time.now();
@@ -230,7 +264,9 @@ final class Session {
     for (var attempt : attempts()) {
       // The last tenth of the lease is the runner's time to stop.
       if (attempt.isStarted && Time.now() - attempt.renewedAt > leaseMs - leaseMs / 10) attempt.stop(Stop.LEASE_LOST);
-      if (pastGrace >= 0) attempt.stop(Stop.SHUTDOWN);
+      // A stopping worker takes no parts, so a run that waits for them moves at once, unless it may not run again.
+      var canMove = attempt.isWaiting() && attempt.task.getJob().getOnWorkerLoss() != OnWorkerLoss.ON_WORKER_LOSS_FAIL;
+      if (pastGrace >= 0 || isStopping() && canMove) attempt.stop(Stop.SHUTDOWN);
       attempt.abandonAfter(settings.stopWaitMs());
     }
     wake();

@@ -1,5 +1,6 @@
 package lts;
 
+import java.time.Clock;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import lts.proto.Task;
@@ -14,10 +15,10 @@ public final class TestJob {
   }
 
   public TestJob(NewJob job, Codec codec) {
-    var fields = job.written(codec).build();
+    var fields = job.written(codec).build(Clock.systemUTC());
     var task = Task.newBuilder().setJob(fields).setInstanceId(fields.getInstanceId()).setAttempt(1).setFencingToken(1);
     task.setScheduledTime(fields.getTriggerTime() > 0 ? fields.getTriggerTime() : System.currentTimeMillis());
-    context = new JobContext(new HeldAttempt(task.build(), 0), codec, save -> {}, line -> logs.add(line.getText()));
+    context = new JobContext(new HeldAttempt(task.build(), 0), codec, Clock.systemUTC(), save -> {}, line -> logs.add(line.getText()));
     context.isTyped = job.isTyped();
   }
 

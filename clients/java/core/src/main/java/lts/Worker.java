@@ -176,6 +176,14 @@ public final class Worker implements AutoCloseable {
     if (JobContext.current().isEmpty()) ended.join();
   }
 
+  synchronized boolean isOpen() {
+    return !isClosed;
+  }
+
+  String nodeId() {
+    return poll.getNodeId();
+  }
+
   /** Begins the shutdown, and returns its end. */
   synchronized CompletableFuture<Void> stop() {
     isClosed = true;

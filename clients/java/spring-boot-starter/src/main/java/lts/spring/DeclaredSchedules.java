@@ -3,18 +3,14 @@ package lts.spring;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
-import java.time.ZoneId;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Consumer;
 import lts.Client;
 import lts.LtsException;
 import lts.NewJob;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.boot.convert.DurationStyle;
 import org.springframework.core.env.Environment;
 import org.springframework.util.Assert;
 
@@ -67,8 +63,9 @@ final class DeclaredSchedules {
   /** Returns whether the scheduler has answered for good. */
   private boolean apply() {
     try {
-      for (var change : client.apply(settings.group(), jobs, owner, settings.revision()).getChangesList())
-        LOG.info("schedule {}: {}", change.getName(), change.getOutcome().name().replace("DEFINITION_OUTCOME_", ""));
+      var schedules = client.schedules(settings.group());
+      var changes = (settings.keepEdits() ? schedules.keepEdits() : schedules).apply(jobs, owner, settings.revision());
+      changes.forEach((name, change) -> LOG.info("schedule {}: {}", name, change));
       failure = null;
       return true;
     } catch (LtsException error) {
@@ -83,18 +80,7 @@ final class DeclaredSchedules {
 
   private Optional<NewJob> jobOf(RunnerMethod method, Environment environment) {
     try {
-      var schedule = method.schedule;
-      var cron = environment.resolveRequiredPlaceholders(schedule.cron()).strip();
-      if (cron.equals("-")) return Optional.empty();
-      var zone = environment.resolveRequiredPlaceholders(schedule.zone());
-      var timeout = DurationStyle.detectAndParse(environment.resolveRequiredPlaceholders(schedule.timeout()), ChronoUnit.SECONDS);
-      var job = NewJob.of(settings.group(), method.type).taskId(method.taskId.isEmpty() ? method.type : method.taskId);
-      job = job.retries(schedule.retries()).executionTimeout(timeout);
-      if (schedule.shards() > 0) job = job.shards(schedule.shards());
-      var dialect = environment.resolveRequiredPlaceholders(schedule.dialect());
-      var zoneId = zone.isEmpty() ? ZoneId.systemDefault() : ZoneId.of(zone, ZoneId.SHORT_IDS);
-      Consumer<String> warn = text -> LOG.warn("the schedule \"{}\" of {}: {}", cron, method, text);
-      return Optional.of(SpringCron.addTo(job, cron, dialect, zoneId, warn));
+      return new ScheduledJob(method, environment).in(settings.group());
     } catch (IllegalArgumentException | DateTimeException error) {
       throw new IllegalStateException("the schedule of " + method + " is invalid: " + error.getMessage(), error);
     }

@@ -8,6 +8,7 @@ import lts.Codec;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -18,6 +19,7 @@ import org.springframework.context.annotation.Import;
     "org.springframework.boot.autoconfigure.jackson.JacksonAutoConfiguration",
     "org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration",
     "org.springframework.boot.jackson2.autoconfigure.Jackson2AutoConfiguration"})
+@ConditionalOnProperty(name = "lts.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(LtsProperties.class)
 @Import({JacksonCodecs.Jackson3.class, JacksonCodecs.Jackson2.class, HealthIndicators.Boot3.class, HealthIndicators.Boot4.class,
     SleepCommits.class})
@@ -42,7 +44,7 @@ public class LtsAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean
   LtsJobs ltsJobs(Client client, LtsProperties settings) {
-    return new LtsJobs(client.withGroup(settings.group()));
+    return new LtsJobs(client, settings.group());
   }
 
   @Bean

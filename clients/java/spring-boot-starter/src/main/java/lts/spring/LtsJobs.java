@@ -1,33 +1,47 @@
 package lts.spring;
 
+import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import javax.sql.DataSource;
 import lts.Client;
 import lts.Commits;
+import lts.LimitClient;
 import lts.NewJob;
+import lts.Run;
+import lts.ScheduleClient;
+import lts.TestServer;
 import lts.proto.SubmitResult;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.util.Assert;
 
-/** Submits jobs in the current transaction, after it, or at once. The bean {@link Client} has all other calls. */
+/** Submits jobs, and manages the runs, schedules and limits of lts.group. The bean {@link Client} has the calls for other groups. */
 public class LtsJobs {
   private static final Logger LOG = LoggerFactory.getLogger("lts");
 
   private final Client client;
+  private final String group;
   private final SubmitTables tables = new SubmitTables();
 
   public LtsJobs(Client client) {
     this.client = client;
+    group = "";
+  }
+
+  /** {@code group} is that of the schedules and limits, and of jobs that name none. */
+  public LtsJobs(Client client, String group) {
+    this.client = client.withGroup(group);
+    this.group = group;
   }
 
   /**
    * Inserts the job into the table lts_submit, in the current transaction of JDBC or JPA. The job exists if and only if that
    * commits. Throws outside a transaction, and for an invalid payload or name.
    *
-   * @return the id of the run, for {@link Client#await} after the commit
+   * @return the id of the run, for {@link #run(String)} after the commit
    */
   public String submitInTransaction(NewJob job) {
     return submitInTransaction(SubmitTables.currentDataSource(), job);
@@ -41,6 +55,34 @@ public class LtsJobs {
   /** Submits at once. The job may run before the current transaction commits, and also if that rolls back. */
   public SubmitResult submit(NewJob job) {
     return client.submit(job);
+  }
+
+  /** Submits any number of jobs at once, in few calls. Throws {@link lts.BatchFailedException} unless all are confirmed. */
+  public List<Run> submitMany(Collection<NewJob> jobs) {
+    return client.submitMany(jobs).stream().map(client::run).toList();
+  }
+
+  /** Returns the handle of a run from its stored id. It makes no call. */
+  public Run run(String id) {
+    return client.run(id);
+  }
+
+  /** Returns the handle of a submitted job. For a duplicate, that is the run which was there before. */
+  public Run run(SubmitResult submitted) {
+    return client.run(submitted);
+  }
+
+  /** Returns the newest run with a {@link NewJob#taskId}, which may have ended. */
+  public Optional<Run> runOfTask(String taskId) {
+    return client.runOfTask(group, taskId);
+  }
+
+  public ScheduleClient schedules() {
+    return client.schedules(group);
+  }
+
+  public LimitClient limits() {
+    return client.limits(group);
   }
 
   /**
@@ -65,6 +107,11 @@ public class LtsJobs {
       }
     });
     return result;
+  }
+
+  /** Lets a test server take the jobs of transactions. Null returns to the table. */
+  void replaceTable(TestServer server) {
+    tables.testServer = server;
   }
 
   Optional<String> outboxWarning() {

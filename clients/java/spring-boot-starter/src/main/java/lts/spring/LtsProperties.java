@@ -20,6 +20,8 @@ import org.springframework.util.Assert;
  * @param owner Owner of the schedules. Default: "spring/" and spring.application.name
  * @param revision Revision of the schedules, which should grow with each deployment
  * @param worker Settings of the worker
+ * @param keepEdits Whether a start keeps what operators have edited in the schedules, unless its declaration has changed
+ * @param enabled Whether the starter connects to a scheduler. Without one, a submit throws
  */
 @ConfigurationProperties("lts")
 public record LtsProperties(
@@ -30,11 +32,19 @@ public record LtsProperties(
     @DefaultValue("10s") @DurationUnit(ChronoUnit.SECONDS) Duration timeout,
     @DefaultValue("") String owner,
     @DefaultValue("1") long revision,
-    @DefaultValue WorkerSettings worker) {
+    @DefaultValue WorkerSettings worker,
+    @DefaultValue("false") boolean keepEdits,
+    @DefaultValue("true") boolean enabled) {
 
+  @ConstructorBinding
   public LtsProperties {
     Assert.notEmpty(gateway, "lts.gateway is missing; give the host:port of a gateway, such as 127.0.0.1:7400");
     Assert.hasText(group, "lts.group is missing; give the group of the application's jobs");
+  }
+
+  public LtsProperties(List<String> gateway, String group, String namespace, String access, Duration timeout, String owner, long revision,
+      WorkerSettings worker) {
+    this(gateway, group, namespace, access, timeout, owner, revision, worker, false, true);
   }
 
   /**

@@ -5,6 +5,7 @@ import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
+import lts.Overlap;
 
 /** Gives an {@link LtsRunner} a schedule, named by its task id or else its type. Texts may have placeholders. */
 @Documented
@@ -12,7 +13,16 @@ import java.lang.annotation.Target;
 @Target(ElementType.METHOD)
 public @interface LtsSchedule {
   /** An expression as for Spring's {@code @Scheduled}. "-" means no schedule. */
-  String cron();
+  String cron() default "";
+
+  /** In place of {@link #cron}: the time from the end of one run to the start of the next, such as "30s". "-" means no schedule. */
+  String fixedDelay() default "";
+
+  /** The payload of each run: a text for a String parameter, and JSON for any other. */
+  String payload() default "";
+
+  /** The name that the console shows, in any language. */
+  String title() default "";
 
   /**
    * "quartz" for an expression from Quartz, XXL-JOB or ElasticJob: weekday 1 is Sunday, and a year may follow. "spring" for one in
@@ -25,9 +35,24 @@ public @interface LtsSchedule {
 
   int retries() default 0;
 
+  /** Delay before the first retry, such as "10s". It doubles for each further one. Default: 30 s before each. */
+  String backoff() default "";
+
+  /** Longest delay of {@link #backoff}. Default: one hour. */
+  String maxBackoff() default "";
+
   /** Time limit of each attempt, such as "10m". Default: none. */
   String timeout() default "0s";
 
   /** Number of shards of each run. Default: none. */
   int shards() default 0;
+
+  /** One parameter for each shard, for {@link lts.JobContext#shardParameter}. Their number is the default of {@link #shards}. */
+  String[] shardParameters() default {};
+
+  /** Runs one shard for each replica. The shard of a replica that has left moves to another one. */
+  boolean broadcast() default false;
+
+  /** What happens at a time when the previous run has not ended. */
+  Overlap overlap() default Overlap.DISCARD_LATER;
 }

@@ -42,14 +42,15 @@ final class RunnerMethod {
     schedule = AnnotatedElementUtils.findMergedAnnotation(method, LtsSchedule.class);
     type = context.getEnvironment().resolveRequiredPlaceholders(runner.value());
     taskId = context.getEnvironment().resolveRequiredPlaceholders(runner.taskId());
-    takesShards = runner.shards() || schedule != null && schedule.shards() > 0;
+    takesShards = runner.shards()
+        || schedule != null && (schedule.shards() > 0 || schedule.shardParameters().length > 0 || schedule.broadcast());
     parameters = Stream.of(method.getGenericParameterTypes()).map(each -> GenericTypeResolver.resolveType(each, beanClass)).toList();
     checkSignature(beanClass);
   }
 
   Object run(JobContext job) throws Exception {
     if (job.shard().getCount() > 1 && !takesShards)
-      throw new DoNotRetry(this + " would do the whole work in each shard; use job.shard(), and set shards = true");
+      throw new DoNotRetry(this + " would do the whole work in each shard; use job.shardIndex(), and set shards = true");
     var arguments = parameters.stream().map(each -> each == JobContext.class ? job : job.argument(each)).toArray();
     var bean = context.getBean(beanName);
     var invocable = AopUtils.selectInvocableMethod(method, bean.getClass());

@@ -8,6 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 import lts.Client;
 import lts.NewJob;
+import lts.TestServer;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -18,6 +19,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class SubmitTables {
   private static final long MAX_WAIT_SECONDS = 300;
 
+  /** The server that takes the place of the tables in a test, or null. */
+  volatile TestServer testServer;
   private final Set<DataSource> used = ConcurrentHashMap.newKeySet();
 
   /** The transaction managers of JDBC and of JPA both bind their connection to the thread, under its DataSource. */
@@ -34,6 +37,12 @@ final class SubmitTables {
     requireTransaction();
     if (!Jdbc.isInTransaction(source))
       throw new IllegalTransactionStateException("the DataSource of submitInTransaction is not part of the current transaction");
+    var server = testServer;
+    if (server != null) {
+      var held = server.hold(client, job);
+      PendingCommit.register().thenRun(held.release());
+      return held.id();
+    }
     var id = Jdbc.insert(client, source, job);
     used.add(source);
     return id;

@@ -1,10 +1,12 @@
 package lts.spring;
 
+import java.util.ArrayList;
 import java.util.Optional;
 import lts.Client;
 import lts.Hook;
 import lts.LtsException;
 import lts.ResultHandler;
+import lts.ResultListener;
 import lts.ResultReceiver;
 import lts.Worker;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -82,7 +84,18 @@ final class WorkerLifecycle implements SmartLifecycle, SmartInitializingSingleto
       schedules.start();
       worker = next.start();
     }
-    context.getBeanProvider(ResultHandler.class).ifAvailable(handler -> receiver = client.onResult(settings.group(), handler));
+    receiveResults();
+  }
+
+  /** Each listener gets each result. If one throws, all get it again. */
+  private void receiveResults() {
+    var handlers = new ArrayList<ResultHandler>();
+    context.getBeanProvider(ResultHandler.class).ifAvailable(handlers::add);
+    context.getBeanProvider(ResultListener.class).orderedStream().forEach(listener -> handlers.add(listener.asHandler(client)));
+    if (handlers.isEmpty()) return;
+    receiver = client.onResult(settings.group(), result -> {
+      for (var handler : handlers) handler.handle(result);
+    });
   }
 
   private Worker newWorker(LtsProperties.WorkerSettings own) {

@@ -1,0 +1,13 @@
+package lts;
+
+/** Receives the ends of jobs with {@link NewJob#feedbackTo}, at least once and on several threads. */
+@FunctionalInterface
+public interface ResultListener {
+  /** A return acknowledges the result. After an exception, or 30 s without a return, it is delivered again. */
+  void onResult(RunResult result) throws Exception;
+
+  /** Returns this listener as a handler of the contract's results, which it reads with the mapper of the client. */
+  default ResultHandler asHandler(Client client) {
+    return result -> onResult(new RunResult(result, new Json(client.codec, true)));
+  }
+}

@@ -1,0 +1,122 @@
+package lts;
+
+import com.google.protobuf.ByteString;
+import java.lang.System.Logger.Level;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import lts.proto.*;
+
+/**
+ * Manages the schedules of one group, each by its task id. {@link #put}, {@link #apply} and {@link #get} need the role submit,
+ * and the other calls the role operate.
+ */
+public final class ScheduleClient {
+  /** What a call has done to a schedule. ENDED means that a declared one has ended or was deleted, and is not created again. */
+  public enum Change { CREATED, CHANGED, DELETED, UNCHANGED, ENDED }
+
+  private final Client client;
+  private final String group;
+  private final boolean keepsEdits;
+
+  ScheduleClient(Client client, String group, boolean keepsEdits) {
+    this.client = client.withGroup(group);
+    this.group = group;
+    this.keepsEdits = keepsEdits;
+  }
+
+  /** Makes a schedule exist as given, also after a delete. A suspended one stays suspended. The job needs a task id and times. */
+  public Change put(NewJob schedule) {
+    var job = client.build(schedule);
+    if (!client.namespace.full(job.getNodeGroup()).equals(client.namespace.full(group)))
+      throw new IllegalArgumentException("the job is of group " + job.getNodeGroup() + ", but these are the schedules of " + group);
+    var request = PutScheduleRequest.newBuilder().setNodeGroup(group).setJob(job).build();
+    var reply = client.call(ScheduleServiceGrpc.getPutScheduleMethod(), request);
+    reply.getWarningsList().forEach(warning -> Log.write(Level.WARNING, "schedule " + job.getTaskId() + ": " + warning));
+    return changeOf(reply.getOutcome());
+  }
+
+  /** Returns nothing if the schedule does not exist, or has ended. */
+  public Optional<ScheduleInfo> get(String taskId) {
+    var request = GetScheduleRequest.newBuilder().setNodeGroup(group).setTaskId(taskId).setLiveOnly(true).build();
+    return LtsException.unlessNotFound(() -> client.call(ScheduleServiceGrpc.getGetScheduleMethod(), request))
+        .map(reply -> ScheduleInfo.of(reply.getSchedule()));
+  }
+
+  /** Stops a schedule until it is resumed. Waiting runs are cancelled, and running ones go on. */
+  public void suspend(String taskId) {
+    var request = SuspendScheduleRequest.newBuilder().setNodeGroup(group).setTaskId(taskId).build();
+    client.call(ScheduleServiceGrpc.getSuspendScheduleMethod(), request);
+  }
+
+  /** Lets a schedule fire again. The times of its suspension are skipped. */
+  public void resume(String taskId) {
+    var request = ResumeScheduleRequest.newBuilder().setNodeGroup(group).setTaskId(taskId).build();
+    client.call(ScheduleServiceGrpc.getResumeScheduleMethod(), request);
+  }
+
+  /** Starts one more run now, also of a suspended schedule. */
+  public Run trigger(String taskId) {
+    return trigger(TriggerScheduleRequest.newBuilder().setTaskId(taskId));
+  }
+
+  /** Starts one more run now, with another payload. A text goes as it is, and any other value as JSON. */
+  public Run trigger(String taskId, Object payload) {
+    var text = ValidText.mended(new Json(client.codec, true).textOf(payload, "payload"));
+    return trigger(TriggerScheduleRequest.newBuilder().setTaskId(taskId).setPayload(ByteString.copyFromUtf8(text)));
+  }
+
+  /** Ends a schedule. Waiting runs are cancelled, and running ones go on. Returns false if there was none. */
+  public boolean delete(String taskId) {
+    var request = DeleteScheduleRequest.newBuilder().setNodeGroup(group).setTaskId(taskId).build();
+    return LtsException.unlessNotFound(() -> client.call(ScheduleServiceGrpc.getDeleteScheduleMethod(), request)).isPresent();
+  }
+
+  /**
+   * Returns a client whose {@link #apply} keeps what operators have edited: it writes only the fields whose declaration has
+   * changed, and deletes no suspended schedule. It needs servers of 0.25.0.
+   */
+  public ScheduleClient keepEdits() {
+    return new ScheduleClient(client, group, true);
+  }
+
+  /**
+   * Declares all schedules of an application in the group, and deletes its others. It is safe at each start of each replica.
+   *
+   * @param owner name of the application
+   * @param revision number that grows with each deployment. A lower one changes nothing
+   * @return the changes by task id
+   */
+  public Map<String, Change> apply(Collection<NewJob> schedules, String owner, long revision) {
+    var request = ApplyDefinitionsRequest.newBuilder().setNodeGroup(group).setKeepEdits(keepsEdits);
+    schedules.forEach(schedule -> request.addJobs(client.build(schedule)));
+    if (keepsEdits) requireKeepEdits(owner);
+    var changes = new LinkedHashMap<String, Change>();
+    for (var change : client.apply(request, owner, revision).getChangesList()) changes.put(change.getName(), changeOf(change.getOutcome()));
+    return changes;
+  }
+
+  /** An older server would ignore the flag, and undo the edits. */
+  private void requireKeepEdits(String owner) {
+    var request = ListAppliedGroupsRequest.newBuilder().setOwner(client.namespace.full(owner)).build();
+    if (client.call(ScheduleServiceGrpc.getListAppliedGroupsMethod(), request).getKnowsKeepEdits()) return;
+    throw new LtsException("OLDER_TRACKER", "keeping edits needs JobTrackers and gateways of 0.25.0 or newer; update them", false, null);
+  }
+
+  private Run trigger(TriggerScheduleRequest.Builder request) {
+    var reply = client.call(ScheduleServiceGrpc.getTriggerScheduleMethod(), request.setNodeGroup(group).build());
+    reply.getWarningsList().forEach(warning -> Log.write(Level.WARNING, "schedule " + request.getTaskId() + ": " + warning));
+    return client.run(reply.getInstanceId());
+  }
+
+  private static Change changeOf(DefinitionOutcome outcome) {
+    return switch (outcome) {
+      case DEFINITION_OUTCOME_CREATED -> Change.CREATED;
+      case DEFINITION_OUTCOME_DELETED -> Change.DELETED;
+      case DEFINITION_OUTCOME_UNCHANGED -> Change.UNCHANGED;
+      case DEFINITION_OUTCOME_ENDED -> Change.ENDED;
+      default -> Change.CHANGED;
+    };
+  }
+}

@@ -1,0 +1,24 @@
+package lts.spring;
+
+import lts.Client;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.context.annotation.Bean;
+
+/** With lts.enabled=false, the beans that inject a client still start. Its calls throw, so that no job is silently dropped. */
+@AutoConfiguration
+@ConditionalOnProperty(name = "lts.enabled", havingValue = "false")
+class DisabledAutoConfiguration {
+  @Bean
+  @ConditionalOnMissingBean
+  Client ltsClient() {
+    return Client.disabled("the starter is switched off by lts.enabled=false; mock LtsJobs, or give the test @LtsTest");
+  }
+
+  @Bean
+  @ConditionalOnMissingBean
+  LtsJobs ltsJobs(Client client) {
+    return new LtsJobs(client);
+  }
+}

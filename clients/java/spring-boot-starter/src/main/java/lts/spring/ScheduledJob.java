@@ -1,0 +1,82 @@
+package lts.spring;
+
+import java.time.Duration;
+import java.time.ZoneId;
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import lts.NewJob;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.convert.DurationStyle;
+import org.springframework.core.env.Environment;
+import org.springframework.util.Assert;
+
+/** Turns one {@link LtsSchedule} into its job. An invalid attribute throws an IllegalArgumentException or a DateTimeException. */
+final class ScheduledJob {
+  private static final Duration MAX_BACKOFF = Duration.ofHours(1);
+
+  private final RunnerMethod method;
+  private final LtsSchedule schedule;
+  private final Environment environment;
+
+  ScheduledJob(RunnerMethod method, Environment environment) {
+    this.method = method;
+    this.environment = environment;
+    schedule = method.schedule;
+  }
+
+  /** Returns nothing if the schedule is switched off by "-". */
+  Optional<NewJob> in(String group) {
+    var times = Stream.of(schedule.cron(), schedule.fixedDelay()).map(each -> text(each).strip()).filter(each -> !each.isEmpty()).toList();
+    Assert.isTrue(times.size() == 1, "give either cron or fixedDelay");
+    if (times.get(0).equals("-")) return Optional.empty();
+    var job = NewJob.of(group, method.type).taskId(method.taskId.isEmpty() ? method.type : method.taskId);
+    job = job.retries(schedule.retries()).executionTimeout(duration(schedule.timeout())).overlap(schedule.overlap());
+    job = job.title(text(schedule.title())).payload(text(schedule.payload()));
+    return Optional.of(withTimes(withShards(withBackoff(job))));
+  }
+
+  private NewJob withBackoff(NewJob job) {
+    var hasMax = !text(schedule.maxBackoff()).isEmpty();
+    if (text(schedule.backoff()).isEmpty()) {
+      Assert.isTrue(!hasMax, "maxBackoff needs backoff");
+      return job;
+    }
+    var first = duration(schedule.backoff());
+    var usualMax = first.compareTo(MAX_BACKOFF) > 0 ? first : MAX_BACKOFF;
+    return job.backoff(first, hasMax ? duration(schedule.maxBackoff()) : usualMax);
+  }
+
+  private NewJob withShards(NewJob job) {
+    var parameters = Stream.of(schedule.shardParameters()).map(this::text).toArray(String[]::new);
+    if (schedule.broadcast()) {
+      Assert.isTrue(schedule.shards() == 0 && parameters.length == 0, "a broadcast has one shard for each replica; leave out the others");
+      return job.broadcastEveryIndex();
+    }
+    var counted = schedule.shards() > 0 ? job.shards(schedule.shards()) : job;
+    return parameters.length > 0 ? counted.shardParameters(parameters) : counted;
+  }
+
+  private NewJob withTimes(NewJob job) {
+    var cron = text(schedule.cron()).strip();
+    if (cron.isEmpty()) {
+      var delay = text(schedule.fixedDelay()).strip();
+      // @Scheduled reads a bare number as milliseconds, and the other attributes read it as seconds.
+      Assert.isTrue(!delay.matches("\\d+"), "fixedDelay needs a unit, as in " + delay + "ms or " + delay + "s");
+      return job.fixedDelay(duration(delay));
+    }
+    var zone = text(schedule.zone());
+    var zoneId = zone.isEmpty() ? ZoneId.systemDefault() : ZoneId.of(zone, ZoneId.SHORT_IDS);
+    Consumer<String> warn = text -> LoggerFactory.getLogger("lts").warn("the schedule \"{}\" of {}: {}", cron, method, text);
+    return SpringCron.addTo(job, cron, text(schedule.dialect()), zoneId, warn);
+  }
+
+  private Duration duration(String attribute) {
+    return DurationStyle.detectAndParse(text(attribute).strip(), ChronoUnit.SECONDS);
+  }
+
+  private String text(String attribute) {
+    return environment.resolveRequiredPlaceholders(attribute);
+  }
+}
