@@ -29,14 +29,14 @@ final class SubmitTables {
     var found = List.copyOf(TransactionSynchronizationManager.getResourceMap().keySet()).stream()
         .filter(DataSource.class::isInstance).map(DataSource.class::cast).filter(Jdbc::isInTransaction).toList();
     if (found.size() == 1) return found.get(0);
-    throw new IllegalTransactionStateException(
+    throw Misuse.of(
         "this thread has transactions on " + found.size() + " DataSources; name one, as in submitInTransaction(dataSource, job)");
   }
 
   String insert(Client client, DataSource source, NewJob job) {
     requireTransaction();
     if (!Jdbc.isInTransaction(source))
-      throw new IllegalTransactionStateException("the DataSource of submitInTransaction is not part of the current transaction");
+      throw Misuse.of("the DataSource of submitInTransaction is not part of the current transaction");
     var server = testServer;
     if (server != null) {
       var held = server.hold(client, job);
@@ -55,7 +55,14 @@ final class SubmitTables {
 
   private static void requireTransaction() {
     if (!PendingCommit.isPossible())
-      throw new IllegalTransactionStateException("submitInTransaction needs a transaction; add @Transactional, or use submit");
+      throw Misuse.of("submitInTransaction needs a transaction; add @Transactional, or use submit");
+  }
+
+  /** The JVM loads each class that a class throws, so naming it here lets an application start without spring-tx. */
+  private static final class Misuse {
+    static RuntimeException of(String problem) {
+      return new IllegalTransactionStateException(problem);
+    }
   }
 
   private static final class Jdbc {
