@@ -53,7 +53,7 @@ it(
       GOFLAGS: '-modcacherw',
       // Go remembers the content of a version.
       GOMODCACHE: testFolder(),
-      GIT_ALLOW_PROTOCOL: 'file',
+      GIT_ALLOW_PROTOCOL: 'https:file',
       GIT_CONFIG_COUNT: '2',
       GIT_CONFIG_KEY_0: `url.${pathToFileURL(origin).href}.insteadOf`,
       GIT_CONFIG_VALUE_0: 'https://example.invalid/team/scheduler',
