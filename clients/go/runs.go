@@ -58,7 +58,9 @@ func (c *Client) Get(ctx context.Context, run Run) (*ltspb.Instance, error) {
 
 func (c *Client) getInstance(ctx context.Context, request *ltspb.GetInstanceRequest) (*ltspb.Instance, error) {
 	var reply ltspb.GetInstanceResponse
-	err := c.call(ctx, "/lts.v1.AdminService/GetInstance", request, &reply)
+	err := c.onceArrived(ctx, Run{ID: request.InstanceId}, func() error {
+		return c.call(ctx, "/lts.v1.AdminService/GetInstance", request, &reply)
+	})
 	return reply.Instance, err
 }
 
@@ -83,6 +85,6 @@ func (c *Client) Wait(ctx context.Context, run Run, result any) error {
 func (c *Client) Cancel(ctx context.Context, run Run) (ltspb.CancelOutcome, error) {
 	request := &ltspb.CancelJobRequest{InstanceId: run.ID, NodeGroup: run.group, RequestId: run.requestID}
 	var reply ltspb.CancelJobResponse
-	err := c.call(ctx, "/lts.v1.JobService/CancelJob", request, &reply)
+	err := c.onceArrived(ctx, run, func() error { return c.call(ctx, "/lts.v1.JobService/CancelJob", request, &reply) })
 	return reply.Outcome, err
 }

@@ -15,7 +15,9 @@ func (c *Client) Signal(ctx context.Context, run Run, name string, value any) er
 		return err
 	}
 	request := &ltspb.SignalJobRequest{InstanceId: run.ID, NodeGroup: run.group, Name: name, Value: text}
-	return c.call(ctx, "/lts.v1.JobService/SignalJob", request, &ltspb.SignalJobResponse{})
+	return c.onceArrived(ctx, run, func() error {
+		return c.call(ctx, "/lts.v1.JobService/SignalJob", request, &ltspb.SignalJobResponse{})
+	})
 }
 
 // Message is a message for a durable run.
@@ -36,7 +38,9 @@ func (c *Client) Send(ctx context.Context, run Run, message Message) error {
 	request := &ltspb.SendMessageRequest{
 		InstanceId: run.ID, NodeGroup: run.group, Name: message.Name, Value: text, MessageId: cmp.Or(message.ID, newID()),
 	}
-	return c.call(ctx, "/lts.v1.JobService/SendMessage", request, &ltspb.SendMessageResponse{})
+	return c.onceArrived(ctx, run, func() error {
+		return c.call(ctx, "/lts.v1.JobService/SendMessage", request, &ltspb.SendMessageResponse{})
+	})
 }
 
 // prepareDelivery returns the run with its final id, and the value as text.

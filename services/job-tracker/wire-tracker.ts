@@ -329,8 +329,7 @@ function wirePeers(deps: Foundation, { config }: TrackerPorts, wired: Wired): Pe
   );
   const leases = new Leases(config.grace, clock);
   const repeated = (execution: Execution, result: string): void => wired().lost.repeated(execution, result);
-  const timing = { graceMs: config.grace, realMs: clock.test?.realMs };
-  const pollers = new PollingWorkers({ ...deps, ...timing, directory, leases, repeated, joined });
+  const pollers = new PollingWorkers({ ...deps, directory, leases, repeated, joined, graceMs: config.grace });
   const delivery = new FeedbackDelivery(store, groups, clock, log);
   const clientMasters = new ClientMasters(groups, delivery, config.grace, clock);
   return { directory, leases, pollers, delivery, clientMasters };

@@ -179,7 +179,16 @@ export async function startStandalone(config: StandaloneConfig, { log }: { log: 
 }
 
 function describe(
-  { dataDir, group: given, namespace = '', runners, workThreads, access, requireCertificate }: StandaloneConfig,
+  {
+    dataDir,
+    group: given,
+    namespace = '',
+    runners,
+    workThreads,
+    access,
+    requireCertificate,
+    outboxGroups,
+  }: StandaloneConfig,
   tracker: string,
   { address: gateway, lines: gatewayLines }: RunningJobClient,
   pages: RunningConsole | NoConsoleReason,
@@ -190,6 +199,7 @@ function describe(
   const admin = access === undefined ? undefined : join(access, 'admin');
   const target = `${gateway === '127.0.0.1:7400' ? '' : ` --target ${gateway}`}${admin === undefined ? '' : ` --access ${shellWord(admin)}`}`;
   const job = { task_id: 'hello-2', node_group: group, type: 'echo', payload_text: 'world' };
+  const relayed = `for the groups ${outboxGroups?.join(', ') ?? group} (--outbox-groups)`;
   // The archive of the server has its own Node.js beside the package, and no npx.
   const lts = dirname(process.execPath) === dirname(packageRoot) ? 'lts' : 'npx lts';
   const shown = typeof pages === 'object' ? pages.url : `not started: ${pages}`;
@@ -199,7 +209,7 @@ function describe(
     ...gatewayLines,
     `  job tracker (workers)   ${tracker}`,
     `  worker                  group ${group}, ${workThreads} tasks at once, types ${types}`,
-    ...(relay === undefined ? [] : [`  outbox                  ${relay.address}`]),
+    ...(relay === undefined ? [] : [`  outbox                  ${relay.address}, ${relayed}`]),
     `  data                    ${join(dataDir)}`,
     '',
     'Try in another terminal:',

@@ -24,7 +24,7 @@ export interface TestTime {
   watch(busy: () => readonly string[]): Timer;
   /** Makes a UUIDv7 of this time. The ids keep their order, whatever ids of the real time are made in between. */
   newId(this: void, nowMs: number): string;
-  /** Returns real monotonic milliseconds, for what happens on the network. */
+  /** Returns real monotonic milliseconds. */
   realMs(this: void): number;
 }
 
@@ -44,6 +44,11 @@ export interface Clock {
   sleep(delayMs: number, signal?: AbortSignal): Promise<void>;
   /** Set on the clock of a test scheduler. */
   readonly test?: TestTime | undefined;
+}
+
+/** Returns monotonic milliseconds that pass in real time also on a test's clock, for callers who wait on the network. */
+export function realMonotonic(clock: Clock): number {
+  return clock.test?.realMs() ?? clock.monotonic();
 }
 
 /** Maximum delay of setTimeout, which fires at once for longer ones. Longer delays use several timers. */

@@ -138,6 +138,7 @@ const wordOwners: { pattern: RegExp; what: string; owners: string[] }[] = [
       'services/task-tracker/run/kept-ending.ts',
       'services/task-tracker/run/run-job.ts',
       'services/task-tracker/task-tracker.ts',
+      'shared/time/clock.ts',
     ],
   },
   { pattern: /\bperformance\b/, what: 'performance', owners: ['shared/time/'] },

@@ -6,11 +6,13 @@ import contextlib
 import importlib
 import inspect
 import json
+import warnings
 from typing import Any, NamedTuple
 
 from ._job_checks import check_job
 from ._jobs import new_job
 from ._namespace import in_namespace
+from ._played import Played
 from ._values import Json
 
 _INSERT_SQL = "INSERT INTO lts_submit (node_group, job) VALUES ({}, {})"
@@ -28,6 +30,8 @@ def new_row(namespace: str, given: Json) -> SubmitRow:
     """Checks a job, and returns its row. The JSON is ASCII, which a connection of any character set keeps."""
     job = in_namespace(namespace, new_job(given))
     check_job(job)
+    if Played.consoles and not Played.has_outbox:
+        warnings.warn("this job will not run, because the test relays no lts_submit; define the fixture lts_outbox")
     text = json.dumps({"instance_id": job["instance_id"], **job}, allow_nan=False, separators=(",", ":"))
     return SubmitRow(job["instance_id"], job["node_group"], text)
 

@@ -13,6 +13,8 @@ class Played:
     consoles: Consoles | None = None
     #: Holds the time of the test server in milliseconds.
     clock_file: Path | None = None
+    #: Whether the test server relays a table lts_submit.
+    has_outbox = False
 
 
 def now_ms() -> int:

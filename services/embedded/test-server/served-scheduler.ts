@@ -8,6 +8,7 @@ import { Started } from '../../../shared/started.js';
 import type { TestClock } from '../../../shared/time/test-clock.js';
 import { startJobClient } from '../../job-client/app.js';
 import { jobClientSettings } from '../../job-client/config.js';
+import { emptyOutbox } from '../../job-client/relay/app.js';
 import { startBuiltInRelay } from '../../standalone/app.js';
 import { settingsFor } from '../../standalone/config.js';
 import { startAgent } from '../../task-tracker/app.js';
@@ -63,6 +64,8 @@ export async function serveScheduler(
     );
     const own = { trackers, group: undefined, namespace: undefined, disk: false };
     started.add(await startAgent(settingsFor(agentSettings, config, own), { log }));
+    // Frameworks empty only the tables of their models, so the rows of an earlier test may still be there.
+    if (outbox !== undefined) await emptyOutbox(outbox);
     const relay = startBuiltInRelay(config, scheduler.address, ['*'], log);
     if (relay !== undefined) started.add(relay);
     scheduler.checkOutside = async () => {

@@ -11,6 +11,7 @@ import { wireClient } from '../wire-client.js';
 import type { RelayConfig } from './config.js';
 import { Database } from './database/database.js';
 import { DatabaseRelay } from './database-relay.js';
+import { findTables } from './tables.js';
 
 export interface RelayOptions {
   url: string;
@@ -73,6 +74,18 @@ export function openRelay(
     flush: () => relay.flush(),
     drain: () => relay.close(),
   };
+}
+
+/** Deletes all rows of the outbox in the database of a test. Throws CONFIG_INVALID or OUTBOX_FAILED. */
+export async function emptyOutbox(url: string): Promise<void> {
+  const database = new Database(url, undefined);
+  try {
+    // The test may create the table later. If it does not, the relay reports that.
+    const { tables } = await findTables(database).catch(() => ({ tables: [] }));
+    for (const table of tables) await database.change(`DELETE FROM ${table}`, []);
+  } finally {
+    database.close();
+  }
 }
 
 /** Starts the service `lts relay`. Rejects with CONFIG_INVALID. */

@@ -4,7 +4,7 @@ import { decodeJob, encodeJob, readGivenFields } from '../../../shared/grpc/code
 import type { LeaveGroupRequest__Output } from '../../../shared/grpc/generated/lts/v1/LeaveGroupRequest.js';
 import type { TakeTasksRequest__Output } from '../../../shared/grpc/generated/lts/v1/TakeTasksRequest.js';
 import type { Logger } from '../../../shared/log/logger.js';
-import type { Clock } from '../../../shared/time/clock.js';
+import { type Clock, realMonotonic } from '../../../shared/time/clock.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 import type { Leases } from './leases.js';
 import { pollIncarnation } from './poll-incarnation.js';
@@ -35,8 +35,6 @@ interface PollingDeps {
   /** Called at the first poll of a process that names its start. */
   joined?(): void;
   graceMs: number;
-  /** Returns real monotonic milliseconds, if the clock is that of a test. */
-  realMs?: (() => number) | undefined;
   clock: Clock;
   log: Logger;
 }
@@ -94,9 +92,9 @@ export class PollingWorkers {
 
   /** Takes the goodbye of a caller, in a group that is open here. */
   leave(request: LeaveGroupRequest__Output): void {
-    const { directory } = this.#deps;
+    const { directory, clock } = this.#deps;
     // The first poll of a caller may still be on its way, so an unknown caller is noted too.
-    if (this.#leftAt.size < pollLimits.perTracker) this.#leftAt.set(keyOf(request), this.#realMs());
+    if (this.#leftAt.size < pollLimits.perTracker) this.#leftAt.set(keyOf(request), realMonotonic(clock));
     for (const [worker, stream] of this.#streams) {
       const { group, identity, processId } = worker;
       if (group !== request.node_group || identity.nodeId !== request.node_id) continue;
@@ -110,7 +108,7 @@ export class PollingWorkers {
 
   /** Forgets the callers that are gone. Call this about every second. */
   sweep(): void {
-    const now = this.#realMs();
+    const now = realMonotonic(this.#deps.clock);
     for (const [worker, stream] of this.#streams) this.#forgetIfGone(worker, stream);
     for (const [key, leftAt] of this.#leftAt) if (now - leftAt > latePollsMs) this.#leftAt.delete(key);
   }
@@ -120,13 +118,9 @@ export class PollingWorkers {
     return [...this.#streams].flatMap(([worker, { wanted }]) => (wanted === 0 && worker.available ? worker : []));
   }
 
-  #realMs(): number {
-    return this.#deps.realMs?.() ?? this.#deps.clock.monotonic();
-  }
-
   #hasJustLeft(caller: Caller): boolean {
     const leftAt = this.#leftAt.size === 0 ? undefined : this.#leftAt.get(keyOf(caller));
-    return leftAt !== undefined && this.#realMs() - leftAt <= latePollsMs;
+    return leftAt !== undefined && realMonotonic(this.#deps.clock) - leftAt <= latePollsMs;
   }
 
   #forgetIfGone(worker: Worker, { session, isIdle }: PollStream): void {

@@ -9,7 +9,7 @@ import type { GetInstanceResponse } from '../../../shared/grpc/generated/lts/v1/
 import { isId } from '../../../shared/ids.js';
 import { groupForm } from '../../../shared/job/job-names.js';
 import { isTaskId } from '../../../shared/job/names/name-rule.js';
-import type { Clock } from '../../../shared/time/clock.js';
+import { type Clock, realMonotonic } from '../../../shared/time/clock.js';
 import { leftOutAtWait } from '../rerun/history/left-out-parts.js';
 import type { Ownership } from '../lead/ownership.js';
 import { rerunIdOf } from '../store/rerun-id.js';
@@ -116,13 +116,13 @@ const maxWaitMs = 10_000;
 /** Returns the instance. With `wait` it returns when the instance has ended or the time is up. */
 async function findEnded(deps: WaitDeps, request: GetInstanceRequest__Output): Promise<InstanceRow> {
   const { clock } = deps;
-  const until = clock.monotonic() + pageSize(request.wait, 0, maxWaitMs, 'wait');
+  const until = realMonotonic(clock) + pageSize(request.wait, 0, maxWaitMs, 'wait');
   for (;;) {
     const row = await (request.prefer_begun ? findBegun : findInstance)(deps, request);
     // Only the owner knows the progress.
     if (row.state === 'EXECUTING' || row.state === 'CANCELLING') requireNoOtherOwner(deps, row.nodeGroup);
-    if (isFinal(row.state) || clock.monotonic() >= until) return row;
-    await untilEnd(deps, row, until - clock.monotonic()).catch(() => clock.sleep(pollMs));
+    if (isFinal(row.state) || realMonotonic(clock) >= until) return row;
+    await untilEnd(deps, row, until - realMonotonic(clock)).catch(() => clock.sleep(pollMs));
   }
 }
 

@@ -97,6 +97,15 @@ it('begins again with an empty store and the first time', async () => {
   expect((await call('AdminService/ListInstances', { node_group: 'shop' }))['instances'] ?? []).toEqual([]);
 });
 
+it('ends a wait for a run in real time', async () => {
+  const { instance_id } = await submit({ delay: '3d' });
+
+  expect(await call('AdminService/PollRuns', { runs: [{ instance_id }], wait: 50 })).toEqual({});
+  expect(await call('AdminService/GetInstance', { instance_id, wait: 50 })).toMatchObject({
+    instance: { state: 'INSTANCE_STATE_WAITING' },
+  });
+});
+
 it('coordinates a workflow', async () => {
   const steps: string[] = [];
   await startWorker(({ job }) => {
@@ -164,6 +173,7 @@ it('counts the delay of a row in the outbox in its own time', async () => {
     rmSync(folder, { recursive: true });
   });
   shop.exec(execFileSync(ltsLauncher(), ['outbox', 'schema', 'sqlite'], { encoding: 'utf8' }));
+  shop.exec(`INSERT INTO lts_submit (node_group, job) VALUES ('shop', '{"task_id":"of an earlier test"}')`);
   expect(await control({ call: 'reset', outbox: `sqlite:${shop.name}` })).toEqual({});
   const times: number[] = [];
   await startWorker(() => (times.push(elapsedMs()) > 0 ? 'SUCCESS' : 'FAILED'));

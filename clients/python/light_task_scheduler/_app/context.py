@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import functools
 import importlib
@@ -46,8 +45,8 @@ class JobContext:
 
     async def arun_parts(self, name: str, parts: Iterable[Mapping[str, Any]], *, max_parallel: int = 0) -> EndedParts:
         """Like `run_parts`, without blocking the event loop. It has read the results when it returns."""
-        ended = await asyncio.to_thread(self.run_parts, name, parts, max_parallel=max_parallel)
-        results = await asyncio.to_thread(ended.results, allow_truncated=True)
+        ended = await off_loop(lambda: self.run_parts(name, parts, max_parallel=max_parallel))
+        results = await off_loop(lambda: ended.results(allow_truncated=True))
         return EndedParts(ended.failed, functools.partial(whole_results, results))
 
     def check_stop(self) -> None:

@@ -10,6 +10,7 @@ from .._durations import Duration
 from .._errors import LtsError
 from .._threads import off_loop
 from .._values import Json, encode
+from .arrival import aonce_arrived, once_arrived
 from .codec import write_typed
 from .status import RunStatus, run_status
 
@@ -32,28 +33,29 @@ class Run(Generic[Result]):
 
     def result(self, timeout: Duration | None = None) -> Result:
         """Waits for the return value. Raises JobFailed, or TimeoutError after the timeout."""
-        return self._result_of(self._client.wait(self.instance_id, timeout))
+        return self._result_of(once_arrived(self.instance_id, lambda: self._client.wait(self.instance_id, timeout)))
 
     async def aresult(self, timeout: Duration | None = None) -> Result:
-        return self._result_of(await asyncio.wrap_future(self._client._begin_wait(self.instance_id, timeout)))
+        def wait() -> asyncio.Future[Json]:
+            return asyncio.wrap_future(self._client._begin_wait(self.instance_id, timeout))
+
+        return self._result_of(await aonce_arrived(self.instance_id, wait))
 
     def status(self) -> RunStatus:
         """Returns the state and the progress, without waiting."""
-        request = {**self._client._name(self.instance_id), "without_payload": True}
         try:
-            reply = self._client.call("AdminService/GetInstance", {**request, "with_parts": True})
+            return run_status(self._read(with_parts=True))
         except LtsError as error:
             # Gateways before 0.25.0 refuse the field.
             if error.reason != "INVALID_ARGUMENT":
                 raise
-            reply = self._client.call("AdminService/GetInstance", request)
-        return run_status(reply["instance"])
+            return run_status(self._read())
 
     async def astatus(self) -> RunStatus:
         return await off_loop(self.status)
 
     def cancel(self) -> Json:
-        return self._client.cancel(self.instance_id)
+        return once_arrived(self.instance_id, lambda: self._client.cancel(self.instance_id))
 
     async def acancel(self) -> Json:
         return await off_loop(self.cancel)
@@ -74,10 +76,14 @@ class Run(Generic[Result]):
 
     def _tell(self, method: str, request: Json) -> None:
         # The lookup keeps the call within the namespace, and finds the run behind a request_id.
-        name = {**self._client._name(self.instance_id), "without_payload": True}
-        run = self._client.call("AdminService/GetInstance", name)["instance"]
+        run = self._read()
         found = {"instance_id": run["instance_id"], "node_group": run["job"]["node_group"]}
         self._client.call(method, {**found, **request})
+
+    def _read(self, **fields: bool) -> Json:
+        request: Json = {**self._client._name(self.instance_id), "without_payload": True, **fields}
+        reply = once_arrived(self.instance_id, lambda: self._client.call("AdminService/GetInstance", request))
+        return cast(Json, reply["instance"])
 
     def _result_of(self, run: Json) -> Result:
         if run.get("truncated"):

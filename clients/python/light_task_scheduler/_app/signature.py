@@ -24,10 +24,13 @@ def _step_readings(job: Json, payload: bytes) -> list[object]:
     """Returns the values that the payload of a step may mean, the likelier first. Strings come without quotes."""
     text = payload.decode()
     is_string = job.get("content_type") == _STRING_ITEM
-    is_input = bool(text) and text in job.get("inputs", {}).values()
+    is_input = text in job.get("inputs", {}).values()
     is_step = "root_run" in job or job.get("parent", {}).get("step")
     if truncated_kind(text) == "result" or not (is_step or is_string or is_input):
         return []
+    # A step that returns None has the empty result.
+    if text == "" and is_input and not is_string:
+        return [text, None]
     try:
         value = parse_exactly(text)
     except ValueError:
@@ -97,6 +100,13 @@ class JobSignature:
                 except (TypeError, ValueError) as further:
                     problems.append(str(further))
             raise TypeError("; ".join(problems[:2])) from error
+
+    @property
+    def only_optional_parameter(self) -> str:
+        """The name of the function's only parameter if that has a default, and otherwise the empty text."""
+        parameters = list(self._signature.parameters.values())
+        is_optional = len(parameters) == 1 and parameters[0].default is not inspect.Parameter.empty
+        return parameters[0].name if is_optional else ""
 
     def write_result(self, result: object, warn: Callable[[str], None]) -> object:
         """Returns JSON, or the text of a function with `-> str`. The worker handles values without a JSON form."""

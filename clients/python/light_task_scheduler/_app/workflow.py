@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import copy
+import warnings
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any, Literal
 
@@ -63,6 +64,9 @@ class Step:
     def _with_argument_from(self, step: Step) -> Step:
         if self._has_argument():
             raise TypeError(f"step {self.name} has its arguments already; use either step(...), input or for_each")
+        if name := self._signature.only_optional_parameter:
+            advice = "remove its default, unless that value is an object with a member of this name"
+            warnings.warn(f"step {self.name} gets no item or result as its parameter {name}; {advice}", stacklevel=3)
         follows_it = any(edge["step"] == _name_of(step) for edge in self._fields["after"])
         return self if follows_it else self.after(step)
 

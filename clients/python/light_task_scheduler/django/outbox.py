@@ -83,6 +83,6 @@ def database_url(alias: str) -> str:
             raise ValueError(f"no relay reaches a database in memory; {advice}")
         return f"sqlite:{settings['NAME']}"
     user = ":".join(quote(settings[name], safe="") for name in ("USER", "PASSWORD") if settings[name])
-    place = f"{quote(settings['HOST'] or 'localhost', safe='')}{settings['PORT'] and ':'}{settings['PORT']}"
+    place = quote(settings["HOST"] or "localhost", safe="") + (f":{settings['PORT']}" if settings["PORT"] else "")
     scheme = "postgres" if connection.vendor == "postgresql" else "mysql"
     return f"{scheme}://{user}{user and '@'}{place}/{quote(settings['NAME'], safe='')}"

@@ -40,7 +40,8 @@ class Scheduler:
         self.client = Client(self.url)
         #: Real seconds for which `settle` and `advance` wait for running jobs, before they raise.
         self.busy_timeout = 10.0
-        self._has_outbox = False
+        #: The default of `reset` for `outbox`.
+        self.outbox: str | None = None
         self._worker_count = 0
 
     def __enter__(self) -> Scheduler:
@@ -50,7 +51,7 @@ class Scheduler:
 
     def __exit__(self, *failure: object) -> None:
         Played.consoles = Played.clock_file = None
-        if self._has_outbox:
+        if Played.has_outbox:
             # The relay must let go of the database, which the test may drop next.
             self._server.call({"call": "reset"})
 
@@ -66,12 +67,13 @@ class Scheduler:
         if self._worker_count:
             raise RuntimeError("call reset before you start a worker")
         request: Json = {"call": "reset"}
+        outbox = outbox or self.outbox
         if now is not None:
             request["now"] = round(now.timestamp() * 1000)
         if outbox is not None:
             request["outbox"] = _relay_url(outbox)
         self._server.call(request)
-        self._has_outbox = outbox is not None
+        Played.has_outbox = outbox is not None
         Played.consoles = Consoles(self.url, None, None, None)
         Played.clock_file = Path(self._server.greeting["clock_file"])
 

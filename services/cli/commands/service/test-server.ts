@@ -10,7 +10,7 @@ export function addTestServer(program: Command): void {
     .command('test-server')
     .description('Runs a scheduler whose time stands still, for the test fixtures of Python, Go and Java.')
     .option('--now <time>', 'Time at the start, such as 2027-03-01T00:00:00Z. Default: now.')
-    .option('--outbox <url>', 'Database whose table lts_submit it relays, for all groups.');
+    .option('--outbox <url>', 'Test database whose table lts_submit it empties, and then relays for all groups.');
   setHelp(command, { examples: ['lts test-server --now 2027-03-01T00:00:00Z'] });
   command.action(async () => {
     const { runTestServer } = await import('../../../embedded/app.js');

@@ -9,7 +9,7 @@ import { maxRunsPerFrame } from '../../../../shared/grpc/options.js';
 import { pageSize } from '../../../../shared/grpc/pages.js';
 import { isId } from '../../../../shared/ids.js';
 import { refuse } from '../../../../shared/job/field-checks.js';
-import type { Clock } from '../../../../shared/time/clock.js';
+import { type Clock, realMonotonic } from '../../../../shared/time/clock.js';
 import type { Ownership } from '../../lead/ownership.js';
 import type { OwnedGroups } from '../../queue/owned-groups.js';
 import { type GroupChoice, isChosen } from '../../store/group-choice.js';
@@ -52,7 +52,7 @@ export async function pollRuns(
   const { runs } = request;
   if (runs.length > maxRunsPerFrame) refuse('runs', runs, 'name at most 1,000 in one call');
   const choice = chosenGroups('', request.node_groups);
-  const until = clock.monotonic() + pageSize(request.wait, 0, maxWaitMs, 'wait');
+  const until = realMonotonic(clock) + pageSize(request.wait, 0, maxWaitMs, 'wait');
   const ids = runs.map(({ instance_id: id }) => id).filter(isId);
   for (;;) {
     deps.ownership.requireAccepting();
@@ -63,7 +63,7 @@ export async function pollRuns(
     callerLeft.addEventListener('abort', wake);
     try {
       const { endedIds, refusals, liveGroups } = await readRuns(deps, runs, choice);
-      const leftMs = until - clock.monotonic();
+      const leftMs = until - realMonotonic(clock);
       if (endedIds.length + refusals.length > 0 || liveGroups.size === 0 || leftMs <= 0 || callerLeft.aborted)
         return { instances: await endedInstances(deps, endedIds), refusals };
       const otherGroups = [...liveGroups].filter((group) => !groups.isOpen(groups.partitionOf(group)));

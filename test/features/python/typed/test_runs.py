@@ -5,13 +5,14 @@ import os
 import sqlite3
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from datetime import timedelta
 from decimal import Decimal
 
 import pytest
 
-from light_task_scheduler import BatchFailed, JobFailed, LtsError, Sleep, current_job
+from light_task_scheduler import App, BatchFailed, Client, JobFailed, LtsError, Sleep, current_job
 
 
 @dataclass
@@ -165,11 +166,48 @@ def test_a_submit_in_a_transaction(lts, app, note, effects, tmp_path):
         note.using(db=db).submit("rolled back")
         db.rollback()
         app.submit_many([note.using(db=db).job("at once"), note.using(db=db, delay="3d").job("later")])
+        dropped = note.using(db=db, delay="1d").submit("cancelled while in the table")
         db.commit()
+        assert note.run(dropped.instance_id).status().state == "WAITING"
+        dropped.cancel()
         lts.advance("71h")
         assert effects == ["at once"]
         lts.advance("1h")
     assert effects == ["at once", "later"]
+
+
+def test_a_row_that_no_relay_reads_gets_a_warning(note):
+    db = sqlite3.connect(":memory:")
+    db.executescript(os.environ["OUTBOX_SCHEMA"])
+    with pytest.warns(UserWarning, match="define the fixture lts_outbox"):
+        note.using(db=db).submit("stays")
+
+
+@pytest.fixture
+def started_application():
+    """Is named before lts, like the test client of a web application. Its own address is no server."""
+    return App(Client("http://127.0.0.1:1", timeout=200), "early").job("early")(lambda: None).submit()
+
+
+def test_the_scheduler_starts_before_other_fixtures(started_application, lts):
+    assert started_application.status().state == "READY"
+
+
+def test_async_runs_wait_for_their_parts_without_the_executor_of_the_loop(lts, app):
+    @app.job("leaf")
+    async def leaf() -> int:
+        return await asyncio.to_thread(lambda: 1)
+
+    @app.job("fan")
+    async def fan() -> int:
+        return (await current_job().arun_parts("leaves", [leaf.part("only")])).failed
+
+    async def main():
+        asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(1))
+        async with app.worker():
+            assert await (await fan.asubmit()).aresult("200s") == 0
+
+    asyncio.run(main())
 
 
 def test_an_async_application(lts, app, note, effects):

@@ -1,6 +1,7 @@
 """Typed jobs as steps and as parts."""
 
 from dataclasses import dataclass
+from typing import Optional
 
 import pytest
 
@@ -70,6 +71,25 @@ def test_arguments_for_another_version_of_a_function_get_no_second_reading(lts, 
         lts.advance("1h")
     assert [take.run(each["instance_id"]).status().state for each in runs] == ["FAILED", "FAILED"]
     assert effects == []
+
+
+@pytest.mark.parametrize("hint, result", [(str, ""), (Optional[int], None)])
+def test_an_empty_result_is_an_argument_too(lts, app, effects, hint, result):
+    @app.job("take")
+    def take(value: hint) -> None:
+        effects.append(value)
+
+    first = app.job("give")(lambda: result).step()
+    with lts.worker(app):
+        app.workflow("w", first, take.step().input(first)).submit().result()
+    assert effects == [result]
+
+
+@pytest.mark.filterwarnings("error")
+def test_a_step_warns_if_its_item_would_be_dropped(app, note):
+    with pytest.warns(UserWarning, match="gets no item or result as its parameter row"):
+        app.job("optional")(lambda row=None: row).step().for_each(note.step("a"))
+    app.job("required")(lambda row, scale=1: row).step().for_each(note.step("a"))
 
 
 def test_wrong_steps_raise_where_they_are_written(app, note):
