@@ -9,6 +9,7 @@
  * So no schedule of the owner is ever outside its entry, and whichever call comes after a crash completes the work. A
  * name with a hash but no schedule has ended or was deleted by a user, and stays so until its definition changes.
  */
+import type { StartCheck } from '../../../shared/access/job-rights.js';
 import {
   checkDeclaredJobs,
   checkedHandlers,
@@ -70,8 +71,8 @@ export class Definitions {
     };
   }
 
-  /** Throws INVALID_ARGUMENT, NOT_CHANGEABLE, NOT_FOUND, OLDER_TRACKER, NOT_OWNER, and the errors of the store. */
-  async apply(given: Request, record: Recorder): Promise<Reply> {
+  /** Throws INVALID_ARGUMENT, NOT_CHANGEABLE, NOT_FOUND, NOT_PERMITTED, OLDER_TRACKER, NOT_OWNER, and the errors of the store. */
+  async apply(given: Request, record: Recorder, checkStart?: StartCheck): Promise<Reply> {
     const { node_group: nodeGroup } = given;
     groupCheck(nodeGroup, 'node_group');
     ownerCheck(given.owner, 'owner');
@@ -82,7 +83,7 @@ export class Definitions {
       jobs: checkedSchedules(nodeGroup, given.jobs),
       failure_handlers: checkedHandlers(nodeGroup, given.failure_handlers),
     };
-    return this.#inTurn(nodeGroup, () => this.#apply(request, record));
+    return this.#inTurn(nodeGroup, () => this.#apply(request, record, checkStart));
   }
 
   /** Handles a request with `unowned`. Throws INVALID_ARGUMENT, NOT_OWNER, and the errors of the store. */
@@ -131,14 +132,14 @@ export class Definitions {
     }
   }
 
-  async #apply(request: Request, record: Recorder): Promise<Reply> {
+  async #apply(request: Request, record: Recorder, checkStart: StartCheck | undefined): Promise<Reply> {
     const { catalog } = this.#deps;
     const { node_group: nodeGroup, owner, revision, force } = request;
     const { owned, requireSameEpoch } = this.#fence(nodeGroup);
     await catalog.refresh();
     let entry = catalog.documents(appliedEntries).get(`${nodeGroup} ${owner}`);
     if (entry !== undefined && entry.value.revision > revision && !force) return { superseded: true };
-    const schedules = new DeclaredSchedules(this.#deps, request, entry?.value, requireSameEpoch);
+    const schedules = new DeclaredSchedules(this.#deps, request, entry?.value, { requireSameEpoch, checkStart });
     const types = new Set(entry?.value.handlers);
     const { writes, deletes } = handlerSteps(catalog, request, types, owned);
     // A handler exists before the first run of a new schedule can fail.

@@ -1,3 +1,4 @@
+import type { StartCheck } from '../../../shared/access/job-rights.js';
 import { checkDeclaredJobs } from '../../../shared/definitions/checks.js';
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
@@ -43,6 +44,13 @@ export interface DeclaredScheduleDeps extends ScheduleWriteDeps {
 type Request = ReceivedOf<'ScheduleService/ApplyDefinitions'>;
 type Outcome = 'CREATED' | 'CHANGED' | 'DELETED' | 'UNCHANGED' | 'ENDED';
 
+/** The checks before a write. */
+interface WriteChecks {
+  requireSameEpoch: () => void;
+  /** Checks the caller's rights for a job with kept edits. Those for the declared jobs are checked with the request. */
+  checkStart: StartCheck | undefined;
+}
+
 /** Checks the jobs of a request as a submit would, and returns them without the fields of a submission. */
 export function checkedSchedules(nodeGroup: string, jobs: readonly Job__Output[]): Job__Output[] {
   checkDeclaredJobs(nodeGroup, jobs as never);
@@ -70,14 +78,16 @@ export class DeclaredSchedules {
   readonly #fieldHashes: Map<string, FieldHashes>;
   readonly #keepsEdits: boolean;
   readonly #requireSameEpoch: () => void;
+  readonly #checkStart: StartCheck | undefined;
 
-  constructor(deps: DeclaredScheduleDeps, request: Request, known: Applied | undefined, requireSameEpoch: () => void) {
+  constructor(deps: DeclaredScheduleDeps, request: Request, known: Applied | undefined, checks: WriteChecks) {
     this.#deps = deps;
     this.#request = request;
     this.#hashes = new Map(known?.schedules);
     this.#fieldHashes = new Map(known?.fields);
     this.#keepsEdits = request.keep_edits && !request.force;
-    this.#requireSameEpoch = requireSameEpoch;
+    this.#requireSameEpoch = checks.requireSameEpoch;
+    this.#checkStart = checks.checkStart;
   }
 
   /** The names for the entry, as of the steps that have run. */
@@ -142,6 +152,7 @@ export class DeclaredSchedules {
     const before = stored ? this.#compared(stored) : {};
     const after = this.#compared(job);
     const changed = differingFields(before, after);
+    if (job !== declared && changed.length > 0) this.#checkStart?.(job);
     const markApplied = (): void => {
       this.#hashes.set(task, hash);
       this.#fieldHashes.set(task, fieldHashes);

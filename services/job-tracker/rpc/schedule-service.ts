@@ -196,7 +196,7 @@ function applyDefinitions(
 ): Promise<ReplyOf<'ScheduleService/ApplyDefinitions'>> {
   refuseUnknown(unknownJobField(request));
   if (request.unowned) return definitions.record(request);
-  return definitions.apply(request, (change) => audit.recordChange(call, change));
+  return definitions.apply(request, (change) => audit.recordChange(call, change), startCheckOf(call));
 }
 
 function putSchedule(

@@ -220,6 +220,26 @@ describe.each(nodes)('at the %s', (node) => {
     for (const { instance_id } of runs) await scene.admin('JobService/CancelJob', { node_group: own, instance_id });
   });
 
+  it('lets keep_edits change no schedule whose kept steps the caller may not start', async () => {
+    const name = { node_group: own, task_id: `kept-${node}` };
+    const steps = [{ name: 'there', job: { node_group: foreign, type: 'echo' } }];
+    await scene.admin('JobService/SubmitJob', {
+      job: { ...name, ...yearly, type: 'lts.workflow', workflow: { steps } },
+    });
+    const jobs = [{ ...name, ...yearly, payload: Buffer.from('chosen') }];
+    const declare = async (...grants: string[]): Promise<string> =>
+      answerText(scene.addresses[node], await scene.token(...grants), 'ScheduleService/ApplyDefinitions', {
+        node_group: own,
+        owner: `keeper-${node}`,
+        keep_edits: true,
+        jobs,
+      });
+    expect(await declare(`submit:${granted}`)).toContain('NOT_PERMITTED');
+    expect(await declare(`submit:${granted}`, `submit:${foreign}`)).toContain('DEFINITION_OUTCOME_CHANGED');
+    expect(await declare(`submit:${granted}`)).toContain('DEFINITION_OUTCOME_UNCHANGED');
+    await scene.admin('ScheduleService/DeleteSchedule', name);
+  });
+
   it('lets submit declare in its group what it may submit, and nothing else', async () => {
     const [address, token] = [scene.addresses[node], await scene.token(`submit:${granted}`)];
     const declare = (job: Job): Promise<string> => {

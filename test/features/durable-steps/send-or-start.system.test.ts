@@ -100,6 +100,19 @@ it.each(['failure', 'cancel'])('keeps unread messages with the run after a %s, f
   expect(mails).toEqual(['d', 'ab', 'c']);
 });
 
+it('refuses a retry from the start, which would get none of the messages, unless it is forced', async () => {
+  const { stage, client, mails, broken, send } = await open();
+  broken.add('a');
+  await send('abc');
+  await stage.advance(5 * minuteMs);
+  const run = { node_group: 'shop', instance_id: (await stage.during(client.get(task))).instance_id };
+  broken.clear();
+  await expect(stage.during(client.retry(run))).rejects.toThrow(/none of its 3 messages.*--only-failed/);
+  await stage.during(client.retry({ ...run, force: true }));
+  await stage.advance(5 * minuteMs);
+  expect(mails).toEqual(['']);
+});
+
 it('fails a next run that receives nothing, so that an unknown name starts no further one', async () => {
   const { stage, client, send, states } = await open();
   await stage.during(client.messages.sendOrStart(job, 'typo', 'x'));

@@ -50,7 +50,7 @@ const failedStates: readonly FinalState[] = ['FAILED', 'LOST', 'CANCELLED'];
 
 export interface RerunDeps {
   ownership: Pick<Ownership, 'require'>;
-  store: ObstacleStore & WithStatus<'listInstances' | 'findSchedule' | 'findPastPeriods'>;
+  store: ObstacleStore & WithStatus<'listInstances' | 'countMessages' | 'findSchedule' | 'findPastPeriods'>;
   admission: Pick<Admission, 'rerun'>;
   schedules: Pick<ScheduleControl, 'trigger'>;
   catalog: HandlerEntries;

@@ -44,7 +44,7 @@ import { withdrawnRerun } from '../history/withdrawn-rerun.js';
 import { cutOff, maxParts, WorkRows } from './work-rows.js';
 import { hasParts } from '../../queue/part-pages.js';
 
-type Store = ObstacleStore & WithStatus<'findSchedule' | 'listInstances'>;
+type Store = ObstacleStore & WithStatus<'findSchedule' | 'listInstances' | 'countMessages'>;
 
 /** The fields that tie a new run to the ended one, and the rows of its plan. */
 export interface RerunPlan {
@@ -111,7 +111,7 @@ export async function planRerun(
 
 /** Returns the rows of a rerun that keeps nothing. */
 async function wholeRun(store: Store, row: InstanceRow, request: RetryJobsRequest__Output): Promise<PlanRow[]> {
-  const rows = [...listed('RUNS', 'run', [row.taskId]), ...cutOff([row], '')];
+  const rows = [...listed('RUNS', 'run', [row.taskId]), ...cutOff([row], ''), ...(await leftMessages(store, row))];
   const withSaved = (text: string): PlanRow[] => rows.concat(listed('RUNS', 'saved_work', [row.taskId], { text }));
   const checkpoint = row.runState?.checkpoint;
   if (readJournal(checkpoint))
@@ -121,6 +121,17 @@ async function wholeRun(store: Store, row: InstanceRow, request: RetryJobsReques
   const isPlain = !checkpoint && !jobOf(row).repeats && !jobOf(row).workflow && !(await hasParts(store, row));
   if (isPlain || !(await hasSavedWork(store, row.id))) return rows;
   return withSaved('the work that it has saved runs again too; --only-failed keeps that');
+}
+
+/** A rerun from the start gets no messages. The senders of `sendOrStart` rely on each being processed. */
+async function leftMessages(store: Store, { id, state, passesMessages }: InstanceRow): Promise<PlanRow[]> {
+  if (!passesMessages || state === 'SUCCEEDED') return [];
+  const { unread, received } = await store.status.countMessages(id);
+  const count = unread + received;
+  return obstacle(
+    'CHANGED',
+    count > 0 && `a run from the start gets none of its ${count} messages; --only-failed keeps them`,
+  );
 }
 
 /** Finds work that the rerun would repeat or miss, and of which the run itself shows nothing. */
