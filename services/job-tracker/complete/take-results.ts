@@ -115,6 +115,7 @@ export class ResultIntake {
     // After a takeover, the worker that can read the payload may not have come back yet.
     if (isUnread && !hasNextReader && this.#workers.masters.settlesInMs(owned) > 0)
       return settle('REFUSAL_REASON_LOADING');
+    const handsOver = hasNextReader || (isUnread && mayRelyOnNextReader(execution));
     // The library's coordinator has read its steps. It leaves parts that only record holds and decisions.
     const partsChecked = execution.type === builtInTypes.workflow && worker.runsWorkflows;
     let isAnswered = false;
@@ -129,7 +130,7 @@ export class ResultIntake {
       {
         retryAt: this.#workers.clocks.retryAt(worker, result),
         neverBegan: neverBegan(result),
-        unreadBy: hasNextReader ? execution.worker.incarnation : undefined,
+        unreadBy: handsOver ? execution.worker.incarnation : undefined,
         onDelayed,
         partsChecked,
       },
@@ -183,6 +184,14 @@ function isUnreadable({ outcome, end_cause: cause }: TaskResult__Output): boolea
     cause === 'END_CAUSE_UNREADABLE_PAYLOAD' &&
     (outcome === 'ATTEMPT_OUTCOME_FAILED' || outcome === 'ATTEMPT_OUTCOME_EXCEPTION')
   );
+}
+
+/**
+ * A failure handler that was told of a next reader has not called its code for unreadable payloads. If that reader has left,
+ * the run needs another attempt, whose task says that there is none.
+ */
+function mayRelyOnNextReader({ type, toldOfNextReader }: Execution): boolean {
+  return toldOfNextReader ?? type.endsWith('.failed');
 }
 
 function endOf(result: TaskResult__Output): AttemptEnd {

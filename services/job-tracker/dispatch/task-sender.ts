@@ -129,8 +129,8 @@ export class TaskSender {
     const { groups, directory, runParts } = this.#deps;
     execution.onWorker = true;
     // A failure handler may have code for a payload that no worker can read.
-    const hasNextReader =
-      execution.type.endsWith('.failed') && directory.ofGroup(execution.nodeGroup).hasNextReader(execution);
+    if (execution.type.endsWith('.failed'))
+      execution.toldOfNextReader ||= directory.ofGroup(execution.nodeGroup).hasNextReader(execution);
     session.task({
       instance_id: execution.id,
       attempt: execution.attempt,
@@ -145,7 +145,7 @@ export class TaskSender {
       ...(state && { run_state: state }),
       ...(execution.policy.inherited?.withheldCheckpoint && !state?.checkpoint && { withheld_checkpoint: true }),
       ...(keptEnding !== undefined && { kept_ending: keptEnding }),
-      ...(hasNextReader && { has_next_reader: true }),
+      ...(execution.toldOfNextReader && { has_next_reader: true }),
     });
     directory.touched(session);
   }

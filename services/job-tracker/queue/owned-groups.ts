@@ -105,6 +105,8 @@ export interface Execution extends Omit<ExecutingRow, 'taskId'> {
   stopping: { since: number; until: number } | undefined;
   /** Whether the attempt only waits for the end of its parts. */
   waitsForParts: boolean;
+  /** For a failure handler: whether its task had `has_next_reader`. Undefined if an earlier owner has sent it. */
+  toldOfNextReader?: boolean;
   /** Reason for which the worker's result was refused. */
   refused: string;
   /** The task of its job, if its result may go to a receiver straight from memory. */

@@ -204,3 +204,31 @@ it('onFailure gets the raw payload only if no worker can read it', async () => {
   }
   expect(shop.effects).toEqual(['refund fax', 'refund fax', 'refund chat', 'refund chat', 'page "pigeon" FAILED']);
 });
+
+it.each([false, true])('onFailure gets the raw payload if the other worker leaves; restart: %s', async (restarts) => {
+  const shop = await Shop.open();
+  const mail = mailOf(['fax']);
+  const handler = mail.onFailure(() => undefined, {
+    unreadable: (raw) => void shop.effects.push(`page ${String(raw)}`),
+  });
+  const readers: string[] = [];
+  const start = (nodeId: string): Promise<PlayedWorker> =>
+    shop.startWith(nodeId, (host) => ({
+      ...mail.runner(() => undefined),
+      'mail.failed': async (context) => {
+        readers.push(nodeId);
+        await host.spend(minuteMs);
+        return handler['mail.failed']?.(context);
+      },
+    }));
+  const [first, second] = [await start('first'), await start('second')];
+  const definitions = { owner: 'shop', revision: 1, jobs: [], failure_handlers: [mail.failureHandler] };
+  await shop.stage.during(shop.stage.client.apply(definitions));
+  await shop.submit('pigeon', 'first');
+  await shop.stage.advance(10_000);
+  await shop.stage.stop(readers[0] === 'first' ? second : first);
+  if (restarts) await shop.stage.restartTracker();
+  await shop.stage.advance(10 * minuteMs);
+  expect(shop.effects).toEqual(['page pigeon']);
+  expect(readers).toEqual([readers[0], readers[0]]);
+});
