@@ -1,5 +1,6 @@
 import { type DescField, type DescMessage, ScalarType } from '@bufbuild/protobuf';
 import { joinedCron } from '../job/check-schedule.js';
+import { refuseDelay } from '../definitions/checks.js';
 import { LtsError } from '../errors/lts-error.js';
 import { withBuiltInType } from '../job/built-in-jobs.js';
 import { refuse } from '../job/field-checks.js';
@@ -87,6 +88,9 @@ function valueOf(field: DescField, value: unknown, clock: Clock): unknown {
   // The encoding drops a 0, and a missing count means "without end".
   if (field.message?.name === 'Job' && field.parent.name !== 'UpdateScheduleRequest' && hasMembers(value))
     refuseNoRuns(value);
+  // The server would see only the time that a delay is turned into.
+  if (field.parent.name === 'PutScheduleRequest' && hasMembers(value))
+    refuseDelay({ delay: textOf(value['delay']) as string });
   if (field.message && isNewJob && !('repeatCount' in value || 'dailyWindow' in value))
     return canonicalJson(field.message, withEndlessRepeat(value), clock);
   if (field.message !== undefined) return canonicalJson(field.message, value, clock);

@@ -11,6 +11,7 @@ import { checkJob } from '../../../shared/job/check-job.js';
 import { flag, listOf, message, refuse } from '../../../shared/job/field-checks.js';
 import type { JobInput } from '../../../shared/job/new-job.js';
 import { groupInNamespace, jobInNamespace } from '../../../shared/namespace/groups.js';
+import { delayOf } from '../../../shared/time/relative-time.js';
 import { type CallDeps, callOwner } from '../discover/call-owner.js';
 
 /** Everything that an application declares. */
@@ -77,6 +78,10 @@ export async function applyDefinitions(
     failure_handlers: handlers = [],
     ...declared
   } = checked;
+  // A typed job has turned its delay into a time. Releases up to 0.24.0 have accepted that.
+  for (const job of given.jobs)
+    if (delayOf(job, job.trigger_time) !== undefined)
+      deps.warn?.(`${job.task_id}: delay moves the schedule at each apply; give start_time`);
   const target: DefinitionTarget = { namespace, call: (name, request) => callOwner(deps, name, request, timeoutMs) };
   const applied = await applyOwned(target, { ...declared, handlers, isDryRun, prunes, force, keepsEdits });
   // Applications apply at their start, and rarely read the result.

@@ -14,7 +14,7 @@ import { requireFiltered } from '../../../shared/job/require-filtered.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { newId } from '../../../shared/ids.js';
 import { needsUpdate } from '../../../shared/definitions/apply-owned.js';
-import { checkDeclaredJobs } from '../../../shared/definitions/checks.js';
+import { checkDeclaredJobs, refuseDelay } from '../../../shared/definitions/checks.js';
 import type { PutScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/PutScheduleResponse.js';
 import { withEndlessRepeat } from '../../../shared/job/library/shorthands.js';
 import { checkJob, checkJobFields } from '../../../shared/job/check-job.js';
@@ -32,6 +32,7 @@ import type { CronReading, EnumName, JobInput } from '../../../shared/job/new-jo
 import type { BackfillScheduleRequest } from '../../../shared/grpc/generated/lts/v1/BackfillScheduleRequest.js';
 import type { BackfillScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/BackfillScheduleResponse.js';
 import { dryTrigger } from '../../../shared/rerun/dry-trigger.js';
+import { delayOf } from '../../../shared/time/relative-time.js';
 import { stepTimeoutMs } from '../../../shared/access/rpc-table.js';
 
 /** Filter and page of `schedules.list`. */
@@ -131,6 +132,9 @@ export class Schedules {
     const job = checkJob(withEndlessRepeat(schedule), this.#submitNodeGroup);
     const { node_group = '' } = job;
     checkDeclaredJobs(node_group, [job]);
+    // A typed job has turned its delay into a time.
+    const delayMs = delayOf(schedule, schedule.trigger_time);
+    if (delayMs !== undefined) refuseDelay({ delay: `${delayMs}ms` });
     const reply = await this.#call('ScheduleService/PutSchedule', { node_group, job }).catch((error: unknown) => {
       throw error instanceof LtsError && error.reason === 'UNSUPPORTED' ? needsUpdate('schedules.put') : error;
     });

@@ -1,5 +1,8 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import type { TestScheduler } from '../../../services/embedded/testing.js';
+import { JobClient } from '../../../services/job-client/index.js';
+import { jobType } from '../../../services/task-tracker/job-type.js';
+import { unaryMethods } from '../../../shared/json-api/methods.js';
 import { played } from '../../kit/played.js';
 
 const name = { node_group: 'shop', task_id: 'digest' };
@@ -78,4 +81,31 @@ it('put refuses what would not leave the schedule as given, and changes nothing 
 
   await lts.client.apply({ owner: 'app', revision: 2, jobs: [] });
   expect((await schedules.put({ ...hourly, task_id: 'owned' })).outcome).toBe('DEFINITION_OUTCOME_CREATED');
+});
+
+const delayed = jobType({ type: 'digest', ...name }).job('first', { repeat_interval: '1h', delay: '1m' });
+
+it('put refuses the delay of a typed job, but not a time that has replaced it', async () => {
+  const { schedules } = (await shop()).lts.client;
+  await expect(schedules.put(delayed)).rejects.toThrow(/delay.*give start_time/);
+  const timed = { ...delayed, trigger_time: new Date('2099-01-01') };
+  expect((await schedules.put(timed)).outcome).toBe('DEFINITION_OUTCOME_CREATED');
+});
+
+it.each(['1m', 0])('put refuses the delay %j in JSON', (delay) => {
+  const job = { ...name, repeat_interval: '1h', delay };
+  expect(() => unaryMethods.get('/lts.v1.ScheduleService/PutSchedule')?.encode({ job })).toThrow(
+    /delay.*give start_time/,
+  );
+});
+
+it('apply warns of the delay of a typed job', async () => {
+  const { lts } = await shop();
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  onTestFinished(() => warn.mockRestore());
+  const client = new JobClient({ trackers: [lts.address] });
+  onTestFinished(() => client.close());
+  const { changes } = await client.apply({ owner: 'app', revision: 1, jobs: [delayed] });
+  expect(changes).toMatchObject([{ outcome: 'DEFINITION_OUTCOME_CREATED' }]);
+  expect(warn.mock.calls.map(([text]) => text)).toContainEqual(expect.stringMatching(/digest: .*give start_time/));
 });
