@@ -9,7 +9,7 @@ import { jobFieldNamed } from '../../shared/job/job-fields.js';
 import type { AsInput, NewStepJob, OrUndefined } from '../../shared/job/new-fields.js';
 import type { JobInput, NewJob } from '../../shared/job/new-job.js';
 import { withShorthands } from '../../shared/job/library/shorthands.js';
-import { resultReader, type TypedJob } from '../../shared/job/library/typed-job.js';
+import { generatedRemover, resultReader, type TypedJob } from '../../shared/job/library/typed-job.js';
 import { warnOnce } from '../../shared/log/process-warnings.js';
 import { plainJson } from '../../shared/text/plain-json.js';
 import { isTruncated, truncationOf } from '../../shared/text/truncated.js';
@@ -117,12 +117,14 @@ export function jobType(definition: Definition): JobType<unknown> {
         ...('delay' in own && { trigger_time: undefined }),
       };
       const given = withShorthands<Values>({ ...inherited, ...own, instance_id: undefined });
-      const computed = fieldsOf(definition, payloads, payload, !given['cron_expression'] && !given['repeat_interval']);
+      const runsOnce = !given['cron_expression'] && !given['repeat_interval'];
+      const { [generatedRemover]: remove, ...computed } = fieldsOf(definition, payloads, payload, runsOnce);
       const all = withTypedTaskId({ ...computed, ...given }, naming);
       const job = checkJobFields({ ...all, instance_id: options.instance_id, type });
       if (!job.task_id && isSchedule(job)) refuse('task_id', undefined, 'a schedule needs a name of its own');
       if (job.task_id && job.same_type_only === undefined) job[typeCheckOf(job)] ??= true;
       const named = { ...job, task_id: job.task_id ?? newId(), ...(result && { [resultReader]: result }) } as NewJob;
+      if (remove) Object.assign(named, { [generatedRemover]: (sent: JobInput) => remove(sent, own) });
       const delayMs = delayOf(given, job.trigger_time);
       return delayMs === undefined ? named : keepDelay(named, Number(job.trigger_time), delayMs);
     },
@@ -152,12 +154,20 @@ export function jobType(definition: Definition): JobType<unknown> {
 
 type Definition = JobTypeDefinition<unknown, unknown> & { result?: PayloadSchema };
 
+/** Fields of a job that come from its payload. */
+type PayloadFields = Values & { [generatedRemover]?: (job: JobInput, options: object) => JobInput };
+
 /**
  * Returns the fields for a payload. It is checked as the runner will read it, after JSON.
  *
  * @param runsOnce false if the job may be that of many runs, which must not share a generated value
  */
-function fieldsOf(definition: Definition, checker: Checker<unknown>, payload: unknown, runsOnce: boolean): object {
+function fieldsOf(
+  definition: Definition,
+  checker: Checker<unknown>,
+  payload: unknown,
+  runsOnce: boolean,
+): PayloadFields {
   const { type, payload: schema } = definition;
   const onConverted = (name: string): void =>
     warnOnce(
@@ -167,11 +177,14 @@ function fieldsOf(definition: Definition, checker: Checker<unknown>, payload: un
   const onBigInt = (): void => {
     hasBigInt = true;
   };
-  const given = schema
-    ? plainJson(payload, 'payload', undefined, onBigInt)
-    : plainJson(payload, 'payload', onConverted);
+  let mayHaveDate = false;
+  const onObject = (): void => {
+    mayHaveDate = true;
+  };
+  const given = schema ? plainJson(payload, 'payload', onObject, onBigInt) : plainJson(payload, 'payload', onConverted);
   if (hasBigInt) checker.requireBigInts(payload, given);
   const output = checker.read(given);
+  if (mayHaveDate) checker.warnOfChangedDates(payload, given, output);
   const json = schema && runsOnce ? withGenerated(checker, given, output) : given;
   const computed = computedFields.map((name) => {
     const field = definition[name];
@@ -182,7 +195,27 @@ function fieldsOf(definition: Definition, checker: Checker<unknown>, payload: un
       refuse(name, value, `the function of ${type} must return a text or a number`);
     return [name, name === 'limit_key' ? asKey(String(value)) : String(value)] as const;
   });
-  return { ...Object.fromEntries(computed), ...(json && { payload: json, content_type: 'application/json' }) };
+  const fields = { ...Object.fromEntries(computed), ...(json && { payload: json, content_type: 'application/json' }) };
+  if (json === given) return fields;
+  const remove = (job: JobInput, options: object): JobInput => {
+    // The caller may have replaced the payload.
+    if (String(job.payload) !== json) return job;
+    refuseGeneratedNames(definition, options, output, checker.read(given));
+    return { ...job, payload: given };
+  };
+  return { ...fields, [generatedRemover]: remove };
+}
+
+/** Throws INVALID_ARGUMENT if two readings of one payload give different task ids or keys, unless the options replace those. */
+function refuseGeneratedNames(definition: Definition, options: object, first: unknown, second: unknown): void {
+  for (const name of ['task_id', 'limit_key'] as const) {
+    const field = definition[name];
+    if (typeof field === 'function' && !(name in options) && field(first) !== field(second))
+      throw new LtsError(
+        'INVALID_ARGUMENT',
+        `the ${name} of ${definition.type} is computed from a value that each run would generate anew; give that value to job()`,
+      );
+  }
 }
 
 /** Returns the job of a step or part, without the defaults that only a whole run can have. */

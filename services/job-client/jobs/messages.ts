@@ -5,6 +5,7 @@ import { newId } from '../../../shared/ids.js';
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { JobInput } from '../../../shared/job/new-job.js';
 import { message, refuse } from '../../../shared/job/field-checks.js';
+import { withoutGenerated } from '../../../shared/job/library/typed-job.js';
 import { messageIdCheck } from '../../../shared/job/run-state.js';
 import { backoffMs } from '../../../shared/time/backoff.js';
 import { unreadMessages } from '../../../shared/workflow/unread-messages.js';
@@ -70,7 +71,7 @@ export class Messages {
     for (const field of ['instance_id', 'request_id'] as const)
       if (job[field])
         refuse(field, job[field], 'it names one run, but messages may start many; give the message an id');
-    const passingJob = { ...job, ignore_on_exist: true, passes_messages: true };
+    const passingJob = { ...withoutGenerated(job), ignore_on_exist: true, passes_messages: true };
     let start = this.#prepareStart(passingJob);
     const task = { task_id: job.task_id ?? '', node_group: job.node_group };
     const request = {

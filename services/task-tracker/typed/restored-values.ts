@@ -5,6 +5,10 @@ export type Path = readonly string[];
 const dateForm = /^(?:\d{4}|[+-]\d{6})-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)$/;
 const integerForm = /^(?:0|-?[1-9]\d{0,999})$/;
 
+export function isDateOrBigInt(value: unknown): boolean {
+  return value instanceof Date || typeof value === 'bigint';
+}
+
 /** Returns the Date that a value stands for, or the value. */
 export function asDate(value: unknown): unknown {
   return typeof value === 'string' && dateForm.test(value) && !Number.isNaN(Date.parse(value))
@@ -17,10 +21,10 @@ export function asDateOrBigInt(value: unknown): unknown {
   return typeof value === 'string' && integerForm.test(value) ? BigInt(value) : asDate(value);
 }
 
-/** Lists the paths of the values in plain objects and arrays that pass a test. */
+/** Lists the paths of the values in plain objects and arrays that pass a test. It enters none with `toJSON`, which may have cycles. */
 export function pathsWhere(root: unknown, test: (value: unknown) => boolean, path: Path = []): Path[] {
   if (test(root)) return [path];
-  if (typeof root !== 'object' || root === null || ArrayBuffer.isView(root)) return [];
+  if (typeof root !== 'object' || root === null || ArrayBuffer.isView(root) || 'toJSON' in root) return [];
   return Object.entries(root).flatMap(([name, value]) => pathsWhere(value, test, [...path, name]));
 }
 

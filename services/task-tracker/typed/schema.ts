@@ -1,7 +1,17 @@
+import { isDeepStrictEqual } from 'node:util';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { refuse } from '../../../shared/job/field-checks.js';
+import { warnOnce } from '../../../shared/log/process-warnings.js';
 import { isPromiseLike } from '../run/lazy-result.js';
-import { asDate, asDateOrBigInt, convertedAt, type Path, pathsWhere, valueAt } from './restored-values.js';
+import {
+  asDate,
+  asDateOrBigInt,
+  convertedAt,
+  isDateOrBigInt,
+  type Path,
+  pathsWhere,
+  valueAt,
+} from './restored-values.js';
 
 /** A schema of any library that implements Standard Schema, such as Zod, Valibot or ArkType. */
 export interface PayloadSchema<Input = unknown, Output = Input> {
@@ -80,21 +90,52 @@ export class Checker<Output> {
     return undefined;
   }
 
-  /** Throws INVALID_ARGUMENT if the schema refuses a BigInt of the given value, or if one would arrive as a text. */
+  /** Throws INVALID_ARGUMENT if the schema refuses a BigInt of the given value, or if one would arrive as another value. */
   requireBigInts(given: unknown, json: string): void {
-    const paths = pathsWhere(given, (each) => typeof each === 'bigint');
     const direct = this.#validateQuietly(given);
     const refused = direct?.issues?.filter((issue) => typeof valueAt(given, pathOf(issue)) === 'bigint') ?? [];
     if (refused.length > 0) throw new LtsError('INVALID_ARGUMENT', this.textOf(refused));
     const output = this.read(json);
-    const lost = paths.find(
-      (path) => typeof valueAt(direct, ['value', ...path]) === 'bigint' && typeof valueAt(output, path) !== 'bigint',
+    const lost = this.findChanged(given, json, output, (each) => typeof each === 'bigint');
+    if (lost === undefined) return;
+    const arrival = typeof valueAt(output, lost) === 'string' ? 'a text' : 'another value';
+    throw new LtsError(
+      'INVALID_ARGUMENT',
+      `${[this.#field, ...lost].join('.')} is a BigInt that would arrive as ${arrival}; give ${this.type} a schema that takes no text there`,
     );
-    if (lost !== undefined)
-      throw new LtsError(
-        'INVALID_ARGUMENT',
-        `${[this.#field, ...lost].join('.')} is a BigInt that would arrive as a text; give ${this.type} a schema that takes no text there`,
-      );
+  }
+
+  /** Only warns, because releases up to 0.24.0 have accepted such a Date. It names no row of a list, so that it warns once. */
+  warnOfChangedDates(given: unknown, json: string, output: unknown): void {
+    const lost = this.findChanged(given, json, output, (each) => each instanceof Date);
+    if (lost === undefined) return;
+    const name = [this.#field, ...lost.filter((each) => !/^\d+$/.test(each))].join('.');
+    warnOnce(
+      `${name} of ${this.type} has a Date that would arrive as another value; use a schema that takes no text there`,
+    );
+  }
+
+  /**
+   * Returns the path of a Date or BigInt for which the schema gives another value if it has travelled as JSON.
+   *
+   * @param output what the schema gives for the JSON of the given value
+   * @param isWatched selects the values to compare
+   */
+  findChanged(given: unknown, json: string, output: unknown, isWatched: (value: unknown) => boolean): Path | undefined {
+    const watched = pathsWhere(given, isWatched);
+    if (watched.length === 0) return undefined;
+    // A schema may change its input, so it gets a copy.
+    const validateCopy = (): Validated<Output> | undefined =>
+      this.#validateQuietly(convertedAt(fromJson(json), pathsWhere(given, isDateOrBigInt), asDateOrBigInt));
+    const direct = validateCopy();
+    if (direct === undefined || direct.issues) return undefined;
+    const differsIn = (other: unknown, path: Path): boolean =>
+      !isDeepStrictEqual(valueAt(direct.value, path), valueAt(other, path));
+    const changed = watched.filter((path) => differsIn(output, path));
+    if (changed.length === 0) return undefined;
+    // A transform may give another value at each call.
+    const again = valueAt(validateCopy(), ['value']);
+    return changed.find((path) => !differsIn(again, path));
   }
 
   validateAsIs(value: unknown): Validated<Output> | Promise<Validated<Output>> {

@@ -10,6 +10,7 @@ import type { Runner, RunnerContext } from '../run/runner.js';
 import { endingOf } from '../run/settle.js';
 import { UnreadablePayload } from '../run/unreadable-payload.js';
 import { forRun } from './generated-values.js';
+import { isDateOrBigInt } from './restored-values.js';
 import type { Checker } from './schema.js';
 
 /** Reads the payload of a run. Throws UnreadablePayload if it does not fit. */
@@ -41,7 +42,13 @@ export async function storedResult(
   const value = given instanceof Outcome ? await valueIn(checker, given.message) : given;
   try {
     const json = resultJson(value, (text) => context.log.warn(text));
-    checker.read(json);
+    const output = checker.read(json);
+    // A result without JSON may have cycles.
+    const lost = json && checker.findChanged(value, json, output, isDateOrBigInt);
+    if (lost)
+      context.log.warn(
+        `${['result', ...lost].join('.')} would arrive as another value; use a schema that takes no text there`,
+      );
     return given instanceof Outcome ? Outcome.success(json) : json;
   } catch (error) {
     // A runner that stops halfway has no result.

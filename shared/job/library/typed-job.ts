@@ -1,4 +1,4 @@
-import type { NewJob } from '../new-job.js';
+import type { JobInput, NewJob } from '../new-job.js';
 
 /** The member of a job that reads its result. A spread copies it, and copies of the package share it. */
 export const resultReader: unique symbol = Symbol.for('light-task-scheduler.result');
@@ -12,6 +12,14 @@ export type TypedJob<Result> = NewJob & {
 /** A job as it is at run time. */
 export interface WithResultReader {
   readonly [resultReader]?: (run: { state: string; message: string }) => unknown;
+}
+
+/** The member of a job whose payload has generated values. It returns the job without them. */
+export const generatedRemover: unique symbol = Symbol.for('light-task-scheduler.without-generated');
+
+/** Returns a job for many runs, which must not share the values that its schema has generated. Throws INVALID_ARGUMENT. */
+export function withoutGenerated(job: JobInput & { [generatedRemover]?: (job: JobInput) => JobInput }): JobInput {
+  return job[generatedRemover]?.(job) ?? job;
 }
 
 /** Carries the type of a result for the compiler. It is a method, so that a spread drops it as it drops the reader. */

@@ -1,6 +1,10 @@
+import { randomUUID } from 'node:crypto';
 import { expect, it, onTestFinished } from 'vitest';
+import { z } from 'zod';
 import type { JobClient } from '../../../services/job-client/index.js';
 import { DoNotRetry, durable } from '../../../services/task-tracker/index.js';
+import { jobType } from '../../../services/task-tracker/job-type.js';
+import { scene } from '../../harness/played/scene.js';
 import { minuteMs, Stage } from '../../harness/played/stage.js';
 
 const task = { task_id: 'ann', node_group: 'shop' };
@@ -184,4 +188,32 @@ it.each([
   const sent = client.messages.sendOrStart({ ...job, ...fields }, 'event');
   await expect(stage.during(sent)).rejects.toMatchObject({ reason: 'INVALID_ARGUMENT' });
   expect((await stage.during(client.list())).instances).toEqual([]);
+});
+
+const invoicePayload = z.object({ invoice: z.string().default(() => randomUUID()) });
+
+it('each run has its own generated value, and keeps it through a sleep', async () => {
+  const bill = jobType({ type: 'bill', node_group: 'g', task_id: 'ann', payload: invoicePayload });
+  const { lts, effects } = await scene((done) =>
+    bill.runner(
+      durable(async ({ invoice }, { receive, sleep, step }) => {
+        await receive('order', 'event', '1m');
+        await step('open', () => done.push(invoice));
+        await sleep('pause', '1s');
+        await step('bill', () => done.push(invoice));
+      }),
+    ),
+  );
+  for (const order of 'abc') await lts.client.messages.sendOrStart(bill.job({}), 'event', order);
+  await lts.advance('5m');
+  expect(effects.map((invoice) => effects.indexOf(invoice))).toEqual([0, 0, 2, 2, 4, 4]);
+});
+
+it.each(['task_id', 'limit_key'])('refuses a %s that is computed from a generated value', async (field) => {
+  const computed = { task_id: 'ann', [field]: ({ invoice }: { invoice: string }) => invoice };
+  const bill = jobType({ type: 'bill', node_group: 'g', payload: invoicePayload, ...computed });
+  const { messages } = (await scene()).lts.client;
+  await expect(messages.sendOrStart(bill.job({}), 'event')).rejects.toThrow(`${field} of bill is computed from`);
+  await messages.sendOrStart(bill.job({}, { [field]: 'given' }), 'event');
+  await messages.sendOrStart(bill.job({ invoice: 'given' }), 'event');
 });

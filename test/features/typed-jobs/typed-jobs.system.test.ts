@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { describe, expect, expectTypeOf, it } from 'vitest';
+import { describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
 import { type JobOptions, jobType } from '../../../services/task-tracker/job-type.js';
 import { DoNotRetry, Outcome } from '../../../services/task-tracker/index.js';
@@ -110,6 +110,7 @@ it.each<[string, z.ZodType, unknown]>([
   ['payload.at: Too small', z.object({ at: z.date().min(1) }), { at: new Date(0) }],
   ['payload.id: Too small', z.object({ id: z.bigint().positive() }), { id: -1n }],
   ['payload.id is a BigInt that would arrive as a text', z.object({ id: z.any() }), { id: 1n }],
+  ['payload.id is a BigInt that would arrive as another value', z.object({ id: z.bigint().catch(0n) }), { id: 500n }],
   ['expected string, received bigint', z.object({ id: z.string() }), { id: 1n }],
   [
     'type a: payload.n: Invalid input: expected number, received string',
@@ -120,6 +121,33 @@ it.each<[string, z.ZodType, unknown]>([
   ['has thrown', z.string().transform((text) => new URL(text)), 'nope'],
 ])('refuses a payload with the cause: %s', (cause, payload, value) => {
   expect(() => jobType({ type: 'a', node_group, payload }).job(value)).toThrow(cause);
+});
+
+it.each<[string, number, z.ZodType, unknown]>([
+  ['caught', 1, z.object({ at: z.date().nullable().catch(null) }), { at: new Date(5) }],
+  ['dropped', 1, z.union([z.object({ at: z.date() }), z.object({})]), { at: new Date(5) }],
+  [
+    'transformed',
+    0,
+    z.object({ at: z.date().transform(Number), n: z.bigint().transform(Number) }),
+    { at: new Date(5), n: 5n },
+  ],
+  ['wrapped', 0, z.object({ n: z.bigint().transform((n) => () => n) }), { n: 5n }],
+  ['stripped', 0, z.object({}), { at: new Date(5), n: 5n }],
+  ['text', 0, z.object({ at: z.string() }), { at: new Date(5) }],
+])('warns only of a Date that would arrive as another value: %s', (type, count, payload, value) => {
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  onTestFinished(() => warn.mockRestore());
+  jobType({ type, node_group, payload }).job(value);
+  const warning: unknown = expect.stringContaining(`payload.at of ${type} has a Date`);
+  expect(warn.mock.calls.map(([text]) => text)).toEqual(Array.from({ length: count }, () => warning));
+});
+
+it('logs a BigInt of a result that would arrive as another value', async () => {
+  const sum = jobType({ type: 'sum', node_group, result: z.object({ cents: z.bigint().catch(0n) }) });
+  const { client } = (await scene(() => sum.runner(() => ({ cents: 500n })))).lts;
+  const run = await client.run(sum.job({}));
+  expect(JSON.stringify(await client.logs(run))).toContain('result.cents would arrive as another value');
 });
 
 it('a typed result keeps its type, and is never cut or wrong', async () => {
