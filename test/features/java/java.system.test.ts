@@ -130,6 +130,11 @@ it('has options, runs, limits, schedules, steps, parts and dataflow without prot
     'parts [1, 4, 9, 16] Parts[total=4, succeeded=4, failed=0] [n1@10, n1@11, n2@10, n2@11, n3@11, n4@11]',
     'failed-part FAILED 1 part did not succeed; the first is n5: too large',
     'dataflow 5 [[1, 2], [3, 4], [5]]',
+    'key-rate [bank@0, bank@1, other@0]',
+    'computed-key true',
+    'in-order [after the retry@15]',
+    'even 3',
+    'backlog [waits@23]',
   ]);
 });
 

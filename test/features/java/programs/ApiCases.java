@@ -17,6 +17,7 @@ public class ApiCases {
   static final JobType<String> NAP = JobType.of("api", "nap", String.class);
   static final JobType<Void> FIND = JobType.of("api", "find", Void.class);
   static final JobType<UUID> LOAD = JobType.of("api", "load", UUID.class).retries(1).retryDelay(minutes(5));
+  static final JobType<UUID> BANK = JobType.of("api", "bank", UUID.class).key("bank");
   static final JobType<Receipt[]> SUM = JobType.of("api", "sum", Receipt[].class);
   static final JobType<Integer> FAN = JobType.of("api", "fan", Integer.class);
   static final JobType<Integer> SQUARE = JobType.of("api", "square", Integer.class).retries(1).retryDelay(minutes(1));
@@ -32,7 +33,7 @@ public class ApiCases {
       lts = server;
       client = server.client();
       for (var play : List.<Callable<?>>of(ApiCases::options, ApiCases::runs, ApiCases::limits, ApiCases::schedules, ApiCases::overlaps,
-          ApiCases::pieces)) {
+          ApiCases::pieces, ApiCases::furtherLimits)) {
         lts.reset(START, null);
         try (var worker = worker().start()) {
           play.call();
@@ -64,6 +65,7 @@ public class ApiCases {
           if (job.retriesUsed() == 0) throw new IllegalStateException("not yet");
           return new Receipt("o", (int) id.getLeastSignificantBits());
         })
+        .voidRunner(BANK, (id, job) -> note("bank", job))
         .runner(SUM, (receipts, job) -> receipts[0].cents * 10 + receipts[1].cents + " of " + job.input("load", Receipt[].class).get().length)
         .runner(FAN, (count, job) -> job.runParts("squares", IntStream.rangeClosed(1, count).mapToObj(n -> SQUARE.part("n" + n, n)), 2)
             .results(Integer.class))
@@ -139,6 +141,41 @@ public class ApiCases {
     return null;
   }
 
+  static Object furtherLimits() {
+    var limits = client.limits("api");
+    limits.setGroup(JobLimit.keyStartsPerSecond(0.01));
+    submit(NewJob.workflow("api", FIND.step("find"), BANK.step("each").forEach("find", "ids")));
+    submit(NOTE.job("other").key("other"));
+    lts.advance(minutes(10));
+    print("key-rate", takeEffects().stream().sorted().toList());
+    try {
+      HOLD.step("each");
+    } catch (IllegalArgumentException error) {
+      print("computed-key", error.getMessage().contains("constant key"));
+    }
+    limits.setGroup(JobLimit.keyStartsPerSecond(JobLimit.NONE), JobLimit.keyInOrder(true));
+    submit(LOAD.job(new UUID(0, 7)).key("a"));
+    submit(NOTE.job("after the retry").key("a"));
+    lts.advance(minutes(10));
+    print("in-order", takeEffects());
+    limits.setGroup(JobLimit.startsPerSecond(10), JobLimit.evenStarts(true));
+    lts.advance(minutes(1));
+    client.submitMany(Collections.nCopies(5, NOTE.job("even")));
+    lts.advance(Duration.ofMillis(250));
+    print("even", takeEffects().size());
+    lts.advance(minutes(1));
+    limits.setGroup(JobLimit.backlog(1));
+    submit(NOTE.job("waits").delay(minutes(1)));
+    try {
+      client.withTimeout(Duration.ofSeconds(2)).submit(NOTE.job("refused"));
+    } catch (LtsException error) {
+      takeEffects();
+      lts.advance(minutes(1));
+      print("backlog", takeEffects());
+    }
+    return null;
+  }
+
   static Object overlaps() {
     lts.advance(minutes(1));
     for (var policy : Overlap.values())
@@ -186,7 +223,8 @@ public class ApiCases {
   /** Processes five items in batches of two. Unless {@code marks}, they stay open. */
   static long flow(boolean marks, JobContext job) throws Exception {
     var open = new TreeSet<>(List.of(1, 2, 3, 4, 5));
-    return Dataflow.of(() -> open.stream().limit(2).toList(), items -> {
+    return Dataflow.of(() -> new ArrayList<>(open.stream().limit(2).toList()), items -> {
+      Collections.sort(items);
       effects.add(items.toString());
       if (marks) open.removeAll(items);
     }).key(item -> item).run(job);

@@ -3,7 +3,9 @@ package shop;
 import java.time.Duration;
 import java.time.LocalDate;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import lts.*;
 import lts.spring.*;
 import org.springframework.boot.SpringApplication;
@@ -16,6 +18,18 @@ import org.springframework.transaction.annotation.Transactional;
 @SpringBootApplication
 public class Application {
   static final List<String> EFFECTS = new CopyOnWriteArrayList<>();
+  static final AtomicInteger SWEEPS = new AtomicInteger();
+
+  /** Jackson reads any JSON string as a Mail, through the second constructor. */
+  public static class Mail {
+    public String to;
+
+    public Mail() {}
+
+    public Mail(String to) {
+      this.to = to;
+    }
+  }
 
   public static void main(String[] args) {
     SpringApplication.run(Application.class, args);
@@ -58,6 +72,31 @@ public class Application {
     @LtsRunner("days")
     public List<LocalDate> days() {
       return List.of(LocalDate.of(2030, 1, 31));
+    }
+
+    @LtsRunner("old-mails")
+    public List<Object> oldMails() {
+      return List.of(Map.of("to", List.of("ann@example.com")), List.of("bob@example.com"), 17);
+    }
+
+    @LtsRunner("today")
+    public String today() {
+      return "2030-01-07";
+    }
+
+    @LtsRunner("send")
+    public void send(Mail mail) {
+      EFFECTS.add("send " + mail.to);
+    }
+
+    @LtsRunner("send-part")
+    public void sendPart(JobContext job) {
+      job.runParts("all", List.of(JobType.of("send", Object.class).part("one", Map.of("to", List.of("ann@example.com"))))).requireSuccess();
+    }
+
+    @LtsRunner("sweep") @LtsSchedule(fixedDelay = "${sweep.delay:-}")
+    void sweep() {
+      SWEEPS.incrementAndGet();
     }
 
     @LtsRunner("slow") @LtsSchedule(cron = "${slow.cron:-}", zone = "UTC", overlap = Overlap.CONCURRENT)

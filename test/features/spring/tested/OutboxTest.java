@@ -8,6 +8,7 @@ import java.util.List;
 import lts.*;
 import lts.spring.*;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -34,5 +35,19 @@ class OutboxTest {
     lts.advance(Duration.ofDays(1));
     assertEquals(List.of("mail ann@example.com"), EFFECTS);
     reminders.plan("left@example.com");
+  }
+
+  @Test
+  void anotherClientFindsAJobThatIsStillInTheTable(@Autowired LtsJobs jobs) {
+    try (var other = lts.attach(new Client(lts.gateway()))) {
+      var unknown = assertThrows(LtsException.class, () -> other.run(NewJob.newId()).info());
+      assertEquals("INSTANCE_NOT_FOUND", unknown.reason());
+      EFFECTS.clear();
+      assertTrue(other.run(reminders.plan("bob@example.com")).cancel());
+      String id = transaction.execute(status -> jobs.submitInTransaction(Statements.STATEMENT.job(2L)));
+      assertEquals(200, other.run(id).result(Long.class, Duration.ofMinutes(3)));
+      lts.busyTimeout(Duration.ofMinutes(3)).advance(Duration.ofDays(3));
+      assertEquals(List.of(), EFFECTS);
+    }
   }
 }

@@ -10,9 +10,13 @@ import lts.*;
 import lts.proto.*;
 import lts.spring.*;
 import org.junit.jupiter.api.*;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
 
 @LtsTest(now = "2030-01-07T08:00:00+08:00")
@@ -99,6 +103,52 @@ class ShopTest {
     jobs.submit(NewJob.workflow(JobType.of("days", Void.class).step("days"), JobType.of("load", LocalDate.class).step("load").forEach("days")));
     lts.settle();
     assertEquals(List.of("load 2030-01-31"), EFFECTS);
+  }
+
+  @Test
+  void passesAResultThatIsAText() {
+    jobs.submit(NewJob.workflow(JobType.of("today", Void.class).step("day"), JobType.of("load", LocalDate.class).step("load").input("day")));
+    lts.settle();
+    assertEquals(List.of("load 2030-01-07"), EFFECTS);
+  }
+
+  @Test
+  void readsNoOtherPayloadAsAText() {
+    var find = JobType.of("old-mails", Void.class).step("find");
+    var send = JobType.of("send", Object.class);
+    var runs = jobs.submitMany(List.of(
+        NewJob.workflow(find, send.step("items").forEach("find")),
+        NewJob.workflow(find, send.step("result").input("find")),
+        NewJob.workflow(send.step("own", Map.of("to", List.of("ann@example.com")))),
+        JobType.of("send-part", Void.class).job()));
+    lts.settle();
+    assertEquals(List.of(), EFFECTS);
+    var states = runs.stream().map(Run::state).toList();
+    assertEquals(List.of(JobState.FAILED, JobState.FAILED, JobState.FAILED, JobState.FAILED), states);
+  }
+
+  @Test
+  void tellsHowToPutAWeekdayOfSpring() {
+    var job = Reports.REPORT.job(new Reports.Scope("acme", 1)).taskId("weekly");
+    var refusal = assertThrows(LtsException.class, () -> jobs.schedules().put(job.cron("0 0 8 * * 1", ZoneOffset.UTC)));
+    assertTrue(refusal.getMessage().contains("write \"0 0 8 * * MON\""), refusal.getMessage());
+    jobs.schedules().put(job.cron("0 0 8 * * 1", ZoneOffset.UTC, CronDialect.CRON_DIALECT_NODE));
+    assertEquals(Optional.of(Instant.parse("2030-01-07T08:00:00Z")), jobs.schedules().get("weekly").orElseThrow().nextTime());
+  }
+
+  @Test
+  @Transactional
+  @ExtendWith(OutputCaptureExtension.class)
+  void warnsOnceOfJobsInTheTransactionOfTheTest(CapturedOutput output) {
+    var separate = new TransactionTemplate(transaction.getTransactionManager());
+    separate.setPropagationBehavior(TransactionTemplate.PROPAGATION_REQUIRES_NEW);
+    separate.execute(status -> reminders.plan("ann@example.com"));
+    assertFalse(output.getAll().contains("will never run"));
+    reminders.plan("bob@example.com");
+    reminders.plan("eve@example.com");
+    lts.advance(Duration.ofDays(3));
+    assertEquals(List.of("mail ann@example.com"), EFFECTS);
+    assertEquals(1, output.getAll().lines().filter(line -> line.contains("will never run")).count());
   }
 
   @Test

@@ -321,14 +321,19 @@ public final class Client implements AutoCloseable {
   /** Reads a run without its payload. One that this client has put into lts_submit or a FailStore gets the timeout to arrive. */
   Instance find(String id) {
     var request = nameOf(id).setWithoutPayload(true).setWithParts(true).build();
+    var newRunWait = new NewRunWait(id, clock);
     for (long until = Time.now() + timeoutMs; ; pause(100)) {
       try {
         return call(AdminServiceGrpc.getGetInstanceMethod(), request).getInstance();
       } catch (LtsException error) {
-        var mayCome = error.reason().equals("INSTANCE_NOT_FOUND") && gateways.storedJobs.containsKey(id);
-        if (!mayCome || Time.now() >= until) throw error.about(id);
+        if (!mayArrive(id, error, newRunWait) || Time.now() >= until) throw error.about(id);
       }
     }
+  }
+
+  /** A job in the FailStore of a gateway, or in lts_submit, cannot be found before it is sent on. */
+  private boolean mayArrive(String id, LtsException error, NewRunWait newRunWait) {
+    return error.reason().equals("INSTANCE_NOT_FOUND") && (gateways.storedJobs.containsKey(id) || newRunWait.lasts());
   }
 
   Job build(NewJob given) {
@@ -354,6 +359,7 @@ public final class Client implements AutoCloseable {
     // Only a poll resolves a provisional id, and refuses a run of another namespace before its end.
     var needsPoll = gateways.storedJobs.containsKey(id) || !namespace.name().isEmpty();
     var name = needsPoll ? null : AwaitedRun.newBuilder().setInstanceId(id).build();
+    var newRunWait = new NewRunWait(id, clock);
     LtsException last = null;
     do {
       try {
@@ -367,13 +373,13 @@ public final class Client implements AutoCloseable {
       } catch (InterruptedException error) {
         throw interrupted(error).about(id);
       } catch (LtsException error) {
-        // A job in the FailStore of a gateway, or in lts_submit, cannot be found before it is sent on.
-        var mayCome = error.isTransient() || error.reason().equals("INSTANCE_NOT_FOUND") && gateways.storedJobs.containsKey(id);
+        var mayCome = error.isTransient() || mayArrive(id, error, newRunWait);
         if (!mayCome || Thread.currentThread().isInterrupted()) throw error.about(id);
         last = error;
       }
     } while (Time.now() < until);
-    var state = gateways.storedJobs.containsKey(id) ? "it continues, unless its job never reaches the scheduler" : "it continues";
+    var isUnseen = gateways.storedJobs.containsKey(id) || last != null && !last.isTransient();
+    var state = isUnseen ? "it continues, unless its job never reaches the scheduler" : "it continues";
     throw new LtsException("DEADLINE_PASSED", "run " + id + " has not ended in time; " + state, true, last).about(id);
   }
 

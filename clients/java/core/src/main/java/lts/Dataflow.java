@@ -1,5 +1,6 @@
 package lts;
 
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -53,7 +54,8 @@ public final class Dataflow<T> {
       List<T> fetched = fetch.call();
       if (fetched == null || fetched.isEmpty()) return processed;
       var seen = previous;
-      var items = key == null ? fetched : fetched.stream().filter(item -> !seen.contains(key.apply(item))).toList();
+      var items = key == null ? fetched : new ArrayList<>(fetched);
+      if (key != null) items.removeIf(item -> seen.contains(key.apply(item)));
       if (items.isEmpty() && hasPaused)
         throw new IllegalStateException("the fetch returns only items that were processed, such as " + key.apply(fetched.get(0))
             + "; mark each item, also one that cannot be processed, so that the fetch leaves it out");

@@ -23,7 +23,7 @@ final class JobChecks {
   static void check(Job job) {
     requireGroup("node_group", job.getNodeGroup());
     if (job.getNeedFeedback() || !job.getSubmitNodeGroup().isEmpty()) requireGroup("submit_node_group", job.getSubmitNodeGroup());
-    require(ID.matcher(job.getInstanceId()).matches(), "instance_id", job.getInstanceId(), "a UUIDv7 in lower case, or use requestId");
+    require(isId(job.getInstanceId()), "instance_id", job.getInstanceId(), "a UUIDv7 in lower case, or use requestId");
     var taskId = job.getTaskId();
     var isTaskId = bytesOf(taskId) <= 1_000 && !TASK_ID_FAULT.matcher(taskId).find();
     require(isTaskId, "task_id", taskId, "1 to 1,000 bytes without control characters, and without white space at the ends");
@@ -36,6 +36,11 @@ final class JobChecks {
     requireDuration("execution_timeout", job.getExecutionTimeout());
     requireDuration("retry_policy.delay", job.getRetryPolicy().getDelay());
     require(job.getPayload().size() <= MAX_PAYLOAD_BYTES, "the size of the payload", job.getPayload().size(), "at most 1 MiB");
+  }
+
+  /** Whether a text is a UUIDv7 in lower case. */
+  static boolean isId(String text) {
+    return ID.matcher(text).matches();
   }
 
   /** Whether a text can name a part or a batch. */

@@ -22,6 +22,8 @@ public final class JobContext {
   public record Period(Instant from, Instant until, LocalDate date) {}
 
   static final ThreadLocal<JobContext> CURRENT = new ThreadLocal<>();
+  /** The content type of an item of forEach that is a string. */
+  private static final String STRING_ITEM = "text/plain; item=string";
 
   /** Whether the runner has returned, and that is a success also after an interrupt. */
   boolean isDone;
@@ -143,14 +145,23 @@ public final class JobContext {
     }
   }
 
-  /** A step gets a string item without its quotes, which a mapper needs for a UUID, a date or an enum. */
+  /** A step gets a string item or result without its quotes, which a mapper needs for a UUID, a date or an enum. */
   private Optional<Object> itemAsText(Type type) {
-    if (!task().getJob().getParent().getStep()) return Optional.empty();
+    if (!isBareText()) return Optional.empty();
     try {
       return Optional.ofNullable(mapper().read(new JsonPrimitive(text()).toString(), type));
     } catch (RuntimeException noSuchText) {
       return Optional.empty();
     }
+  }
+
+  /** Whether the payload is a string from an earlier step. A mapper would pass any other JSON to a constructor that takes a String. */
+  private boolean isBareText() {
+    var job = task().getJob();
+    if (job.getContentType().equals(STRING_ITEM)) return true;
+    var text = text();
+    var isStructure = text.stripLeading().startsWith("{") || text.stripLeading().startsWith("[");
+    return job.getInputsMap().containsValue(text) && !isStructure && !Limits.truncatedKind(text).equals("result");
   }
 
   public Map<String, String> params() {

@@ -66,6 +66,11 @@ public final class JobType<T> {
     return with(job -> job.priority(priority));
   }
 
+  /** Gives all jobs, parts and steps of the type one {@link NewJob#key key}, such as the name of an API with a rate limit. */
+  public JobType<T> key(String key) {
+    return new JobType<>(template.key(key), payloadClass, null);
+  }
+
   /** Gives each job the {@link NewJob#key key} that this function finds in its payload, such as the id of a customer. */
   public JobType<T> key(Function<? super T, ?> keyOf) {
     return new JobType<>(template, payloadClass, keyOf);
@@ -102,7 +107,10 @@ public final class JobType<T> {
 
   /** Returns a step with the settings of this type. Its payload is its input, its item, or else that of the workflow. */
   public JobStep step(String name) {
-    if (keyOfPayload != null) throw new IllegalArgumentException("the key of step " + name + " needs a payload; use step(name, payload)");
+    if (keyOfPayload != null)
+      throw new IllegalArgumentException("the type " + name() + " computes its key from a payload, which step " + name + " does not have"
+          + " yet; give the step a constant key, as in type.key(\"bank-api\").step(name). A step without input or forEach can also"
+          + " use step(name, payload). For a key of each item, use runParts in place of forEach");
     return new JobStep(name, template);
   }
 

@@ -28,6 +28,7 @@ public final class TestServer implements AutoCloseable {
   private final List<Client> clients = new CopyOnWriteArrayList<>(List.of(own));
   private final Queue<RuntimeException> refusals = new ConcurrentLinkedQueue<>();
   private volatile long busyTimeoutMs = 10_000;
+  private volatile Runnable beforeJobsRun = () -> {};
 
   private TestServer() {}
 
@@ -131,6 +132,11 @@ public final class TestServer implements AutoCloseable {
     });
   }
 
+  /** For integrations of frameworks: sets what each settle and advance does first, such as starting a worker. */
+  public void beforeJobsRun(Runnable action) {
+    beforeJobsRun = action;
+  }
+
   @Override
   public void close() {
     try {
@@ -141,6 +147,7 @@ public final class TestServer implements AutoCloseable {
   }
 
   private void play(String call, JsonObject request) {
+    beforeJobsRun.run();
     waitUntil(this::areWorkersConnected, CONNECT_TIMEOUT.toMillis(), "a worker has not connected");
     request.addProperty("busy_timeout_ms", busyTimeoutMs);
     process.call(call, request);

@@ -114,6 +114,11 @@ public class LtsJobs {
     tables.testServer = server;
   }
 
+  /** Lets a test check each transaction that gets a job. */
+  void beforeInsert(Runnable check) {
+    tables.beforeInsert = check;
+  }
+
   Optional<String> outboxWarning() {
     return tables.warning();
   }

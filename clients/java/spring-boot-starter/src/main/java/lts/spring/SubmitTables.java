@@ -21,6 +21,7 @@ final class SubmitTables {
 
   /** The server that takes the place of the tables in a test, or null. */
   volatile TestServer testServer;
+  volatile Runnable beforeInsert = () -> {};
   private final Set<DataSource> used = ConcurrentHashMap.newKeySet();
 
   /** The transaction managers of JDBC and of JPA both bind their connection to the thread, under its DataSource. */
@@ -37,6 +38,7 @@ final class SubmitTables {
     requireTransaction();
     if (!Jdbc.isInTransaction(source))
       throw Misuse.of("the DataSource of submitInTransaction is not part of the current transaction");
+    beforeInsert.run();
     var server = testServer;
     if (server != null) {
       var held = server.hold(client, job);

@@ -36,6 +36,10 @@ record TestServerCustomizer() implements ContextCustomizer {
       @Override
       public Object postProcessAfterInitialization(Object bean, String name) {
         if (bean instanceof LtsJobs jobs) jobs.replaceTable(server);
+        if (bean instanceof WorkerLifecycle worker) {
+          worker.waitForRelease();
+          server.beforeJobsRun(worker::release);
+        }
         return bean instanceof Client client ? server.attach(client) : bean;
       }
     });

@@ -7,7 +7,7 @@ import org.springframework.test.context.TestContext;
 import org.springframework.test.context.TestContextAnnotationUtils;
 import org.springframework.test.context.support.AbstractTestExecutionListener;
 
-/** Gives each test of an {@link LtsTest} an empty scheduler and a new worker. No job runs between two tests. */
+/** Gives each test of an {@link LtsTest} an empty scheduler and a new worker. No job runs between two tests, or in a set-up. */
 final class TestServerListener extends AbstractTestExecutionListener {
   /** Whether the test has an outbox. */
   private static final String HAS_RELAY = TestServerListener.class.getName() + ".hasRelay";
@@ -29,8 +29,18 @@ final class TestServerListener extends AbstractTestExecutionListener {
     worker.stop();
     server.reset(now, outbox.isEmpty() ? null : outbox);
     test.setAttribute(HAS_RELAY, !outbox.isEmpty());
-    context.getBeansOfType(LtsJobs.class).values().forEach(jobs -> jobs.replaceTable(outbox.isEmpty() ? server : null));
+    var warning = new RollbackWarning(test);
+    for (var jobs : context.getBeansOfType(LtsJobs.class).values()) {
+      jobs.replaceTable(outbox.isEmpty() ? server : null);
+      jobs.beforeInsert(warning);
+    }
     worker.start();
+  }
+
+  /** Comes after the methods of {@code @BeforeEach}. */
+  @Override
+  public void beforeTestExecution(TestContext test) {
+    test.getApplicationContext().getBean(WorkerLifecycle.class).release();
   }
 
   @Override

@@ -28,6 +28,9 @@ final class WorkerLifecycle implements SmartLifecycle, SmartInitializingSingleto
   private RunnerTable runners;
   private ResultReceiver receiver;
   private boolean isReady;
+  private boolean waitsForRelease;
+  /** Starts worker and receiver. Null unless they wait for {@link #release}. */
+  private Runnable pendingStart;
   private volatile DeclaredSchedules schedules;
   private volatile Worker worker;
   private volatile boolean isRunning;
@@ -61,6 +64,7 @@ final class WorkerLifecycle implements SmartLifecycle, SmartInitializingSingleto
 
   @Override
   public synchronized void stop() {
+    pendingStart = null;
     schedules.stop();
     if (worker != null) worker.close();
     if (receiver != null) receiver.close();
@@ -72,6 +76,18 @@ final class WorkerLifecycle implements SmartLifecycle, SmartInitializingSingleto
     return isRunning;
   }
 
+  /** For tests: from now on a start only applies the schedules, and jobs and results wait for {@link #release}. */
+  synchronized void waitForRelease() {
+    waitsForRelease = true;
+  }
+
+  /** Starts worker and receiver, if they wait. */
+  synchronized void release() {
+    var start = pendingStart;
+    pendingStart = null;
+    if (start != null) start.run();
+  }
+
   /** The reason why the worker gets no jobs, or why the schedules are not applied. */
   Optional<LtsException> failure() {
     return Optional.ofNullable(worker).flatMap(running -> running.failure().or(() -> Optional.ofNullable(schedules.failure)));
@@ -79,12 +95,13 @@ final class WorkerLifecycle implements SmartLifecycle, SmartInitializingSingleto
 
   private void begin() {
     if (!settings.worker().enabled()) return;
-    if (!runners.methods().isEmpty()) {
-      var next = newWorker(settings.worker());
-      schedules.start();
-      worker = next.start();
-    }
-    receiveResults();
+    var next = runners.methods().isEmpty() ? null : newWorker(settings.worker());
+    if (next != null) schedules.start();
+    pendingStart = () -> {
+      if (next != null) worker = next.start();
+      receiveResults();
+    };
+    if (!waitsForRelease) release();
   }
 
   /** Each listener gets each result. If one throws, all get it again. */
