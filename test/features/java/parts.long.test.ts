@@ -77,6 +77,23 @@ it('a deployment, a killed worker and a killed scheduler repeat no finished part
   expect(numbers('done', old, killed, last)).toEqual(upTo(8));
 });
 
+it('an attempt that gives no parts waits for those of an earlier one', async () => {
+  const old = worker('skipped', 8);
+  const job = mapJob('skipped', { count: 2, gate: 'skipped' }, { type: 'map-once' });
+  const { instance_id } = await server.client.submit(job);
+  await eventually(() => numbers('begin', old).length === 2);
+  old.child.kill('SIGTERM');
+  worker('skipped', 8);
+  await eventually(async () => {
+    const { attempt, ended_at: endedAt } = await server.client.get({ instance_id });
+    const { causes } = await server.client.explain({ instance_id });
+    return attempt === 2 && (endedAt > 0 || causes.some(({ reason }) => reason === 'WAIT_REASON_PARTS'));
+  });
+  open('skipped');
+  expect((await server.client.wait({ instance_id })).message).toBe('0');
+  await eventually(() => numbers('done', old).length === 2);
+});
+
 it('a rerun keeps the parts that have succeeded', async () => {
   const only = worker('rerun', 8);
   mkdirSync(join(server.folder, 'rerun.3'));

@@ -18,6 +18,7 @@ public class FanOut {
       new Worker(client, args[1]).slots(Integer.parseInt(args[2])).lease(Duration.ofSeconds(20)).grace(Duration.ofMinutes(3)).shards()
           .runner(JobType.of("map", Plan.class), FanOut::map)
           .runner(JobType.of("piece", Piece.class), (piece, job) -> work(piece, Path.of(args[3])))
+          .runner(JobType.of("map-once", Plan.class), (plan, job) -> job.attempt() == 1 ? map(plan, job) : 0)
           .runner(TREE, (depth, job) -> sum(job, depth == 0 ? LEAF : TREE, depth - 1))
           .runner(JobType.of("root", Void.class), (none, job) -> sum(job, LEAF, 0))
           .runner(LEAF, (none, job) -> {

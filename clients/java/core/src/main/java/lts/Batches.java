@@ -55,6 +55,23 @@ final class Batches {
     return new Batch(name, size, maxParallel).run(parts);
   }
 
+  /** Waits for the parts of earlier attempts that this one has not given again. Its success would fail the run, and cancel them. */
+  void awaitEarlierParts() {
+    long beganAt = Time.now();
+    try {
+      for (var type = calls.findLivePart(); type.isPresent(); type = calls.findLivePart())
+        pause(this, Set.of(type.get()), beganAt);
+    } finally {
+      attempt.endWait(this);
+    }
+  }
+
+  /** Gives up the slot, and sleeps until the next poll of a wait. */
+  private void pause(Object wait, Set<String> awaitedTypes, long beganAt) {
+    if (attempt.beginWait(wait, awaitedTypes)) onWait.run();
+    calls.pause(Math.min(Math.max(SHORTEST_PAUSE_MS, (Time.now() - beganAt) / 10), LONGEST_PAUSE_MS));
+  }
+
   /** One call of {@code runParts}. */
   private final class Batch {
     private final String name;
@@ -118,8 +135,7 @@ final class Batches {
       try {
         while (!isOver.test(reply)) {
           types.add(JobType.nameOf(reply.getAwaitedType()));
-          if (attempt.beginWait(this, types)) onWait.run();
-          calls.pause(Math.min(Math.max(SHORTEST_PAUSE_MS, (Time.now() - beganAt) / 10), LONGEST_PAUSE_MS));
+          pause(this, types, beganAt);
           reply = calls.read(request);
         }
       } finally {

@@ -223,10 +223,19 @@ public final class JobContext {
 
   private EndedParts runBatch(String name, Iterator<JobPart> parts, int size, int maxParallel) {
     if (newBatches == null) throw new IllegalStateException("runParts needs a scheduler; test it with a TestServer or @LtsTest");
-    synchronized (this) {
-      if (batches == null) batches = newBatches.get();
-    }
-    return batches.run(name, parts, size, maxParallel);
+    return batches().run(name, parts, size, maxParallel);
+  }
+
+  /** Called when the runner has returned. After a stop, its work must not be repeated for the sake of a wait. */
+  void awaitEarlierParts() {
+    var job = task().getJob();
+    var isPlainPart = job.hasParent() && !job.getParent().getStep();
+    if (task().getHasParts() && !isPlainPart && newBatches != null && !attempt.mustStop()) batches().awaitEarlierParts();
+  }
+
+  private synchronized Batches batches() {
+    if (batches == null) batches = newBatches.get();
+    return batches;
   }
 
   private static int sizeOf(Iterable<JobPart> parts) {

@@ -33,6 +33,7 @@ final class Outcomes {
       });
       var result = awaited(runner.run(job), job);
       if (result instanceof Throwable error) return ofError(error, job);
+      job.awaitEarlierParts();
       if (result instanceof Done || job.isMarkedDone || job.isTyped && !job.attempt.hasNoticedStop()) {
         job.isDone = true;
         return ofResult(result instanceof Done done ? done.result() : result, job);

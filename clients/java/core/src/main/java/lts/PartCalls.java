@@ -4,6 +4,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 import lts.HeldAttempt.Stop;
@@ -11,6 +12,9 @@ import lts.proto.*;
 
 /** The calls of one attempt about its parts. Each waits out an outage, and throws a CancellationException when the attempt must stop. */
 final class PartCalls {
+  private static final List<InstanceState> LIVE_STATES = List.of(InstanceState.INSTANCE_STATE_WAITING, InstanceState.INSTANCE_STATE_READY,
+      InstanceState.INSTANCE_STATE_EXECUTING, InstanceState.INSTANCE_STATE_CANCELLING);
+
   private final Client client;
   private final HeldAttempt attempt;
   private final Consumer<String> warn;
@@ -64,6 +68,18 @@ final class PartCalls {
     request.setNodeGroup(attempt.task.getJob().getNodeGroup());
     if (LtsException.unlessNotFound(() -> call(AdminServiceGrpc.getGetInstanceMethod(), request.build())).isEmpty())
       throw stop(Stop.PARTS_LOST);
+  }
+
+  /** Returns the type of a part of the run that has not ended, if there is one. */
+  Optional<String> findLivePart() {
+    var request = ListInstancesRequest.newBuilder().setParent(attempt.task.getInstanceId()).addAllStates(LIVE_STATES).setPageSize(1);
+    request.setNodeGroup(attempt.task.getJob().getNodeGroup());
+    do {
+      var page = call(AdminServiceGrpc.getListInstancesMethod(), request.build());
+      if (page.getInstancesCount() > 0) return Optional.of(JobType.nameOf(page.getInstances(0).getJob().getType()));
+      request.setPageToken(page.getNextPageToken());
+    } while (!request.getPageToken().isEmpty());
+    return Optional.empty();
   }
 
   void pause(long millis) {
