@@ -10,14 +10,14 @@ from typing import Callable, TypeVar
 from .._errors import LtsError
 from .._played import now_ms
 
-_Value = TypeVar("_Value")
+_Reply = TypeVar("_Reply")
 
 _NEW_ID_MS = 5_000
 _MAX_WAIT_SECONDS = 2.0
 _PAUSE_SECONDS = 0.05
 
 
-def once_arrived(instance_id: str, call: Callable[[], _Value]) -> _Value:
+def once_arrived(instance_id: str, call: Callable[[], _Reply]) -> _Reply:
     began_at = time.monotonic()
     while True:
         try:
@@ -28,7 +28,7 @@ def once_arrived(instance_id: str, call: Callable[[], _Value]) -> _Value:
         time.sleep(_PAUSE_SECONDS)
 
 
-async def aonce_arrived(instance_id: str, call: Callable[[], Awaitable[_Value]]) -> _Value:
+async def aonce_arrived(instance_id: str, call: Callable[[], Awaitable[_Reply]]) -> _Reply:
     began_at = time.monotonic()
     while True:
         try:
