@@ -15,6 +15,11 @@ import { jobOf } from './run-state.js';
 import { requireRun } from './require-run.js';
 import type { InstanceRow } from '../store/status-store.js';
 import { isHoldPart, lastValidTime } from '../../../shared/workflow/changed-steps.js';
+import { shellWord } from '../../../shared/text/shell-word.js';
+import { planEarlyWake, withDueEntry } from '../../../shared/workflow/early-wake.js';
+import { type JournalEntry, readJournal } from '../../../shared/workflow/journal.js';
+import { journalOf } from '../queue/stored-journal.js';
+import type { Hurry } from '../store/key-store.js';
 
 export interface RunNowDeps extends ExplainDeps {
   ownership: Ownership;
@@ -47,9 +52,10 @@ export async function runNow(
     throw new LtsError('NOT_CHANGEABLE', `run ${id} ${waitText(id, job.wait)}`);
   checkStart?.(job);
   await requireStartAround({ store: deps.store, checkStart }, row);
+  const checkpoint = await wokenJournal(deps, row);
   const partition = ownership.require(nodeGroup);
   const changed = await new Promise<boolean>((resolve, reject) => {
-    pipeline.add({ kind: 'hurry', partition, nodeGroup, id, at: clock.now() }, (outcome, error) => {
+    pipeline.add({ kind: 'hurry', partition, nodeGroup, id, at: clock.now(), checkpoint }, (outcome, error) => {
       if (error !== undefined) return reject(error);
       follow.hurried(groups.group(nodeGroup, partition), id, outcome);
       resolve(outcome.left !== undefined);
@@ -59,6 +65,27 @@ export async function runNow(
   await pipeline.barrier();
   const explained = await explainTarget(deps, { instance_id: id, node_group: nodeGroup, task_id: '' });
   return { changed, state: explained.state ?? 'INSTANCE_STATE_UNSPECIFIED', causes: explained.causes ?? [] };
+}
+
+/** Returns the change of the journal by which a sleeping durable run goes on. Throws if it waits for a signal or message. */
+async function wokenJournal({ store, clock }: RunNowDeps, row: InstanceRow): Promise<Hurry['checkpoint']> {
+  const now = clock.now();
+  if (!row.isAsleep || row.state !== 'WAITING' || row.waitsFor || row.dueAt <= now) return undefined;
+  const from = row.runState?.checkpoint ?? '';
+  const [stored, whole] = [readJournal(from), await journalOf(store, row)];
+  const wake = whole && planEarlyWake(whole, now);
+  if (!stored || !wake) return undefined;
+  if ('refusedBy' in wake) throw waitRefusal(row.id, wake.refusedBy);
+  return { from, to: JSON.stringify(withDueEntry(stored, wake.ends, now)) };
+}
+
+function waitRefusal(id: string, { name, signals = [], receives }: JournalEntry): LtsError {
+  const kind = receives ? 'message' : 'signal';
+  const command = `lts job ${kind} ${id} ${shellWord(signals[0] ?? '')}`;
+  return new LtsError(
+    'NOT_CHANGEABLE',
+    `run ${id} waits at ${name} for the ${kind} ${signals.join(' or ')}, and would take an early end for a timeout; to send it: ${command}`,
+  );
 }
 
 /** Whether a run is a part that only records a change of its workflow. */

@@ -119,6 +119,8 @@ export interface Hurry {
   nodeGroup: string;
   id: string;
   at: number;
+  /** Replaces the checkpoint of a run that moves. If the stored one is not `from`, nothing changes. */
+  checkpoint?: { from: string; to: string } | undefined;
 }
 
 export interface HurryOutcome {

@@ -18,6 +18,7 @@ import {
   fire,
   fireRun,
   handOver,
+  hurry,
   limitKey,
   OpenStore,
   otherWorker,
@@ -46,6 +47,15 @@ export function runStates(fixture: () => StoreFixture): void {
   const row = (of = id): Promise<InstanceRow | undefined> => open.store.status.findInstance({ id: of });
   const results = async (...transitions: Transition[]): Promise<unknown[]> =>
     (await open.commit(transitions)).map((outcome) => ('result' in outcome ? outcome.result : outcome.kind));
+
+  it('replaces the checkpoint of a hurried sleeper, unless that has changed meanwhile', async () => {
+    const running = await open.running({ id });
+    await open.commit([save(id, 1, '睡 "a"'), sleep(running, later)]);
+    await open.commit([hurry(id, { checkpoint: { from: 'older', to: 'wrong' } })]);
+    expect(await row()).toMatchObject({ state: 'WAITING', runState: { checkpoint: '睡 "a"' } });
+    await open.commit([hurry(id, { checkpoint: { from: '睡 "a"', to: '醒 "b"' } })]);
+    expect(await row()).toMatchObject({ state: 'READY', runState: { checkpoint: '醒 "b"' } });
+  });
 
   it('outlines the parts of a run, with their adders and the checkpoints that a success has erased', async () => {
     const runId = newId(t0);

@@ -197,7 +197,8 @@ export function hurry(tables: Tables, t: Hurry): HurryOutcome {
     { ...row, placement },
     key === undefined || keepsPlace(row) ? {} : limitsOfKey(tables, t.nodeGroup, key),
   );
-  if (plan === undefined) return { kind: 'hurry' };
+  if (plan === undefined || (t.checkpoint && t.checkpoint.from !== row.kept?.checkpoint)) return { kind: 'hurry' };
+  if (t.checkpoint) row.kept = { ...row.kept, checkpoint: t.checkpoint.to };
   const isReady = plan.placement === 'ready';
   Object.assign(row, {
     priority: plan.priority,

@@ -24,6 +24,7 @@ export function hurry(w: WriterState, t: Hurry): HurryOutcome {
       : rulesOfKey(w, groupId, limitKey, w.keys.stored.get(groupId, limitKey)).limits;
   const plan = planHurry({ placement, priority, attempts: counts.attempts }, limits);
   if (plan === undefined) return unchanged;
+  if (t.checkpoint && w.states.replaceCheckpoint.run({ seq, ...t.checkpoint }).changes === 0) return unchanged;
 
   leaveQueue(w, seq, facts);
   const moved = { ...facts, priority: plan.priority, dueAt: t.at };

@@ -20,6 +20,7 @@ export interface RunStateSql {
   hasFence: Statement<[seq: number, fence: number]>;
   forgetLosses: Statement<[seq: number]>;
   save: Statement<[seq: number, sequence: number, checkpoint: string]>;
+  replaceCheckpoint: Statement<[{ seq: number; from: string; to: string }]>;
   signal: Statement<[{ seq: number; signals: string; name: string; at: number }]>;
   /** Returns whether the run sleeps. */
   noteMessage: Statement<[seq: number], number>;
@@ -54,6 +55,7 @@ export function prepareRunStateSql(db: Database): RunStateSql {
       `INSERT INTO run_state (seq, last_save, checkpoint) VALUES (?, ?, nullif(?, ''))
        ON CONFLICT DO UPDATE SET last_save = excluded.last_save, checkpoint = excluded.checkpoint WHERE last_save < excluded.last_save`,
     ),
+    replaceCheckpoint: db.prepare('UPDATE run_state SET checkpoint = @to WHERE seq = @seq AND checkpoint = @from'),
     signal: db.prepare(
       `INSERT INTO run_state (seq, has_unseen, signals, unseen, signal_times)
        VALUES (@seq, 1, @signals, json_array(@name), json_object(@name, CAST(@at AS INTEGER)))

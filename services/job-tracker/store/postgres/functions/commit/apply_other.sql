@@ -56,7 +56,7 @@ BEGIN
         PERFORM own.note_keys(ARRAY[own.key_note(t.part, p_group, v_args ->> 'key')]);
       END IF;
     WHEN 'hurry' THEN
-      RETURN QUERY SELECT * FROM own.hurry(t.ord, t.part, p_group, v_id, v_at);
+      RETURN QUERY SELECT * FROM own.hurry(t.ord, t.part, p_group, v_id, v_at, p_checkpoint => v_args -> 'checkpoint');
     WHEN 'message' THEN
       RETURN QUERY SELECT * FROM own.send_message(t.ord, t.part, p_group, v_id,
         p_name => v_args ->> 'name', p_message_id => v_args ->> 'messageId', p_value => t.value, p_at => v_at,
