@@ -14,7 +14,7 @@ import { startNoticeReceiver } from '../../kit/channels/notice-receiver.js';
 import { lts } from '../../kit/lts.js';
 import { openPage, startBrowser } from '../../harness/console/browser.js';
 import { type ConsoleCluster, startEmptyCluster, startSampleCluster } from '../../harness/console/clusters.js';
-import { fill } from '../../harness/console/desk.js';
+import { choose, fill } from '../../harness/console/desk.js';
 import { pollUntilEnd } from '../../harness/one-process/poller.js';
 
 let browser: Browser;
@@ -92,7 +92,7 @@ it('adds, changes and deletes entries on the plain page of a kind', async () => 
   await confirm(page, 'Back');
   await confirm(page, 'Discard and leave');
   await rowOf(page, 'slow').getByText('4', { exact: true }).waitFor();
-  await rowOf(page, 'slow').getByRole('button', { name: 'Delete' }).click();
+  await choose(rowOf(page, 'slow'), 'Delete');
   await confirm(page, 'Delete');
   await rowOf(page, 'slow').waitFor({ state: 'detached' });
   await expect(valueOf('alert', 'slow')).rejects.toThrow('NOT_FOUND');
@@ -137,7 +137,7 @@ it('lists what was sent and what was refused, and keeps the hidden address of an
   const notices = page.getByRole('region', { name: 'Notices' });
   await notices.getByRole('row', { name: /^Sent.*takes.*sync\/crm/ }).waitFor();
   await notices.getByRole('row', { name: /^Not sent.*refuses.*sync\/crm.*404/ }).waitFor();
-  await takes.getByRole('button', { name: 'Delete' }).click();
+  await choose(takes, 'Delete');
   await confirm(page, 'Delete');
   expect(await page.getByRole('dialog').getByRole('alert').textContent()).toContain('told');
 });
@@ -169,7 +169,14 @@ it('offers only the buttons that the roles allow', async () => {
     await page.getByRole('button', { name: 'Log in', exact: true }).click();
     await page.locator('main:has(.entries):not(:has(.loading))').waitFor();
     expect(await page.locator('main .failure').allTextContents()).toEqual([]);
-    return page.locator('main section button').allTextContents();
+    const names: string[] = [];
+    for (const each of await page.locator('main section button:not([role])').all()) {
+      const isMenu = (await each.getAttribute('aria-haspopup')) === 'menu';
+      if (isMenu) await each.click();
+      names.push(...(await (isMenu ? page.getByRole('menuitem') : each).allTextContents()));
+      await page.keyboard.press('Escape');
+    }
+    return names;
   };
   const [rule, silence] = [
     ['Edit', 'Delete'],

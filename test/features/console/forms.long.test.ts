@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { systemClock } from '../../../shared/time/clock.js';
 import { post } from '../../bench/console/start-console.js';
 import { desk, nameOf, open, page, shows, suite, useDeskPage, yearly } from '../../harness/console/desk-page.js';
-import { button, confirm, fill } from '../../harness/console/desk.js';
+import { button, choose, confirm, fill } from '../../harness/console/desk.js';
 
 useDeskPage();
 
@@ -24,7 +24,7 @@ it('makes a variable plain only with its value, and then changes and tries the s
   await page.getByLabel('Variables 1 Value').fill('eu');
   await button(page, 'Save').click();
   await shows('REGION = eu');
-  await button(page, 'Edit').click();
+  await choose(page, 'Edit');
   await fill(page, { 'script.text': 'echo "in $REGION"' });
   await button(page, 'Run once').click();
   await confirm(page, 'Runs the work once', 'Run once');
@@ -68,7 +68,7 @@ it('closes a day with a click, and names the affected schedules before it saves'
 
 it('keeps the draft of a rule, and warns of one without a channel', async () => {
   await open('alerts');
-  await shows('npx lts alert setup');
+  await shows('lts alert setup');
   let puts = 0;
   page.on('request', (request) => request.url().endsWith('PutCatalogEntry') && puts++);
   await add('Rules');

@@ -7,6 +7,7 @@ import { startNoticeReceiver } from '../../kit/channels/notice-receiver.js';
 import { eventually } from '../../kit/eventually.js';
 import { sized } from '../../kit/sized.js';
 import { openPage, startBrowser, type WatchedPage } from '../../harness/console/browser.js';
+import { choose } from '../../harness/console/desk.js';
 import { type ConsoleCluster, startSampleCluster } from '../../harness/console/clusters.js';
 
 /** Maximum compressed size of a page's first load. */
@@ -67,7 +68,7 @@ describe('the console', () => {
     ['nodes', ['reports-1', 'JobTrackers']],
     ['audit?target=sales-report', ['ran schedule sales-report of group reports by hand', 'scheduled time', 'Before']],
     ['new?when=cron', ['every day at 03:00', 'Next times']],
-    ['settings', ['Nobody has to log in here', 'npx lts access init']],
+    ['settings', ['Nobody has to log in here', 'lts access init']],
   ])('has the page %s', async (path, texts) => {
     await tab.page.goto(cluster.url + path);
     await shows(...texts);
@@ -108,7 +109,7 @@ describe('the console', () => {
     await shows('No worker is connected', '"accounts": "all"');
     await tab.page.getByText('4bf92f3577b34da6a3ce929d0e0e4736', { exact: true }).waitFor();
     await tab.page.goto(`${cluster.url}runs/${await idOf('warehouse', 'count-again')}`);
-    await shows('0 · Lisbon', 'scanner 4 does not answer', 'Start over');
+    await shows('0 · Lisbon', 'scanner 4 does not answer', 'Run again');
     expect(await tab.page.getByText('Failed for good').count()).toBe(1);
   });
 
@@ -150,7 +151,7 @@ describe('the console', () => {
     await steps.getByRole('button', { name: /update-stock/ }).click();
     await page.getByRole('dialog', { name: 'update-stock' }).getByText('cleanup').waitFor();
     await page.keyboard.press('Escape');
-    await page.getByRole('button', { name: 'Mark as succeeded and go on' }).click();
+    await choose(page, 'Mark as succeeded and go on', 'Repair the step');
     const question = page.getByRole('dialog', { name: 'Mark order as succeeded?' });
     await question.getByText('These 2 steps run').waitFor();
     await question.getByText('kept 3 steps').waitFor();
@@ -177,7 +178,7 @@ describe('the console', () => {
     await shows('The workflow waits until somebody decides');
     await page.getByRole('button', { name: 'Hold' }).click();
     await shows('On hold: no further step begins');
-    await page.getByRole('button', { name: 'Mark as succeeded and go on' }).click();
+    await choose(page, 'Mark as succeeded and go on', 'Repair the step');
     const question = page.getByRole('dialog', { name: 'Mark order as succeeded?' });
     await question.getByText('unpack').waitFor();
     await question.getByRole('button', { name: 'Mark as succeeded' }).click();
@@ -260,13 +261,13 @@ describe('the console', () => {
     await page.getByRole('button', { name: 'every 5 minutes' }).click();
     await page.getByRole('button', { name: 'Submit' }).click();
     await shows('The schedule is accepted.', 'Next times', '*/5 * * * *', '心跳 <b>', 'Owner: on call');
-    await page.getByRole('button', { name: 'Suspend' }).click();
+    await choose(page, 'Suspend');
     await page.getByRole('dialog').getByRole('button', { name: 'Suspend' }).click();
     await shows('heartbeat is suspended.');
     await page.getByRole('button', { name: 'Resume' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Resume' }).click();
     await shows('heartbeat fires again.');
-    await page.getByRole('button', { name: 'Run a period' }).click();
+    await choose(page, 'Run a period');
     const yesterday = new Date(systemClock.now() - 86_400_000).toISOString().slice(0, 10);
     await page.locator('[name=from]').fill(`${yesterday}T09:00`);
     await page.locator('[name=to]').fill(`${yesterday}T10:00`);

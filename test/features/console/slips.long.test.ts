@@ -71,7 +71,8 @@ it.each(['failures?group=Shop', 'failures?type=Invoice', 'types?group=Shop'])(
 
 it('keeps a question open after a double click', async () => {
   await open('schedules');
-  await page.getByRole('button', { name: 'Suspend', exact: true }).first().dblclick({ delay: 100 });
+  await page.getByRole('button', { name: 'More actions' }).first().click();
+  await page.getByRole('menuitem', { name: 'Suspend' }).dblclick({ delay: 100 });
   expect(await question()).toContain('until it is resumed, but still starts as a follower');
 });
 

@@ -2,6 +2,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { type Ended, lts } from '../../kit/lts.js';
 import { openPage, usualView } from '../../harness/console/browser.js';
+import { choose } from '../../harness/console/desk.js';
 import { desk, suite, useDeskPage } from '../../harness/console/desk-page.js';
 
 useDeskPage();
@@ -47,7 +48,7 @@ it('the page of a run erases it after a question', async () => {
   const { page } = await openPage(desk.browser, usualView);
   onTestFinished(() => page.context().close());
   await page.goto(`${desk.url}runs/${id}`);
-  await page.getByRole('button', { name: 'Erase' }).click();
+  await choose(page, 'Erase');
   await page.getByRole('dialog').locator('[type=submit]').click();
   await page.locator('.page-head').getByText('was erased').waitFor();
   await page.getByText('send').first().waitFor();

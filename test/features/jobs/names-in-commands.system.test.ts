@@ -9,6 +9,7 @@ import { jobType } from '../../../services/task-tracker/job-type.js';
 import { type Ended, lts } from '../../kit/lts.js';
 import { realNames } from '../../kit/real-names.js';
 import { nameOf, open, page, shows, suite, useDeskPage, yearly } from '../../harness/console/desk-page.js';
+import { choose } from '../../harness/console/desk.js';
 
 useDeskPage();
 
@@ -71,7 +72,7 @@ it('the console leads from the list to the live page of a schedule with any name
     await page.getByRole('link', { name, exact: true }).click();
     await page.locator('h1').getByText(name, { exact: true }).waitFor();
     await page.reload();
-    await page.getByRole('button', { name: 'Suspend' }).first().waitFor();
+    await page.getByRole('button', { name: 'Run now' }).first().waitFor();
     await suite.client.schedules.suspend(nameOf(name));
     await page.locator('.page-head').getByRole('button', { name: 'Resume' }).waitFor();
     expect(await page.locator('h1 .name').textContent()).toBe(name);
@@ -88,7 +89,7 @@ it('the console shows and finds a typed job by the text of its hashed id', async
   await page.locator('h1').getByText('北京科技').waitFor();
   await open('schedules?group=idle');
   await page.getByRole('link', { name: '上海贸易' }).click();
-  await page.locator('.page-head').getByRole('button', { name: 'Suspend' }).click();
+  await choose(page.locator('.page-head'), 'Suspend');
   await shows(/Suspend.*上海贸易/);
   expect(await page.locator('h1 .name').textContent()).toBe('上海贸易');
 });

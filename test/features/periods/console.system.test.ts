@@ -4,6 +4,7 @@ import { eventually } from '../../kit/eventually.js';
 import { type Ended, lts } from '../../kit/lts.js';
 import { sized } from '../../kit/sized.js';
 import { openPage, usualView } from '../../harness/console/browser.js';
+import { choose } from '../../harness/console/desk.js';
 import { desk, nameOf, open, page, shows, suite, useDeskPage, yearly } from '../../harness/console/desk-page.js';
 import { faultsOf } from '../../harness/console/page-faults.js';
 
@@ -73,7 +74,7 @@ it.each([
   await suite.submit(task, { ...monthly, cron_expression: cron, type: 'nothing' });
   await command(`schedule trigger --period ${second} --wait`, task);
   await open(`schedules/shop/${task}`);
-  await page.getByRole('button', { name: 'Run a period' }).click();
+  await choose(page, 'Run a period');
   await page.locator('.period-list').waitFor();
   await page.locator('[name=from]').fill(`${first}`);
   await page.locator('[name=to]').fill(`${third}`);

@@ -7,7 +7,7 @@ import { post } from '../../bench/console/start-console.js';
 import { eventually } from '../../kit/eventually.js';
 import { lts } from '../../kit/lts.js';
 import { desk, nameOf, open, page, shows, suite, useDeskPage, yearly } from '../../harness/console/desk-page.js';
-import { button, confirm, fill } from '../../harness/console/desk.js';
+import { button, choose, confirm, fill } from '../../harness/console/desk.js';
 
 useDeskPage();
 
@@ -200,10 +200,10 @@ it('restores a version with its hidden values, and says that they have changed',
 it('warns before it deletes or changes a schedule that code owns', async () => {
   await suite.client.apply({ owner: 'billing-api', revision: 1, jobs: [{ ...yearly, task_id: 'owned' }] });
   await open('schedules/shop/owned');
-  await button(page, 'Delete').click();
+  await choose(page, 'Delete');
   expect(await page.getByRole('dialog').textContent()).toContain('billing-api declares this schedule');
   await confirm(page, 'Delete owned?', 'Back');
-  await button(page, 'Edit').click();
+  await choose(page, 'Edit');
   await shows('Its next apply undoes this change, unless it uses the option keep_edits');
   await fill(page, { priority: '5' });
   await button(page, 'Save').click();

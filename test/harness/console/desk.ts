@@ -60,6 +60,12 @@ export function button(page: Page | Locator, name: string): Locator {
   return page.getByRole('button', { name, exact: true });
 }
 
+/** Chooses an entry of a menu. By default that is the first menu of actions in `place`. */
+export async function choose(place: Page | Locator, entry: string, menu = 'More actions'): Promise<void> {
+  await place.getByRole('button', { name: menu }).first().click();
+  await place.getByRole('menuitem', { name: entry }).click();
+}
+
 /** Presses a button of the dialog that has this text. */
 export function confirm(page: Page, text: string | RegExp, name: string): Promise<void> {
   return button(page.getByRole('dialog').filter({ hasText: text }), name).click();

@@ -28,7 +28,7 @@ type SentNotice = NonNullable<Response<'AlertService/ListNotices'>['notices']>[n
 const maxShownNotices = 10;
 
 const setupCommand =
-  'npx lts alert setup ops --format mail --url smtp://user:password@mail.example.com:587 --mail-to ops@example.com';
+  'lts alert setup ops --format mail --url smtp://user:password@mail.example.com:587 --mail-to ops@example.com';
 
 const noticeColumns = (): Column<SentNotice>[] => [
   {

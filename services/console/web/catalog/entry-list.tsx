@@ -1,5 +1,6 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { ActionBar } from '../actions/action-bar.js';
 import type { CalendarRule } from '../../../../shared/grpc/generated/lts/v1/CalendarRule.js';
 import { ask, type Confirmation, errorText } from '../components/dialog.js';
 import { Loaded } from '../components/loaded.js';
@@ -28,7 +29,7 @@ export interface EntryListProps {
   deletionOf?: (entry: Entry) => Deletion | undefined;
 }
 
-export type Deletion = Pick<Confirmation, 'title' | 'button'> & { help: string; done: string };
+export type Deletion = Pick<Confirmation, 'title'> & { button: string; help: string; done: string };
 
 const maxListedRules = 5;
 
@@ -96,14 +97,11 @@ function RowButtons({ kind, entry, buttonsOf, deletionOf }: EntryListProps & { e
     <div class="buttons">
       {buttonsOf?.(entry)}
       {mayWrite(kind, entry.values) && (
-        <>
-          <button type="button" class="small" onClick={() => askEntry(kind, entry)}>
-            {t.edit}
-          </button>
-          <button type="button" class="small" onClick={remove}>
-            {question.button}
-          </button>
-        </>
+        <ActionBar
+          row={name}
+          main={{ label: t.edit, run: () => askEntry(kind, entry) }}
+          more={[{ label: question.button, icon: 'trash', isDangerous: true, run: remove }]}
+        />
       )}
     </div>
   );

@@ -9,8 +9,8 @@ export function FirstSteps(): JSX.Element {
     <div class="empty">
       <h2>{t.noData}</h2>
       <p>{t.firstSteps}</p>
-      <Command text="npx lts job submit --task-id hello --group demo --type echo --payload world" />
-      <Command text={'npx lts job submit --task-id tick --group demo --type echo --cron "* * * * *"'} />
+      <Command text="lts job submit --task-id hello --group demo --type echo --payload world" />
+      <Command text={'lts job submit --task-id tick --group demo --type echo --cron "* * * * *"'} />
       {denialReason('JobService/SubmitJob') === undefined && (
         <p>
           <a class="button primary" href="new">

@@ -1,15 +1,16 @@
 import type { JSX } from 'preact';
 import { askPeriods } from '../schedules/period-dialog.js';
 import { formatCount, formatFire } from '../format.js';
-import { navigate, scheduleAddress } from '../state/address.js';
+import { navigate, route, scheduleAddress } from '../state/address.js';
 import { call } from '../state/call.js';
 import { num, type Schedule } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 import { askBackfill } from './backfill.js';
-import { ActionButton, ask, errorText } from './dialog.js';
-import { notify } from './notice.js';
+import { ActionButton, ask } from './dialog.js';
 import { changeTexts } from '../texts/change-texts.js';
-import { DuplicateLink } from './duplicate-link.js';
+import type { Action } from '../actions/action.js';
+import { ActionBar } from '../actions/action-bar.js';
+import { duplicateAction } from '../actions/duplicate.js';
 import { inputZone } from '../zones.js';
 import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
 
@@ -18,10 +19,8 @@ interface ScheduleKey {
   task_id: string;
 }
 
-function trigger(which: ScheduleKey): void {
-  import('../schedules/trigger.js')
-    .then(({ askTrigger }) => askTrigger(which))
-    .catch((error: unknown) => notify({ text: errorText(error), isBad: true }));
+async function trigger(which: ScheduleKey): Promise<void> {
+  (await import('../schedules/trigger.js')).askTrigger(which);
 }
 
 function runPast(which: ScheduleKey, schedule: Schedule): void {
@@ -90,69 +89,57 @@ function remove(which: ScheduleKey, name: string, owner: string | undefined): vo
     isDangerous: true,
     run: async () => {
       await call('ScheduleService/DeleteSchedule', which);
-      navigate('schedules');
+      if (route.value.path !== 'schedules') navigate('schedules');
       return { text: t.deleted(name) };
     },
   });
 }
 
-/** Action buttons of a schedule. */
-export function ScheduleButtons({ schedule, isSmall = false }: { schedule: Schedule; isSmall?: boolean }): JSX.Element {
+/** The actions of a schedule, on its page or in its row of the list. */
+export function ScheduleActions({ schedule, isRow = false }: { schedule: Schedule; isRow?: boolean }): JSX.Element {
   const which = { node_group: schedule.job?.node_group ?? '', task_id: schedule.job?.task_id ?? '' };
   const group = which.node_group;
   const name = shownTaskId(schedule.job);
-  const isSuspended = schedule.state === 'SCHEDULE_STATE_SUSPENDED';
-  const size = isSmall ? 'small' : '';
+  if (num(schedule.ended_at) > 0) return <ActionBar main={duplicateAction(schedule.job)} more={[]} />;
+  const runNow: Action = {
+    label: t.runNow,
+    method: 'ScheduleService/TriggerSchedule',
+    group,
+    run: () => trigger(which),
+  };
+  const [main, second]: Action[] =
+    schedule.state === 'SCHEDULE_STATE_SUSPENDED'
+      ? [{ label: t.resume, method: 'ScheduleService/ResumeSchedule', group, run: () => resume(which, name) }, runNow]
+      : [
+          runNow,
+          { label: t.suspend, method: 'ScheduleService/SuspendSchedule', group, run: () => suspend(which, name) },
+        ];
+  const edit = (): void => navigate(`${scheduleAddress(group, which.task_id)}/edit`);
   return (
-    <div class="buttons">
-      <ActionButton method="ScheduleService/TriggerSchedule" group={group} class={size} onClick={() => trigger(which)}>
-        {t.runNow}
-      </ActionButton>
-      {isSuspended ? (
-        <ActionButton
-          method="ScheduleService/ResumeSchedule"
-          group={group}
-          class={size}
-          onClick={() => resume(which, name)}
-        >
-          {t.resume}
-        </ActionButton>
-      ) : (
-        <ActionButton
-          method="ScheduleService/SuspendSchedule"
-          group={group}
-          class={size}
-          onClick={() => suspend(which, name)}
-        >
-          {t.suspend}
-        </ActionButton>
-      )}
-      {!isSmall && (
-        <>
-          <ActionButton
-            method="ScheduleService/BackfillSchedule"
-            group={group}
-            onClick={() => runPast(which, schedule)}
-          >
-            {t.backfill}
-          </ActionButton>
-          <ActionButton
-            method="ScheduleService/UpdateSchedule"
-            group={group}
-            onClick={() => navigate(`${scheduleAddress(which.node_group, which.task_id)}/edit`)}
-          >
-            {t.edit}
-          </ActionButton>
-          <DuplicateLink job={schedule.job} />
-          <ActionButton
-            method="ScheduleService/DeleteSchedule"
-            group={group}
-            onClick={() => remove(which, name, schedule.owner)}
-          >
-            {t.delete}
-          </ActionButton>
-        </>
-      )}
-    </div>
+    <ActionBar
+      main={main}
+      isPrimary
+      row={isRow ? name : undefined}
+      more={[
+        second,
+        // The job in a list lacks its period.
+        !isRow && {
+          label: t.backfill,
+          method: 'ScheduleService/BackfillSchedule',
+          group,
+          run: () => runPast(which, schedule),
+        },
+        { label: t.edit, method: 'ScheduleService/UpdateSchedule', group, run: edit },
+        duplicateAction(schedule.job),
+        {
+          label: t.delete,
+          icon: 'trash',
+          method: 'ScheduleService/DeleteSchedule',
+          group,
+          isDangerous: true,
+          run: () => remove(which, name, schedule.owner),
+        },
+      ]}
+    />
   );
 }

@@ -17,7 +17,7 @@ function JobText({ yaml, isSchedule }: { yaml: string; isSchedule: boolean }): J
   const [isCommand, choose] = useState(false);
   const command = isSchedule ? 'lts apply' : 'lts job submit --file';
   // The shell expands nothing after a quoted delimiter. No line of the job can be that, since all are indented.
-  const text = isCommand ? `npx ${command} - <<'END'\n${yaml}\nEND\n` : `${yaml}\n`;
+  const text = isCommand ? `${command} - <<'END'\n${yaml}\nEND\n` : `${yaml}\n`;
   return (
     <>
       <div class="choices" role="group" aria-label={f.asText}>

@@ -141,7 +141,7 @@ function TokenHelp(): JSX.Element {
   return (
     <>
       <p class="hint">{t.tokenHelp}</p>
-      <Command text="npx lts token create --name anna --role operate --out access/anna" />
+      <Command text="lts token create --name anna --role operate --out access/anna" />
     </>
   );
 }

@@ -241,7 +241,7 @@ function NoWorker({ group }: { group: string }): JSX.Element {
     <div class="empty">
       <h2>{t.noWorkers}</h2>
       <p>{t.noWorkersHelp}</p>
-      <Command text={`npx lts task-tracker --group ${group} --runners ./runners.mjs`} />
+      <Command text={`lts task-tracker --group ${group} --runners ./runners.mjs`} />
     </div>
   );
 }

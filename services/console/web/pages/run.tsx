@@ -1,15 +1,10 @@
 import type { JSX } from 'preact';
-import { askAgain, RepeatWarning } from '../components/ask-again.js';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect } from 'preact/hooks';
 import { formatFullTime, formatType } from '../format.js';
-import { ActionButton, ask } from '../components/dialog.js';
-import { Icon } from '../components/icon.js';
 import { Fact } from '../components/fact.js';
 import { Loaded } from '../components/loaded.js';
 import { Log } from '../components/log.js';
 import { JobDetails } from '../components/job-details.js';
-import { PayloadField } from '../components/payload.js';
-import { cancelRuns, runAgain, runNow } from '../components/run-actions.js';
 import { isLive, PeriodTag, RunTable } from '../components/run-table.js';
 import { badStates, failedStepsText, stateOf, StateMark } from '../components/state.js';
 import { RelativeTime, Block, CopyButton, Time } from '../components/text.js';
@@ -20,15 +15,12 @@ import { About } from '../components/names.js';
 import { addressOf, runAddress, scheduleAddress } from '../state/address.js';
 import { type Job, num, type Run as RunData } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
-import { fromBase64, textOfBytes, toBase64 } from '../payload.js';
 import { denialReason } from '../state/session.js';
 import { t } from '../texts/texts.js';
 import { decisionOf, RunState, WaitCard } from '../workflow/waits.js';
 import { changeTexts } from '../texts/change-texts.js';
-import { OuterName } from '../workflow/outer-run.js';
-import { DuplicateLink } from '../components/duplicate-link.js';
-import { PlanOf, readRetryPlan } from '../plan/plan.js';
-import { EraseButton } from './erase-button.js';
+import { nameOfRuns, useOuterRuns } from '../workflow/outer-run.js';
+import { RunActions } from '../actions/run-action-bar.js';
 import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
 import { escapeInvisible } from '../format.js';
 
@@ -44,6 +36,7 @@ function RunDetails({ run }: { run: RunData }): JSX.Element {
   const id = run.instance_id ?? '';
   const job = run.job ?? {};
   const attempts = useWatch('AdminService/ListAttempts', { instance_id: id });
+  const outer = useOuterRuns(run);
   const name = shownTaskId(job);
   useEffect(() => {
     document.title = `${escapeInvisible(name)} · LTS`;
@@ -61,10 +54,10 @@ function RunDetails({ run }: { run: RunData }): JSX.Element {
           <PeriodTag run={run} />
           {num(run.failed_steps) > 0 && <small class="warn">{failedStepsText(run)}</small>}
         </h1>
-        {run.erased ? <p class="soft">{changeTexts.erased}</p> : <Buttons run={run} />}
+        {run.erased ? <p class="soft">{changeTexts.erased}</p> : <RunActions run={run} outer={outer} />}
       </header>
       <About job={job} />
-      <Facts run={run} />
+      <Facts run={run} outer={outer} />
       {job.wait && <WaitCard run={run} wait={job.wait} />}
       {isLive(run) && stateOf(run) !== 'EXECUTING' && !isAsking && <WaitCauses id={id} job={job} />}
       {stateOf(run) === 'EXECUTING' && <Progress run={run} />}
@@ -90,7 +83,7 @@ function RunDetails({ run }: { run: RunData }): JSX.Element {
   );
 }
 
-function Facts({ run }: { run: RunData }): JSX.Element {
+function Facts({ run, outer = [] }: { run: RunData; outer: readonly RunData[] | undefined }): JSX.Element {
   const { job = {}, instance_id: id = '' } = run;
   const [group, task] = [job.node_group ?? '', job.task_id ?? ''];
   const scheduled = num(run.scheduled_time);
@@ -121,9 +114,7 @@ function Facts({ run }: { run: RunData }): JSX.Element {
       )}
       {run.parent !== undefined && (
         <Fact name={t.partOf}>
-          <a href={runAddress(run.parent)}>
-            <OuterName id={run.parent} />
-          </a>
+          <a href={runAddress(run.parent)}>{nameOfRuns(outer) || t.openRun}</a>
         </Fact>
       )}
       {run.retried_as !== undefined && (
@@ -157,93 +148,6 @@ function Progress({ run }: { run: RunData }): JSX.Element | null {
       <progress value={progress} aria-label={t.progress} />
       <strong>{Math.round(progress * 100)} %</strong> {text}
     </p>
-  );
-}
-
-function askRunNow(run: RunData): void {
-  const title = changeTexts.runNowTitle(shownTaskId(run.job));
-  ask({ title, body: <p>{changeTexts.hurryHelp}</p>, button: t.runNow, run: () => runNow(run) });
-}
-
-function Buttons({ run }: { run: RunData }): JSX.Element {
-  const { approval, signal } = run.job?.wait ?? {};
-  // Only its signal or decision ends such a wait early.
-  const mayHurry = stateOf(run) === 'READY' || (stateOf(run) === 'WAITING' && !approval && !signal);
-  if (isLive(run))
-    return (
-      <div class="buttons">
-        {mayHurry && (
-          <ActionButton method="JobService/RunNow" group={run.job?.node_group} onClick={() => askRunNow(run)}>
-            {t.runNow}
-          </ActionButton>
-        )}
-        <ActionButton method="JobService/CancelJob" group={run.job?.node_group} onClick={() => cancelRuns([run])}>
-          {t.cancel}
-        </ActionButton>
-        <DuplicateLink job={run.job} run={run.instance_id} />
-      </div>
-    );
-  const hasFailed = stateOf(run) !== 'SUCCEEDED';
-  return (
-    <div class="buttons">
-      <ActionButton
-        method="JobService/RetryJobs"
-        group={run.job?.node_group}
-        class={hasFailed && !run.repaired ? 'primary' : ''}
-        onClick={() => askAgain(run, hasFailed)}
-        title={hasFailed ? t.rerun.onlyFailed : t.rerun.fromStart}
-      >
-        <Icon name="again" />
-        {t.runAgain}
-      </ActionButton>
-      {hasFailed && (
-        <ActionButton
-          method="JobService/RetryJobs"
-          group={run.job?.node_group}
-          onClick={() => askAgain(run, false)}
-          title={t.rerun.fromStart}
-        >
-          {t.rerun.startOver}
-        </ActionButton>
-      )}
-      <ActionButton method="JobService/RetryJobs" group={run.job?.node_group} onClick={() => askPayload(run)}>
-        {t.withOtherPayload}
-      </ActionButton>
-      <DuplicateLink job={run.job} run={run.instance_id} />
-      {run.parent === undefined && <EraseButton run={run} />}
-    </div>
-  );
-}
-
-/** Opens a dialog for a new payload, and runs the job again with it. */
-function askPayload(run: RunData): void {
-  const text = textOfBytes(fromBase64(run.job?.payload ?? ''));
-  const chosen = { text: text ?? '' };
-  ask({
-    title: t.withOtherPayload,
-    body: (
-      <>
-        <RepeatWarning run={run} />
-        <PayloadEditor chosen={chosen} isBinary={text === undefined} />
-        <PlanOf read={() => readRetryPlan(run, {})} />
-      </>
-    ),
-    button: t.runAgain,
-    run: (force) => runAgain(run, { payload: toBase64(chosen.text), force }),
-  });
-}
-
-function PayloadEditor({ chosen, isBinary }: { chosen: { text: string }; isBinary: boolean }): JSX.Element {
-  const [text, setText] = useState(chosen.text);
-  const change = (next: string): void => {
-    chosen.text = next;
-    setText(next);
-  };
-  return (
-    <>
-      {isBinary && <p class="hint">{t.binaryPayload}</p>}
-      <PayloadField value={text} onChange={change} />
-    </>
   );
 }
 

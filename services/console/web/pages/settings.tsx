@@ -53,8 +53,8 @@ function NoUsers(): JSX.Element {
     <div class="empty">
       <h2>{t.noUsers}</h2>
       <p>{t.noUsersHelp}</p>
-      <Command text="npx lts access init" />
-      <Command text="npx lts standalone --access access" />
+      <Command text="lts access init" />
+      <Command text="lts standalone --access access" />
     </div>
   );
 }

@@ -1,4 +1,5 @@
 import type { JSX } from 'preact';
+import { ActionBar } from '../actions/action-bar.js';
 import { ActionButton, ask } from '../components/dialog.js';
 import { Loaded } from '../components/loaded.js';
 import { type Column, Table } from '../components/table.js';
@@ -35,14 +36,11 @@ function Buttons({ user }: { user: User }): JSX.Element {
       },
     });
   return (
-    <div class="buttons">
-      <ActionButton method="UserService/SetUser" class="small" onClick={() => askEditUser(user)}>
-        {t.changeUser}
-      </ActionButton>
-      <ActionButton method="UserService/DeleteUser" class="small" onClick={remove}>
-        {t.delete}
-      </ActionButton>
-    </div>
+    <ActionBar
+      row={name}
+      main={{ label: t.changeUser, method: 'UserService/SetUser', run: () => askEditUser(user) }}
+      more={[{ label: t.delete, icon: 'trash', method: 'UserService/DeleteUser', isDangerous: true, run: remove }]}
+    />
   );
 }
 

@@ -8,7 +8,7 @@ import { Fact } from '../components/fact.js';
 import { Loaded } from '../components/loaded.js';
 import { About } from '../components/names.js';
 import { PeriodTag, RunTable } from '../components/run-table.js';
-import { ScheduleButtons, SkipButton } from '../components/schedule-actions.js';
+import { ScheduleActions, SkipButton } from '../components/schedule-actions.js';
 import { StateMark } from '../components/state.js';
 import { RelativeTime, Time } from '../components/text.js';
 import { Versions } from '../components/versions.js';
@@ -20,7 +20,6 @@ import { t } from '../texts/texts.js';
 import { isOverdue } from './choices.js';
 import { ScheduleMark, unread } from './recent-runs.js';
 import { inputZone } from '../zones.js';
-import { DuplicateLink } from '../components/duplicate-link.js';
 import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
 
 /** Formats the scheduled time of a run, or its due time. */
@@ -54,11 +53,7 @@ export function Schedule({ group, task }: { group: string; task: string }): JSX.
               />
               <span class="name">{shownTaskId(schedule.job) || task}</span>
             </h1>
-            {num(schedule.ended_at) === 0 ? (
-              <ScheduleButtons schedule={schedule} />
-            ) : (
-              <DuplicateLink job={schedule.job} />
-            )}
+            <ScheduleActions schedule={schedule} />
           </header>
           <About job={schedule.job} />
           <Facts schedule={schedule} group={group} />

@@ -5,7 +5,7 @@ import { ChangeAllButton } from '../components/all-schedules.js';
 import { FirstSteps } from '../components/first-steps.js';
 import { Loaded } from '../components/loaded.js';
 import { Field, FilterForm } from '../components/run-filters.js';
-import { ScheduleButtons } from '../components/schedule-actions.js';
+import { ScheduleActions } from '../components/schedule-actions.js';
 import { type Column, Table } from '../components/table.js';
 import { RelativeTime, Time } from '../components/text.js';
 import { addressOf, route, scheduleAddress, setQuery } from '../state/address.js';
@@ -77,7 +77,7 @@ const columns: () => Column<Schedule>[] = () => [
     },
   },
   { name: 'recent', title: t.lastRuns, cell: (schedule) => <RecentRuns schedule={schedule} /> },
-  { name: 'actions', title: '', cell: (schedule) => <ScheduleButtons schedule={schedule} isSmall /> },
+  { name: 'actions', title: '', cell: (schedule) => <ScheduleActions schedule={schedule} isRow /> },
 ];
 
 /** Page of the schedules, as a list or a day view. */

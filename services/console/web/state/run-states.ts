@@ -23,6 +23,9 @@ export const liveStates: readonly StateName[] = ['WAITING', 'READY', 'EXECUTING'
 /** States that need attention. */
 export const badStates: readonly StateName[] = ['FAILED', 'LOST', 'MISSED'];
 
+/** States in which a step has not done its work, so that its workflow can be repaired from it. */
+export const repairableStates: readonly StateName[] = [...badStates, 'CANCELLED'];
+
 /** The short name of the state of a run. */
 export function stateOf({ state }: Pick<Run, 'state'>): StateName {
   const name = (state ?? '').replace('INSTANCE_STATE_', '');

@@ -14,6 +14,8 @@ export const enFrame = {
     `You may not do this for ${group}. It needs the role ${roles.join(' or ')} there.`,
   hiddenPayload: 'You may not see payloads and parameters. That needs the role inspect.',
   noSuchPage: 'There is no such page',
+  moreActions: 'More actions',
+  moreActionsFor: (name: string): string => `More actions for ${name}`,
   copy: 'Copy',
   copied: 'Copied.',
   notCopied: 'The browser does not allow copying here.',

@@ -26,6 +26,12 @@ export const enWorkflow = {
     notAll: 'The results of the steps are too long to show all of them here.',
 
     // Actions after a failure.
+    repairStep: 'Repair the step',
+    repair: 'Repair the workflow',
+    openRepair: 'Open the new run of the workflow',
+    cannotRepair: 'The workflow has changed, or cannot be read. Repair it on its own page.',
+    runAlone: 'Run only this step again',
+    runAloneHelp: 'The workflow does not go on, and keeps its state',
     fromHere: 'Run again from here',
     assume: 'Mark as succeeded and go on',
     skip: 'Skip',

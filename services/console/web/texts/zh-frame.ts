@@ -15,6 +15,8 @@ export const zhFrame = {
   needsRoleIn: (roles, group) => `您无权对 ${group} 执行此操作，需要该分组的角色 ${roles.join(' 或 ')}。`,
   hiddenPayload: '您无权查看数据和参数，需要角色 inspect。',
   noSuchPage: '没有这个页面',
+  moreActions: '更多操作',
+  moreActionsFor: (name) => `${name} 的更多操作`,
   copy: '复制',
   copied: '已复制。',
   notCopied: '浏览器不允许在此复制。',

@@ -25,6 +25,12 @@ export const zhWorkflow = {
     disabled: '已停用',
     notAll: '步骤的结果过长，此处无法全部显示。',
 
+    repairStep: '修复步骤',
+    repair: '修复工作流',
+    openRepair: '打开工作流的新运行',
+    cannotRepair: '工作流已变化或无法读取。请在工作流的页面上修复。',
+    runAlone: '只重新运行此步骤',
+    runAloneHelp: '工作流不会继续，其状态保持不变',
     fromHere: '从此处重新运行',
     assume: '标为成功并继续',
     skip: '跳过',

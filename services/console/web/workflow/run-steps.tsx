@@ -4,6 +4,8 @@ import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
 import { onlyStepElsewhere } from '../../../../shared/workflow/step-elsewhere.js';
 import { withItemSteps } from '../../../../shared/workflow/step-items.js';
+import { Menu } from '../actions/menu.js';
+import { type StepChoice, stepRepairs } from '../actions/workflow-repairs.js';
 import { ActionButton, ask, errorText } from '../components/dialog.js';
 import { Icon } from '../components/icon.js';
 import { Loaded } from '../components/loaded.js';
@@ -16,7 +18,7 @@ import type { Run } from '../state/calls.js';
 import { useWatch, type Watched } from '../state/live.js';
 import { denialReason } from '../state/session.js';
 import { t } from '../texts/texts.js';
-import { confirmStepAction, changeWorkflow, methodFor, type StepChoice } from './step-actions.js';
+import { confirmStepAction, changeWorkflow } from './step-actions.js';
 import { knownSteps, type KnownSteps, runningSteps, type ShownStep } from './shown-steps.js';
 import { StepDetails } from './step-details.js';
 import { StepLogs } from './step-logs.js';
@@ -203,7 +205,7 @@ function Tally({ run, known: { runs, isHeld } }: { run: Run; known: KnownSteps }
 function Failure({ shown, run, decide }: DecideProps & { shown: ShownStep }): JSX.Element {
   const { name, error = '', run: failed = { state: 'INSTANCE_STATE_FAILED', message: error } } = shown;
   return (
-    <section class="failed-step result bad">
+    <section class={shown.state === 'CANCELLED' ? 'failed-step result' : 'failed-step result bad'}>
       <h2>
         <StateMark run={failed} />{' '}
         {failed.instance_id === undefined ? name : <a href={runAddress(failed.instance_id)}>{name}</a>}
@@ -212,19 +214,11 @@ function Failure({ shown, run, decide }: DecideProps & { shown: ShownStep }): JS
         <Block text={t.runMessage(failed.message ?? '')} />
       )}
       {decide && (
-        <div class="buttons">
-          {(['fromHere', 'assume', 'skip'] as const).map((choice) => (
-            <ActionButton
-              key={choice}
-              method={methodFor(run)}
-              group={run.job?.node_group}
-              title={choice === 'skip' ? t.workflow.skipHelp : ''}
-              onClick={() => decide(choice, name)}
-            >
-              {t.workflow[choice]}…
-            </ActionButton>
-          ))}
-        </div>
+        <Menu
+          label={t.workflow.repairStep}
+          name={`${t.workflow.repairStep} ${name}`}
+          actions={stepRepairs(run, (choice) => decide(choice, name))}
+        />
       )}
     </section>
   );

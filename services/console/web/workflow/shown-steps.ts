@@ -5,7 +5,7 @@ import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow
 import { readSteps } from '../../../../shared/workflow/changed-steps.js';
 import { orderSteps } from '../../../../shared/workflow/order-steps.js';
 import { type BegunStep, planSteps } from '../../../../shared/workflow/plan-steps.js';
-import { badStates, stateOf, type StateName } from '../state/run-states.js';
+import { repairableStates, stateOf, type StateName } from '../state/run-states.js';
 import { num, type Run } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 
@@ -56,7 +56,7 @@ export function knownSteps(parts: readonly Run[], before: Rerun | undefined): Kn
   return { runs: new Map([...stored.parts].map(([name, { run }]) => [name, run])), begun, rerun, isHeld };
 }
 
-/** Returns the steps of a run with their states, and those whose failure fails the run. */
+/** Returns the steps of a run with their states, and those whose failure or cancel fails the run. */
 export function runningSteps(
   workflow: Workflow,
   { runs, begun, rerun }: KnownSteps,
@@ -72,8 +72,10 @@ export function runningSteps(
     return { ...shown, state: isLive ? 'WAITING' : 'SKIPPED' };
   });
   const names = new Set(failures);
-  // Leave out cancelled steps, which result from other failures or from a user.
-  const failed = steps.filter(({ name, state }) => names.has(name) && badStates.includes(state as StateName));
+  // Cancelled steps come last, since they may only result from a failure.
+  const failed = steps
+    .filter(({ name, state }) => names.has(name) && repairableStates.includes(state as StateName))
+    .toSorted((a, b) => Number(a.state === 'CANCELLED') - Number(b.state === 'CANCELLED'));
   return { steps, failed };
 }
 

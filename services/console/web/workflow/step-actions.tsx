@@ -1,4 +1,6 @@
 import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
+import { withItemSteps } from '../../../../shared/workflow/step-items.js';
+import type { StepChoice } from '../actions/workflow-repairs.js';
 import { ask } from '../components/dialog.js';
 import type { Notice } from '../components/notice.js';
 import { runAgain } from '../components/run-actions.js';
@@ -6,7 +8,8 @@ import { isLive } from '../components/run-table.js';
 import { call } from '../state/call.js';
 import type { Request, Run } from '../state/calls.js';
 import { t } from '../texts/texts.js';
-import type { KnownSteps } from './shown-steps.js';
+import { findRuns } from '../state/find-all.js';
+import { knownSteps, type KnownSteps } from './shown-steps.js';
 import { stepsOfRetry, remainingSteps } from '../../../../shared/workflow/predict-steps.js';
 import type { PlanRow } from '../../../../shared/rerun/plan.js';
 import { PlanOf, readRetryPlan } from '../plan/plan.js';
@@ -17,14 +20,8 @@ const choices = {
   assume: { field: 'succeeded_steps', change: 'WORKFLOW_CHANGE_STEP_SUCCEEDED' },
   skip: { field: 'skipped_steps', change: 'WORKFLOW_CHANGE_SKIP_STEP' },
 } as const;
-export type StepChoice = keyof typeof choices;
 
 const maxListedSteps = 12;
-
-/** Returns the RPC that changes the steps of this run. */
-export function methodFor(run: Run): 'JobService/ChangeWorkflow' | 'JobService/RetryJobs' {
-  return isLive(run) ? 'JobService/ChangeWorkflow' : 'JobService/RetryJobs';
-}
 
 /** Changes a live workflow run. */
 export async function changeWorkflow(
@@ -74,4 +71,11 @@ export function confirmStepAction(
     button: t.workflow[choice],
     run: (force) => (isLive(run) ? changeWorkflow(run, { change, step, force }) : runAgain(run, { ...asked, force })),
   });
+}
+
+/** Like `confirmStepAction`, for a page that has not read the steps of the run. */
+export async function readAndConfirmStepAction(run: Run, choice: StepChoice, step: string): Promise<void> {
+  const parts = await findRuns({ parent: run.instance_id ?? '', with_steps: true });
+  const workflow = withItemSteps((run.job?.workflow as Workflow | undefined) ?? {});
+  confirmStepAction(run, workflow, knownSteps(parts, run.job?.rerun), choice, step);
 }

@@ -14,7 +14,7 @@ import { denialReason } from '../state/session.js';
 import { waitTexts } from '../texts/wait-texts.js';
 import { DurableSteps } from './durable-steps.js';
 import type { ShownStep } from './shown-steps.js';
-import { outerName } from './outer-run.js';
+import { nameOfRuns, readOuterRuns } from './outer-run.js';
 import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
 
 type Wait = NonNullable<Job['wait']>;
@@ -111,7 +111,7 @@ function Deadline({ at, wait }: { at: number; wait: Wait }): JSX.Element {
 
 /** Asks for a comment, and decides about the very run that the page shows. */
 async function confirmDecision(run: Run, wait: Wait, name: string, choice: 'approve' | 'reject'): Promise<void> {
-  const workflow = await outerName(run.parent);
+  const workflow = nameOfRuns(await readOuterRuns(run.parent));
   const words = waitTexts();
   const isApproved = choice === 'approve';
   let comment = '';

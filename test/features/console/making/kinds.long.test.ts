@@ -11,7 +11,16 @@ import { echoMethod } from '../../../kit/echo-servers.js';
 import { eventually } from '../../../kit/eventually.js';
 import { openPage, type WatchedPage } from '../../../harness/console/browser.js';
 import { faultsOf } from '../../../harness/console/page-faults.js';
-import { button, confirm, Desk, type Exported, fill, placeOf, type Typed } from '../../../harness/console/desk.js';
+import {
+  button,
+  choose,
+  confirm,
+  Desk,
+  type Exported,
+  fill,
+  placeOf,
+  type Typed,
+} from '../../../harness/console/desk.js';
 
 const desk = new Desk();
 let tab: WatchedPage;
@@ -450,13 +459,13 @@ async function copied(form: 'YAML' | 'Command'): Promise<string> {
   return text;
 }
 
-/** Runs a copied command in a shell whose `npx lts` is the built command, with the cluster of this test as its target. */
+/** Runs a copied command in a shell whose `lts` is the built command, with the cluster of this test as its target. */
 async function runInShell(command: string): Promise<void> {
   const bin = join(desk.suite.folder, 'bin');
   const main = join(packageRoot, 'dist/services/cli/main.js');
   mkdirSync(bin, { recursive: true });
-  const npx = `#!/bin/sh\nshift\nexec '${process.execPath}' '${main}' "$@" --target ${desk.suite.address}\n`;
-  writeFileSync(join(bin, 'npx'), npx, { mode: 0o755 });
+  const script = `#!/bin/sh\nexec '${process.execPath}' '${main}' "$@" --target ${desk.suite.address}\n`;
+  writeFileSync(join(bin, 'lts'), script, { mode: 0o755 });
   await promisify(execFile)('/bin/sh', ['-c', command], { cwd: bin, env: { PATH: bin } });
 }
 
@@ -495,14 +504,14 @@ it.each(Object.entries({ runner, script, webCall, grpcCall, shards, workflow }))
       await button(page, label).click();
       if (kind.warning) await button(dialog.filter({ hasText: kind.warning }), label).click();
     };
-    await button(page, 'Edit').click();
+    await choose(page, 'Edit');
     await fill(page, kind.change);
     await send('Save');
     await page.waitForURL(`**/schedules/shop/${task}`);
     const changed = { ...made, ...kind.changed };
     expect(await desk.exported(task)).toEqual(changed);
 
-    await page.getByRole('link', { name: 'Duplicate' }).click();
+    await choose(page, 'Duplicate');
     await fill(page, { task_id: `${task}-2`, ...kind.hidden });
     await send('Submit');
     await page.waitForURL(`**/schedules/shop/${task}-2`);
@@ -522,7 +531,7 @@ it('shows the script of a run, and runs it again as a duplicate and by its comma
   await page.locator('h1 .state-succeeded').waitFor();
   expect(await page.locator('.job-view .script pre').textContent()).toBe('cat');
   await runInShell(await copied('Command'));
-  await page.getByRole('link', { name: 'Duplicate' }).click();
+  await choose(page, 'Duplicate');
   await fill(page, { task_id: 'single-2', _when: 'at', trigger_time: '2090-01-01T00:00' });
   await button(page, 'Submit').click();
   await page.waitForURL('**/runs/*');

@@ -1,12 +1,12 @@
-import type { JSX } from 'preact';
-import { ActionButton, ask } from '../components/dialog.js';
+import { ask } from '../components/dialog.js';
 import { call } from '../state/call.js';
 import type { Run } from '../state/calls.js';
 import { changeTexts } from '../texts/change-texts.js';
+import type { Action } from './action.js';
 import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
 
 /** Erases the content of an ended run after a confirmation. */
-export function EraseButton({ run: { instance_id = '', job } }: { run: Run }): JSX.Element {
+export function eraseAction({ instance_id = '', job }: Run): Action {
   const confirm = (): void =>
     ask({
       title: changeTexts.eraseTitle(shownTaskId(job)),
@@ -18,9 +18,12 @@ export function EraseButton({ run: { instance_id = '', job } }: { run: Run }): J
         return { text: changeTexts.erased };
       },
     });
-  return (
-    <ActionButton method="JobService/EraseJobs" group={job?.node_group} onClick={confirm}>
-      {changeTexts.erase}
-    </ActionButton>
-  );
+  return {
+    label: changeTexts.erase,
+    icon: 'trash',
+    method: 'JobService/EraseJobs',
+    group: job?.node_group,
+    isDangerous: true,
+    run: confirm,
+  };
 }

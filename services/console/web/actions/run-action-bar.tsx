@@ -1,0 +1,114 @@
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
+import { readJournal } from '../../../../shared/workflow/journal.js';
+import { askAgain, RepeatWarning } from '../components/ask-again.js';
+import { ask } from '../components/dialog.js';
+import { PayloadField } from '../components/payload.js';
+import { cancelRuns, runAgain, runNow } from '../components/run-actions.js';
+import { isLive } from '../components/run-table.js';
+import { stateOf } from '../components/state.js';
+import { fromBase64, textOfBytes, toBase64 } from '../payload.js';
+import { PlanOf, readRetryPlan } from '../plan/plan.js';
+import type { Run } from '../state/calls.js';
+import { changeTexts } from '../texts/change-texts.js';
+import { t } from '../texts/texts.js';
+import type { Action } from './action.js';
+import { ActionBar } from './action-bar.js';
+import { duplicateAction } from './duplicate.js';
+import { eraseAction } from './erase.js';
+import { workflowRepairs } from './workflow-repairs.js';
+
+interface RunActionsProps {
+  run: Run;
+  /** The runs around this one, the innermost first. Undefined while they are being read. */
+  outer: readonly Run[] | undefined;
+}
+
+/** The actions on the page of a run. */
+export function RunActions({ run, outer }: RunActionsProps): JSX.Element | null {
+  if (isLive(run)) return <LiveRunActions run={run} />;
+  // The main action of a step depends on its workflow.
+  return outer === undefined ? null : <EndedRunActions run={run} outer={outer} />;
+}
+
+function LiveRunActions({ run }: { run: Run }): JSX.Element {
+  const group = run.job?.node_group;
+  const { approval, signal } = run.job?.wait ?? {};
+  // Only its signal or decision ends such a wait early.
+  const mayHurry = stateOf(run) === 'READY' || (stateOf(run) === 'WAITING' && !approval && !signal);
+  const awaitsSignal = readJournal(run.run_state?.checkpoint)?.entries.some(
+    ({ until, signals }) => until !== undefined && signals?.length,
+  );
+  const hurry: Action = { label: t.runNow, method: 'JobService/RunNow', group, run: () => askRunNow(run) };
+  const cancel: Action = {
+    label: t.cancel,
+    icon: 'ban',
+    method: 'JobService/CancelJob',
+    group,
+    isDangerous: true,
+    run: () => cancelRuns([run]),
+  };
+  const duplicate = duplicateAction(run.job, run.instance_id);
+  if (mayHurry && !awaitsSignal) return <ActionBar main={hurry} more={[duplicate, cancel]} isPrimary />;
+  return <ActionBar main={cancel} more={[mayHurry && hurry, duplicate]} />;
+}
+
+function EndedRunActions({ run, outer }: { run: Run; outer: readonly Run[] }): JSX.Element {
+  const hasFailed = stateOf(run) !== 'SUCCEEDED';
+  const retry = { method: 'JobService/RetryJobs', group: run.job?.node_group } as const;
+  const again: Action = {
+    ...retry,
+    label: t.runAgain,
+    help: hasFailed ? t.rerun.onlyFailed : t.rerun.fromStart,
+    run: () => askAgain(run, hasFailed),
+  };
+  const others = [
+    hasFailed && { ...retry, label: t.rerun.startOver, help: t.rerun.fromStart, run: () => askAgain(run, false) },
+    { ...retry, label: t.withOtherPayload, run: () => askPayload(run) },
+    duplicateAction(run.job, run.instance_id),
+    run.parent === undefined && eraseAction(run),
+  ];
+  const repairs = hasFailed ? workflowRepairs(run, outer) : undefined;
+  if (repairs === undefined)
+    return <ActionBar main={{ ...again, icon: 'again' }} more={others} isPrimary={hasFailed && !run.repaired} />;
+  const alone = { ...again, label: t.workflow.runAlone, help: t.workflow.runAloneHelp };
+  return <ActionBar {...repairs} more={[...repairs.more, alone, ...others]} />;
+}
+
+function askRunNow(run: Run): void {
+  const title = changeTexts.runNowTitle(shownTaskId(run.job));
+  ask({ title, body: <p>{changeTexts.hurryHelp}</p>, button: t.runNow, run: () => runNow(run) });
+}
+
+/** Opens a dialog for a new payload, and runs the job again with it. */
+function askPayload(run: Run): void {
+  const text = textOfBytes(fromBase64(run.job?.payload ?? ''));
+  const chosen = { text: text ?? '' };
+  ask({
+    title: t.withOtherPayload,
+    body: (
+      <>
+        <RepeatWarning run={run} />
+        <PayloadEditor chosen={chosen} isBinary={text === undefined} />
+        <PlanOf read={() => readRetryPlan(run, {})} />
+      </>
+    ),
+    button: t.runAgain,
+    run: (force) => runAgain(run, { payload: toBase64(chosen.text), force }),
+  });
+}
+
+function PayloadEditor({ chosen, isBinary }: { chosen: { text: string }; isBinary: boolean }): JSX.Element {
+  const [text, setText] = useState(chosen.text);
+  const change = (next: string): void => {
+    chosen.text = next;
+    setText(next);
+  };
+  return (
+    <>
+      {isBinary && <p class="hint">{t.binaryPayload}</p>}
+      <PayloadField value={text} onChange={change} />
+    </>
+  );
+}
