@@ -22,7 +22,8 @@ export {
 export type { JobClientOptions } from './options.js';
 export type { JobFilter, JobName, JobRetry, RunErasure, RunName, RunRetry } from './jobs/check-requests.js';
 export type { MessageOptions } from './jobs/messages.js';
-export type { Attempt, Explanation, GroupCounts, LogLine } from './jobs/read-runs.js';
+export type { Attempt, Explanation, GroupCounts } from './jobs/read-runs.js';
+export type { FollowLogsOptions, LogLine } from './jobs/read-logs.js';
 export type { TypedJob } from '../../shared/job/library/typed-job.js';
 export type { GroupLimitChange, KeyFilter, KeyLimitChange } from './limits/limits.js';
 export { JobFailed, type RunOptions } from './jobs/run-job.js';

@@ -29,6 +29,7 @@ import { callOwner } from './discover/call-owner.js';
 import { cancelRun, eraseRuns, retryRuns } from './jobs/change-runs.js';
 import { checkJobFilter, checkJobName } from './jobs/check-requests.js';
 import type { JobFilter, RunErasure, RunName, RunRetry } from './jobs/check-requests.js';
+import { followLogs, type FollowLogsOptions, type LogLine, readLogs } from './jobs/read-logs.js';
 import {
   type Attempt,
   countRuns,
@@ -36,9 +37,7 @@ import {
   type Explanation,
   runFinder,
   type GroupCounts,
-  type LogLine,
   readAttempts,
-  readLogs,
 } from './jobs/read-runs.js';
 import { runJob, type RunJobDeps, type RunOptions, waitForSuccess } from './jobs/run-job.js';
 import { callTimeoutMs, signalJob } from './jobs/signal-job.js';
@@ -311,6 +310,11 @@ export class JobClient {
   /** Returns the log of a run, oldest line first. Lines may arrive shortly after its end. */
   async logs(run: RunName): Promise<LogLine[]> {
     return readLogs(this.#open, run);
+  }
+
+  /** Yields the lines of a run's log as they come, until the run has ended. To resume, pass the `cursor` of a line as `after`. */
+  async *followLogs(run: RunName, options: FollowLogsOptions = {}): AsyncGenerator<LogLine> {
+    yield* followLogs(this.#open, run, options);
   }
 
   /** Says why a run or schedule waits, as `lts job explain` does. */

@@ -132,6 +132,7 @@ export const standaloneSettings = defineSettings(
     allowArchives: taskTrackerSettings.fields.allowArchives,
     archiveCacheSize: taskTrackerSettings.fields.archiveCacheSize,
     enforceMemory: taskTrackerSettings.fields.enforceMemory,
+    logLines: taskTrackerSettings.fields.logLines,
     connections: taskTrackerSettings.fields.connections,
     secrets: {
       ...taskTrackerSettings.fields.secrets,

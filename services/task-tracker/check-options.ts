@@ -2,6 +2,7 @@ import { parseAddress } from '../../shared/config/address.js';
 import { unknownOptions } from '../../shared/config/unknown-options.js';
 import { LtsError, messageOf } from '../../shared/errors/lts-error.js';
 import { resourcesCheck } from '../../shared/job/resources.js';
+import { logLinesLimits } from '../../shared/log/run-log-limit.js';
 import { tracingProblems } from '../../shared/trace/open-telemetry.js';
 import { inNamespace, namespaceProblems } from '../../shared/namespace/names.js';
 import { maxTags } from './announced-tags.js';
@@ -21,6 +22,7 @@ type Defaulted =
   | 'graceMs'
   | 'archiveCacheBytes'
   | 'enforceMemory'
+  | 'logLines'
   | 'deliverMs';
 
 /** Options that are complete and within their bounds. */
@@ -60,6 +62,7 @@ export function checkOptions(options: TaskTrackerOptions): CheckedOptions {
     allow: { programs: [], folders: [], endings: [], users: [], targets: [], ...options.allow },
     archiveCacheBytes: options.archiveCacheBytes ?? 1024 * mebibyte,
     enforceMemory: options.enforceMemory ?? false,
+    logLines: options.logLines ?? logLinesLimits.default,
     connections: options.connections,
     secrets: options.secrets,
     workThreads: options.workThreads ?? 64,
@@ -116,6 +119,7 @@ function problemsOf(checked: CheckedOptions): string[] {
   checkNumber('failStoreBytes', checked.failStoreBytes, mebibyte, 1024 * 1024 * mebibyte, problems);
   checkNumber('archiveCacheBytes', checked.archiveCacheBytes, mebibyte, 1024 * 1024 * mebibyte, problems);
   if (checked.enforceMemory && process.platform !== 'linux') problems.push('enforceMemory: works only on Linux');
+  checkNumber('logLines', checked.logLines, logLinesLimits.min, logLinesLimits.max, problems);
   checkNumber('graceMs', checked.graceMs, 0, 7 * 86_400_000, problems);
   if (checked.stopWaitMs !== undefined) checkNumber('stopWaitMs', checked.stopWaitMs, 0, 366 * 86_400_000, problems);
   if (checked.maxBlockedMs !== undefined)

@@ -4,6 +4,7 @@ import {
   zookeeperLoginSetting,
   zookeeperTlsSetting,
 } from '../../shared/access/access-setting.js';
+import { logLinesLimits } from '../../shared/log/run-log-limit.js';
 import {
   address,
   bool,
@@ -89,6 +90,11 @@ export const taskTrackerSettings = defineSettings(
       schema: bool(),
       default: false,
       description: 'Stops a script that uses more memory than it has booked with --needs memory=…. Only on Linux.',
+    },
+    logLines: {
+      schema: int({ min: logLinesLimits.min, max: logLinesLimits.max }),
+      default: logLinesLimits.default,
+      description: 'Number of the first lines, and of the newest lines, that the log of an attempt keeps.',
     },
     connections: {
       schema: path('file'),

@@ -148,7 +148,7 @@ describe('log lines', () => {
     ]);
   });
 
-  it('are limited per run to the first and the last ones, and the loss is marked', async () => {
+  it('are numbered after the first ones, with the order to drop all but the newest', async () => {
     const tracker = await fakeTracker();
     await startWorker(tracker, ({ log }) => {
       log.info('é'.repeat(100_000));
@@ -159,13 +159,10 @@ describe('log lines', () => {
     const { lines } = tracker.session;
     expect(Buffer.byteLength(lines[0]?.text ?? '')).toBeLessThanOrEqual(65_536);
     expect(lines[0]).toMatchObject({ truncated: true, text: expect.stringMatching(/é… \[truncated\]$/) });
-    expect(lines.slice(999, 1_003)).toMatchObject([
-      { text: 'line 998' },
-      { truncated: true, text: expect.stringContaining('the last 100 follow') },
-      { truncated: true, text: '1901 lines were dropped here' },
-      { text: 'line 2900' },
-    ]);
-    expect(lines).toHaveLength(1_102);
+    expect(lines[999]).toMatchObject({ text: 'line 998', tail_number: 0 });
+    expect(lines.slice(1_000).filter((line) => line.tail_number === 0)).toEqual([]);
+    expect(lines.at(-1)).toMatchObject({ tail_number: 2_001 });
+    expect(Math.max(...lines.map((line) => line.drop_through))).toBe(909);
   });
 
   it('have objects as JSON, before or after their text', async () => {

@@ -153,6 +153,7 @@ export class TaskTracker {
       secrets: secretsFile,
       tracing,
       namespace,
+      logLines,
       log: _log,
       graceMs: _graceMs,
       streamThread: _streamThread,
@@ -164,7 +165,7 @@ export class TaskTracker {
     const url = typeof given === 'string' || given instanceof URL ? runnersUrl(given) : undefined;
     const clock = this.#clock;
     const reportBuffer = new ReportBuffer((message) => this.#thread?.post(message), clock);
-    const shared = { reportBuffer, clock, mastership: (): Mastership => this.#mastership, namespace };
+    const shared = { reportBuffer, clock, mastership: (): Mastership => this.#mastership, namespace, logLines };
     const runners = url === undefined ? (given as Runners) : await loadRunners(url);
     // The time of a test does not reach other threads.
     const threads =

@@ -121,6 +121,7 @@ function workerOptions(config: XxlBridgeConfig, log: Logger): ExecutorDeps['work
     failStoreBytes: config.failStoreSize,
     graceMs: config.shutdownGrace ?? config.grace,
     stopWaitMs: config.stopWait,
+    logLines: config.logLines,
     log,
   };
 }

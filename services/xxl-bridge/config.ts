@@ -74,6 +74,7 @@ export const xxlBridgeSettings = defineSettings(
     failStoreSize: { ...worker.failStoreSize, description: 'Maximum size of these for each executor.' },
     shutdownGrace: worker.shutdownGrace,
     grace: worker.grace,
+    logLines: worker.logLines,
     answerWait: {
       schema: duration(),
       default: '10m',

@@ -807,7 +807,18 @@ type LogLine struct {
 	// Text of the line, at most 64 KiB.
 	Text string `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
 	// True if the text was truncated, or if later lines were dropped because the attempt reached its log limit.
-	Truncated     bool `protobuf:"varint,6,opt,name=truncated,proto3" json:"truncated,omitempty"`
+	Truncated bool `protobuf:"varint,6,opt,name=truncated,proto3" json:"truncated,omitempty"`
+	// Set by the server. As page_token of ListLogs, it returns the lines after this one. Empty before 0.25.0.
+	Cursor string `protobuf:"bytes,7,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	// Set by the server in the line that marks the gap of a long log: the number of the attempt's lines that were dropped
+	// up to here.
+	Dropped int64 `protobuf:"varint,8,opt,name=dropped,proto3" json:"dropped,omitempty"`
+	// Set by a worker for the lines that the server may drop: their position among such lines of the attempt, from 1. A
+	// line without it is kept as long as its run. Servers before 0.25.0 keep all lines.
+	TailNumber int64 `protobuf:"varint,9,opt,name=tail_number,json=tailNumber,proto3" json:"tail_number,omitempty"`
+	// Set by a worker: the server replaces the attempt's lines up to this tail_number with one line that marks the gap.
+	// At most the tail_number of this line.
+	DropThrough   int64 `protobuf:"varint,10,opt,name=drop_through,json=dropThrough,proto3" json:"drop_through,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -884,6 +895,34 @@ func (x *LogLine) GetTruncated() bool {
 	return false
 }
 
+func (x *LogLine) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+func (x *LogLine) GetDropped() int64 {
+	if x != nil {
+		return x.Dropped
+	}
+	return 0
+}
+
+func (x *LogLine) GetTailNumber() int64 {
+	if x != nil {
+		return x.TailNumber
+	}
+	return 0
+}
+
+func (x *LogLine) GetDropThrough() int64 {
+	if x != nil {
+		return x.DropThrough
+	}
+	return 0
+}
+
 var File_ltspb_instance_proto protoreflect.FileDescriptor
 
 const file_ltspb_instance_proto_rawDesc = "" +
@@ -944,7 +983,7 @@ const file_ltspb_instance_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a>\n" +
 	"\x10SignalTimesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xad\x01\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xa3\x02\n" +
 	"\aLogLine\x12\x1f\n" +
 	"\vinstance_id\x18\x01 \x01(\tR\n" +
 	"instanceId\x12\x18\n" +
@@ -952,7 +991,13 @@ const file_ltspb_instance_proto_rawDesc = "" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\x12%\n" +
 	"\x05level\x18\x04 \x01(\x0e2\x0f.ltspb.LogLevelR\x05level\x12\x12\n" +
 	"\x04text\x18\x05 \x01(\tR\x04text\x12\x1c\n" +
-	"\ttruncated\x18\x06 \x01(\bR\ttruncated*\xee\x02\n" +
+	"\ttruncated\x18\x06 \x01(\bR\ttruncated\x12\x16\n" +
+	"\x06cursor\x18\a \x01(\tR\x06cursor\x12\x18\n" +
+	"\adropped\x18\b \x01(\x03R\adropped\x12\x1f\n" +
+	"\vtail_number\x18\t \x01(\x03R\n" +
+	"tailNumber\x12!\n" +
+	"\fdrop_through\x18\n" +
+	" \x01(\x03R\vdropThrough*\xee\x02\n" +
 	"\rInstanceState\x12\x1e\n" +
 	"\x1aINSTANCE_STATE_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16INSTANCE_STATE_WAITING\x10\x01\x12\x18\n" +

@@ -47,5 +47,5 @@ export const serviceHeadings: Headings = {
   'Scripts and calls': oneOf('allow[A-Z].*|connections|archiveCacheSize|enforceMemory'),
   'Workflows of other workers': oneOf('coordinate|maxCoordinated|crossGroupSteps|cut'),
   Security: oneOf('access|acceptPlainText|requireCertificate|insecure|secrets|tokenFile'),
-  Monitoring: oneOf('logLevel|metrics.*|probeListen|stallAfter|consoleUrl|channel.*'),
+  Monitoring: oneOf('logLevel|logLines|metrics.*|probeListen|stallAfter|consoleUrl|channel.*'),
 };

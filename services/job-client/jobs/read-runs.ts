@@ -1,7 +1,6 @@
 import { toLtsError } from '../../../shared/errors/lts-error.js';
 import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.js';
 import type { ExplainInstanceResponse__Output } from '../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.js';
-import type { LogLine__Output } from '../../../shared/grpc/generated/lts/v1/LogLine.js';
 import type { Queue__Output } from '../../../shared/grpc/generated/lts/v1/Queue.js';
 import { groupCheck } from '../../../shared/job/job-names.js';
 import { backoffMs } from '../../../shared/time/backoff.js';
@@ -11,8 +10,6 @@ import { type AwaitedRun, isRetryable, readInstance } from './wait-for-end.js';
 
 /** An attempt of a run. */
 export type Attempt = Attempt__Output;
-/** A line of a run's log. */
-export type LogLine = LogLine__Output;
 /** The state of a run, and the causes of its wait. */
 export type Explanation = ExplainInstanceResponse__Output;
 /** The numbers of the live runs and the workers of a group. */
@@ -35,7 +32,7 @@ export function runFinder(deps: CallDeps, run: RunName): (signal: AbortSignal) =
   };
 }
 
-async function findRun(deps: CallDeps, run: RunName, signal?: AbortSignal): Promise<AwaitedRun> {
+export async function findRun(deps: CallDeps, run: RunName, signal?: AbortSignal): Promise<AwaitedRun> {
   const name = checkJobName(run);
   // Only a call that waits tells an ignored duplicate from a job that has not arrived.
   const request = { ...name, without_payload: true, ...(isStored(run) && { wait: 1 }) };
@@ -48,17 +45,6 @@ const isStored = (run: RunName): boolean => (run as { outcome?: string }).outcom
 export async function readAttempts(deps: CallDeps, run: RunName): Promise<Attempt[]> {
   const { id } = await findRun(deps, run);
   return (await callOwner(deps, 'AdminService/ListAttempts', { instance_id: id }, timeoutMs)).attempts;
-}
-
-export async function readLogs(deps: CallDeps, run: RunName): Promise<LogLine[]> {
-  const request = { instance_id: (await findRun(deps, run)).id, page_size: 1_000, page_token: '' };
-  const lines: LogLine[] = [];
-  do {
-    const page = await callOwner(deps, 'AdminService/ListLogs', request, timeoutMs);
-    lines.push(...page.lines);
-    request.page_token = page.next_page_token;
-  } while (request.page_token !== '');
-  return lines;
 }
 
 export function explainRun(deps: CallDeps, run: RunName): Promise<Explanation> {

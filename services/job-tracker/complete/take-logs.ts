@@ -1,5 +1,5 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { Logs__Output } from '../../../shared/grpc/generated/lts/v1/Logs.js';
+import type { LogLine__Output } from '../../../shared/grpc/generated/lts/v1/LogLine.js';
 import { isId } from '../../../shared/ids.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
@@ -9,6 +9,12 @@ import type { Execution } from '../queue/owned-groups.js';
 import type { LogRow } from '../store/log-and-feedback-rows.js';
 import type { QueueStore } from '../store/queue-store.js';
 import { storable, storableTime } from './storable.js';
+
+/** A line from a worker, or from the tracker itself. */
+type GivenLine = Omit<LogLine__Output, 'cursor' | 'dropped' | 'tail_number' | 'drop_through'> & {
+  tail_number?: number;
+  drop_through?: number;
+};
 
 const levels: ReadonlyMap<unknown, LogRow['level']> = new Map(
   (['DEBUG', 'INFO', 'WARN', 'ERROR'] as const).map((level) => [`LOG_LEVEL_${level}`, level]),
@@ -55,7 +61,11 @@ export class LogIntake {
     this.#log = log;
   }
 
-  take(nodeGroup: string, session: WorkerSession, { lines, sequence }: Logs__Output): void {
+  take(
+    nodeGroup: string,
+    session: WorkerSession,
+    { lines, sequence }: { lines: readonly GivenLine[]; sequence: number },
+  ): void {
     this.#gather(nodeGroup, lines, (isStored) => {
       if (!isStored) return;
       session.ackLogs(sequence);
@@ -64,7 +74,7 @@ export class LogIntake {
   }
 
   /** Stores the lines of a call. Rejects with TOO_MANY_CALLS or STORE_FAILED. */
-  store(nodeGroup: string, lines: Logs__Output['lines']): Promise<void> {
+  store(nodeGroup: string, lines: readonly GivenLine[]): Promise<void> {
     return new Promise((resolve, reject) => {
       const written = (isStored: boolean): void =>
         isStored ? resolve() : reject(new LtsError('STORE_FAILED', 'the store did not take the log lines; call again'));
@@ -74,7 +84,7 @@ export class LogIntake {
   }
 
   /** Returns false if there is no room for the lines. */
-  #gather(nodeGroup: string, lines: Logs__Output['lines'], written: (isStored: boolean) => void): boolean {
+  #gather(nodeGroup: string, lines: readonly GivenLine[], written: (isStored: boolean) => void): boolean {
     const rows = lines.filter((line) => isId(line.instance_id)).map(toRow);
     const bytes = rows.reduce((sum, row) => sum + row.text.length + 64, 0);
     if (this.#inFlightBytes + bytes > maxInFlightBytes) return false;
@@ -140,7 +150,7 @@ export function recordProgress(execution: Execution, { progress, text }: { progr
   execution.hasProgressed ||= /^\d+ processed, \d+ failed$/.test(execution.progressText);
 }
 
-function toRow(line: Logs__Output['lines'][number]): LogRow {
+function toRow(line: GivenLine): LogRow {
   const long = line.text.length > maxLineLength;
   return {
     id: line.instance_id,
@@ -149,5 +159,12 @@ function toRow(line: Logs__Output['lines'][number]): LogRow {
     level: levels.get(line.level) ?? 'INFO',
     text: storable(long ? line.text.slice(0, maxLineLength) : line.text),
     truncated: line.truncated || long,
+    ...tailOf(line),
   };
+}
+
+/** A line cannot drop later ones, and a number that is out of range makes it an ordinary line. */
+function tailOf({ tail_number: tailNumber = 0, drop_through: through = 0 }: GivenLine): Partial<LogRow> {
+  if (!Number.isSafeInteger(tailNumber) || tailNumber <= 0) return {};
+  return { tailNumber, dropThrough: through > 0 && through <= tailNumber ? through : 0 };
 }

@@ -17,7 +17,7 @@ import { oldestReadyAt } from '../queue/oldest-ready.js';
 import { finalMessage } from '../../../shared/workflow/kept-ending.js';
 import { batchOf } from '../../../shared/workflow/batches.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { FeedbackRow, LogRow } from '../store/log-and-feedback-rows.js';
+import type { FeedbackRow, StoredLogRow } from '../store/log-and-feedback-rows.js';
 import type { AttemptRow, InstanceRow } from '../store/status-store.js';
 import { fitText } from './fit-texts.js';
 import { pauseEndOf, toLimits } from './limits/limit-views.js';
@@ -104,7 +104,7 @@ export function toAttempt(row: AttemptRow, maxBytes: number): Attempt {
   };
 }
 
-export function toLogLine(row: LogRow): LogLine {
+export function toLogLine(row: StoredLogRow): LogLine {
   return {
     instance_id: row.id,
     attempt: row.attempt,
@@ -112,6 +112,8 @@ export function toLogLine(row: LogRow): LogLine {
     level: `LOG_LEVEL_${row.level}`,
     text: row.text,
     truncated: row.truncated,
+    cursor: String(row.line),
+    dropped: row.dropped,
   };
 }
 

@@ -8,6 +8,32 @@ export interface LogRow {
   level: 'DEBUG' | 'INFO' | 'WARN' | 'ERROR';
   text: string;
   truncated: boolean;
+  /** Position among the attempt's lines that may be dropped, from 1. Missing in a line that is always kept. */
+  tailNumber?: number;
+  /**
+   * Drops the attempt's lines up to this `tailNumber`. The newest of them becomes the mark of the gap, in its place. So
+   * all readers see the mark, and the highest line number of a run never goes down.
+   */
+  dropThrough?: number;
+}
+
+/** A stored log line. */
+export interface StoredLogRow extends LogRow {
+  /** Position in the log of the run. */
+  line: number;
+  /** Above 0 in the mark of a gap: the number of lines for which it stands. */
+  dropped: number;
+}
+
+/** Returns for each attempt among these lines the one that drops most. */
+export function droppingLines(lines: readonly LogRow[]): (LogRow & { dropThrough: number })[] {
+  const found = new Map<string, LogRow & { dropThrough: number }>();
+  for (const line of lines) {
+    const { id, attempt, dropThrough } = line;
+    if (dropThrough && dropThrough > (found.get(`${id}/${attempt}`)?.dropThrough ?? 0))
+      found.set(`${id}/${attempt}`, { ...line, dropThrough });
+  }
+  return [...found.values()];
 }
 
 /** A result that a JobClient group must get. */

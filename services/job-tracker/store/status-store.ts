@@ -4,7 +4,7 @@ import type { EndCause } from '../../../shared/job/ends/end-cause.js';
 import type { GroupChoice } from './group-choice.js';
 import type { AttemptOutcome, InstanceState } from './instance-state.js';
 import type { KeyQueries } from './key-store.js';
-import type { FeedbackRow, LogRow } from './log-and-feedback-rows.js';
+import type { FeedbackRow, StoredLogRow } from './log-and-feedback-rows.js';
 import type { ReadyKey } from './queue-rows.js';
 import type { Inherited } from './queue-rows.js';
 import type { RequestRow } from './request-store.js';
@@ -68,7 +68,7 @@ export interface StatusStore extends JournalQueries, ScheduleQueries, KeyQueries
     afterLine: number,
     limit: number,
     lastLine?: number,
-  ): Promise<{ rows: LogRow[]; nextAfter: number | undefined }>;
+  ): Promise<{ rows: StoredLogRow[]; nextAfter: number | undefined }>;
   /** Returns the number of the last log line of an attempt (0: of any) up to `lastLine`, after skipping so many; or 0. */
   lastLogLine(id: string, attempt: number, skipped: number, lastLine?: number): Promise<number>;
   /** Lists owed results, dead ones first, then oldest first. */

@@ -91,17 +91,16 @@ describe('a script', () => {
     expect(returned).toBe('你好');
   });
 
-  it('logs the first and the last lines of an output without end', async () => {
+  it('logs each line of a long output, and cuts long lines', async () => {
     const { context, returned } = await run({
       program: 'sh',
       text: 'seq 1 200000; head -c 3000000 /dev/zero | tr "\\0" x; echo; echo end',
     });
     expect(returned).toBe('end');
-    expect(context.lines.length).toBeLessThan(1_000);
+    expect(context.lines).toHaveLength(200_002);
     expect(context.lines.slice(0, 2)).toEqual(['info 1', 'info 2']);
-    expect(context.lines.find((line) => line.startsWith('warn'))).toMatch(/^warn \d{6} lines were left out here/);
     expect(context.lines.at(-1)).toBe('info end');
-    expect(Math.max(...context.lines.map((line) => line.length))).toBeLessThan(33_000);
+    expect(context.lines.filter((line) => line.length >= 33_000)).toEqual([]);
   });
 });
 

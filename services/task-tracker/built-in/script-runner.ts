@@ -158,7 +158,6 @@ async function run(
   const excess = await endLimit?.();
   await waitWithTimeout(isRead, clock, readTimeoutMs);
   for (const stream of [stdin, stdout, stderr]) stream.destroy();
-  output.end();
   if (signal.aborted) throw signal.reason;
   if (excess !== undefined) throw new RunFailed([excess, ...output.newest(maxFailureLines)].join('\n'));
   return outcomeOf(code, killedBy, output);

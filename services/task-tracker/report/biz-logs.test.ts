@@ -57,6 +57,24 @@ function drain(logs: BizLogs, on = stream): { texts: string[]; sequence: number 
 }
 
 describe('BizLogs', () => {
+  it('lets the tail of a long log roll during an outage, so that the first lines of all runs stay', () => {
+    const clock = new VirtualClock();
+    const logs = new BizLogs({ store: memory(0), clock, onWaiting: () => undefined });
+    logs.add(line('first'));
+    for (let number = 1; number <= 50_000; number++)
+      logs.add({ ...line(`tail ${number}`), tail_number: number, drop_through: Math.max(number - 2, 0) });
+    logs.add(line('of another run', 'j'));
+    expect(logs.unacked).toBe(5);
+    logs.setHome(stream);
+    expect(drain(logs).texts).toEqual([
+      'first',
+      'of another run',
+      expect.stringMatching(/^49998 lines were dropped/),
+      'tail 49999',
+      'tail 50000',
+    ]);
+  });
+
   it('sends lines in order and numbers the frames from 1', () => {
     const logs = new BizLogs({ store: memory(0), clock: new VirtualClock(), onWaiting: () => undefined });
     logs.setHome(stream);

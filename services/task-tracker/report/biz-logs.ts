@@ -6,6 +6,7 @@ import { Pacer } from '../../../shared/time/pacer.js';
 import { keyOf } from '../session/attempts.js';
 import type { LineStore } from './line-store.js';
 import type { ResultStream } from './results.js';
+import { WaitingTails } from './waiting-tails.js';
 
 const maxWaitingLines = 10_000;
 const maxWaitingChars = 4 * 1024 * 1024;
@@ -40,6 +41,7 @@ export class BizLogs {
   readonly #deps: BizLogsDeps;
   #waiting: LogLine[] = [];
   #chars = 0;
+  readonly #tails = new WaitingTails();
   #home: ResultStream | undefined;
   #inFlight = new Map<number, Frame>();
   #sequence = 0;
@@ -55,12 +57,22 @@ export class BizLogs {
 
   /** Number of unacknowledged lines in memory. */
   get unacked(): number {
-    let count = this.#waiting.length;
+    let count = this.#waiting.length + this.#tails.size;
     for (const { lines } of this.#inFlight.values()) count += lines.length;
     return count;
   }
 
   add(line: LogLine): void {
+    if (line.tail_number) this.#tails.add(line);
+    else this.#queue(line);
+  }
+
+  /** Queues the newest lines of an attempt that has ended, since no further line replaces them. */
+  ended(instanceId: string, attempt: number): void {
+    for (const line of this.#tails.takeAttempt(instanceId, attempt)) this.#queue(line);
+  }
+
+  #queue(line: LogLine): void {
     this.#waiting.push(line);
     this.#chars += charsOf(line);
     if (this.#waiting.length > maxWaitingLines || this.#chars > maxWaitingChars) this.#makeRoom();
@@ -115,6 +127,7 @@ export class BizLogs {
   }
 
   close(): void {
+    for (const line of this.#tails.take(Infinity)) this.#queue(line);
     this.#timer?.cancel();
     this.storeAll();
   }
@@ -125,6 +138,7 @@ export class BizLogs {
   }
 
   #nextWaiting(): Frame | undefined {
+    for (const line of this.#tails.take(maxLinesPerFrame - this.#waiting.length)) this.#queue(line);
     if (this.#waiting.length + this.#dropped.size === 0) return undefined;
     const isFull = this.#waiting.length >= maxLinesPerFrame || this.#chars >= maxCharsPerFrame;
     return isFull || this.#pacer.allows() ? { lines: this.#takeLines(), storedId: undefined } : undefined;

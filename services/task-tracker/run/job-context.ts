@@ -25,6 +25,7 @@ export interface JobContextDeps {
   clock: Clock;
   mastership: () => Mastership;
   namespace?: string | undefined;
+  logLines?: number | undefined;
   /** Calls to the owner. Undefined in a runner's own thread. */
   calls?: OwnerCalls | undefined;
 }

@@ -21,6 +21,7 @@ export interface RunJobDeps {
   clock: Clock;
   mastership: () => Mastership;
   namespace?: string | undefined;
+  logLines?: number | undefined;
   calls?: OwnerCalls | undefined;
   tracer?: Tracer | undefined;
   /** Called when the run no longer needs its slot. */

@@ -1,18 +1,22 @@
 import type { LogLevel__Output } from '../../../shared/grpc/generated/lts/v1/LogLevel.js';
+import { logLinesLimits } from '../../../shared/log/run-log-limit.js';
 import { capText } from '../../../shared/text/cap-text.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { ReportBuffer } from '../report/report-buffer.js';
 import type { RunLine } from '../session/messages.js';
+import { type LogSize, LogTail } from './log-tail.js';
 import type { RunnerLog } from './runner.js';
 import { messageOfError } from './error-text.js';
 import { messageOfValue } from './value-text.js';
 
-/** The first lines of a run, which are sent at once. */
-const firstLines = 1_000;
-const firstCharacters = 1024 * 1024;
-/** The last lines of a longer log, which follow when the run has ended. */
-const lastLines = 100;
-const lastCharacters = 128 * 1024;
+/** Characters for each line of the limit: 1 MiB for 1,000 lines. */
+const charactersPerLine = (1024 * 1024) / 1_000;
+
+interface RunLogDeps {
+  reportBuffer: ReportBuffer;
+  clock: Clock;
+  logLines?: number | undefined;
+}
 
 /** The log of one run. A long log keeps its beginning and its end. */
 export class RunLog implements RunnerLog {
@@ -21,28 +25,25 @@ export class RunLog implements RunnerLog {
   readonly warn = this.#writer('LOG_LEVEL_WARN');
   readonly error = this.#writer('LOG_LEVEL_ERROR');
   readonly #handle: number;
-  readonly #deps: { reportBuffer: ReportBuffer; clock: Clock };
+  readonly #deps: RunLogDeps;
+  readonly #limit: LogSize;
   #lines = 0;
   #characters = 0;
-  /** The newest lines. Undefined until the first ones are used up. */
-  #last: RunLine[] | undefined;
-  #lastCharacters = 0;
-  #leftOut = 0;
+  /** Undefined until the first lines are used up. */
+  #tail: LogTail | undefined;
   #isClosed = false;
 
-  constructor(handle: number, deps: { reportBuffer: ReportBuffer; clock: Clock }) {
+  constructor(handle: number, deps: RunLogDeps) {
     this.#handle = handle;
     this.#deps = deps;
+    const lines = deps.logLines ?? logLinesLimits.default;
+    this.#limit = { lines, characters: Math.round(lines * charactersPerLine) };
   }
 
   /** Sends the last lines. Code that outlives the run cannot write to its log afterwards. */
   close(): void {
-    if (this.#isClosed) return;
     this.#isClosed = true;
-    const last = this.#last ?? [];
-    if (this.#leftOut > 0)
-      this.#mark(`${this.#leftOut} ${this.#leftOut === 1 ? 'line was' : 'lines were'} dropped here`, last[0]?.at);
-    for (const line of last) this.#deps.reportBuffer.line(line);
+    this.#tail?.close();
   }
 
   #writer(level: LogLevel__Output): (first: unknown, second?: unknown) => void {
@@ -54,24 +55,14 @@ export class RunLog implements RunnerLog {
   }
 
   #write(line: RunLine): void {
-    if (this.#last === undefined) {
+    const { reportBuffer, clock } = this.#deps;
+    if (this.#tail === undefined) {
       this.#characters += line.text.length;
-      if (++this.#lines <= firstLines && this.#characters <= firstCharacters) return this.#deps.reportBuffer.line(line);
-      this.#last = [];
-      this.#mark(
-        `a run may write ${firstLines} lines and ${firstCharacters / 1024} KiB; the last ${lastLines} follow when it has ended`,
-      );
+      if (++this.#lines <= this.#limit.lines && this.#characters <= this.#limit.characters)
+        return reportBuffer.line(line);
+      this.#tail = new LogTail(this.#limit, clock, (each) => reportBuffer.line(each));
     }
-    this.#last.push(line);
-    this.#lastCharacters += line.text.length;
-    while (this.#last.length > lastLines || this.#lastCharacters > lastCharacters) {
-      this.#lastCharacters -= this.#last.shift()?.text.length ?? 0;
-      this.#leftOut++;
-    }
-  }
-
-  #mark(text: string, at: number = this.#deps.clock.now()): void {
-    this.#deps.reportBuffer.line({ handle: this.#handle, at, level: 'LOG_LEVEL_WARN', text, truncated: true });
+    this.#tail.add(line);
   }
 }
 

@@ -27,6 +27,7 @@ export interface RunnerPoolDeps {
   clock: Clock;
   mastership: () => Mastership;
   namespace?: string | undefined;
+  logLines?: number | undefined;
   calls: OwnerCalls;
   tracer?: Tracer | undefined;
   log: Logger;
@@ -49,13 +50,14 @@ export class RunnerPool {
 
   constructor(deps: RunnerPoolDeps) {
     this.#deps = deps;
-    const { runners, reportBuffer, clock, mastership, namespace, calls, tracer } = deps;
+    const { runners, reportBuffer, clock, mastership, namespace, logLines, calls, tracer } = deps;
     this.#runDeps = {
       runners,
       reportBuffer,
       clock,
       mastership,
       namespace,
+      logLines,
       calls,
       tracer,
       onEnd: (run) => this.#end(run),

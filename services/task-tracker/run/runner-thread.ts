@@ -27,6 +27,7 @@ function serve(port: NonNullable<typeof parentPort>, runners: RunnerTable, trace
       clock: systemClock,
       mastership: () => mastership,
       namespace,
+      logLines,
       onEnd: () => undefined,
     };
     // The main thread has the span of the attempt. Here it is only the active parent.
@@ -36,7 +37,7 @@ function serve(port: NonNullable<typeof parentPort>, runners: RunnerTable, trace
 }
 
 if (parentPort === null) throw new LtsError('INTERNAL', 'the runner thread is started by the worker only');
-const { url, namespace } = workerData as RunnerThreadSettings;
+const { url, namespace, logLines } = workerData as RunnerThreadSettings;
 // This is already the runner's own thread, so `thread: true` is ignored here.
 const loaded = await loadRunners(url);
 const runners = makeRunnerTable(withoutThreads(loaded), undefined);

@@ -14,4 +14,5 @@ export interface RunnerThreadSettings {
   /** URL of the module that exports the runners. */
   url: string;
   namespace: string | undefined;
+  logLines: number | undefined;
 }

@@ -24,6 +24,7 @@ export interface ThreadRunnersDeps {
   clock: Clock;
   mastership: () => Mastership;
   namespace?: string | undefined;
+  logLines?: number | undefined;
   /** Called when a `stop` hook has failed in a thread. */
   onStopError: (error: unknown) => void;
 }
@@ -104,7 +105,7 @@ class RunnerThread {
 
   constructor(deps: ThreadRunnersDeps, onGone: () => void) {
     this.#deps = deps;
-    const workerData: RunnerThreadSettings = { url: deps.url, namespace: deps.namespace };
+    const workerData: RunnerThreadSettings = { url: deps.url, namespace: deps.namespace, logLines: deps.logLines };
     this.#worker = new Worker(new URL('runner-thread.js', import.meta.url), {
       workerData,
       execArgv: loaderArguments(),

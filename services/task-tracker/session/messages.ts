@@ -29,6 +29,8 @@ export interface RunLine {
   level: LogLevel__Output;
   text: string;
   truncated: boolean;
+  /** The fields of the contract for a line after the first ones of a long log. */
+  tail?: { tail_number: number; drop_through: number };
 }
 
 /** Progress of a run. */

@@ -118,6 +118,7 @@ export class RunReports {
       if (attempt === undefined) return;
       this.#node.attempts.ended(attempt);
       this.progress.ended(handle);
+      this.#node.lines.ended(attempt.instanceId, attempt.attempt);
       if (attempt.limit !== undefined) this.#deadlines.remove(attempt);
       const stopped = this.stopping.endOf(attempt);
       this.stopping.ended(attempt);
@@ -143,10 +144,18 @@ export class RunReports {
   }
 
   #takeLines(lines: readonly RunLine[]): void {
-    for (const { handle, at, level, text, truncated } of lines) {
+    for (const { handle, at, level, text, truncated, tail } of lines) {
       const attempt = this.#node.attempts.byHandle(handle);
       if (attempt !== undefined)
-        this.#node.lines.add({ instance_id: attempt.instanceId, attempt: attempt.attempt, at, level, text, truncated });
+        this.#node.lines.add({
+          instance_id: attempt.instanceId,
+          attempt: attempt.attempt,
+          at,
+          level,
+          text,
+          truncated,
+          ...tail,
+        });
     }
   }
 

@@ -196,6 +196,39 @@ export function results(fixture: () => StoreFixture): void {
     expect((await open.store.status.listLogs(job.id, 0, 2 ** 40, 10, 2 ** 41)).rows).toEqual([]);
   });
 
+  it('replaces the oldest lines of a tail with one mark, and drops no other line', async () => {
+    const open = await opened();
+    const job = admit();
+    await open.one(job);
+    const line = (text: string, more: Partial<LogRow> = {}): LogRow => ({
+      id: job.id,
+      attempt: 1,
+      at: t0,
+      level: 'INFO',
+      text,
+      truncated: false,
+      ...more,
+    });
+    const tail = (tailNumber: number, dropThrough = 0): LogRow => line(`t${tailNumber}`, { tailNumber, dropThrough });
+    const stored = async (after = 0): Promise<string[]> =>
+      (await open.store.status.listLogs(job.id, 0, after, 100)).rows.map(
+        (row) => `${row.line} ${row.dropped ? `gap ${row.dropped}` : row.text}`,
+      );
+    const otherAttempt = line('other', { attempt: 2, tailNumber: 1 });
+    await open.store.appendLogs('group', [line('first'), tail(1), line('kept'), tail(2), otherAttempt, tail(3)]);
+    await open.store.appendLogs('other', [tail(4, 3)]);
+    await open.store.appendLogs('group', [tail(4, 2)]);
+    expect(await stored()).toEqual(['1 first', '3 kept', '4 gap 2', '5 other', '6 t3', '7 t4']);
+    expect((await open.store.status.listLogs(job.id, 1, 3, 1)).rows).toMatchObject([
+      { level: 'WARN', truncated: true, text: expect.stringMatching(/^2 lines were dropped/) },
+    ]);
+    // The worker has skipped lines, and sends the mark itself. A reader at line 7 gets it.
+    await open.store.appendLogs('group', [tail(2 ** 40, 2 ** 40)]);
+    await open.store.appendLogs('group', [tail(2 ** 40 + 1)]);
+    expect(await stored()).toEqual(['1 first', '3 kept', '5 other', `8 gap ${2 ** 40}`, `9 t${2 ** 40 + 1}`]);
+    expect(await stored(7)).toHaveLength(2);
+  });
+
   it('appends thousands of lines during commits', async () => {
     const open = await opened();
     const job = admit();

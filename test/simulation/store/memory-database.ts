@@ -1,3 +1,4 @@
+import { withGap } from './log-gap.js';
 import { runPhaseOf } from '../../../services/job-tracker/store/common/run-phase.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { runNamedIn } from '../../../shared/workflow/step-elsewhere.js';
@@ -361,9 +362,9 @@ export class MemoryDatabase {
     for (const line of lines) {
       const row = this.tables.byId.get(line.id);
       if (row?.nodeGroup !== nodeGroup || row.policy.erased) continue;
-      const known = this.tables.logs.get(line.id);
-      if (known === undefined) this.tables.logs.set(line.id, [line]);
-      else known.push(line);
+      const known = this.tables.logs.get(line.id) ?? [];
+      known.push({ ...line, line: (known.at(-1)?.line ?? 0) + 1, dropped: 0 });
+      this.tables.logs.set(line.id, line.dropThrough ? withGap(known, line.attempt, line.dropThrough) : known);
     }
   }
 

@@ -7,7 +7,7 @@ import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
 import { partIds } from '../../../shared/workflow/part-id.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { InstanceState } from '../../../services/job-tracker/store/instance-state.js';
-import type { FeedbackRow, LogRow } from '../../../services/job-tracker/store/log-and-feedback-rows.js';
+import type { FeedbackRow, StoredLogRow } from '../../../services/job-tracker/store/log-and-feedback-rows.js';
 import { page } from '../../../services/job-tracker/store/page.js';
 import type { ReadyKey } from '../../../services/job-tracker/store/queue-rows.js';
 import { keyOf } from '../../../services/job-tracker/store/ready-key.js';
@@ -259,14 +259,13 @@ export class MemoryStatus implements StatusStore {
     afterLine: number,
     limit: number,
     lastLine = Infinity,
-  ): Promise<{ rows: LogRow[]; nextAfter: number | undefined }> {
+  ): Promise<{ rows: StoredLogRow[]; nextAfter: number | undefined }> {
     return this.#run('listLogs', ({ tables }) => {
-      const numbered = (tables.logs.get(id) ?? []).map((row, index) => ({ row, line: index + 1 }));
-      const found = numbered.filter(
-        ({ row, line }) => line > afterLine && line <= lastLine && (attempt === 0 || row.attempt === attempt),
+      const found = (tables.logs.get(id) ?? []).filter(
+        (row) => row.line > afterLine && row.line <= lastLine && (attempt === 0 || row.attempt === attempt),
       );
       const page = found.slice(0, limit);
-      return { rows: page.map(({ row }) => row), nextAfter: found.length > limit ? page.at(-1)?.line : undefined };
+      return { rows: page, nextAfter: found.length > limit ? page.at(-1)?.line : undefined };
     });
   }
 
@@ -304,13 +303,12 @@ export class MemoryStatus implements StatusStore {
     );
   }
 
-  lastLogLine(id: string, attempt: number, skipped: number, lastLine?: number): Promise<number> {
+  lastLogLine(id: string, attempt: number, skipped: number, lastLine = Infinity): Promise<number> {
     return this.#run('lastLogLine', ({ tables }) => {
-      const rows = (tables.logs.get(id) ?? []).slice(0, lastLine);
-      return (
-        rows.flatMap((row, index) => (attempt === 0 || row.attempt === attempt ? [index + 1] : [])).at(-1 - skipped) ??
-        0
+      const rows = (tables.logs.get(id) ?? []).filter(
+        (row) => row.line <= lastLine && (attempt === 0 || row.attempt === attempt),
       );
+      return rows.at(-1 - skipped)?.line ?? 0;
     });
   }
 

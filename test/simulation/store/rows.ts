@@ -6,7 +6,7 @@ import type { RequestRow } from '../../../services/job-tracker/store/request-sto
 import type { AttemptOutcome, FinalState } from '../../../services/job-tracker/store/instance-state.js';
 import type { GroupLimits } from '../../../services/job-tracker/store/group-limits.js';
 import type { KeyHold, KeyLimits } from '../../../services/job-tracker/store/key-store.js';
-import type { FeedbackRow, LogRow } from '../../../services/job-tracker/store/log-and-feedback-rows.js';
+import type { FeedbackRow, StoredLogRow } from '../../../services/job-tracker/store/log-and-feedback-rows.js';
 import type {
   NewlyReady,
   ReadyKey,
@@ -136,7 +136,7 @@ export class Tables {
   readonly notedKeys = new Map<string, Pick<StoredKey, 'partition' | 'nodeGroup' | 'key'>>();
   readonly requests = new Map<string, RequestRow & { createdAt: number }>();
   readonly feedback = new Map<string, FeedbackRow>();
-  readonly logs = new Map<string, LogRow[]>();
+  readonly logs = new Map<string, StoredLogRow[]>();
   lastSeq = 0;
   lastSched = 0;
   lastOwed = 0;

@@ -1,15 +1,14 @@
-import type { LogLine__Output } from '../../../../shared/grpc/generated/lts/v1/LogLine.js';
+import { type ReadLine, RunLogReader } from '../../../../shared/log/run-log-reader.js';
 import { formatTime, type Output, shortName } from '../../output/output.js';
 import type { Target } from '../../target.js';
 
-/** Prints each log line once. The last page may grow, so it is read again and its known lines are skipped. */
+/** Prints each log line once. */
 export class LogReader {
   readonly #request: { instance_id: string; attempt: number; page_size: number };
   readonly #target: Target;
   readonly #output: Output;
   readonly #step: string;
-  #pageToken = '';
-  #printedOfPage = 0;
+  #reader = this.#readerAfter('');
 
   constructor(instanceId: string, attempt: number, target: Target, output: Output, step = '') {
     this.#step = step;
@@ -22,23 +21,27 @@ export class LogReader {
   async skipTo(last: number): Promise<void> {
     const request = { ...this.#request, page_size: 1, last };
     const { start_token: start } = await this.#target.call('AdminService/ListLogs', request);
-    this.#pageToken = start;
+    this.skipPast(start);
+  }
+
+  /** Skips the lines up to the one with this cursor. */
+  skipPast(cursor: string): void {
+    this.#reader = this.#readerAfter(cursor);
   }
 
   async printNew(): Promise<void> {
-    for (;;) {
-      const request = { ...this.#request, page_token: this.#pageToken };
-      const page = await this.#target.call('AdminService/ListLogs', request);
-      for (const line of page.lines.slice(this.#printedOfPage))
-        this.#output.item(this.#step ? { ...line, step: this.#step } : line, () => formatLine(line, this.#step));
-      this.#printedOfPage = page.lines.length;
-      if (page.next_page_token === '' || page.next_page_token === this.#pageToken) return;
-      this.#pageToken = page.next_page_token;
-      this.#printedOfPage = 0;
-    }
+    for await (const line of this.#reader.newLines())
+      this.#output.item(this.#step ? { ...line, step: this.#step } : line, () => formatLine(line, this.#step));
+  }
+
+  #readerAfter(cursor: string): RunLogReader {
+    return new RunLogReader(
+      (token) => this.#target.call('AdminService/ListLogs', { ...this.#request, page_token: token }),
+      cursor,
+    );
   }
 }
 
-function formatLine(line: LogLine__Output, step: string): string {
-  return `${formatTime(line.at)} ${line.attempt} ${shortName(line.level, 'LOG_LEVEL').padEnd(5)} ${step && `[${step}] `}${line.text}${line.truncated ? ' [truncated]' : ''}`;
+function formatLine(line: ReadLine, step: string): string {
+  return `${formatTime(line.at)} ${line.attempt} ${shortName(line.level, 'LOG_LEVEL').padEnd(5)} ${step && `[${step}] `}${line.text}${line.truncated && !line.dropped ? ' [truncated]' : ''}`;
 }

@@ -124,6 +124,10 @@ export const logsOptions = {
   attempt: { schema: int({ min: 1 }), description: 'Only this attempt.' },
   follow: { schema: bool(), default: false, description: 'Prints new lines until the job has ended.' },
   last: { schema: int({ min: 1, max: 100_000 }), description: 'Number of lines to print from the end of the log.' },
+  after: {
+    schema: verbatim({ max: 128 }),
+    description: 'Only the lines after the one with this cursor, which -o json prints. Leaves out the logs of steps.',
+  },
 } as const;
 
 export const signalOptions = {

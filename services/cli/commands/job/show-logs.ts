@@ -1,4 +1,5 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
+import { invalidField } from '../../../../shared/errors/lts-error.js';
 import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { Output } from '../../output/output.js';
 import type { Target } from '../../target.js';
@@ -29,10 +30,13 @@ async function nameFailedParts(run: Instance__Output, target: Target, output: Ou
 
 /** lts job logs: prints the log of a run, oldest line first. With -o json it prints JSON lines. */
 export const showLogs: ClientHandler<ValuesOf<typeof logsOptions>> = async ({ args, options, target, output }) => {
+  if (options.after !== undefined && options.last !== undefined)
+    throw invalidField('after', 'give --after or --last, not both');
   const name = instanceName(args[0], options);
   const instanceId = name.instance_id === '' ? (await readInstance(target, name)).instance_id : name.instance_id;
   const reader = new LogReader(instanceId, options.attempt ?? 0, target, output);
   if (options.last !== undefined) await reader.skipTo(options.last);
+  if (options.after !== undefined) reader.skipPast(options.after);
   const steps = new StepLogs(target, output, options.last);
   for (;;) {
     // Read the state before the lines, so that lines stored together with the end are not missed.
@@ -40,7 +44,7 @@ export const showLogs: ClientHandler<ValuesOf<typeof logsOptions>> = async ({ ar
     // Under load, the last lines are stored after the end.
     if (options.follow && hasEnded(instance)) await systemClock.sleep(lateLinesMs);
     await reader.printNew();
-    if (options.attempt === undefined) await steps.printNew(instance);
+    if (options.attempt === undefined && options.after === undefined) await steps.printNew(instance);
     if (!options.follow || hasEnded(instance)) {
       if ((options.attempt ?? 0) > instance.attempt)
         output.message(

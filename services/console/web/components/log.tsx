@@ -33,7 +33,9 @@ export function Log({ id, attempts, isLive }: { id: string; attempts: number; is
   const kept = keptPages[!isFollowing ? 'read' : isFiltered ? 'filtered' : 'followed'];
   const { pages, isLoaded, failure, earlier } = useLogPages(log, kept);
   const fits = (line: LogLine): boolean =>
-    levels.indexOf(levelOf(line)) >= level && (find === '' || (line.text ?? '').toLowerCase().includes(find));
+    // No filter hides the gap, since matches may be missing there.
+    num(line.dropped) > 0 ||
+    (levels.indexOf(levelOf(line)) >= level && (find === '' || (line.text ?? '').toLowerCase().includes(find)));
   const blocks = pages.flatMap(({ token, lines }) => blocksOf(token, lines.filter(fits)));
   const [loaded, shown] = [countOf(pages), countOf(blocks)];
   const box = useRef<HTMLDivElement>(null);
@@ -115,6 +117,13 @@ export function Line({
   source?: JSX.Element;
 }): JSX.Element {
   const level = levelOf(line);
+  if (num(line.dropped) > 0)
+    return (
+      <div class="line log-gap">
+        {source}
+        <span class="text">{t.droppedLines(formatCount(num(line.dropped)))}</span>
+      </div>
+    );
   return (
     <div class={`line level-${level.toLowerCase()}`}>
       <time title={formatFullTime(num(line.at))}>{formatLogTime(num(line.at))}</time>

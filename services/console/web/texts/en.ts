@@ -283,6 +283,8 @@ export const en = {
   download: 'Download',
   noLineYet: 'The runner has not logged anything yet.',
   noLines: 'The runner logged nothing, or its lines are older than the retention.',
+  droppedLines: (count: string): string =>
+    `${count} lines were dropped up to here. The log keeps its first and its newest lines.`,
   cutLine: '(cut)',
   lines: (shown: string, all: string): string =>
     `${shown === all ? '' : `${shown} of `}${all} ${all === '1' ? 'line' : 'lines'}`,

@@ -276,6 +276,7 @@ export const zhCN = {
   download: '下载',
   noLineYet: '还没有日志。',
   noLines: '没有日志，或日志已超过保留期限。',
+  droppedLines: (count) => `到此为止已丢弃 ${count} 行。日志只保留最早和最新的行。`,
   cutLine: '（已截断）',
   lines: (shown, all) => (shown === all ? `${all} 行` : `${all} 行中的 ${shown} 行`),
   moreLines: '加载更早的行',

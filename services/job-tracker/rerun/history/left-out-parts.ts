@@ -18,7 +18,12 @@ export type Failure = Pick<AttemptEnd, 'message' | 'endCause'>;
 
 export interface LeftOutDeps {
   store: OwedStore;
-  logs: { store(nodeGroup: string, lines: LogLine__Output[]): Promise<void> };
+  logs: {
+    store(
+      nodeGroup: string,
+      lines: Pick<LogLine__Output, 'instance_id' | 'attempt' | 'at' | 'level' | 'text' | 'truncated'>[],
+    ): Promise<void>;
+  };
   clock: Pick<Clock, 'now'>;
 }
 

@@ -1,4 +1,5 @@
-import type { FeedbackSettlement, LogRow } from '../log-and-feedback-rows.js';
+import { gapText } from '../../../../shared/log/run-log-limit.js';
+import { droppingLines, type FeedbackSettlement, type LogRow } from '../log-and-feedback-rows.js';
 import { levelCodes } from '../common/codes.js';
 import type { RunStatement } from './connections/ordered-calls.js';
 import { PgFailure } from './pg-errors.js';
@@ -11,7 +12,7 @@ const stepBytes = 256 * 1024;
 /** Maximum number of attempts to number log lines, since a former and a new owner may do so at the same time. */
 const maxTries = 4;
 
-const appendSql = `SELECT ${own}append_logs($1, $2, $3, $4, $5, $6, $7)`;
+const appendSql = `SELECT ${own}append_logs($1, $2, $3, $4, $5, $6, $7, $8, $9)`;
 
 const failSql = `UPDATE lts.feedback f SET deliveries = f.deliveries + 1, last_error = n.message, next_at = n.next_at, dead = n.dead
   FROM unnest($1::uuid[], $2::text[], $3::bigint[], $4::boolean[]) AS n(id, message, next_at, dead) WHERE f.id = n.id`;
@@ -25,6 +26,13 @@ export async function appendLogs(background: RunStatement, nodeGroup: string, li
   for (let from = 0, to = 0; from < lines.length; from = to) {
     to = stepEnd(lines, from);
     const step = lines.slice(from, to);
+    const drops = droppingLines(step).map(({ id, attempt, dropThrough: through }) => ({
+      id,
+      attempt,
+      through,
+      level: levelCodes.WARN,
+      text: gapText(through),
+    }));
     const values = [
       step.map(({ id }) => id),
       step.map(({ attempt }) => attempt),
@@ -32,7 +40,9 @@ export async function appendLogs(background: RunStatement, nodeGroup: string, li
       step.map(({ level }) => levelCodes[level]),
       step.map(({ text }) => text),
       step.map(({ truncated }) => truncated),
+      step.map(({ tailNumber }) => tailNumber ?? null),
       nodeGroup,
+      JSON.stringify(drops),
     ];
     await againOnConflict(() => background(appendSql, values));
   }

@@ -1,5 +1,6 @@
 import type { Database } from 'better-sqlite3';
-import type { FeedbackSettlement, LogRow } from '../log-and-feedback-rows.js';
+import { gapText } from '../../../../shared/log/run-log-limit.js';
+import { droppingLines, type FeedbackSettlement, type LogRow } from '../log-and-feedback-rows.js';
 import { levelCodes } from '../common/codes.js';
 import type { Writer } from './threads/writer.js';
 import { policyOf } from '../common/policy-text.js';
@@ -42,7 +43,7 @@ export function* appendLogs(writer: Writer, nodeGroup: string, lines: readonly L
     writer.transact(({ db, sql }) => {
       const last = db.prepare<[number], number>('SELECT coalesce(max(line), 0) FROM log WHERE seq = ?').pluck();
       const add = db.prepare(
-        'INSERT INTO log (seq, line, attempt, at, level, text, truncated) VALUES (?, ?, ?, ?, ?, ?, ?)',
+        'INSERT INTO log (seq, line, attempt, at, level, text, truncated, tail_number) VALUES (?, ?, ?, ?, ?, ?, ?, ?)',
       );
       const groupId = db
         .prepare<[string], number>('SELECT group_id FROM node_group WHERE name = ?')
@@ -58,12 +59,40 @@ export function* appendLogs(writer: Writer, nodeGroup: string, lines: readonly L
         }
         const place = places.get(row.id);
         if (place !== undefined)
-          add.run(place.seq, ++place.line, row.attempt, row.at, levelCodes[row.level], row.text, row.truncated ? 1 : 0);
+          add.run(
+            place.seq,
+            ++place.line,
+            row.attempt,
+            row.at,
+            levelCodes[row.level],
+            row.text,
+            row.truncated ? 1 : 0,
+            row.tailNumber ?? null,
+          );
+      }
+      for (const { id, attempt, dropThrough } of droppingLines(step)) {
+        const place = places.get(id);
+        if (place !== undefined) dropLines(db, { seq: place.seq, attempt, through: dropThrough });
       }
     });
     from = to;
     yield;
   }
+}
+
+/** Replaces the oldest lines of an attempt's tail with the mark of a gap. */
+function dropLines(db: Database, tail: { seq: number; attempt: number; through: number }): void {
+  const dropped = 'seq = @seq AND attempt = @attempt AND tail_number <= @through';
+  const newest = db.prepare<[object], number>(
+    `SELECT line FROM log WHERE ${dropped} ORDER BY tail_number DESC, line DESC LIMIT 1`,
+  );
+  const line = newest.pluck().get(tail);
+  if (line === undefined) return;
+  db.prepare(`DELETE FROM log WHERE ${dropped} AND line <> @line`).run({ ...tail, line });
+  db.prepare(
+    `UPDATE log SET level = ${levelCodes.WARN}, truncated = 1, text = @text, dropped = @through, tail_number = @through
+     WHERE seq = @seq AND line = @line`,
+  ).run({ ...tail, line, text: gapText(tail.through) });
 }
 
 function stepEnd(lines: readonly LogRow[], from: number): number {

@@ -122,6 +122,21 @@ export const faultCases: readonly Case[] = [
     },
   },
   {
+    name: 'a long log stays live while its job runs, and keeps its first and its newest lines',
+    needs: ['logs'],
+    setup: {},
+    play: async (stage) => {
+      await stage.begin('long-log', { do: 'log', count: 3_000, text: 'x' });
+      const texts = async (): Promise<string[]> =>
+        (await stage.client.logs(stage.nameOf('long-log'))).map(({ text }) => text);
+      await stage.until(async () => (await texts()).at(-1) === '2999 x');
+      const thousandFrom = (first: number): string[] => Array.from({ length: 1_000 }, (_, at) => `${first + at} x`);
+      expect((await texts()).slice(0, 1_000)).toEqual(thousandFrom(0));
+      expect((await texts()).slice(-1_000)).toEqual(thousandFrom(2_000));
+      await finish(stage, 'long-log');
+    },
+  },
+  {
     name: 'large logs pass a default nginx, and cost neither lease nor result behind a stricter proxy',
     needs: ['logs'],
     setup: { hasProxy: true },

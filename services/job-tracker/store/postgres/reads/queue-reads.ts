@@ -1,4 +1,4 @@
-import type { LogRow } from '../../log-and-feedback-rows.js';
+import type { StoredLogRow } from '../../log-and-feedback-rows.js';
 import type { ReadyDemands, ReadyKey } from '../../queue-rows.js';
 import { startOfOrder } from '../../ready-key.js';
 import { levelOf } from '../../common/codes.js';
@@ -8,13 +8,12 @@ import type { RunStatement } from '../connections/ordered-calls.js';
 import { byteLimited } from './page-bytes.js';
 import { sqlCodes } from '../sql-codes.js';
 
-interface LogData extends Omit<LogRow, 'level'> {
-  line: number;
+interface LogData extends Omit<StoredLogRow, 'level'> {
   level: number;
 }
 
 const logSelect = byteLimited(
-  'SELECT l.id, l.line, l.attempt, l.at, l.level, l.text, l.truncated FROM lts.log l WHERE l.id = $1 AND l.line > $2::bigint AND ($3 = 0 OR l.attempt = $3) AND l.line <= $5::bigint ORDER BY l.line LIMIT $4',
+  'SELECT l.id, l.line, l.attempt, l.at, l.level, l.text, l.truncated, coalesce(l.dropped, 0) AS dropped FROM lts.log l WHERE l.id = $1 AND l.line > $2::bigint AND ($3 = 0 OR l.attempt = $3) AND l.line <= $5::bigint ORDER BY l.line LIMIT $4',
   'text',
   'line',
 );
@@ -67,16 +66,18 @@ export class QueueReads {
     afterLine: number,
     limit: number,
     lastLine = 2 ** 31 - 1,
-  ): Promise<{ rows: LogRow[]; nextAfter: number | undefined }> {
+  ): Promise<{ rows: StoredLogRow[]; nextAfter: number | undefined }> {
     const { rows } = await this.#read<LogData>(logSelect, [id, afterLine, attempt, limit, lastLine]);
     const { rows: found, full } = page(rows, limit, ({ text }) => text);
-    const lines = found.map(({ attempt: of, at, level, text, truncated }) => ({
+    const lines = found.map(({ line, attempt: of, at, level, text, truncated, dropped }) => ({
       id,
+      line,
       attempt: of,
       at,
       level: levelOf(level),
       text,
       truncated,
+      dropped,
     }));
     return { rows: lines, nextAfter: full ? found.at(-1)?.line : undefined };
   }

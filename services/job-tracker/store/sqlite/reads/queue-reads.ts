@@ -1,5 +1,5 @@
 import type { Database, Statement } from 'better-sqlite3';
-import type { LogRow } from '../../log-and-feedback-rows.js';
+import type { StoredLogRow } from '../../log-and-feedback-rows.js';
 import type { ReadyDemands, ReadyKey } from '../../queue-rows.js';
 import type { HeldEpoch, StoredOwner } from '../../queue-store.js';
 import { startOfOrder } from '../../ready-key.js';
@@ -7,8 +7,7 @@ import { levelOf } from '../../common/codes.js';
 import { page } from '../../page.js';
 import { demandSql } from './demand-sql.js';
 
-interface LogData extends Omit<LogRow, 'level' | 'truncated' | 'id'> {
-  line: number;
+interface LogData extends Omit<StoredLogRow, 'level' | 'truncated' | 'id'> {
   level: number;
   truncated: number;
 }
@@ -30,7 +29,7 @@ export class QueueReads {
 
   constructor(db: Database) {
     this.#logs = db.prepare(
-      `SELECT l.line, l.attempt, l.at, l.level, l.text, l.truncated FROM instance i CROSS JOIN log l ON l.seq = i.seq
+      `SELECT l.line, l.attempt, l.at, l.level, l.text, l.truncated, coalesce(l.dropped, 0) AS dropped FROM instance i CROSS JOIN log l ON l.seq = i.seq
        WHERE i.id = unhex(?, '-') AND l.line > ? AND l.line <= ? AND (@attempt = 0 OR l.attempt = @attempt) ORDER BY l.line LIMIT ?`,
     );
     this.#lastLog = db
@@ -77,13 +76,13 @@ export class QueueReads {
     afterLine: number,
     limit: number,
     lastLine = Number.MAX_SAFE_INTEGER,
-  ): { rows: LogRow[]; nextAfter: number | undefined } {
+  ): { rows: StoredLogRow[]; nextAfter: number | undefined } {
     const { rows: found, full } = page(
       this.#logs.iterate(id, afterLine, lastLine, { attempt }, limit),
       limit,
       ({ text }) => text,
     );
-    const rows = found.map(({ line: _line, ...row }) => ({
+    const rows = found.map((row) => ({
       ...row,
       id,
       level: levelOf(row.level),

@@ -1,0 +1,32 @@
+import type { ListLogsResponse__Output } from '../grpc/generated/lts/v1/ListLogsResponse.js';
+import type { LogLine__Output } from '../grpc/generated/lts/v1/LogLine.js';
+
+/** A line as readers get it, without the fields that only workers set. */
+export type ReadLine = Omit<LogLine__Output, 'tail_number' | 'drop_through'>;
+
+/** Reads the log of a run as it grows, and returns each line once. */
+export class RunLogReader {
+  readonly #readPage: (pageToken: string) => Promise<ListLogsResponse__Output>;
+  #pageToken: string;
+  /** Number of the known lines after the token. Servers before 0.25.0 give no cursors, so their last page is read again. */
+  #knownLines = 0;
+
+  /** @param after the cursor of the last known line, or the empty text */
+  constructor(readPage: (pageToken: string) => Promise<ListLogsResponse__Output>, after = '') {
+    this.#readPage = readPage;
+    this.#pageToken = after;
+  }
+
+  /** Yields the lines that were stored since the last call. */
+  async *newLines(): AsyncGenerator<ReadLine> {
+    for (;;) {
+      const { lines, next_page_token: next } = await this.#readPage(this.#pageToken);
+      for (const { tail_number: _number, drop_through: _through, ...line } of lines.slice(this.#knownLines)) yield line;
+      const isLastPage = next === '' || next === this.#pageToken;
+      const token = isLastPage ? lines.at(-1)?.cursor : next;
+      this.#knownLines = token ? 0 : lines.length;
+      this.#pageToken = token || this.#pageToken;
+      if (isLastPage) return;
+    }
+  }
+}
