@@ -187,7 +187,19 @@ export function headlineOf(problem: WordedProblem, language: Language): string |
   const headline = headlines[problem.kind as ProblemKindName][languages.indexOf(language)] as Headline;
   if (typeof headline === 'string') return headline;
   const text = headline({ ...problem, group: problem.node_group, jobs: jobsOf(problem, language) });
-  return text.replace(/^at least/, 'At least');
+  return text.replace(/^at least/, 'At least') + lastLogOf(problem, language);
+}
+
+/** Words the age of the last log line of a long run, as the end of a headline. Empty if the problem has none. */
+function lastLogOf({ values: { last_log_minutes: age, slow } }: WordedProblem, language: Language): string {
+  if (age === undefined) return '';
+  const [minutes, hours] = [Number(age), Math.floor(Number(age) / 60)];
+  if (language === 'en') {
+    const ago = minutes === 0 ? 'less than a minute' : hours < 2 ? counted(minutes, 'minute') : counted(hours, 'hour');
+    return slow ? `; the active run is slow, but logged ${ago} ago` : `; the last log line was ${ago} ago`;
+  }
+  const ago = minutes === 0 ? '不到 1 分钟' : hours < 2 ? ` ${minutes} 分钟` : ` ${hours} 小时`;
+  return slow ? `；当前运行较慢，但在${ago}前仍有日志` : `；最后一行日志在${ago}前`;
 }
 
 function jobsOf(problem: WordedProblem, language: Language): string {

@@ -8,6 +8,10 @@ const hung: Remedy = [
   'Read the log of the run, and cancel it by its id if it hangs. If it is only slow, let it report progress',
   '查看该运行的日志；若已卡住，请按 ID 取消。若只是较慢，请让它报告进度',
 ];
+const slow: Remedy = [
+  'The run still logs, so let it end. If it always takes this long, let it report progress or give it more time',
+  '该运行仍在写日志，请等它结束。若它总是需要这么久，请让它报告进度，或给它留出更多时间',
+];
 const failed: Remedy = [
   'Fix the cause, then retry the failed runs with --only-failed, which keeps their finished work',
   '排除原因后用 --only-failed 重试失败的运行，已完成的工作会保留',
@@ -70,7 +74,7 @@ const remedies: Partial<Record<ProblemKindName, Remedy>> = {
   WORKER_GONE: crashed,
 };
 
-/** Returns the remedy for a kind of problem, or the empty text. */
-export function remedyOf(kind: string, language: Language): string {
-  return remedies[kind as ProblemKindName]?.[languages.indexOf(language)] ?? '';
+/** Returns the remedy for a kind of problem, or the empty text. `values` are those of the problem. */
+export function remedyOf(kind: string, language: Language, values: Readonly<Record<string, string>> = {}): string {
+  return (values['slow'] ? slow : remedies[kind as ProblemKindName])?.[languages.indexOf(language)] ?? '';
 }

@@ -127,7 +127,7 @@ function toNoticeItem(item: Item, language: Language, consoleUrl: string): Notic
     [t.period, values['period'] ?? ''],
     [t.openPeriods, solvedAt === 0 && kind !== 'PERIOD_OPEN' ? (values['open_periods'] ?? '') : ''],
     [t.run, problem.instance_id],
-    [t.remedy, solvedAt === 0 ? remedyOf(kind, language) : ''],
+    [t.remedy, solvedAt === 0 ? remedyOf(kind, language, values) : ''],
   ] as const;
   const labels = Object.entries({ kind, node_group, subject, rule, severity });
   return {

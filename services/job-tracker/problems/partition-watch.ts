@@ -22,11 +22,13 @@ import { overdueFindings, rateFindings, resultFindings, type StoreProblemDeps } 
 import { warningFindings } from './tracker-problems.js';
 import { crashFindings, nextCrashes } from './crash-loops.js';
 import { nextServers, type ServerDeps, serverFindings } from './gone-servers.js';
+import { LastLogLines, type LastLogLinesDeps } from './last-log-lines.js';
 import { type StandstillDeps, Standstills } from './standstills.js';
 
 export type PartitionWatchDeps = LiveRunDeps &
   ApprovalDeps &
   StandstillDeps &
+  LastLogLinesDeps &
   ServerDeps &
   StoreProblemDeps & {
     catalog: Catalog;
@@ -59,6 +61,7 @@ export class PartitionWatch {
   readonly #liveRuns: LiveRuns;
   readonly #approvals: Approvals;
   readonly #standstills: Standstills;
+  readonly #lastLogLines: LastLogLines;
   readonly #trends: BacklogTrends;
   /** The partitions whose stored suspects were read. A takeover replaces the object. */
   readonly #resumed = new WeakSet<OwnedPartition>();
@@ -71,6 +74,7 @@ export class PartitionWatch {
     this.#liveRuns = new LiveRuns(deps);
     this.#approvals = new Approvals(deps);
     this.#standstills = new Standstills(deps);
+    this.#lastLogLines = new LastLogLines(deps);
     this.#trends = new BacklogTrends(deps.clock, deps.stallMs);
   }
 
@@ -113,7 +117,9 @@ export class PartitionWatch {
       return this.#trends.marked(group, found, problems);
     });
     const findings = this.#byPartition(
-      [...ofQueues, ...workers.flatMap(workerFindings), ...ofRuns],
+      await this.#lastLogLines.addTo([...ofQueues, ...workers.flatMap(workerFindings), ...ofRuns], (group) =>
+        this.#standstills.hasStalled(group),
+      ),
       (each) => each.node_group ?? '',
     );
     const connected = this.#byPartition(

@@ -48,7 +48,7 @@ function ProblemRow(props: { problem: Problem; others?: number; children: Compon
   const isBrief = others !== undefined;
   const { headline, href } = describeProblem(isBrief ? { ...problem, values: { ...values, title: '' } } : problem);
   const reason = String(values?.['reason'] ?? '');
-  const explanation = t.explanations[reason] ?? t.explanations[kind];
+  const explanation = values?.['slow'] ? t.explanations['slow'] : (t.explanations[reason] ?? t.explanations[kind]);
   const silencedUntil = num(problem.silenced_until);
   return (
     <li class={severity === 'critical' ? 'bad' : ''}>

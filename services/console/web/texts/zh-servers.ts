@@ -106,7 +106,11 @@ const problems: Record<ProblemKindName, string | undefined> = {
   NOT_SUCCEEDED: undefined,
 };
 
-export const explanations: Readonly<Record<string, string | undefined>> = { ...reasons, ...problems };
+export const explanations: Readonly<Record<string, string | undefined>> = {
+  ...reasons,
+  ...problems,
+  slow: '该运行仍在写日志，请等它结束。',
+};
 
 const nouns: Readonly<Record<string, string>> = { steps: '步骤', shards: '分片', items: '条目' };
 const ends: Readonly<Record<string, string>> = { failed: '失败', succeeded: '成功', 'have ended': '已结束' };
