@@ -60,6 +60,7 @@ it('restores the calendar, the period and the steps of an earlier version', asyn
   await cluster.client.submit({ ...nameOf('pay'), ...daily, ...first });
   const workflow = { steps: [{ name: 'a', job: { type: 'new' } }] };
   await open('pay', { calendar: { name: 'work', shift: 'NEXT' }, data_period: { unit: 'MONTH' }, workflow });
+  await page.getByRole('link', { name: 'Versions' }).click();
   await page.getByRole('button', { name: 'Back to this…' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Back to this' }).click();
   await page.getByText('Saved.').waitFor();

@@ -58,7 +58,7 @@ describe('the console', () => {
     ['runs?task=nothing-like-this', ['Nothing fits the filter', 'Everything that is stored was searched.']],
     ['schedules', ['sales-report', 'every day at 06:30']],
     ['schedules?view=day', ['fires of all schedules', 'nightly-crm-sync']],
-    ['schedules/reports/sales-report', ['Next times', 'Run now', 'Versions', 'As it was made']],
+    ['schedules/reports/sales-report?tab=versions', ['Next times', 'Run now', 'Versions', 'As it was made']],
     ['schedules/reports/sales-report/edit', ['every day at 06:30', 'Next times']],
     ['schedules/warehouse/restock', ['find-missing', 'worth > 10000', 'any end']],
     ['failures', ['cannot read table', 'Earliest failure shown']],

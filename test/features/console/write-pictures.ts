@@ -16,7 +16,7 @@ const pictures = [
   ['run', `runs/${report}`, 'reading orders'],
   ['workflow', `runs/${restock}`, 'Norte is the cheapest'],
   ['schedules', 'schedules', 'Failing'],
-  ['grid', 'schedules/finance/load-orders', 'The shading'],
+  ['grid', 'schedules/finance/load-orders', 'Half done'],
 ] as const;
 for (const [name, path, text] of pictures) {
   await page.goto(cluster.url + path);

@@ -169,7 +169,7 @@ it('shows the key and start_within of a schedule, and keeps them through an edit
   await page.goto(`${cluster.url}schedules/demo/nightly/edit`);
   await fill(page, { max_retry_times: '5' });
   await page.locator('main [type=submit]').click();
-  await page.getByText('Is retried up to 5 times').waitFor();
+  await page.locator('.policies div', { hasText: 'Retries5' }).waitFor();
   for (const text of ['turns of the key acme', 'begins within 2 min']) await page.getByText(text).waitFor();
   const { job } = await cluster.client.schedules.get(nightly);
   expect(job).toMatchObject({ limit_key: 'acme', start_within: 120_000, max_retry_times: 5 });

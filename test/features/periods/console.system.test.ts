@@ -62,6 +62,7 @@ it('failed months lead from Home to the grid, where they are repaired or dismiss
   await page.getByRole('list', { name: 'Open periods' }).waitFor({ state: 'detached' });
   expect(await succeeded('bill')).toEqual([first]);
   await page.getByRole('link', { name: `send, ${second}: Failed` }).click();
+  await page.getByRole('complementary', { name: 'Log' }).getByRole('link', { name: 'Open the run' }).click();
   await shows('Part of');
   await open('failures');
   await shows('1 more repaired');
@@ -106,7 +107,7 @@ it('the grid loads 60 runs with all their steps without a call for any run', asy
 it('the command skips the next time, and the console takes that back', async () => {
   await suite.submit('tonight', { ...yearly, type: 'nothing' });
   expect((await command('schedule skip', 'tonight')).out).toMatch(/next fires .* skipped/);
-  await open('schedules/shop/tonight');
+  await open('schedules/shop/tonight?tab=times');
   await page.getByRole('button', { name: 'Do not skip' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Do not skip' }).click();
   await eventually(async () => (await suite.client.schedules.get(nameOf('tonight'))).skipped_time === 0);

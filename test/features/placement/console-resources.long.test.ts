@@ -29,7 +29,7 @@ it.each([
   [
     'en',
     ['gpu: 1 of 1 used', 'memory: 512MiB of 4GiB used'],
-    ['Needs gpu=1, memory=512MiB', 'up to 25% earlier', 'Its resources are in use'],
+    ['gpu=1, memory=512MiB', '25%', 'Its resources are in use'],
   ],
   ['zh-CN', ['gpu：已用 1，共 1'], ['需要执行节点的资源 gpu=1, memory=512MiB', '最多提前 25%', '所需资源正被占用']],
 ] as const)('shows offers, their use, and the needs of a job in %s', async (language, ofNodes, ofRun) => {

@@ -184,7 +184,7 @@ it('restores a version with its hidden values, and says that they have changed',
     cron_expression: '0 4 1 6 *',
     script: { ...script, environment: { DB: 'bad' } },
   });
-  await open('schedules/shop/dump');
+  await open('schedules/shop/dump?tab=versions');
   await button(page, 'Back to this…').click();
   await confirm(page, 'Change dump back?', 'Back to this');
   await shows('Saved.');

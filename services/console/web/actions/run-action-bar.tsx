@@ -57,23 +57,25 @@ function LiveRunActions({ run }: { run: Run }): JSX.Element {
 function EndedRunActions({ run, outer }: { run: Run; outer: readonly Run[] }): JSX.Element {
   const hasFailed = stateOf(run) !== 'SUCCEEDED';
   const retry = { method: 'JobService/RetryJobs', group: run.job?.node_group } as const;
+  const repairs = workflowRepairs(run, outer);
+  // Beside the repairs of a workflow, the other retries say that they leave it as it is.
+  const labels = repairs
+    ? t.workflow.alone
+    : { again: t.runAgain, startOver: t.rerun.startOver, withPayload: t.withOtherPayload };
   const again: Action = {
     ...retry,
-    label: t.runAgain,
+    label: labels.again,
     help: hasFailed ? t.rerun.onlyFailed : t.rerun.fromStart,
     run: () => askAgain(run, hasFailed),
   };
   const others = [
-    hasFailed && { ...retry, label: t.rerun.startOver, help: t.rerun.fromStart, run: () => askAgain(run, false) },
-    { ...retry, label: t.withOtherPayload, run: () => askPayload(run) },
+    hasFailed && { ...retry, label: labels.startOver, help: t.rerun.fromStart, run: () => askAgain(run, false) },
+    { ...retry, label: labels.withPayload, run: () => askPayload(run) },
     duplicateAction(run.job, run.instance_id),
     run.parent === undefined && eraseAction(run),
   ];
-  const repairs = hasFailed ? workflowRepairs(run, outer) : undefined;
-  if (repairs === undefined)
-    return <ActionBar main={{ ...again, icon: 'again' }} more={others} isPrimary={hasFailed && !run.repaired} />;
-  const alone = { ...again, label: t.workflow.runAlone, help: t.workflow.runAloneHelp };
-  return <ActionBar {...repairs} more={[...repairs.more, alone, ...others]} />;
+  if (repairs) return <ActionBar {...repairs} more={[...repairs.more, again, ...others]} />;
+  return <ActionBar main={{ ...again, icon: 'again' }} more={others} isPrimary={hasFailed && !run.repaired} />;
 }
 
 function askRunNow(run: Run): void {

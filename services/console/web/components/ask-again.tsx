@@ -4,9 +4,9 @@ import type { Run } from '../state/calls.js';
 import { changeTexts } from '../texts/change-texts.js';
 import { t } from '../texts/texts.js';
 import { ask } from './dialog.js';
+import { nameWithPeriod } from './names.js';
 import { runAgain } from './run-actions.js';
 import { stateOf } from './state.js';
-import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
 
 export function RepeatWarning({ run }: { run: Run }): JSX.Element {
   return <p class="warn">{stateOf(run) === 'SUCCEEDED' ? changeTexts.repeatsSuccess : changeTexts.repeatsAll}</p>;
@@ -15,7 +15,7 @@ export function RepeatWarning({ run }: { run: Run }): JSX.Element {
 /** Opens the dialog that retries one run, with its plan. */
 export function askAgain(run: Run, isOnlyFailed: boolean): void {
   ask({
-    title: changeTexts.againTitle([shownTaskId(run.job), run.period].filter(Boolean).join(' ')),
+    title: changeTexts.againTitle(nameWithPeriod(run)),
     body: (
       <>
         {isOnlyFailed ? <p>{t.rerun.onlyFailed}</p> : <RepeatWarning run={run} />}

@@ -4,14 +4,19 @@ import { t } from '../texts/texts.js';
 import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
 
 /** A run or a schedule. */
-export type WithJob = Pick<Run, 'job'>;
+export type WithJob = Pick<Run, 'job' | 'period'>;
+
+/** Returns the name of a run with its period, which tells it from the other runs of its task. */
+export function nameWithPeriod({ job, period }: WithJob): string {
+  return [shownTaskId(job), period].filter(Boolean).join(' ');
+}
 
 /** Lists the names of the first runs or schedules, for confirmation dialogs. */
 export function Names({ of }: { of: readonly WithJob[] }): JSX.Element {
   return (
     <ul class="names">
-      {of.slice(0, 5).map(({ job }, index) => (
-        <li key={index}>{shownTaskId(job)}</li>
+      {of.slice(0, 5).map((each, index) => (
+        <li key={index}>{nameWithPeriod(each)}</li>
       ))}
       {of.length > 5 && <li>{t.andMore(of.length - 5)}</li>}
     </ul>

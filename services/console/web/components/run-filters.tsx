@@ -150,7 +150,9 @@ export function Filters({ queues, first }: { queues: readonly Queue[]; first: Ru
 /** The fields of a filter. On a phone they are behind a button that counts those in use. */
 export function FilterForm({ children }: { children: ComponentChildren }): JSX.Element {
   const [isOpen, setOpen] = useState(false);
-  const used = [...route.value.query.keys()].filter((name) => !['state', 'before', 'after', 'view'].includes(name));
+  const used = [...route.value.query.keys()].filter(
+    (name) => !['state', 'before', 'after', 'view', 'sort'].includes(name),
+  );
   return (
     <>
       <button type="button" class="filter-button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>

@@ -1,5 +1,6 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import { directionOf, SortButton, type Sorting } from '../lists/sort.js';
 
 /** A column of a table. Its name is also its class, which gives it its width. */
 export interface Column<T> {
@@ -7,6 +8,8 @@ export interface Column<T> {
   title: string;
   /** A second line of the heading. */
   note?: string;
+  /** Makes the heading a button that chooses the order. The page sorts the rows, with `chosenOrder`. */
+  sort?: Sorting<T>;
   cell: (row: T) => ComponentChildren;
 }
 
@@ -31,9 +34,9 @@ export function Table<T>(props: {
   return (
     <div class={`table ${props.class}`} role="table" aria-label={props.label}>
       <div class="row head" role="row">
-        {props.columns.map(({ name, title, note }) => (
-          <div key={name} class={`cell ${name}`} role="columnheader">
-            {title}
+        {props.columns.map(({ name, title, note, sort }) => (
+          <div key={name} class={`cell ${name}`} role="columnheader" aria-sort={directionOf(sort)}>
+            {sort ? <SortButton sort={sort}>{title}</SortButton> : title}
             {note && <small>{note}</small>}
           </div>
         ))}

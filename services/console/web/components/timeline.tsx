@@ -15,8 +15,9 @@ function startOf(run: Run): number {
   return Math.max(num(run.created_at), num(run.job?.trigger_time), num(run.scheduled_time));
 }
 
-/** Timeline of the attempts of a run. The gaps are waits. */
-export function Timeline({ run, attempts }: { run: Run; attempts: readonly Attempt[] }): JSX.Element {
+/** Timeline of the attempts of a run. The gaps are waits. Without `hasAxis` it is a list, for a page that has its own. */
+export function Timeline(props: { run: Run; attempts: readonly Attempt[]; hasAxis: boolean }): JSX.Element {
+  const { run, attempts, hasAxis } = props;
   const [showsAll, showAll] = useState(false);
   const shown = showsAll ? attempts : attempts.slice(-maxShownAttempts);
   const isFirstShown = shown.length === attempts.length;
@@ -42,15 +43,18 @@ export function Timeline({ run, attempts }: { run: Run; attempts: readonly Attem
             known={num(run.ended_at) === 0 && attempt === lastEnded ? undefined : run.message}
             from={from}
             span={span}
+            hasAxis={hasAxis}
             before={index === 0 ? (isFirstShown ? from : 0) : num(shown[index - 1]?.ended_at)}
           />
         ))}
       </ol>
-      <div class="axis" aria-hidden="true">
-        <Time at={from} />
-        <span>{formatDuration(to - from)}</span>
-        <Time at={to} />
-      </div>
+      {hasAxis && (
+        <div class="axis" aria-hidden="true">
+          <Time at={from} />
+          <span>{formatDuration(to - from)}</span>
+          <Time at={to} />
+        </div>
+      )}
     </section>
   );
 }
@@ -59,13 +63,16 @@ function Bar(props: {
   attempt: Attempt;
   from: number;
   span: number;
+  hasAxis: boolean;
   before: number;
   known: string | undefined;
 }): JSX.Element {
-  const { attempt, from, span, before } = props;
+  const { attempt, from, span, before, hasAxis } = props;
   const began = num(attempt.assigned_at);
   const ended = num(attempt.ended_at) || Math.max(now.value, began);
   const { state, word } = outcomeOf(attempt);
+  // The other axis shows where the run has slept.
+  const hasMessage = state !== 'SUCCEEDED' && (hasAxis || attempt.outcome !== 'ATTEMPT_OUTCOME_SLEEPS');
   const share = (ms: number): string => `${Math.min(100, Math.max(0, (ms / span) * 100))}%`;
   return (
     <li>
@@ -80,13 +87,15 @@ function Bar(props: {
           {t.ran(formatDuration(ended - began))}
         </span>
       </div>
-      <div class="track">
-        <div
-          class={`bar state-${state.toLowerCase()}`}
-          style={{ marginInlineStart: share(began - from), inlineSize: share(ended - began) }}
-        />
-      </div>
-      {(attempt.message ?? '') !== '' && state !== 'SUCCEEDED' && attempt.message !== props.known && (
+      {hasAxis && (
+        <div class="track">
+          <div
+            class={`bar state-${state.toLowerCase()}`}
+            style={{ marginInlineStart: share(began - from), inlineSize: share(ended - began) }}
+          />
+        </div>
+      )}
+      {(attempt.message ?? '') !== '' && hasMessage && attempt.message !== props.known && (
         <Block text={t.runMessage(attempt.message ?? '')} />
       )}
       {attempt.late_outcome !== undefined && (

@@ -4,7 +4,7 @@ import { type Job, num } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
 import { Icon } from './icon.js';
-import { Original, RelativeTime } from './text.js';
+import { Original, RelativeTime, Time } from './text.js';
 
 /** Page on which each wait reason can be fixed. */
 const pagesByReason: Readonly<Record<string, string>> = {
@@ -37,6 +37,9 @@ const transientReasons = [
   'SLEEPS',
 ];
 
+/** Wait reasons whose message only repeats their end. */
+const timedReasons = ['NOT_DUE', 'RETRY_BACKOFF', 'SLEEPS'];
+
 /** Returns the name of a wait reason in the language of the viewer. */
 export function reasonText(reason: string): string {
   const name = reason.replace('WAIT_REASON_', '');
@@ -48,12 +51,16 @@ export function WaitCauses({
   id,
   job,
   maxCauses = 5,
+  hidesSleep = false,
 }: {
   id: string;
   job?: Job;
   maxCauses?: number;
+  /** Leaves out a sleep with an end, for pages that show it elsewhere. */
+  hidesSleep?: boolean;
 }): JSX.Element | null {
-  const causes = useWatch('AdminService/ExplainInstance', { instance_id: id }).data?.causes ?? [];
+  const all = useWatch('AdminService/ExplainInstance', { instance_id: id }).data?.causes ?? [];
+  const causes = all.filter(({ reason, until }) => !(hidesSleep && reason === 'WAIT_REASON_SLEEPS' && num(until) > 0));
   if (causes.length === 0) return null;
   return (
     <ul class="causes">
@@ -61,24 +68,25 @@ export function WaitCauses({
         const name = reason.replace('WAIT_REASON_', '');
         const place = pagesByReason[name];
         const query = name.startsWith('KEY_') ? { keys: job?.node_group, key: job?.limit_key } : {};
+        const hasMessage = num(until) === 0 || !timedReasons.includes(name);
         return (
           <li key={reason} class={transientReasons.includes(name) ? '' : 'warn'}>
             <Icon name={transientReasons.includes(name) ? 'waiting' : 'warning'} />
             <div>
-              <strong>{reasonText(reason)}</strong> {t.explanations[reason] ?? message}
+              <strong>{reasonText(reason)}</strong>
               {num(until) > 0 && (
-                <>
-                  {' '}
-                  (<RelativeTime at={num(until)} />)
-                </>
+                <span class="until">
+                  <span class="soft">{t.waitsUntil}</span> <Time at={num(until)} /> (<RelativeTime at={num(until)} />)
+                </span>
               )}
+              {hasMessage && <span class="explanation"> {t.explanations[reason] ?? message}</span>}
               {place !== undefined && (
                 <>
                   {' '}
                   <a href={addressOf(place, query)}>{t.pages[place as 'nodes']}</a>
                 </>
               )}
-              {reason in t.explanations && <Original text={message} />}
+              {hasMessage && reason in t.explanations && <Original text={message} />}
             </div>
           </li>
         );

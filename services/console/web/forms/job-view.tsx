@@ -54,11 +54,12 @@ export function JobView(props: JobViewProps): JSX.Element {
       .filter((field) => sections.includes(field.section) && field.applies?.(values) !== false)
       .filter(({ name }) => !shownApart.includes(name) && !(schedule && inScheduleHead.includes(name)))
       .filter((field) => linesOf(field, valueAt(values, field.path)).length > 0)
+      .filter(({ path, standard }) => valueAt(values, path) !== standard)
       .filter(({ input, path }) => input !== 'mode' || values[path] !== 'none');
   const work = fieldsOf(jobTable, draft, 'work', 'options');
   const ofStep = fieldsOf(stepTable, { ...step }, 'begins');
   return (
-    <section class={schedule ? 'details job-view stacked' : 'details job-view'}>
+    <section class="details job-view">
       <div>
         {work.length > 0 && <h2>{f.choices._kind[kind]}</h2>}
         <Pairs fields={work} values={draft} />
@@ -80,16 +81,34 @@ export function JobView(props: JobViewProps): JSX.Element {
         <Pairs fields={ofStep} values={{ ...step }} />
         {step === undefined && maySee && <JobButtons {...props} />}
       </div>
-      <div>
-        <h2>{t.howItRuns}</h2>
-        <ul class="policies">
-          {policiesOf(job).map((policy) => (
-            <li key={policy}>{policy}</li>
-          ))}
-        </ul>
-        <Pairs fields={rightSections.flatMap((section) => fieldsOf(jobTable, draft, section))} values={draft} />
-      </div>
+      <Policies
+        job={job}
+        fields={rightSections.flatMap((section) => fieldsOf(jobTable, draft, section))}
+        draft={draft}
+      />
     </section>
+  );
+}
+
+/** The settings that differ from the defaults: first the policies, then the other `fields`. */
+function Policies({ job, fields, draft }: { job: Job; fields: readonly Field[]; draft: Values }): JSX.Element {
+  const policies = policiesOf(job);
+  return (
+    <div>
+      <h2>{t.jobSettings}</h2>
+      {policies.length + fields.length === 0 && <p class="hint">{t.policy.onlyDefaults}</p>}
+      {policies.length > 0 && (
+        <dl class="pairs policies">
+          {policies.map(([label, value]) => (
+            <div key={label}>
+              <dt>{label}</dt>
+              <dd>{value}</dd>
+            </div>
+          ))}
+        </dl>
+      )}
+      <Pairs fields={fields} values={draft} />
+    </div>
   );
 }
 

@@ -33,31 +33,31 @@ function periodText({ unit, offset, length, from, until }: NonNullable<Job['data
   return t.policy.period(unit.replace('PERIOD_UNIT_', '').toLowerCase(), Number(offset ?? -count), count);
 }
 
-/** Describes the policies of a job, one sentence each, including defaults. */
-export function policiesOf(job: Job): string[] {
-  const retries = num(job.max_retry_times);
-  const { retry_policy: retry, placement } = job;
-  const delay = retry?.law === 'RETRY_LAW_LIST' ? num(retry.delays?.[0]) : num(retry?.delay) || 30_000;
+/** Returns the labels and values of the policies in which a job differs from the defaults. */
+export function policiesOf(job: Job): [label: string, value: string][] {
+  const { retry_policy: retry, priority = 100 } = job;
+  const { labels } = t.policy;
+  const duration = (ms: string | number | undefined): string => (num(ms) > 0 ? formatDuration(num(ms)) : '');
+  const isRetried = num(job.max_retry_times) > 0;
+  // A list of delays is shown as a field of its own.
+  const delay = isRetried && retry?.law !== 'RETRY_LAW_LIST' ? formatDuration(num(retry?.delay) || 30_000) : '';
+  const blocking = job.rely_on_prev_cycle === false ? 'BLOCKING_STRATEGY_CONCURRENT' : job.blocking_policy?.strategy;
   const isScheduled = job.cron_expression !== undefined || job.repeat_interval !== undefined;
-  const blocking = (job.blocking_policy?.strategy ?? '').replace('BLOCKING_STRATEGY_', '') as keyof typeof t.blocking;
-  const misfire = (job.misfire_policy?.action ?? '').replace('MISFIRE_ACTION_', '') as keyof typeof t.misfire;
-  const needs = Object.entries(placement?.resources ?? {}).map((need) => need.join('='));
-  return [
-    retries === 0
-      ? t.policy.noRetry
-      : t.policy.retries(retries, formatDuration(delay), retry?.law === 'RETRY_LAW_EXPONENTIAL'),
-    ...(retries > 0 && num(retry?.jitter) > 0 ? [t.policy.jitter(formatShare(num(retry?.jitter)))] : []),
-    num(job.execution_timeout) > 0 ? t.policy.timeout(formatDuration(num(job.execution_timeout))) : t.policy.noTimeout,
-    job.on_worker_loss === 'ON_WORKER_LOSS_FAIL' ? t.policy.atMostOnce : t.policy.atLeastOnce,
-    ...(job.priority === undefined ? [] : [t.policy.priority(formatCount(job.priority as number))]),
-    ...(job.limit_key === undefined ? [] : [t.policy.limitKey(job.limit_key)]),
-    ...(num(job.start_within) > 0 ? [t.policy.startWithin(formatDuration(num(job.start_within)))] : []),
-    ...(job.need_feedback === true ? [t.policy.feedback(job.submit_node_group ?? '')] : []),
-    ...(needs.length === 0 ? [] : [t.policy.needs(needs.join(', '))]),
-    ...(job.data_period === undefined ? [] : [periodText(job.data_period)]),
-    ...(isScheduled
-      ? [t.blocking[job.rely_on_prev_cycle === false ? 'CONCURRENT' : blocking] ?? t.blocking.DISCARD_LATER]
-      : []),
-    ...(isScheduled ? [t.misfire[misfire] ?? t.misfire.FIRE_ONCE] : []),
+  const needs = Object.entries(job.placement?.resources ?? {}).map((need) => need.join('='));
+  const pairs: [string, string | false | undefined][] = [
+    [labels.retries, isRetried && formatCount(num(job.max_retry_times))],
+    [labels.retryDelay, delay && retry?.law === 'RETRY_LAW_EXPONENTIAL' ? t.policy.doubling(delay) : delay],
+    [labels.jitter, isRetried && num(retry?.jitter) > 0 && formatShare(num(retry?.jitter))],
+    [labels.timeout, duration(job.execution_timeout)],
+    [labels.workerLoss, job.on_worker_loss === 'ON_WORKER_LOSS_FAIL' && t.policy.atMostOnce],
+    [labels.priority, priority !== 100 && formatCount(Number(priority))],
+    [labels.limitKey, job.limit_key],
+    [labels.startWithin, duration(job.start_within)],
+    [labels.feedback, job.need_feedback === true && job.submit_node_group],
+    [labels.resources, needs.join(', ')],
+    [labels.period, job.data_period && periodText(job.data_period)],
+    [labels.overlap, isScheduled && t.policy.blocking[blocking ?? '']],
+    [labels.misfire, isScheduled && t.policy.misfire[job.misfire_policy?.action ?? '']],
   ];
+  return pairs.filter((pair): pair is [string, string] => Boolean(pair[1]));
 }

@@ -109,8 +109,7 @@ export function VersionList({ schedule }: { schedule: Schedule }): JSX.Element |
     });
   };
   return (
-    <section>
-      <h2>{t.versions}</h2>
+    <section aria-label={t.versions}>
       <ol class="versions">
         {versions.map(({ version, created_at: at, caller = '', job = {}, changed_values: values = [] }, i) => {
           const before = versions[i + 1]?.job;

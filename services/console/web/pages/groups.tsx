@@ -108,21 +108,53 @@ const columns: () => Column<Queue>[] = () => [
   { name: 'actions', title: '', cell: (queue) => <Buttons queue={queue} /> },
 ];
 
+/** The lengths of a pause that the dialog offers, in minutes. */
+const pauseMinutes = [15, 60, 240, 1_440];
+
+function PauseChoice({ choose }: { choose: (ms: number) => void }): JSX.Element {
+  return (
+    <>
+      <p class="question">{t.pauseGroupHelp}</p>
+      <label>
+        <span>{t.pauseLength}</span>
+        <select onChange={(event) => choose(Number(event.currentTarget.value))}>
+          <option value={0}>{t.untilResumed}</option>
+          {pauseMinutes.map((minutes) => (
+            <option key={minutes} value={minutes * 60_000}>
+              {formatDuration(minutes * 60_000)}
+            </option>
+          ))}
+        </select>
+      </label>
+    </>
+  );
+}
+
 function Buttons({ queue }: { queue: Queue }): JSX.Element {
   const name = queue.node_group ?? '';
   const wasHeld = isHeld(queue);
+  let pauseMs = 0;
   const set = async (): Promise<{ text: string }> => {
     const limits = { paused: !wasHeld, ...(queue.limits?.max_running === 0 ? { max_running: -1 } : {}) };
-    await call('AdminService/SetGroupLimits', { node_group: name, limits });
+    await call('AdminService/SetGroupLimits', {
+      node_group: name,
+      ...(pauseMs > 0 ? { pause_for: pauseMs } : { limits }),
+    });
     return { text: wasHeld ? t.groupResumed(name) : t.groupPaused(name) };
   };
-  const toggle = (): void =>
+  const toggle = (): void => {
+    pauseMs = 0;
     ask({
       title: wasHeld ? t.resumeGroupTitle(name) : t.pauseGroupTitle(name),
-      body: <p>{wasHeld ? t.resumeGroupHelp(formatCount(num(queue.ready))) : t.pauseGroupHelp}</p>,
+      body: wasHeld ? (
+        <p>{t.resumeGroupHelp(formatCount(num(queue.ready)))}</p>
+      ) : (
+        <PauseChoice choose={(ms) => (pauseMs = ms)} />
+      ),
       button: wasHeld ? t.resume : t.pause,
       run: set,
     });
+  };
   return (
     <div class="buttons">
       <ActionButton

@@ -17,6 +17,8 @@ import { type Job, num, type Run as RunData } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { denialReason } from '../state/session.js';
 import { t } from '../texts/texts.js';
+import { readJournal } from '../../../../shared/workflow/journal.js';
+import { DurableSteps } from '../workflow/durable-steps.js';
 import { decisionOf, RunState, WaitCard } from '../workflow/waits.js';
 import { changeTexts } from '../texts/change-texts.js';
 import { nameOfRuns, useOuterRuns } from '../workflow/outer-run.js';
@@ -44,6 +46,7 @@ function RunDetails({ run }: { run: RunData }): JSX.Element {
   const isWorkflow = job.workflow !== undefined;
   // Its card says all that the wait reason would.
   const isAsking = job.wait?.approval === true && stateOf(run) === 'WAITING';
+  const isDurable = readJournal(run.run_state?.checkpoint) !== undefined;
   const mayHaveParts = !isWorkflow && (job.sharding !== undefined || num(run.attempt) > 0);
   return (
     <>
@@ -59,7 +62,9 @@ function RunDetails({ run }: { run: RunData }): JSX.Element {
       <About job={job} />
       <Facts run={run} outer={outer} />
       {job.wait && <WaitCard run={run} wait={job.wait} />}
-      {isLive(run) && stateOf(run) !== 'EXECUTING' && !isAsking && <WaitCauses id={id} job={job} />}
+      {isLive(run) && stateOf(run) !== 'EXECUTING' && !isAsking && (
+        <WaitCauses id={id} job={job} hidesSleep={isDurable} />
+      )}
       {stateOf(run) === 'EXECUTING' && <Progress run={run} />}
       {isWorkflow && <WithWorkflows>{({ RunSteps }) => <RunSteps run={run} />}</WithWorkflows>}
       {!isWorkflow && !isLive(run) && (run.message ?? '') !== '' && !decisionOf(run, job.wait) && (
@@ -67,8 +72,11 @@ function RunDetails({ run }: { run: RunData }): JSX.Element {
           <Block text={t.runMessage(run.message ?? '')} />
         </div>
       )}
+      {isDurable && <DurableSteps key={`steps ${id}`} run={run} />}
       <Loaded watched={attempts}>
-        {({ attempts: list = [] }) => list.length > Number(isWorkflow) && <Timeline run={run} attempts={list} />}
+        {({ attempts: list = [] }) =>
+          list.length > Number(isWorkflow) && <Timeline run={run} attempts={list} hasAxis={!isDurable} />
+        }
       </Loaded>
       <RunState run={run} />
       {mayHaveParts && <Parts id={id} sharding={job.sharding} total={run.parts} />}

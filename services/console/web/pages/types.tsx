@@ -7,6 +7,8 @@ import { Loaded } from '../components/loaded.js';
 import { Field, FilterForm, TimeRangeSelect, timesOf } from '../components/run-filters.js';
 import { RunTable } from '../components/run-table.js';
 import { type Column, Table } from '../components/table.js';
+import { chosenOrder, type Sorting, SortSelect } from '../lists/sort.js';
+import { useWholeList } from '../lists/whole-list.js';
 import { addressOf, route, toSegment } from '../state/address.js';
 import { num, type TypeNumbers } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
@@ -48,19 +50,42 @@ function Durations({ median, p99 }: { median: unknown; p99: unknown }): JSX.Elem
   );
 }
 
+function largestFirst(name: string, keyOf: (row: TypeNumbers) => number): Sorting<TypeNumbers> {
+  return { name, keyOf, startsDescending: true };
+}
+
+/** Maximum number of types on the page. */
+const maxShownTypes = 100;
+
 const columns = (): Column<TypeNumbers>[] => [
   {
     name: 'task',
     title: t.type,
+    sort: { name: 'type', keyOf: ({ type }) => formatType(type) },
     cell: ({ node_group: group = '', type = '' }) => (
       <a class="main" href={addressOf(typeAddress(group, type), { range: route.value.query.get('last') ?? '24h' })}>
         {formatType(type)}
       </a>
     ),
   },
-  { name: 'group', title: t.group, cell: ({ node_group: group }) => group },
-  { name: 'number', title: t.endedRuns, cell: (row) => formatCount(endedOf(row)) },
-  { name: 'number failed', title: t.states.FAILED, cell: (row) => <Failed row={row} /> },
+  {
+    name: 'group',
+    title: t.group,
+    sort: { name: 'group', keyOf: ({ node_group: group }) => group },
+    cell: ({ node_group: group }) => group,
+  },
+  {
+    name: 'number',
+    title: t.endedRuns,
+    sort: largestFirst('ended', endedOf),
+    cell: (row) => formatCount(endedOf(row)),
+  },
+  {
+    name: 'number failed',
+    title: t.states.FAILED,
+    sort: largestFirst('failed', failuresOf),
+    cell: (row) => <Failed row={row} />,
+  },
   {
     name: 'bars-cell',
     title: t.overTime,
@@ -71,12 +96,14 @@ const columns = (): Column<TypeNumbers>[] => [
   {
     name: 'number waited',
     title: t.waitedFor,
+    sort: largestFirst('waited', ({ numbers }) => num(numbers?.waited_median)),
     note: t.median,
     cell: ({ numbers }) => <Durations median={numbers?.waited_median} p99={numbers?.waited_p99} />,
   },
   {
     name: 'number took',
     title: t.took,
+    sort: largestFirst('ran', ({ numbers }) => num(numbers?.ran_median)),
     note: t.median,
     cell: ({ numbers }) => <Durations median={numbers?.ran_median} p99={numbers?.ran_p99} />,
   },
@@ -86,10 +113,13 @@ const columns = (): Column<TypeNumbers>[] => [
 export function Types(): JSX.Element {
   const { query } = route.value;
   const queues = useWatch('AdminService/ListQueues', {}).data?.queues ?? [];
-  const found = useWatch('StatisticsService/ListTypes', {
-    node_group: query.get('group') ?? '',
-    ...timesOf(query, '24h'),
-  });
+  const request = { node_group: query.get('group') ?? '', ...timesOf(query, '24h') };
+  const sorted = chosenOrder(columns());
+  const first = useWatch('StatisticsService/ListTypes', request);
+  const found = useWholeList('StatisticsService/ListTypes', request, first, sorted !== undefined);
+  const all = sorted?.(found.data?.types ?? []) ?? found.data?.types ?? [];
+  const types = all.slice(0, maxShownTypes);
+  const more = num(found.data?.more) + all.length - types.length;
   return (
     <>
       <header class="page-head">
@@ -101,8 +131,9 @@ export function Types(): JSX.Element {
           <TimeRangeSelect usual="24h" />
         </FilterForm>
       </div>
+      {first.data?.types && <SortSelect columns={columns()} />}
       <Loaded watched={found}>
-        {({ types = [], more }) =>
+        {() =>
           types.length === 0 ? (
             query.has('group') ? (
               <NoMatches />
@@ -120,7 +151,7 @@ export function Types(): JSX.Element {
                 classOf={(row) => (failuresOf(row) > 0 ? 'bad' : '')}
               />
               <p class="hint">{t.typesWithParts}</p>
-              {num(more) > 0 && <p class="hint">{t.moreTypes(num(more))}</p>}
+              {more > 0 && <p class="hint">{t.moreTypes(more)}</p>}
             </>
           )
         }

@@ -5,6 +5,7 @@ import { type PlanRow, withPlanOf } from '../../../../shared/rerun/plan.js';
 import type { Run } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 import { errorText } from '../components/dialog.js';
+import { nameWithPeriod } from '../components/names.js';
 import { Plan } from './plan.js';
 
 /** Passes the plan of each run to `take`, until that returns false. */
@@ -30,7 +31,8 @@ export function BulkPlan(props: {
     const sums: Sums = { unforced: [], forced: [], refused: 0 };
     force.value = false;
     show(t.rerun.planning);
-    read(({ job: { task_id: task = '' } = {} }, plan) => {
+    read((run, plan) => {
+      const task = nameWithPeriod(run);
       const obstacles = plan.filter((row) => row.force_reason);
       if (obstacles.length > 0) sums.refused += 1;
       sums.unforced = withPlanOf(sums.unforced, task, obstacles.length > 0 ? obstacles : plan);

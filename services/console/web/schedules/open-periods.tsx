@@ -21,7 +21,7 @@ export function OpenPeriods({ schedule }: { schedule: Schedule }): JSX.Element |
   return (
     <section>
       <h2>{changeTexts.openPeriods}</h2>
-      <ul class="problems" aria-label={changeTexts.openPeriods}>
+      <ul class="problems open-periods" aria-label={changeTexts.openPeriods}>
         {schedule.open_periods.map((period) => (
           <li key={period} class="bad">
             <Icon name="cross" />

@@ -6,7 +6,7 @@ const looks: Readonly<Record<string, readonly [colour: string, icon: IconName]>>
   done: ['succeeded', 'check'],
   live: ['executing', 'play'],
   failed: ['failed', 'cross'],
-  half_done: ['failed', 'cross'],
+  half_done: ['failed', 'ready'],
   uncertain: ['partly', 'warning'],
   missing: ['missed', 'ban'],
 };

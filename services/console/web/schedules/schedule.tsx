@@ -11,16 +11,18 @@ import { PeriodTag, RunTable } from '../components/run-table.js';
 import { ScheduleActions, SkipButton } from '../components/schedule-actions.js';
 import { StateMark } from '../components/state.js';
 import { RelativeTime, Time } from '../components/text.js';
-import { Versions } from '../components/versions.js';
-import { WithWorkflows } from '../components/on-demand.js';
-import { addressOf, scheduleAddress } from '../state/address.js';
-import { num, type Job, type Run, type Schedule as ScheduleData } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
+import { onDemand, WithWorkflows } from '../components/on-demand.js';
+import { addressOf, route, scheduleAddress } from '../state/address.js';
+import { num, type Job, type Response, type Run, type Schedule as ScheduleData } from '../state/calls.js';
+import { useWatch, type Watched } from '../state/live.js';
+import { changeTexts } from '../texts/change-texts.js';
 import { t } from '../texts/texts.js';
 import { isOverdue } from './choices.js';
 import { ScheduleMark, unread } from './recent-runs.js';
 import { inputZone } from '../zones.js';
 import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
+
+const WithVersions = onDemand(() => import('../forms/versions.js'));
 
 /** Formats the scheduled time of a run, or its due time. */
 function timeOf(run: Run, { job }: ScheduleData): string {
@@ -28,7 +30,7 @@ function timeOf(run: Run, { job }: ScheduleData): string {
   return formatTime(at) + zoneMark(at, inputZone(job));
 }
 
-/** Page of one schedule: last runs, next fire times and versions. */
+/** Page of one schedule: its open periods, the grid of its runs, and tabs for the rest. */
 export function Schedule({ group, task }: { group: string; task: string }): JSX.Element {
   const found = useWatch('ScheduleService/GetSchedule', { node_group: group, task_id: task });
   const runs = useWatch('AdminService/ListInstances', {
@@ -59,26 +61,52 @@ export function Schedule({ group, task }: { group: string; task: string }): JSX.
           <Facts schedule={schedule} group={group} />
           <OpenPeriods schedule={schedule} />
           {num(schedule.ended_at) === 0 && <RunGrid schedule={schedule} />}
-          <section class="details">
-            <div>
-              <h2>{t.lastRuns}</h2>
-              <Loaded watched={runs}>
-                {({ instances = [] }) => <LastRuns runs={instances} schedule={schedule} />}
-              </Loaded>
-              <nav class="pager" aria-label={t.otherPages}>
-                <a href={addressOf('runs', { task, group })}>{t.allRuns}</a>
-              </nav>
-            </div>
-            <NextTimes schedule={schedule} />
-          </section>
-          {schedule.job?.workflow !== undefined && (
-            <WithWorkflows>{({ DefinedWorkflow }) => <DefinedWorkflow job={schedule.job ?? {}} />}</WithWorkflows>
-          )}
-          <JobDetails job={schedule.job ?? {}} schedule={schedule} />
-          {num(schedule.ended_at) === 0 && <Versions schedule={schedule} />}
+          <Tabs schedule={schedule} runs={runs} />
         </>
       )}
     </Loaded>
+  );
+}
+
+/** The parts of the page below the grid. Only the chosen one is loaded, and the address keeps the choice. */
+function Tabs(props: { schedule: ScheduleData; runs: Watched<Response<'AdminService/ListInstances'>> }): JSX.Element {
+  const { schedule, runs } = props;
+  const { job = {} } = schedule;
+  const { path, query } = route.value;
+  const hasVersions = num(schedule.ended_at) === 0 && num(schedule.version) > 1;
+  const titles = {
+    runs: t.lastRuns,
+    times: t.nextTimes,
+    definition: changeTexts.definition,
+    ...(hasVersions && { versions: t.versions }),
+  };
+  const chosen = Object.keys(titles).find((name) => name === query.get('tab')) ?? 'runs';
+  return (
+    <section class="tabbed">
+      <nav class="page-tabs" aria-label={t.view}>
+        {Object.entries(titles).map(([tab, title]) => (
+          <a key={tab} href={addressOf(path, { tab })} aria-current={tab === chosen ? 'true' : undefined}>
+            {title}
+          </a>
+        ))}
+      </nav>
+      {chosen === 'runs' && (
+        <>
+          <Loaded watched={runs}>{({ instances = [] }) => <LastRuns runs={instances} schedule={schedule} />}</Loaded>
+          <nav class="pager" aria-label={t.otherPages}>
+            <a href={addressOf('runs', { task: job.task_id, group: job.node_group })}>{t.allRuns}</a>
+          </nav>
+        </>
+      )}
+      {chosen === 'times' && <NextTimes schedule={schedule} />}
+      {chosen === 'definition' && (
+        <>
+          {job.workflow && <WithWorkflows>{({ DefinedWorkflow }) => <DefinedWorkflow job={job} />}</WithWorkflows>}
+          <JobDetails job={job} schedule={schedule} />
+        </>
+      )}
+      {chosen === 'versions' && <WithVersions>{({ VersionList }) => <VersionList schedule={schedule} />}</WithVersions>}
+    </section>
   );
 }
 
@@ -180,7 +208,6 @@ function NextTimes({ schedule }: { schedule: ScheduleData }): JSX.Element {
   const times = (schedule.next_fire_times ?? []).map(Number);
   return (
     <div>
-      <h2>{t.nextTimes}</h2>
       {times.length === 0 ? (
         <p class="hint">{schedule.state === 'SCHEDULE_STATE_SUSPENDED' ? t.suspendedHint : t.noNextTime}</p>
       ) : (

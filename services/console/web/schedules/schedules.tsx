@@ -8,6 +8,8 @@ import { Field, FilterForm } from '../components/run-filters.js';
 import { ScheduleActions } from '../components/schedule-actions.js';
 import { type Column, Table } from '../components/table.js';
 import { RelativeTime, Time } from '../components/text.js';
+import { chosenOrder, SortSelect } from '../lists/sort.js';
+import { useWholeList } from '../lists/whole-list.js';
 import { addressOf, route, scheduleAddress, setQuery } from '../state/address.js';
 import { num, type Schedule } from '../state/calls.js';
 import { failIfSearchIgnored } from '../state/find-all.js';
@@ -26,15 +28,24 @@ function keyOf({ job }: Schedule): string {
   return `${job?.node_group} ${job?.task_id}`;
 }
 
-const columns: () => Column<Schedule>[] = () => [
+/** Ranks the state of a schedule: first those that need attention, then the suspended ones. */
+function stateRank(schedule: Schedule, failing: ReadonlySet<string>): number {
+  if (isOverdue(schedule) || failing.has(keyOf(schedule))) return 0;
+  return schedule.state === 'SCHEDULE_STATE_ACTIVE' ? 2 : 1;
+}
+
+/** @param failing keys of the failing schedules, which only the order by state needs */
+const columns = (failing: ReadonlySet<string> = new Set()): Column<Schedule>[] => [
   {
     name: 'state-cell',
     title: t.state,
+    sort: { name: 'state', keyOf: (schedule) => stateRank(schedule, failing) },
     cell: (schedule) => <ScheduleMark schedule={schedule} runs={recentRunsOf(schedule).value} />,
   },
   {
     name: 'task',
     title: t.task,
+    sort: { name: 'task', keyOf: ({ job }) => shownTaskId(job) },
     cell: ({ job, owner }) => (
       <>
         <a class="main" href={scheduleAddress(job?.node_group ?? '', job?.task_id ?? '')}>
@@ -51,6 +62,7 @@ const columns: () => Column<Schedule>[] = () => [
   {
     name: 'fires',
     title: t.firesColumn,
+    sort: { name: 'fires', keyOf: ({ job = {} }) => firesWhen(job).text },
     cell: ({ job = {} }) => {
       const { text, isCode } = firesWhen(job);
       return (
@@ -64,6 +76,7 @@ const columns: () => Column<Schedule>[] = () => [
   {
     name: 'next',
     title: t.nextTime,
+    sort: { name: 'next', keyOf: ({ next_fire_time: at }) => num(at) || undefined },
     cell: (schedule) => {
       const next = num(schedule.next_fire_time);
       if (next === 0) return <span class="soft">{t.noNextTime}</span>;
@@ -76,7 +89,12 @@ const columns: () => Column<Schedule>[] = () => [
       );
     },
   },
-  { name: 'recent', title: t.lastRuns, cell: (schedule) => <RecentRuns schedule={schedule} /> },
+  {
+    name: 'recent',
+    title: t.lastRuns,
+    sort: { name: 'last', keyOf: ({ last_fire_time: at }) => num(at) || undefined, startsDescending: true },
+    cell: (schedule) => <RecentRuns schedule={schedule} />,
+  },
   { name: 'actions', title: '', cell: (schedule) => <ScheduleActions schedule={schedule} isRow /> },
 ];
 
@@ -117,8 +135,15 @@ function List(): JSX.Element {
     text: query.get('text') ?? '',
     ...scheduleChoices().find(({ name }) => name === query.get('state'))?.filter,
   };
-  const request = { ...filter, page_size: pageSize, page_token: query.get('after') ?? '' };
-  const found = failIfSearchIgnored(useWatch('ScheduleService/ListSchedules', request), filter);
+  const isByState = ['state', '-state'].includes(query.get('sort') ?? '');
+  const failing = useWatch(
+    'ScheduleService/ListSchedules',
+    isByState ? { ...filter, failing: true, page_size: 1_000 } : undefined,
+  );
+  const sorted = chosenOrder(columns(new Set(failing.data?.schedules?.map(keyOf))));
+  const request = { ...filter, page_size: pageSize, page_token: sorted ? '' : (query.get('after') ?? '') };
+  const first = failIfSearchIgnored(useWatch('ScheduleService/ListSchedules', request), filter);
+  const found = useWholeList('ScheduleService/ListSchedules', filter, first, sorted !== undefined);
   // A search among very many schedules takes several calls.
   const onward = found.isOld || found.data?.schedules !== undefined ? undefined : found.data?.next_page_token;
   useEffect(() => {
@@ -127,11 +152,14 @@ function List(): JSX.Element {
   return (
     <>
       <ScheduleFilters filter={filter} />
+      {first.data?.schedules && <SortSelect columns={columns()} />}
       <Loaded watched={found}>
-        {({ schedules = [], next_page_token: next }) => <ScheduleResults schedules={schedules} next={next} />}
+        {({ schedules = [], next_page_token: next }) => (
+          <ScheduleResults {...(sorted ? sortedPage(sorted(schedules)) : { schedules, next })} />
+        )}
       </Loaded>
       {/* An older tracker would ignore the filter, and all would be changed. */}
-      {!filter.failing && found.data?.schedules !== undefined && (
+      {!filter.failing && Boolean(found.data?.schedules?.length) && (
         <div class="buttons">
           <ChangeAllButton change="suspend" filter={filter} />
           <ChangeAllButton change="resume" filter={filter} />
@@ -139,6 +167,13 @@ function List(): JSX.Element {
       )}
     </>
   );
+}
+
+/** Returns a page of a list that the browser has sorted. `after` in the address then counts the rows before the page. */
+function sortedPage(all: readonly Schedule[]): { schedules: readonly Schedule[]; next: string | undefined } {
+  const from = Math.max(0, Number(route.value.query.get('after')) || 0);
+  const until = from + pageSize;
+  return { schedules: all.slice(from, until), next: until < all.length ? String(until) : undefined };
 }
 
 function ScheduleResults({

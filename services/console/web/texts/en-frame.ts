@@ -16,6 +16,12 @@ export const enFrame = {
   noSuchPage: 'There is no such page',
   moreActions: 'More actions',
   moreActionsFor: (name: string): string => `More actions for ${name}`,
+  sortBy: 'Sort by',
+  defaultOrder: 'Default order',
+  ascending: (column: string): string => `${column}, ascending`,
+  descending: (column: string): string => `${column}, descending`,
+  tooManyToSort: (max: number): string =>
+    `More than ${max.toLocaleString('en')} rows cannot be sorted. Narrow the filter, or go back to the default order.`,
   copy: 'Copy',
   copied: 'Copied.',
   notCopied: 'The browser does not allow copying here.',

@@ -1,36 +1,39 @@
 import { counted } from './en-counted.js';
 
-/** English texts for the policies of a job. */
+/** English texts for the policies of a job. Defaults have no text, since they are not shown. */
 export const enPolicies = {
   policy: {
-    fixedPeriod: (from: string, until: string): string => `Processes the period from ${from} until ${until}`,
+    labels: {
+      retries: 'Retries',
+      retryDelay: 'Retry delay',
+      jitter: 'Jitter',
+      timeout: 'Time limit',
+      workerLoss: 'Lost worker',
+      priority: 'Priority',
+      limitKey: 'Key',
+      startWithin: 'Start within',
+      feedback: 'Result goes to',
+      resources: 'Resources',
+      period: 'Period',
+      overlap: 'Overlapping runs',
+      misfire: 'Missed times',
+    },
+    onlyDefaults: 'Defaults',
+    fixedPeriod: (from: string, until: string): string => `${from} – ${until}`,
     period: (unit: string, offset: number, length: number): string =>
       offset === -length
-        ? `Processes the ${length === 1 ? unit : counted(length, unit)} before its scheduled time`
-        : `Processes ${counted(length, unit)}, beginning with ${unit} ${offset} (0 has the scheduled time)`,
-    noRetry: 'Is not retried',
-    retries: (count: number, delay: string, isGrowing: boolean): string =>
-      `Is retried up to ${count === 1 ? 'once' : `${count} times`}, first after ${delay}${isGrowing ? ', then twice as long each time' : ''}`,
-    timeout: (duration: string): string => `Is stopped after ${duration}`,
-    noTimeout: 'May run for any time',
-    atLeastOnce: 'Runs again if its worker is lost',
-    atMostOnce: 'Never runs again if its worker is lost',
-    priority: (priority: string): string => `Has priority ${priority} (standard is 100, smaller runs first)`,
-    limitKey: (key: string): string => `Shares the limits and turns of the key ${key}`,
-    startWithin: (duration: string): string => `Fails without running unless it begins within ${duration}`,
-    feedback: (group: string): string => `Sends its result to ${group}`,
-    needs: (amounts: string): string => `Needs ${amounts} on its worker`,
-    jitter: (share: string): string => `Each retry comes up to ${share} earlier`,
-  },
-  blocking: {
-    SERIAL: 'If the previous run has not ended, the next one waits for it',
-    DISCARD_LATER: 'If the previous run has not ended, the next one is discarded',
-    COVER_EARLY: 'If the previous run has not ended, it is cancelled',
-    CONCURRENT: 'Runs may overlap',
-  },
-  misfire: {
-    FIRE_ONCE: 'Of times that were missed, the newest one runs late',
-    SKIP: 'Times that were missed do not run',
-    FIRE_ALL: 'All times that were missed run late',
+        ? `Previous ${length === 1 ? unit : counted(length, unit)}`
+        : `${counted(length, unit)}, offset ${offset}`,
+    doubling: (delay: string): string => `${delay}, doubling`,
+    atMostOnce: 'No new attempt',
+    blocking: {
+      BLOCKING_STRATEGY_SERIAL: 'Queued',
+      BLOCKING_STRATEGY_COVER_EARLY: 'Previous one cancelled',
+      BLOCKING_STRATEGY_CONCURRENT: 'Allowed',
+    } as Readonly<Record<string, string>>,
+    misfire: {
+      MISFIRE_ACTION_SKIP: 'Skipped',
+      MISFIRE_ACTION_FIRE_ALL: 'All run late',
+    } as Readonly<Record<string, string>>,
   },
 };

@@ -14,8 +14,8 @@ export const enStatistics = {
   afterRelease: (duration: string, name: string, group: string, type: string): string =>
     `${duration} after release ${name} of ${group}, with which no ${type} has succeeded`,
   firstInTime: 'Earliest failure shown:',
-  succeededSince: (count: string, type: string): string => `at least ${count} of ${type} succeeded since`,
-  partsSucceededSince: (count: string, type: string): string => `at least ${count} parts of ${type} succeeded since`,
+  succeededSince: (count: string, type: string): string => `Successes since then (${type}): ${count}+`,
+  partsSucceededSince: (count: string, type: string): string => `Successful parts since then (${type}): ${count}+`,
   typesWithParts: 'Shards, steps and other parts count like runs here.',
   developed: 'How it developed',
   whyFailed: 'Why runs failed',

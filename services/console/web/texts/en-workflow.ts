@@ -30,8 +30,11 @@ export const enWorkflow = {
     repair: 'Repair the workflow',
     openRepair: 'Open the new run of the workflow',
     cannotRepair: 'The workflow has changed, or cannot be read. Repair it on its own page.',
-    runAlone: 'Run only this step again',
-    runAloneHelp: 'The workflow does not go on, and keeps its state',
+    alone: {
+      again: 'Only this step: run again',
+      startOver: 'Only this step: start over',
+      withPayload: 'Only this step: with another payload…',
+    },
     fromHere: 'Run again from here',
     assume: 'Mark as succeeded and go on',
     skip: 'Skip',

@@ -188,6 +188,8 @@ export const en = {
     PARTS: 'Waits for its parts',
   },
 
+  waitsUntil: 'Until',
+
   findAnything: 'Find a task, schedule, group or worker',
   allClear: 'Nothing is wrong now.',
   problems: 'What is wrong now',
@@ -299,7 +301,7 @@ export const en = {
   invalidJson: (why: string): string => `Not JSON: ${why}`,
   shownInPart: (size: string): string => `The first ${size} are shown.`,
   parameters: 'Parameters',
-  howItRuns: 'How it runs',
+  jobSettings: 'Job settings',
 
   // Schedules.
   schedule: 'schedule',
@@ -355,6 +357,8 @@ export const en = {
   pause: 'Pause',
   pauseGroupTitle: (group: string): string => `Pause ${group}?`,
   pauseGroupHelp: 'No job of the group starts until it is resumed. Running jobs continue, and new ones are accepted.',
+  pauseLength: 'Duration',
+  untilResumed: 'Until it is resumed',
   groupPaused: (group: string): string => `${group} is paused.`,
   resumeGroupTitle: (group: string): string => `Resume ${group}?`,
   resumeGroupHelp: (ready: string): string => `${ready} ready jobs can start.`,

@@ -188,6 +188,8 @@ export const zhCN = {
     PARTS: '等待其子任务',
   },
 
+  waitsUntil: '直到',
+
   findAnything: '查找任务、计划、分组或执行节点',
   allClear: '目前一切正常。',
   problems: '当前的问题',
@@ -289,7 +291,7 @@ export const zhCN = {
   invalidJson: (why) => `不是 JSON：${why}`,
   shownInPart: (size) => `仅显示前 ${size}。`,
   parameters: '参数',
-  howItRuns: '运行方式',
+  jobSettings: '任务设置',
 
   schedule: '定时计划',
   suspendedSchedule: '已暂停的定时计划',
@@ -341,6 +343,8 @@ export const zhCN = {
   pause: '暂停',
   pauseGroupTitle: (group) => `暂停 ${group}？`,
   pauseGroupHelp: '恢复之前，该分组不会启动任何任务。运行中的会继续，新任务仍会接收。',
+  pauseLength: '时长',
+  untilResumed: '直到手动恢复',
   groupPaused: (group) => `${group} 已暂停。`,
   resumeGroupTitle: (group) => `恢复 ${group}？`,
   resumeGroupHelp: (ready) => `${ready} 个就绪任务可以启动。`,

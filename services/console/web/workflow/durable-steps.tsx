@@ -1,7 +1,13 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { detailOfEntry, type JournalEntry, stateOfEntry } from '../../../../shared/workflow/journal.js';
+import {
+  detailOfEntry,
+  type EntryState,
+  type JournalEntry,
+  stateOfEntry,
+} from '../../../../shared/workflow/journal.js';
 import { errorText } from '../components/dialog.js';
+import { Icon, type IconName } from '../components/icon.js';
 import { isLive } from '../components/run-table.js';
 import { Block, Time } from '../components/text.js';
 import { formatDuration, shortened } from '../format.js';
@@ -13,11 +19,15 @@ import { SendButtons } from './run-messages.js';
 import { readResult, useJournal } from './use-journal.js';
 
 const stepsPerPage = 100;
-const colours: Record<string, string> = {
-  SUCCEEDED: 'succeeded',
-  FAILED: 'failed',
-  TIMED_OUT: 'ready',
-  RETRYING: 'ready',
+/** The colour and the icon of each state of a step. */
+const looks: Record<EntryState | 'ABANDONED', [colour: string, icon: IconName]> = {
+  SUCCEEDED: ['succeeded', 'check'],
+  FAILED: ['failed', 'cross'],
+  TIMED_OUT: ['ready', 'warning'],
+  RETRYING: ['ready', 'again'],
+  SLEEPING: ['executing', 'clock'],
+  WAITING: ['executing', 'waiting'],
+  ABANDONED: ['cancelled', 'ban'],
 };
 
 /** The steps, sleeps and waits of a durable run on one axis of time. Open ones come last, so they are always shown. */
@@ -35,23 +45,25 @@ export function DurableSteps({ run }: { run: Run }): JSX.Element {
     <section class="durable-steps">
       <h2>{words.durableSteps}</h2>
       {failure && <p role="alert">{failure}</p>}
-      {isLive(run) && <SendButtons run={run} waits={open} />}
       {entries.length > limit && (
         <button type="button" onClick={() => setLimit(limit * 3)}>
           {words.showEarlier(entries.length - limit)}
         </button>
       )}
-      <ol aria-label={words.durableSteps}>
-        {shown.map((entry) => (
-          <Step key={entry.name} run={run} entry={entry} axis={[from, to]} />
-        ))}
-      </ol>
-      {times.length > 0 && (
-        <div class="axis" aria-hidden="true">
-          <Time at={from} />
-          <Time at={to} />
-        </div>
-      )}
+      <div class="waterfall">
+        {times.length > 0 && (
+          <div class="axis" aria-hidden="true">
+            <Time at={from} />
+            <span>{formatDuration(to - from)}</span>
+            <Time at={to} />
+          </div>
+        )}
+        <ol aria-label={words.durableSteps}>
+          {shown.map((entry) => (
+            <Step key={entry.name} run={run} entry={entry} axis={[from, to]} />
+          ))}
+        </ol>
+      </div>
     </section>
   );
 }
@@ -71,40 +83,52 @@ function Step({
   const tries = (entry.tries ?? 0) + (error ? 0 : 1);
   const ms = span && (until === undefined ? span[1] : to - span[0]);
   const share = (part = 0): string => `${(99 * part) / Math.max(to - from, 1)}%`;
+  const [colour, icon] = looks[state];
+  const isOpen = isLive(run) && until !== undefined;
   return (
-    <li>
-      <div>
+    <li class={isOpen ? 'open' : ''}>
+      <span class={`state-${colour}`}>
+        <Icon name={icon} />
+      </span>
+      <div class="what">
         <strong>{name}</strong>
         <p class={state === 'FAILED' ? 'state-failed' : 'soft'}>
           {words.stepStates[state === 'WAITING' && receives ? 'RECEIVING' : state]}
           {tries > 1 && ` · ${words.tries(tries)}`}
-          {ms !== undefined && ` · ${formatDuration(ms)}`}
-          {isLive(run) && until ? (
-            <>
-              {' '}
-              · {words.until} <Time at={until} />
-            </>
-          ) : null}
         </p>
       </div>
-      <div>
+      <div class="when">
         {span && (
-          <div
-            class={`bar state-${colours[state] ?? 'waiting'}`}
-            style={{ marginInlineStart: share(span[0] - from), inlineSize: share(ms) }}
-          />
+          <div class="track">
+            <div
+              class={`bar state-${colour}`}
+              style={{ marginInlineStart: share(span[0] - from), inlineSize: share(ms) }}
+            />
+          </div>
         )}
-        <Detail key={`${state} ${tries}`} id={run.instance_id ?? ''} entry={entry} />
+        <div class="outcome">
+          {isOpen && state === 'WAITING' ? (
+            <SendButtons run={run} wait={entry} />
+          ) : (
+            <Detail key={`${state} ${tries}`} id={run.instance_id ?? ''} entry={entry} />
+          )}
+          {isOpen && until > 0 && (
+            <span>
+              <span class="soft">{words.until}</span> <Time at={until} />
+            </span>
+          )}
+        </div>
       </div>
+      <span class="took soft">{ms !== undefined && formatDuration(ms)}</span>
     </li>
   );
 }
 
 /** The beginning of a result or error, which opens to all of it. */
-function Detail({ id, entry }: { id: string; entry: JournalEntry }): JSX.Element {
+function Detail({ id, entry }: { id: string; entry: JournalEntry }): JSX.Element | null {
   const [whole, setWhole] = useState<string>();
   const [text, stack] = [detailOfEntry(entry), entry.error?.cause?.stack];
-  if (text.length <= 200 && !stack) return <code>{text}</code>;
+  if (text.length <= 200 && !stack) return text === '' ? null : <code>{text}</code>;
   const load = async (): Promise<string> => (entry.chunk === undefined ? (stack ?? text) : readResult(id, entry));
   return (
     <details

@@ -10,22 +10,27 @@ import { newId } from '../state/new-id.js';
 import { denialReason } from '../state/session.js';
 import { waitTexts } from '../texts/wait-texts.js';
 
-/** A button for each signal and message that the run waits for, or the role that the viewer lacks for them. */
-export function SendButtons({ run, waits }: { run: Run; waits: readonly JournalEntry[] }): JSX.Element | null {
-  const words = waitTexts();
-  const choices = new Map(
-    waits.flatMap(({ signals = [], receives = false }) =>
-      signals.map((name) => [(receives ? words.sendMessage : words.sendSignal)(name), { name, receives }] as const),
-    ),
-  );
-  if (choices.size === 0) return null;
+/** A button for each signal or message that a step waits for, or their names and the role that the viewer lacks. */
+export function SendButtons({ run, wait }: { run: Run; wait: JournalEntry }): JSX.Element {
+  const { signals = [], receives = false } = wait;
+  const titleOf = receives ? waitTexts().sendMessage : waitTexts().sendSignal;
   const denial = denialReason('JobService/SignalJob', run.job?.node_group);
-  if (denial !== undefined) return <p class="hint">{denial}</p>;
+  if (denial !== undefined)
+    return (
+      <p class="hint">
+        <code>{signals.join(', ')}</code> {denial}
+      </p>
+    );
   return (
     <div class="buttons">
-      {[...choices].map(([title, { name, receives }]) => (
-        <button key={title} type="button" onClick={() => askValue(run, title, name, receives)}>
-          {title}…
+      {signals.map((name) => (
+        <button
+          key={name}
+          type="button"
+          class={signals.length === 1 ? 'primary' : ''}
+          onClick={() => askValue(run, titleOf(name), name, receives)}
+        >
+          {titleOf(name)}…
         </button>
       ))}
     </div>

@@ -12,7 +12,6 @@ import { call } from '../state/call.js';
 import { type Job, num, type Run } from '../state/calls.js';
 import { denialReason } from '../state/session.js';
 import { waitTexts } from '../texts/wait-texts.js';
-import { DurableSteps } from './durable-steps.js';
 import type { ShownStep } from './shown-steps.js';
 import { nameOfRuns, readOuterRuns } from './outer-run.js';
 import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
@@ -143,14 +142,13 @@ async function confirmDecision(run: Run, wait: Wait, name: string, choice: 'appr
   });
 }
 
-/** Shows the steps, messages, checkpoint and signals of a run. Only viewers who may see payloads get them. */
+/** Shows the messages, checkpoint and signals of a run. Only viewers who may see payloads get them. */
 export function RunState({ run }: { run: Run }): JSX.Element | null {
   const { run_state: state, instance_id: id = '' } = run;
   if (!state) return null;
   const isDurable = readJournal(state.checkpoint) !== undefined;
   return (
     <>
-      {isDurable && <DurableSteps key={`steps ${id}`} run={run} />}
       <UnreadMessages key={id} id={id} />
       <StoredValues state={state} checkpoint={isDurable ? '' : (state.checkpoint ?? '')} />
     </>

@@ -495,6 +495,7 @@ it.each(Object.entries({ runner, script, webCall, grpcCall, shards, workflow }))
     await button(page, 'Submit').click();
     await page.waitForURL(`**/schedules/shop/${task}`);
     expect(await desk.exported(task)).toEqual(made);
+    await page.getByRole('link', { name: 'Definition' }).click();
     const details = await page.locator('.job-view').textContent();
     for (const text of kind.shown) expect(details).toContain(text);
     expect(parse(await copied('YAML'))).toEqual({ jobs: [made] });
@@ -563,11 +564,13 @@ it('highlights a script by its program, shows its versions side by side, and sho
   await place.locator('.cm-line span', { hasText: /^import$/ }).waitFor();
   await fill(page, { 'job.script.text': text.replace('old', '<b>new') }, stepAt(0));
   await button(page, 'Save').click();
+  await page.getByRole('link', { name: 'Versions' }).click();
   const row = page.locator('.side-by-side tr', { has: page.locator('del') });
   await row.waitFor();
   expect(await row.locator('td').allTextContents()).toEqual(['3', 'print("old")', '3', 'print("<b>new")']);
+  await page.getByRole('link', { name: 'Definition' }).click();
   await page.getByRole('button', { name: /^report/ }).click();
-  for (const shown of ['print("<b>new")', 'python3', 'up to 4 times'])
+  for (const shown of ['print("<b>new")', 'python3', 'Retries4'])
     await page.getByRole('dialog').getByText(shown).waitFor();
   expect(await faultsOf(tab)).toEqual([]);
 });

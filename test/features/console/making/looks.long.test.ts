@@ -47,7 +47,7 @@ const pages = {
   new: 'new',
   script: 'schedules/shop/backup/edit',
   workflow: 'schedules/shop/billing/edit',
-  schedule: 'schedules/shop/backup',
+  schedule: 'schedules/shop/backup?tab=versions',
 };
 
 const views = [390, 1_024, 1_440].flatMap((width) =>
