@@ -62,9 +62,9 @@ function sendDocument(context: Context, document: string, answers: Promise<strin
  * need not wait for the script.
  */
 function documentIn(language: string, basePath: string): string {
-  const texts = readdirSync(join(folder, 'assets')).find(
-    (name) => name.startsWith(`${language}-`) && name.endsWith('.js'),
-  );
+  // Only a hash follows the language. Files such as en-forms-HASH.js are loaded on demand.
+  const textsName = new RegExp(`^${language}-[\\w-]{8}\\.js$`);
+  const texts = readdirSync(join(folder, 'assets')).find((name) => textsName.test(name));
   const first = [
     '<link rel="preload" href="./session" as="fetch" crossorigin />',
     ...(texts === undefined ? [] : [`<link rel="modulepreload" href="./assets/${texts}" />`]),

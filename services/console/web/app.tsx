@@ -17,13 +17,13 @@ import {
   WithScheduleForm,
   WithSchedules,
   WithSettings,
+  WithTypes,
 } from './components/on-demand.js';
 import { ConfirmHost } from './components/dialog.js';
 import { Failures } from './pages/failures.js';
 import { Home } from './pages/home.js';
 import { Login } from './pages/login.js';
 import { Runs } from './pages/runs.js';
-import { Type, Types } from './pages/types.js';
 import { UnknownFilter, unknownFilter } from './pages/unknown-filter.js';
 import { fromSegment, route } from './state/address.js';
 import { preferences } from './state/preferences.js';
@@ -61,10 +61,10 @@ function pageAt(path: string): { title: string; page: JSX.Element } {
       return { title: t.rerun.title, page: <WithReruns>{({ Reruns }) => <Reruns />}</WithReruns> };
     case 'types':
       return third === ''
-        ? { title: t.pages.types, page: <Types /> }
+        ? { title: t.pages.types, page: <WithTypes>{({ Types }) => <Types />}</WithTypes> }
         : {
             title: third.slice(1) || t.standardType,
-            page: <Type key={key} group={second} type={third.slice(1)} />,
+            page: <WithTypes>{({ Type }) => <Type key={key} group={second} type={third.slice(1)} />}</WithTypes>,
           };
     case 'groups':
       return { title: t.pages.groups, page: <WithGroups>{({ Groups }) => <Groups />}</WithGroups> };

@@ -60,7 +60,7 @@ describe('the console', () => {
     ['schedules?view=day', ['fires of all schedules', 'nightly-crm-sync']],
     ['schedules/reports/sales-report?tab=versions', ['Next times', 'Run now', 'Versions', 'As it was made']],
     ['schedules/reports/sales-report/edit', ['every day at 06:30', 'Next times']],
-    ['schedules/warehouse/restock', ['find-missing', 'worth > 10000', 'any end']],
+    ['schedules/warehouse/restock?tab=definition', ['find-missing', 'worth > 10000', 'any end']],
     ['failures', ['cannot read table', 'Earliest failure shown']],
     ['types', ['invoice/render', 'mail/send']],
     ['types/reports/=report%2Fsales?range=24h', ['Why runs failed', 'Last runs']],

@@ -30,6 +30,7 @@ export const WithAudit = onDemand(() => import('../pages/audit.js'));
 export const WithReruns = onDemand(() => import('../pages/rerun.js'));
 export const WithCalendars = onDemand(() => import('../catalog/calendars.js'));
 export const WithNodes = onDemand(() => import('../pages/nodes.js'));
+export const WithTypes = onDemand(() => import('../pages/types.js'));
 export const WithGroups = onDemand(() => import('../pages/groups.js'));
 export const WithSchedules = onDemand(() => import('../schedules/pages.js'));
 export const WithScheduleForm = onDemand(() => import('../forms/edit.js'));

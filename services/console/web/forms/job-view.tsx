@@ -96,7 +96,7 @@ function Policies({ job, fields, draft }: { job: Job; fields: readonly Field[]; 
   return (
     <div>
       <h2>{t.jobSettings}</h2>
-      {policies.length + fields.length === 0 && <p class="hint">{t.policy.onlyDefaults}</p>}
+      {policies.length + fields.length === 0 && <p class="hint">{f.policy.onlyDefaults}</p>}
       {policies.length > 0 && (
         <dl class="pairs policies">
           {policies.map(([label, value]) => (

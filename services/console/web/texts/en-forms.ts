@@ -1,5 +1,8 @@
+import { enPolicies } from './en-policies.js';
+
 /** English texts of the forms and details of jobs. They are loaded with those. */
 export const enForms = {
+  ...enPolicies,
   submit: 'Submit',
   jobMade: 'The job is accepted.',
   scheduleMade: 'The schedule is accepted.',

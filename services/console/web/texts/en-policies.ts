@@ -1,5 +1,3 @@
-import { counted } from './en-counted.js';
-
 /** English texts for the policies of a job. Defaults have no text, since they are not shown. */
 export const enPolicies = {
   policy: {
@@ -22,8 +20,8 @@ export const enPolicies = {
     fixedPeriod: (from: string, until: string): string => `${from} – ${until}`,
     period: (unit: string, offset: number, length: number): string =>
       offset === -length
-        ? `Previous ${length === 1 ? unit : counted(length, unit)}`
-        : `${counted(length, unit)}, offset ${offset}`,
+        ? `Previous ${length === 1 ? unit : `${length} ${unit}s`}`
+        : `${length} ${unit}${length === 1 ? '' : 's'}, offset ${offset}`,
     doubling: (delay: string): string => `${delay}, doubling`,
     atMostOnce: 'No new attempt',
     blocking: {

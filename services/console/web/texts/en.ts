@@ -4,7 +4,6 @@ import { counted } from './en-counted.js';
 import { enFrame } from './en-frame.js';
 import { enHealth } from './en-health.js';
 import { enPeriods } from './en-periods.js';
-import { enPolicies } from './en-policies.js';
 import { enReruns } from './en-reruns.js';
 import { enSearch } from './en-search.js';
 import { enStatistics } from './en-statistics.js';
@@ -411,7 +410,6 @@ export const en = {
   ...enReruns,
   ...enSearch,
   ...enPeriods,
-  ...enPolicies,
   ...enFrame,
   ...enUsers,
   ...enWorkflow,

@@ -2,7 +2,6 @@ import { zhAlerts } from './zh-alerts.js';
 import { zhAudit } from './zh-audit.js';
 import { zhHealth } from './zh-health.js';
 import { zhPeriods } from './zh-periods.js';
-import { zhPolicies } from './zh-policies.js';
 import { zhReruns } from './zh-reruns.js';
 import { zhSearch } from './zh-search.js';
 import { zhStatistics } from './zh-statistics.js';
@@ -24,7 +23,6 @@ export const zhCN = {
   ...zhReruns,
   ...zhSearch,
   ...zhPeriods,
-  ...zhPolicies,
   pages: {
     home: '首页',
     failures: '失败',

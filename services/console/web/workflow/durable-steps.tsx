@@ -17,6 +17,7 @@ import { now } from '../state/time.js';
 import { waitTexts } from '../texts/wait-texts.js';
 import { SendButtons } from './run-messages.js';
 import { readResult, useJournal } from './use-journal.js';
+import '../style/waterfall.css';
 
 const stepsPerPage = 100;
 /** The colour and the icon of each state of a step. */

@@ -11,6 +11,7 @@ import { t } from '../texts/texts.js';
 import { boxSize, layOut, type Line } from './layout.js';
 import { edgeLabel, type ShownStep, startOf, type StepState, waitsFor } from './shown-steps.js';
 import { decisionText } from './waits.js';
+import '../style/workflows.css';
 
 /** Maximum size of a drawing. Larger workflows are shown as a list, because so many edges are unreadable. */
 const maxDrawingSize = { steps: 150, lines: 500 };

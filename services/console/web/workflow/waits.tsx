@@ -15,6 +15,7 @@ import { waitTexts } from '../texts/wait-texts.js';
 import type { ShownStep } from './shown-steps.js';
 import { nameOfRuns, readOuterRuns } from './outer-run.js';
 import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
+import '../style/workflows.css';
 
 type Wait = NonNullable<Job['wait']>;
 
