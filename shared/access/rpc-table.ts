@@ -139,6 +139,7 @@ const rows: RpcRows = {
   'ScheduleService/SuspendSchedule': changeScheduleRow,
   'ScheduleService/ResumeSchedule': changeScheduleRow,
   'ScheduleService/DeleteSchedule': changeScheduleRow,
+  'ScheduleService/RestoreSchedule': { ...changeScheduleRow, roles: ['submit', 'operate'], timeoutMs: stepTimeoutMs },
 
   'WorkerService/Work': { roles: ['work'], scope: 'stream', effect: 'upkeep', route: 'both' },
   'TaskService/TakeTasks': { ...workRow, waitField: 'wait', isPoll: true, timeoutMs: 3_000 },

@@ -122,15 +122,19 @@ type Schedule struct {
 	// without live_only returns them, for schedules that fire at most twice within the retention.
 	LastRuns []*LastRun `protobuf:"bytes,14,rep,name=last_runs,json=lastRuns,proto3" json:"last_runs,omitempty"`
 	// The application that declares the schedule (ApplyDefinitions). Without keep_edits, it undoes edits of the job.
-	// Empty means none. Only GetSchedule and ListSchedules return it.
+	// Empty means none.
 	Owner string `protobuf:"bytes,15,opt,name=owner,proto3" json:"owner,omitempty"`
 	// Periods that have failed, and have neither succeeded since nor been dismissed: names or ranges, the oldest 100.
-	// Only GetSchedule and ListSchedules return them.
 	OpenPeriods []string `protobuf:"bytes,16,rep,name=open_periods,json=openPeriods,proto3" json:"open_periods,omitempty"`
 	// The coming time that SkipNextTime has marked, in milliseconds since 1970 UTC. 0 means none.
-	SkippedTime   int64 `protobuf:"varint,17,opt,name=skipped_time,json=skippedTime,proto3" json:"skipped_time,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	SkippedTime int64 `protobuf:"varint,17,opt,name=skipped_time,json=skippedTime,proto3" json:"skipped_time,omitempty"`
+	// Number of runs that fire_count leaves out: those of triggers, backfills, retries and upstream schedules. Unset if
+	// there were none. Only JobTrackers from 0.25.0 count them.
+	ManualCount *int64 `protobuf:"varint,18,opt,name=manual_count,json=manualCount,proto3,oneof" json:"manual_count,omitempty"`
+	// Time at which the last of these runs was created, in milliseconds since 1970 UTC.
+	LastManualTime *int64 `protobuf:"varint,19,opt,name=last_manual_time,json=lastManualTime,proto3,oneof" json:"last_manual_time,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Schedule) Reset() {
@@ -282,6 +286,20 @@ func (x *Schedule) GetSkippedTime() int64 {
 	return 0
 }
 
+func (x *Schedule) GetManualCount() int64 {
+	if x != nil && x.ManualCount != nil {
+		return *x.ManualCount
+	}
+	return 0
+}
+
+func (x *Schedule) GetLastManualTime() int64 {
+	if x != nil && x.LastManualTime != nil {
+		return *x.LastManualTime
+	}
+	return 0
+}
+
 // The end of a run of a schedule.
 type LastRun struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -368,7 +386,7 @@ var File_ltspb_schedule_proto protoreflect.FileDescriptor
 
 const file_ltspb_schedule_proto_rawDesc = "" +
 	"\n" +
-	"\x14ltspb/schedule.proto\x12\x05ltspb\x1a\x14ltspb/instance.proto\x1a\x0fltspb/job.proto\"\xd4\x04\n" +
+	"\x14ltspb/schedule.proto\x12\x05ltspb\x1a\x14ltspb/instance.proto\x1a\x0fltspb/job.proto\"\xd1\x05\n" +
 	"\bSchedule\x12\x1f\n" +
 	"\vschedule_id\x18\x01 \x01(\tR\n" +
 	"scheduleId\x12\x1c\n" +
@@ -392,7 +410,11 @@ const file_ltspb_schedule_proto_rawDesc = "" +
 	"\tlast_runs\x18\x0e \x03(\v2\x0e.ltspb.LastRunR\blastRuns\x12\x14\n" +
 	"\x05owner\x18\x0f \x01(\tR\x05owner\x12!\n" +
 	"\fopen_periods\x18\x10 \x03(\tR\vopenPeriods\x12!\n" +
-	"\fskipped_time\x18\x11 \x01(\x03R\vskippedTime\"\xb0\x01\n" +
+	"\fskipped_time\x18\x11 \x01(\x03R\vskippedTime\x12&\n" +
+	"\fmanual_count\x18\x12 \x01(\x03H\x00R\vmanualCount\x88\x01\x01\x12-\n" +
+	"\x10last_manual_time\x18\x13 \x01(\x03H\x01R\x0elastManualTime\x88\x01\x01B\x0f\n" +
+	"\r_manual_countB\x13\n" +
+	"\x11_last_manual_time\"\xb0\x01\n" +
 	"\aLastRun\x12\x1f\n" +
 	"\vinstance_id\x18\x01 \x01(\tR\n" +
 	"instanceId\x12%\n" +
@@ -447,6 +469,7 @@ func file_ltspb_schedule_proto_init() {
 	}
 	file_ltspb_instance_proto_init()
 	file_ltspb_job_proto_init()
+	file_ltspb_schedule_proto_msgTypes[0].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

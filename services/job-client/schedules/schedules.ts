@@ -4,6 +4,7 @@ import { timesOfPeriods } from '../../../shared/rerun/period-times.js';
 import type { ListSchedulesRequest } from '../../../shared/grpc/generated/lts/v1/ListSchedulesRequest.js';
 import type { ListSchedulesResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListSchedulesResponse.js';
 import type { PreviewScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/PreviewScheduleResponse.js';
+import type { RestoreScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/RestoreScheduleResponse.js';
 import type { ResumeScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/ResumeScheduleResponse.js';
 import type { Schedule__Output } from '../../../shared/grpc/generated/lts/v1/Schedule.js';
 import type { SuspendScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/SuspendScheduleResponse.js';
@@ -208,6 +209,19 @@ export class Schedules {
   async delete(name: ScheduleName): Promise<DeleteScheduleResponse__Output> {
     const request = checkScheduleName(name);
     return this.#call('ScheduleService/DeleteSchedule', request);
+  }
+
+  /**
+   * Brings a deleted schedule back until the retention ends. It returns suspended, and fires no missed time. Throws
+   * NOT_CHANGEABLE if a single job has its task, and OLDER_TRACKER before 0.25.0.
+   */
+  async restore(name: ScheduleName): Promise<RestoreScheduleResponse__Output> {
+    const request = checkScheduleName(name);
+    const reply = await this.#call('ScheduleService/RestoreSchedule', request).catch((error: unknown) => {
+      throw error instanceof LtsError && error.reason === 'UNSUPPORTED' ? needsUpdate('schedules.restore') : error;
+    });
+    for (const warning of reply.warnings) this.#deps.warn?.(`${request.task_id}: ${warning}`);
+    return reply;
   }
 
   /**

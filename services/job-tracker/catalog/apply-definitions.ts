@@ -33,6 +33,8 @@ import type { Entry } from './catalog.js';
 import { requireRoom } from './entry-borders.js';
 import { handlerSteps } from './declared-handlers.js';
 import { checkedSchedules, type DeclaredScheduleDeps, DeclaredSchedules } from './declared-schedules.js';
+import type { StartedSchedule } from '../manage/schedules/schedule-control.js';
+import { restoreSchedule } from './restore-schedule.js';
 import { putSchedule } from './put-schedule.js';
 import { recordUnowned } from './unowned-schedules.js';
 
@@ -108,6 +110,13 @@ export class Definitions {
       const { requireSameEpoch } = this.#fence(nodeGroup);
       return putSchedule(this.#deps, { job, isSameTypeOnly: given.same_type_only, requireSameEpoch, record });
     });
+  }
+
+  /** Brings a deleted schedule back. */
+  restore(name: StartedSchedule): Promise<ReplyOf<'ScheduleService/RestoreSchedule'>> {
+    return this.#inTurn(name.nodeGroup, () =>
+      restoreSchedule(this.#deps, name, this.#fence(name.nodeGroup).requireSameEpoch),
+    );
   }
 
   /** Returns the partition of a group, and a check that this tracker has owned it ever since. Throws NOT_OWNER. */

@@ -13,7 +13,7 @@ import type { WithStatus } from '../store/status-store.js';
 
 export interface ScheduleWriteDeps {
   admission: Pick<Admission, 'submit'>;
-  schedules: Pick<ScheduleControl, 'update' | 'remove'>;
+  schedules: Pick<ScheduleControl, 'get' | 'update' | 'remove'>;
   store: WithStatus<'findSchedule' | 'findInstance'>;
 }
 

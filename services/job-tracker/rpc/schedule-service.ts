@@ -67,6 +67,7 @@ export interface ScheduleDeps extends BackfillDeps, DismissDeps, SkipDeps {
 /** An empty job, because clearing fields needs no values. */
 const noJob = decodeJob(Buffer.alloc(0));
 
+type DocumentDeps = Pick<ScheduleDeps, 'catalog' | 'clock'>;
 type Named = Pick<DeleteScheduleRequest__Output, 'node_group' | 'task_id'>;
 
 /** Serves ScheduleService. The owner of a group changes its schedules; any owner lists them from the store. */
@@ -91,13 +92,14 @@ export function scheduleService(handlers: Handlers, deps: ScheduleDeps): Record<
     ListAppliedGroups: ({ owner }) => deps.definitions.groupsOf(owner),
     SuspendSchedule: async (request) => {
       const { schedule, nextTimes, changed, runs } = await schedules.suspend(nameIn(request));
-      return { schedule: toSchedule(schedule, nextTimes), changed, ...toRuns(runs) };
+      return { schedule: await described(deps, toSchedule(schedule, nextTimes)), changed, ...toRuns(runs) };
     },
     ResumeSchedule: async (request, call) => {
       const { schedule, nextTimes, changed } = await schedules.resume(startedBy(call, request));
-      return { schedule: toSchedule(schedule, nextTimes), changed };
+      return { schedule: await described(deps, toSchedule(schedule, nextTimes)), changed };
     },
     DeleteSchedule: async (request) => toRuns(await schedules.remove(nameIn(request))),
+    RestoreSchedule: (request, call) => deps.definitions.restore(startedBy(call, request)),
     TriggerSchedule: (request, call) => trigger(schedules, request, call),
     TriggerOnNode: (request, call) => trigger(schedules, request, call),
     PreviewTrigger: ({ own_data: hasOwnData, ...request }) => {
@@ -161,8 +163,11 @@ async function showSchedule(
   deps: ScheduleDeps,
   request: ReceivedOf<'ScheduleService/GetSchedule'>,
 ): Promise<ReplyOf<'ScheduleService/GetSchedule'>> {
-  const [schedule = null] = await withDocuments(deps, [await getSchedule(deps, request)]);
-  return { schedule };
+  return { schedule: await described(deps, await getSchedule(deps, request)) };
+}
+
+async function described(deps: DocumentDeps, schedule: Schedule): Promise<Schedule | null> {
+  return (await withDocuments(deps, [schedule]))[0] ?? null;
 }
 
 async function getSchedule(deps: ScheduleDeps, request: ReceivedOf<'ScheduleService/GetSchedule'>): Promise<Schedule> {
@@ -173,7 +178,7 @@ async function getSchedule(deps: ScheduleDeps, request: ReceivedOf<'ScheduleServ
 }
 
 /** Reads the catalog after the schedules, because a schedule is in the entry of its owner before it exists. */
-async function withDocuments({ catalog, clock }: ScheduleDeps, schedules: Schedule[]): Promise<Schedule[]> {
+async function withDocuments({ catalog, clock }: DocumentDeps, schedules: Schedule[]): Promise<Schedule[]> {
   await catalog.refresh();
   const ownerOf = scheduleOwners(catalog);
   const open = openPeriodNames(catalog);
@@ -232,7 +237,7 @@ async function updateSchedule(
     warnings.push(
       'the skipped time is not its next one any more, so the next one runs; skip it again if you still want that',
     );
-  return { schedule: toSchedule(schedule, nextTimes), warnings };
+  return { schedule: await described({ catalog, clock }, toSchedule(schedule, nextTimes)), warnings };
 }
 
 async function compareSchedule(

@@ -28,6 +28,7 @@ export function toSchedule(row: ScheduleRow, nextTimes: number[] = []): Schedule
     next_fire_time: row.nextAt === neverAt ? 0 : (row.nextAt ?? 0),
     last_fire_time: row.lastAt ?? 0,
     fire_count: row.fires + (plan.before?.fires ?? 0),
+    ...(row.manualRuns && { manual_count: row.manualRuns, last_manual_time: row.lastManualAt ?? 0 }),
     created_at: plan.before?.createdAt ?? row.createdAt,
     updated_at: row.updatedAt,
     version: row.version,

@@ -41,6 +41,9 @@ export interface ScheduleRow {
   fires: number;
   /** The last scheduled time that became a run. */
   lastAt: number | undefined;
+  /** Number of its manual runs, which outlasts a replacement, and the time at which the last one was made. */
+  manualRuns?: number | undefined;
+  lastManualAt?: number | undefined;
   /** The scheduled times that have run, unless that is simply all up to `lastAt`. See ran-record.ts. */
   ran?: string | undefined;
   /** The ledger of its periods. The store does not interpret it, only fires change it, and it outlasts a replacement. */

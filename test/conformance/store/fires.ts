@@ -29,6 +29,19 @@ export function fires(fixture: () => StoreFixture): void {
   const byHand = (values = {}) =>
     fireRun(t0 + 77, { taskKey: runKey('task', true, newId()), counts: false, ...values });
 
+  it('counts manual runs apart from the scheduled ones, and a repeated one once', async () => {
+    const open = await opened();
+    const schedule = await open.enrolled();
+    const stored = (): Promise<unknown> => open.store.status.findSchedule('group', 'task');
+    const manual = [1, 2].map((at) =>
+      fire(schedule, { runs: [byHand()], from: undefined, nextAt: undefined, at: t0 + at }),
+    );
+    for (const each of [...manual, ...manual]) await open.one(each);
+    expect(await stored()).toMatchObject({ fires: 0, manualRuns: 2, lastManualAt: t0 + 2 });
+    await open.one(fire(schedule, { runs: [fireRun(t0 + 1_000)] }));
+    expect(await stored()).toMatchObject({ fires: 1, manualRuns: 2, lastManualAt: t0 + 2 });
+  });
+
   it('replaces the periods only if they are unchanged, and keeps them in a replacement', async () => {
     const open = await opened();
     const schedule = await open.enrolled();
@@ -332,7 +345,11 @@ export function fires(fixture: () => StoreFixture): void {
       applied: true,
       runs: [{ placement: 'ready' }],
     });
-    expect(await open.store.readSchedule('group', 'task')).toEqual(before);
+    expect(await open.store.readSchedule('group', 'task')).toEqual({
+      ...before,
+      manualRuns: 1,
+      lastManualAt: t0 + 1_001,
+    });
     expect(await open.store.status.findInstance({ id: run.id })).toMatchObject({
       state: 'READY',
       scheduledAt: t0 + 77,

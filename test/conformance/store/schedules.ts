@@ -207,7 +207,7 @@ export function schedules(fixture: () => StoreFixture): void {
       ran,
     });
     expect(await open.store.readSchedule('group', 'task')).toEqual(
-      rowOf(second, sched, { version: 3, lastAt: t0 + 1_000, ran }),
+      rowOf(second, sched, { version: 3, lastAt: t0 + 1_000, ran, manualRuns: 1, lastManualAt: t0 + 1_001 }),
     );
     expect(await open.stateOf(run.id)).toBe('CANCELLED');
     expect(await open.store.status.findInstance({ id: byHand.id })).toMatchObject({
@@ -549,7 +549,7 @@ export function schedules(fixture: () => StoreFixture): void {
     const [seq = 0] = await open.made(row ?? { sched: 0, version: 0 }, [run], { passed: [missed], at: t0 + 1 });
     expect(await open.store.purge(t0 - 1, 100)).toBe(0);
     expect(await open.store.purge(t0 + 86_400_000, 100)).toBeGreaterThan(0);
-    expect(await open.store.readSchedule('group', 'task')).toEqual(row);
+    expect(await open.store.readSchedule('group', 'task')).toEqual({ ...row, manualRuns: 1, lastManualAt: t0 + 1 });
     expect(await open.stateOf(run.id)).toBe('READY');
     expect(await open.stateOf(missed.id)).toBeUndefined();
     expect(await open.one(live)).toMatchObject({ result: 'again', first: 'replaced' });

@@ -263,6 +263,17 @@ describe.each(nodes)('at the %s', (node) => {
     for (const job of refused) expect(await put(job)).toContain('NOT_PERMITTED');
     expect(await put({})).toContain('DEFINITION_OUTCOME_CREATED');
     await scene.admin('ScheduleService/DeleteSchedule', saved);
+    const restore = (name: object, as = token): Promise<string> =>
+      answerText(address, as, 'ScheduleService/RestoreSchedule', name);
+    expect(await restore(saved, await scene.token(`read:${granted}`))).toContain('NOT_PERMITTED');
+    expect(await restore(saved)).toMatch(/"changed": ?true/);
+    await scene.admin('ScheduleService/DeleteSchedule', saved);
+    // Only a caller who could submit the stored job may restore it.
+    const crossing = { node_group: own, task_id: `crossing-${node}` };
+    const workflow = { steps: [{ name: 'a', job: { type: 'echo', node_group: foreign } }] };
+    await scene.admin('ScheduleService/PutSchedule', { node_group: own, job: { ...crossing, ...yearly, workflow } });
+    await scene.admin('ScheduleService/DeleteSchedule', crossing);
+    expect(await restore(crossing)).toContain('NOT_PERMITTED');
     expect(await declare({ title: 'changed' })).toContain('DEFINITION_OUTCOME_CHANGED');
     const { versions } = await scene.admin('ScheduleService/ListScheduleVersions', {
       node_group: own,

@@ -56,6 +56,7 @@ export function enroll(tables: Tables, t: Enroll): EnrollOutcome {
     existingId,
     periods: schedule.periods,
     ...replacedSeries(schedule, t),
+    ...(schedule.manualRuns && { manualRuns: schedule.manualRuns, lastManualAt: schedule.lastManualAt }),
   } as const;
   tables.schedules.set(taskKey(t), row);
   if (!t.suspended) letGoOn(tables, t, t.createdAt);
@@ -163,6 +164,7 @@ function makeRun(
   row.kept = firstState(tables, run.runState);
   keep(tables, row);
   tables.tasks.set(taskKey({ nodeGroup: row.nodeGroup, taskId: row.key }), { current: row, next: undefined });
+  if (from === undefined) Object.assign(schedule, { manualRuns: (schedule.manualRuns ?? 0) + 1, lastManualAt: at });
   if (run.counts && from !== undefined)
     Object.assign(schedule, {
       fires: schedule.fires + 1,

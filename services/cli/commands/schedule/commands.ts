@@ -15,7 +15,7 @@ import {
 export const scheduleCommands: CommandSet = {
   nouns: {
     schedule:
-      'Schedules: list, get, update, suspend, resume, skip, delete, trigger, preview, backfill, dismiss, history, forecast.',
+      'Schedules: list, get, update, suspend, resume, skip, delete, restore, trigger, preview, backfill, dismiss, history, forecast.',
   },
   commands: [
     command({
@@ -77,6 +77,15 @@ export const scheduleCommands: CommandSet = {
       examples: ['lts schedule delete --task-id report --group demo'],
       exits: ['notFound'],
       handler: async () => (await import('./delete-schedule.js')).deleteSchedule,
+    }),
+    command({
+      path: ['schedule', 'restore'],
+      description: 'Brings a deleted schedule back, suspended. This is possible until the retention ends.',
+      arguments: [],
+      options: selectorOptions,
+      examples: ['lts schedule restore --task-id report --group demo'],
+      exits: ['notFound'],
+      handler: async () => (await import('./delete-schedule.js')).restoreSchedule,
     }),
     command({
       path: ['schedule', 'trigger'],

@@ -1,6 +1,7 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { ClientHandler } from '../../command.js';
 import type { selectorOptions } from '../../options/common-options.js';
+import { restoreHint, scheduleCommand } from '../../output/schedule-hints.js';
 import { scheduleName } from './schedule-call.js';
 
 /** lts schedule delete: deletes a schedule and lists its cancelled and continuing runs. */
@@ -19,5 +20,19 @@ export const deleteSchedule: ClientHandler<ValuesOf<typeof selectorOptions>> = a
   output.message(
     `the schedule of task ${name.task_id} is deleted${running.length === 0 ? '' : '; to stop a running job: lts job cancel <instance-id>'}`,
   );
+  output.message(restoreHint(name));
+  return 'ok';
+};
+
+/** lts schedule restore: brings a deleted schedule back. */
+export const restoreSchedule: ClientHandler<ValuesOf<typeof selectorOptions>> = async ({ options, target, output }) => {
+  const name = scheduleName(options);
+  const answer = await target.call('ScheduleService/RestoreSchedule', name);
+  output.data(answer, () =>
+    answer.changed
+      ? `the schedule of task ${name.task_id} is restored, and suspended; to let it fire: ${scheduleCommand('resume', name)}`
+      : `task ${name.task_id} has a schedule; nothing was changed`,
+  );
+  for (const warning of answer.warnings) output.message(`warning: ${warning}`);
   return 'ok';
 };

@@ -4,6 +4,7 @@ import { counted } from '../../../../shared/text/counted.js';
 import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
 import { shiftOf } from '../../../../shared/schedule/calendar-plan.js';
 import { formatInstant, formatLocal } from '../../../../shared/schedule/instant.js';
+import { summaryOf } from '../../../../shared/schedule/lists/schedule-summary.js';
 import { planOf, type SchedulePlan } from '../../../../shared/schedule/schedule-plan.js';
 import { formatWeekdays } from '../../../../shared/schedule/window-text.js';
 import { zoneOf } from '../../../../shared/schedule/zone.js';
@@ -50,8 +51,9 @@ export function describeSchedule(schedule: Schedule__Output): string {
     ['blocking', plan === undefined ? '' : blockingText(plan.blocking)],
     ['start', formatTime(job?.start_time ?? 0)],
     ['end', formatTime(job?.end_time ?? 0)],
-    ['runs', schedule.ended_at === 0 ? schedule.fire_count : ''],
+    ['runs', schedule.ended_at === 0 ? summaryOf(schedule).runs : ''],
     ['last fire', fireTime(schedule.last_fire_time, zone)],
+    ['last manual run', fireTime(schedule.last_manual_time ?? 0, zone)],
     ...schedule.last_runs.map(({ scheduled_time: time, state, period }, n): [string, string] => [
       n === 0 ? 'last runs' : '',
       `${fireTime(time, zone)}  ${shortName(state, 'INSTANCE_STATE')}${period && `  for ${period}`}`,

@@ -2,6 +2,7 @@ import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { ListSchedulesRequest } from '../../../../shared/grpc/generated/lts/v1/ListSchedulesRequest.js';
 import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
 import { requireFiltered } from '../../../../shared/job/require-filtered.js';
+import { summaryOf } from '../../../../shared/schedule/lists/schedule-summary.js';
 import type { Column } from '../../output/columns.js';
 import type { ClientHandler } from '../../command.js';
 import type { listSchedulesOptions } from './options.js';
@@ -18,9 +19,9 @@ const columns: readonly Column<Schedule__Output>[] = [
   ['type', ({ job }) => job?.type ?? ''],
   ['state', scheduleState],
   ['fires', ({ job }) => firesAt(job)],
-  ['next', ({ next_fire_time: at }) => formatTime(at)],
-  ['last', ({ last_fire_time: at }) => formatTime(at)],
-  ['runs', ({ fire_count: count }) => count],
+  ['next', (schedule) => formatTime(schedule.next_fire_time) + (summaryOf(schedule).isNextSkipped ? ' (skipped)' : '')],
+  ['last', (schedule) => formatTime(summaryOf(schedule).lastAt)],
+  ['runs', (schedule) => summaryOf(schedule).runs],
   ['open periods', ({ open_periods: open }) => open.join(', '), 'rareText'],
   ['title', ({ job }) => job?.title ?? '', 'rareText'],
   ['owner', ({ owner }) => owner, 'rareText'],

@@ -50,6 +50,7 @@ export const enAudit = {
     SuspendSchedule: words('Suspend a schedule', 'suspended', 'suspend', schedule),
     ResumeSchedule: words('Resume a schedule', 'resumed', 'resume', schedule),
     DeleteSchedule: words('Delete a schedule', 'deleted', 'delete', schedule),
+    RestoreSchedule: words('Restore a schedule', 'restored', 'restore', schedule),
     TriggerSchedule: words('Run a schedule now', 'ran', 'run', (what) => `${schedule(what)} by hand`),
     TriggerOnNode: words('Run a schedule on a worker', 'ran', 'run', (what) => `${schedule(what)} on a chosen worker`),
     BackfillSchedule: words('Run a past period', 'ran', 'run', (what) => `a past period of ${schedule(what)}`),

@@ -33,6 +33,7 @@ export const zhAudit = {
     SuspendSchedule: words('暂停定时计划', '暂停', schedule),
     ResumeSchedule: words('恢复定时计划', '恢复', schedule),
     DeleteSchedule: words('删除定时计划', '删除', schedule),
+    RestoreSchedule: words('还原定时计划', '还原', schedule),
     TriggerSchedule: words('立即运行定时计划', '手动运行', schedule),
     TriggerOnNode: words('在指定节点运行定时计划', '在指定节点运行', schedule),
     BackfillSchedule: words('补跑过去的时间段', '补跑', (what) => `${schedule(what)} 过去的时间段`),

@@ -290,9 +290,11 @@ export const copiedTables: readonly CopiedTable[] = [
       ['part', 'int'],
       ['ran', 'text'],
       ['moved_at', 'bigint'],
+      ['manual_runs', 'bigint'],
+      ['last_manual_at', 'bigint'],
       ['periods', 'text'],
     ],
-    select: `SELECT s.sched, CASE WHEN s.active = 1 THEN coalesce(s.next_at, ${heldUntil}) END, s.last_at, s.fires, part_of(i.name), s.ran, s.moved_at, s.periods
+    select: `SELECT s.sched, CASE WHEN s.active = 1 THEN coalesce(s.next_at, ${heldUntil}) END, s.last_at, s.fires, part_of(i.name), s.ran, s.moved_at, s.manual_runs, s.last_manual_at, s.periods
       FROM schedule s JOIN node_group i ON i.group_id = s.group_id`,
   },
   {

@@ -535,6 +535,12 @@ export const requestRpcs: Record<string, RequestRpc> = {
     cases: badNames,
     needs: yearly,
   },
+  'ScheduleService/RestoreSchedule': {
+    type: 'RestoreScheduleRequest',
+    valid: () => yearlyName,
+    cases: badNames,
+    needs: yearly,
+  },
   'ScheduleService/CompareSchedule': {
     type: 'CompareScheduleRequest',
     valid: () => yearlyName,

@@ -24,11 +24,16 @@ import { own } from '../function-sets.js';
 
 /** Reads of schedules. They find rows by an index, and fetch the rest of each row behind OFFSET 0. */
 
-interface ScheduleData extends Omit<ScheduleRow, 'policy' | 'state' | 'nextAt' | 'lastAt' | 'ran' | 'periods' | 'job'> {
+interface ScheduleData extends Omit<
+  ScheduleRow,
+  'policy' | 'state' | 'nextAt' | 'lastAt' | 'manualRuns' | 'lastManualAt' | 'ran' | 'periods' | 'job'
+> {
   policy: string | null;
   state: number;
   nextAt: number | null;
   lastAt: number | null;
+  manualRuns: number | null;
+  lastManualAt: number | null;
   ran: string | null;
   periods: string | null;
   job: Buffer | null;
@@ -41,7 +46,7 @@ const stateCodes = { ACTIVE: 1, SUSPENDED: 2 } as const;
 
 const columns = `s.sched, s.version, s.id, g.name AS "nodeGroup", s.task_id AS "taskId", s.type, s.priority, s.needs_feedback AS "needFeedback",
   coalesce((SELECT name FROM lts.client_group WHERE client_id = s.client_id), '') AS "submitNodeGroup", s.policy, s.plan, s.state, n.next_at AS "nextAt", n.fires,
-  n.last_at AS "lastAt", n.ran, n.periods, s.created_at AS "createdAt", s.updated_at AS "updatedAt"`;
+  n.last_at AS "lastAt", n.manual_runs AS "manualRuns", n.last_manual_at AS "lastManualAt", n.ran, n.periods, s.created_at AS "createdAt", s.updated_at AS "updatedAt"`;
 const smallJob = `CASE WHEN octet_length(s.job) <= ${smallJobBytes} THEN s.job END AS job`;
 
 const scheduleOf = 'LATERAL (SELECT * FROM lts.schedule WHERE sched = n.sched OFFSET 0) s';
@@ -225,6 +230,8 @@ async function scheduleRows(query: RunStatement, text: string, values: unknown[]
     state: stateNames[row.state as 1 | 2],
     nextAt: row.nextAt === null || row.nextAt === heldUntil ? undefined : row.nextAt,
     lastAt: row.lastAt ?? undefined,
+    manualRuns: row.manualRuns ?? undefined,
+    lastManualAt: row.lastManualAt ?? undefined,
     ran: row.ran ?? undefined,
     periods: row.periods ?? undefined,
     job: row.job ?? undefined,

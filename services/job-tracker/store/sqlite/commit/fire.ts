@@ -37,6 +37,7 @@ export function fire(w: WriterState, t: Fire): FireOutcome {
   for (const time of t.passed) pass(w, t, time, live);
   if (t.periods !== undefined) w.schedules.setPeriods.run(t.periods.to, live.sched);
   if (t.from !== undefined) move(w, t, live);
+  else if (runs.length > 0) w.schedules.countManual.run(runs.length, t.at, live.sched);
   return { kind: 'fire', applied: true, again: false, runs };
 }
 

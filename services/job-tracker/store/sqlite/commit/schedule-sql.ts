@@ -48,6 +48,7 @@ type RunName =
   | 'move'
   | 'record'
   | 'setPeriods'
+  | 'countManual'
   | 'keepPeriods'
   | 'purgePeriods'
   | 'alter'
@@ -96,6 +97,9 @@ export function prepareScheduleSql(db: Database): ScheduleSql {
       'UPDATE schedule SET next_at = ?, fires = fires + ?, last_at = max(coalesce(?, last_at), coalesce(last_at, ?)) WHERE sched = ?',
     ),
     record: run('UPDATE schedule SET ran = ?, last_at = ?, moved_at = coalesce(?, moved_at) WHERE sched = ?'),
+    countManual: run(
+      'UPDATE schedule SET manual_runs = coalesce(manual_runs, 0) + ?, last_manual_at = ? WHERE sched = ?',
+    ),
     setPeriods: run('UPDATE schedule SET periods = ? WHERE sched = ?'),
     keepPeriods: run(
       `INSERT OR REPLACE INTO past_periods (group_id, task_id, ended_at, periods, last_runs)

@@ -5,7 +5,17 @@ import { policyOf } from '../../common/policy-text.js';
 /** A schedule as the statements return it. */
 export interface ScheduleData extends Omit<
   ScheduleRow,
-  'id' | 'needFeedback' | 'policy' | 'state' | 'nextAt' | 'lastAt' | 'ran' | 'periods' | 'job'
+  | 'id'
+  | 'needFeedback'
+  | 'policy'
+  | 'state'
+  | 'nextAt'
+  | 'lastAt'
+  | 'manualRuns'
+  | 'lastManualAt'
+  | 'ran'
+  | 'periods'
+  | 'job'
 > {
   id: Buffer;
   needFeedback: number;
@@ -13,6 +23,8 @@ export interface ScheduleData extends Omit<
   active: number;
   nextAt: number | null;
   lastAt: number | null;
+  manualRuns: number | null;
+  lastManualAt: number | null;
   ran: string | null;
   periods: string | null;
   job: Buffer | null;
@@ -21,7 +33,7 @@ export interface ScheduleData extends Omit<
 /** Columns of `schedule s` with `scheduleJoins`. */
 export const scheduleColumns = `s.sched, s.version, i.id, g.name AS nodeGroup, s.task_id AS taskId, i.type, i.priority,
   i.client_id IS NOT NULL AS needFeedback, c.name AS submitNodeGroup, i.policy, s.plan, s.active, s.next_at AS nextAt, s.fires, s.last_at AS lastAt, s.ran, s.periods,
-  i.created_at AS createdAt, s.updated_at AS updatedAt`;
+  s.manual_runs AS manualRuns, s.last_manual_at AS lastManualAt, i.created_at AS createdAt, s.updated_at AS updatedAt`;
 
 export const scheduleJoins =
   'CROSS JOIN instance i ON i.seq = s.seq CROSS JOIN client_group c ON c.client_id = s.submit_id';
@@ -35,6 +47,8 @@ export function scheduleRow({ active, ...row }: ScheduleData): ScheduleRow {
     state: active === 1 ? 'ACTIVE' : 'SUSPENDED',
     nextAt: row.nextAt ?? undefined,
     lastAt: row.lastAt ?? undefined,
+    manualRuns: row.manualRuns ?? undefined,
+    lastManualAt: row.lastManualAt ?? undefined,
     ran: row.ran ?? undefined,
     periods: row.periods ?? undefined,
     job: row.job ?? undefined,

@@ -14,7 +14,8 @@ BEGIN
     RAISE EXCEPTION 'a fire brings % times, at most 1001 are possible', v_most_times USING ERRCODE = '22023';
   END IF;
   WITH found AS MATERIALIZED (
-    SELECT f.*, n.ctid AS place, s.group_id, s.priority, CASE WHEN s.needs_feedback THEN s.client_id END AS client_id, s.type, s.policy, s.job,
+    SELECT f.*, CASE WHEN f.from_at IS NULL THEN (SELECT nullif(count(*), 0) FROM unnest(f.times) t WHERE t.state < ${SUCCEEDED}) END AS manual_runs,
+      n.ctid AS place, s.group_id, s.priority, CASE WHEN s.needs_feedback THEN s.client_id END AS client_id, s.type, s.policy, s.job,
       CASE WHEN f.from_at IS NULL THEN EXISTS (
         SELECT 1 FROM unnest(f.times) t
         WHERE (SELECT 1 FROM lts.instance WHERE id = t.id LIMIT 1) IS NOT NULL OR (SELECT 1 FROM lts.schedule WHERE id = t.id LIMIT 1) IS NOT NULL
@@ -50,7 +51,9 @@ BEGIN
       moved_at = CASE WHEN f.ran IS NULL THEN n.moved_at ELSE f.at END, periods = coalesce(f.periods_to, n.periods)
     FROM found f WHERE n.ctid = f.place AND f.from_at IS NOT NULL AND NOT f.is_over
   ), entered AS (
-    UPDATE lts.schedule_next n SET periods = f.periods_to FROM found f WHERE n.ctid = f.place AND (f.from_at IS NULL OR f.is_over) AND f.periods_to IS NOT NULL AND NOT f.again
+    UPDATE lts.schedule_next n SET periods = coalesce(f.periods_to, n.periods), manual_runs = coalesce(n.manual_runs + f.manual_runs, f.manual_runs, n.manual_runs),
+      last_manual_at = CASE WHEN f.manual_runs IS NULL THEN n.last_manual_at ELSE f.at END
+    FROM found f WHERE n.ctid = f.place AND (f.from_at IS NULL OR f.is_over) AND (f.periods_to IS NOT NULL OR f.manual_runs IS NOT NULL) AND NOT f.again
   )
   SELECT array_agg(f.ord) FILTER (WHERE NOT f.again), array_agg(f.ord) FILTER (WHERE f.again),
     array_agg(f.sched) FILTER (WHERE f.is_over AND f.from_at IS NOT NULL), array_agg(f.at) FILTER (WHERE f.is_over AND f.from_at IS NOT NULL),
