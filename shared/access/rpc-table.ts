@@ -75,6 +75,18 @@ const rows: RpcRows = {
   'JobService/ChangeWorkflow': { ...changeRunsRow, scope: ofRun, target: ['instance_id'] },
   'JobService/PreviewStepRetry': { ...changeRunsRow, scope: ofRun, effect: 'read' },
   'JobService/RunNow': { ...operateRow, scope: ofRun, target: ['instance_id'] },
+  'JobService/RunBackoffsNow': {
+    ...changeRunsRow,
+    scope: ofRun,
+    target: ['instance_id', 'task_id'],
+    dryRun: 'dry_run',
+  },
+  'JobService/DismissFailures': {
+    ...changeRunsRow,
+    scope: ofRun,
+    target: ['instance_id', 'task_id'],
+    dryRun: 'dry_run',
+  },
   'JobService/SaveCheckpoint': workRow,
   'JobService/RestKey': workRow,
   'JobService/PlaceShards': workRow,

@@ -5,3 +5,7 @@ export const liveStates = ['WAITING', 'READY', 'EXECUTING', 'CANCELLING'] as con
 /** States that never change. */
 export const finalStates = ['SUCCEEDED', 'FAILED', 'CANCELLED', 'REPLACED', 'LOST', 'MISSED', 'DISCARDED'] as const;
 export const runStates = [...liveStates, ...finalStates] as const;
+
+/** The states of a failure, as in the contract's FailureState. */
+export const failureStates = ['OPEN', 'RETRYING', 'REPAIRED', 'DISMISSED'] as const;
+export type FailureState = (typeof failureStates)[number];

@@ -109,6 +109,17 @@ export function stateOfEntry(entry: JournalEntry): EntryState {
   return signals?.length && value === undefined ? 'TIMED_OUT' : 'SUCCEEDED';
 }
 
+/** Whether a step has failed, and waits for its next try. A step that has only postponed itself has used no try. */
+export function isInBackoff(entry: JournalEntry): boolean {
+  return stateOfEntry(entry) === 'RETRYING' && Number(entry.tries) > 0;
+}
+
+/** Returns the message of an attempt that ends with a sleep. `next` is the entry that is due first. */
+export function sleepMessage(waits: readonly string[], next: JournalEntry | undefined): string {
+  const failure = next && isInBackoff(next) ? `; try ${next.tries} failed: ${next.error?.message ?? ''}` : '';
+  return `waits at ${waits.join(', ')}${failure}`;
+}
+
 export function isFailure(entry: JournalEntry): boolean {
   return ['FAILED', 'TIMED_OUT'].includes(stateOfEntry(entry));
 }

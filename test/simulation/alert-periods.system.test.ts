@@ -64,8 +64,9 @@ it('a dismissal ends the problem for good, also across a failover', async () => 
   await fixture.put('alert', 'all', { to: ['ops'] });
   const headline = 'Period 2019-12 of task bill in group group-1 did not succeed';
   expect(await run(fixture, '2020-01-01', 'FAILED', 2)).toEqual([headline]);
-  expect(await fixture.answer(dismissPeriods(ownerOf(fixture), name, '2019-11'))).toBe(0);
-  expect(await fixture.answer(dismissPeriods(ownerOf(fixture), name, '2019-12'))).toBe(1);
+  const dismissal = { at: 1, by: '', note: '' };
+  expect(await fixture.answer(dismissPeriods(ownerOf(fixture), name, '2019-11', dismissal))).toBe(0);
+  expect(await fixture.answer(dismissPeriods(ownerOf(fixture), name, '2019-12', dismissal))).toBe(1);
   fixture.kill(fixture.siteOf(partitionOf(fixture)));
   await fixture.pass(3 * minute);
   expect([fixture.told().flat(), fixture.problems()]).toEqual([[`Ended: ${headline}`], []]);

@@ -29,3 +29,8 @@ export const causeOption = {
   schema: text({ pattern: /^[0-9a-f]{16}$/, form: 'an id that `lts failure list` prints', word: 'cause' }),
   description: 'Only jobs that failed for this cause, as `lts failure list` names it.',
 } as const;
+
+export const noteOption = {
+  schema: verbatim({ max: 1_000 }),
+  description: 'Why no repair is needed. It is stored with each run and in the audit.',
+} as const;

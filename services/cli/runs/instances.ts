@@ -1,3 +1,4 @@
+import { roughDuration } from '../../../shared/time/duration.js';
 import type { ValuesOf } from '../../../shared/config/settings.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.js';
@@ -88,4 +89,14 @@ export async function readAttempts(target: Target, id: string): Promise<Attempt_
 /** The data period of a run, with a mark if the run does not count for it. */
 export function periodOf({ period, job }: Instance__Output): string {
   return job?.sample ? `${period} (sample)` : period;
+}
+
+/** Returns the state of a run's failure, such as "open". Empty if it has none. */
+export function failureOf({ failure_state: state }: Pick<Instance__Output, 'failure_state'>): string {
+  return state === undefined ? '' : shortName(state, 'FAILURE_STATE').toLowerCase();
+}
+
+/** Returns how long the last attempt of a run has taken, or has been running. Empty if the run has none. */
+export function durationOf({ last_assigned_at: from, ended_at: until }: Instance__Output, now: number): string {
+  return from === 0 ? '' : roughDuration(Math.max(0, (until || now) - from));
 }

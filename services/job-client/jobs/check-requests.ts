@@ -8,6 +8,7 @@ import {
   type FieldCheck,
   flag,
   matching,
+  milliseconds,
   oneOf,
   payload,
   refuse,
@@ -17,7 +18,7 @@ import {
   type Values,
   whole,
 } from '../../../shared/job/field-checks.js';
-import { finalStates, runStates } from '../../../shared/job/run-states.js';
+import { failureStates, finalStates, runStates } from '../../../shared/job/run-states.js';
 import type { EnumName } from '../../../shared/job/new-job.js';
 import type { EraseJobsRequest } from '../../../shared/grpc/generated/lts/v1/EraseJobsRequest.js';
 import { listOf as listCheck } from '../../../shared/job/field-checks.js';
@@ -36,7 +37,14 @@ export interface JobName {
 }
 
 /** Filter and page of `list`. A run must match every field that is set. */
-export interface JobFilter extends Omit<ListInstancesRequest, 'states' | 'time_from' | 'time_before'> {
+export interface JobFilter extends Omit<
+  ListInstancesRequest,
+  'states' | 'time_from' | 'time_before' | 'failure_state' | 'min_duration'
+> {
+  /** Lists only failed runs whose failure has this state. */
+  failure_state?: EnumName<'FAILURE_STATE', (typeof failureStates)[number]>;
+  /** Lists only runs whose last attempt has run for at least this long: milliseconds, or a duration such as "5m". */
+  min_duration?: number | string;
   states?: EnumName<'INSTANCE_STATE', StateName>[];
   /**
    * Start of the time range, inclusive: milliseconds since 1970 UTC, or a Date. Ended runs are compared by their end,
@@ -112,6 +120,9 @@ const filterFields: Record<keyof ListInstancesRequest, FieldCheck> = {
   not_in_output: flag,
   with_steps: flag,
   limit_key: searchText,
+  failure_state: oneOf(failureStates, 'FAILURE_STATE_'),
+  in_backoff: flag,
+  min_duration: milliseconds,
 };
 const stepNames = texts(1_000);
 const eraseFields: Record<keyof EraseJobsRequest, FieldCheck> = {

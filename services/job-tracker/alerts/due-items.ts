@@ -154,7 +154,8 @@ function hasNewReason(problem: ShownProblem, { reasons }: NonNullable<Item['told
 function holdOf({ problem, hasRelapsed }: Item): number {
   const by = problem.values['solved_by'];
   if (by === 'quiet' || problem.kind === 'STORE_AWAY') return gatherMs;
-  return hasRelapsed ? relapseHoldMs : by === 'success' || problemKind(problem.kind).flaps ? newsMs : gatherMs;
+  const mayChange = by === 'success' || by === 'retry' || problemKind(problem.kind).flaps;
+  return hasRelapsed ? relapseHoldMs : mayChange ? newsMs : gatherMs;
 }
 
 export function markOf({ key, problem }: Item): Mark {

@@ -29,7 +29,9 @@ const words = {
     task: 'Task',
     period: 'Period',
     openPeriods: 'Open periods',
-    dismissal: 'a user has dismissed the open period',
+    dismissal: 'a user has dismissed the failures that were still open',
+    repair: 'all failed runs have been repaired',
+    retry: 'all failed runs are being retried; a retry that fails is reported again',
     run: 'Run',
     remedy: 'Remedy',
     end: 'End',
@@ -53,7 +55,9 @@ const words = {
     task: '任务',
     period: '周期',
     openPeriods: '未完成的周期',
-    dismissal: '用户已忽略该周期',
+    dismissal: '用户已忽略尚未处理的失败',
+    repair: '所有失败的运行都已修复',
+    retry: '所有失败的运行都在重试；重试失败时会再次通知',
     run: '运行',
     remedy: '处理建议',
     end: '结束原因',
@@ -106,7 +110,8 @@ function endOf({ problem: { kind, values, since, solvedAt }, told }: Item): 'ove
   if (told?.isSolved !== false) return 'over';
   if (values['solved_by'] === 'quiet') return 'stopped';
   const isForgotten = kind.endsWith('_GONE') && solvedAt - since >= goneKeptMs;
-  return isForgotten || values['solved_by'] === 'dismissal' || problemKind(kind).mayEndBadly ? 'ended' : 'solved';
+  const isUnrepaired = values['solved_by'] === 'dismissal' || values['solved_by'] === 'retry';
+  return isForgotten || isUnrepaired || problemKind(kind).mayEndBadly ? 'ended' : 'solved';
 }
 
 function toNoticeItem(item: Item, language: Language, consoleUrl: string): NoticeItem {
@@ -114,7 +119,7 @@ function toNoticeItem(item: Item, language: Language, consoleUrl: string): Notic
   const { kind, node_group, subject, rule, severity, since, count, cause, values, solvedAt } = problem;
   const t = words[language];
   const prefix = solvedAt === 0 ? '' : t[endOf(item)];
-  const by = values['solved_by'] as 'success' | 'quiet' | 'dismissal' | undefined;
+  const by = values['solved_by'] as 'success' | 'quiet' | 'dismissal' | 'repair' | 'retry' | undefined;
   const isApproval = kind === 'APPROVAL_WAITS';
   const facts = [
     [t.since, formatInstant(since, '')],

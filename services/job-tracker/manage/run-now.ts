@@ -33,7 +33,6 @@ export async function runNow(
   { instance_id: id, node_group: nodeGroup }: RunNowRequest__Output,
   checkStart: StartCheck | undefined,
 ): Promise<RunNowResponse> {
-  const { ownership, groups, pipeline, follow, clock } = deps;
   groupCheck(nodeGroup, 'node_group');
   const row = await requireRun(deps, nodeGroup, id);
   if (isFinal(row.state))
@@ -52,19 +51,27 @@ export async function runNow(
     throw new LtsError('NOT_CHANGEABLE', `run ${id} ${waitText(id, job.wait)}`);
   checkStart?.(job);
   await requireStartAround({ store: deps.store, checkStart }, row);
-  const checkpoint = await wokenJournal(deps, row);
+  const changed = await hurry(deps, row, await wokenJournal(deps, row));
+  // A free worker has got the run by then.
+  await deps.pipeline.barrier();
+  const explained = await explainTarget(deps, { instance_id: id, node_group: nodeGroup, task_id: '' });
+  return { changed, state: explained.state ?? 'INSTANCE_STATE_UNSPECIFIED', causes: explained.causes ?? [] };
+}
+
+/** Commits the move of a run to the front, with the change of its journal. Returns whether the run was moved. */
+export function hurry(
+  { ownership, groups, pipeline, follow, clock }: RunNowDeps,
+  { id, nodeGroup }: InstanceRow,
+  checkpoint: Hurry['checkpoint'],
+): Promise<boolean> {
   const partition = ownership.require(nodeGroup);
-  const changed = await new Promise<boolean>((resolve, reject) => {
+  return new Promise((resolve, reject) => {
     pipeline.add({ kind: 'hurry', partition, nodeGroup, id, at: clock.now(), checkpoint }, (outcome, error) => {
       if (error !== undefined) return reject(error);
       follow.hurried(groups.group(nodeGroup, partition), id, outcome);
       resolve(outcome.left !== undefined);
     });
   });
-  // A free worker has got the run by then.
-  await pipeline.barrier();
-  const explained = await explainTarget(deps, { instance_id: id, node_group: nodeGroup, task_id: '' });
-  return { changed, state: explained.state ?? 'INSTANCE_STATE_UNSPECIFIED', causes: explained.causes ?? [] };
 }
 
 /** Returns the change of the journal by which a sleeping durable run goes on. Throws if it waits for a signal or message. */

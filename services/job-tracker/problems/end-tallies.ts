@@ -1,6 +1,7 @@
 /**
  * Counts ended runs into problems. A tally of a task is solved by the task's next success once none of its
- * periods is open, and one of a type by ten minutes without a further end. A solved tally is kept for ten minutes: the
+ * periods is open, and one of a type by ten minutes without a further end. Both are solved once none of their failures is
+ * open. A solved tally is kept for ten minutes: the
  * sender of notices finds it even if it was solved at once, and a task that fails again continues it.
  */
 import type { InstanceRow } from '../store/status-store.js';
@@ -14,6 +15,7 @@ import {
   subjectOf,
   toProblem,
 } from './problem.js';
+import type { CountedFailures } from './open-failures.js';
 import { covers, fromRule, type Rule } from './rules.js';
 
 export interface Tally extends Problem {
@@ -31,6 +33,19 @@ function kindFor(rule: Rule, run: InstanceRow, now: number): 'FAILED' | 'TIMED_O
   const isTimeout = run.endCause === 'END_CAUSE_TIMED_OUT' && rule.on.includes('TIMED_OUT');
   const kind = run.state === 'SUCCEEDED' ? 'SUCCEEDED' : isTimeout ? 'TIMED_OUT' : 'FAILED';
   return rule.on.includes(kind) ? kind : undefined;
+}
+
+/** Selects the failed runs of a tally. `rule` is the one that counts them, if any does. */
+export function failuresOf(tally: Tally, rule: Rule | undefined, now: number): CountedFailures {
+  const { node_group: nodeGroup, subject, since: from, kind } = tally;
+  const isOfTask = tally.values['of'] === 'task';
+  return {
+    filter: { nodeGroup, from, ...(isOfTask ? { taskId: subject } : { type: subject }) },
+    includes: (run) =>
+      (isOfTask || subject === '' || run.scheduledAt === 0) &&
+      // A changed rule has a new start, but keeps its tallies.
+      (rule === undefined || kindFor({ ...rule, startsAt: 0 }, run, now) === kind),
+  };
 }
 
 /** The tallies of one partition during a round. It works on copies, so that a round that is not stored leaves no trace. */
@@ -95,5 +110,14 @@ export class Tallies {
   solve(tally: Tally, by: string, now: number): void {
     if (tally.count === 0 || tally.kind === 'SCHEDULE_FAILING' || tally.kind === 'SUCCEEDED') return this.delete(tally);
     Object.assign(tally, { solvedAt: tally.solvedAt || now, streak: 0, values: { solved_by: by, ...tally.values } });
+  }
+
+  /** Gives a solved tally another solution, or opens it again if there is none. */
+  revise(tally: Tally, by: string | undefined): void {
+    const { solved_by: _solvedBy, ...values } = tally.values;
+    Object.assign(
+      tally,
+      by === undefined ? { solvedAt: 0, streak: 1, values } : { values: { ...values, solved_by: by } },
+    );
   }
 }

@@ -16,14 +16,16 @@ import { failedStates } from '../status/failure-cause.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { advanced, type Deadline, deadlineKey, missed, resumed } from './deadlines.js';
 import { type EndsReport, endsReports } from './documents.js';
-import { quietMs, Tallies, type Tally } from './end-tallies.js';
+import { failuresOf, quietMs, Tallies, type Tally } from './end-tallies.js';
 import { newestRuns, type RunFilter, runPages } from '../store/find-runs.js';
+import { OpenFailures } from './open-failures.js';
+import type { RepairStore } from '../status/repairs/failure-states.js';
 import { causeIn, keyOf, maxProblems, type Problem, subjectOf, titleOf } from './problem.js';
 import { asksFor, type Rule, ruleNamed, rulesOf } from './rules.js';
 import { Successes } from './successes.js';
 
 export interface EndsDeps {
-  store: WithStatus<'findInstance' | 'findJobs' | 'findSchedule' | 'listInstances'>;
+  store: RepairStore & WithStatus<'findSchedule'>;
   catalog: Catalog;
   groups: OwnedGroups;
   pipeline: Pick<CommitPipeline, 'barrier'>;
@@ -56,6 +58,7 @@ interface Reading {
 export class EndsReader {
   readonly #deps: EndsDeps;
   readonly #successes: Successes;
+  readonly #openFailures: OpenFailures;
   /** A takeover replaces the partition's object, and so drops its entry. */
   readonly #readUntil = new WeakMap<OwnedPartition, number>();
   /** Start of this tracker. Earlier failures open no period in a partition that an older release has read. */
@@ -66,6 +69,7 @@ export class EndsReader {
     this.#startedAt = deps.clock.now();
     this.#deps = deps;
     this.#successes = new Successes(deps);
+    this.#openFailures = new OpenFailures(deps.store);
   }
 
   /** Reads the ends before `startedAt`. The catalog must have been refreshed since then. Rejects if the store fails. */
@@ -202,6 +206,9 @@ export class EndsReader {
       tallies.describe(tally, run, tally.values['of'] === 'task' ? await titleOf(store, run) : { task: run.taskId });
     for (const tally of tallies.all) {
       const isAskedFor = tally.rule === '' || asksFor(ruleNamed(catalog, tally.rule), tally);
+      // The retries have succeeded, were cancelled, or go on.
+      if (isAskedFor && tally.streak === 0 && tally.values['solved_by'] === 'retry')
+        tallies.revise(tally, await this.#solutionByFailures(tally));
       const ofPeriods = followPeriods(tally, periods);
       const by =
         isAskedFor && tally.streak > 0 && ofPeriods !== 'open'
@@ -212,7 +219,21 @@ export class EndsReader {
     }
   }
 
-  async #solution(tally: Tally, until: number): Promise<'success' | 'quiet' | undefined> {
+  async #solution(tally: Tally, until: number): Promise<string | undefined> {
+    const byRuns = await this.#solutionByLaterRuns(tally, until);
+    return byRuns === 'success' ? byRuns : ((await this.#solutionByFailures(tally)) ?? byRuns);
+  }
+
+  /** Returns what has become of the failures of a tally, if none of them is open. */
+  async #solutionByFailures(tally: Tally): Promise<'retry' | 'dismissal' | 'repair' | undefined> {
+    const { catalog, clock } = this.#deps;
+    if (tally.kind === 'SUCCEEDED' || tally.count === 0) return undefined;
+    const failures = failuresOf(tally, ruleNamed(catalog, tally.rule), clock.now());
+    const state = await this.#openFailures.stateOf(keyOf(tally), failures);
+    return ({ OPEN: undefined, RETRYING: 'retry', DISMISSED: 'dismissal', REPAIRED: 'repair' } as const)[state];
+  }
+
+  async #solutionByLaterRuns(tally: Tally, until: number): Promise<'success' | 'quiet' | undefined> {
     const { kind, node_group: nodeGroup, subject: taskId, lastAt } = tally;
     const quietForMs = until - Math.max(lastAt, tally.seenAt);
     if (tally.values['of'] !== 'task' || kind === 'SUCCEEDED') return quietForMs > quietMs ? 'quiet' : undefined;

@@ -4,7 +4,7 @@
  * position of the reader of ends, so they outlast the retention, and no failure opens a dismissed period a second time.
  */
 import { nameOfUnit, type PeriodRule, periodRuleOf, unitOfPeriod } from '../../../shared/calendar/data-period.js';
-import { nameOfRange, parsePeriods } from '../../../shared/calendar/period-names.js';
+import { nameOfRange } from '../../../shared/calendar/period-names.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { isOncePerPeriod } from '../schedule/periods/periods.js';
 import { type SlotRange, SlotSet } from '../schedule/periods/slot-set.js';
@@ -33,6 +33,11 @@ export function isOfTask({ problem }: OpenPeriods, nodeGroup: string, taskId: st
   return problem.node_group === nodeGroup && problem.subject === taskId;
 }
 
+/** Whether the failure of a run with a period concerns that period. */
+export function mayOpenPeriod({ period, isSample, scheduledAt }: RunWithPeriod): boolean {
+  return period !== undefined && !isSample && scheduledAt > 0;
+}
+
 /** Opens the period of a failed run in a list of records. */
 export async function openPeriods(
   store: Store,
@@ -41,7 +46,7 @@ export async function openPeriods(
   now: number,
 ): Promise<void> {
   const { nodeGroup, taskId, period } = run;
-  if (period === undefined || run.isSample || run.scheduledAt === 0) return;
+  if (period === undefined || !mayOpenPeriod(run) || run.dismissal) return;
   const schedule = await store.status.findSchedule(nodeGroup, taskId);
   const rule = schedule?.job && isOncePerPeriod(schedule) ? periodRuleOf(decodeJob(schedule.job)) : undefined;
   const slot = rule && unitOfPeriod(rule, period);
@@ -83,10 +88,11 @@ export async function withoutSucceeded(
   return withSlots(record, slots, 'success', now);
 }
 
-/** Closes the periods with a name or in a range. Throws INVALID_ARGUMENT. */
-export function withoutDismissed(record: OpenPeriods, period: string, now: number): OpenPeriods {
+/** Closes the periods in these ranges. */
+export function withoutDismissed(record: OpenPeriods, ranges: readonly SlotRange[], now: number): OpenPeriods {
+  if (ranges.length === 0) return record;
   const slots = new SlotSet(record.slots);
-  slots.delete(...parsePeriods(record.rule, period));
+  for (const range of ranges) slots.delete(...range);
   return withSlots(record, slots, 'dismissal', now);
 }
 

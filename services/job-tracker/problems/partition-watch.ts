@@ -18,6 +18,8 @@ import type { Unstarted } from './missing-followers.js';
 import { continued, type Finding, keyOf, maxProblems, type Problem } from './problem.js';
 import { relayFindings, relayGoneAfterMs } from './relay-reports.js';
 import { rulesOf } from './rules.js';
+import type { RepairStore } from '../status/repairs/failure-states.js';
+import { OpenFailures } from './open-failures.js';
 import { overdueFindings, rateFindings, resultFindings, type StoreProblemDeps } from './store-problems.js';
 import { warningFindings } from './tracker-problems.js';
 import { crashFindings, nextCrashes } from './crash-loops.js';
@@ -30,7 +32,7 @@ export type PartitionWatchDeps = LiveRunDeps &
   StandstillDeps &
   LastLogLinesDeps &
   ServerDeps &
-  StoreProblemDeps & {
+  StoreProblemDeps & { store: RepairStore } & {
     catalog: Catalog;
     store: { catalog: CatalogStore };
     directory: WorkerDirectory;
@@ -63,6 +65,7 @@ export class PartitionWatch {
   readonly #standstills: Standstills;
   readonly #lastLogLines: LastLogLines;
   readonly #trends: BacklogTrends;
+  readonly #openFailures: OpenFailures;
   /** The partitions whose stored suspects were read. A takeover replaces the object. */
   readonly #resumed = new WeakSet<OwnedPartition>();
   /** The streams that have ended since the last stored round, by incarnation. */
@@ -76,6 +79,7 @@ export class PartitionWatch {
     this.#standstills = new Standstills(deps);
     this.#lastLogLines = new LastLogLines(deps);
     this.#trends = new BacklogTrends(deps.clock, deps.stallMs);
+    this.#openFailures = new OpenFailures(deps.store);
   }
 
   followerMissed(follower: Unstarted): void {
@@ -216,7 +220,7 @@ export class PartitionWatch {
       ...calendarFindings(deps.catalog, deps.clock.now()),
       ...(await overdueFindings(deps, deps.clock.now())),
       ...(await resultFindings(deps, before)),
-      ...(await rateFindings(deps, before, deps.clock.now())),
+      ...(await rateFindings(deps, this.#openFailures, before, deps.clock.now())),
     ];
   }
 

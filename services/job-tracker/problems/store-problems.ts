@@ -6,6 +6,7 @@ import { RunCounts } from '../statistics/run-counts.js';
 import { minuteMs, type StatisticsStore } from '../store/statistics-store.js';
 import type { WithStatus } from '../store/status-store.js';
 import { newestRuns } from '../store/find-runs.js';
+import type { OpenFailures } from './open-failures.js';
 import { causeIn, type Finding, keyOf, maxProblems, type Problem } from './problem.js';
 import { shellWord } from '../../../shared/text/shell-word.js';
 
@@ -57,9 +58,10 @@ export async function resultFindings(deps: StoreProblemDeps, before: readonly Pr
   });
 }
 
-/** Finds the types of which many runs have failed or were lost. Parts do not count. */
+/** Finds the types of which many runs have failed or were lost, as long as one of these failures is open. Parts do not count. */
 export async function rateFindings(
   { store }: StoreProblemDeps,
+  openFailures: OpenFailures,
   before: readonly Problem[],
   now: number,
 ): Promise<Finding[]> {
@@ -79,15 +81,17 @@ export async function rateFindings(
     ];
   });
   const known = new Map(before.map((problem) => [keyOf(problem), problem]));
+  const settled = new Set<Finding>();
   for (const finding of findings.slice(0, maxProblems)) {
     const was = known.get(keyOf(finding));
     const states = [finding.kind === 'RUNS_LOST' ? 'LOST' : 'FAILED'] as const;
     const filter = { nodeGroup: finding.node_group ?? '', type: finding.subject ?? '', states, from };
+    if ((await openFailures.stateOf(keyOf(finding), { filter })) !== 'OPEN') settled.add(finding);
     const [run] = was !== undefined && was.count === finding.count ? [] : await newestRuns(store, filter, 1, 3);
     finding.cause = run ? causeIn(run) : (was?.cause ?? '');
     finding.instance_id = run?.id ?? was?.instance_id ?? '';
   }
-  return findings;
+  return findings.filter((finding) => !settled.has(finding));
 }
 
 interface TypeSum {

@@ -16,7 +16,9 @@ import type { Admission } from '../admit/admission.js';
 import { cancelMany, type CancelManyDeps } from '../manage/cancel-many.js';
 import { type ChangeDeps, changeWorkflow, requireNoRelease } from '../rerun/requests/change-workflow.js';
 import { rerunMany, type RerunDeps } from '../rerun/requests/rerun-many.js';
-import { runNow, type RunNowDeps } from '../manage/run-now.js';
+import { type BackoffDeps, runBackoffsNow } from '../manage/run-backoffs-now.js';
+import { runNow } from '../manage/run-now.js';
+import { dismissFailures, type DismissFailuresDeps } from '../problems/dismiss-failures.js';
 import { saveCheckpoint, signalJob } from '../manage/run-state.js';
 import { choosesSteps } from '../rerun/requests/rerun-of.js';
 import { toInstance } from '../status/instance-views.js';
@@ -33,7 +35,8 @@ export type JobDeps = RerunDeps &
   MessageDeps &
   BatchDeps &
   EraseRequestDeps &
-  RunNowDeps & {
+  DismissFailuresDeps &
+  BackoffDeps & {
     admission: Admission;
     requestIds: RequestIds;
     shardLoads: ShardLoads;
@@ -83,6 +86,8 @@ export function jobService(handlers: Handlers, deps: JobDeps): Record<string, Un
     ReadJournal: (request) => readChunks(deps, request),
     EraseJobs: (request, call) => eraseJobs(deps, request, startCheckOf(call)),
     RunNow: (request, call) => runNow(deps, request, startCheckOf(call)),
+    RunBackoffsNow: (request, call) => runBackoffsNow(deps, request, startCheckOf(call)),
+    DismissFailures: (request, call) => dismissFailures(deps, request, originOf(call).caller),
     RetryJobs: (request, call) => retryJobs(deps, request, call),
   });
   const saveStream = deps.submitStreams.saveHandler(handlers, (request) => saveJournals(deps, request));

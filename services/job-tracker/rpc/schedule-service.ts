@@ -3,8 +3,8 @@ import { runGrid, toRunSummary } from '../rerun/requests/run-grid.js';
 import { listPeriods, readSchedule } from '../rerun/requests/list-periods.js';
 import { skippedTimeOf } from '../schedule/skipped-times.js';
 import { type SkipDeps, skipNextTime } from '../catalog/skip-next-time.js';
-import { type DismissDeps, dismissPeriods, openPeriodNames } from '../problems/period-requests.js';
-import { startCheckOf } from '../../../shared/access/passed-caller.js';
+import { type DismissDeps, dismissalOf, dismissPeriods, openPeriodNames } from '../problems/period-requests.js';
+import { originOf, startCheckOf } from '../../../shared/access/passed-caller.js';
 import { unknownJobField } from '../../../shared/grpc/contract.js';
 import type { CompareScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/CompareScheduleRequest.js';
 import type { CompareScheduleResponse } from '../../../shared/grpc/generated/lts/v1/CompareScheduleResponse.js';
@@ -58,6 +58,7 @@ export interface ScheduleDeps extends BackfillDeps, DismissDeps, SkipDeps {
   audit: Pick<AuditTrail, 'recordChange'>;
   lastRuns: LastRuns;
   store: BackfillDeps['store'] &
+    DismissDeps['store'] &
     WithStatus<keyof ScheduleQueries | 'findInstance' | 'listByIds'> &
     WithAudit<'listAudit'>;
   ownership: Pick<Ownership, 'requireAccepting' | 'require'>;
@@ -134,6 +135,7 @@ export function scheduleService(handlers: Handlers, deps: ScheduleDeps): Record<
 function periodHandlers(deps: ScheduleDeps): {
   [Name in 'ListPeriods' | 'GetRunGrid' | 'DismissPeriods' | 'SkipNextTime']: (
     request: ReceivedOf<`ScheduleService/${Name}`>,
+    call: IncomingCall,
   ) => Promise<ReplyOf<`ScheduleService/${Name}`>>;
 } {
   return {
@@ -146,8 +148,9 @@ function periodHandlers(deps: ScheduleDeps): {
       deps.ownership.requireAccepting();
       return { columns: await runGrid(deps, nameIn(request)) };
     },
-    DismissPeriods: async (request) => {
-      const dismissed = await dismissPeriods(deps, nameIn(request), request.period);
+    DismissPeriods: async (request, call) => {
+      const dismissal = dismissalOf(originOf(call).caller, request.note, deps.clock);
+      const dismissed = await dismissPeriods(deps, nameIn(request), request.period, dismissal);
       // A deleted schedule may still have open periods.
       if (dismissed === 0) await showSchedule(deps, { ...request, live_only: true });
       return { dismissed };

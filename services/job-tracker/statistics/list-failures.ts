@@ -1,5 +1,6 @@
 import type { FailureCause } from '../../../shared/grpc/generated/lts/v1/FailureCause.js';
-import { RepairedRuns, type RepairStore } from '../status/repairs/repaired-runs.js';
+import type { FailureState } from '../../../shared/job/run-states.js';
+import { FailureStates, type RepairStore, type Verdict } from '../status/repairs/failure-states.js';
 import type { ListFailuresRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListFailuresRequest.js';
 import type { ListFailuresResponse } from '../../../shared/grpc/generated/lts/v1/ListFailuresResponse.js';
 import { commonText, isFailureOfParts } from '../../../shared/problems/common-text.js';
@@ -34,8 +35,11 @@ const maxCausesWithEvidence = 50;
 interface Cause {
   newest: InstanceRow;
   count: number;
-  /** Number of the runs that are repaired. */
+  newestOpen?: InstanceRow;
+  /** Number of the runs whose work a later run has done. */
   repaired: number;
+  /** Number of the runs in each state of a failure. */
+  states: Record<FailureState, number>;
   /** Groups and types of which whole runs failed, not only parts. */
   ofWholeRuns: Set<string>;
   firstAt: number;
@@ -65,14 +69,14 @@ export async function listFailures(
     ...range,
     limit: Math.min(max, pageRows),
   };
-  const repaired = new RepairedRuns(store);
-  const tally = new CauseTally(range, repaired);
+  const failures = new FailureStates(store);
+  const tally = new CauseTally(range, failures);
   const scheduleOf = partSchedules(store);
   let before: number | undefined;
   let searchedAfter = 0;
   for (let pages = 1; ; pages++) {
     const page = await searches.run(() => store.status.listInstances({ ...filter, before }));
-    await repaired.add(page.rows);
+    await failures.add(page.rows);
     for (const row of page.rows) {
       const parent = await enclosingRunOf(store, row);
       tally.add({
@@ -101,7 +105,8 @@ export async function listFailures(
   const { page: shown, more, nextToken } = pageOf(sorted, request.page_token, limit);
   const known = await Promise.all(shown.slice(0, maxCausesWithEvidence).map(([, cause]) => evidence(cause)));
   const causes = shown.map(([id, cause], i) => toCause(id, cause, known[i]));
-  return { causes, more, next_page_token: nextToken, searched_after: before === undefined ? 0 : searchedAfter };
+  const open = sorted.reduce((sum, [, { states }]) => sum + states.OPEN, 0);
+  return { causes, more, open, next_page_token: nextToken, searched_after: before === undefined ? 0 : searchedAfter };
 }
 
 function compareCauses(
@@ -109,7 +114,7 @@ function compareCauses(
   a: Cause,
   b: Cause,
 ): number {
-  const rank = ({ count, repaired }: Cause): number => Number(openFirst && repaired === count);
+  const rank = ({ states }: Cause): number => Number(openFirst && states.OPEN === 0);
   return rank(a) - rank(b) || (byCount ? b.count - a.count : 0) || b.newest.endedAt - a.newest.endedAt;
 }
 
@@ -127,45 +132,49 @@ class CauseTally {
   /** The runs that have failed by their parts, by id, each with the common text of its error. */
   readonly #errors = new Map<string, string>();
   readonly #range: TimeRange;
-  readonly #repaired: RepairedRuns;
+  readonly #failures: FailureStates;
 
-  constructor(range: TimeRange, repaired: RepairedRuns) {
-    this.#repaired = repaired;
+  constructor(range: TimeRange, failures: FailureStates) {
+    this.#failures = failures;
     this.#range = range;
   }
 
   add(row: FailedRow): void {
     if (isFailureOfParts(row.message)) this.#errors.set(row.id, commonText(row.message));
     if (row.parent === undefined)
-      add(this.#causes, { ...row, cause: causeOf(row) }, this.#range, this.#repaired.has(row.id));
+      add(this.#causes, { ...row, cause: causeOf(row) }, this.#range, this.#failures.of(row.id));
     else this.#parts.push({ ...row, cause: causeOf(row), message: fitText(row.message, maxMessage) });
   }
 
   causes(): Map<string, Cause> {
     const parents = new Map(this.#parts.map(({ id, parent }) => [id, parent]));
-    const isRepaired = (id: string): boolean => {
+    // A part has the state of the outermost failed run around it. The run of a handled failure has succeeded.
+    const verdictOn = ({ id, dismissal }: InstanceRow): Verdict => {
       const chain = new Set([id]);
       for (const each of chain) chain.add(parents.get(each) ?? each);
-      return [...chain].some((each) => this.#repaired.has(each));
+      const verdicts = [...chain].flatMap((each) => this.#failures.of(each) ?? []);
+      const verdict = verdicts.find(({ state }) => state !== 'OPEN');
+      return verdict ?? { state: dismissal ? 'DISMISSED' : 'OPEN', isRedone: false };
     };
     for (const part of this.#parts.splice(0)) {
       const error = this.#errors.get(part.parent ?? '');
       // The run has only the beginning of the part's error.
       if (error === undefined || !commonText(part.message).startsWith(error.slice(0, comparedLength)))
-        add(this.#causes, part, this.#range, isRepaired(part.id));
+        add(this.#causes, part, this.#range, verdictOn(part));
     }
     return this.#causes;
   }
 }
 
-function add(causes: Map<string, Cause>, row: CausedRow, range: TimeRange, isRepaired: boolean): void {
+function add(causes: Map<string, Cause>, row: CausedRow, range: TimeRange, verdict: Verdict | undefined): void {
   const id = row.cause;
   const known = causes.get(id);
   const counts = known?.counts ?? Array.from({ length: partsOfRange }, () => 0);
-  const cause = known ?? {
+  const cause: Cause = known ?? {
     newest: row,
     count: 0,
     repaired: 0,
+    states: { OPEN: 0, RETRYING: 0, REPAIRED: 0, DISMISSED: 0 },
     ofWholeRuns: new Set<string>(),
     firstAt: row.endedAt,
     types: new Map<string, number>(),
@@ -174,7 +183,9 @@ function add(causes: Map<string, Cause>, row: CausedRow, range: TimeRange, isRep
   };
   causes.set(id, cause);
   cause.count++;
-  if (isRepaired) cause.repaired++;
+  if (verdict?.isRedone) cause.repaired++;
+  if (verdict?.state) cause.states[verdict.state]++;
+  if (verdict?.state === 'OPEN' && row.endedAt > (cause.newestOpen?.endedAt ?? 0)) cause.newestOpen = row;
   if (row.endedAt > cause.newest.endedAt) cause.newest = row;
   cause.firstAt = Math.min(cause.firstAt, row.endedAt);
   const type = `${row.nodeGroup}\n${row.type}`;
@@ -195,13 +206,19 @@ function mostFrequent(counts: ReadonlyMap<string, number>): [group: string, name
 }
 
 function toCause(id: string, cause: Cause, evidence: Evidence | undefined): FailureCause {
-  const { newest, count, firstAt, counts } = cause;
+  const { newest, newestOpen, count, firstAt, counts, states } = cause;
   return {
     cause: id,
     message: fitText(newest.message, maxMessage),
     state: newest.state,
     count,
     repaired: cause.repaired,
+    open: states.OPEN,
+    retrying: states.RETRYING,
+    dismissed: states.DISMISSED,
+    succeeded_later: states.REPAIRED - cause.repaired,
+    ...(newestOpen && { open_instance_id: newestOpen.id }),
+    task_id: (newestOpen ?? newest).taskId,
     first_at: firstAt,
     last_at: newest.endedAt,
     instance_id: newest.id,

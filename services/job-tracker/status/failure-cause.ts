@@ -13,3 +13,8 @@ export function causeOf({ state, message }: Pick<InstanceRow, 'state' | 'message
 
 /** States in which a run failed to do its work. */
 export const failedStates = ['FAILED', 'LOST', 'MISSED'] as const;
+
+/** Whether a run has ended in one of these states. */
+export function hasFailed({ state }: Pick<InstanceRow, 'state'>): boolean {
+  return failedStates.some((each) => each === state);
+}

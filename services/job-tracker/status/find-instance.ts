@@ -2,7 +2,7 @@ import { invalidField, LtsError, toLtsError } from '../../../shared/errors/lts-e
 import { isSchedule } from '../../../shared/job/check-schedule.js';
 import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 import { shownState } from '../queue/stored-journal.js';
-import { RepairedRuns } from './repairs/repaired-runs.js';
+import { FailureStates } from './repairs/failure-states.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { GetInstanceRequest__Output } from '../../../shared/grpc/generated/lts/v1/GetInstanceRequest.js';
 import type { GetInstanceResponse } from '../../../shared/grpc/generated/lts/v1/GetInstanceResponse.js';
@@ -66,7 +66,7 @@ export async function getInstance(deps: WaitDeps, request: GetInstanceRequest__O
   });
   const rerun = row.endedAt > 0 ? await store.status.findInstance({ id: rerunIdOf(row) }) : undefined;
   const instance = toInstance(row, groups);
-  instance.repaired = (await new RepairedRuns(store).add([row])).has(row.id);
+  Object.assign(instance, (await new FailureStates(store).add([row])).fieldsOf(row));
   if (request.without_payload) withoutPayload(instance);
   else if (row.runState !== undefined && (row.state !== 'SUCCEEDED' || row.unseenSignals || row.runState.checkpoint))
     instance.run_state = {

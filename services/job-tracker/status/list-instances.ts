@@ -1,6 +1,6 @@
 import { invalidField } from '../../../shared/errors/lts-error.js';
 import { withListedPeriods } from './repairs/listed-periods.js';
-import { RepairedRuns, type RepairStore } from './repairs/repaired-runs.js';
+import { FailureStates, type RepairStore } from './repairs/failure-states.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { Instance } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { ListInstancesRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
@@ -9,6 +9,7 @@ import { withoutOutput } from '../../../shared/job/failure-output.js';
 import { isId } from '../../../shared/ids.js';
 import { refuseSeconds } from '../../../shared/job/field-checks.js';
 import { runStates } from '../../../shared/job/run-states.js';
+import type { Clock } from '../../../shared/time/clock.js';
 import type { Ownership } from '../lead/ownership.js';
 import { type InstanceState } from '../store/instance-state.js';
 import { isChosen } from '../store/group-choice.js';
@@ -28,13 +29,14 @@ import { type JobTexts, runsWithTexts } from './titles.js';
 import { listed, withJobs } from './with-jobs.js';
 import { pageSize, pageToken } from '../../../shared/grpc/pages.js';
 import { asKey } from '../../../shared/job/names/hashed-names.js';
+import { hasNewerFilter } from '../../../shared/job/require-filtered.js';
 import { searchText } from '../../../shared/job/names/name-rule.js';
 
 export interface ListDeps {
   store: RepairStore & WithStatus<'listInstances' | 'listByIds' | 'listLive' | 'findJobs'>;
   ownership: Pick<Ownership, 'requireAccepting'>;
   groups: OwnedGroups;
-  clock: SearchClock;
+  clock: SearchClock & Pick<Clock, 'now'>;
 }
 
 type InstancePage = Awaited<ReturnType<StatusStore['listInstances']>>;
@@ -56,26 +58,26 @@ export async function listInstances(
   const isCut = rows.length < found.rows.length && last !== undefined;
   const next = isCut ? found.tokenOf(last) : found.next;
   const isSearch = /^\d+$/.test(next);
-  const repaired = await new RepairedRuns(store).add(rows);
+  const failures = await new FailureStates(store).add(rows);
   const instances: Instance[] = [];
   for (const row of await withListedPeriods(store, rows))
     instances.push({
       ...listed(toInstance(row, groups), row),
-      repaired: repaired.has(row.id),
+      ...failures.fieldsOf(row),
       ...(request.with_steps && (await stepCountsOf(store, row))),
     });
   return {
     instances,
     next_page_token: next,
     filtered: request.text !== '',
-    ...(request.limit_key !== '' && { filtered_by_key: true }),
+    ...(hasNewerFilter(request) && { all_filters_applied: true }),
     searched_after: isCut || rows.length === limit || !isSearch ? 0 : await arrivalAt(store, Number(next)),
   };
 }
 
 /** Whether the request has a filter that no index covers. */
-function needsScan({ cause, text, limit_key: key }: ListInstancesRequest__Output): boolean {
-  return cause + text + key !== '';
+function needsScan(request: ListInstancesRequest__Output): boolean {
+  return request.cause + request.text !== '' || hasNewerFilter(request);
 }
 
 /** Searches among all instances. */
@@ -118,20 +120,42 @@ async function listWanted(
   request: ListInstancesRequest__Output,
 ): Promise<InstancePage> {
   const runs: InstanceRow[] = [];
+  const failures = new FailureStates(store);
   let { before } = filter;
   for (const limit of searchReads(filter.limit, clock)) {
     const read = await store.status.listInstances({ ...filter, before, limit });
-    const found = await wantedOf(store, read, request);
+    const rows = await inFailureState(failures, longEnough(read.rows, request, clock.now()), request);
+    const found = await wantedOf(store, { ...read, rows }, request);
     runs.push(...found.rows);
-    const { rows, full } = page(runs, filter.limit, ({ message }) => message);
-    if (full) return { rows, nextBefore: rows.at(-1)?.seq };
+    const taken = page(runs, filter.limit, ({ message }) => message);
+    if (taken.full) return { rows: taken.rows, nextBefore: taken.rows.at(-1)?.seq };
     before = found.nextBefore;
     if (before === undefined) break;
   }
   return { rows: runs, nextBefore: before };
 }
 
-/** Applies the filters that no index covers. The page ends earlier if its jobs are too large to be read at once. */
+/** Returns the runs whose last attempt has taken, or has been running for, the requested time. */
+function longEnough(
+  rows: InstanceRow[],
+  { min_duration: minMs }: ListInstancesRequest__Output,
+  now: number,
+): InstanceRow[] {
+  if (minMs === 0) return rows;
+  return rows.filter(({ lastAttempt, endedAt }) => lastAttempt && (endedAt || now) - lastAttempt.assignedAt >= minMs);
+}
+
+async function inFailureState(
+  failures: FailureStates,
+  rows: InstanceRow[],
+  { failure_state: wanted }: ListInstancesRequest__Output,
+): Promise<InstanceRow[]> {
+  if (wanted === 'FAILURE_STATE_UNSPECIFIED') return rows;
+  await failures.add(rows);
+  return rows.filter((row) => failures.fieldsOf(row).failure_state === wanted);
+}
+
+/** Applies the other filters that no index covers. The page ends earlier if its jobs are too large to be read at once. */
 async function wantedOf(
   store: ListDeps['store'],
   { rows, nextBefore }: InstancePage,
@@ -142,7 +166,7 @@ async function wantedOf(
   const key = storedKeyOf(asKey(request.limit_key));
   const fitting = rows.filter(
     (row) =>
-      (parent !== '' || withParts || row.parent === undefined) &&
+      (request.in_backoff ? row.inBackoff : parent !== '' || withParts || row.parent === undefined) &&
       (cause === '' || causeOf(row) === cause) &&
       (key === '' || mainKeyOf(row.limitKey ?? '') === key),
   );
@@ -188,10 +212,15 @@ function instanceFilter(request: ListInstancesRequest__Output): Omit<InstanceFil
     );
   if (request.parent !== '' && (!isId(request.parent) || request.task_id !== ''))
     throw invalidField('parent', `parent is ${quoted(request.parent)}; give the id of a run, and no task_id`);
+  if (request.min_duration < 0)
+    throw invalidField('min_duration', `min_duration is ${request.min_duration}; use milliseconds, or 0 for any`);
+  const isOfFailures = request.cause !== '' || request.failure_state !== 'FAILURE_STATE_UNSPECIFIED';
   return {
+    inBackoff: request.in_backoff,
     nodeGroup: chosenGroups(request.node_group, request.node_groups),
     taskId: request.parent === '' ? request.task_id : partsTask(request.parent),
-    states: request.cause !== '' && request.states.length === 0 ? failedStates : request.states.map(toState),
+    states:
+      isOfFailures && request.states.length === 0 && !request.in_backoff ? failedStates : request.states.map(toState),
     type: request.type,
     worker: request.task_tracker,
     ...(from === 0 ? {} : { from }),

@@ -8,7 +8,7 @@ import type { WithStatus } from '../store/status-store.js';
 import { toQueue } from './instance-views.js';
 
 export interface QueueDeps {
-  store: WithStatus<'countFeedback'>;
+  store: WithStatus<'countFeedback' | 'countBackoffs'>;
   ownership: Pick<Ownership, 'requireAccepting'>;
   groups: OwnedGroups;
   directory: WorkerDirectory;
@@ -22,19 +22,21 @@ export async function listQueues(
 ): Promise<Queue[]> {
   ownership.requireAccepting();
   const feedback = await store.status.countFeedback();
+  const backoffs = new Map((await store.status.countBackoffs()).map(({ nodeGroup, runs }) => [nodeGroup, runs]));
   const names = new Set([
     ...groups.groups.keys(),
     ...feedback.map((row) => row.submitNodeGroup),
     ...[...directory.all()].map((worker) => worker.group),
   ]);
   const wanted = [...names].filter((name) => node_group === '' || name === node_group).sort();
-  return wanted.map((name) =>
-    toQueue(
+  return wanted.map((name) => ({
+    ...toQueue(
       name,
       groups,
       directory,
       feedback.find((row) => row.submitNodeGroup === name),
       unclaimed.all().find((each) => each.submitNodeGroup === name)?.since,
     ),
-  );
+    ...(backoffs.has(name) && { in_backoff: backoffs.get(name) ?? 0 }),
+  }));
 }

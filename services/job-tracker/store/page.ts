@@ -38,8 +38,10 @@ export function pageByTask<T extends { taskKey: string }, R>(
 }
 
 /** Whether the filter selects all instances. */
-export function isOpen({ nodeGroup, taskId, states, type = '', worker = '', from, until }: InstanceFilter): boolean {
+export function isOpen(filter: InstanceFilter): boolean {
+  const { nodeGroup, taskId, states, type = '', worker = '', from, until, inBackoff } = filter;
   return (
+    !inBackoff &&
     [nodeGroup, taskId, type, worker].every((name) => name === '') &&
     states.length === 0 &&
     from === undefined &&

@@ -13,7 +13,7 @@ import type { FeedbackRow, FeedbackSettlement, LogRow } from './log-and-feedback
 import type { Continuity } from './rewinds.js';
 import type { LoadedSchedules, PastPeriodsChange, ScheduleReads } from './schedule-store.js';
 import type { StatisticsStore } from './statistics-store.js';
-import type { StatusStore } from './status-store.js';
+import type { Dismissal, StatusStore } from './status-store.js';
 import type { StoreHealth } from './store-health.js';
 import type { Transition, Outcome } from './transitions.js';
 import type { UserStore } from './user-store.js';
@@ -133,6 +133,8 @@ export interface QueueStore extends ScheduleReads {
    * common/erased-columns.ts. Deletes their log lines and owed results, and drops the texts that arrive for them later.
    */
   erase(ids: readonly string[]): Promise<void>;
+  /** Stores a dismissal with those of these ended runs that have none yet, in the background. */
+  dismiss(ids: readonly string[], dismissal: Dismissal): Promise<void>;
   /** Frees space in the queues that the store does not reuse by itself. This can take minutes, but delays no other call. */
   compact?(): Promise<void>;
   /** Adds the newest arrivals to the search index, in the background. Call this about every second. */

@@ -1,4 +1,5 @@
 import type { HookMark } from '../../../shared/shards/hook-mark.js';
+import type { BackoffCount } from './common/backoff.js';
 import type { JournalQueries } from './journal-store.js';
 import type { EndCause } from '../../../shared/job/ends/end-cause.js';
 import type { GroupChoice } from './group-choice.js';
@@ -80,6 +81,8 @@ export interface StatusStore extends JournalQueries, ScheduleQueries, KeyQueries
   ): Promise<FeedbackRow[]>;
   /** Counts the owed results of each JobClient group, and the dead ones among them. */
   countFeedback(): Promise<{ submitNodeGroup: string; owed: number; dead: number }[]>;
+  /** Counts the runs in a backoff, for each group that has some. */
+  countBackoffs(): Promise<BackoffCount[]>;
   /** Counts the ready instances of the group before this key, up to `most`. */
   countBefore(nodeGroup: string, key: { priority: number; dueAt: number; seq: number }, max: number): Promise<number>;
   /**
@@ -153,6 +156,8 @@ export interface InstanceFilter {
   /** Selects instances that ended, or are due if they have not ended, at this time or later and before `until`. */
   from?: number;
   until?: number;
+  /** Selects only runs in a backoff. `listByIds` ignores it. */
+  inBackoff?: boolean;
   /** Lists only instances that arrived before this sequence number. */
   before: number | undefined;
   limit: number;
@@ -209,6 +214,9 @@ export interface InstanceRow {
   message: string;
   /** The cause of its end, or of that of its last attempt. */
   endCause?: EndCause | undefined;
+  /** Whether it waits for the next attempt after a failed one; see `backoff.ts`. */
+  inBackoff?: true | undefined;
+  dismissal?: Dismissal | undefined;
   /** The job's bytes. Lists do not contain them. */
   job: Buffer | undefined;
   /** Checkpoint and signals. Only `findInstance` returns them. */
@@ -223,6 +231,13 @@ export interface InstanceRow {
   signalTimes?: Record<string, number> | undefined;
   /** Whether it has gone to sleep and not started since. Only `findInstance` returns this. */
   isAsleep?: true | undefined;
+}
+
+/** A user's decision that the failure of a run needs no repair. */
+export interface Dismissal {
+  at: number;
+  by: string;
+  note: string;
 }
 
 /** An attempt as stored. */

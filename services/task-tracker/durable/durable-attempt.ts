@@ -9,11 +9,14 @@ import type { Clock, Timer } from '../../../shared/time/clock.js';
 import {
   hasFailedParts,
   isFailure,
+  isInBackoff,
   type Journal,
   type JournalEntry,
   partsWaitPrefix,
+  sleepMessage,
 } from '../../../shared/workflow/journal.js';
 import type { JobContext } from '../run/job-context.js';
+import { noteCause } from '../run/noted-cause.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
 import { endingOf } from '../run/settle.js';
 import { JournalWriter } from './journal-writer.js';
@@ -266,7 +269,7 @@ export class DurableAttempt {
       return;
     }
     if (first && isElsewhere) return this.#awaitOtherWork();
-    const end = this.#stop ?? (first ? this.#sleep(calls, first.at) : this.#runnerEnd());
+    const end = this.#stop ?? (first ? this.#sleep(calls, first) : this.#runnerEnd());
     if (end === undefined) return this.#limitGivenUp();
     this.#finish?.(end);
     this.#finish = undefined;
@@ -330,10 +333,14 @@ export class DurableAttempt {
     return [...this.#open.values()].filter(({ order }) => !('work' in order && order.signal?.aborted));
   }
 
-  #sleep(calls: readonly Call[], wakeAt: number): End {
-    const { now } = this.#context;
-    const until = new Date(Math.min(wakeAt, now() + maxSleepMs));
-    return { value: Outcome.sleep(until, `waits at ${calls.map(({ name }) => name).join(', ')}`) };
+  /** @param first the call that is due first, with its time */
+  #sleep(calls: readonly Call[], first: { call: Call; at: number }): End {
+    const { now, signal } = this.#context;
+    const until = new Date(Math.min(first.at, now() + maxSleepMs));
+    const waits = calls.map(({ name }) => name);
+    const next = this.#journal.find(first.call.name);
+    if (next && isInBackoff(next)) noteCause(signal, 'END_CAUSE_STEP_BACKOFF');
+    return { value: Outcome.sleep(until, sleepMessage(waits, next)) };
   }
 
   /** Returns the end of an attempt in which nothing runs or waits. Undefined while the runner awaits something else. */

@@ -8,7 +8,7 @@ import { DoNotRetry } from './outcome.js';
 
 const causes = new WeakMap<AbortSignal, EndCause>();
 
-/** Notes the cause that the attempt reports if it fails. */
+/** Notes the cause that the attempt reports if it fails or, for the backoff of a step, if it sleeps. */
 export function noteCause(signal: AbortSignal, cause: EndCause | undefined): void {
   if (cause !== undefined) causes.set(signal, cause);
 }

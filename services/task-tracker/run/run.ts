@@ -124,8 +124,9 @@ export class Run {
   }
 
   settle({ outcome, message, endCause, truncated, retryAt }: EndDetails): void {
-    this.endCause =
-      endCause ?? (this.#controller && failures.has(outcome) ? notedCause(this.#controller.signal) : undefined);
+    const noted = this.#controller && notedCause(this.#controller.signal);
+    const fits = noted === 'END_CAUSE_STEP_BACKOFF' ? outcome === 'ATTEMPT_OUTCOME_SLEEPS' : failures.has(outcome);
+    this.endCause = endCause ?? (fits ? noted : undefined);
     this.outcome = outcome;
     this.message = message;
     this.truncated = truncated;

@@ -21,6 +21,7 @@ export const endCauseNames: readonly EndCause__Output[] = [
   'END_CAUSE_WAIT_NOT_NEEDED',
   'END_CAUSE_WORKER_AWAY',
   'END_CAUSE_UNREADABLE_PAYLOAD',
+  'END_CAUSE_STEP_BACKOFF',
 ];
 
 /** Whether a retry has failed for a deleted run. It is retried only by force, so later runs do not fail for that gap again. */

@@ -20,6 +20,7 @@ import { ownership } from './ownership.js';
 import { purging } from './purge.js';
 import { queries } from './queries.js';
 import { endCauses } from './end-causes.js';
+import { failureStates } from './failure-states.js';
 import { erasure, groupRetention } from './erasure.js';
 import { requests } from './requests.js';
 import { results } from './results.js';
@@ -71,6 +72,7 @@ export function queueStoreConformance(name: string, make: MakeFixture): void {
       purging(current);
       groupRetention(current);
       erasure(current);
+      failureStates(current);
     });
     describe('causes of ends', () => {
       endCauses(current);

@@ -4,7 +4,7 @@ import type { QueueStore } from '../../../services/job-tracker/store/queue-store
 import { listInstances } from '../../../services/job-tracker/status/list-instances.js';
 import { listSchedules } from '../../../services/job-tracker/status/list-schedules.js';
 import type { SearchClock } from '../../../services/job-tracker/status/paging.js';
-import { methodAt } from '../../../shared/grpc/contract.js';
+import { received } from '../../kit/received.js';
 import type { ListInstancesRequest } from '../../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
 import type { ListInstancesResponse } from '../../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
 import type { ListSchedulesRequest } from '../../../shared/grpc/generated/lts/v1/ListSchedulesRequest.js';
@@ -12,12 +12,6 @@ import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
 import { planOf, planToText, type SchedulePlan } from '../../../shared/schedule/schedule-plan.js';
 import { admit, cancel, finish, retry, alter, enroll, OpenStore, type StoreFixture, t0 } from './fixture.js';
-
-/** A request as a server gets it, with all defaults. */
-function received(method: string, request: object): never {
-  const definition = methodAt(`/lts.v1.${method}`);
-  return definition?.requestDeserialize(definition.requestSerialize(request)) as never;
-}
 
 const standingClock: SearchClock = { monotonic: () => 0 };
 
@@ -28,7 +22,7 @@ async function pagesOfRuns(
 ): Promise<ListInstancesResponse[]> {
   const parts = {
     store,
-    clock,
+    clock: { ...clock, now: () => 0 },
     ownership: { requireAccepting: () => undefined },
     groups: { executions: new Map() } as OwnedGroups,
   };

@@ -3,6 +3,7 @@ import { page as pageOfRows } from '../../../services/job-tracker/store/page.js'
 import type { JournalChunk } from '../../../shared/workflow/journal-chunks.js';
 import { chunksPerPage, type MessageRow } from '../../../services/job-tracker/store/journal-store.js';
 import { demandsChunks, demandsPeriods } from '../../../services/job-tracker/store/placement-rule.js';
+import { type BackoffCount, beginsBackoff } from '../../../services/job-tracker/store/common/backoff.js';
 import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
 import { partIds } from '../../../shared/workflow/part-id.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
@@ -114,6 +115,7 @@ export class MemoryStatus implements StatusStore {
       worker = '',
       from = -Infinity,
       until = Infinity,
+      inBackoff,
       before,
       limit,
     }: InstanceFilter,
@@ -128,6 +130,7 @@ export class MemoryStatus implements StatusStore {
           isChosen(row.nodeGroup, nodeGroup) &&
           (taskId === '' || row.taskId === taskId) &&
           (states.length === 0 || states.includes(stateOf(row))) &&
+          (!inBackoff || isInBackoff(row)) &&
           (type === '' || row.type === type) &&
           (worker === '' || workerOf(row) === worker) &&
           (row.endedAt || row.dueAt) >= from &&
@@ -325,6 +328,14 @@ export class MemoryStatus implements StatusStore {
     });
   }
 
+  countBackoffs(): Promise<BackoffCount[]> {
+    return this.#run('countBackoffs', ({ tables }) => {
+      const groups = [...tables.live.values()].filter(isInBackoff).map((row) => row.nodeGroup);
+      const runsOf = (nodeGroup: string): number => groups.filter((each) => each === nodeGroup).length;
+      return [...new Set(groups)].toSorted().map((nodeGroup) => ({ nodeGroup, runs: runsOf(nodeGroup) }));
+    });
+  }
+
   countFeedback(): Promise<{ submitNodeGroup: string; owed: number; dead: number }[]> {
     return this.#run('countFeedback', (db) => {
       const rows = db.owed('');
@@ -404,6 +415,12 @@ export class MemoryStatus implements StatusStore {
   }
 }
 
+function isInBackoff({ state, dueAt, records }: Row): boolean {
+  const { outcome, endCause } = records.at(-1) ?? {};
+  const waitsForTime = state === 'WAITING' && dueOf(dueAt, 0).waitsFor === undefined;
+  return waitsForTime && outcome !== undefined && beginsBackoff({ outcome, endCause });
+}
+
 function stateOf({ state }: Row): InstanceState {
   return state === 'BLOCKED' ? 'WAITING' : (state as InstanceState);
 }
@@ -460,6 +477,8 @@ function instanceRow(row: Row, job: Buffer | undefined): InstanceRow {
     ...(lastWorker !== undefined && { lastAttempt: { worker: lastWorker, assignedAt: attemptOf(row).assignedAt } }),
     message,
     endCause: row.endCause,
+    ...(isInBackoff(row) && { inBackoff: true }),
+    ...(row.dismissal && { dismissal: row.dismissal }),
     job,
   };
 }

@@ -39,6 +39,7 @@ import { MemoryContinuity } from './memory-continuity.js';
 import type { MemoryDatabase } from './memory-database.js';
 import { MemoryStatus } from './memory-status.js';
 import { taskKey } from './rows.js';
+import type { Dismissal } from '../../../services/job-tracker/store/status-store.js';
 import { erase } from './erase.js';
 
 /** Number of lines in one step of the background queue. */
@@ -201,6 +202,12 @@ export class MemoryStore implements QueueStore {
 
   erase(ids: readonly string[]): Promise<void> {
     return this.#run('erase', ({ tables }) => ids.forEach((id) => erase(tables, id)));
+  }
+
+  dismiss(ids: readonly string[], dismissal: Dismissal): Promise<void> {
+    return this.#run('dismiss', ({ tables }) => {
+      for (const row of ids.map((id) => tables.byId.get(id))) if (row?.endedAt) row.dismissal ??= dismissal;
+    });
   }
 
   purge(before: number, limit: number, _waitMs?: number, retentionMs = 0): Promise<number> {

@@ -22,7 +22,7 @@ import {
   type PastPeriods,
   type ScheduleRow,
 } from '../../../services/job-tracker/store/schedule-store.js';
-import type { AttemptRow } from '../../../services/job-tracker/store/status-store.js';
+import type { AttemptRow, Dismissal } from '../../../services/job-tracker/store/status-store.js';
 import type { TaskKey } from '../../../services/job-tracker/store/task-key.js';
 
 /** State of a row. BLOCKED waits behind a run of its task. IGNORED is the id of a duplicate and no instance. */
@@ -68,6 +68,7 @@ export interface Row extends Answered {
   endCause?: EndCause | undefined;
   outcome: AttemptOutcome | undefined;
   kept?: KeptState | undefined;
+  dismissal?: Dismissal;
 }
 
 export interface KeptState {

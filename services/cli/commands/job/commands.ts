@@ -7,6 +7,7 @@ import {
   listJobsOptions,
   logsOptions,
   retryOptions,
+  runNowOptions,
   messageOptions,
   signalOptions,
 } from './options.js';
@@ -98,10 +99,14 @@ export const jobCommands: CommandSet = {
     }),
     command({
       path: ['job', 'run-now'],
-      description: 'Makes a waiting job ready now, ahead of all others, and shows why it still waits.',
+      description:
+        'Makes a waiting job ready now, ahead of all others, and shows why it still waits. With --in-backoff or --type, does so for all jobs of a group that wait for their next attempt.',
       arguments: [instanceId],
-      options: runOptions,
-      examples: ['lts job run-now --task-id report --group demo'],
+      options: runNowOptions,
+      examples: [
+        'lts job run-now --task-id report --group demo',
+        'lts job run-now --group demo --in-backoff --dry-run',
+      ],
       exits: ['notFound'],
       handler: async () => (await import('./run-now.js')).runNow,
     }),

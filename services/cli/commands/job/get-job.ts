@@ -17,7 +17,7 @@ import {
   waitsOfSteps,
 } from './describe-waits.js';
 import { firstParts, partCountText } from './first-parts.js';
-import { instanceName, periodOf, readAttempts, readInstance, stateOf } from '../../runs/instances.js';
+import { failureOf, instanceName, periodOf, readAttempts, readInstance, stateOf } from '../../runs/instances.js';
 import { formatRows } from '../../output/columns.js';
 import { formatParams, formatRecord, formatTime, shortName } from '../../output/output.js';
 import { originalTaskId } from '../../../../shared/job/names/shown-task-id.js';
@@ -83,6 +83,10 @@ function describe(instance: Instance__Output, durable: DurableState): string {
     ['kept', job?.known_result === undefined ? '' : 'the result is that of an earlier run; the work did not run again'],
     ['erased', instance.erased ? 'yes' : ''],
     ['repaired', instance.repaired ? 'yes' : ''],
+    ['failure', failureOf(instance)],
+    ['dismissed', formatTime(instance.dismissal?.at ?? 0)],
+    ['dismissed by', instance.dismissal?.by ?? ''],
+    ['note', instance.dismissal?.note ?? ''],
     ['message', job?.wait?.approval && decisionText(instance.message) ? '' : instance.message],
     ...waitEntries(instance),
     ...stateEntries(instance, durable),

@@ -8,7 +8,7 @@ import { systemClock } from '../../../../shared/time/clock.js';
 import type { Column } from '../../output/columns.js';
 import type { ClientHandler } from '../../command.js';
 import type { listJobsOptions } from './options.js';
-import { periodOf, stateOf } from '../../runs/instances.js';
+import { durationOf, failureOf, periodOf, stateOf } from '../../runs/instances.js';
 import { groupFilter } from '../../options/group-filter.js';
 import { formatTime } from '../../output/output.js';
 import { parsePeriod } from '../../options/parse-time.js';
@@ -26,10 +26,12 @@ const columnsFor = (isCsv: boolean): readonly Column<Instance__Output>[] => [
   ['type', ({ job }) => job?.type ?? ''],
   ['state', stateOf],
   ['repaired', ({ repaired }) => (repaired ? 'yes' : ''), 'rareText'],
+  ['failure', failureOf, 'rareText'],
   ['attempts', ({ attempt }) => attempt],
   ['scheduled', ({ scheduled_time: at }) => formatTime(at), 'rare'],
   ['period', periodOf, 'rareText'],
   ['created', ({ created_at: at }) => formatTime(at)],
+  ['duration', (run) => durationOf(run, systemClock.now()), 'rareText'],
   ['message', ({ message }) => shortened(isCsv ? message : withPartError(message))],
   ['title', ({ job }) => job?.title ?? '', 'rareText'],
 ];
@@ -49,6 +51,9 @@ export const listJobs: ClientHandler<ValuesOf<typeof listJobsOptions>> = async (
     limit_key: options.limitKey ?? '',
     parent: options.parent ?? '',
     cause: options.cause ?? '',
+    ...(options.failure && { failure_state: `FAILURE_STATE_${options.failure}` }),
+    in_backoff: options.inBackoff,
+    min_duration: options.minDuration ?? 0,
     text: options.text ?? '',
     in_payloads: options.payloads,
     with_parts: options.parts,

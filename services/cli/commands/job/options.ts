@@ -1,5 +1,5 @@
 import { bool, choice, duration, int, list, path, text, verbatim } from '../../../../shared/config/kinds.js';
-import { finalStates, runStates } from '../../../../shared/job/run-states.js';
+import { failureStates, finalStates, runStates } from '../../../../shared/job/run-states.js';
 import { causeOption, group, taskId, time, runOptions } from '../../options/common-options.js';
 import { groupsOption } from '../../options/group-filter.js';
 
@@ -14,6 +14,16 @@ export const listJobsOptions = {
     description: 'Only jobs with this limit_key. Faster with --group and --from.',
   },
   cause: causeOption,
+  failure: { schema: choice(failureStates), description: 'Only failed jobs whose failure has this state.' },
+  inBackoff: {
+    schema: bool(),
+    default: false,
+    description: 'Only jobs, parts and steps that have failed and wait for their next attempt.',
+  },
+  minDuration: {
+    schema: duration(),
+    description: 'Only jobs whose last attempt has run for at least this long. Faster with --type and --from.',
+  },
   text: {
     schema: text({ max: 1_000 }),
     description:
@@ -117,6 +127,22 @@ export const eraseOptions = {
   endedFrom: retryOptions.endedFrom,
   endedBefore: retryOptions.endedBefore,
   dryRun: { schema: bool(), default: false, description: 'Prints the runs, and changes nothing.' },
+} as const;
+
+export const runNowOptions = {
+  ...runOptions,
+  inBackoff: {
+    schema: bool(),
+    default: false,
+    description:
+      'Moves all jobs of the group that have failed and wait for their next attempt. Delayed and sleeping jobs stay.',
+  },
+  type: { schema: text({ max: 128 }), description: 'Moves all jobs of this type that are in a backoff.' },
+  dryRun: {
+    schema: bool(),
+    default: false,
+    description: 'Prints the jobs in a backoff that would move, and changes nothing.',
+  },
 } as const;
 
 export const logsOptions = {

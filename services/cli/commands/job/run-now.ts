@@ -1,12 +1,15 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { ClientHandler } from '../../command.js';
-import type { runOptions } from '../../options/common-options.js';
+import type { runNowOptions } from './options.js';
+import { runBackoffsNow } from './run-backoffs-now.js';
 import { shortName } from '../../output/output.js';
 import { instanceName, readInstance } from '../../runs/instances.js';
 import { formatCauses } from './explain-job.js';
 
 /** lts job run-now: moves a waiting job to the front of its group. */
-export const runNow: ClientHandler<ValuesOf<typeof runOptions>> = async ({ args, options, target, output }) => {
+export const runNow: ClientHandler<ValuesOf<typeof runNowOptions>> = async (call) => {
+  const { args, options, target, output } = call;
+  if (options.inBackoff || options.dryRun || options.type !== undefined) return runBackoffsNow(call);
   const { instance_id: id, job } = await readInstance(target, instanceName(args[0], options));
   const answer = await target.call('JobService/RunNow', { instance_id: id, node_group: job?.node_group ?? '' });
   output.data({ instance_id: id, ...answer }, () => {

@@ -12,6 +12,8 @@ export const listQueues: ClientHandler<ValuesOf<typeof queueOptions>> = async ({
   const limited = queues.some(({ limits }) => limits !== null);
   const timed = queues.some((queue) => queue.paused_until);
   const keyed = queues.some((queue) => queue.has_keys);
+  // Programs rely on the columns of CSV.
+  const hasBackoffs = !output.isCsv && queues.some((queue) => queue.in_backoff);
   output.data(queues, () => ({
     head: [
       'group',
@@ -27,6 +29,7 @@ export const listQueues: ClientHandler<ValuesOf<typeof queueOptions>> = async ({
       ...(keyed ? ['held by key'] : []),
       ...(limited ? ['limits'] : []),
       ...(timed ? ['paused until'] : []),
+      ...(hasBackoffs ? ['in backoff'] : []),
     ],
     rows: queues.map((queue) => [
       queue.node_group,
@@ -42,6 +45,7 @@ export const listQueues: ClientHandler<ValuesOf<typeof queueOptions>> = async ({
       ...(keyed ? [queue.held_by_key] : []),
       ...(limited ? [formatLimits(queue.limits)] : []),
       ...(timed ? [formatTime(queue.paused_until ?? 0)] : []),
+      ...(hasBackoffs ? [queue.in_backoff ?? 0] : []),
     ]),
   }));
   reportMissing(missing, output);

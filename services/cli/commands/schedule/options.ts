@@ -1,6 +1,6 @@
 import { bool, choice, duration, int, list, text, verbatim } from '../../../../shared/config/kinds.js';
 import { calendarOptions, param, submitOptions } from '../../job-input/submit-options.js';
-import { group, taskId, time, selectorOptions } from '../../options/common-options.js';
+import { noteOption, group, taskId, time, selectorOptions } from '../../options/common-options.js';
 import { groupsOption } from '../../options/group-filter.js';
 
 export const listSchedulesOptions = {
@@ -155,7 +155,7 @@ const period = {
     'Data period: 2026-12, 2026-12-31 or 2026-12-31T23 in the zone of the schedule, or a range such as 2026-10..2026-12.',
 } as const;
 
-export const dismissOptions = { ...selectorOptions, period } as const;
+export const dismissOptions = { ...selectorOptions, period, note: noteOption } as const;
 
 export const skipOptions = {
   ...selectorOptions,

@@ -72,7 +72,7 @@ export const backfillSchedule: ClientHandler<ValuesOf<typeof backfillOptions>> =
 export const dismissPeriods: ClientHandler<ValuesOf<typeof dismissOptions>> = async ({ options, target, output }) => {
   const [name, { period }] = [scheduleName(options), options];
   if (period === undefined) throw new UsageError('give --period; "lts schedule get" lists the open ones');
-  const answer = await target.call('ScheduleService/DismissPeriods', { ...name, period });
+  const answer = await target.call('ScheduleService/DismissPeriods', { ...name, period, note: options.note ?? '' });
   output.data(answer, () => `${counted(answer.dismissed, 'period')} dismissed`);
   if (answer.dismissed > 0) return 'ok';
   output.message('none of these periods is open; "lts schedule get" lists the open ones');

@@ -1,10 +1,10 @@
 import { command, type CommandSet } from '../../command.js';
-import { listFailuresOptions, listTypesOptions } from './options.js';
+import { dismissFailuresOptions, listFailuresOptions, listTypesOptions } from './options.js';
 
 /** `lts failure` and `lts type`: statistics over many runs. */
 export const statisticsCommands: CommandSet = {
   nouns: {
-    failure: 'Why jobs failed, with one line for each cause: list.',
+    failure: 'Why jobs failed, with one line for each cause: list, dismiss.',
     type: 'Types of jobs, with how many ran, failed, waited and how long: list.',
   },
   commands: [
@@ -17,6 +17,25 @@ export const statisticsCommands: CommandSet = {
       examples: ['lts failure list --from -12h', 'lts job retry --group demo --cause 5f2b0c1d9e8a7b64 --dry-run'],
       exits: [],
       handler: async () => (await import('./list-failures.js')).listFailures,
+    }),
+    command({
+      path: ['failure', 'dismiss'],
+      description:
+        'Marks open failures as needing no repair: that of one run, or all of a group that match the filters. They then keep no problem open, and a retry by filter leaves them out.',
+      arguments: [
+        {
+          name: 'instance-id',
+          required: false,
+          description: 'Id of the failed run. Or give filters for several runs.',
+        },
+      ],
+      options: dismissFailuresOptions,
+      examples: [
+        'lts failure dismiss 01a22c97-41e6-7000-9f81-ecd9429bf152 --note "the address does not exist"',
+        'lts failure dismiss --group demo --cause 5f2b0c1d9e8a7b64 --dry-run',
+      ],
+      exits: ['notFound'],
+      handler: async () => (await import('./dismiss-failures.js')).dismissFailures,
     }),
     command({
       path: ['type', 'list'],

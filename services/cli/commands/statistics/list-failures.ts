@@ -27,17 +27,19 @@ export const listFailures: ClientHandler<ValuesOf<typeof listFailuresOptions>> =
   const found = await target.call('StatisticsService/ListFailures', request);
   output.data(found.causes, () => ({
     head: ['cause', 'jobs', ...(isTable ? ['open'] : []), 'first', 'last', 'group', 'type', 'release', 'message'],
-    rows: found.causes.map(({ cause, count, repaired, first_at: first, last_at: last, types, release, message }) => [
-      cause,
-      count,
-      ...(isTable ? [count - repaired] : []),
-      formatTime(first),
-      formatTime(last),
-      firstAndCount([...new Set(types.map(({ node_group: nodeGroup }) => nodeGroup))]),
-      firstAndCount([...new Set(types.map((each) => each.type))]),
-      release?.name ?? '',
-      isTable ? withPartError(message) : message,
-    ]),
+    rows: found.causes.map(
+      ({ cause, count, repaired, open, first_at: first, last_at: last, types, release, message }) => [
+        cause,
+        count,
+        ...(isTable ? [open ?? count - repaired] : []),
+        formatTime(first),
+        formatTime(last),
+        firstAndCount([...new Set(types.map(({ node_group: nodeGroup }) => nodeGroup))]),
+        firstAndCount([...new Set(types.map((each) => each.type))]),
+        release?.name ?? '',
+        isTable ? withPartError(message) : message,
+      ],
+    ),
   }));
   if (found.more > 0) output.message(`${found.more} more causes; raise --limit, or choose a shorter time`);
   if (found.searched_after > 0)

@@ -1,5 +1,6 @@
-import { int, text } from '../../../../shared/config/kinds.js';
-import { time } from '../../options/common-options.js';
+import { bool, int, text } from '../../../../shared/config/kinds.js';
+import { noteOption, time } from '../../options/common-options.js';
+import { retryOptions } from '../job/options.js';
 import { groupsOption } from '../../options/group-filter.js';
 
 const range = {
@@ -17,6 +18,19 @@ export const listFailuresOptions = {
   worker: { schema: text({ word: 'id' }), description: 'Only jobs that ended on this TaskTracker.' },
   ...range,
   limit: { schema: int({ min: 1, max: 500 }), default: 50, description: 'Maximum number of causes.' },
+} as const;
+
+export const dismissFailuresOptions = {
+  group: retryOptions.group,
+  cause: retryOptions.cause,
+  taskId: retryOptions.taskId,
+  type: retryOptions.type,
+  worker: retryOptions.worker,
+  endedFrom: retryOptions.endedFrom,
+  endedBefore: retryOptions.endedBefore,
+  all: { schema: bool(), default: false, description: 'All open failures of the group.' },
+  note: noteOption,
+  dryRun: { schema: bool(), default: false, description: 'Prints the runs, and changes nothing.' },
 } as const;
 
 export const listTypesOptions = {

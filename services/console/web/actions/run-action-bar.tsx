@@ -8,6 +8,8 @@ import { PayloadField } from '../components/payload.js';
 import { cancelRuns, runAgain, runNow } from '../components/run-actions.js';
 import { isLive } from '../components/run-table.js';
 import { stateOf } from '../components/state.js';
+import { dismissRuns } from '../failures/dismiss.js';
+import { failureStateOf } from '../failures/failure-state.js';
 import { fromBase64, textOfBytes, toBase64 } from '../payload.js';
 import { PlanOf, readRetryPlan } from '../plan/plan.js';
 import type { Run } from '../state/calls.js';
@@ -71,11 +73,18 @@ function EndedRunActions({ run, outer }: { run: Run; outer: readonly Run[] }): J
   const others = [
     hasFailed && { ...retry, label: labels.startOver, help: t.rerun.fromStart, run: () => askAgain(run, false) },
     { ...retry, label: labels.withPayload, run: () => askPayload(run) },
+    failureStateOf(run) === 'OPEN' && dismissAction(run),
     duplicateAction(run.job, run.instance_id),
     run.parent === undefined && eraseAction(run),
   ];
   if (repairs) return <ActionBar {...repairs} more={[...repairs.more, again, ...others]} />;
-  return <ActionBar main={{ ...again, icon: 'again' }} more={others} isPrimary={hasFailed && !run.repaired} />;
+  const needsRepair = hasFailed && (failureStateOf(run) ?? 'OPEN') === 'OPEN';
+  return <ActionBar main={{ ...again, icon: 'again' }} more={others} isPrimary={needsRepair} />;
+}
+
+function dismissAction(run: Run): Action {
+  const group = run.job?.node_group;
+  return { label: t.failures.dismiss, method: 'JobService/DismissFailures', group, run: () => dismissRuns([run]) };
 }
 
 function askRunNow(run: Run): void {

@@ -2,7 +2,8 @@ import type { ComponentChildren, JSX } from 'preact';
 import { causeText } from '../components/cause-name.js';
 import { inPlainWords } from '../plain-text.js';
 import { scheduleAddress } from '../state/address.js';
-import { headlineOf, pageOf } from '../../../../shared/problems/problem-texts.js';
+import { briefHeadline, nameOfProblem } from '../failures/brief-problem.js';
+import { headlineOf, pageOf, type WordedProblem } from '../../../../shared/problems/problem-texts.js';
 import { Icon } from '../components/icon.js';
 import { Loaded } from '../components/loaded.js';
 import { MissingTrackers } from '../components/missing.js';
@@ -18,21 +19,29 @@ import { byCause, ofFailures } from './same-cause.js';
 
 export type Problem = NonNullable<Response<'AlertService/ListProblems'>['problems']>[number];
 
+function worded({ kind = '', node_group = '', subject = '', instance_id = '', count, values }: Problem): WordedProblem {
+  return { kind, node_group, subject, instance_id, count: num(count), values: { ...values } as Record<string, string> };
+}
+
 /** Returns the headline of a problem in the language of the page, and the address of its details. */
 export function describeProblem(problem: Problem): { headline: string; href: string } {
-  const { kind = '', node_group = '', subject = '', instance_id = '', count, values = {}, message } = problem;
-  const worded = {
-    kind,
-    node_group,
-    subject,
-    instance_id,
-    count: num(count),
-    values: values as Record<string, string>,
-  };
+  const { kind = '', node_group = '', subject = '', message } = problem;
   return {
-    headline: headlineOf(worded, preferences.value.language) ?? message ?? kind,
-    href: kind === 'PERIOD_OPEN' ? scheduleAddress(node_group, subject) : pageOf(worded),
+    headline: headlineOf(worded(problem), preferences.value.language) ?? message ?? kind,
+    href: kind === 'PERIOD_OPEN' ? scheduleAddress(node_group, subject) : pageOf(worded(problem)),
   };
+}
+
+/** The beginning of a row of Home: the name of the work and its group, then what is wrong. */
+function Lead({ problem, headline }: { problem: WordedProblem; headline: string }): JSX.Element {
+  const name = nameOfProblem(problem);
+  if (name === '') return <strong>{inPlainWords(headline)}</strong>;
+  return (
+    <>
+      <strong>{name}</strong> {name !== problem.node_group && <small>{problem.node_group}</small>}{' '}
+      <span class="headline">{inPlainWords(briefHeadline(problem) ?? headline)}</span>
+    </>
+  );
 }
 
 function Age({ since }: { since: number }): JSX.Element | null {
@@ -55,7 +64,7 @@ function ProblemRow(props: { problem: Problem; others?: number; children: Compon
       <Icon name={severity === 'info' ? 'pause' : 'warning'} />
       <div class="what">
         <a href={href}>
-          <strong>{isBrief ? inPlainWords(headline) : headline}</strong>{' '}
+          {isBrief ? <Lead problem={worded(problem)} headline={headline} /> : <strong>{headline}</strong>}{' '}
           <span class="why">
             {reason in t.explanations && `${reasonText(reason)} · `}
             {explanation ??

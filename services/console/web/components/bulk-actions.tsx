@@ -18,7 +18,7 @@ import { BulkPlan, type ReadPlans } from '../plan/bulk-plan.js';
 import { type PlanRow, remark } from '../../../../shared/rerun/plan.js';
 
 /** Returns the chosen groups, or all groups if none is chosen. */
-async function groupsFor(chosen: readonly string[]): Promise<readonly string[]> {
+export async function groupsFor(chosen: readonly string[]): Promise<readonly string[]> {
   if (chosen.length > 0) return chosen;
   const { queues = [] } = await call('AdminService/ListQueues', {});
   return queues.map(({ node_group: group }) => group ?? '');
@@ -33,7 +33,7 @@ export function rerunAddress({ groups, filter, endedFrom, endedBefore, since, co
 }
 
 /** Returns the latest of these times plus 1 ms. Spreading very many runs into Math.max would overflow the stack. */
-function justAfterLatest(runs: readonly Run[], time: 'created_at' | 'ended_at'): number {
+export function justAfterLatest(runs: readonly Run[], time: 'created_at' | 'ended_at'): number {
   return runs.reduce((last, run) => Math.max(last, num(run[time])), 0) + 1;
 }
 

@@ -1,9 +1,9 @@
 import type { JSX } from 'preact';
 import { readDecision } from '../../../../shared/workflow/decision.js';
 import { errorOf, scriptErrorLines } from '../../../../shared/problems/common-text.js';
-import { formatCount, formatType, shortened } from '../format.js';
+import { formatType, shortened } from '../format.js';
 import { scheduleAddress } from '../state/address.js';
-import { type Cause, num, type Run } from '../state/calls.js';
+import { type Cause, type Run } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
 import { Icon } from './icon.js';
@@ -26,19 +26,6 @@ export function CauseName({ id, known }: { id: string; known?: Run | undefined }
   const run = isKnown ? known : found?.instances?.[0];
   if (run === undefined) return <span class="code">{found === undefined ? '…' : id}</span>;
   return <span title={id}>{causeText(run)}</span>;
-}
-
-/** Says how many runs of a cause are repaired. */
-export function RepairedTag({ cause: { count, repaired } }: { cause: Cause }): JSX.Element | null {
-  if (num(repaired) === 0) return null;
-  return (
-    <span class="tag">{num(repaired) === num(count) ? t.repaired : t.someRepaired(formatCount(num(repaired)))}</span>
-  );
-}
-
-/** Returns the number of the runs of a cause that are not repaired. */
-export function openCount({ count, repaired }: Cause): number {
-  return num(count) - num(repaired);
 }
 
 const maxNamedSources = 3;

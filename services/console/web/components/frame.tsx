@@ -1,5 +1,6 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import { FailureCount, ProblemCount } from '../failures/nav-count.js';
 import { escapeInvisible } from '../format.js';
 import { mainPages, route } from '../state/address.js';
 import { send } from '../state/call.js';
@@ -37,6 +38,8 @@ function PageLinks({ pages }: { pages: readonly (typeof mainPages)[number][] }):
         <a key={name} href={path === '' ? './' : path} aria-current={here === path ? 'page' : undefined}>
           <Icon name={icons[name]} />
           <span>{t.pages[name]}</span>
+          {name === 'failures' && <FailureCount />}
+          {name === 'alerts' && <ProblemCount />}
         </a>
       ))}
     </>

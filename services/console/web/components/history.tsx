@@ -45,12 +45,6 @@ function seriesOf(range: Range, which: { group?: string | undefined; type?: stri
   };
 }
 
-/** Number of runs that failed in the last hour, as in that hour's chart. Undefined until it is loaded. */
-export function useFailedLastHour(): number | undefined {
-  const series = useWatch('StatisticsService/GetSeries', seriesOf('1h', {})).data;
-  return series && (series.points ?? []).reduce((sum, { numbers = {} }) => sum + failuresOf(withoutParts(numbers)), 0);
-}
-
 /** Subtracts parts from the numbers, so that a run with a thousand parts counts once. */
 function withoutParts(numbers: Numbers): Numbers {
   return {

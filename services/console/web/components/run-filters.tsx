@@ -1,5 +1,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { failureStates } from '../../../../shared/job/run-states.js';
+import { parseDuration } from '../../../../shared/time/duration.js';
 import { formatCount } from '../format.js';
 import { addressOf, route, setQuery } from '../state/address.js';
 import { num, type Queue, type Request, type Run } from '../state/calls.js';
@@ -12,6 +14,7 @@ import type { StateName } from './state.js';
 /** States of each filter choice, by its name in the URL. */
 const choices = {
   failed: ['FAILED', 'LOST', 'MISSED'],
+  retrying: ['WAITING'],
   running: ['EXECUTING', 'CANCELLING'],
   ready: ['READY'],
   waiting: ['WAITING'],
@@ -62,6 +65,7 @@ function readFilter(query: URLSearchParams): Request<'AdminService/ListInstances
   const states = Object.hasOwn(choices, choice)
     ? choices[choice as Choice].map((state) => `INSTANCE_STATE_${state}` as const)
     : [];
+  const failure = failureStates.find((state) => state.toLowerCase() === text('failure'));
   return {
     node_group: text('group'),
     task_id: text('task'),
@@ -73,6 +77,9 @@ function readFilter(query: URLSearchParams): Request<'AdminService/ListInstances
     with_steps: true,
     ...(text('text') === '' ? {} : { text: text('text'), in_payloads: query.has('payloads') }),
     ...(text('key') === '' ? {} : { limit_key: text('key') }),
+    ...(choice === 'retrying' && { in_backoff: true }),
+    ...(choice === 'failed' && failure && { failure_state: `FAILURE_STATE_${failure}` }),
+    ...(text('took') !== '' && { min_duration: parseDuration(text('took')) ?? 0 }),
     page_token: text('before'),
     states,
     ...timesOf(query),
@@ -86,7 +93,8 @@ export function hasFilter(query: URLSearchParams): boolean {
 
 /** Formats the count of a live state. Ended runs have no count, because counting them costs too much. */
 function countOf(choice: Choice, queues: readonly Queue[]): string {
-  const field = ({ running: 'executing', ready: 'ready', waiting: 'waiting' } as const)[choice as 'ready'];
+  const fields = { retrying: 'in_backoff', running: 'executing', ready: 'ready', waiting: 'waiting' } as const;
+  const field = fields[choice as 'ready'];
   if (field === undefined) return '';
   return formatCount(queues.reduce((sum, queue) => sum + num(queue[field]), 0));
 }
@@ -95,6 +103,8 @@ function countOf(choice: Choice, queues: readonly Queue[]): string {
 export function Filters({ queues, first }: { queues: readonly Queue[]; first: Run | undefined }): JSX.Element {
   const { query } = route.value;
   const rest = { ...Object.fromEntries(query), before: undefined };
+  // Only failed runs have these states.
+  const ofTab = (state: string | undefined): string => addressOf('runs', { ...rest, state, failure: undefined });
   const chosen = query.get('state') ?? '';
   const group = query.get('group');
   // The counts cover whole groups, so they are hidden under other filters.
@@ -103,15 +113,11 @@ export function Filters({ queues, first }: { queues: readonly Queue[]; first: Ru
   return (
     <div class="filters">
       <nav class="choices" aria-label={t.state}>
-        <a href={addressOf('runs', { ...rest, state: undefined })} aria-current={chosen === '' ? 'true' : undefined}>
+        <a href={ofTab(undefined)} aria-current={chosen === '' ? 'true' : undefined}>
           {t.all}
         </a>
         {choiceNames.map((name) => (
-          <a
-            key={name}
-            href={addressOf('runs', { ...rest, state: name })}
-            aria-current={chosen === name ? 'true' : undefined}
-          >
+          <a key={name} href={ofTab(name)} aria-current={chosen === name ? 'true' : undefined}>
             {t.choices[name]} <span class="count">{isCounted && countOf(name, counted)}</span>
           </a>
         ))}
@@ -123,6 +129,8 @@ export function Filters({ queues, first }: { queues: readonly Queue[]; first: Ru
         <Field name="group" label={t.group} values={queues.map((queue) => queue.node_group ?? '')} />
         <Field name="key" label={t.limitKey} />
         <Field name="worker" label={t.worker} />
+        <Field name="took" label={t.failures.tookAtLeast} hint={t.failures.durationHint} />
+        {chosen === 'failed' && <FailureStateSelect />}
         <TimeRangeSelect />
         {(query.has('text') || group !== null) && (
           <a class="quiet" href={addressOf('schedules', { text: query.get('text') ?? '', group: group ?? '' })}>
@@ -144,6 +152,23 @@ export function Filters({ queues, first }: { queues: readonly Queue[]; first: Ru
         </p>
       )}
     </div>
+  );
+}
+
+function FailureStateSelect(): JSX.Element {
+  const value = route.value.query.get('failure') ?? '';
+  return (
+    <label class={value === '' ? '' : 'used'}>
+      <span>{t.failures.failure}</span>
+      <select value={value} onChange={(event) => setQuery({ failure: event.currentTarget.value, before: undefined })}>
+        <option value="">{t.failures.anyState}</option>
+        {failureStates.map((state) => (
+          <option key={state} value={state.toLowerCase()}>
+            {t.failures.states[state]}
+          </option>
+        ))}
+      </select>
+    </label>
   );
 }
 

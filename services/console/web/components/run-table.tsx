@@ -1,11 +1,12 @@
 import type { JSX } from 'preact';
+import { isOpenFailure } from '../failures/failure-state.js';
 import { escapeInvisible, formatCount, formatTime, formatType, shortened } from '../format.js';
 import { addressOf, runAddress } from '../state/address.js';
 import { num, type Queue, type Run } from '../state/calls.js';
 import { now } from '../state/time.js';
 import { t } from '../texts/texts.js';
 import { Title } from './names.js';
-import { badStates, failedStepsText, liveStates, stateOf, StateMark } from './state.js';
+import { failedStepsText, liveStates, stateOf, StateMark } from './state.js';
 import { type Column, Table } from './table.js';
 import { RelativeTime, Elapsed, Time } from './text.js';
 import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
@@ -177,7 +178,7 @@ export function RunTable(props: {
       )}
       rows={props.runs}
       keyOf={({ instance_id: id = '' }) => id}
-      classOf={(run) => (badStates.includes(stateOf(run)) && !run.repaired ? 'bad' : '')}
+      classOf={(run) => (isOpenFailure(run) ? 'bad' : '')}
     />
   );
 }

@@ -1,4 +1,5 @@
 import type { ComponentChildren, JSX } from 'preact';
+import { failureStateOf } from '../failures/failure-state.js';
 import { type Attempt, num, type Run } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { stateIcons, type StateName, stateOf } from '../state/run-states.js';
@@ -20,8 +21,17 @@ export function Mark(props: { colour: string; icon: IconName; children: Componen
 /** Returns the colour and the icon of a run. A workflow with a failed step is never plain green. */
 export function lookOf(run: Run): { colour: string; icon: IconName } {
   const name = stateOf(run);
-  if (run.repaired) return { colour: 'WAITING', icon: 'again' };
+  const failure = failureStateOf(run);
+  if (failure === 'DISMISSED') return { colour: 'WAITING', icon: 'ban' };
+  if (failure === 'RETRYING') return { colour: 'READY', icon: 'again' };
+  if (failure === 'REPAIRED') return { colour: 'WAITING', icon: 'again' };
   return num(run.failed_steps) > 0 ? { colour: 'partly', icon: 'warning' } : { colour: name, icon: stateIcons[name] };
+}
+
+/** Returns the word for a run: the state of its failure, unless that is open, and otherwise its own state. */
+export function stateText(run: Run): string {
+  const failure = failureStateOf(run) ?? 'OPEN';
+  return failure === 'OPEN' ? t.states[stateOf(run)] : t.failures.states[failure];
 }
 
 /** Describes the failed steps of a workflow that has succeeded. Empty if there are none. */
@@ -45,7 +55,7 @@ export function StateMark({ run }: { run: Run }): JSX.Element {
       {t.needsPerson}
     </Mark>
   ) : (
-    <Mark {...lookOf(run)}>{run.repaired ? t.repaired : t.states[stateOf(run)]}</Mark>
+    <Mark {...lookOf(run)}>{stateText(run)}</Mark>
   );
 }
 

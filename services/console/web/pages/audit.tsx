@@ -102,7 +102,17 @@ function addressOfChanged({ method = '', target = '', node_group: group = '' }: 
     return method === 'DeleteSchedule' ? undefined : scheduleAddress(group, target);
   const isId = /^[0-9a-f]{8}-[0-9a-f-]{27}$/.test(target);
   return isId &&
-    ['CancelJob', 'RetryJobs', 'EraseJobs', 'RunNow', 'SignalJob', 'SendMessage', 'ChangeWorkflow'].includes(method)
+    [
+      'CancelJob',
+      'RetryJobs',
+      'EraseJobs',
+      'DismissFailures',
+      'RunNow',
+      'RunBackoffsNow',
+      'SignalJob',
+      'SendMessage',
+      'ChangeWorkflow',
+    ].includes(method)
     ? runAddress(target)
     : undefined;
 }

@@ -1,11 +1,14 @@
 import type { JSX } from 'preact';
 import { formatCount, formatDuration, formatType } from '../format.js';
 import { Bars } from '../components/bars.js';
-import { CauseSources, causeText, openCount, RepairedTag } from '../components/cause-name.js';
-import { ActionButton, errorText } from '../components/dialog.js';
+import { ActionBar } from '../actions/action-bar.js';
+import { type Action, ActionControl } from '../actions/action.js';
+import { CauseSources, causeText } from '../components/cause-name.js';
+import { dismissAll } from '../failures/dismiss.js';
+import { openCount, SettledTags } from '../failures/failure-state.js';
+import { backoffCount } from '../failures/open-work.js';
 import { Icon } from '../components/icon.js';
 import { Loaded } from '../components/loaded.js';
-import { notify } from '../components/notice.js';
 import { retryAll } from '../components/bulk-actions.js';
 import { Field, FilterForm, minuteText, TimeRangeSelect, timesOf } from '../components/run-filters.js';
 import { RelativeTime, Time } from '../components/text.js';
@@ -25,12 +28,23 @@ interface Filter {
   time_before: number;
 }
 
-function runAgain({ type, time_from: from, time_before: before }: Filter, groups: readonly string[], cause = ''): void {
-  retryAll(groups.filter(Boolean), {
-    filter: { task_id: '', type, task_tracker: '', cause },
-    endedFrom: from,
-    endedBefore: before,
-  }).catch((error: unknown) => notify({ text: errorText(error), isBad: true }));
+/** Returns the actions on the failures of some groups, or of all if none is named. The empty cause means any. */
+function actionsOn(filter: Filter, named: readonly string[], cause = ''): Record<'again' | 'dismiss', Action> {
+  const { type, time_from: from, time_before: before } = filter;
+  const groups = named.filter(Boolean);
+  const group = groups.length === 1 ? groups[0] : undefined;
+  const which = { filter: { task_id: '', type, task_tracker: '', cause }, endedFrom: from, endedBefore: before };
+  const [again, dismiss] =
+    cause === '' ? [t.allAgain, t.failures.dismissAll] : [`${t.runAgain}…`, `${t.failures.dismiss}…`];
+  return {
+    again: { label: again, method: 'JobService/RetryJobs', group, run: () => retryAll(groups, which) },
+    dismiss: {
+      label: dismiss,
+      method: 'JobService/DismissFailures',
+      group,
+      run: () => dismissAll(groups, { type, cause, ended_from: from, ended_before: before }),
+    },
+  };
 }
 
 function runsOf(
@@ -45,9 +59,9 @@ function runsOf(
 export function Failures(): JSX.Element {
   const { query } = route.value;
   const queues = useWatch('AdminService/ListQueues', {}).data?.queues ?? [];
-  const filter = { node_group: query.get('group') ?? '', type: query.get('type') ?? '', ...timesOf(query, '24h') };
+  const filter = { node_group: query.get('group') ?? '', type: query.get('type') ?? '', ...timesOf(query, '7d') };
   // Set the start explicitly: without one, the list covers the last 24 hours, but a retry would cover all time.
-  filter.time_from ||= Math.floor((filter.time_before || Date.now()) / 60_000 - 24 * 60) * 60_000;
+  filter.time_from ||= Math.floor((filter.time_before || Date.now()) / 60_000 - 7 * 24 * 60) * 60_000;
   const all = useWatch('StatisticsService/ListFailures', { ...filter, by_count: true, open_first: true });
   const isSearching = all.data === undefined || all.isOld;
   // Show the newest failures at once while a long search runs.
@@ -55,26 +69,32 @@ export function Failures(): JSX.Element {
     'StatisticsService/ListFailures',
     isSearching ? { ...filter, by_count: true, open_first: true, max_runs: 1_000 } : undefined,
   );
+  const { again, dismiss } = actionsOn(filter, [filter.node_group]);
+  const inBackoff = backoffCount(
+    queues.filter((queue) => !filter.node_group || queue.node_group === filter.node_group),
+  );
   const found = isSearching && newest.data !== undefined && !newest.isOld ? newest : all;
   return (
     <>
       <header class="page-head">
         <h1>{t.pages.failures}</h1>
-        <ActionButton
-          method="JobService/RetryJobs"
-          group={filter.node_group || undefined}
-          onClick={() => runAgain(filter, [filter.node_group])}
-        >
-          {t.allAgain}
-        </ActionButton>
+        <ActionBar main={again} more={[dismiss]} />
       </header>
       <div class="filters">
         <FilterForm>
           <Field name="group" label={t.group} values={queues.map((queue) => queue.node_group ?? '')} />
           <Field name="type" label={t.type} />
-          <TimeRangeSelect usual="24h" />
+          <TimeRangeSelect usual="7d" />
         </FilterForm>
       </div>
+      {inBackoff > 0 && filter.type === '' && (
+        <p class="hint">
+          <Icon name="again" />{' '}
+          <a href={addressOf('runs', { state: 'retrying', group: filter.node_group })}>
+            {t.failures.inBackoffLink(inBackoff)}
+          </a>
+        </p>
+      )}
       <Loaded watched={found}>
         {({ causes = [], more, searched_after: searched }) => (
           <>
@@ -129,7 +149,7 @@ function CauseRow({ cause, filter }: { cause: Cause; filter: Filter }): JSX.Elem
   const groups = [...new Set(types.map(({ node_group: group = '' }) => group))];
   const text = causeText({ state: `INSTANCE_STATE_${state as 'FAILED'}`, message });
   // If the list of types is cut, retry in all groups of the filter.
-  const again = (): void => runAgain(filter, types.length < maxListedTypes ? groups : [filter.node_group], id);
+  const { again, dismiss } = actionsOn(filter, types.length < maxListedTypes ? groups : [filter.node_group], id);
   return (
     <li data-row class={openCount(cause) > 0 ? '' : 'repaired'}>
       <strong class="count">{formatCount(openCount(cause) || num(cause.count))}</strong>
@@ -138,7 +158,7 @@ function CauseRow({ cause, filter }: { cause: Cause; filter: Filter }): JSX.Elem
           {text}
         </a>
         <p class="soft">
-          <RepairedTag cause={cause} />
+          <SettledTags cause={cause} />
           <CauseSources cause={cause} />
         </p>
         <CauseOnset cause={cause} />
@@ -147,20 +167,16 @@ function CauseRow({ cause, filter }: { cause: Cause; filter: Filter }): JSX.Elem
       <span class="when">
         <RelativeTime at={num(cause.last_at)} />
       </span>
-      {cause.parent !== undefined ? (
-        <a class="button small" title={t.search.ofParts} href={runAddress(cause.parent)}>
-          {t.openRun}
-        </a>
-      ) : (
-        <ActionButton
-          method="JobService/RetryJobs"
-          group={groups.length === 1 ? groups[0] : undefined}
-          class="small"
-          onClick={again}
-        >
-          {t.runAgain}…
-        </ActionButton>
-      )}
+      <span class="row-actions">
+        {cause.parent === undefined ? (
+          <ActionControl action={again} class="small" />
+        ) : (
+          <a class="button small" title={t.search.ofParts} href={runAddress(cause.parent)}>
+            {t.openRun}
+          </a>
+        )}
+        {openCount(cause) > 0 && <ActionControl action={dismiss} class="small" />}
+      </span>
     </li>
   );
 }

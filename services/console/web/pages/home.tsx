@@ -1,10 +1,11 @@
 import type { JSX } from 'preact';
-import { openCount } from '../components/cause-name.js';
+import { OpenFailures } from '../failures/open-failures.js';
+import { backoffCount, useOpenFailures } from '../failures/open-work.js';
 import { useRef } from 'preact/hooks';
 import { formatCount, formatDistance } from '../format.js';
 import { Problems } from '../alerts/problems.js';
 import { FirstSteps } from '../components/first-steps.js';
-import { History, useFailedLastHour } from '../components/history.js';
+import { History } from '../components/history.js';
 import { Icon } from '../components/icon.js';
 import { openGlobalSearch } from '../components/global-search.js';
 import { Loaded } from '../components/loaded.js';
@@ -13,11 +14,11 @@ import { addressOf } from '../state/address.js';
 import { type Cluster, type Node, num, type Queue, type Response } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
-import { FiresNext, maxShownRows, NewestFailures, RunningNow, useNewestFailures } from './home-lists.js';
+import { FiresNext, maxShownRows, RunningNow } from './home-lists.js';
 
 const maxShownProblems = 10;
 
-/** Home page: current problems, key numbers, recent failures and next fires. */
+/** Home page: current problems, key numbers, open failures and next fires. */
 export function Home(): JSX.Element {
   const cluster = useWatch('AdminService/GetCluster', {});
   const queues = useWatch('AdminService/ListQueues', {});
@@ -45,8 +46,10 @@ export function Home(): JSX.Element {
           </>
         )}
       </Loaded>
-      <NewestFailures />
-      <History />
+      <div class="columns open-work">
+        <OpenFailures />
+        <History />
+      </div>
       <div class="columns">
         <RunningNow />
         <FiresNext page={schedules} />
@@ -65,20 +68,24 @@ function longestWait(queues: readonly Queue[]): string {
 
 /** Cards with key numbers, each of which links to its list. */
 function Cards({ queues, nodes }: { queues: readonly Queue[]; nodes: readonly Node[] }): JSX.Element {
-  const failed = useFailedLastHour();
-  const { causes = [], searched_after: cutAt } = useNewestFailures().data ?? {};
-  const recent = causes.filter((cause) => num(cause.last_at) > Date.now() - 3_600_000);
-  const isRepaired = !cutAt && recent.length > 0 && recent.every((cause) => openCount(cause) === 0);
-  const sum = (field: 'ready' | 'executing' | 'free_slots' | 'workers' | 'feedback'): number =>
+  const open = useOpenFailures();
+  const sum = (field: 'ready' | 'executing' | 'free_slots' | 'workers'): number =>
     queues.reduce((all, queue) => all + num(queue[field]), 0);
   const threads = nodes.reduce((all, node) => all + (node.coordinator ? 0 : num(node.work_threads)), 0);
   const cards = [
     {
-      title: t.failedLastHour,
-      value: failed === undefined ? '…' : formatCount(failed),
-      href: addressOf('runs', { state: 'failed', last: '1h' }),
-      isBad: failed !== undefined && failed > 0 && !isRepaired,
-      hint: isRepaired ? t.repaired : t.withoutParts,
+      title: t.failures.openFailures,
+      value: open?.text ?? '…',
+      href: 'failures',
+      isBad: Boolean(open?.count),
+      hint: t.spans['7d'],
+    },
+    {
+      title: t.choices.retrying,
+      value: formatCount(backoffCount(queues)),
+      href: addressOf('runs', { state: 'retrying' }),
+      isBad: false,
+      hint: t.failures.inBackoff,
     },
     {
       title: t.states.READY,
@@ -101,7 +108,6 @@ function Cards({ queues, nodes }: { queues: readonly Queue[]; nodes: readonly No
       isBad: sum('workers') === 0 && queues.length > 0,
       hint: t.freeOfSlots(formatCount(sum('free_slots')), formatCount(threads)),
     },
-    { title: t.owed, value: formatCount(sum('feedback')), href: 'groups', isBad: false, hint: '' },
   ];
   return (
     <div class="cards">

@@ -22,6 +22,7 @@ import { DurableSteps } from '../workflow/durable-steps.js';
 import { decisionOf, RunState, WaitCard } from '../workflow/waits.js';
 import { changeTexts } from '../texts/change-texts.js';
 import { nameOfRuns, useOuterRuns } from '../workflow/outer-run.js';
+import { FailureFacts } from '../failures/failure-state.js';
 import { RunActions } from '../actions/run-action-bar.js';
 import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
 import { escapeInvisible } from '../format.js';
@@ -120,6 +121,7 @@ function Facts({ run, outer = [] }: { run: RunData; outer: readonly RunData[] | 
           </span>
         </Fact>
       )}
+      <FailureFacts run={run} />
       {run.parent !== undefined && (
         <Fact name={t.partOf}>
           <a href={runAddress(run.parent)}>{nameOfRuns(outer) || t.openRun}</a>

@@ -3,21 +3,21 @@ import { useMemo, useState } from 'preact/hooks';
 import { formatCount } from '../format.js';
 import { ActionButton, confirmedActionCount } from '../components/dialog.js';
 import { Filters, filterOf, hasFilter } from '../components/run-filters.js';
-import { cancelAll, cancelFound, retryAll, retryFound } from '../components/bulk-actions.js';
+import { RunListActions } from '../actions/run-list-actions.js';
+import { dismissRuns } from '../failures/dismiss.js';
+import { failureStateOf } from '../failures/failure-state.js';
+import { runBackoffsNow } from '../failures/run-backoffs.js';
 import { cancelRuns, runSeveralAgain } from '../components/run-actions.js';
 import { isLive, RunTable } from '../components/run-table.js';
 import { FirstSteps } from '../components/first-steps.js';
 import { Loaded } from '../components/loaded.js';
 import { Time } from '../components/text.js';
-import { errorText } from '../components/dialog.js';
-import { notify } from '../components/notice.js';
 import { addressOf, route } from '../state/address.js';
 import type { Queue, Run } from '../state/calls.js';
 import { failIfSearchIgnored } from '../state/find-all.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
 import { type ContinuedSearch, useContinuedSearch, useHeldBackRuns } from './run-search.js';
-import { saveRuns } from './save-runs.js';
 
 /** Page with the searchable list of runs. */
 export function Runs(): JSX.Element {
@@ -30,10 +30,7 @@ export function Runs(): JSX.Element {
     <>
       <header class="page-head">
         <h1>{t.pages.runs}</h1>
-        <BulkActionButton />
-        <button type="button" onClick={saveRuns}>
-          {t.saveCsv}
-        </button>
+        <RunListActions />
       </header>
       <Filters queues={queues} first={found.data?.instances?.[0]} />
       <Loaded watched={found}>
@@ -50,48 +47,6 @@ export function Runs(): JSX.Element {
         )}
       </Loaded>
     </>
-  );
-}
-
-/** Button that retries or cancels all runs that match the filter. */
-function BulkActionButton(): JSX.Element | null {
-  const { query } = route.value;
-  const filter = filterOf(query);
-  const group = filter.node_group ?? '';
-  const choice = query.get('state') ?? '';
-  const attempt = (work: Promise<void>): void =>
-    void work.catch((error: unknown) => notify({ text: errorText(error), isBad: true }));
-  const [from, before] = [Number(filter.time_from ?? 0), Number(filter.time_before ?? 0)];
-  if (query.has('parent') || query.has('parts')) return null;
-  if (choice === 'failed') {
-    const { task_id = '', type = '', task_tracker = '', cause = '' } = filter;
-    const which = { filter: { task_id, type, task_tracker, cause }, endedFrom: from, endedBefore: before };
-    return (
-      <ActionButton
-        method="JobService/RetryJobs"
-        group={group}
-        onClick={() =>
-          attempt(
-            filter.text || filter.limit_key ? retryFound(filter, which) : retryAll(group === '' ? [] : [group], which),
-          )
-        }
-      >
-        {t.allAgain}
-      </ActionButton>
-    );
-  }
-  const usual = { '': ['WAITING', 'READY'], waiting: ['WAITING'], ready: ['READY'], running: ['EXECUTING'] }[choice];
-  if (usual === undefined || query.has('cause')) return null;
-  const isById = Boolean(filter.text || filter.limit_key || filter.task_id || filter.task_tracker);
-  const live = { type: filter.type ?? '', due_from: from, due_before: before };
-  return (
-    <ActionButton
-      method="JobService/CancelJobs"
-      group={group}
-      onClick={() => attempt(isById ? cancelFound(filter, usual) : cancelAll(group, live, usual))}
-    >
-      {t.cancelAll}
-    </ActionButton>
   );
 }
 
@@ -168,12 +123,24 @@ function SelectionBar({
   if (runs.length === 0) return null;
   const live = runs.filter(isLive);
   const ended = runs.filter((run) => !isLive(run));
+  const open = ended.filter((run) => failureStateOf(run) === 'OPEN');
+  const inBackoff = live.filter((run) => failureStateOf(run) === 'RETRYING');
   return (
     <div class="picked" role="region" aria-label={t.picked(runs.length)}>
       <strong>{t.picked(runs.length)}</strong>
       {ended.length > 0 && (
         <ActionButton method="JobService/RetryJobs" onClick={() => runSeveralAgain(ended.toReversed(), clear)}>
           {t.runAgain} ({ended.length})
+        </ActionButton>
+      )}
+      {open.length > 0 && (
+        <ActionButton method="JobService/DismissFailures" onClick={() => dismissRuns(open, clear)}>
+          {t.failures.dismiss} ({open.length})
+        </ActionButton>
+      )}
+      {inBackoff.length > 0 && (
+        <ActionButton method="JobService/RunBackoffsNow" onClick={() => runBackoffsNow(inBackoff, clear)}>
+          {t.runNow} ({inBackoff.length})
         </ActionButton>
       )}
       {live.length > 0 && (

@@ -1,4 +1,6 @@
 import type { JSX } from 'preact';
+import { failureStates } from '../../../../shared/job/run-states.js';
+import { parseDuration } from '../../../../shared/time/duration.js';
 import { choiceNames, spans, timeOf } from '../components/run-filters.js';
 import { addressOf, type Route, route } from '../state/address.js';
 import { t } from '../texts/texts.js';
@@ -15,7 +17,15 @@ const isNumber: Check = (value) => /^\d{1,14}$/.test(value);
 const times = { from: isTime, to: isTime, last: among(Object.keys(spans)) };
 
 const checks = new Map<string, Record<string, Check>>([
-  ['runs', { ...times, state: among(choiceNames) }],
+  [
+    'runs',
+    {
+      ...times,
+      state: among(choiceNames),
+      failure: among(failureStates.map((state) => state.toLowerCase())),
+      took: (value) => parseDuration(value) !== undefined,
+    },
+  ],
   ['failures', times],
   ['types', times],
   ['audit', times],

@@ -1,3 +1,4 @@
+import { hasNewerFilter } from '../../../../shared/job/require-filtered.js';
 import { t } from '../texts/texts.js';
 import { call, CallError, type Failure } from './call.js';
 import type { Request, Run, Schedule } from './calls.js';
@@ -7,20 +8,18 @@ import type { Watched } from './live.js';
 const maxFoundItems = 10_000;
 
 type Search = Pick<Request<'ScheduleService/ListSchedules'>, 'text' | 'overdue' | 'by_next_time' | 'failing'> &
-  Pick<Request<'AdminService/ListInstances'>, 'limit_key'>;
+  Pick<Request<'AdminService/ListInstances'>, 'limit_key' | 'failure_state' | 'in_backoff' | 'min_duration'>;
 
 interface Page {
   filtered?: boolean;
-  filtered_by_key?: boolean;
+  all_filters_applied?: boolean;
   next_page_token?: string;
 }
 
 /** Returns a failure if the server ignored the search, as older servers do for some filters. */
-function ignoredSearchFailure(
-  page: Page,
-  { text, overdue, by_next_time: byTime, failing, limit_key: key }: Search,
-): Failure | undefined {
-  if (key && page.filtered_by_key !== true)
+function ignoredSearchFailure(page: Page, search: Search): Failure | undefined {
+  const { text, overdue, by_next_time: byTime, failing } = search;
+  if (hasNewerFilter(search) && page.all_filters_applied !== true)
     return { code: 'unimplemented', reason: 'UNSUPPORTED', message: t.search.tooOld('0.25.0') };
   const isIgnored = page.filtered !== true && Boolean(text || overdue || byTime || failing);
   return isIgnored

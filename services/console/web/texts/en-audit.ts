@@ -38,6 +38,8 @@ export const enAudit = {
     CancelJobs: words('Cancel many jobs', 'cancelled', 'cancel', jobs),
     RetryJobs: words('Run again', 'ran again', 'run again', jobs),
     EraseJobs: words('Erase runs', 'erased', 'erase', jobs),
+    DismissFailures: words('Dismiss failures', 'dismissed', 'dismiss', (what) => `the failure of ${jobs(what)}`),
+    RunBackoffsNow: words('Retry jobs now', 'ended', 'end', (what) => `the backoff of ${jobs(what)}`),
     RunNow: words('Run a job now', 'moved', 'move', (what) => `${jobs(what)} ahead`),
     SendMessage: words('Send a message', 'sent a message to', 'send a message to', jobs),
     SignalJob: words('Send a signal', 'signalled', 'signal', jobs),

@@ -39,7 +39,6 @@ export const enHealth = {
   /** Stands in for the English explanations of servers, by the reason for waiting or the kind of the problem. */
   explanations: {} as Readonly<Record<string, string | undefined>>,
   repaired: 'Repaired',
-  someRepaired: (count: string): string => `${count} more repaired`,
   dataPeriod: 'Data period',
   sampleOf: (period: string): string => `sample of ${period}`,
   skippedTime: 'skipped',

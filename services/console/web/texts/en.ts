@@ -1,3 +1,4 @@
+import { enFailures } from '../failures/en.js';
 import { enAlerts } from './en-alerts.js';
 import { enAudit } from './en-audit.js';
 import { counted } from './en-counted.js';
@@ -25,6 +26,7 @@ const ordinal = (day: number): string => {
 
 /** English texts. */
 export const en = {
+  failures: enFailures,
   pages: {
     home: 'Home',
     runs: 'Runs',
@@ -80,6 +82,7 @@ export const en = {
   kinds: { JOB_TRACKER: 'JobTrackers', TASK_TRACKER: 'Workers', JOB_CLIENT: 'Receivers of results' },
   choices: {
     failed: 'Failed',
+    retrying: 'Retrying',
     running: 'Running',
     ready: 'Ready',
     waiting: 'Waiting',
@@ -193,13 +196,11 @@ export const en = {
   allClear: 'Nothing is wrong now.',
   problems: 'What is wrong now',
   oldestFor: (duration: string): string => `oldest for ${duration}`,
-  failedLastHour: 'Failed in the last hour',
   freeSlots: (slots: string): string => `${slots} slots free`,
   freeOfSlots: (free: string, all: string): string => `${free} of ${all} slots free`,
   withWorkflows: 'with workflows, which take no slot',
   knownFor: (duration: string): string => `known for ${duration}`,
   owed: 'Results to deliver',
-  newestFailures: 'Newest failures',
   allFailures: 'All failures',
   missedHelp: 'No tracker was there at its time',
   suspendedSchedules: (count: string, number: number): string =>

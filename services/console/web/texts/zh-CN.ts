@@ -1,3 +1,4 @@
+import { zhFailures } from '../failures/zh.js';
 import { zhAlerts } from './zh-alerts.js';
 import { zhAudit } from './zh-audit.js';
 import { zhHealth } from './zh-health.js';
@@ -17,6 +18,7 @@ const number = (count: number): string => count.toLocaleString('zh-CN');
 
 /** Simplified Chinese texts. */
 export const zhCN = {
+  failures: zhFailures,
   ...zhStatistics,
   ...zhAlerts,
   ...zhAudit,
@@ -79,6 +81,7 @@ export const zhCN = {
   kinds: { JOB_TRACKER: 'JobTracker', TASK_TRACKER: '执行节点', JOB_CLIENT: '结果接收方' },
   choices: {
     failed: '失败',
+    retrying: '重试中',
     running: '运行中',
     ready: '就绪',
     waiting: '等待中',
@@ -192,13 +195,11 @@ export const zhCN = {
   allClear: '目前一切正常。',
   problems: '当前的问题',
   oldestFor: (duration) => `最久已等 ${duration}`,
-  failedLastHour: '最近 1 小时失败',
   freeSlots: (slots) => `${slots} 个空闲槽位`,
   freeOfSlots: (free, all) => `${all} 个槽位中 ${free} 个空闲`,
   withWorkflows: '含不占槽位的工作流',
   knownFor: (duration) => `已发现 ${duration}`,
   owed: '待送结果',
-  newestFailures: '最新失败',
   allFailures: '全部失败',
   missedHelp: '到点时没有可用的 tracker',
   suspendedSchedules: (count) => `${count} 个定时计划已暂停`,

@@ -21,6 +21,8 @@ export const zhAudit = {
     CancelJobs: words('批量取消任务', '取消', jobs),
     RetryJobs: words('重新运行', '重新运行', jobs),
     EraseJobs: words('擦除运行内容', '擦除', jobs),
+    DismissFailures: words('忽略失败', '忽略', (what) => `${jobs(what)} 的失败`),
+    RunBackoffsNow: words('立即重试任务', '立即重试', jobs),
     RunNow: words('立即运行任务', '提前', jobs),
     SendMessage: words('发送消息', '发送', (what) => `消息给${jobs(what)}`),
     SignalJob: words('发送信号', '发送', (what) => `信号给${jobs(what)}`),

@@ -37,7 +37,6 @@ export const zhHealth = {
   runMessage,
   explanations,
   repaired: '已修复',
-  someRepaired: (count) => `另有 ${count} 个已修复`,
   dataPeriod: '数据周期',
   sampleOf: (period) => `${period} 的试运行`,
   skippedTime: '已跳过',

@@ -15,6 +15,7 @@ import { isSchedule } from '../../../../shared/job/check-schedule.js';
 import { jobFieldNamed } from '../../../../shared/job/job-fields.js';
 import { unknownField } from '../../../../shared/job/unknown-field.js';
 import { fixedPeriodOf } from '../../../../shared/calendar/data-period.js';
+import { counted } from '../../../../shared/text/counted.js';
 import type { Clock } from '../../../../shared/time/clock.js';
 import { withLinkedTrace } from '../../../../shared/trace/job-bytes.js';
 import type { Ownership } from '../../lead/ownership.js';
@@ -123,12 +124,14 @@ async function rerunByFilter(
     (before) => searches.run(() => store.status.listInstances({ ...filter, before })),
     request.page_token,
   );
-  let plansLength = 0;
+  let [plansLength, dismissed] = [0, 0];
   do {
     const found = await order.next(Math.min(chunkRows, max - done.answers.length));
     const matching = found.filter((row) => request.cause === '' || causeOf(row) === request.cause);
     // A step or part runs again with its run.
-    const outermost = await where(matching, async (row) => (await enclosingRunOf(store, row)) === undefined);
+    const runs = await where(matching, async (row) => (await enclosingRunOf(store, row)) === undefined);
+    const outermost = runs.filter(({ dismissal }) => dismissal === undefined);
+    dismissed += runs.length - outermost.length;
     await Promise.all(outermost.map(({ taskId }) => lock(taskId)));
     const rows = await where(outermost, isStillOwed);
     done.skipped += outermost.length - rows.length;
@@ -137,6 +140,10 @@ async function rerunByFilter(
     done.nextToken = order.token;
     if ((plansLength += JSON.stringify(answers.map(({ plan }) => plan)).length) > maxPlansLength) break;
   } while (done.nextToken !== '' && done.answers.length < max && clock.monotonic() < until && !isExhausted(done));
+  if (dismissed > 0)
+    warnings.push(
+      `${counted(dismissed, 'dismissed failure was', 'dismissed failures were')} left out; a retry by instance id runs one`,
+    );
   return done;
 }
 

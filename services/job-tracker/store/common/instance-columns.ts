@@ -4,7 +4,7 @@ import { endCauseOf } from '../../../../shared/job/ends/older-ends.js';
 import { outcomeOf } from './codes.js';
 import { hookMarkIn } from '../../../../shared/shards/hook-mark.js';
 import { dueOf } from '../waits-for.js';
-import type { AttemptRow, InstanceRow } from '../status-store.js';
+import type { AttemptRow, Dismissal, InstanceRow } from '../status-store.js';
 import { namesOf } from '../task-key.js';
 import { policyOf } from './policy-text.js';
 import { type RunStateColumns, runStateOf } from './run-state-columns.js';
@@ -26,6 +26,9 @@ export interface InstanceColumns
   assignedAt: number | null;
   message: string | null;
   endCause: number | null;
+  inBackoff: number | boolean | null;
+  /** A JSON object. */
+  dismissal: string | null;
   job: Buffer | null;
 }
 
@@ -72,6 +75,8 @@ export function toInstanceRow(
   if (demandsChunks(policy.placement)) row.demandsChunks = true;
   if (policy.placement && demandsPeriods(policy.placement)) row.mayHavePeriod = true;
   if (policy.passesMessages) row.passesMessages = true;
+  if (data.inBackoff) row.inBackoff = true;
+  if (data.dismissal) row.dismissal = JSON.parse(data.dismissal) as Dismissal;
   if (data.isAsleep) row.isAsleep = true;
   const hookMark = data.checkpoint && hookMarkIn(data.checkpoint);
   if (hookMark) row.hookMark = hookMark;

@@ -123,9 +123,11 @@ export const copiedTables: readonly CopiedTable[] = [
       ['unseen', 'text', 'unseen::jsonb'],
       ['signals', 'text', 'signals::jsonb'],
       ['checkpoint', 'text'],
+      ['dismissal', 'text'],
     ],
     select: `SELECT e.seq, e.ended_at, uuid(i.id), e.state, e.outcome, e.truncated, e.late_outcome, e.attempts, e.retry_times, e.lost_times,
-        e.worker_id, e.fence, e.assigned_at, e.started_at, e.owed, e.message, e.late_message, e.end_cause, e.unseen, e.signals, e.checkpoint
+        e.worker_id, e.fence, e.assigned_at, e.started_at, e.owed, e.message, e.late_message, e.end_cause, e.unseen, e.signals, e.checkpoint,
+        e.dismissal
       FROM ended e JOIN instance i ON i.seq = e.seq`,
   },
   {
@@ -216,12 +218,13 @@ export const copiedTables: readonly CopiedTable[] = [
       ['is_handed_over', 'int', 'nullif(is_handed_over, 0) = 1'],
       ['due_by', 'bigint'],
       ['signal_times', 'text', 'signal_times::jsonb'],
+      ['in_backoff', 'int', 'in_backoff = 1'],
     ],
     select: `SELECT i.seq, CASE WHEN i.seq = t.seq THEN t.due_at ELSE i.due_at END, uuid(i.id), part_of(g.name), i.group_id, i.priority, i.client_id,
         CASE WHEN i.seq <> t.seq THEN 0 WHEN r.seq IS NOT NULL THEN 2 ELSE 1 END,
         coalesce(r.attempts, w.attempts, 0), coalesce(r.retry_times, w.retry_times, 0), coalesce(r.lost_times, w.lost_times, 0),
         a.worker_id, a.fence, a.assigned_at, i.task_id, i.type, i.policy, s.is_asleep, s.has_unseen, s.last_save, s.signals, s.checkpoint,
-        s.unseen, s.is_handed_over, s.due_by, s.signal_times
+        s.unseen, s.is_handed_over, s.due_by, s.signal_times, w.in_backoff
       FROM task t JOIN instance i ON i.seq IN (t.seq, t.next_seq) ${ofGroup}
       LEFT JOIN ready r ON r.group_id = t.group_id AND r.priority = i.priority AND r.due_at = t.due_at AND r.seq = i.seq
       LEFT JOIN waiting w ON w.part = g.part AND w.due_at = t.due_at AND w.seq = i.seq

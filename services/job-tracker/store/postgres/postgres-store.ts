@@ -78,6 +78,7 @@ import {
   readSchedule,
   readSchedules,
 } from './reads/schedule-reads.js';
+import { countBackoffs, dismiss } from './failures.js';
 import { erase, findOwed, listDuplicates } from './retention/erase.js';
 import { withStoredTaskIds } from '../stored-task-ids.js';
 
@@ -168,6 +169,7 @@ class PostgresStore implements QueueStore {
       listKeys,
       findKeys,
       listKeyHolds,
+      countBackoffs,
     }),
     size: () => sizeOf(this.#read),
   };
@@ -186,6 +188,7 @@ class PostgresStore implements QueueStore {
   readonly settleFeedback = settleFeedback.bind(undefined, this.#background);
   readonly resendFeedback = resendFeedback.bind(undefined, this.#background);
   readonly erase = erase.bind(undefined, this.#background);
+  readonly dismiss = dismiss.bind(undefined, this.#background);
   readonly keepLastRuns = keepLastRuns.bind(undefined, this.#background);
   readonly changePastPeriods = changePastPeriods.bind(undefined, this.#background);
 

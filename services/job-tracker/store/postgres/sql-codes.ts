@@ -1,4 +1,4 @@
-import { ignoredCode, leftCodes, outcomeCodes, stateCodes } from '../common/codes.js';
+import { endCauseCode, ignoredCode, leftCodes, outcomeCodes, stateCodes } from '../common/codes.js';
 import { parkedUntil } from '../run-state-store.js';
 import { pastPeriodsMs } from '../schedule-store.js';
 
@@ -12,6 +12,9 @@ export const sqlCodes = {
   NO_STATE: 0,
   PARKED_UNTIL: parkedUntil,
   PAST_PERIODS_MS: pastPeriodsMs,
+  CAUSE_STEP_BACKOFF: endCauseCode('END_CAUSE_STEP_BACKOFF'),
+  OUTCOME_EXCEPTION: outcomeCodes.EXCEPTION,
+  OUTCOME_LATER: outcomeCodes.LATER,
   OUTCOME_LOST: outcomeCodes.LOST,
   OUTCOME_SLEEPS: outcomeCodes.SLEEPS,
 

@@ -114,6 +114,7 @@ class SqliteStore implements QueueStore {
   readonly changePastPeriods = this.#writes.changePastPeriods;
   readonly indexArrivals = this.#writes.indexArrivals;
   readonly erase = this.#writes.erase;
+  readonly dismiss = this.#writes.dismiss;
   readonly shrink = this.#writes.shrink;
   readonly readUnguardedRuns = this.#writes.readUnguardedRuns;
   readonly owners = this.#reads.owners;

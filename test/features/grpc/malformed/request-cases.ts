@@ -278,6 +278,25 @@ export const requestRpcs: Record<string, RequestRpc> = {
       taken('an unknown group', { node_group: 'nobody' }),
     ],
   },
+  'JobService/DismissFailures': {
+    type: 'DismissFailuresRequest',
+    valid: () => ({ node_group: 'hostile', type: 'none' }),
+    cases: [
+      refused('nothing', {}, /node_group is ""/),
+      refused('neither an instance_id nor a filter', { node_group: 'hostile' }, /give either/),
+      refused('a long note', { node_group: 'hostile', type: 'x', note: 'n'.repeat(1_001) }, /at most 1,000/),
+      refused('a made-up token', { node_group: 'hostile', type: 'x', page_token: 'x' }, /page_token/),
+    ],
+  },
+  'JobService/RunBackoffsNow': {
+    type: 'RunBackoffsNowRequest',
+    valid: () => ({ node_group: 'hostile', type: 'none' }),
+    cases: [
+      refused('nothing', {}, /node_group is ""/),
+      refused('an instance_id and a filter', { instance_id: unknownId, node_group: 'hostile', type: 'x' }, /leave out/),
+      refused('a made-up token', { node_group: 'hostile', page_token: 'x' }, /page_token/),
+    ],
+  },
   'JobService/EraseJobs': {
     type: 'EraseJobsRequest',
     valid: () => ({ node_group: 'hostile', type: 'none' }),

@@ -30,6 +30,7 @@ import { codesOf, findRuns } from '../search/find-runs.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 import { byteLimited } from './page-bytes.js';
 import { sqlCodes } from '../sql-codes.js';
+import { isInBackoff } from '../failures.js';
 import { own } from '../function-sets.js';
 
 /** Maximum number of instances that one page of a list checks. */
@@ -55,7 +56,8 @@ const columns = `i.seq, i.id, g.name AS "nodeGroup", i.task_id AS "taskId", i.ty
   coalesce(e.lost_times, l.lost_times, 0) AS "lostTimes", k.node_id AS worker, coalesce(e.assigned_at, l.assigned_at) AS "assignedAt",
   coalesce(k.node_id, (SELECT node_id FROM lts.worker WHERE worker_id = e.worker_id AND e.outcome IS NOT NULL)) AS "lastWorker",
   coalesce(e.message, (SELECT a.message FROM lts.attempt a WHERE a.id = i.id ORDER BY a.attempt DESC LIMIT 1)) AS message,
-  CASE WHEN l.attempts > 0 THEN (SELECT a.end_cause FROM lts.attempt a WHERE a.id = i.id ORDER BY a.attempt DESC LIMIT 1) ELSE e.end_cause END AS "endCause"`;
+  CASE WHEN l.attempts > 0 THEN (SELECT a.end_cause FROM lts.attempt a WHERE a.id = i.id ORDER BY a.attempt DESC LIMIT 1) ELSE e.end_cause END AS "endCause",
+  ${isInBackoff} AS "inBackoff", e.dismissal`;
 
 /** OFFSET 0 forces the planner to fetch rows by key, whatever the statistics say. */
 const joins = `JOIN lts.node_group g USING (group_id)

@@ -1,6 +1,7 @@
 import type { InstanceFilter } from '../../status-store.js';
 import { stateCodes } from '../../common/codes.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
+import { findBackoffs } from '../failures.js';
 import { own } from '../function-sets.js';
 
 /** Arrivals that may match, newest first. None is missing from `reached` on. */
@@ -27,6 +28,10 @@ export async function findRuns(
   want: number,
 ): Promise<Found> {
   const { nodeGroup, taskId, type = '', worker = '', from = 0, until = Number.MAX_SAFE_INTEGER } = filter;
+  if (filter.inBackoff) {
+    const seqs = await findBackoffs(run, nodeGroup, before, want);
+    return { seqs, reached: seqs.length < want ? 0 : (seqs.at(-1) ?? 0) };
+  }
   const values = [nodeGroup, taskId, type, worker, codesOf(filter), from, until, before, want];
   const { rows } = await run<Found & Record<string, unknown>>(findSelect, values);
   return rows[0] ?? { seqs: [], reached: 0 };

@@ -1,3 +1,4 @@
+import { beginsBackoff } from '../../common/backoff.js';
 import { heldUntil } from '../../schedule-store.js';
 import type {
   Finish,
@@ -161,7 +162,11 @@ function runAgain(w: WriterState, t: Finish, facts: Facts, next: NextAttempt): F
   const moved: Facts = { ...facts, dueAt };
   w.facts.set(t.seq, moved);
   const counts = { attempts: t.attempt, retryTimes: next.retryTimes, lostTimes: next.lostTimes };
-  if (!next.isHandOver) return outcomeOf(enqueueFreed(w, t.seq, moved, t.at, counts), undefined);
+  if (!next.isHandOver) {
+    const freed = enqueueFreed(w, t.seq, moved, t.at, counts);
+    if (dueAt > t.at && beginsBackoff(t.end)) w.sql.markBackoff.run(t.partition, dueAt, t.seq);
+    return outcomeOf(freed, undefined);
+  }
   w.states.handOver.run(t.seq);
   w.hasStates = 1;
   putInQueue(w, t.seq, moved, 'ready', counts);

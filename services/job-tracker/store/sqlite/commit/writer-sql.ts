@@ -74,6 +74,7 @@ export function prepareWriterSql(db: Database): WriterSql {
     addWaiting: run(
       'INSERT INTO waiting (part, due_at, seq, group_id, attempts, retry_times, lost_times) VALUES (?, ?, ?, ?, ?, ?, ?)',
     ),
+    markBackoff: run('UPDATE waiting SET in_backoff = 1 WHERE part = ? AND due_at = ? AND seq = ?'),
     removeWaiting: run('DELETE FROM waiting WHERE part = ? AND due_at = ? AND seq = ?'),
     waitingCounts: db.prepare<[number, number, number], Counts>(
       'SELECT attempts, retry_times AS retryTimes, lost_times AS lostTimes FROM waiting WHERE part = ? AND due_at = ? AND seq = ?',
@@ -180,6 +181,7 @@ type RunName =
   | 'addReady'
   | 'removeReady'
   | 'addWaiting'
+  | 'markBackoff'
   | 'removeWaiting'
   | 'addExecuting'
   | 'execute'

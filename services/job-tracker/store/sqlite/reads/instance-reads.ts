@@ -57,7 +57,8 @@ const columns = `i.seq, i.id, g.name AS nodeGroup, i.task_id AS taskId, i.type, 
   k.node_id AS worker, coalesce(e.assigned_at, x.assigned_at) AS assignedAt,
   coalesce(k.node_id, (SELECT node_id FROM worker WHERE worker_id = e.worker_id)) AS lastWorker,
   coalesce(e.message, (SELECT a.message FROM attempt a WHERE a.seq = i.seq ORDER BY a.attempt DESC LIMIT 1)) AS message,
-  CASE WHEN e.seq IS NULL THEN (SELECT a.end_cause FROM attempt a WHERE a.seq = i.seq ORDER BY a.attempt DESC LIMIT 1) ELSE e.end_cause END AS endCause`;
+  CASE WHEN e.seq IS NULL THEN (SELECT a.end_cause FROM attempt a WHERE a.seq = i.seq ORDER BY a.attempt DESC LIMIT 1) ELSE e.end_cause END AS endCause,
+  w.in_backoff AS inBackoff, e.dismissal`;
 
 const joins = `JOIN node_group g ON g.group_id = i.group_id
   LEFT JOIN ended e ON e.seq = i.seq

@@ -83,6 +83,7 @@ export class RunSearch {
   }
 
   #sourcesOf(filter: InstanceFilter): Source[] {
+    if (filter.inBackoff) return [this.#backoffs(filter)];
     if (filter.taskId !== '') return [this.#ofTask(filter)];
     const codes = filter.states.map((state) => stateCodes[state]);
     const isAll = codes.length === 0;
@@ -172,6 +173,13 @@ export class RunSearch {
            AND ended_at >= @from AND ended_at < @until ${ofWorker} ORDER BY seq DESC LIMIT @want`,
         { worker, from, until, states: JSON.stringify(states) },
       );
+  }
+
+  #backoffs({ nodeGroup }: InstanceFilter): Source {
+    const ofGroup = nodeGroup === '' ? '' : `AND ${isOfGroups}`;
+    const text = `SELECT seq FROM waiting INDEXED BY waiting_backoff WHERE in_backoff = 1 ${ofGroup} AND seq < @before
+      ORDER BY seq DESC LIMIT @want`;
+    return (place) => this.#first(place, text, { groups: this.#groups.ids(nodeGroup) });
   }
 
   #executing(): Source {

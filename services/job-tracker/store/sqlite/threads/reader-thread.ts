@@ -4,6 +4,7 @@ import { bindAll, methodsOf } from '../../common/facets.js';
 import { listAudit, listRevocations } from '../audit.js';
 import { catalogReads } from '../catalog.js';
 import { openForReading, usedBytes } from '../database.js';
+import { countBackoffs } from '../failures.js';
 import { findPastPeriods, listPastPeriods } from '../past-periods.js';
 import { FeedbackReads } from '../reads/feedback-reads.js';
 import { InstanceReads } from '../reads/instance-reads.js';
@@ -23,6 +24,7 @@ const callsOf = (db: Database) => ({
   ...methodsOf(new KeyReads(db)),
   ...methodsOf(new ScheduleReads(db)),
   ...bindAll(db, {
+    countBackoffs,
     listAudit,
     listRevocations,
     readCounts,

@@ -24,6 +24,7 @@ import { userCalls } from '../users.js';
 import type { CallMessage, ThreadPort } from './store-thread.js';
 import { type PackedRows, packRows } from './packed-jobs.js';
 import { Writer, type WriterOptions } from './writer.js';
+import { dismiss } from '../failures.js';
 import { erase } from '../retention/erase.js';
 
 /** Time without a call that counts as idle. */
@@ -45,7 +46,7 @@ const directCalls = (writer: Writer, finishBackground: () => void) => ({
 
 /** Calls of the background queue. It runs step by step, between the other calls. */
 const backgroundCalls = (writer: Writer, shrinking: Shrinking) => ({
-  ...bindAll(writer, { appendLogs, settleFeedback, resendFeedback, purge, erase, indexArrivals: indexBlocks }),
+  ...bindAll(writer, { appendLogs, settleFeedback, resendFeedback, purge, erase, dismiss, indexArrivals: indexBlocks }),
   ...bindAll(writer, { appendAudit, forgetAudit, revoke, writeCounts, forgetCounts, saveRelease }),
   ...inTransactions(writer, { ...userCalls, ...catalogWrites, keepLastRuns, changePastPeriods, raiseEpochs }),
   shrink: (maxBytes: number, until: number, limit: number) => shrinking.run(maxBytes, until, limit),

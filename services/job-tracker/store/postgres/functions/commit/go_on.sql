@@ -25,6 +25,7 @@ BEGIN
   ), moved AS (
     UPDATE lts.live l SET due_at = e.next_due_at, is_asleep = nullif(e.sleeps, false), retry_times = e.retry_times, lost_times = e.lost_times,
       is_last = NULL, is_handed_over = nullif(e.is_hand_over, false),
+      in_backoff = nullif(e.outcome IN (${OUTCOME_EXCEPTION}, ${OUTCOME_LATER}) OR e.end_cause = ${CAUSE_STEP_BACKOFF}, false),
       state = CASE WHEN e.next_due_at <= e.ended_at THEN ${READY} ELSE ${WAITING} END
     FROM found e WHERE l.ctid = e.at AND NOT e.is_last
     RETURNING e.ord, e.outcome, e.end_cause, e.message, e.truncated, e.started_at, e.ended_at, e.policy,

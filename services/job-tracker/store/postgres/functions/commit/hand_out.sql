@@ -13,7 +13,7 @@ BEGIN
     FROM unnest(p_hands) h, LATERAL (SELECT ctid, part, state, attempts, is_handed_over FROM lts.live WHERE seq = h.seq OFFSET 0) l
     WHERE l.part = h.part AND CASE WHEN h.is_reassign THEN l.state >= ${EXECUTING} AND l.attempts = h.attempt ELSE l.state = ${READY} AND l.attempts = h.attempt - 1 END
   ), moved AS (
-    UPDATE lts.live l SET attempts = h.attempt, worker_id = p_worker_ids[h.worker_index], assigned_at = h.assigned_at, is_asleep = NULL, is_handed_over = NULL,
+    UPDATE lts.live l SET attempts = h.attempt, worker_id = p_worker_ids[h.worker_index], assigned_at = h.assigned_at, is_asleep = NULL, is_handed_over = NULL, in_backoff = NULL,
       state = CASE WHEN h.is_reassign THEN l.state ELSE ${EXECUTING} END,
       fence = CASE WHEN h.is_reassign THEN l.fence ELSE h.fence END,
       has_unseen = CASE WHEN h.is_reassign THEN l.has_unseen END,

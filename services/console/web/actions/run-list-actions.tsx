@@ -1,0 +1,80 @@
+import type { JSX } from 'preact';
+import { cancelAll, cancelFound, retryAll, retryFound } from '../components/bulk-actions.js';
+import { filterOf } from '../components/run-filters.js';
+import { dismissAll, dismissRuns } from '../failures/dismiss.js';
+import { failureStateOf } from '../failures/failure-state.js';
+import { runAllBackoffsNow, runBackoffsNow } from '../failures/run-backoffs.js';
+import { saveRuns } from '../pages/save-runs.js';
+import { route } from '../state/address.js';
+import type { Request } from '../state/calls.js';
+import { findRuns } from '../state/find-all.js';
+import { t } from '../texts/texts.js';
+import type { Action } from './action.js';
+import { ActionBar } from './action-bar.js';
+
+type Filter = Request<'AdminService/ListInstances'>;
+
+/** The states that "cancel all" proposes, by the tab of the list. */
+const usualStates: Readonly<Record<string, string[] | undefined>> = {
+  '': ['WAITING', 'READY'],
+  retrying: ['WAITING'],
+  waiting: ['WAITING'],
+  ready: ['READY'],
+  running: ['EXECUTING'],
+};
+
+/** The actions on all runs that match the filter of the list. */
+export function RunListActions(): JSX.Element {
+  const { query } = route.value;
+  const filter = filterOf(query);
+  const choice = query.get('state') ?? '';
+  const save: Action = { label: t.saveCsv, run: saveRuns };
+  const isOfParts = query.has('parent') || query.has('parts');
+  const changes = isOfParts ? [] : choice === 'failed' ? actionsOnFailures(filter) : actionsOnLiveRuns(filter, choice);
+  const [main = save, ...more] = [...changes, save];
+  return <ActionBar main={main} more={more} />;
+}
+
+function actionsOnFailures(filter: Filter): Action[] {
+  const { node_group: group = '', task_id = '', type = '', task_tracker = '', cause = '' } = filter;
+  const [endedFrom, endedBefore] = [Number(filter.time_from ?? 0), Number(filter.time_before ?? 0)];
+  const which = { filter: { task_id, type, task_tracker, cause }, endedFrom, endedBefore };
+  const groups = group === '' ? [] : [group];
+  // RetryJobs and DismissFailures lack these filters, so the page finds the runs and names each.
+  const isOfOtherState = (filter.failure_state ?? 'FAILURE_STATE_OPEN') !== 'FAILURE_STATE_OPEN';
+  const isById = Boolean(filter.text || filter.limit_key || filter.min_duration || isOfOtherState);
+  const dismiss = async (): Promise<void> =>
+    isById
+      ? dismissRuns((await findRuns(filter)).filter((run) => failureStateOf(run) === 'OPEN'))
+      : dismissAll(groups, { ...which.filter, ended_from: endedFrom, ended_before: endedBefore });
+  const retry = (): Promise<void> =>
+    isById || filter.failure_state ? retryFound(filter, which) : retryAll(groups, which);
+  return [
+    { label: t.allAgain, method: 'JobService/RetryJobs', group, run: retry },
+    { label: t.failures.dismissAll, method: 'JobService/DismissFailures', group, run: dismiss },
+  ];
+}
+
+function actionsOnLiveRuns(filter: Filter, choice: string): Action[] {
+  const { node_group: group = '', task_id = '', type = '' } = filter;
+  const usual = usualStates[choice];
+  if (usual === undefined || filter.cause) return [];
+  const [from, before] = [Number(filter.time_from ?? 0), Number(filter.time_before ?? 0)];
+  const isSearch = Boolean(filter.text || filter.limit_key || filter.task_tracker || filter.min_duration);
+  const cancel: Action = {
+    label: t.cancelAll,
+    method: 'JobService/CancelJobs',
+    group,
+    isDangerous: true,
+    run: () =>
+      isSearch || task_id || filter.in_backoff
+        ? cancelFound(filter, usual)
+        : cancelAll(group, { type, due_from: from, due_before: before }, usual),
+  };
+  if (!filter.in_backoff) return [cancel];
+  const runNow = async (): Promise<void> =>
+    isSearch || from || before
+      ? runBackoffsNow(await findRuns(filter))
+      : runAllBackoffsNow(group === '' ? [] : [group], { task_id, type });
+  return [{ label: t.failures.runAllNow, method: 'JobService/RunBackoffsNow', group, run: runNow }, cancel];
+}

@@ -1,0 +1,68 @@
+import { type Signal, signal } from '@preact/signals';
+import type { JSX } from 'preact';
+import { maxTime } from '../../../../shared/job/field-checks.js';
+import { justAfterLatest } from '../components/bulk-actions.js';
+import { ask } from '../components/dialog.js';
+import { TextField } from '../components/field.js';
+import { groupsOf, Names } from '../components/names.js';
+import { notify } from '../components/notice.js';
+import { call } from '../state/call.js';
+import type { Request, Run } from '../state/calls.js';
+import { t } from '../texts/texts.js';
+import { runsOfAllPages } from './all-pages.js';
+
+export type DismissFilter = Pick<
+  Request<'JobService/DismissFailures'>,
+  'task_id' | 'type' | 'task_tracker' | 'cause' | 'ended_from' | 'ended_before'
+>;
+
+export function NoteField({ note }: { note: Signal<string> }): JSX.Element {
+  const { note: label, noteHint } = t.failures;
+  return (
+    <TextField name="note" label={label} hint={noteHint} value={note.value} onChange={(text) => (note.value = text)} />
+  );
+}
+
+/** @param dismiss returns the number of the failures that it has dismissed */
+function askToDismiss(runs: readonly Run[], dismiss: (note: string) => Promise<number>): void {
+  if (runs.length === 0) return notify({ text: t.failures.nothingOpen });
+  const note = signal('');
+  ask({
+    title: t.failures.dismissTitle(runs.length),
+    body: (
+      <>
+        <Names of={runs} />
+        <p>{t.failures.dismissHelp}</p>
+        <NoteField note={note} />
+      </>
+    ),
+    button: t.failures.dismiss,
+    run: async () => ({ text: t.failures.dismissed(await dismiss(note.value)) }),
+  });
+}
+
+/** Dismisses the failures of these runs after a confirmation. */
+export function dismissRuns(runs: readonly Run[], onDone?: () => void): void {
+  askToDismiss(runs, async (note) => {
+    let count = 0;
+    for (const { instance_id = '', job } of runs) {
+      const answer = await call('JobService/DismissFailures', { instance_id, node_group: job?.node_group ?? '', note });
+      count += answer.instances?.length ?? 0;
+    }
+    onDone?.();
+    return count;
+  });
+}
+
+/** Counts the open failures that match a filter, and dismisses them after a confirmation. No groups means all groups. */
+export async function dismissAll(groups: readonly string[], filter: DismissFilter): Promise<void> {
+  // The server takes no request without a filter.
+  const counting = { ...filter, ended_before: filter.ended_before || maxTime, dry_run: true };
+  const found = await runsOfAllPages('JobService/DismissFailures', groups, counting);
+  // The user has not confirmed the runs that fail meanwhile.
+  const counted = { ...filter, ended_before: justAfterLatest(found, 'ended_at') };
+  askToDismiss(
+    found,
+    async (note) => (await runsOfAllPages('JobService/DismissFailures', groupsOf(found), { ...counted, note })).length,
+  );
+}
