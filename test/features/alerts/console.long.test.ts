@@ -235,7 +235,7 @@ it.each([
   const page = await open(`${cluster.url}schedules?group=${group}`);
   await page.getByRole('link', { name: task, exact: true }).click();
   await page.reload();
-  await page.getByRole('button', { name: 'Edit' }).click();
+  await choose(page, 'Edit');
   await fill(page, { title: `title of ${task}` });
   await page.getByRole('button', { name: 'Save' }).click();
   await page.locator('.about').getByText(`title of ${task}`).waitFor();

@@ -23,6 +23,7 @@ it('makes a variable plain only with its value, and then changes and tries the s
   expect(await problemAt('script.environment')).toContain('give the value again');
   await page.getByLabel('Variables 1 Value').fill('eu');
   await button(page, 'Save').click();
+  await page.getByRole('link', { name: 'Definition' }).click();
   await shows('REGION = eu');
   await choose(page, 'Edit');
   await fill(page, { 'script.text': 'echo "in $REGION"' });

@@ -53,14 +53,9 @@ afterAll(async () => {
 });
 
 it.each([
-  ['en', 1440, ['4 held by keys', '0.5 a second (own)'], ['Its key is paused', 'key c-17', 'begins within 2 h']],
+  ['en', 1440, ['4 held by keys', '0.5 a second (own)'], ['Its key is paused', 'Keyc-17', 'Start within2 h']],
   ['en', 390, ['4 held by keys', '0.5 a second (own)'], ['Its key is paused']],
-  [
-    'zh-CN',
-    1440,
-    ['4 个因键受限', '每秒 0.5 个（单独设置）'],
-    ['所属键已暂停', '与键 c-17 的其他任务', '内未开始则不再运行'],
-  ],
+  ['zh-CN', 1440, ['4 个因键受限', '每秒 0.5 个（单独设置）'], ['所属键已暂停', '键c-17', '开始期限2 小时']],
   ['zh-CN', 390, ['4 个因键受限'], ['所属键已暂停']],
 ] as const)('shows keys and the job that one holds in %s at %i px', async (language, width, ofGroups, ofRun) => {
   const tab = await openPage(browser, { ...usualView, language, width });
@@ -169,8 +164,8 @@ it('shows the key and start_within of a schedule, and keeps them through an edit
   await page.goto(`${cluster.url}schedules/demo/nightly/edit`);
   await fill(page, { max_retry_times: '5' });
   await page.locator('main [type=submit]').click();
-  await page.locator('.policies div', { hasText: 'Retries5' }).waitFor();
-  for (const text of ['turns of the key acme', 'begins within 2 min']) await page.getByText(text).waitFor();
+  await page.getByRole('link', { name: 'Definition' }).click();
+  for (const text of ['Retries5', 'Keyacme', 'Start within2 min']) await page.getByText(text).waitFor();
   const { job } = await cluster.client.schedules.get(nightly);
   expect(job).toMatchObject({ limit_key: 'acme', start_within: 120_000, max_retry_times: 5 });
 });

@@ -223,7 +223,8 @@ describe('the sample', () => {
 
   it('has the buttons of schedules where they are expected', async () => {
     const page = await open('schedules/reports/sales-report');
-    expect(await page.locator('.page-head .buttons').textContent()).toMatch(/EditDuplicateDelete$/);
+    await page.getByRole('button', { name: 'More actions' }).click();
+    expect(await page.getByRole('menu').textContent()).toMatch(/EditDuplicateDelete$/);
     await page.goto(`${cluster.url}calendars`);
     expect(await page.locator('.pages [aria-current]').textContent()).toBe('Schedules');
     const phone = await open('schedules', { width: 390 });

@@ -29,9 +29,9 @@ it.each([
   [
     'en',
     ['gpu: 1 of 1 used', 'memory: 512MiB of 4GiB used'],
-    ['gpu=1, memory=512MiB', '25%', 'Its resources are in use'],
+    ['Resourcesgpu=1, memory=512MiB', 'Jitter25%', 'Its resources are in use'],
   ],
-  ['zh-CN', ['gpu：已用 1，共 1'], ['需要执行节点的资源 gpu=1, memory=512MiB', '最多提前 25%', '所需资源正被占用']],
+  ['zh-CN', ['gpu：已用 1，共 1'], ['资源gpu=1, memory=512MiB', '抖动25%', '所需资源正被占用']],
 ] as const)('shows offers, their use, and the needs of a job in %s', async (language, ofNodes, ofRun) => {
   const { page, complaints } = await openPage(browser, { ...usualView, language });
   for (const [path, texts] of [

@@ -140,7 +140,7 @@ it('shows the sleep of a run, and its checkpoint and signals to who may see payl
 it.each([1440, 390])('lists the steps of a durable run and what it waits for, %i wide', async (width) => {
   const view = { ...usualView, width };
   const { page, complaints } = await openAs('ada', `runs/${await submit(`order-${width}`, { type: 'order' })}`, view);
-  for (const text of ['<b>ch_1</b>', 'Waits for a signal', 'packed, withdrawn'])
+  for (const text of ['<b>ch_1</b>', 'Waits for a signal', 'Send the signal packed', 'Send the signal withdrawn'])
     await page.getByText(text).first().waitFor();
   await picture(page, 'durable', view);
   expect(complaints).toEqual([]);
@@ -167,8 +167,10 @@ it('keeps a changed form through a new login, and offers no copy of a job to tho
   await logIn(page, 'ada');
   expect(await page.inputValue('[name=payload]')).toBe('half done');
 
-  const viewer = await openAs('viewer', 'schedules/shop/monthly');
+  const viewer = await openAs('viewer', 'schedules/shop/monthly?tab=definition');
   expect(await viewer.page.locator('.job-view').textContent()).not.toMatch(/private|Duplicate|YAML/);
+  await viewer.page.getByRole('button', { name: 'More actions' }).click();
+  expect(await viewer.page.getByRole('menu').textContent()).not.toContain('Duplicate');
   await viewer.page.goto(`${suite.consoleUrl}new?group=shop&schedule=monthly`);
   await viewer.page.locator('.failure', { hasText: 'inspect' }).waitFor();
   expect(await viewer.page.locator('form').count()).toBe(0);
