@@ -20,7 +20,8 @@ interface ScheduleKey {
 }
 
 async function trigger(which: ScheduleKey): Promise<void> {
-  (await import('../schedules/trigger.js')).askTrigger(which);
+  const { askTrigger } = await import('../schedules/trigger.js');
+  await askTrigger(which);
 }
 
 function runPast(which: ScheduleKey, schedule: Schedule): void {
