@@ -157,6 +157,8 @@ const rows: RpcRows = {
   'TaskService/TakeTasks': { ...workRow, waitField: 'wait', isPoll: true, timeoutMs: 3_000 },
   'TaskService/ExtendTask': workRow,
   'TaskService/EndTask': workRow,
+  'TaskService/OpenJournal': { ...workRow, timeoutMs: stepTimeoutMs },
+  'TaskService/RecordSteps': { ...workRow, timeoutMs: stepTimeoutMs },
   'TaskService/ExchangeTasks': { ...workRow, isPoll: true, timeoutMs: 3_000 },
   'TaskService/LeaveGroup': { ...workRow, timeoutMs: 1_500 },
   'FeedbackService/WatchFeedback': { roles: ['submit'], scope: 'stream', effect: 'upkeep', route: 'both' },

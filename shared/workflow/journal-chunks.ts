@@ -3,7 +3,7 @@
  * checkpoint. So a step writes a few KiB besides its result, however long the run is. Only the checkpoint makes a chunk count.
  */
 import type { JournalChunk__Output } from '../grpc/generated/lts/v1/JournalChunk.js';
-import type { Journal, JournalEntry } from './journal.js';
+import { type Journal, type JournalEntry, jsonOfEntry } from './journal.js';
 
 export type JournalChunk = JournalChunk__Output;
 
@@ -37,9 +37,10 @@ export function applyRecord(entries: Map<string, JournalEntry>, record: JournalR
 export function chunkOf(number: number, records: readonly JournalRecord[]): JournalChunk {
   const results: string[] = [];
   const short = records.map((record) => {
-    const json = JSON.stringify((record as JournalEntry).value) ?? '';
+    const entry = record as JournalEntry;
+    const json = jsonOfEntry(entry);
     if (json.length <= previewLength) return record;
-    results.push(json);
+    results.push(entry.isJsonText ? JSON.stringify(json) : json);
     return { ...record, value: json.slice(0, previewLength), chunk: number };
   });
   return { number, records: JSON.stringify(short), results: `[${results.join(',')}]` };

@@ -16,6 +16,8 @@ export interface JournalEntry {
   name: string;
   /** The result of a step, or the signal of a wait. */
   value?: unknown;
+  /** Whether `value` is the JSON text of the result. Parsing would change that, such as by rounding a number of 64 bits. */
+  isJsonText?: true;
   /** The error of the last try of a step. */
   error?: StepError;
   /** Whether the step has run, and has failed only because its result was too large. */
@@ -26,6 +28,8 @@ export interface JournalEntry {
   chunk?: number;
   /** Number of the failed tries of a step. */
   tries?: number;
+  /** The attempt in which the last try has failed, if the tracker keeps the journal. By it, it knows a repeated report. */
+  failedIn?: number;
   /** Whether the step has asked for its next try. */
   isLater?: true;
   /** Time of the next try or the deadline, in milliseconds since 1970 UTC. 0 means none. */
@@ -55,6 +59,8 @@ export interface Journal {
   run: string;
   /** Those that have ended are in the order of their ends. */
   entries: JournalEntry[];
+  /** Number of the saves so far, if the tracker keeps the journal. The next owner of the group goes on counting. */
+  saves?: number;
   /** Format 2: whether one of all entries has no error. */
   hasSaved?: boolean;
   /** The step whose error has ended the run. */
@@ -124,10 +130,16 @@ export function isFailure(entry: JournalEntry): boolean {
   return ['FAILED', 'TIMED_OUT'].includes(stateOfEntry(entry));
 }
 
+/** Returns the result of an entry as JSON. Empty if it has none. */
+export function jsonOfEntry({ value, isJsonText }: Pick<JournalEntry, 'value' | 'isJsonText'>): string {
+  return isJsonText ? String(value) : (JSON.stringify(value) ?? '');
+}
+
 /** Returns the result of an entry, its error, or the signals that it waits for. */
-export function detailOfEntry({ signals, error, value, chunk }: JournalEntry): string {
+export function detailOfEntry(entry: JournalEntry): string {
+  const { signals, error, value, chunk } = entry;
   if (chunk !== undefined) return `${value as string}…`;
-  return value === undefined ? (error?.message ?? signals?.join(', ') ?? '') : JSON.stringify(value);
+  return value === undefined ? (error?.message ?? signals?.join(', ') ?? '') : jsonOfEntry(entry);
 }
 
 /** Returns the step whose result is lost, and that a retry would run again. */

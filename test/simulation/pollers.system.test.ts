@@ -63,6 +63,7 @@ describe('a worker that polls', () => {
     pid: 0,
     process_id: '',
     kept_endings: false,
+    journal_chunks: false,
     version: '',
     max_tasks: 1,
     wait: 0,

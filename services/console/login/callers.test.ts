@@ -34,6 +34,8 @@ describe('the limits of a caller', () => {
       'TaskService/EndTask',
       'TaskService/ExchangeTasks',
       'TaskService/LeaveGroup',
+      'TaskService/OpenJournal',
+      'TaskService/RecordSteps',
     ];
     expect(Object.keys(limitsOf(callerWith('administer'))).filter((name) => !ofWorkers.includes(name))).toEqual([]);
     expect(limitsOf({ name: '', token: undefined, rights: undefined, key: '' })).toEqual({});

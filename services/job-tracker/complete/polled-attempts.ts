@@ -21,6 +21,8 @@ import type { ResultIntake } from './take-results.js';
 /** The fields with which both calls name an attempt, and its log lines. */
 export type AttemptReport = Omit<ExtendTaskRequest__Output, 'progress' | 'text' | 'waiting'>;
 
+export type AttemptName = Omit<AttemptReport, 'logs'>;
+
 export interface PolledDeps {
   groups: OwnedGroups;
   ownership: Pick<Ownership, 'notOwner' | 'checkEpochs'>;
@@ -36,16 +38,11 @@ export interface PolledDeps {
 
 /** Renews the lease of an attempt of a worker that polls. Returns why it must stop, if it must. */
 export async function extendTask(deps: PolledDeps, request: ExtendTaskRequest__Output): Promise<StopReason__Output> {
-  const { leases, clock, ownership } = deps;
-  const askedAt = clock.monotonic();
+  const { leases } = deps;
   const owned = partitionOf(deps, request);
   const held = heldAttempt(deps, request);
   if (held === undefined) {
-    // A later owner may have started the attempt.
-    await ownership.checkEpochs();
-    // That query may have begun before this call.
-    if (owned.confirmedAt < askedAt) await ownership.checkEpochs();
-    if (partitionOf(deps, request) !== owned || owned.confirmedAt < askedAt) throw unconfirmed(request);
+    await confirmOwnership(deps, request);
     await storeLogs(deps, request);
     return 'STOP_REASON_OVER';
   }
@@ -64,6 +61,16 @@ export async function extendTask(deps: PolledDeps, request: ExtendTaskRequest__O
   if (execution.finishing) return 'STOP_REASON_OVER';
   if (execution.cancelling) return 'STOP_REASON_CANCELLED';
   return lease.knowsTimeout ? 'STOP_REASON_TIMEOUT' : 'STOP_REASON_UNSPECIFIED';
+}
+
+/** Makes sure that an attempt which this tracker does not know is over. A later owner may have started it. Throws LOADING. */
+export async function confirmOwnership(deps: PolledDeps, attempt: AttemptName): Promise<void> {
+  const { clock, ownership } = deps;
+  const [askedAt, owned] = [clock.monotonic(), partitionOf(deps, attempt)];
+  await ownership.checkEpochs();
+  // That query may have begun before this call.
+  if (owned.confirmedAt < askedAt) await ownership.checkEpochs();
+  if (partitionOf(deps, attempt) !== owned || owned.confirmedAt < askedAt) throw unconfirmed(attempt);
 }
 
 const lostParts = {
@@ -97,7 +104,7 @@ export async function endTask(deps: PolledDeps, request: EndTaskRequest__Output)
   throw new LtsError('LOADING', `the end of attempt ${attempt} of run ${id} is not stored yet; call again`);
 }
 
-interface HeldAttempt {
+export interface HeldAttempt {
   execution: Execution;
   lease: Lease;
 }
@@ -113,7 +120,7 @@ export function partitionOf(
 }
 
 /** Returns the named attempt, or undefined if it does not run. Throws ATTEMPT_FOREIGN. */
-function heldAttempt({ groups, leases }: PolledDeps, report: AttemptReport): HeldAttempt | undefined {
+export function heldAttempt({ groups, leases }: PolledDeps, report: AttemptName): HeldAttempt | undefined {
   const { instance_id: id, attempt, node_id: nodeId, fencing_token: fence } = report;
   const execution = groups.executions.get(id);
   if (execution?.attempt !== attempt || execution.nodeGroup !== report.node_group) return undefined;
@@ -127,7 +134,7 @@ function heldAttempt({ groups, leases }: PolledDeps, report: AttemptReport): Hel
   return { execution, lease };
 }
 
-function unconfirmed({ node_group: group }: AttemptReport): LtsError {
+function unconfirmed({ node_group: group }: AttemptName): LtsError {
   return new LtsError('LOADING', `the store has not confirmed that this tracker still owns group ${group}; call again`);
 }
 

@@ -145,6 +145,7 @@ export class PollingWorkers {
     const description = [group, nodeId, shards, ...[types, tags, offer].map((texts) => texts.toSorted())];
     if (request.process_id) description.push(request.process_id);
     if (request.kept_endings) description.push('kept_endings');
+    if (request.journal_chunks) description.push('journal_chunks');
     const identity = { nodeId, incarnation: pollIncarnation(request.lease, description) };
     const known = directory.find(identity);
     const open = known && this.#streams.get(known);

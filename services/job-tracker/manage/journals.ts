@@ -61,7 +61,11 @@ function changeOf(deps: JournalDeps, group: string, save: JournalSave__Output): 
 }
 
 /** Marks the run in memory, from which the end of its attempt may write its policy. Returns the text of that. */
-function markRun({ groups }: JournalDeps, group: string, save: JournalSave__Output): string {
+export function markRun(
+  { groups }: Pick<JournalDeps, 'groups'>,
+  group: string,
+  save: Pick<JournalSave__Output, 'instance_id' | 'fencing_token'>,
+): string {
   const execution = groups.executions.get(save.instance_id);
   if (execution?.nodeGroup !== group || execution.fence !== save.fencing_token)
     throw new LtsError('ATTEMPT_OVER', 'cannot save a journal: the attempt is not the current one of its run');

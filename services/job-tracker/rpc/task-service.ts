@@ -11,16 +11,17 @@ import { refuse, requestTime, shortText, texts, whole } from '../../../shared/jo
 import { groupCheck, instanceIdCheck } from '../../../shared/job/job-names.js';
 import { resourcesCheck } from '../../../shared/job/resources.js';
 import { maxSleepMs } from '../../../shared/job/run-state.js';
-import { type AttemptReport, endTask, extendTask, partitionOf, type PolledDeps } from '../complete/polled-attempts.js';
+import { type AttemptName, type AttemptReport, endTask, extendTask, partitionOf } from '../complete/polled-attempts.js';
 import { reportedOutcomes } from '../complete/take-results.js';
 import type { PollingWorkers, PollRequest } from '../dispatch/polling-workers.js';
 import type { RawTask } from '../dispatch/worker-session.js';
 import type { Ownership } from '../lead/ownership.js';
+import { type PolledJournalDeps, PolledJournals } from '../manage/steps/polled-journals.js';
 import type { Releases } from '../statistics/releases.js';
 import { exchangeTasks, type Reports } from './exchange-tasks.js';
 import { pageSize } from '../../../shared/grpc/pages.js';
 
-export type TaskDeps = PolledDeps & {
+export type TaskDeps = PolledJournalDeps & {
   pollers: PollingWorkers;
   ownership: Ownership;
   releases: Releases;
@@ -39,6 +40,7 @@ export function taskService(handlers: Handlers, deps: TaskDeps): Record<string, 
     deps.releases.seen(poll.node_group, poll.release);
     return deps.pollers.take(poll, originOf(call).address, callerLeft(call));
   };
+  const journals = new PolledJournals(deps);
   const reports: Reports = {
     ExtendTask: async (request) => {
       checkReport(request);
@@ -53,6 +55,8 @@ export function taskService(handlers: Handlers, deps: TaskDeps): Record<string, 
   return {
     ...unaryHandlers<'TaskService', 'TakeTasks' | 'ExchangeTasks'>(handlers, {
       ...reports,
+      OpenJournal: (request) => journals.open(checkAttempt(request)),
+      RecordSteps: (request) => journals.record(checkAttempt(request)),
       LeaveGroup: (request) => {
         checkNode(request);
         instanceIdCheck(request.process_id, 'process_id');
@@ -96,11 +100,16 @@ function checkPoll(request: TakeTasksRequest__Output): PollRequest {
   return poll;
 }
 
-function checkReport(report: AttemptReport): void {
+function checkAttempt<T extends AttemptName>(report: T): T {
   checkNode(report);
   if (!isId(report.instance_id)) refuse('instance_id', report.instance_id, 'use that of the task');
   if (report.attempt < 1) refuse('attempt', report.attempt, 'use that of the task');
   whole(1, Number.MAX_SAFE_INTEGER, ', that of the task')(report.fencing_token, 'fencing_token');
+  return report;
+}
+
+function checkReport(report: AttemptReport): void {
+  checkAttempt(report);
   if (report.logs.length > maxLogLines) refuse('logs', report.logs, 'send at most 1,000 lines in one call');
 }
 

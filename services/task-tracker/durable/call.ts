@@ -2,10 +2,10 @@ import type { AsyncResource } from 'node:async_hooks';
 import type { JournalEntry } from '../../../shared/workflow/journal.js';
 import type { StepPhases } from '../parts/frozen-wait/step-phases.js';
 import type { PromiseUse } from './promise-use.js';
-import type { Quota } from './run-limits.js';
+import type { Quota } from '../../../shared/workflow/durable/run-limits.js';
 import type { StepPolicy } from './step-options.js';
 import type { StepContext } from './types.js';
-import type { WaitOrder } from './waits.js';
+import type { WaitOrder } from '../../../shared/workflow/durable/step-ends.js';
 
 export interface StepOrder extends StepPolicy {
   work: (step: StepContext) => unknown;

@@ -1,7 +1,9 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Call, Order, StepOrder } from './call.js';
-import { RunLimits, tooManySteps } from './run-limits.js';
-import { spanOf, type WaitCall, Waits } from './waits.js';
+import { skippedStepText } from '../../../shared/workflow/durable/resume-journal.js';
+import { resultBytes, RunLimits, tooManySteps } from '../../../shared/workflow/durable/run-limits.js';
+import { spanOf } from '../../../shared/workflow/durable/step-ends.js';
+import { type WaitCall, Waits } from './waits.js';
 import { setMaxListeners } from 'node:events';
 import { messageOf } from '../../../shared/errors/lts-error.js';
 import { maxSleepMs } from '../../../shared/job/run-state.js';
@@ -12,6 +14,7 @@ import {
   isInBackoff,
   type Journal,
   type JournalEntry,
+  jsonOfEntry,
   partsWaitPrefix,
   sleepMessage,
 } from '../../../shared/workflow/journal.js';
@@ -79,7 +82,7 @@ export class DurableAttempt {
 
   constructor(context: JobContext, clock: Clock, stored: Journal | undefined) {
     [this.#context, this.#clock, this.#journal] = [context, clock, new JournalWriter(context, stored)];
-    [this.#waits, this.#limits] = [new Waits(context, this.#journal), new RunLimits(this.entries)];
+    [this.#waits, this.#limits] = [new Waits(context, this.#journal), new RunLimits(resultBytes(this.entries))];
     // Each running step listens.
     setMaxListeners(0, context.signal);
     this.abort = new WatchedSignal(context.signal, () => this.#stepAround()?.name);
@@ -173,8 +176,9 @@ export class DurableAttempt {
   call(name: string, orderOf: () => Order): Promise<unknown> {
     const use = new PromiseUse(() => this.#schedule());
     const result = new Promise((resolve, reject) => {
-      const settle = ({ value, error }: JournalEntry): void => {
-        if (error === undefined) return resolve(value === undefined ? value : JSON.parse(JSON.stringify(value)));
+      const settle = (entry: JournalEntry): void => {
+        const { value, error } = entry;
+        if (error === undefined) return resolve(value === undefined ? value : JSON.parse(jsonOfEntry(entry)));
         const failure = new StepFailed(name, error);
         this.#failures.push({ error: failure, use: this.#end ? undefined : use });
         // After the runner's end, a rejection would have no handler.
@@ -322,10 +326,7 @@ export class DurableAttempt {
     const isReplay = ({ name }: Call): boolean => name.startsWith(partsWaitPrefix) && name.includes('.');
     const goesOn = calls.some((call) => ('work' in call.order ? !isReplay(call) : !isElsewhere));
     const skipped = (goesOn || (end && 'value' in end)) && this.#journal.skipped;
-    if (skipped) {
-      const message = `the runner goes on without step ${skipped}, which has run and may have undone earlier work; let the code reach it first, and retry with --only-failed`;
-      this.#stop ??= { error: new DoNotRetry(message) };
-    }
+    if (skipped) this.#stop ??= { error: new DoNotRetry(skippedStepText(skipped)) };
     return this.#stop ? [] : calls;
   }
 
@@ -401,7 +402,7 @@ export class DurableAttempt {
       else if ('work' in order) await ((await hasNews()) ? undefined : this.#try(call, order));
       else if (isDue)
         await this.#waits.end(name, order, this.#seenFailures.slice(0, call.seenFailures), (value) =>
-          this.#limits.book(value, call.quota),
+          this.#limits.book(resultBytes([{ value }]), call.quota),
         );
       else await this.#waits.begin(name, order);
     } catch (error) {
@@ -420,7 +421,7 @@ export class DurableAttempt {
     const [earlier, beganAt] = [this.#journal.find(name), this.#context.now()];
     const tries = earlier?.tries ?? 0;
     let entry = await tryStep(this.#context, this.abort, { ...order, name, work, tries, key, clock: this.#clock });
-    const overLimit = this.#limits.book(entry.value, call.quota);
+    const overLimit = this.#limits.book(resultBytes([entry]), call.quota);
     if (overLimit) entry = { name, error: overLimit, tries: tries + 1, isUnsaved: true };
     if (call.phases?.replay.hasRefused || (!entry.error && this.#journal.unconfirmedPhaseOf(name) > 0)) {
       const error = new DoNotRetry(unconfirmedStepError(name));

@@ -5,6 +5,7 @@ import type { JournalAnswer__Output } from '../../../shared/grpc/generated/lts/v
 import type { JournalSave } from '../../../shared/grpc/generated/lts/v1/JournalSave.js';
 import type { RunMessage } from '../../../shared/grpc/generated/lts/v1/RunMessage.js';
 import type { SaveCheckpointRequest } from '../../../shared/grpc/generated/lts/v1/SaveCheckpointRequest.js';
+import { foreignCheckpointText, missingStepsText } from '../../../shared/workflow/durable/resume-journal.js';
 import { type Journal, readJournal } from '../../../shared/workflow/journal.js';
 import { type JournalChunk, wholeJournal } from '../../../shared/workflow/journal-chunks.js';
 import type { SendCheckpoint } from '../run/checkpoints.js';
@@ -20,8 +21,7 @@ export async function loadJournal(context: JobContext): Promise<Journal | undefi
   const { checkpoint, instanceId: instance_id } = context;
   if (checkpoint === undefined) return undefined;
   const stored = readJournal(JSON.stringify(checkpoint));
-  if (stored === undefined)
-    throw new DoNotRetry('the checkpoint of the run is not that of durable steps; finish it with its former runner');
+  if (stored === undefined) throw new DoNotRetry(foreignCheckpointText);
   const read = async (first: number, last: number): Promise<JournalChunk[]> =>
     (
       await context.calls.call(context.signal, 'JobService/ReadJournal', {
@@ -32,8 +32,7 @@ export async function loadJournal(context: JobContext): Promise<Journal | undefi
       })
     ).chunks;
   const journal = await whenUpdated(context, () => wholeJournal(stored, read));
-  if (journal === undefined)
-    throw new DoNotRetry('the store lacks some steps of the run; check its work, and finish it by hand');
+  if (journal === undefined) throw new DoNotRetry(missingStepsText);
   return journal;
 }
 

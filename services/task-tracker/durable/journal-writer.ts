@@ -2,56 +2,23 @@ import { messageOf } from '../../../shared/errors/lts-error.js';
 import type { RunMessage } from '../../../shared/grpc/generated/lts/v1/RunMessage.js';
 import type { JournalRecord } from '../../../shared/workflow/journal-chunks.js';
 import type { JobContext } from '../run/job-context.js';
-import { type JournalFields, JournalLog } from './journal-log.js';
-import { derivedId, timeOfId } from '../../../shared/ids.js';
+import { JournalLog } from './journal-log.js';
+import type { JournalFields } from '../../../shared/workflow/durable/journal-records.js';
 import {
-  hasFailedParts,
-  isFailure,
-  type Journal,
-  type JournalEntry,
-  obstacleAt,
-  partsWaitPrefix,
-  stateOfEntry,
-  unsavedStepOf,
-} from '../../../shared/workflow/journal.js';
+  failedAtOf,
+  isUnfollowedFailure,
+  resumeJournal,
+  stepKeyOf,
+} from '../../../shared/workflow/durable/resume-journal.js';
+import { isFailure, type Journal, type JournalEntry, partsWaitPrefix } from '../../../shared/workflow/journal.js';
 import type { DecodedJob } from '../run/decoded-job.js';
 import { DoNotRetry } from '../run/outcome.js';
-
-const isUnfollowedFailure = (entry: JournalEntry): boolean => entry.followedBy === undefined && isFailure(entry);
-
-/** A retry begins anew what has not ended, the failures on which no step has built, and those that it names. */
-function changesForRetry({ entries }: Journal, reopened: readonly string[]): JournalRecord[] {
-  const first = entries.findIndex(({ name }) => reopened.includes(name));
-  return entries.flatMap((each, at): JournalRecord[] => {
-    const { name } = each;
-    if ((each.until !== undefined && each.error) || isUnfollowedFailure(each) || reopened.includes(name))
-      return [{ name, change: null }];
-    const change = {
-      ...(each.failedParts && { failedParts: 0 }),
-      ...(first >= 0 && at > first && { isOptional: true as const }),
-    };
-    return Object.keys(change).length > 0 ? [{ name, change }] : [];
-  });
-}
-
-/** The retry of a run with unconfirmed steps is forced, so it begins without their marks. */
-function replayFieldsOf(journal: Journal, isOwn: boolean, reopened: readonly string[]): Partial<JournalFields> {
-  const { unconfirmed = [], mayChangeParts = [] } = journal;
-  const steps = isOwn ? mayChangeParts : unconfirmed.map(([step]) => step).filter((step) => reopened.includes(step));
-  return {
-    ...(isOwn && unconfirmed.length > 0 && { unconfirmed }),
-    ...(steps.length > 0 && { mayChangeParts: steps }),
-  };
-}
 
 /** Keeps the journal of a durable run. */
 export class JournalWriter {
   readonly #log: JournalLog;
   readonly #journal: JournalFields;
-  /**
-   * The unreached steps of earlier attempts that may be compensations: those after the failure of a step, or all after an
-   * error outside of steps, whose place is not stored.
-   */
+  /** The unreached steps of earlier attempts that may be compensations. */
   readonly #required: Set<string>;
   /** Names of the entries with which the attempt began. */
   readonly #firstNames: ReadonlySet<string>;
@@ -65,27 +32,17 @@ export class JournalWriter {
   constructor(context: JobContext, stored: Journal | undefined) {
     const run = context.instanceId;
     const isOwn = stored?.run === run;
-    const reopened = isOwn ? [] : ((context.job as DecodedJob).fields.rerun?.from_steps ?? []);
-    const unsaved = stored && (isOwn ? stored.unsaved : unsavedStepOf(stored));
-    if (stored && unsaved !== undefined && !reopened.includes(unsaved))
-      throw new DoNotRetry(`${obstacleAt(stored, unsaved)}; to do so, retry this run with --only-failed --force`);
+    const fromSteps = (context.job as DecodedJob).fields.rerun?.from_steps ?? [];
+    const resumed = resumeJournal(stored, { run, fromSteps, retryTimes: context.retryTimes });
+    if ('refusal' in resumed) throw new DoNotRetry(resumed.refusal);
     this.#log = new JournalLog(context, stored?.entries ?? []);
-    for (const change of stored && !isOwn ? changesForRetry(stored, reopened) : []) this.#log.append(change);
-    this.#journal = { key: stored?.key ?? run, run, ...(stored && replayFieldsOf(stored, isOwn, reopened)) };
+    for (const change of resumed.changes) this.#log.append(change);
+    [this.#journal, this.#required] = [resumed.fields, resumed.required];
     if (isOwn) this.#ready = Promise.resolve();
     const { entries } = this;
     this.#firstNames = new Set(this.#log.entries.keys());
     this.#undelivered = new Set(entries.filter(({ until }) => until === undefined));
     this.#leftToReplay = isOwn ? entries.length : 0;
-    const hasFailedAtStep = stored?.entries.some(
-      ({ name, error, until }) => error && until === undefined && !this.find(name),
-    );
-    const requiresAll = context.retryTimes > 0 || !(isOwn || hasFailedAtStep);
-    const handlers = new Set(entries.map((each) => (!isOwn || stateOfEntry(each) === 'FAILED') && each.followedBy));
-    const done = entries.filter(
-      (each) => each.signals === undefined && stateOfEntry(each) === 'SUCCEEDED' && !each.isOptional,
-    );
-    this.#required = new Set(done.flatMap(({ name }) => (requiresAll || handlers.has(name) ? name : [])));
   }
 
   /** A possible compensation that the runner has not reached. */
@@ -144,7 +101,7 @@ export class JournalWriter {
   async beforeStep(name: string, seen: readonly JournalEntry[]): Promise<string> {
     if (this.follow(seen, name) || this.#ready === undefined) this.#ready = this.#save({}, `step ${name} cannot begin`);
     await this.#ready;
-    return derivedId(`${this.#journal.key}/${name}`, timeOfId(this.#journal.key));
+    return stepKeyOf(this.#journal, name);
   }
 
   /** @param message the message that the entry consumes */
@@ -166,9 +123,7 @@ export class JournalWriter {
 
   /** Names the failure that ends the run, if the tracker needs that to refuse a retry. That would run failed parts again. */
   async failAt(step: string | undefined): Promise<void> {
-    const isCause = (each: JournalEntry): boolean =>
-      each.name === step || (hasFailedParts(each) && (step === undefined || step === each.followedBy));
-    const name = this.entries.find((each) => each.followedBy !== undefined && isCause(each))?.name;
+    const name = failedAtOf(this.entries, step);
     if (name !== undefined) await this.#save({ failedAt: name }, `step ${name} failed`);
   }
 

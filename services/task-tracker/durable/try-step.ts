@@ -1,7 +1,6 @@
-import { capText } from '../../../shared/text/cap-text.js';
 import type { DecodedJob } from '../run/decoded-job.js';
 import { timedOut } from '../../../shared/job/failure-output.js';
-import { retryDelay } from '../../../shared/job/ends/retry-delay.js';
+import { entryAfterFailure, type FailedTry } from '../../../shared/workflow/durable/step-ends.js';
 import type { StepPolicy } from './step-options.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 import { delayOf } from '../../../shared/time/relative-time.js';
@@ -24,8 +23,6 @@ export interface StepTry extends StepPolicy {
   key: string;
   clock: Clock;
 }
-
-const maxErrorBytes = 1_000;
 
 /**
  * Calls the function of a step once, and returns its entry. Throws the reason of an abort that may have cut it short.
@@ -83,44 +80,32 @@ async function withinTimeout({ work, timeoutMs, clock }: StepTry, own: WatchedSi
   }
 }
 
-/** A job that runs at most once tries a step again only if the step says so. */
-function defaultRetries(job: RunnerContext['job']): number {
-  const { on_worker_loss: onLoss, max_retry_times: retries } = (job as DecodedJob).fields;
-  return onLoss === 'ON_WORKER_LOSS_FAIL' && retries === 0 ? 0 : 3;
+function errorOf(ending: unknown, text: string): StepError {
+  const { code } = (isError(ending) ? ending : {}) as { code?: unknown };
+  const cause = isError(ending) && {
+    name: String(ending.name),
+    message: String(ending.message),
+    stack: String(ending.stack),
+  };
+  return {
+    message: text.replaceAll(/\n +at .*/g, ''),
+    ...((typeof code === 'string' || Number.isFinite(code)) && { code: code as string | number }),
+    ...(cause && { cause }),
+  };
 }
 
-function causeOf(ending: unknown): Pick<StepError, 'cause'> {
-  if (!isError(ending)) return {};
-  const cap = (text: unknown, bytes: number): string => capText(String(text), bytes).text;
-  return {
-    cause: {
-      name: cap(ending.name, 200),
-      message: cap(ending.message, maxErrorBytes),
-      stack: cap(ending.stack, 2 * maxErrorBytes),
-    },
-  };
+function wishOf(ending: unknown): FailedTry['wish'] {
+  const outcome = ending instanceof Outcome ? ending.outcome : undefined;
+  if (ending instanceof Postpone || outcome === 'ATTEMPT_OUTCOME_SLEEPS') return 'postponed';
+  if (ending instanceof DoNotRetry || outcome === 'ATTEMPT_OUTCOME_FAILED') return 'none';
+  return ending instanceof RetryLater || outcome === 'ATTEMPT_OUTCOME_LATER' ? 'later' : 'retry';
 }
 
 function entryOfFailure({ now, log, job }: RunnerContext, step: StepTry, ending: unknown): JournalEntry {
-  const { name, retries = defaultRetries(job) } = step;
   const outcome = ending instanceof Outcome ? ending : undefined;
-  const isPostponed = ending instanceof Postpone || outcome?.outcome === 'ATTEMPT_OUTCOME_SLEEPS';
-  const text = outcome?.message ?? messageOfError(ending);
-  if (!isPostponed) log.warn(`step ${name}: ${text}`);
-  const { code } = (isError(ending) ? ending : {}) as { code?: unknown };
-  const error = {
-    message: capText(text.replaceAll(/\n +at .*/g, ''), maxErrorBytes).text,
-    ...((typeof code === 'string' || Number.isFinite(code)) && { code: code as string | number }),
-  };
-  const tries = step.tries + (isPostponed ? 0 : 1);
-  const isFinal = ending instanceof DoNotRetry || outcome?.outcome === 'ATTEMPT_OUTCOME_FAILED';
-  if (!isFinal && tries > retries && step.retries === undefined)
-    error.message += ` (try ${tries} was the last; for more, set max_retry_times in the options of step or durable)`;
-  if (isFinal || tries > retries) return { name, error: { ...error, ...causeOf(ending) }, tries };
+  const [wish, text] = [wishOf(ending), outcome?.message ?? messageOfError(ending)];
+  if (wish !== 'postponed') log.warn(`step ${step.name}: ${text}`);
   const at = ending instanceof Postpone || ending instanceof RetryLater ? ending.at : outcome?.retryAt;
-  const afterMs = at
-    ? (delayOf(ending as object, at) ?? at - now())
-    : retryDelay(step.law, Math.max(tries, 1), step.key);
-  const isLater = ending instanceof RetryLater || outcome?.outcome === 'ATTEMPT_OUTCOME_LATER';
-  return { name, error, tries, until: now() + afterMs, ...(isLater && { isLater }) };
+  const delayMs = at ? (delayOf(ending as object, at) ?? at - now()) : undefined;
+  return entryAfterFailure({ ...step, error: errorOf(ending, text), wish, delayMs }, (job as DecodedJob).fields, now());
 }

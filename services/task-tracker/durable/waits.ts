@@ -1,11 +1,8 @@
+import { SignalTakers, spanOf, valueOfWait, type WaitOrder } from '../../../shared/workflow/durable/step-ends.js';
 import type { JournalEntry, StepError } from '../../../shared/workflow/journal.js';
 import type { JobContext } from '../run/job-context.js';
 import { Inbox } from './inbox.js';
 import type { JournalWriter } from './journal-writer.js';
-import type { ReceivedMessage, ReceivedSignal } from './types.js';
-
-/** A sleep, or a wait for signals or messages. Its `until` counts only the first time. */
-export type WaitOrder = Required<Pick<JournalEntry, 'signals' | 'until'>> & Pick<JournalEntry, 'receives'>;
 
 export interface WaitCall {
   name: string;
@@ -26,24 +23,20 @@ export class Waits {
   readonly #context: JobContext;
   readonly #journal: JournalWriter;
   readonly #inbox: Inbox;
-  /** The wait that has taken each signal. */
-  readonly #takers = new Map<string, string>();
+  readonly #takers = new SignalTakers();
 
   constructor(context: JobContext, journal: JournalWriter) {
     [this.#context, this.#journal, this.#inbox, this.#beganAt] = [context, journal, new Inbox(context), context.now()];
   }
 
   /** Notes an entry that the runner gets. */
-  see({ name, signals, receives, value }: JournalEntry): void {
-    if (signals && value && !receives) this.#takers.set((value as ReceivedSignal).name, name);
+  see(entry: JournalEntry): void {
+    this.#takers.see(entry);
   }
 
-  check(name: string, { signals, receives }: WaitOrder): void {
-    const taken = !receives && signals.find((each) => this.#takers.has(each));
-    if (taken)
-      throw new Error(
-        `${name} waits for the signal ${taken}, which ${this.#takers.get(taken)} has taken; for many of one name, use receive`,
-      );
+  check(name: string, order: WaitOrder): void {
+    const refusal = this.#takers.refusalOf(name, order);
+    if (refusal) throw new Error(refusal);
   }
 
   /** Reads the messages without which these waits cannot be decided. Undefined if all are known. */
@@ -106,13 +99,15 @@ export class Waits {
     book: (value: unknown) => StepError | undefined,
   ): Promise<void> {
     const { until: _until, ...entry } = { name, ...order, span: this.#span(name) };
-    const deadline = this.#deadline(name, order) || Number.MAX_VALUE;
-    const signal = !order.receives && order.signals.find((each) => this.#signalArrival(each) <= deadline);
-    if (signal)
-      return this.#journal.record({ ...entry, value: { name: signal, value: this.#context.signals[signal] ?? '' } });
     const message = order.receives && this.#inbox.first(order.signals);
-    if (!message || message.at > deadline) return this.#journal.record(entry);
-    const value: ReceivedMessage = { name: message.name, value: message.value, id: message.message_id };
+    const value = valueOfWait(order, this.#deadline(name, order), {
+      signalOf: (signal) => {
+        const text = this.#context.signals[signal];
+        return text === undefined ? undefined : { value: text, at: this.#signalArrival(signal) };
+      },
+      message,
+    });
+    if (!value || !message) return this.#journal.record({ ...entry, ...(value && { value }) });
     const error = book(value);
     if (error) return this.#journal.record({ ...entry, error });
     this.#inbox.take(message);
@@ -121,7 +116,7 @@ export class Waits {
       failures.filter(({ signals }) => signals),
       name,
     );
-    return this.#journal.record({ ...entry, value }, { name: value.name, message_id: value.id });
+    return this.#journal.record({ ...entry, value }, { name: value.name, message_id: message.message_id });
   }
 
   #span(name: string): [number, number] {
@@ -142,10 +137,4 @@ export class Waits {
     // The fraction keeps the order within a millisecond.
     return message ? Math.min(message.at, this.knownUntil) - 1 + message.position / 1_000 : Infinity;
   }
-}
-
-/** Returns the span of an entry that replaces an earlier one, or else has begun at a time. */
-export function spanOf(earlier: JournalEntry | undefined, beganAt: number, now: number): [number, number] {
-  const from = earlier?.span?.[0] ?? beganAt;
-  return [from, Math.max(now - from, 0)];
 }

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { type JournalEntry, readJournal } from '../../../../shared/workflow/journal.js';
+import { jsonOfEntry, type JournalEntry, readJournal } from '../../../../shared/workflow/journal.js';
 import { type JournalChunk, recordsOf, wholeJournal } from '../../../../shared/workflow/journal-chunks.js';
 import { errorText } from '../components/dialog.js';
 import { call } from '../state/call.js';
@@ -36,5 +36,5 @@ export async function readResult(id: string, { name, chunk = 0 }: JournalEntry):
     with_results: true,
   });
   const records = (chunks as Partial<JournalChunk>[]).flatMap(recordsOf) as JournalEntry[];
-  return JSON.stringify(records.findLast((each) => each.name === name && 'value' in each)?.value) ?? '';
+  return jsonOfEntry(records.findLast((each) => each.name === name && 'value' in each) ?? {});
 }

@@ -105,7 +105,7 @@ function whichTagsLack(tags: readonly string[], workers: readonly Worker[]): str
     return `${none} has ${secrets.length === 1 ? `the secret ${named(secrets)}; add it` : `all of the secrets ${named(secrets)}; add them`} to the file of --secrets of a worker, and restart that`;
   const needed = tags.filter((tag) => capabilityTags.includes(tag));
   if (tags.includes(chunksTag) && lack([...given, chunksTag]))
-    return `${none} can read its durable steps; start a worker of the library for Node.js, 0.24.0 or newer`;
+    return `${none} can read its durable steps; start a worker whose library has them, or poll with journal_chunks`;
   if (!lack([...given, ...needed]) && tags.includes(keptEndingsTag))
     return `the runner has returned and must not be called again, and ${none} can wait for its parts without it (kept_endings); start a worker of the library for Node.js or Python, 0.23.0 or newer`;
   const advice = workers.some(({ polls }) => polls)

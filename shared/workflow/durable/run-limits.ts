@@ -1,12 +1,16 @@
-import type { JournalEntry, StepError } from '../../../shared/workflow/journal.js';
-import { bytesOf } from './journal-log.js';
+import { type JournalEntry, jsonOfEntry, type StepError } from '../journal.js';
 
 const mebibyte = 1024 * 1024;
 const maxResultBytes = mebibyte;
 const maxRunBytes = 32 * mebibyte;
-const maxSteps = 10_000;
+export const maxSteps = 10_000;
 /** Results of this size always fit, so that steps beside the one that fills the run do not fail. */
 const smallBytes = 256;
+
+/** Returns the size of the results of some entries. */
+export function resultBytes(entries: readonly Pick<JournalEntry, 'value' | 'isJsonText'>[]): number {
+  return entries.reduce((sum, entry) => sum + Buffer.byteLength(jsonOfEntry(entry)), 0);
+}
 
 /** The place of a call among those of its run. */
 export type Quota = 'within' | 'beyond' | 'reserve';
@@ -17,8 +21,9 @@ export class RunLimits {
   #calls = 0;
   #hasReserve = false;
 
-  constructor(entries: readonly JournalEntry[]) {
-    this.#bytes = entries.reduce((sum, { value }) => sum + bytesOf(value), 0);
+  /** @param storedBytes the size of the results that the run has already */
+  constructor(storedBytes: number) {
+    this.#bytes = storedBytes;
   }
 
   /** Counts a step, sleep or wait. Throws if the reserve is used up. */
@@ -35,8 +40,7 @@ export class RunLimits {
   }
 
   /** Books the room for a result, or returns the error that takes its place. */
-  book(value: unknown, quota: Quota): StepError | undefined {
-    const bytes = bytesOf(value);
+  book(bytes: number, quota: Quota): StepError | undefined {
     const advice = 'store large data elsewhere, and return where it is';
     if (bytes > maxResultBytes)
       return {
