@@ -18,6 +18,10 @@ export type Ability =
   | 'waits'
   /** Has typed jobs, whose payload the library reads. */
   | 'typed'
+  /** Has the job type `steps` of `step-script.ts`. */
+  | 'durable'
+  /** Its steps can have a time limit. */
+  | 'step-timeouts'
   /** Runs several jobs at once. */
   | 'slots'
   /** Stops its runners after the grace time, and gives their jobs back. */

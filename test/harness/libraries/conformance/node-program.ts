@@ -3,11 +3,18 @@ import { appendFileSync, existsSync, writeFileSync } from 'node:fs';
 import { json } from 'node:stream/consumers';
 import { z } from 'zod';
 import { JobClient, type NewJob } from '../../../../services/job-client/index.js';
-import { Outcome, type Runner, type RunnerContext, TaskTracker } from '../../../../services/task-tracker/index.js';
+import {
+  durable,
+  Outcome,
+  type Runner,
+  type RunnerContext,
+  TaskTracker,
+} from '../../../../services/task-tracker/index.js';
 import { jobType } from '../../../../services/task-tracker/job-type.js';
 import type { LtsError } from '../../../../shared/errors/lts-error.js';
 import { systemClock } from '../../../../shared/time/clock.js';
 import { cutText } from '../../../kit/real-names.js';
+import { ScriptRun } from './node-steps.js';
 
 type Options = {
   address: string;
@@ -28,7 +35,7 @@ const clientOptions = {
   submitTimeout: 120_000,
 };
 
-function note(event: string, { job, attempt }: RunnerContext): void {
+function note(event: string, { job, attempt }: Pick<RunnerContext, 'job' | 'attempt'>): void {
   appendFileSync(effects, `${event} ${job.taskId} ${attempt}\n`);
 }
 
@@ -145,6 +152,12 @@ if (process.argv[2] !== 'work') {
   const count = jobType({ type: 'count', node_group: group, payload: z.object({ count: z.int() }) });
   const runners = {
     ...count.runner((_, context) => noted(() => 'counted')(context)),
+    steps: durable(async (context) => {
+      note('start', context);
+      const result = await new ScriptRun(context, effects).run();
+      note('done', context);
+      return result;
+    }),
     echo: noted(({ job }) => job.payload.toString('hex')),
     obey: noted((context) => actions[context.job.json<Action>().do]?.(context, context.job.json())),
   };

@@ -9,8 +9,8 @@ import { ServiceProcess } from '../../../kit/service-process.js';
 import { buildRelease } from '../../../upgrade/build-release.js';
 import { HostName } from './host-name.js';
 
-/** `older` is release 0.22.0. `patient` waits an hour for a silent worker. */
-export type ServerKind = 'plain' | 'tls' | 'older' | 'patient';
+/** `older` is release 0.22.0. `patient` waits an hour for a silent worker, and `impatient` five seconds. */
+export type ServerKind = 'plain' | 'tls' | 'older' | 'patient' | 'impatient';
 
 /** Returns the folder of that release. The first call blocks while it builds, so make it before any test runs. */
 export const olderRelease = (): string => buildRelease('f7e2bae0');
@@ -44,6 +44,7 @@ export class Server {
     const words = ['standalone', '--listen', grpc, '--tracker-listen', stream, '--console-listen', json];
     words.push('--data-dir', join(this.folder, 'data'), ...(this.access ? ['--access', this.access] : []));
     if (kind === 'patient') words.push('--lost-after', '1h', '--allowed-hosts', HostName.text);
+    if (kind === 'impatient') words.push('--lost-after', '5s');
     this.#process = new ServiceProcess(words, {}, kind === 'older' ? olderRelease() : undefined);
     await this.#process.says('Ctrl+C');
   }

@@ -33,6 +33,8 @@ export class Stage {
   readonly #setup: Setup;
   /** Tasks whose runner returns a result that must not count. */
   readonly #overruled = new Set<string>();
+  /** Tasks with a second run, whose attempts count from 1 again. */
+  readonly #rerun = new Set<string>();
   readonly #children: ChildProcess[] = [];
   #worker: ChildProcess | undefined;
   #address = '';
@@ -137,6 +139,11 @@ export class Stage {
     this.#overruled.add(task);
   }
 
+  /** Declares that a task gets a second run. */
+  restartsAttempts(task: string): void {
+    this.#rerun.add(task);
+  }
+
   nameOf(task: string): { task_id: string; node_group: string } {
     return { task_id: task, node_group: this.group };
   }
@@ -194,7 +201,7 @@ export class Stage {
       if (done.some((each) => !isGreen || each.attempt !== attempt)) found.push(`a result of ${task} was not stored`);
     }
     const newest = new Map<string, number>();
-    for (const { event, task, attempt } of effects) {
+    for (const { event, task, attempt } of effects.filter((each) => !this.#rerun.has(each.task))) {
       const known = newest.get(task) ?? 0;
       if (attempt < known || (attempt === known && event === 'start')) found.push(`${task} ran twice at once`);
       newest.set(task, Math.max(attempt, known));

@@ -30,6 +30,7 @@
  * with one write: `start` first, `tick` as below, and `done` just before they return a result (not before they throw).
  *   Type `echo` returns its payload in lower-case hex.
  *   Type `count` [typed] is a typed job whose payload has the whole number `count`. It returns "counted".
+ *   Type `steps` [durable] is a durable job, which `step-script.ts` specifies.
  *   Type `obey` has a JSON payload, and acts on its member `do`:
  *     return   returns `text`, or null if there is none
  *     throw    throws an ordinary error whose message is `text`, repeated `count` times
@@ -63,6 +64,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sized } from '../../../kit/sized.js';
 import type { Case, Library } from './case.js';
+import { durableCases } from './durable-cases.js';
 import { faultCases } from './fault-cases.js';
 import { nameCases } from './name-cases.js';
 import { runnerCases } from './runner-cases.js';
@@ -76,8 +78,10 @@ function applies({ needs = [], isLong, setup }: Case, { abilities, transport }: 
   return needs.every((ability) => abilities.includes(ability));
 }
 
+const allCases = [...transportCases, ...faultCases, ...runnerCases, ...nameCases, ...durableCases];
+
 /** Declares a test for each case that the library has the abilities for. */
-export function describeConformance(library: Library): void {
+export function describeConformance(library: Library, table: readonly Case[] = allCases): void {
   describe('conformance', () => {
     const servers: Server[] = [];
     const stages: Stage[] = [];
@@ -94,9 +98,7 @@ export function describeConformance(library: Library): void {
       await stage.start();
       return stage;
     };
-    const cases = [...transportCases, ...faultCases, ...runnerCases, ...nameCases].filter((each) =>
-      applies(each, library),
-    );
+    const cases = table.filter((each) => applies(each, library));
     if (cases.some(({ setup }) => setup?.server === 'older')) beforeAll(() => void olderRelease(), 900_000);
     beforeAll(() => usual.start());
     afterAll(async () => {
