@@ -38,6 +38,7 @@ const triggerFields: Record<Exclude<keyof TriggerOnNodeRequest, '_payload'>, Fie
   payload,
   scheduled_time: requestTime,
   unless_run_after: requestTime,
+  sample: flag,
 };
 
 const previewFields = {

@@ -297,6 +297,7 @@ export const jobFields: JobFields = {
       'steps.for_each': flowMember,
       'steps.on_any_failure': flowMember,
       'steps.undoes': { since: undoesSince, capability: 'undoes', values: [true, false] },
+      'steps.undone_steps': { since: '0.25.0', capability: 'undone-steps' },
       total_timeout: laterFlowMember,
       'steps.name': { ...nameMember, values: newerStepNames },
       'steps.for_each.signal_suffix': laterFlowMember,

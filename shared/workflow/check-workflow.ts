@@ -33,6 +33,7 @@ export function checkWorkflow(job: Job | Job__Output): void {
   if (edges > maxEdges) refuse('workflow.steps', `${edges} entries in after`, 'at most 10,000 in all');
   for (const step of steps) {
     checkEdges(step, names);
+    checkUndoneSteps(step, names);
     checkForEach(step, steps.length === 1 && !isEmptyValue(job.payload));
   }
   checkFailureSteps(steps);
@@ -66,6 +67,15 @@ function checkEdges(
     if (!before.has(source)) refuse(`${field} of step ${name}`, source, 'name one of the steps in after');
     if (any && before.size > 1)
       refuse(`${field} of step ${name}`, source, 'with any, that step may not have ended yet');
+  }
+}
+
+function checkUndoneSteps({ name = '', undoes, undone_steps: undone = [] }: Step, names: ReadonlySet<string>): void {
+  for (const step of undone) {
+    if (undoes === false)
+      refuse(`undone_steps of step ${name}`, step, 'the step has undoes: false; give only one of them');
+    if (step === name) refuse(`undoes of step ${name}`, step, 'name the steps whose work it takes back, not itself');
+    if (!names.has(step)) refuse(`undoes of step ${name}`, step, `there is no such step; there are ${some(names)}`);
   }
 }
 

@@ -25,7 +25,8 @@ export function followsFailure(
 }
 
 /** Returns what a step declares. A nested workflow undoes work if a step does that needs no failure inside it. */
-export function declaredUndoes({ undoes, job }: Step): boolean | undefined {
+export function declaredUndoes({ undoes, undone_steps: undone = [], job }: Step): boolean | undefined {
+  if (undone.length > 0) return true;
   if (typeof undoes === 'boolean') return undoes;
   const steps = job?.workflow?.steps ?? [];
   const handlers = steps.filter((step) => followsFailure(step, () => true)).map(({ name = '' }) => name);

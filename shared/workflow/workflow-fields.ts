@@ -1,3 +1,4 @@
+import { isEmptyValue } from '../grpc/empty-value.js';
 import type { Condition } from '../grpc/generated/lts/v1/Condition.js';
 import {
   type FieldCheck,
@@ -69,28 +70,42 @@ export const rerunCheck = message({
 export function workflowCheck(job: FieldCheck): FieldCheck {
   return message({
     steps: listOf(
-      message({
-        name: stepNameCheck,
-        job,
-        // A bare name is a step that must have succeeded.
-        after: namesOrList(
-          (value, field) => edge(typeof value === 'string' ? { step: value } : value, field),
-          maxSteps,
-        ),
-        any: flag,
-        optional: flag,
-        disabled: flag,
-        input: optionalName,
-        for_each: forEach,
-        on_any_failure: flag,
-        undoes: flag,
-      }),
+      withUndoneSteps(
+        message({
+          name: stepNameCheck,
+          job,
+          // A bare name is a step that must have succeeded.
+          after: namesOrList(
+            (value, field) => edge(typeof value === 'string' ? { step: value } : value, field),
+            maxSteps,
+          ),
+          any: flag,
+          optional: flag,
+          disabled: flag,
+          input: optionalName,
+          for_each: forEach,
+          on_any_failure: flag,
+          undoes: flag,
+          undone_steps: stepNames,
+        }),
+      ),
       maxSteps,
     ),
     on_failure: oneOf(['GO_ON', 'STOP', 'HOLD'], 'FAILURE_ACTION_'),
     max_parallel: whole(0, maxSteps, ''),
     total_timeout: milliseconds,
   });
+}
+
+/** The check of a step that also accepts the names of `undone_steps` as `undoes`. */
+function withUndoneSteps(check: FieldCheck): FieldCheck {
+  return (value, field) => {
+    const { undoes, undone_steps: named } = (value ?? {}) as { undoes?: unknown; undone_steps?: unknown };
+    if (!Array.isArray(undoes)) return check(value, field);
+    if (undoes.length === 0 || !isEmptyValue(named))
+      refuse(`${field}.undoes`, undoes, 'give true, false, or the names of steps without undone_steps');
+    return check({ ...(value as object), undoes: true, undone_steps: stepNames(undoes, `${field}.undoes`) }, field);
+  };
 }
 
 export function inputsCheck(value: unknown, field: string): unknown {

@@ -55,6 +55,8 @@ export interface NewTrigger extends ScheduleName {
   scheduled_time?: number | Date;
   /** The data period to run, such as 2026-12, in place of `scheduled_time`. */
   period?: string;
+  /** Runs only the part of a period that `payload` or `ext_params` choose, and leaves the period open. */
+  sample?: boolean;
   /** Rejects with VERSION_CONFLICT if the schedule has a run that was created after this time. */
   unless_run_after?: number | Date;
   /** Returns the plan, and starts no run. */
@@ -238,7 +240,10 @@ export class Schedules {
         this.#call(name, request),
       );
     }
-    if (isDryRun) return dryTrigger(checked, (name, request) => this.#call(name, request));
+    if (isDryRun || checked.sample) {
+      const preview = await dryTrigger(checked, (name, request) => this.#call(name, request));
+      if (isDryRun) return preview;
+    }
     const request = { ...checked, instance_id: checked.instance_id || newId(this.#deps.clock.now()) };
     const name = request.node_id ? 'ScheduleService/TriggerOnNode' : 'ScheduleService/TriggerSchedule';
     return this.#call(name, request).catch((error: unknown) => {

@@ -105,7 +105,11 @@ export function scheduleService(handlers: Handlers, deps: ScheduleDeps): Record<
     TriggerOnNode: (request, call) => trigger(schedules, request, call),
     PreviewTrigger: ({ own_data: hasOwnData, ...request }) => {
       checkTrigger(request);
-      return schedules.previewTrigger(nameIn(request), request.scheduled_time, hasOwnData);
+      return schedules.previewTrigger(nameIn(request), {
+        scheduledTime: request.scheduled_time,
+        hasOwnData,
+        wantsSample: request.sample,
+      });
     },
     UpdateSchedule: (request, call) => updateSchedule(deps, request, call),
     CompareSchedule: (request) => compareSchedule(schedules, request),
@@ -285,6 +289,7 @@ async function trigger(
     payload,
     scheduledTime,
     isByUser: true,
+    isSample: request.sample,
     unlessRunAfter: request.unless_run_after,
     pin: node_id === undefined ? null : { node_id, process_id: '' },
   });

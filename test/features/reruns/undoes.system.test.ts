@@ -151,3 +151,57 @@ describe('an optional step of a run that has succeeded', () => {
     expect(made.effects).toEqual(['load', 'bill', 'publish', 'send', 'publish']);
   });
 });
+
+describe('a step that names the steps that it undoes', () => {
+  const shop = (more: Partial<Steps[number]>): Steps => [
+    step('reserve'),
+    step('charge', 'reserve'),
+    step('pack', 'charge'),
+    step('send', 'pack'),
+    step('refund', [], { on_any_failure: true, ...more }),
+  ];
+  const firstRun = ['reserve', 'charge', 'pack', 'refund'];
+
+  it('refuses a retry that keeps one of them, and passes one that runs all again', async () => {
+    const made = await failed({ steps: shop({ undoes: ['reserve', 'charge'] }) });
+    const from = (name: string): Promise<unknown> => retry(made, { ...made.run, from_steps: [name] });
+    await expect(from('pack')).rejects.toThrow('undoes reserve, charge, which would not run again');
+    await expect(from('charge')).rejects.toThrow(
+      'undoes reserve, which would not run again; retry with --from-step reserve',
+    );
+    expect(made.effects).toEqual(firstRun);
+    await from('reserve');
+    expect(made.effects).toEqual([...firstRun, 'reserve', 'charge', 'pack', 'send']);
+  });
+
+  it('keeps the steps that it does not name, and counts when the names come after the failure', async () => {
+    const made = await failed({ steps: shop({ undoes: true }) });
+    await made.lts.client.schedules.update({ ...schedule, workflow: { steps: shop({ undoes: ['charge'] }) } });
+    await expect(retry(made, { ...made.run, from_steps: ['pack'] })).rejects.toThrow('undoes charge');
+    await retry(made, { ...made.run, from_steps: ['charge'] });
+    expect(made.effects).toEqual([...firstRun, 'charge', 'pack', 'send']);
+  });
+
+  it.each([
+    [{ undoes: true }, {}],
+    [{ undoes: ['charge'] }, { force: true }],
+  ])('with %j lets a retry with %j keep the charge', async (more, request) => {
+    const made = await failed({ steps: shop(more) });
+    await retry(made, { ...made.run, from_steps: ['pack'], ...request });
+    expect(made.effects).toEqual([...firstRun, 'pack', 'send']);
+  });
+
+  it.each(places.slice(1))('needs force in %s', async (_, place) => {
+    const made = await failed({ steps: place(shop({ undoes: ['charge'] })) });
+    await expect(retry(made, made.run)).rejects.toThrow(/step refund .* may have undone/);
+  });
+
+  it.each([
+    [{ undoes: ['chrage'] }, 'there is no such step'],
+    [{ undoes: ['refund'] }, 'not itself'],
+    [{ undoes: [] }, 'give true, false, or the names of steps'],
+    [{ undoes: false, undone_steps: ['charge'] }, 'give only one of them'],
+  ])('is refused with %j', async (more, text) => {
+    await expect((await scene()).submit({ workflow: { steps: shop(more) } })).rejects.toThrow(text);
+  });
+});

@@ -95,6 +95,7 @@ export const scheduleCommands: CommandSet = {
       examples: [
         'lts schedule trigger --task-id report --group demo',
         'lts schedule trigger --task-id report --group demo --param day=monday --at 2026-06-01T03:00:00Z',
+        'lts schedule trigger --task-id bill --group shop --period 2026-11 --payload 7 --sample',
       ],
       exits: ['notFound'],
       handler: async () => (await import('./trigger-schedule.js')).triggerSchedule,

@@ -171,6 +171,11 @@ export const triggerOptions = {
       'Named parameter for the runner (ext_params). Can be repeated. Replaces all parameters of the job for this run.',
   },
   payload: { schema: verbatim({ max: 1_048_576 }), description: 'Payload for this run, in place of that of the job.' },
+  sample: {
+    schema: bool(),
+    default: false,
+    description: 'Runs only the part of the period that --payload or --param choose, and does not close the period.',
+  },
   node: { schema: text({ word: 'id' }), description: 'The only worker that may run it. It must be connected.' },
   at: {
     schema: text({ word: 'time' }),

@@ -61,7 +61,11 @@ export const triggerSchedule: ClientHandler<Options> = async (call) => {
   return 'ok';
 };
 
-function triggerOne({ options, target }: ClientCall<Options>, id: string, time: number | undefined): Promise<Answer> {
+async function triggerOne(
+  { options, target }: ClientCall<Options>,
+  id: string,
+  time: number | undefined,
+): Promise<Answer> {
   const { param, payload, node } = options;
   const request = definedFields({
     ...scheduleName(options),
@@ -69,8 +73,12 @@ function triggerOne({ options, target }: ClientCall<Options>, id: string, time: 
     ext_params: param === undefined ? undefined : paramsOf(param),
     payload: payload === undefined ? undefined : Buffer.from(payload),
     scheduled_time: time,
+    sample: options.sample,
   });
-  if (options.dryRun) return dryTrigger(request, (name, asked) => target.call(name, asked));
+  if (options.dryRun || options.sample) {
+    const preview = await dryTrigger(request, (name, asked) => target.call(name, asked));
+    if (options.dryRun) return preview;
+  }
   return node !== undefined
     ? target.call('ScheduleService/TriggerOnNode', { ...request, node_id: node })
     : target.call('ScheduleService/TriggerSchedule', request);

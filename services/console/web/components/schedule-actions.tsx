@@ -8,6 +8,7 @@ import { t } from '../texts/texts.js';
 import { askBackfill } from './backfill.js';
 import { ActionButton, ask } from './dialog.js';
 import { changeTexts } from '../texts/change-texts.js';
+import { scheduleTexts } from '../texts/schedules/restore-and-sample.js';
 import type { Action } from '../actions/action.js';
 import { ActionBar } from '../actions/action-bar.js';
 import { duplicateAction } from '../actions/duplicate.js';
@@ -82,7 +83,9 @@ function remove(which: ScheduleKey, name: string, owner: string | undefined): vo
     title: t.deleteTitle(name),
     body: (
       <>
-        <p>{t.deleteHelp}</p>
+        <p>
+          {t.deleteHelp} {scheduleTexts.restorable}
+        </p>
         {owner && <p class="warn">{changeTexts.ownedDelete(owner)}</p>}
       </>
     ),
@@ -91,7 +94,22 @@ function remove(which: ScheduleKey, name: string, owner: string | undefined): vo
     run: async () => {
       await call('ScheduleService/DeleteSchedule', which);
       if (route.value.path !== 'schedules') navigate('schedules');
-      return { text: t.deleted(name) };
+      return {
+        text: t.deleted(name),
+        link: { href: scheduleAddress(which.node_group, which.task_id), text: scheduleTexts.openDeleted },
+      };
+    },
+  });
+}
+
+function restore(which: ScheduleKey, name: string): void {
+  ask({
+    title: scheduleTexts.restoreTitle(name),
+    body: <p>{scheduleTexts.restoreHelp}</p>,
+    button: scheduleTexts.restore,
+    run: async () => {
+      const { warnings = [] } = await call('ScheduleService/RestoreSchedule', which);
+      return { text: [scheduleTexts.restored(name), ...warnings].join(' · ') };
     },
   });
 }
@@ -101,6 +119,11 @@ export function ScheduleActions({ schedule, isRow = false }: { schedule: Schedul
   const which = { node_group: schedule.job?.node_group ?? '', task_id: schedule.job?.task_id ?? '' };
   const group = which.node_group;
   const name = shownTaskId(schedule.job);
+  if (schedule.state === 'SCHEDULE_STATE_DELETED') {
+    const run = (): void => restore(which, name);
+    const main: Action = { label: scheduleTexts.restore, method: 'ScheduleService/RestoreSchedule', group, run };
+    return <ActionBar main={main} isPrimary more={[duplicateAction(schedule.job)]} />;
+  }
   if (num(schedule.ended_at) > 0) return <ActionBar main={duplicateAction(schedule.job)} more={[]} />;
   const runNow: Action = {
     label: t.runNow,

@@ -270,6 +270,7 @@ export const stepTable: readonly Field[] = [
     ['step.for_each.signal_suffix', 'text', { applies: has('for_each.step') }],
     ['step.input', 'step', { matters: all(follows(1), not(has('for_each.step'))) }],
     ['step.undoes', 'choice', { isBoolean: true }],
+    ['step.undone_steps', 'names', { matters: has('undoes') }],
     ['step.on_any_failure', 'flag', { matters: not(follows(1)) }],
     ['step.optional', 'flag'],
     ['step.disabled', 'flag'],

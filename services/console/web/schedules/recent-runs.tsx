@@ -118,7 +118,14 @@ export function RecentRuns({ schedule }: { schedule: Schedule }): JSX.Element {
       isWanted = false;
       clearTimeout(timer);
     };
-  }, [isInView, isLiveView, schedule.last_fire_time, schedule.next_fire_time, startedRuns.value]);
+  }, [
+    isInView,
+    isLiveView,
+    schedule.last_fire_time,
+    schedule.manual_count,
+    schedule.next_fire_time,
+    startedRuns.value,
+  ]);
   return (
     <span ref={element} class="strip">
       {runs.value.toReversed().map((run) => {

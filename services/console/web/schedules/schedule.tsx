@@ -1,4 +1,5 @@
 import type { JSX } from 'preact';
+import { summaryOf } from '../../../../shared/schedule/lists/schedule-summary.js';
 import { OpenPeriods } from './open-periods.js';
 import { RunGrid } from './run-grid.js';
 import { formatCount, formatFire, formatTime, formatType, zoneMark } from '../format.js';
@@ -153,6 +154,7 @@ function Facts({ schedule, group }: { schedule: ScheduleData; group: string }): 
       )}
       <Fact name={t.nextTime} class={isOverdue(schedule) ? 'warn' : ''}>
         {next === 0 ? t.noNextTime : <RelativeTime at={next} />} {isOverdue(schedule) && t.overdue}
+        {summaryOf(schedule).isNextSkipped && <span class="tag">{t.skippedTime}</span>}
       </Fact>
       <Fact name={t.group}>
         <a href={addressOf('runs', { group })}>{group}</a>
@@ -160,7 +162,7 @@ function Facts({ schedule, group }: { schedule: ScheduleData; group: string }): 
       <Fact name={t.type}>{formatType(job.type)}</Fact>
       <Chain job={job} />
       {schedule.owner !== undefined && <Fact name={t.declaredBy}>{schedule.owner}</Fact>}
-      <Fact name={t.runsSoFar}>{formatCount(num(schedule.fire_count))}</Fact>
+      <Fact name={t.runsSoFar}>{formatCount(summaryOf(schedule).runs)}</Fact>
       {num(schedule.updated_at) > 0 && (
         <Fact name={t.changed}>
           <Time at={num(schedule.updated_at)} />

@@ -1,4 +1,5 @@
 import type { JSX } from 'preact';
+import { summaryOf } from '../../../../shared/schedule/lists/schedule-summary.js';
 import { useEffect } from 'preact/hooks';
 import { firesWhen } from '../firing.js';
 import { ChangeAllButton } from '../components/all-schedules.js';
@@ -78,13 +79,19 @@ const columns = (failing: ReadonlySet<string> = new Set()): Column<Schedule>[] =
     title: t.nextTime,
     sort: { name: 'next', keyOf: ({ next_fire_time: at }) => num(at) || undefined },
     cell: (schedule) => {
-      const next = num(schedule.next_fire_time);
+      const { nextAt: next, isNextSkipped } = summaryOf(schedule);
       if (next === 0) return <span class="soft">{t.noNextTime}</span>;
       return (
         <span class={isOverdue(schedule) ? 'warn' : ''}>
           <Time at={next} />
           {zoneMark(next, inputZone(schedule.job))}{' '}
           <small>{isOverdue(schedule) ? t.overdue : <RelativeTime at={next} />}</small>
+          {isNextSkipped && (
+            <>
+              {' '}
+              <span class="tag">{t.skippedTime}</span>
+            </>
+          )}
         </span>
       );
     },
@@ -92,7 +99,7 @@ const columns = (failing: ReadonlySet<string> = new Set()): Column<Schedule>[] =
   {
     name: 'recent',
     title: t.lastRuns,
-    sort: { name: 'last', keyOf: ({ last_fire_time: at }) => num(at) || undefined, startsDescending: true },
+    sort: { name: 'last', keyOf: (schedule) => summaryOf(schedule).lastAt || undefined, startsDescending: true },
     cell: (schedule) => <RecentRuns schedule={schedule} />,
   },
   { name: 'actions', title: '', cell: (schedule) => <ScheduleActions schedule={schedule} isRow /> },

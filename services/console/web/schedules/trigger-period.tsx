@@ -8,6 +8,7 @@ import { num, type Request, type Response } from '../state/calls.js';
 import { changeTexts } from '../texts/change-texts.js';
 import { t } from '../texts/texts.js';
 import { Plan, PlanOf } from '../plan/plan.js';
+import { SampleChoice } from './trigger-sample.js';
 import type { PlanRow } from '../../../../shared/rerun/plan.js';
 
 type Preview = Response<'ScheduleService/PreviewTrigger'>;
@@ -37,21 +38,28 @@ export function TriggerPeriod(props: {
   previews: Signal<Preview[]>;
   finishes: Signal<boolean>;
   hasOwnData: ReadonlySignal<boolean>;
+  /** The period of a sample. Undefined while the run is none. */
+  samplePeriod: Signal<string | undefined>;
   /** The inputs of a new run. */
   fields: JSX.Element;
   readFinishPlan: () => Promise<PlanRow[]>;
 }): JSX.Element {
-  const { previews, finishes, hasOwnData, fields } = props;
+  const { previews, finishes, hasOwnData, samplePeriod, fields } = props;
   if (previews.value.length === 0) return fields;
   const preview = previews.value[Number(hasOwnData.value && !finishes.value)] ?? {};
   // The rows about periods are shown in the user's language, with links.
   const notes = ((preview.plan ?? []) as PlanRow[]).filter(({ subject }) => !subject);
+  const isPreviewed = !finishes.value && samplePeriod.value === undefined;
   return (
     <div class="job-form">
       <EarlierWork preview={preview} />
       {unfinishedRun(previews.value) && <FinishChoice finishes={finishes} />}
-      {!finishes.value && <PeriodOfRun preview={preview} />}
-      {finishes.value ? <PlanOf read={props.readFinishPlan} /> : <Plan rows={notes} />}
+      {finishes.value && <PlanOf read={props.readFinishPlan} />}
+      {isPreviewed && <PeriodOfRun preview={preview} />}
+      {isPreviewed && <Plan rows={notes} />}
+      {!finishes.value && preview.period && (
+        <SampleChoice period={samplePeriod} suggested={previews.value[0]?.period ?? ''} />
+      )}
       {!finishes.value && fields}
     </div>
   );

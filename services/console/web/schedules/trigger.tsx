@@ -18,6 +18,7 @@ import { changeTexts } from '../texts/change-texts.js';
 import { t } from '../texts/texts.js';
 import { startedRuns } from './recent-runs.js';
 import { readPreviews, TriggerPeriod, unfinishedRun } from './trigger-period.js';
+import { sampleFields } from './trigger-sample.js';
 import { ignoreEnter } from '../forms/form-state.js';
 import { TextField } from '../components/field.js';
 import { readRetryPlan } from '../plan/plan.js';
@@ -28,7 +29,7 @@ import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
 export async function askTrigger(which: { node_group: string; task_id: string }): Promise<void> {
   // Lists have only a part of each job.
   const { job = {} } = (await call('ScheduleService/GetSchedule', { ...which, live_only: true })).schedule ?? {};
-  const node = signal('');
+  const [node, samplePeriod] = [signal(''), signal<string | undefined>(undefined)];
   const stored = textOfBytes(fromBase64(job.payload ?? ''));
   const [payload, parameters] = [signal(stored ?? ''), signal<unknown>(job.ext_params)];
   let seen = await newestRun(which);
@@ -51,7 +52,7 @@ export async function askTrigger(which: { node_group: string; task_id: string })
     title: changeTexts.runNowTitle(shownTaskId(job)),
     body: (
       <TriggerPeriod
-        {...{ previews, finishes, hasOwnData }}
+        {...{ previews, finishes, hasOwnData, samplePeriod }}
         readFinishPlan={() => readRetryPlan(unfinished(), { only_failed: true })}
         fields={<Fields {...fields} />}
       />
@@ -71,6 +72,7 @@ export async function askTrigger(which: { node_group: string; task_id: string })
       } = await call(method, {
         ...(nodeId && { node_id: nodeId }),
         ...which,
+        ...(await sampleFields(which, samplePeriod.value, hasOwnData.value)),
         instance_id: (id ??= newId()),
         unless_run_after: String(seen),
         ...(hasOwnParams.value && { ext_params: params.value }),

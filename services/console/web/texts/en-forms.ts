@@ -211,6 +211,7 @@ export const enForms = {
     'step.for_each.max_parallel': ['Items at the same time', 'No limit'],
     'step.input': ['Payload comes from'],
     'step.undoes': ['Undoes earlier work'],
+    'step.undone_steps': ['Steps that it undoes'],
     'step.on_any_failure': ['Runs only if the run fails, after all other steps'],
     'step.optional': ['The workflow goes on if it fails'],
     'step.disabled': ['Does not run, and counts as succeeded'],

@@ -208,6 +208,7 @@ export const zhForms = {
     'step.for_each.max_parallel': ['同时运行的项数', '不限'],
     'step.input': ['数据来源'],
     'step.undoes': ['撤销之前的工作'],
+    'step.undone_steps': ['它撤销的步骤'],
     'step.on_any_failure': ['仅在运行失败时，于其他所有步骤之后运行'],
     'step.optional': ['失败后工作流仍继续'],
     'step.disabled': ['不运行，视为成功'],

@@ -34,7 +34,15 @@ import type { WithStatus } from '../../store/status-store.js';
 import { checkCalendar } from '../../admit/check-calendar.js';
 import { reviewEdit } from '../../schedule/periods/review-edit.js';
 import type { Triggered, TriggerOrder } from './trigger-order.js';
-import { planTrigger, planOf, triggerPeriod, type TriggerStore } from './trigger-period.js';
+import {
+  checkSample,
+  choiceOf,
+  planTrigger,
+  planOf,
+  type TriggerChoice,
+  triggerPeriod,
+  type TriggerStore,
+} from './trigger-period.js';
 import { type TriggerTurn, TriggerTurns } from './trigger-turns.js';
 import { manualJob, takenOver } from './manual-job.js';
 import type { WorkerDirectory } from '../../dispatch/worker-directory.js';
@@ -216,18 +224,17 @@ export class ScheduleControl {
   }
 
   /** Returns what a trigger would do. */
-  async previewTrigger(
-    name: ScheduleName,
-    scheduledTime: number,
-    hasOwnData: boolean,
-  ): Promise<PreviewTriggerResponse> {
+  async previewTrigger(name: ScheduleName, choice: TriggerChoice): Promise<PreviewTriggerResponse> {
     this.#require(name);
-    const { store, scheduler, clock } = this.#deps;
+    const { store, scheduler, view, clock } = this.#deps;
     const row = await this.#read(name);
     const facts = await scheduler.periods.find(row);
-    refuseFuture(scheduledTime, clock.now());
-    const period = facts && (await planTrigger(store, row, facts, { scheduledTime, hasOwnData }, clock.now()));
-    return { ...period?.preview, plan: planOf(name.taskId, period), refusal: period?.refusal?.message ?? '' };
+    refuseFuture(choice.scheduledTime, clock.now());
+    checkSample(row, facts, choice, clock.now());
+    const period = facts && (await planTrigger(store, row, facts, choice, clock.now()));
+    // An older tracker may take the group over before the trigger.
+    const sample = choice.wantsSample && view.older.length === 0;
+    return { ...period?.preview, plan: planOf(name.taskId, period), refusal: period?.refusal?.message ?? '', sample };
   }
 
   async #triggerOnce(order: TriggerOrder): Promise<Triggered> {
@@ -277,6 +284,7 @@ export class ScheduleControl {
           `task ${taskId} of group ${nodeGroup} has ${runs} runs that have not ended, at most ${maxRunsForTrigger} are possible; wait, or cancel some`,
         );
       await this.#requireStart(order);
+      if (order.isByUser) checkSample(row, facts, choiceOf(order), now);
       const period = facts && order.isByUser ? await triggerPeriod(store, row, facts, order, now) : undefined;
       const { nominal, isRepair } = period ?? order;
       const plan = order.isByUser && { plan: planOf(taskId, period) };

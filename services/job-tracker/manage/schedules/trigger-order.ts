@@ -23,7 +23,7 @@ export interface TriggerOrder extends Pick<ManualPeriod, 'nominal' | 'isOnlyFirs
   atOnce?: number;
   /** Whether a user has asked for it. Its period then follows from the last runs too (trigger-period.ts). */
   isByUser?: boolean;
-  /** Whether the run does not count for its period. */
+  /** Whether the run does not count for its period. A user can ask for that. */
   isSample?: boolean | undefined;
   /** The only worker that may run it. */
   pin?: Job__Output['pin'];

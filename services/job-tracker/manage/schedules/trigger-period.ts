@@ -8,7 +8,7 @@
  * The one before counts only if the schedule or a leader has started it. Where triggers start all runs, nothing else
  * would run the period of the present time.
  *
- * A trigger with its own data and without a time is a sample, which counts for no period.
+ * A trigger with its own data and without a time is a sample, which counts for no period. With a time, it is one on request.
  *
  * A trigger warns of the work that it repeats. It is refused only while a repair of its period is live.
  */
@@ -21,6 +21,7 @@ import {
 } from '../../../../shared/calendar/data-period.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import type { PreviewTriggerResponse } from '../../../../shared/grpc/generated/lts/v1/PreviewTriggerResponse.js';
+import { refuse } from '../../../../shared/job/field-checks.js';
 import { formatInstant } from '../../../../shared/schedule/instant.js';
 import { type Fate, listed, type PlanRow, remark } from '../../../../shared/rerun/plan.js';
 import { type JoinStore, keptOf } from '../../complete/join.js';
@@ -65,16 +66,52 @@ interface Period {
 /** Number of the newest runs from which a trigger learns the outcomes of periods. */
 const maxComparedRuns = 100;
 
+/** What a user has chosen that decides about the period of a trigger. */
+export interface TriggerChoice {
+  scheduledTime: number;
+  hasOwnData: boolean;
+  wantsSample: boolean;
+}
+
+export function choiceOf({ scheduledTime, payload, extParams, isSample = false }: TriggerOrder): TriggerChoice {
+  return {
+    scheduledTime,
+    hasOwnData: payload !== undefined || Object.keys(extParams).length > 0,
+    wantsSample: isSample,
+  };
+}
+
+/** Throws INVALID_ARGUMENT if a requested sample would have no meaning, or would do all the work of a period. */
+export function checkSample(
+  row: ScheduleRow,
+  facts: PeriodFacts | undefined,
+  choice: TriggerChoice,
+  now: number,
+): void {
+  if (!choice.wantsSample) return;
+  if (!facts || ranSlotsOf(row, facts, now) === undefined)
+    refuse(
+      'sample',
+      true,
+      `schedule ${row.taskId} does not run each data period once, so no run closes one; leave it out`,
+    );
+  if (!choice.hasOwnData)
+    refuse(
+      'sample',
+      true,
+      'give the payload or parameters that choose its part of the work; without them it would do all of it',
+    );
+}
+
 /** Returns the period of a trigger that may run. Throws NOT_CHANGEABLE. */
 export async function triggerPeriod(
   store: TriggerStore,
   row: ScheduleRow,
   facts: PeriodFacts,
-  { scheduledTime, payload, extParams }: TriggerOrder,
+  order: TriggerOrder,
   now: number,
 ): Promise<TriggerPeriod> {
-  const hasOwnData = payload !== undefined || Object.keys(extParams).length > 0;
-  const period = await planTrigger(store, row, facts, { scheduledTime, hasOwnData }, now);
+  const period = await planTrigger(store, row, facts, choiceOf(order), now);
   if (period.refusal) throw period.refusal;
   return period;
 }
@@ -89,7 +126,7 @@ export async function planTrigger(
   store: TriggerStore,
   row: ScheduleRow,
   facts: PeriodFacts,
-  { scheduledTime, hasOwnData }: { scheduledTime: number; hasOwnData: boolean },
+  { scheduledTime, hasOwnData, wantsSample }: TriggerChoice,
   now: number,
 ): Promise<TriggerPeriod> {
   const record = ranSlotsOf(row, facts, now);
@@ -116,7 +153,7 @@ export async function planTrigger(
     isRepair ? [] : await workOf(store, record, known),
   ].flat();
   const againAt = hasRun ? undefined : laterTimeOf(chosen, record, now);
-  const isSample = hasOwnData && !scheduledTime;
+  const isSample = hasOwnData && (wantsSample || !scheduledTime);
   const [sample] = await samplesWithWork(store, samples.get(chosen.slot) ?? []);
   const isForLeader = !hasRun && record.ledger === undefined && !scheduledTime && !isSample;
   const isHalfDone = work.some(({ state }) => state === 'half_done');
@@ -243,12 +280,14 @@ function otherPeriod(rule: PeriodRule, { nominal }: Period, isRepair: boolean): 
 }
 
 function ownDataWarning(rule: PeriodRule, { nominal }: Period): string {
-  return `this counts as the run for the period of ${nameOfPeriod(rule, nominal)}, and starts any followers, even if its payload or parameters cover only part of the work; for a part, leave out --period and --at`;
+  return `this counts as the run for the period of ${nameOfPeriod(rule, nominal)}, and starts any followers, even if its payload or parameters cover only part of the work; for a part, add --sample`;
 }
 
 function sampleWarning(period: string, isOwed: boolean): string {
   const fact = `this run has its own payload or parameters, so it does not count for the period of ${period}`;
-  return isOwed ? `${fact}, which stays open; give --period only to a run that does all of its work` : fact;
+  return isOwed
+    ? `${fact}, which stays open; give --period without --sample only to a run that does all of its work`
+    : fact;
 }
 
 export function repeatedSample({ id }: Pick<LastRun, 'id'>): string {

@@ -17,6 +17,7 @@ import { leaseMsOf } from '../../dispatch/poll-incarnation.js';
 import { reviewAdders } from '../history/adding-parts.js';
 import { mayHaveCutHook } from '../history/cut-hooks.js';
 import {
+  hasSavedWork,
   areRerunAlone,
   mayHaveDoneWork,
   type ObstacleStore,
@@ -29,7 +30,7 @@ import { withRepeated, withReruns } from '../../store/find-runs.js';
 import type { InstanceRow, PartOutline } from '../../store/status-store.js';
 import { lateSuccess, lateSuccessOfParts } from './late-success.js';
 import { jobOf } from '../../manage/run-state.js';
-import { type CurrentJob, currentStep, reviewLaterSteps } from './undone-work.js';
+import { type CurrentJob, currentStep, reviewLaterSteps, reviewUndoneSteps } from './undone-work.js';
 import { durableObstacles } from './durable-rerun.js';
 
 export const gapObstacle: PlanRow[] = obstacle(
@@ -134,6 +135,8 @@ export interface RerunSteps {
   unknown: string | undefined;
   /** The review of the steps that have followed the failures. */
   later: PlanRow[];
+  /** The obstacles for kept steps that a later step names as undone. They stay whatever else runs again. */
+  keptUndone: PlanRow[];
   /** The runs of the failed steps that do not go on, by name. They stay failed, or start over. */
   unfinished: Map<string, string>;
   /** Whether the caller has said which work no longer counts: a step before the handlers is named, or nothing is kept. */
@@ -157,6 +160,12 @@ export async function stepsOf(
   const later = reviewLaterSteps(row.id, repeated, (name) => begun.get(name)?.end !== 'SUCCEEDED', current);
   const unfinished = [...parts].filter(([name]) => begun.get(name)?.end === 'FAILED' && plan.get(name) !== 'RESUME');
   const aftermath = withFollowers(steps, later.names);
+  const keepsWork = async (name: string): Promise<boolean> => {
+    if (!begun.has(name)) return false;
+    if (decided.has(name) || plan.get(name) === 'KEEP') return true;
+    const id = parts.get(name)?.id;
+    return plan.get(name) === 'RESUME' && id !== undefined && hasSavedWork(store, id);
+  };
   return {
     resumed: new Map(resumed.map(([name, { id }]) => [name, id])),
     unknown: [...begun].find(
@@ -164,6 +173,7 @@ export async function stepsOf(
         plan.get(name) === 'RESUME' && !decided.has(name) && !parts.has(name) && isForDeletedRun(cause),
     )?.[0],
     later: later.rows,
+    keptUndone: await reviewUndoneSteps(row.id, repeated, keepsWork, current),
     unfinished: new Map(unfinished.map(([name, { id }]) => [name, id])),
     redoesWork:
       (rerun?.from_steps ?? []).some((name) => begun.get(name)?.end === 'SUCCEEDED' && !aftermath.has(name)) ||

@@ -166,7 +166,7 @@ async function reviewSteps(
   handler: PlanRow[],
 ): Promise<PlanRow[]> {
   const current = await currentJobOf(store, row);
-  const { resumed, unknown, unfinished, later, redoesWork } = await stepsOf(store, row, rerun, current);
+  const { resumed, unknown, unfinished, later, keptUndone, redoesWork } = await stepsOf(store, row, rerun, current);
   for (const [name, id] of optional?.runs ?? []) resumed.set(name, id);
   if (!isChosen && row.state === 'SUCCEEDED' && resumed.size === 0 && !optional) {
     const [name, id] = [...unfinished][0] ?? [];
@@ -186,9 +186,10 @@ async function reviewSteps(
     );
   }
   const lost = unknown ?? rerun?.resumed_steps?.find((name) => !resumed.has(name));
-  const after = [...later, ...handler].flatMap((each) =>
+  const reviews = [...later, ...handler].flatMap((each) =>
     each.force_reason && isChosen && redoesWork ? remark('NOTE', withoutAdvice(each.text)) : each,
   );
+  const after = [...keptUndone, ...reviews];
   const advice = (name: string): string =>
     forceReasonsOf(after).length > 0 ? '' : `; if all of its work is done, use --succeeded-step ${name}`;
   const rows = [lost ? ofStep(lost, gapObstacle, advice(lost)) : [], remark('RUNS', optional?.warning)];

@@ -71,6 +71,29 @@ export function reviewLaterSteps(
   return { rows, names };
 }
 
+/**
+ * Returns an obstacle for each begun step that names an undone step whose work a rerun would keep.
+ *
+ * @param keepsWork whether the rerun keeps work of a step
+ */
+export async function reviewUndoneSteps(
+  runId: string,
+  steps: readonly Step[],
+  keepsWork: (name: string) => Promise<boolean>,
+  current: CurrentJob,
+): Promise<PlanRow[]> {
+  const rows: PlanRow[] = [];
+  for (const step of steps) {
+    const kept: string[] = [];
+    for (const name of new Set([step, currentStep(current, step.name)].flatMap((each) => each?.undone_steps ?? [])))
+      if (await keepsWork(name)) kept.push(name);
+    if (kept.length === 0) continue;
+    const fact = `step ${step.name} of run ${runId} has run, and undoes ${kept.join(', ')}, which would not run again`;
+    rows.push(...obstacle('CHANGED', `${fact}; retry with ${kept.map((name) => `--from-step ${name}`).join(' ')}`));
+  }
+  return rows;
+}
+
 /** Reviews the failure handler of a run, if the run has work that a rerun would keep. */
 export async function reviewHandler(
   store: ObstacleStore,

@@ -1,0 +1,59 @@
+/** A sample runs a named period for one customer, and leaves it open. */
+import { expect, it } from 'vitest';
+import { dryTrigger } from '../../../shared/rerun/dry-trigger.js';
+import { played } from '../../kit/played.js';
+
+const name = { task_id: 'bill', node_group: 'shop' };
+const november = { ...name, period: '2090-11', payload: '7' };
+
+/** A monthly billing whose run for November has failed, in the middle of January. */
+async function billing() {
+  const [bills, broken] = [[] as string[], { isSet: true }];
+  const lts = await played({
+    now: new Date('2090-11-20T00:00:00Z'),
+    workers: {
+      shop: ({ job, period }) => {
+        if (broken.isSet) throw new Error('the bank is away');
+        bills.push(`${period?.from.toISOString().slice(0, 7)} ${job.text()}`);
+      },
+    },
+  });
+  const monthly = { cron_expression: '0 3 1 * *', time_zone: 'UTC', data_period: { unit: 'MONTH' } } as const;
+  await lts.client.submit({ ...name, ...monthly, payload: 'all' });
+  await lts.advance('20d');
+  broken.isSet = false;
+  await lts.advance('35d');
+  return { lts, bills, schedules: lts.client.schedules };
+}
+
+it.each([
+  [true, ['2090-11']],
+  [false, []],
+])('with sample: %s, a run for one customer leaves the open periods %j', async (sample, open) => {
+  const { lts, bills, schedules } = await billing();
+  expect((await schedules.get(name)).open_periods).toEqual(['2090-11']);
+  const { warnings } = await schedules.trigger({ ...november, sample });
+  expect(warnings.join()).toContain(sample ? 'which stays open' : 'for a part, add --sample');
+  await lts.advance('5m');
+  expect(bills).toEqual(['2090-12 all', '2090-11 7']);
+  expect((await schedules.get(name)).open_periods).toEqual(open);
+});
+
+it('refuses a sample that would do all the work, and one without periods', async () => {
+  const { lts, bills, schedules } = await billing();
+  await expect(schedules.trigger({ ...name, period: '2090-11', sample: true })).rejects.toThrow(
+    'it would do all of it',
+  );
+  const plain = { ...name, task_id: 'plain' };
+  await lts.client.submit({ ...plain, cron_expression: '@never' });
+  await expect(schedules.trigger({ ...plain, payload: '7', sample: true })).rejects.toThrow('no run closes one');
+  await lts.advance('5m');
+  expect(bills).toEqual(['2090-12 all']);
+});
+
+it('refuses a sample if the server does not confirm it, as those of 0.24.0 do not', async () => {
+  const reply = { period: '2090-11', work: [], runs_again_at: 0, plan: [], refusal: '', sample: false };
+  await expect(dryTrigger({ ...name, sample: true }, async () => reply)).rejects.toMatchObject({
+    reason: 'OLDER_TRACKER',
+  });
+});
