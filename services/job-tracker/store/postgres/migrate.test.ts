@@ -45,6 +45,9 @@ const frozen: Record<string, string> = {
   '0039_group_retention.sql': '5c2c82b021b75275ca4f9664ffb4e10d5192a02c312a28728fd5f9b160ef2291',
   '0040_journals.sql': 'e9832574242fe1bcb760125bce7040d4bb24e244ac2dadeaa5785a918554e997',
   '0041_key_hold.sql': 'e18ecd53fcc0ea08e9d0b1d36c6e07d8e2c268d98a020a85768befbb437787a6',
+  '0042_log_tail.sql': '62278b6d44022433c9db04588e30e88cade4675d4a412c6f459eb1a95a6555f8',
+  '0043_failures.sql': 'ad3b7086a07cc3765c9b4efc503ee9065ec5d52a591af0905ac120b807dbc425',
+  '0044_manual_runs.sql': '400e33a51c54335256a2fe55e50b2de6cd078cd144cbc06ce4b28f9bbc772c28',
 };
 
 describe('the migrations of PostgreSQL', () => {

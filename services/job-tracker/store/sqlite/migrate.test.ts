@@ -42,6 +42,9 @@ const frozen: Record<string, string> = {
   '0032_group_retention.sql': 'dfa0562a80cd2e2e26cbd518e5bdb74b55143aea57b8e3c1d20595035d205c15',
   '0033_journals.sql': '6190100c315e653308f30a919b9006804898eedea3ba1fbaf41ccf40c311c987',
   '0034_key_hold.sql': '13918729c2eb7ef48d5f2edace1bf922182a97edb1b3b309e0068988152d2347',
+  '0035_log_tail.sql': '86bd235a37af759ac0ea76122c88acc87a078f4ead5277ad5ccf52022c32fd85',
+  '0036_failures.sql': '4a8fbe346c6b5209c8f6438fd576929b07ac77791f4291cb92be5fdc9e2532a1',
+  '0037_manual_runs.sql': '6e3ca35de5499e7dbd1b0b6ecc26aa0c8f0e8adaa83c6b02fc3e56820175091a',
 };
 
 describe('the migrations', () => {
