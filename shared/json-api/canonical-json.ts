@@ -14,7 +14,7 @@ import { refuseBrokenName } from '../job/names/valid-text.js';
 
 type Members = Record<string, unknown>;
 
-const durationNames: ReadonlySet<string> = new Set([...durationFields, 'wait', 'lease']);
+const durationNames: ReadonlySet<string> = new Set([...durationFields, 'wait', 'lease', 'duration']);
 
 /**
  * Converts a message of `parseRequest` to the JSON of protobuf. It may have the forms of files and of the Node.js client,

@@ -39,6 +39,8 @@ const effective: Partial<Record<MethodName, object>> = {
   'TaskService/ExtendTask': { ...polledAttempt, progress: 0.5 },
   'TaskService/EndTask': { ...polledAttempt, outcome: 'ATTEMPT_OUTCOME_FAILED', message: 'chosen' },
   'TaskService/ExchangeTasks': { node_id: 'chosen', poll: { types: ['default'], wait: 0 } },
+  'TaskService/OpenJournal': polledAttempt,
+  'TaskService/RecordSteps': { ...polledAttempt, items: [{ name: 'chosen', result: { json: '1' } }] },
   'TaskService/LeaveGroup': { node_id: `${marker}-node`, gone: true },
   'ScheduleService/UpdateSchedule': { job: { ext_params: { day: 'chosen' } } },
   'ScheduleService/ApplyDefinitions': { owner: 'app', revision: 2 },

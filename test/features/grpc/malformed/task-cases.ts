@@ -8,12 +8,18 @@ const attempt = { ...node, instance_id: newId(), attempt: 1, fencing_token: 1 };
 /** With the outcome SUCCESS. */
 const end = { ...attempt, outcome: 1 };
 
-const attemptCases = (valid: object): RequestCase[] => [
+const report = (item: object): object => ({ ...attempt, items: [{ name: 'charge', ...item }] });
+
+const nameCases = (valid: object): RequestCase[] => [
   refused('nothing', {}, /node_group is ""/),
   refused('no node_id', { ...valid, node_id: '' }, /node_id is ""/),
   refused('an instance_id that is none', { ...valid, instance_id: 'x' }, /instance_id is "x"/),
   refused('no attempt', { ...valid, attempt: 0 }, /attempt is 0/),
   refused('no fencing_token', { ...valid, fencing_token: 0 }, /fencing_token is 0/),
+];
+
+const attemptCases = (valid: object): RequestCase[] => [
+  ...nameCases(valid),
   refused('1,001 lines', { ...valid, logs: Array(1_001).fill({ text: 'x' }) }, /logs is a list of 1001/),
 ];
 
@@ -56,6 +62,26 @@ export const taskRpcs: Record<string, RequestRpc> = {
       refused('no node_id', { ...node, node_id: '' }, /node_id is ""/),
       refused('a process_id that is none', { ...node, process_id: '4711' }, /process_id is "4711"/),
       taken('a caller that has never polled', { ...node, node_id: 'unknown', process_id: newId(), gone: true }),
+    ],
+  },
+  'TaskService/OpenJournal': {
+    type: 'OpenJournalRequest',
+    valid: () => attempt,
+    code: status.FAILED_PRECONDITION,
+    cases: [...nameCases(attempt), refused('a page_token that is none', { ...attempt, page_token: 'x' }, /page_token/)],
+  },
+  'TaskService/RecordSteps': {
+    type: 'RecordStepsRequest',
+    valid: () => report({ begin: true }),
+    code: status.FAILED_PRECONDITION,
+    cases: [
+      ...nameCases(report({ begin: true })),
+      refused('no items', attempt, /send 1 to 1,000/),
+      refused('an item of no kind', report({}), /give each one of begin/),
+      refused('a result that is no JSON', report({ result: { json: 'paid' } }), /a text in quotes/),
+      refused('an error with the outcome SUCCESS', report({ error: { outcome: 1 } }), /give EXCEPTION/),
+      refused('a wait for nothing', report({ wait: {} }), /give signals, messages, duration or until/),
+      refused('a wait with two ends', report({ wait: { duration: 1, until: 1_800_000_000_000 } }), /give only one/),
     ],
   },
   'TaskService/ExtendTask': { type: 'ExtendTaskRequest', valid: () => attempt, cases: attemptCases(attempt) },
