@@ -9,21 +9,21 @@ import {
   WithAlerts,
   WithAudit,
   WithCalendars,
+  WithFailures,
   WithGroups,
   WithJobForms,
   WithNodes,
   WithReruns,
   WithRun,
+  WithRuns,
   WithScheduleForm,
   WithSchedules,
   WithSettings,
   WithTypes,
 } from './components/on-demand.js';
 import { ConfirmHost } from './components/dialog.js';
-import { Failures } from './pages/failures.js';
 import { Home } from './pages/home.js';
 import { Login } from './pages/login.js';
-import { Runs } from './pages/runs.js';
 import { UnknownFilter, unknownFilter } from './pages/unknown-filter.js';
 import { fromSegment, route } from './state/address.js';
 import { preferences } from './state/preferences.js';
@@ -39,7 +39,7 @@ function pageAt(path: string): { title: string; page: JSX.Element } {
       return { title: t.pages.home, page: <Home /> };
     case 'runs':
       return second === ''
-        ? { title: t.pages.runs, page: <Runs /> }
+        ? { title: t.pages.runs, page: <WithRuns>{({ Runs }) => <Runs />}</WithRuns> }
         : { title: t.run, page: <WithRun>{({ Run }) => <Run key={key} id={second.trim().toLowerCase()} />}</WithRun> };
     case 'schedules':
       if (third === '')
@@ -56,7 +56,7 @@ function pageAt(path: string): { title: string; page: JSX.Element } {
           ),
       };
     case 'failures':
-      return { title: t.pages.failures, page: <Failures /> };
+      return { title: t.pages.failures, page: <WithFailures>{({ Failures }) => <Failures />}</WithFailures> };
     case 'again':
       return { title: t.rerun.title, page: <WithReruns>{({ Reruns }) => <Reruns />}</WithReruns> };
     case 'types':

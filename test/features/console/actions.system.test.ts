@@ -63,12 +63,18 @@ it('a failed workflow has one primary action, and a menu that works with the key
   expect(await page.locator('.page-head').getByRole('button').count()).toBe(2);
   await button(page, 'More actions').press('ArrowDown');
   const entries = page.getByRole('menu', { name: 'More actions' }).getByRole('menuitem');
-  expect(await entries.allTextContents()).toEqual(['Start over', 'With another payload…', 'Duplicate', 'Erase']);
+  expect(await entries.allTextContents()).toEqual([
+    'Start over',
+    'With another payload…',
+    'Dismiss',
+    'Duplicate',
+    'Erase',
+  ]);
   expect(await faultsOf({ page, context: page.context(), complaints: [] })).toEqual([]);
   const colours = await page.evaluate<string[]>(
     `[...document.querySelectorAll('[role=menuitem]')].map((entry) => getComputedStyle(entry).color)`,
   );
-  expect(colours.map((colour) => colour === colours[0])).toEqual([true, true, true, false]);
+  expect(colours.map((colour) => colour === colours[0])).toEqual([true, true, true, true, false]);
   for (const [key, name] of [
     ['ArrowDown', 'With another payload…'],
     ['End', 'Erase'],

@@ -116,7 +116,7 @@ describe('the console', () => {
   it('is enough, with the keyboard alone, to find out why a report failed and to run it again', async () => {
     const { page } = tab;
     await page.goto(cluster.url);
-    await shows('Newest failures');
+    await shows('Open failures');
     await page.keyboard.press('Control+k');
     await page.keyboard.type('sales-rep');
     await page.getByRole('option', { name: /sales-report.* schedule · reports/ }).waitFor();
@@ -239,7 +239,7 @@ describe('the console', () => {
     await tab.page.goto(`${cluster.url}runs?state=failed&group=reports`);
     await shows('cannot read table');
     const coming = tab.page.waitForEvent('download');
-    await tab.page.getByRole('button', { name: 'Save as CSV' }).click();
+    await choose(tab.page, 'Save as CSV');
     const file = await coming;
     expect(file.suggestedFilename()).toBe('runs.csv');
     const rows = parse(readFileSync(await file.path(), 'utf8'), { bom: true, columns: true }) as object[];

@@ -217,7 +217,7 @@ describe('the sample', () => {
   it('says what its numbers and times mean', async () => {
     const page = await open('');
     expect(await rowOf(page, 'refund/5120').textContent()).toMatch(/Accepted \d+ min ago/);
-    for (const text of [/\d+ of \d+ slots free/, /known for/, /Results to deliver/])
+    for (const text of [/\d+ of \d+ slots free/, /known for/, /waiting for the next attempt/])
       await page.getByText(text).first().waitFor();
   });
 

@@ -38,7 +38,9 @@ it('failed months lead from Home to the grid, where they are repaired or dismiss
   await command(`schedule trigger --period ${first}..${third} --wait`, 'bill');
   await suite.client.schedules.update({ ...nameOf('bill'), workflow: stepsWith({ type: 'nothing' }) });
   await open('');
-  const line = page.getByRole('listitem').filter({ hasText: `Periods ${first}..${third} of task bill` });
+  const line = page
+    .getByRole('listitem')
+    .filter({ hasText: new RegExp(`bill.*Periods ${first}..${third} did not succeed`) });
   await line.waitFor();
   expect(await page.locator('.needs').innerText()).not.toMatch(/[\da-f]{8}-|[{}]|lts |--/);
   expect((await line.boundingBox())?.height).toBeLessThan(45);
@@ -65,7 +67,7 @@ it('failed months lead from Home to the grid, where they are repaired or dismiss
   await page.getByRole('complementary', { name: 'Log' }).getByRole('link', { name: 'Open the run' }).click();
   await shows('Part of');
   await open('failures');
-  await shows('1 more repaired');
+  await shows('1 repaired', '2 dismissed');
 });
 
 it.each([

@@ -348,7 +348,7 @@ describe('managing a schedule', () => {
       expect(run).toMatchObject({ state: 'SUCCEEDED', scheduledAt: 5_000, taskId: 'task' });
       const job = decodeJob(run.job ?? Buffer.alloc(0));
       expect([job.ext_params, job.payload.toString(), job.task_id]).toEqual([{ a: '3' }, 'other', 'task']);
-      expect(await fixture.row()).toEqual(before);
+      expect(await fixture.row()).toEqual({ ...before, manualRuns: 1, lastManualAt: expect.any(Number) });
     });
 
     it('waits for a run that is still active', async () => {

@@ -22,6 +22,8 @@ export function onDemand<Module>(load: () => Promise<Module>): With<Module> {
 }
 
 export const WithWorkflows = onDemand(() => import('../workflow/views.js'));
+export const WithRuns = onDemand(() => import('../pages/runs.js'));
+export const WithFailures = onDemand(() => import('../pages/failures.js'));
 export const WithRun = onDemand(() => import('../pages/run.js'));
 export const WithJobForms = onDemand(() => import('../forms/new.js'));
 export const WithSettings = onDemand(() => import('../pages/settings.js'));
