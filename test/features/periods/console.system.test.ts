@@ -67,7 +67,7 @@ it('failed months lead from Home to the grid, where they are repaired or dismiss
   await page.getByRole('complementary', { name: 'Log' }).getByRole('link', { name: 'Open the run' }).click();
   await shows('Part of');
   await open('failures');
-  await shows('1 repaired', '2 dismissed');
+  for (const text of ['1 repaired', '2 dismissed']) await shows(text);
 });
 
 it.each([
