@@ -27,7 +27,7 @@ const examples = blocksOf('docs/guides/java.md');
 const retry = { max_retry_times: 1, retry_policy: { delay: 1 } };
 const library: Library = {
   name: 'Java',
-  program: () => [...javaWith(classes), 'TestProgram'],
+  program: () => [...javaWith(classes), 'StepScript'],
   transport: 'grpc',
   abilities: [
     'outcomes',
@@ -47,6 +47,8 @@ const library: Library = {
     'submit-many',
     'waits',
     'batches',
+    'durable',
+    'step-timeouts',
   ],
 };
 

@@ -19,7 +19,8 @@ const classes = join(server.folder, 'classes');
 
 beforeAll(async () => {
   cpSync(join(packageRoot, 'test/features/spring/programs'), classes, { recursive: true });
-  cpSync(join(packageRoot, 'test/features/java/programs/TestProgram.java'), join(classes, 'TestProgram.java'));
+  for (const file of ['TestProgram.java', 'StepScript.java'])
+    cpSync(join(packageRoot, 'test/features/java/programs', file), join(classes, file));
   for (const { file, text } of blocksOf('docs/guides/coming-from.md'))
     if (file?.endsWith('.java')) writeFileSync(join(classes, file), text);
   await compileJava(classes, 'spring-boot-starter');
@@ -259,6 +260,8 @@ describe.runIf(sized(false, true))('with Spring', () => {
       'submit-many',
       'waits',
       'batches',
+      'durable',
+      'step-timeouts',
     ],
   });
 });

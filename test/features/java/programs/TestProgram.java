@@ -38,6 +38,8 @@ public class TestProgram {
   static final ExecutorService pool = Executors.newCachedThreadPool();
   static Options options;
   static Client workerClient;
+  /** Adds the runners of a program that extends this one. */
+  static java.util.function.UnaryOperator<Worker> moreRunners = worker -> worker;
 
   public static void main(String[] args) throws IOException {
     options = new Gson().fromJson(args[1], Options.class);
@@ -54,7 +56,7 @@ public class TestProgram {
       }
       workerClient = client;
       Logger.getLogger("").addHandler(new RunLogHandler());
-      new Worker(client, options.group)
+      moreRunners.apply(new Worker(client, options.group))
           .slots(options.slots)
           .lease(Duration.ofMillis(options.lease))
           .grace(Duration.ofMillis(options.grace))

@@ -41,6 +41,11 @@ public class SpringProgram {
     return TestProgram.done(TestProgram.note("start", job), "counted");
   }
 
+  @LtsRunner(value = "steps", durable = true)
+  Object steps(StepScript.Script script, JobContext job) throws Exception {
+    return StepScript.run(script, job);
+  }
+
   /** It swallows its interrupt, as everyday code does. No cancel, timeout, shutdown or lost lease may then end as a success. */
   @LtsRunner("obey")
   Object obey(TestProgram.Action action, JobContext job) throws Exception {

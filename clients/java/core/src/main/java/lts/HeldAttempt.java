@@ -164,6 +164,10 @@ final class HeldAttempt {
     return isStopReported;
   }
 
+  synchronized boolean isStopReported() {
+    return isStopReported;
+  }
+
   /** Whether the running runner has learned of a stop, from its thread or its context. */
   synchronized boolean hasNoticedStop() {
     return isStopReported || thread.hasNoticedInterrupt();

@@ -4,13 +4,16 @@ import com.google.gson.JsonPrimitive;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.util.Collection;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -20,6 +23,18 @@ import lts.proto.*;
 public final class JobContext {
   /** The period whose data a run processes. {@code until} is exclusive. */
   public record Period(Instant from, Instant until, LocalDate date) {}
+
+  /** The work of a durable step. {@code key} is its idempotency key, which is the same in all tries. */
+  @FunctionalInterface
+  public interface StepWork<T> {
+    T run(String key) throws Exception;
+  }
+
+  /** The work of a durable step without a result. */
+  @FunctionalInterface
+  public interface VoidStepWork {
+    void run(String key) throws Exception;
+  }
 
   static final ThreadLocal<JobContext> CURRENT = new ThreadLocal<>();
   /** The content type of an item of forEach that is a string. */
@@ -39,6 +54,9 @@ public final class JobContext {
   volatile RuntimeException payloadError;
   /** Null in a {@link TestJob}. */
   volatile Supplier<Batches> newBatches;
+  volatile Supplier<Journal> newJournal;
+  /** Null unless the runner is durable. */
+  volatile DurableAttempt durable;
 
   final HeldAttempt attempt;
   final Checkpoints checkpoints;
@@ -223,7 +241,8 @@ public final class JobContext {
 
   private EndedParts runBatch(String name, Iterator<JobPart> parts, int size, int maxParallel) {
     if (newBatches == null) throw new IllegalStateException("runParts needs a scheduler; test it with a TestServer or @LtsTest");
-    return batches().run(name, parts, size, maxParallel);
+    Supplier<EndedParts> run = () -> batches().run(name, parts, size, maxParallel);
+    return durable == null ? run.get() : durable.runParts(name, run);
   }
 
   /** Called when the runner has returned. After a stop, its work must not be repeated for the sake of a wait. */
@@ -240,6 +259,103 @@ public final class JobContext {
 
   private static int sizeOf(Iterable<JobPart> parts) {
     return parts instanceof Collection<JobPart> all ? all.size() : 0;
+  }
+
+  /**
+   * Runs a step of a {@link Worker#durableRunner durable runner} on this thread, and stores its result as JSON. Each attempt gets the
+   * result as it is read from that JSON. After the last try, it throws a {@link StepFailedException}.
+   *
+   * @param name unique within the run, and the same in each attempt
+   */
+  public <T> T step(String name, Class<T> type, StepWork<T> work) {
+    return step(name, type, StepOptions.NONE, work);
+  }
+
+  public <T> T step(String name, Class<T> type, StepOptions options, StepWork<T> work) {
+    return durable().step(name, type, options, work);
+  }
+
+  /** Runs a step whose result has a generic type. */
+  public <T> T step(String name, ResultType<T> type, StepWork<T> work) {
+    return step(name, type, StepOptions.NONE, work);
+  }
+
+  public <T> T step(String name, ResultType<T> type, StepOptions options, StepWork<T> work) {
+    return durable().step(name, type.type, options, work);
+  }
+
+  /** Runs a step without a result. */
+  public void step(String name, VoidStepWork work) {
+    step(name, StepOptions.NONE, work);
+  }
+
+  public void step(String name, StepOptions options, VoidStepWork work) {
+    step(name, Void.class, options, key -> {
+      work.run(key);
+      return null;
+    });
+  }
+
+  /** Sets the options of all later steps. A setting of a step replaces the one given here. */
+  public void stepDefaults(StepOptions options) {
+    durable().defaults = options;
+  }
+
+  /** Lets a durable run sleep without a worker. The time counts from the first attempt that has come here. */
+  public void sleep(String name, Duration length) {
+    durable().await(name, waitOf(length));
+  }
+
+  public void sleep(String name, Instant until) {
+    long epochMs = TimeUnit.MILLISECONDS.convert(Duration.between(Instant.EPOCH, until));
+    // In the contract, the time 0 means none.
+    durable().await(name, epochMs == 0 ? waitOf(Duration.ZERO) : StepWait.newBuilder().setUntil(epochMs));
+  }
+
+  /** Lets a durable run wait for one of these signals. Returns nothing at the timeout. Each signal ends only one wait. */
+  public Optional<Received> waitFor(String name, Duration timeout, String... signals) {
+    return durable().await(name, waitOf(timeout).addAllSignals(sendable(signals)));
+  }
+
+  /** Waits for one of these signals without a timeout. */
+  public Received waitFor(String name, String... signals) {
+    return withoutTimeout(name, StepWait.newBuilder().addAllSignals(sendable(signals)));
+  }
+
+  /** Lets a durable run wait for the oldest unread message with one of these names. Returns nothing at the timeout. */
+  public Optional<Received> receive(String name, Duration timeout, String... messages) {
+    return durable().await(name, waitOf(timeout).addAllMessages(sendable(messages)));
+  }
+
+  /** Waits for a message without a timeout. */
+  public Received receive(String name, String... messages) {
+    return withoutTimeout(name, StepWait.newBuilder().addAllMessages(sendable(messages)));
+  }
+
+  private Received withoutTimeout(String name, StepWait.Builder wait) {
+    if (wait.getSignalsCount() + wait.getMessagesCount() == 0)
+      throw durable().refuse(name + " waits for nothing; give the name of the wait, and then those of its signals or messages");
+    return durable().await(name, wait).orElseThrow(
+        () -> durable.refuse(name + " has timed out under earlier code, but now has no timeout; give it one, or another name"));
+  }
+
+  private static StepWait.Builder waitOf(Duration length) {
+    return StepWait.newBuilder().setDuration(TimeUnit.MILLISECONDS.convert(length));
+  }
+
+  private static List<String> sendable(String... names) {
+    return Stream.of(names).map(Journal::sendable).toList();
+  }
+
+  private DurableAttempt durable() {
+    if (durable != null) return durable;
+    if (newJournal == null) throw new IllegalStateException("durable steps need a scheduler; test them with a TestServer or @LtsTest");
+    throw new DoNotRetry("steps, sleeps and waits need a durable runner; use worker.durableRunner, or @LtsRunner(durable = true)");
+  }
+
+  /** The try of a durable step that runs on this thread. */
+  private Optional<StepTry> currentTry() {
+    return Optional.ofNullable(durable).map(DurableAttempt::currentTry);
   }
 
   public Optional<Period> period() {
@@ -270,12 +386,16 @@ public final class JobContext {
     checkpoints.saveNow(written(value));
   }
 
-  /** Says that the work is complete, as {@link Done} does: a return is then a success, also after an interrupt. */
+  /**
+   * Says that the work is complete, as {@link Done} does: a return is then a success, also after an interrupt. Inside a durable
+   * step, it applies only to that step.
+   */
   public void markDone() {
-    isMarkedDone = true;
+    currentTry().ifPresentOrElse(step -> step.isMarkedDone = true, () -> isMarkedDone = true);
   }
 
   private String written(Object value) {
+    if (durable != null) throw durable.refuse("a durable runner cannot save a checkpoint; return the value from a step");
     try {
       var text = mapper().write(value, "checkpoint");
       if (text.getBytes(StandardCharsets.UTF_8).length > 65_536) throw new DoNotRetry("the checkpoint has more than 64 KiB");
@@ -297,6 +417,7 @@ public final class JobContext {
   }
 
   public void log(LogLevel level, String text) {
+    if (durable != null && durable.isReplaying()) return;
     var line = LogLine.newBuilder().setAt(clock.millis()).setLevel(level);
     logs.accept(line.setText(Limits.cut(text, Limits.TEXT_LENGTH)).build());
   }
@@ -310,6 +431,7 @@ public final class JobContext {
   /** Throws a CancellationException if the work must stop. It is for code that no interrupt reaches, such as JDBC. */
   public void throwIfStopped() {
     if (attempt.reportStop()) throw new CancellationException(attempt + " must stop");
+    currentTry().ifPresent(StepTry::throwIfTimedOut);
   }
 
   /** Whether the work must stop. In a typed or annotated runner it throws as {@link #throwIfStopped} does. */

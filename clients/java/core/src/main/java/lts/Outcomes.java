@@ -4,11 +4,14 @@ import static lts.proto.AttemptOutcome.*;
 
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.stream.Stream;
 import lts.proto.AttemptOutcome;
 import lts.proto.EndCause;
 import lts.proto.EndTaskRequest;
@@ -20,10 +23,17 @@ final class Outcomes {
       "the runner has returned after an interrupt; if its work is complete, return new Done(result) or call job.markDone()";
   static final String SLEEP_ADVICE =
       "throw the Sleep after the transaction or inside @Transactional, and save work outside the database with job.saveNow";
+  /** Causes can form a circle. */
+  private static final int MAX_CAUSES = 20;
 
   private Outcomes() {}
 
   static EndTaskRequest.Builder perform(Runner runner, JobContext job) {
+    var outcome = call(runner, job);
+    return job.durable == null ? outcome : job.durable.outcomeOr(outcome);
+  }
+
+  private static EndTaskRequest.Builder call(Runner runner, JobContext job) {
     try {
       JobContext.CURRENT.set(job);
       job.task().getJob().getInputsMap().forEach((step, text) -> {
@@ -65,6 +75,18 @@ final class Outcomes {
     return EndTaskRequest.newBuilder().setOutcome(outcome).setMessage(Limits.cut(message, Limits.TEXT_LENGTH));
   }
 
+  /** Returns the error of a future, or any other error as it is. */
+  static Throwable unwrapped(Throwable error) {
+    var isWrapper = error instanceof ExecutionException || error instanceof CompletionException;
+    return isWrapper && error.getCause() != null ? unwrapped(error.getCause()) : error;
+  }
+
+  /** Looks for a class among an error and its causes. */
+  static <T> Optional<T> findCause(Throwable error, Class<T> type) {
+    var causes = Stream.iterate(error, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES);
+    return causes.filter(type::isInstance).findFirst().map(type::cast);
+  }
+
   static String describe(Throwable error) {
     try {
       var text = new StringWriter();
@@ -103,9 +125,9 @@ final class Outcomes {
     }
   }
 
-  private static EndTaskRequest.Builder ofError(Throwable error, JobContext job) {
-    if ((error instanceof ExecutionException || error instanceof CompletionException) && error.getCause() != null)
-      return ofError(error.getCause(), job);
+  private static EndTaskRequest.Builder ofError(Throwable thrown, JobContext job) {
+    var error = unwrapped(thrown);
+    if (error instanceof StepFailedException failed) return of(ATTEMPT_OUTCOME_FAILED, failed.describe());
     if (error instanceof DoNotRetry) return of(ATTEMPT_OUTCOME_FAILED, error.getMessage());
     if (error instanceof RetryLater later) return of(ATTEMPT_OUTCOME_LATER, later.getMessage()).setDelay(later.delayMs);
     if (error instanceof Sleep sleep) return ofSleep(sleep, job);

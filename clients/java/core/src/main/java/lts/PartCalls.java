@@ -121,7 +121,7 @@ final class PartCalls {
     }
   }
 
-  private static boolean isUnknownCall(LtsException error) {
+  static boolean isUnknownCall(LtsException error) {
     return Status.fromThrowable(error).getCode() == Status.Code.UNIMPLEMENTED || error.reason().equals("UNSUPPORTED");
   }
 

@@ -64,7 +64,7 @@ public final class Run {
     client.call(JobServiceGrpc.getSignalJobMethod(), request.build());
   }
 
-  /** Sends a message to a durable run, whose runner is written for Node.js. A value that is no text goes as JSON. */
+  /** Sends a message to a durable run. A value that is no text goes as JSON. */
   public void send(String name, Object value) {
     send(name, value, NewJob.newId());
   }

@@ -219,6 +219,7 @@ final class Session {
       var job = new JobContext(attempt, client.codec, client.clock, save -> client.call(JobServiceGrpc.getSaveCheckpointMethod(), save),
           line -> logs.add(attempt, line));
       job.newBatches = () -> new Batches(client, attempt, job::warn, () -> onWait(attempt));
+      job.newJournal = () -> new Journal(client, attempt, settings.poll().getNodeId());
       executor.execute(() -> {
         attempt.run(settings.runners().get(attempt.type()), job);
         wake();

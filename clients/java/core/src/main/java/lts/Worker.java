@@ -71,6 +71,21 @@ public final class Worker implements AutoCloseable {
     });
   }
 
+  /** Registers code that may call {@link JobContext#step steps}, sleeps and waits. After each wait it runs again from the top. */
+  @SuppressWarnings("unchecked")
+  public <T> Worker durableRunner(JobType<T> type, JobType.Handler<T> handler) {
+    var durable = Durable.runner(this, job -> handler.run((T) job.argument(type.payloadClass), job));
+    return runner(type, (payload, job) -> durable.run(job));
+  }
+
+  /** Registers a {@link #durableRunner} without a result. */
+  public <T> Worker durableVoidRunner(JobType<T> type, JobType.VoidHandler<T> handler) {
+    return durableRunner(type, (payload, job) -> {
+      handler.run(payload, job);
+      return null;
+    });
+  }
+
   /** Adds a hook around all runners. The first is the outermost. */
   public Worker around(Hook hook) {
     return set(() -> hooks.add(0, hook));
@@ -174,6 +189,10 @@ public final class Worker implements AutoCloseable {
   public void close() {
     var ended = stop();
     if (JobContext.current().isEmpty()) ended.join();
+  }
+
+  void takeDurableRuns() {
+    set(() -> poll.setJournalChunks(true));
   }
 
   synchronized boolean isOpen() {

@@ -23,4 +23,10 @@ public @interface LtsRunner {
 
   /** Whether the method honours {@link lts.JobContext#shard}. A schedule with shards implies it. */
   boolean shards() default false;
+
+  /**
+   * Whether the method may call {@link lts.JobContext#step steps}, sleeps and waits. After each wait it runs again from the top. It must
+   * not be transactional itself; call transactional methods of other beans inside its steps.
+   */
+  boolean durable() default false;
 }

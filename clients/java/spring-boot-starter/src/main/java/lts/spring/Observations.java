@@ -10,6 +10,7 @@ import lts.Hook;
 import lts.JobContext;
 import lts.NewJob;
 import lts.RetryLater;
+import lts.RunSuspended;
 import lts.Runner;
 import lts.Sleep;
 import lts.proto.Job;
@@ -45,7 +46,7 @@ final class Observations implements Hook, PriorityOrdered {
     try (scope) {
       return next.run(job);
     } catch (Throwable error) {
-      if (!(error instanceof Sleep || error instanceof RetryLater)) observation.error(error);
+      if (!(error instanceof Sleep || error instanceof RetryLater || error instanceof RunSuspended)) observation.error(error);
       throw error;
     } finally {
       observation.stop();

@@ -25,6 +25,7 @@ final class RunnerMethod {
   final String type;
   final String taskId;
   final boolean takesShards;
+  final boolean isDurable;
   /** Null without a schedule. */
   final LtsSchedule schedule;
 
@@ -42,6 +43,7 @@ final class RunnerMethod {
     schedule = AnnotatedElementUtils.findMergedAnnotation(method, LtsSchedule.class);
     type = context.getEnvironment().resolveRequiredPlaceholders(runner.value());
     taskId = context.getEnvironment().resolveRequiredPlaceholders(runner.taskId());
+    isDurable = runner.durable();
     takesShards = runner.shards()
         || schedule != null && (schedule.shards() > 0 || schedule.shardParameters().length > 0 || schedule.broadcast());
     parameters = Stream.of(method.getGenericParameterTypes()).map(each -> GenericTypeResolver.resolveType(each, beanClass)).toList();

@@ -1,11 +1,14 @@
 package lts.spring;
 
 import java.lang.reflect.Method;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import lts.Durable;
 import lts.JobType;
+import lts.Runner;
 import lts.Worker;
 import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
@@ -39,12 +42,14 @@ final class RunnerTable {
 
   void addTo(Worker worker) {
     if (methods().stream().anyMatch(method -> method.takesShards)) worker.shards();
+    var runners = new HashMap<RunnerMethod, Runner>();
+    for (var method : methods()) runners.put(method, method.isDurable ? Durable.runner(worker, method::run) : method::run);
     byType.forEach((type, byTask) -> worker.runner(JobType.of(type, Void.class), (none, job) -> {
       var fields = job.task().getJob();
       var taskId = fields.hasShard() ? fields.getRootRun().getTaskId() : fields.getTaskId();
       var method = byTask.getOrDefault(taskId, byTask.get(""));
       Assert.state(method != null, () -> "no @LtsRunner of the type " + type + " takes the task " + taskId);
-      return method.run(job);
+      return runners.get(method).run(job);
     }));
   }
 
