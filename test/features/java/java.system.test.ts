@@ -140,6 +140,32 @@ it('has options, runs, limits, schedules, steps, parts and dataflow without prot
   ]);
 });
 
+it('has durable steps with typed results, whose suspension survives any wrapper, on a test server', async () => {
+  expect((await java('DurableCases').result()).match(/(?<=^> ).*/gm)).toEqual([
+    'typed SUCCEEDED [true null, true null] 9223372036854775807',
+    expect.stringMatching(/^unwritable FAILED \[mean, hook StepFailedException] .*has run.*NaN/),
+    expect.stringMatching(/^unreadable FAILED \[hook IllegalStateException] .*step charge cannot be read as/),
+    'messages SUCCEEDED [] go 9223372036854775807',
+    'in-future SUCCEEDED [] woke',
+    'in-executor SUCCEEDED [] woke',
+    'in-reflection SUCCEEDED [] woke',
+    'returned-future SUCCEEDED [] woke',
+    'swallowed SUCCEEDED [] woke',
+    'retries SUCCEEDED [0, 10, 30, 32] ask java.io.IOException',
+    expect.stringMatching(/^late FAILED \[interrupted false, hook StepFailedException] step polls failed: timed out/),
+    'cancelled-sibling SUCCEEDED [] ran again',
+    'beside-sleep SUCCEEDED [charge] ',
+    'replay-order SUCCEEDED [hook IllegalStateException] stored new',
+    expect.stringMatching(/^saves FAILED \[hook DoNotRetry] a durable runner cannot save/),
+    'half-name SUCCEEDED [] woke INVALID_ARGUMENT',
+    expect.stringMatching(/^not-durable FAILED \[hook DoNotRetry] .*durableRunner/),
+    'durable-part SUCCEEDED [] ["woke"]',
+    expect.stringMatching(/^failed-part FAILED \[charge, mail, ship, hook DoNotRetry, hook DoNotRetry] .*no stock/),
+    'repaired-part SUCCEEDED [ship] closed',
+    expect.stringMatching(/^parts-in-step FAILED \[hook DoNotRetry] runParts #mails is called inside step outer/),
+  ]);
+});
+
 it('has typed jobs, mappers, hooks, traces, batches, namespaces and a context for unit tests', async () => {
   const output = await java('TypedCases', server.addresses.grpc, `127.0.0.1:${await lastingPort()}`).result();
   expect(output.match(/(?<=^> ).*/gm)).toEqual([

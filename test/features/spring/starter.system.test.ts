@@ -161,7 +161,7 @@ it('has a health indicator unless it or all indicators are switched off', async 
   expect(await start('Plain', '--management.health.lts.enabled=false')).toBe('started without health');
 });
 
-it.runIf(sized(false, true))('starts and saves checkpoints without spring-tx', async () => {
+it.runIf(sized(false, true))('starts, saves checkpoints and runs steps without spring-tx', async () => {
   const [command, ...flags] = javaWith(classes, 'spring-boot-starter');
   const withoutTransactions = flags.map((flag) => flag.replaceAll(/:[^:]*spring-(tx|jdbc)-[^:]*/g, ''));
   const settings = [`--lts.gateway=${server.addresses.grpc}`, '--lts.group=bare', '--lts.timeout=3m'];
@@ -170,6 +170,7 @@ it.runIf(sized(false, true))('starts and saves checkpoints without spring-tx', a
   const outcome = eventually(() => /^> .*/m.exec(program.output)?.[0]);
   const run = server.client.run({ node_group: 'bare', task_id: 'sleeper', type: 'sleeper' });
   expect(await Promise.race([run.then(({ message }) => message), outcome])).toBe('saved');
+  expect((await server.client.run({ node_group: 'bare', task_id: 'steps', type: 'steps' })).message).toBe('stored');
   program.child.stdin?.write('\n');
   expect(await outcome).toBe('> started');
 });

@@ -83,7 +83,7 @@ it.each(['3.5.16', '4.2.0'])(
     );
 
     const reports = filesIn(join(project, 'target/surefire-reports'), '.xml').map((file) => readFileSync(file, 'utf8'));
-    expect(reports.join().match(/<testcase /g)).toHaveLength(25);
+    expect(reports.join().match(/<testcase /g)).toHaveLength(26);
     expect(reports.join()).not.toContain('<skipped');
     expect(reports.join()).toContain('receipt: charged 1');
     const libraries = readFileSync(join(project, 'target/shop-1.jar'), 'latin1').match(/BOOT-INF\/lib\/[\w.-]+/g) ?? [];

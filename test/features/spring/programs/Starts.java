@@ -45,6 +45,10 @@ public class Starts {
         return new lts.Sleep(Duration.ofMillis(1));
       });
     }
+
+    @LtsRunner(value = "steps", durable = true) String steps(lts.JobContext job) {
+      return job.step("only", String.class, key -> "stored");
+    }
   }
 
   static class Reactive {

@@ -8,9 +8,9 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.*;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
-/** A Spring Boot application on PostgreSQL with the runners of Interrupts.java, Pages.java and Submits.java. */
+/** A Spring Boot application on PostgreSQL with the runners of Interrupts.java, Pages.java, Steps.java and Submits.java. */
 @EnableAutoConfiguration
-@Import({Rows.class, Interrupts.class, Pages.class, Pages.Service.class, Submits.class})
+@Import({Rows.class, Interrupts.class, Pages.class, Pages.Service.class, Steps.class, Steps.Ledger.class, Submits.class})
 public class Application {
   /** A checkpoint that the scheduler refuses, because the codec writes it with a NUL. */
   static final int REFUSED_CHECKPOINT = -1;

@@ -137,6 +137,16 @@ it('a runner that notices its interrupt and returns has not succeeded, unless it
   expect.soft(await run('old-rule', timed)).toMatch(/^SUCCEEDED/);
 });
 
+it('a transaction inside a durable step commits once, and one around a step or wait is refused', async () => {
+  startApplication();
+  expect.soft(await run('transactions-in-steps')).toBe('SUCCEEDED [1,2,3]');
+  expect.soft(await run('durable-behind-proxy')).toBe('SUCCEEDED [1,2]');
+  for (const task of ['step-in-transaction', 'sleep-in-transaction']) {
+    expect.soft(await run(task, retry), task).toBe('FAILED []');
+    expect.soft(await messageOf(task)).toMatch(/is called inside a transaction.*remove @Transactional/);
+  }
+});
+
 it('submitInTransaction checks a job as the scheduler does, and the job runs only after a commit', async () => {
   await sql.query(await outboxSchema('postgres'));
   const application = startApplication();
