@@ -143,6 +143,7 @@ it('has options, runs, limits, schedules, steps, parts and dataflow without prot
 it('has durable steps with typed results, whose suspension survives any wrapper, on a test server', async () => {
   expect((await java('DurableCases').result()).match(/(?<=^> ).*/gm)).toEqual([
     'typed SUCCEEDED [true null, true null] 9223372036854775807',
+    'pages SUCCEEDED [a, b, c, d, e] woke 5000000',
     expect.stringMatching(/^unwritable FAILED \[mean, hook StepFailedException] .*has run.*NaN/),
     expect.stringMatching(/^unreadable FAILED \[hook IllegalStateException] .*step charge cannot be read as/),
     'messages SUCCEEDED [] go 9223372036854775807',
@@ -163,6 +164,7 @@ it('has durable steps with typed results, whose suspension survives any wrapper,
     expect.stringMatching(/^failed-part FAILED \[charge, mail, ship, hook DoNotRetry, hook DoNotRetry] .*no stock/),
     'repaired-part SUCCEEDED [ship] closed',
     expect.stringMatching(/^parts-in-step FAILED \[hook DoNotRetry] runParts #mails is called inside step outer/),
+    expect.stringMatching(/^cancelled-batch CANCELLED \[]/),
   ]);
 });
 

@@ -4,6 +4,8 @@ import java.util.*;
 import java.util.concurrent.*;
 import java.util.concurrent.atomic.AtomicBoolean;
 import lts.*;
+import lts.proto.JobServiceGrpc;
+import lts.proto.RetryJobsRequest;
 
 /** Runs durable runners on a test server, and prints for each its end and its effects. */
 public class DurableCases {
@@ -57,6 +59,12 @@ public class DurableCases {
       effects.add(all.get(0).equals(receipt) + " " + job.step("none", Receipt.class, key -> null));
       job.sleep("week", job.step("due", Instant.class, key -> job.now().plus(WEEK)));
       return all.get(0).id();
+    });
+    play("pages", job -> {
+      int letters = 0;
+      for (var name : List.of("a", "b", "c", "d", "e"))
+        letters += job.step(name, String.class, key -> effects.add(name) ? name.repeat(1_000_000) : "").length();
+      return sleep(job) + " " + letters;
     });
     play("unwritable", job -> job.step("mean", Double.class, key -> effects.add("mean") ? Double.NaN : 0));
     play("unreadable", job -> refunding(job, () -> {
@@ -190,10 +198,16 @@ public class DurableCases {
       return job.step("close", String.class, key -> "closed");
     });
     report("failed-part", run);
-    var retry = lts.proto.RetryJobsRequest.newBuilder().setNodeGroup("durable").addInstanceIds(run.id()).setOnlyFailed(true);
-    lts.client().call(lts.proto.JobServiceGrpc.getRetryJobsMethod(), retry.build());
+    var retry = RetryJobsRequest.newBuilder().setNodeGroup("durable").setInstanceId(run.id()).setOnlyFailed(true);
+    lts.client().call(JobServiceGrpc.getRetryJobsMethod(), retry.build());
     report("repaired-part", lts.client().runOfTask("durable", "failed-part").orElseThrow());
-    play("parts-in-step", job -> job.step("outer", Integer.class, key -> job.runParts("mails", List.of(PLAIN.part("mail", "mail"))).failed()));
+    var mails = List.of(PLAIN.part("mail", "mail"));
+    play("parts-in-step", job -> job.step("outer", Integer.class, key -> job.runParts("mails", mails).failed()));
+    var naps = List.of(DURABLE.part("nap", "sleeper"));
+    var withdrawn = start("cancelled-batch", job -> refunding(job, () -> job.runParts("naps", naps).requireSuccess()));
+    lts.settle();
+    withdrawn.cancel();
+    report("cancelled-batch", withdrawn);
   }
 
   static String sleep(JobContext job) {
