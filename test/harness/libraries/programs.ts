@@ -56,6 +56,7 @@ export function exampleOf(file: string, consoleUrl: string): string {
     'guides/python',
     'guides/django',
     'guides/go',
+    'guides/durable-steps',
     'reference/python',
     'reference/polling',
   ]

@@ -1,10 +1,12 @@
-// System parts: postgres.
+// System parts: postgres, python.
 // OpenJournal and RecordSteps as JSON, by a worker without a library.
 import { copyFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { packageRoot } from '../../../../shared/package-root.js';
+import { exampleOf, python } from '../../../harness/libraries/programs.js';
 import { Site } from '../../../harness/programs/site.js';
+import { eventually } from '../../../kit/eventually.js';
 import { type Postgres, startPostgres } from '../../../kit/postgres.js';
 import { startSite } from '../long-runs/long-runs.js';
 import { stateOf, StepCaller } from './step-caller.js';
@@ -128,6 +130,20 @@ describe.each(['sqlite', 'postgres'])('on %s', (store) => {
     expect((await site.client.wait({ ...me.run, instance_id: me.task.instance_id })).state).toBe(
       'INSTANCE_STATE_SUCCEEDED',
     );
+  });
+
+  it('the program of the guide charges once, sleeps, and goes on in another process', async () => {
+    const me = new StepCaller(site, 'plain');
+    const program = exampleOf('without_library.py', site.consoleUrl);
+    await site.client.submit({ ...me.run, type: 'order' });
+    const first = python('-c', program);
+    await eventually(async () => (await site.client.get(me.run)).message.includes('delivery'));
+    const [, key] = /"receipt": "([\da-f-]{36})"/.exec(await me.job('get')) ?? [];
+    await me.poller.call('TaskService/LeaveGroup', { node_group: 'plain', node_id: `plain-${first.child.pid}` });
+    first.child.kill('SIGKILL');
+    await me.job('run-now');
+    await python('-c', program).says(`asked for a review of {'receipt': '${key}'}`);
+    await eventually(async () => (await site.client.get(me.run)).state === 'INSTANCE_STATE_SUCCEEDED');
   });
 
   it('erasure removes the results, also those in chunks', async () => {
