@@ -24,7 +24,8 @@ from ._app.run import Run
 from ._app.status import JobResult, PartCounts, RunState, RunStatus
 from ._app.workflow import Step, Workflow
 from ._client import Client
-from ._errors import BatchFailed, DoNotRetry, JobFailed, LtsError, RetryLater, Sleep, Stopped
+from ._durable.items import Received, StepOptions
+from ._errors import BatchFailed, DoNotRetry, JobFailed, LtsError, RetryLater, Sleep, StepFailed, Stopped, Suspended
 from ._jobs import new_id
 from ._logs import TaskLogHandler
 from ._parts import EndedParts, PartResult
@@ -34,6 +35,7 @@ from ._worker import Worker
 __all__ = [
     "App", "BatchFailed", "Client", "DoNotRetry", "EndedParts", "GroupLimits", "Job", "JobContext", "JobFailed",
     "JobOptions", "JobResult", "KeyLimits", "Limits", "LtsError", "NewJob", "PartCounts", "PartResult", "Period",
-    "RetryLater", "Run", "RunState", "RunStatus", "ScheduleStatus", "Schedules", "Shard", "Sleep", "Step", "Stopped",
-    "Task", "TaskLogHandler", "Worker", "Workflow", "current_job", "new_id",
+    "Received", "RetryLater", "Run", "RunState", "RunStatus", "ScheduleStatus", "Schedules", "Shard", "Sleep", "Step",
+    "StepFailed", "StepOptions", "Stopped", "Suspended", "Task", "TaskLogHandler", "Worker", "Workflow", "current_job",
+    "new_id",
 ]  # fmt: skip

@@ -81,6 +81,21 @@ class Stopped(BaseException):
     """Raised in a runner when the attempt must stop. Like KeyboardInterrupt, it passes `except Exception`."""
 
 
+class Suspended(BaseException):
+    """Raised by the calls of a durable job when its attempt ends, as at a sleep. It passes `except Exception`."""
+
+
+class StepFailed(DoNotRetry):
+    """A durable step has failed for good. `type` and `stack` are the class and the traceback of its last error."""
+
+    def __init__(self, step: str, message: str, code: str = "", type: str = "", stack: str = "") -> None:
+        super().__init__(step, message, code, type, stack)
+        self.step, self.message, self.code, self.type, self.stack = step, message, code, type, stack
+
+    def __str__(self) -> str:
+        return f"step {self.step} failed: {self.message}"
+
+
 class BatchFailed(LtsError):
     """`Client.submit_many` has not stored all jobs. `results` has an entry for each job, with its `instance_id`."""
 

@@ -39,7 +39,7 @@ class Exchange:
         for kind, method in (("ends", "EndTask"), ("extends", "ExtendTask")):
             if kind in request:
                 return {kind: self._each(method, request[kind], timeout)}
-        return self._post("TakeTasks", request["poll"], timeout)
+        return self._post("TakeTasks", without_newer_fields(request["poll"]), timeout)
 
     def leave_group(self, is_gone: bool) -> Json:
         return self._post("LeaveGroup", {"process_id": self._origin["process_id"], "gone": is_gone}, GOODBYE_TIMEOUT)
@@ -51,13 +51,27 @@ class Exchange:
         try:
             reply = self._post("ExchangeTasks", request, timeout)
         except LtsError as error:
-            ends = [without_newer_fields(end) for end in request.get("ends", ())]
-            if error.reason != "INVALID_ARGUMENT" or ends == request.get("ends", []):
+            if error.reason != "INVALID_ARGUMENT":
                 raise
-            reply = self._post("ExchangeTasks", {**request, "ends": ends}, timeout)
+            reply = self._for_older_server(request, timeout, error)
         if any(len(reply.get(kind, ())) != len(request.get(kind, ())) for kind in ("ends", "extends")):
             raise LtsError("BAD_REPLY", "the reply does not answer each item")
         return reply
+
+    def _for_older_server(self, request: Json, timeout: float, refusal: LtsError) -> Json:
+        """Repeats a call without the field of 0.25.0, and then without those of 0.24.0."""
+        if "journal_chunks" in request.get("poll", ()):
+            request = {**request, "poll": without_newer_fields(request["poll"])}
+            try:
+                return self._post("ExchangeTasks", request, timeout)
+            except LtsError as error:
+                if error.reason != "INVALID_ARGUMENT":
+                    raise
+                refusal = error
+        ends = [without_newer_fields(end) for end in request.get("ends", ())]
+        if ends == request.get("ends", []):
+            raise refusal
+        return self._post("ExchangeTasks", {**request, "ends": ends}, timeout)
 
     def _each(self, method: str, items: list[Json], timeout: float) -> list[Json]:
         answers: list[Json] = [{"error": {"reason": "UNREACHABLE", "retryable": True}}] * len(items)

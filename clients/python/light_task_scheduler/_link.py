@@ -61,6 +61,10 @@ class Link:
         self.end_cause = "END_CAUSE_ORDINARY"
         #: Id of the last part that the attempt has added. A restored store loses the newest first.
         self.last_part = ""
+        #: Whether a durable job runs code that an earlier attempt has run, so that its lines are in the log already.
+        self.is_replaying = False
+        #: The end that the journal of a durable job has decided, such as a sleep.
+        self.ending: Json | None = None
         self._stop = threading.Event()
 
     def send(self, kind: str, value: object) -> None:
@@ -68,6 +72,8 @@ class Link:
             emit(kind, value)
 
     def log(self, text: str, level: str) -> None:
+        if self.is_replaying:
+            return
         self.send("log", {"at": time.time_ns() // 1_000_000, "level": f"LOG_LEVEL_{level}", "text": sendable(text)})
 
     def ask_to_stop(self, reason: str) -> None:

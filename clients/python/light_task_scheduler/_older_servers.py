@@ -1,4 +1,4 @@
-"""Servers before 0.24.0 know no causes of ends, and refuse fields that they do not know."""
+"""Servers before 0.24.0 know no causes of ends, those before 0.25.0 no durable jobs, and all refuse unknown fields."""
 
 from __future__ import annotations
 
@@ -15,5 +15,5 @@ def has_kept_outcome(attempt: Json) -> bool:
 
 
 def without_newer_fields(request: Json) -> Json:
-    """Returns an end or a save as those servers accept it."""
-    return {key: value for key, value in request.items() if key not in ("end_cause", "last_part")}
+    """Returns an end, a poll or a save as those servers accept it."""
+    return {key: value for key, value in request.items() if key not in ("end_cause", "last_part", "journal_chunks")}

@@ -138,6 +138,11 @@ class Parts:
         self._must_wait, self._seen_failures = bool(later), failures
         return EndedParts(failures, functools.partial(self._results, later))
 
+    def wait_for_earlier(self) -> None:
+        """Waits for the parts of earlier attempts before a durable job sleeps. The next attempt replays that sleep."""
+        if self._must_wait and not self.is_part:
+            self._wait()
+
     def finish(self, ending: Json) -> Json:
         """Returns the end of a runner that has returned or sleeps, after the parts that it has not waited for."""
         self.replay.check_end()

@@ -29,6 +29,7 @@ class Runners:
     def __init__(self, hooks: Hooks) -> None:
         self.by_type: ChainMap[str, Callable[[Task], object]] = ChainMap()
         self.loop: asyncio.AbstractEventLoop | None = None
+        self.durable_types: set[str] = set()
         #: The owners of hooks. Those of the first surround the others.
         self.hooks = [hooks]
 
@@ -61,7 +62,12 @@ class Runners:
 
     def _end_of(self, task: Task) -> Json:
         try:
-            return task._parts.finish(task._parts.kept_ending() or self._success_or_sleep(task))
+            ending = task._parts.kept_ending() or self._success_or_sleep(task)
+            if task._link.ending is None:
+                return task._parts.finish(ending)
+            if task._link.ending["outcome"] == "SLEEPS":
+                task._parts.wait_for_earlier()
+            return task._link.ending
         except BaseException as raised:
             try:
                 return self._failure(task, deciding_error(raised))
@@ -115,6 +121,8 @@ class Runners:
                 result = resolve(runner(task), task._link)
             finally:
                 task._link.is_in_runner = False
+            if task._link.ending:
+                return ""
             if task._link.saw_stop and not task._link.return_counts:
                 raise Stopped()
             task._link.require_awaited()

@@ -9,7 +9,7 @@ import time
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime, timezone
 from functools import partial
-from typing import Any, Dict, NamedTuple
+from typing import TYPE_CHECKING, Any, Dict, NamedTuple
 
 from ._awaiting import is_on_event_loop
 from ._batches import run_batch
@@ -22,6 +22,9 @@ from ._link import Link
 from ._parts import EndedParts, Parts
 from ._transactions import Transactions
 from ._values import Json, sendable, truncated_kind
+
+if TYPE_CHECKING:
+    from ._durable.steps import Steps
 
 
 def _utc(milliseconds: int | str) -> datetime:
@@ -124,6 +127,9 @@ class Task:
         self._first_checkpoint = self._writer.text or "null"
         self._parts = Parts(client, self._link, task, self._writer)
         self._parts.replay.has_old_checkpoint = self._first_checkpoint != "null"
+        self._client = client
+        # Only a durable job has steps.
+        self._steps: Steps | None = None
 
     @property
     def period(self) -> Period | None:
@@ -164,6 +170,8 @@ class Task:
 
     def _begin_save(self, value: object) -> tuple[int, str]:
         """Returns the number of the save, and the value as JSON."""
+        if self._steps:
+            self._steps.journal.refuse("a durable job cannot save a checkpoint; return the value from a step")
         with self._lock:
             self._parts.replay.check_save()
             text = written_checkpoint(value)
@@ -220,6 +228,8 @@ class Task:
 
     def wait_for_parts(self) -> EndedParts:
         """Frees the slot, and waits until all parts have ended. Their failures are then the runner's to handle."""
+        if self._steps:
+            self._steps.journal.refuse("a durable job cannot call wait_for_parts; use run_parts")
         if is_on_event_loop():
             raise DoNotRetry("the wait would block the event loop; use await asyncio.to_thread(task.wait_for_parts)")
         return self._parts.wait()

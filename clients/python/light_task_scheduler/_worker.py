@@ -139,6 +139,8 @@ class Worker(Hooks):
         nodes = [{"node_group": group, "node_id": node_id} for group in self._groups]
         types = list(self._runners.by_type)
         offer: Json = {**self._offer, "types": types}
+        if self._runners.durable_types:
+            offer["journal_chunks"] = True
         with contextlib.ExitStack() as opened:
             reactor, new_pool = self._open(nodes[0], opened)
             on_started()

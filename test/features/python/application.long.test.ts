@@ -400,3 +400,20 @@ except LtsError as error: print(error)
 print(app.schedules.get('note'), note.run(app.client.submit(node_group='older')['instance_id']).status().state)`;
   expect(await start(['-c', code]).result()).toMatch(/^UNSUPPORTED: keep_edits needs .*\nNone READY\n$/);
 }, 900_000);
+
+it('on an older server, a durable job fails before any effect, and other jobs of its worker run', async () => {
+  olderRelease();
+  const server = new Server('older');
+  onTestFinished(() => server.close());
+  await server.start();
+  const code = `
+import threading
+from light_task_scheduler import App, Client, JobFailed
+app = App(Client('http://${server.addresses.json}'), 'older')
+order, note = app.job('order', durable=True)(lambda: print('effect')), app.job('note')(lambda: 7)
+threading.Thread(target=app.worker().run, daemon=True).start()
+try: order.submit().result()
+except JobFailed as error: print(error.message.splitlines()[0])
+print(note.submit().result())`;
+  expect(await start(['-c', code]).result()).toMatch(/^RuntimeError: durable jobs need .* 0\.25\.0 or newer\n7\n$/);
+}, 900_000);

@@ -27,6 +27,7 @@ const abilities: Ability[] = [
   'grace',
   'older-server',
   'waits',
+  'durable',
 ];
 
 for (const kind of sized(['processes'], ['processes', 'threads']))
@@ -55,5 +56,7 @@ describeConformance({
     'names',
     'batches',
     'typed',
+    'durable',
+    'step-timeouts',
   ],
 });

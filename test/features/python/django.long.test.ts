@@ -122,3 +122,15 @@ it.each(['processes', 'threads'])('a checkpoint follows the transaction of Djang
   expect(await logOf('loop')).toContain('save_now');
   for (const type of ['save_now', 'polls']) expect(await logOf(type)).not.toContain('WARN');
 });
+
+it('a durable step may open a transaction, and a step or wait inside one fails the run', async () => {
+  const postgres = await startPostgres();
+  onTestFinished(() => postgres.stop());
+  const folder = join(packageRoot, 'test/features/python/django');
+  const env = { DJANGO_SETTINGS_MODULE: 'shop.settings', DATABASE_URL: postgres.url, URL: suite.consoleUrl };
+  const start = (...args: string[]): Program =>
+    new Program(systemPart('django'), ['-B', ...args], { ...env, PYTHONPATH: `${pythonFolder}:${folder}` });
+  await start('-m', 'django', 'migrate', '--run-syncdb').result();
+  const refused = [expect.stringContaining('open the transaction inside a step'), []];
+  expect(JSON.parse(await start(join(folder, 'durable.py')).result())).toEqual([['', [1, 2]], refused, refused]);
+});

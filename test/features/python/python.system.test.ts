@@ -30,6 +30,7 @@ describe('the Python library', () => {
     const programs = [
       'test/harness/libraries/runners.py',
       'test/harness/libraries/conformance/program.py',
+      'test/harness/libraries/conformance/program_steps.py',
       'test/features/python/programs/shop.py',
       'deploy/release/server_module.py',
       'deploy/release/server_wheel.py',

@@ -11,6 +11,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Callable, Protocol, overload
 
 from .._client import Client
+from .._durable.items import StepOptions, policy_of
 from .._hooks import Hooks
 from .._task import Task
 from .._threads import off_loop
@@ -54,20 +55,40 @@ class App(Hooks):
         self.client, self.group = client, group
         self.schedules, self.limits = Schedules(self), Limits(self)
         self._runners: dict[str, Callable[[Task], object]] = {}
+        self._durable_types: set[str] = set()
         self._schedules: list[Json] = []
         self._has_applied = False
         self.around(job_scope)
 
-    def job(self, job_type: str, **options: Unpack[JobOptions]) -> _JobDecorator:
-        """Registers a function, which may be async. Its return is a success, and an exception uses a retry."""
+    def job(
+        self,
+        job_type: str,
+        *,
+        durable: bool = False,
+        step_options: StepOptions | None = None,
+        **options: Unpack[JobOptions],
+    ) -> _JobDecorator:
+        """Registers a function, which may be async. Its return is a success, and an exception uses a retry.
+
+        A `durable` job has the steps, sleeps and waits of `current_job()`. Its steps default to `step_options`.
+        """
         if not isinstance(job_type, str) or job_type in self._runners:
             raise ValueError('give each job a type of its own, as in @app.job("mail")')
         fields = {"node_group": self.group, "type": job_type, **fields_of(options)}
         if "cron" in options or "every" in options:
             raise TypeError('declare a schedule after its job, as in job.using(cron="0 3 * * *").schedule()')
+        if step_options is not None and not durable:
+            raise TypeError("only a job with durable=True has step_options")
+        step_timeout = policy_of(step_options or {}).timeout
 
         def register(function: Any) -> Any:
-            job: Any = (AsyncJob if inspect.iscoroutinefunction(function) else Job)(self, function, fields)
+            is_async = inspect.iscoroutinefunction(function)
+            if step_timeout and not is_async:
+                raise TypeError("only the steps of an async job can have a timeout; a plain one cannot be cancelled")
+            job: Any = (AsyncJob if is_async else Job)(self, function, fields)
+            if durable:
+                job._step_options = step_options or {}
+                self._durable_types.add(job_type)
             self._runners[job_type] = job._perform
             return job
 
@@ -95,6 +116,7 @@ class App(Hooks):
         """Returns a Worker with these options, for the jobs and hooks that are registered when it starts."""
         worker = Worker(self.client, self.group, **options)
         worker._runners.by_type.maps.append(self._runners)
+        worker._runners.durable_types = self._durable_types
         worker._runners.hooks.insert(0, self)
         worker._after_start = self._check_schedules
         return worker

@@ -7,16 +7,28 @@ import functools
 import importlib
 import json
 import sys
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Awaitable, Iterable, Iterator, Mapping, Sequence
 from contextvars import ContextVar
-from typing import Any
+from datetime import datetime
+from typing import TYPE_CHECKING, Any, Callable, TypeVar, Union, overload
 
 from .._batches import whole_results
+from .._durable.async_steps import run_step, run_wait, suspending_last
+from .._durable.batches import run_durable_batch
+from .._durable.items import Received, StepOptions
+from .._durable.steps import Steps
+from .._durations import Duration
 from .._parts import EndedParts
 from .._task import Task
 from .._threads import off_loop
 from .._values import Json
 
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+_Result = TypeVar("_Result")
+_Names = Union[str, Sequence[str]]
+_Deadline = Union[Duration, datetime, None]
 _TRACE_FIELDS = {"traceparent": "trace_parent", "tracestate": "trace_state"}
 
 
@@ -28,8 +40,8 @@ class JobContext:
         self.job, self.instance_id, self.attempt = task.job, task.instance_id, task.attempt
         self.fencing_token, self.scheduled_time, self.period = task.fencing_token, task.scheduled_time, task.period
         self.shard, self.inputs, self.signals = task.shard, task.inputs, task.signals
-        self.log, self.progress, self.sleep = task.log, task.progress, task.sleep
-        self.save, self.run_parts = task.save, task.run_parts
+        self.log, self.progress = task.log, task.progress
+        self.save = task.save
         self.save_now = task.save_now
         self.retries_used, self.retries_left = task.retries_used, task.retries_left
         self.task_id: str = task.job.get("task_id", "")
@@ -43,15 +55,106 @@ class JobContext:
         """Like `save`, without blocking the event loop."""
         await off_loop(lambda: self.save(value))
 
+    def run_parts(self, name: str, parts: Iterable[Mapping[str, Any]], *, max_parallel: int = 0) -> EndedParts:
+        """Runs parts from `Job.part`, and waits for them without a slot. A durable job calls it outside of steps."""
+        if steps := self._task._steps:
+            return run_durable_batch(steps, self._task._parts, name, parts, max_parallel)
+        return self._task.run_parts(name, parts, max_parallel=max_parallel)
+
     async def arun_parts(self, name: str, parts: Iterable[Mapping[str, Any]], *, max_parallel: int = 0) -> EndedParts:
         """Like `run_parts`, without blocking the event loop. It has read the results when it returns."""
-        ended = await off_loop(lambda: self.run_parts(name, parts, max_parallel=max_parallel))
+        async with contextlib.AsyncExitStack() as opened:
+            if steps := self._task._steps:
+                await opened.enter_async_context(suspending_last(steps))
+            ended = await off_loop(lambda: self.run_parts(name, parts, max_parallel=max_parallel))
         results = await off_loop(lambda: ended.results(allow_truncated=True))
         return EndedParts(ended.failed, functools.partial(whole_results, results))
 
     def check_stop(self) -> None:
         """Raises Stopped after a cancel, the time limit, a lost lease or the grace time of a shutdown."""
         self.sleep(0)
+
+    @overload
+    def sleep(self, seconds: Duration) -> None:
+        ...
+
+    @overload
+    def sleep(self, name: str, /, until: Duration | datetime) -> None:
+        ...
+
+    def sleep(self, seconds: Any, until: Any = ...) -> None:
+        """`sleep("delivery", "7d")` is a sleep of a durable job, for a duration or until a time. It holds no worker.
+
+        `sleep("5s")` is like time.sleep, but raises Stopped as soon as the attempt must stop.
+        """
+        if until is ...:
+            self._task.sleep(seconds)
+        else:
+            self._steps.wait(seconds, "signals", (), until)
+
+    async def asleep(self, name: str, until: Duration | datetime) -> None:
+        """The sleep of an async durable job."""
+        await run_wait(self._steps, name, "signals", (), until)
+
+    @overload
+    def step(
+        self, name: str, work: Callable[[str], _Result], *, returns: type[_Result], **options: Unpack[StepOptions]
+    ) -> _Result:
+        ...
+
+    @overload
+    def step(
+        self, name: str, work: Callable[[str], object], *, returns: Any = ..., **options: Unpack[StepOptions]
+    ) -> Any:
+        ...
+
+    def step(self, name: str, work: Callable[[str], object], *, returns: Any = Any, **options: Any) -> Any:
+        """Calls `work` with the idempotency key of the step, unless an earlier attempt has stored its result.
+
+        Returns the result as the type `returns`, or else as plain JSON. Raises StepFailed after the last try.
+        """
+        return self._steps.step(name, work, returns, options)
+
+    @overload
+    async def astep(
+        self,
+        name: str,
+        work: Callable[[str], Awaitable[_Result]],
+        *,
+        returns: type[_Result],
+        **options: Unpack[StepOptions],
+    ) -> _Result:
+        ...
+
+    @overload
+    async def astep(
+        self, name: str, work: Callable[[str], Awaitable[object]], *, returns: Any = ..., **options: Unpack[StepOptions]
+    ) -> Any:
+        ...
+
+    async def astep(self, name: str, work: Callable[[str], object], *, returns: Any = Any, **options: Any) -> Any:
+        """Like `step`, for work that returns a coroutine. At its `timeout`, the coroutine is cancelled."""
+        return await run_step(self._steps, name, work, returns, options)
+
+    def wait_for(self, name: str, signals: _Names, timeout: _Deadline = None) -> Received | None:
+        """Suspends a durable job until it has one of the signals. Returns None at the timeout."""
+        return self._steps.wait(name, "signals", signals, timeout)
+
+    async def await_for(self, name: str, signals: _Names, timeout: _Deadline = None) -> Received | None:
+        return await run_wait(self._steps, name, "signals", signals, timeout)
+
+    def receive(self, name: str, messages: _Names, timeout: _Deadline = None) -> Received | None:
+        """Suspends a durable job until it has a message with one of these names. Returns None at the timeout."""
+        return self._steps.wait(name, "messages", messages, timeout)
+
+    async def areceive(self, name: str, messages: _Names, timeout: _Deadline = None) -> Received | None:
+        return await run_wait(self._steps, name, "messages", messages, timeout)
+
+    @property
+    def _steps(self) -> Steps:
+        if steps := self._task._steps:
+            return steps
+        raise RuntimeError("steps and waits need a job with durable=True that a worker runs; in tests, use lts.worker")
 
 
 _current_task: ContextVar[Task | None] = ContextVar("current_task", default=None)

@@ -8,6 +8,9 @@ import typing
 from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, cast
 
 from .._awaiting import resolve
+from .._durable.items import StepOptions
+from .._durable.journal import Journal
+from .._durable.steps import Steps
 from .._errors import DoNotRetry, Sleep, UnreadablePayload
 from .._jobs import is_schedule
 from .._own_tasks import package_of
@@ -42,6 +45,8 @@ class Job(Generic[Arguments, Returned, Result]):
         functools.update_wrapper(self, function)
         self._app, self._function, self._fields, self._signature = app, function, fields, JobSignature(function)
         self._defaults = fields
+        # Only a durable job has them.
+        self._step_options: StepOptions | None = None
         self.type: str = fields["type"]
 
     def __call__(self, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> Returned:
@@ -113,7 +118,10 @@ class Job(Generic[Arguments, Returned, Result]):
         except (TypeError, ValueError) as error:
             raise UnreadablePayload(f"the payload does not fit {self._fields['type']}: {error}") from error
         try:
-            result = call_job(task, self._function, (), arguments)
+            if self._step_options is None:
+                result = call_job(task, self._function, (), arguments)
+            else:
+                result = _call_durable_job(task, self._function, arguments, self._step_options)
         except BaseException as error:
             self._warn_of_missing_retries(task, error)
             raise
@@ -133,6 +141,23 @@ class AsyncJob(Job[Any, Any, Any]):
 
     async def __call__(self, /, *args: Any, **kwargs: Any) -> Any:
         return await self._function(*args, **kwargs)
+
+
+def _call_durable_job(task: Task, function: Callable[..., object], arguments: Json, defaults: StepOptions) -> object:
+    """After a suspension it returns None, so that hooks see no failure. The link then has the ending."""
+    attempt = dict(instance_id=task.instance_id, attempt=task.attempt, fencing_token=str(task.fencing_token))
+    attempt.update(node_group=task.job["node_group"], node_id=task._node_id)
+    journal = Journal(task._client, task._link, attempt)
+    task._steps = Steps(journal, task._link, defaults)
+    try:
+        journal.open()
+        result = call_job(task, function, (), arguments)
+        task._link.require_awaited()
+    except BaseException as raised:
+        journal.close(raised)
+        return None
+    journal.close(None)
+    return result
 
 
 def call_job(task: Task, function: Callable[..., object], args: Any, kwargs: Json) -> object:

@@ -1,6 +1,6 @@
 """The test program of the Python library, as suite.ts specifies it. Its first argument is processes, threads or app.
 
-With app, the type `obey` is a typed job, and the worker runs on the program's event loop.
+With app, the type `obey` is a typed job, `steps` is async, and the worker runs on the program's event loop.
 """
 
 import asyncio
@@ -13,8 +13,8 @@ import time
 from collections.abc import Iterator
 from typing import Any, Callable, NoReturn, Optional
 
-from light_task_scheduler import App, BatchFailed, Client, DoNotRetry, LtsError, RetryLater, Sleep, Task, Worker
-from light_task_scheduler import current_job
+from light_task_scheduler import App, BatchFailed, Client, DoNotRetry, LtsError, RetryLater, Sleep, Task, current_job
+from program_steps import add_steps_job
 
 kind, mode, options = sys.argv[1], sys.argv[2], json.loads(sys.argv[3])
 CUT_TEXT = "Vielen Dank für alles \ud83d"
@@ -141,6 +141,7 @@ def counted(count: int) -> str:
 async def serve(app: App) -> None:
     app.job("obey")(obey)
     app.job("count")(counted)
+    add_steps_job(app, options["effects"], note, is_async=True)
     worker = app.worker(threads=options["slots"], lease=options["lease"] / 1000, grace=options["grace"] / 1000)
     worker.runner("echo")(run)
     stop = asyncio.Event()
@@ -197,7 +198,9 @@ else:
     settings = {kind: options["slots"], "lease": options["lease"] / 1000, "grace": options["grace"] / 1000}
     if kind == "threads":
         settings["stop_wait"] = 15
-    worker = Worker(client, options["group"], **settings)
+    plain_app = App(client, options["group"])
+    add_steps_job(plain_app, options["effects"], note, is_async=False)
+    worker = plain_app.worker(**settings)
     worker.runner("echo")(run)
     worker.runner("obey")(run)
     worker.run()

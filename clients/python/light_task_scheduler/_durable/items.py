@@ -1,0 +1,117 @@
+"""Writes the reports of RecordSteps, and reads its answers."""
+
+from __future__ import annotations
+
+import math
+import traceback
+from collections.abc import Mapping, Sequence
+from datetime import datetime, timedelta
+from typing import Any, NamedTuple, TypedDict
+
+from .._app.codec import write_typed
+from .._app.options import fields_of
+from .._durations import Duration, seconds_of
+from .._errors import DoNotRetry, RetryLater, Sleep, deciding_error
+from .._jobs import written_job
+from .._values import Json, encode, sendable
+
+_MAX_RESULT_BYTES = 1024 * 1024
+# The JobTracker keeps less of each text.
+_MAX_ERROR_LENGTH = 2_000
+
+
+class StepOptions(TypedDict, total=False):
+    """The options of a durable step. They mean the same as those of a job."""
+
+    retries: int
+    retry_delay: str | timedelta
+    backoff: bool
+    max_retry_delay: str | timedelta
+    jitter: float
+    #: Only `astep` can have a timeout, because a plain function cannot be cancelled.
+    timeout: str | timedelta
+
+
+class Received(NamedTuple):
+    """The signal or message that has ended a wait. A signal has no `message_id`."""
+
+    name: str
+    value: str
+    message_id: str
+
+
+class StepPolicy(NamedTuple):
+    #: The fields of StepFailure that decide about the next try.
+    retry_fields: Json
+    #: In seconds. None means no limit.
+    timeout: float | None
+
+
+def policy_of(options: Mapping[str, Any]) -> StepPolicy:
+    """Raises TypeError or ValueError for a wrong option."""
+    for name in options:
+        if name not in StepOptions.__annotations__:
+            raise TypeError(f"{name} is no option of a step; use one of {', '.join(StepOptions.__annotations__)}")
+    fields = fields_of(options)
+    timeout = seconds_of(fields.pop("execution_timeout", 0))
+    retry_policy = fields.get("retry_policy", {})
+    for name in retry_policy.keys() & {"delay", "max_delay"}:
+        retry_policy[name] = _milliseconds(retry_policy[name])
+    return StepPolicy(fields, timeout or None)
+
+
+def result_report(value: object) -> Json:
+    try:
+        text = b"" if value is None else encode(write_typed(value, "the result"))
+    except Exception as error:
+        message = sendable(f"the step has run, but its result cannot be stored: {error}"[:_MAX_ERROR_LENGTH])
+        return {"error": {"error": {"message": message, "type": type(error).__name__}, "has_run": True}}
+    return {"result": {"oversized_bytes": len(text)} if len(text) > _MAX_RESULT_BYTES else {"json": text.decode()}}
+
+
+def error_report(raised: Exception, policy: StepPolicy) -> Json:
+    error = deciding_error(raised)
+    code = getattr(error, "code", None)
+    stack = "".join(traceback.format_exception(type(raised), raised, raised.__traceback__))
+    texts = {
+        "message": _message_of(error)[:_MAX_ERROR_LENGTH],
+        "code": str(code)[:_MAX_ERROR_LENGTH] if isinstance(code, (str, int)) else "",
+        "type": type(error).__name__,
+        # The end of a traceback has the place of the error.
+        "stack": stack[-_MAX_ERROR_LENGTH:],
+    }
+    failure: Json = {"error": {name: sendable(text) for name, text in texts.items()}, **policy.retry_fields}
+    if isinstance(error, DoNotRetry):
+        failure["outcome"] = "FAILED"
+    elif isinstance(error, RetryLater):
+        failure.update(outcome="SLEEPS" if isinstance(error, Sleep) else "LATER", delay=error.delay_ms)
+    return {"error": failure}
+
+
+def wait_report(kind: str, names: str | Sequence[str], until: Duration | datetime | None) -> Json:
+    """`kind` is signals or messages. Raises ValueError or TypeError for a time that cannot be read."""
+    wait: Json = {kind: [names] if isinstance(names, str) else list(names)}
+    if isinstance(until, datetime):
+        wait.update(written_job({"until": until}))
+    elif until is not None or not wait[kind]:
+        wait["duration"] = _milliseconds(until)
+    return {"wait": wait}
+
+
+def received_of(answer: Json) -> Received | None:
+    got = answer.get("received")
+    return Received(got["name"], got.get("value", ""), got.get("message_id", "")) if got else None
+
+
+def _message_of(error: BaseException) -> str:
+    try:
+        return str(error) or type(error).__name__
+    except Exception:
+        return type(error).__name__
+
+
+def _milliseconds(duration: Any) -> int:
+    seconds = seconds_of(duration)
+    if not isinstance(seconds, (int, float)) or not abs(seconds) < 2**53 / 1000:
+        raise ValueError(f'{duration!r} is no duration; give a timedelta or a text such as "30s"')
+    return math.ceil(round(seconds * 1000, 3))
