@@ -61,6 +61,7 @@ const scenarios: Record<ScenarioName, (options: Options) => Promise<Report>> = {
   imports,
   embedded: embeddedStart,
   durable: durableSteps,
+  'python-durable': durableSteps,
 };
 
 /** Installs the servers of other job systems, which no test needs. */

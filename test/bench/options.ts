@@ -8,7 +8,7 @@ export const usage = `npm run bench -- --scenario NAME [options]
                     results: callers who submit a job of 10 ms and wait for its result;
                     backlog: how fast a worker drains a queue; workers: 500 workers of two slots;
                     imports: how long the libraries take to load; embedded: start time and idle memory of Scheduler.start;
-                    durable: durable steps, on PostgreSQL beside DBOS;
+                    durable: durable steps, on PostgreSQL beside DBOS; python-durable: the same in Python;
                     throughput: all jobs as fast as they go; latency: one at a time, idle in between;
                     groups: how long a free slot waits, with many groups and with one, and what limit keys cost;
                     failover: how long groups pause when an owner is killed or leaves, and when the store is away;
@@ -91,6 +91,7 @@ export const scenarioNames = [
   'imports',
   'embedded',
   'durable',
+  'python-durable',
 ] as const;
 export type ScenarioName = (typeof scenarioNames)[number];
 
@@ -203,6 +204,7 @@ const usualJobs = {
   imports: 0,
   embedded: 0,
   durable: 0,
+  'python-durable': 0,
 } as const;
 const comparedScenarios: readonly ScenarioName[] = [
   'throughput',

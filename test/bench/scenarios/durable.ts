@@ -1,16 +1,19 @@
 /* Durable steps beside DBOS on one PostgreSQL, and the growth of their cost with the length of a run. */
-import { type ChildProcess, fork } from 'node:child_process';
+import { type ChildProcess, fork, spawn, type StdioOptions } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { packageRoot } from '../../../shared/package-root.js';
+import { lastingPort } from '../../kit/ports.js';
 import { startPostgres } from '../../kit/postgres.js';
 import { runSql } from '../../kit/replica-pair.js';
 import { ServiceProcess } from '../../kit/service-process.js';
+import { systemPart } from '../../kit/system-parts.js';
 import { median } from '../frame/statistics.js';
 import type { Options } from '../options.js';
 import type { Load } from '../peers/durable-program.js';
-import { installExtraPeers } from '../peers/extra-peers.js';
+import { installExtraPeers, installPythonDbos } from '../peers/extra-peers.js';
 import { type Report, table } from '../report.js';
 import { ratioRange, whole } from './numbers.js';
 
@@ -57,13 +60,28 @@ async function growth(program: ChildProcess, written: () => Promise<number>): Pr
   return rows;
 }
 
-export async function durableSteps({ store, rounds }: Options): Promise<Report> {
+/** Installs DBOS if it is wanted, and returns the function that starts the application for an address. */
+function starterOf(isPython: boolean, hasDbos: boolean): (address: string) => ChildProcess {
+  const stdio: StdioOptions = ['ignore', 2, 2, 'ipc'];
+  if (!isPython) {
+    if (hasDbos) installExtraPeers();
+    return (address) => fork(new URL('../peers/durable-program.js', import.meta.url), [address], { stdio });
+  }
+  const interpreter = hasDbos ? installPythonDbos() : systemPart('python');
+  const script = join(packageRoot, 'test/bench/python/durable_program.py');
+  const env = { PYTHONPATH: join(packageRoot, 'clients/python') };
+  return (address) => spawn(interpreter, ['-B', script, address], { stdio, env });
+}
+
+export async function durableSteps({ scenario, store, rounds }: Options): Promise<Report> {
   const folder = mkdtempSync(join(tmpdir(), 'lts-bench-durable-'));
-  if (store === 'postgres') installExtraPeers();
+  const isPython = scenario === 'python-durable';
+  const start = starterOf(isPython, store === 'postgres');
   const postgres = store === 'postgres' ? await startPostgres() : undefined;
   const ofStore = postgres ? ['--store', store, '--postgres-url', postgres.url, '--registry', 'postgres'] : [];
   const tracker = new ServiceProcess(['job-tracker', '--listen', '127.0.0.1:0', '--data-dir', folder, ...ofStore]);
   const programs: ChildProcess[] = [];
+  let gateway: ServiceProcess | undefined;
   // The WAL of PostgreSQL, or all that the process with SQLite writes.
   const written = async (): Promise<number> =>
     Number(
@@ -72,10 +90,23 @@ export async function durableSteps({ store, rounds }: Options): Promise<Report> 
         : /wchar: (\d+)/.exec(readFileSync(`/proc/${tracker.pid}/io`, 'utf8'))?.[1],
     );
   try {
-    for (const address of [await tracker.address(), ...(postgres ? [postgres.url] : [])]) {
-      const program = fork(new URL('../peers/durable-program.js', import.meta.url), [address], {
-        stdio: ['ignore', 2, 2, 'ipc'],
-      });
+    let ours = await tracker.address();
+    if (isPython) {
+      const json = `127.0.0.1:${await lastingPort()}`;
+      const listen = ['--listen', '127.0.0.1:0', '--http-listen', json];
+      gateway = new ServiceProcess([
+        'job-client',
+        '--trackers',
+        ours,
+        '--data-dir',
+        join(folder, 'gateway'),
+        ...listen,
+      ]);
+      await gateway.address();
+      ours = `http://${json}`;
+    }
+    for (const address of [ours, ...(postgres ? [postgres.url] : [])]) {
+      const program = start(address);
       programs.push(program.once('exit', (code) => code && program.emit('error', new Error('a program has failed'))));
       await once(program, 'message');
     }
@@ -85,12 +116,13 @@ export async function durableSteps({ store, rounds }: Options): Promise<Report> 
       table(['steps of 1,000 bytes in one run', 'ms a step', 'bytes written a step'], costs),
     ];
     return {
-      text: [`durable on ${store}: medians of ${rounds} rounds`, ...tables].join('\n'),
-      json: { scenario: 'durable', rates, costs },
+      text: [`${scenario} on ${store}: medians of ${rounds} rounds`, ...tables].join('\n'),
+      json: { scenario, rates, costs },
       fault: undefined,
     };
   } finally {
     for (const program of programs) program.kill('SIGKILL');
+    await gateway?.stop();
     await tracker.stop();
     await postgres?.stop();
     rmSync(folder, { recursive: true });
