@@ -83,7 +83,7 @@ export const jobTrackerSettings = defineSettings(
       schema: path('folder'),
       default: './data',
       description:
-        'Folder of the SQLite store, on a local disk. Stand-by trackers on this host use the same folder. With postgres, only `lts node check --self` needs it.',
+        'Folder of the SQLite store, on a local disk. Stand-by trackers on this host use the same folder. With postgres, keep it too: it holds the files that guard against a former primary and against repeated fencing tokens.',
     },
     postgresUrl: {
       schema: secret({

@@ -7,6 +7,7 @@ import { newId } from '../../../shared/ids.js';
 import { mapSecrets } from '../../../shared/job/built-in-jobs.js';
 import { checkJob } from '../../../shared/job/check-job.js';
 import { hiddenValue } from '../../../shared/job/hidden-value.js';
+import { withEndlessRepeat } from '../../../shared/job/library/shorthands.js';
 import { withTimes } from '../../../shared/job/library/written-times.js';
 import { ExactNumber, stringifyExactly } from '../../../shared/text/exact-json.js';
 import type { JobRecord } from './job-records.js';
@@ -31,7 +32,9 @@ export function jobFromRecord({ place, read, placeOf }: JobRecord, { keepsHidden
     normalizeValues(raw, { name: '', depth: 0, isPayload: false, keepsHidden });
     convertNumberFields(raw, jobMessage());
     const checked = checkJob(
-      typeof raw === 'object' && raw !== null && !Array.isArray(raw) ? withPayload(withTimes(raw)) : raw,
+      typeof raw === 'object' && raw !== null && !Array.isArray(raw)
+        ? withPayload(withTimes(withEndlessRepeat(raw)))
+        : raw,
     );
     if (keepsHidden) refuseDelay(checked);
     const job = keepsHidden

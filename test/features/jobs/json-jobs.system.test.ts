@@ -59,3 +59,13 @@ it('a written repeat_count of 0 does not become a schedule without end', () => {
   expect(() => byJson('{"repeat_interval":"1h","repeat_count":0}')).toThrow('how many runs');
   expect(byJson('{"repeat_interval":"0","repeat_count":0}').repeat_count).toBe(0);
 });
+
+it('a repeat_interval without a count repeats without end in a file too, and a written 0 is refused', () => {
+  const byFile = (more: object): ReturnType<typeof jobFromRecord> =>
+    jobFromRecord({
+      place: 'line 1',
+      read: () => ({ task_id: 'sync', node_group: 'etl', repeat_interval: '15m', ...more }),
+    });
+  expect([byFile({}).repeat_count, byFile({ repeat_count: '3' }).repeat_count]).toEqual([-1, 3]);
+  expect(() => byFile({ repeat_count: 0 })).toThrow('how many runs');
+});
