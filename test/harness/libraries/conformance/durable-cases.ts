@@ -327,7 +327,7 @@ const cases: readonly Case[] = [
     needs: ['step-timeouts'],
     play: async (stage) => {
       const slow = step('slow', { holds: true, timeout: 100, retries: 1 });
-      const run = await Script.submit(stage, 'late', [refunding([slow], false)]);
+      const run = await Script.submit(stage, 'slow-step', [refunding([slow], false)]);
       expect(await run.ended()).toBe('SUCCEEDED: caught STEP_TIMEOUT,refund');
       expect(run.effects).toEqual(['slow', 'slow', 'refund']);
     },
@@ -344,7 +344,7 @@ const cases: readonly Case[] = [
   {
     name: 'real names are names of steps',
     play: async (stage) => {
-      const run = await Script.submit(stage, 'named', [
+      const run = await Script.submit(stage, 'named-steps', [
         ...realNames.map((name) => step(name, { text: '' })),
         nap('nap'),
       ]);
