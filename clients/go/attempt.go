@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"reflect"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"light-task-scheduler/lts/ltspb"
@@ -42,6 +43,9 @@ type Attempt struct {
 	store func(sequence int64, checkpoint string) error
 	// parts is nil in a job of NewTestJob.
 	parts *attemptParts
+	// journalCalls is nil in a job of NewTestJob, and durable unless the handler is one of HandleDurable.
+	journalCalls *journalCalls
+	durable      atomic.Pointer[durableRun]
 
 	mutex                            sync.Mutex
 	saves                            int64
@@ -87,6 +91,9 @@ func (a *Attempt) Result() string {
 // Save stores a checkpoint of at most 64 KiB as JSON. It waits out an outage while the lease holds. It takes no
 // context, so that a handler can still save after it was asked to stop.
 func (a *Attempt) Save(value any) error {
+	if run := a.durable.Load(); run != nil {
+		return run.refuse("a durable job cannot save a checkpoint; return the value from a step")
+	}
 	data, err := json.Marshal(value)
 	if err != nil {
 		return DoNotRetry(err)

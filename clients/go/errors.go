@@ -34,7 +34,7 @@ func (e *Error) Is(target error) bool {
 }
 
 // newerMethods are the calls that some supported servers lack.
-var newerMethods = []string{"ReadBatch", "SendMessage", "PutSchedule"}
+var newerMethods = []string{"ReadBatch", "SendMessage", "PutSchedule", "OpenJournal"}
 
 // lacksNewerMethod recognizes an older gateway by the text of its gRPC library, which gives no reason.
 func lacksNewerMethod(method string, err error) bool {

@@ -8,6 +8,8 @@ import (
 	"log/slog"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"light-task-scheduler/lts/ltspb"
 )
 
@@ -48,7 +50,8 @@ func (s *session) begin(task *ltspb.Task, leasedAt time.Time) {
 	}
 	toRun := runLog{send: func(line *ltspb.LogLine) { s.post(func() { s.queueLine(h, line) }) }}
 	save := func(sequence int64, value string) error { return s.save(lease, h, sequence, value) }
-	h.attempt = newAttempt(task, slog.New(slog.NewMultiHandler(h.log.Handler(), toRun)), save)
+	h.attempt = newAttempt(task, slog.New(replayFilter{slog.NewMultiHandler(h.log.Handler(), toRun), h}), save)
+	h.attempt.journalCalls = &journalCalls{lease, s, h}
 	h.parts = &attemptParts{
 		client: s.client, task: task, warn: h.attempt.Logger.Warn, stop: h.stop, joined: map[string]map[string]bool{},
 		onWait: func(awaitedType string) { s.post(func() { s.noteWait(h, awaitedType) }) },
@@ -75,6 +78,9 @@ func (h *heldAttempt) perform(handler Handler) *ltspb.EndTaskRequest {
 		}
 	}
 	err := handler(h.ctx, h.attempt)
+	if end := h.durableEnd(); end != nil {
+		return end
+	}
 	stop := context.Cause(h.ctx)
 	if stop == errPartsLost {
 		err = cmp.Or(err, stop)
@@ -90,6 +96,25 @@ func (h *heldAttempt) perform(handler Handler) *ltspb.EndTaskRequest {
 			"return ctx.Err() for unfinished work", "cause", stop)
 	}
 	return &ltspb.EndTaskRequest{Outcome: ltspb.AttemptOutcome_ATTEMPT_OUTCOME_SUCCESS, Message: h.attempt.Result()}
+}
+
+// durableEnd returns the end that the JobTracker has decided for a durable handler, or nil.
+func (h *heldAttempt) durableEnd() *ltspb.EndTaskRequest {
+	run := h.attempt.durable.Load()
+	if run == nil || run.Halt() == nil || run.Halt().Ending == nil {
+		return nil
+	}
+	ending := run.Halt().Ending
+	switch ending.Outcome {
+	case ltspb.AttemptOutcome_ATTEMPT_OUTCOME_SLEEPS:
+		if err := h.parts.awaitEarlierParts(h.ctx); err != nil {
+			return h.failed(err)
+		}
+	case ltspb.AttemptOutcome_ATTEMPT_OUTCOME_FAILED:
+		h.log.Warn("lts: the attempt has not succeeded", "error", ending.Message)
+	}
+	cause := cmp.Or(ending.EndCause, ltspb.EndCause_END_CAUSE_ORDINARY)
+	return &ltspb.EndTaskRequest{Outcome: ending.Outcome, Message: ending.Message, RetryAt: ending.RetryAt, EndCause: &cause}
 }
 
 func (h *heldAttempt) failed(err error) *ltspb.EndTaskRequest {
@@ -114,6 +139,43 @@ func (s *session) save(lease context.Context, h *heldAttempt, sequence int64, va
 	return throughOutages(lease, func() error {
 		return s.client.call(lease, "/lts.v1.JobService/SaveCheckpoint", request, &ltspb.SaveCheckpointResponse{})
 	})
+}
+
+// journalCalls makes the calls about the durable steps of an attempt.
+type journalCalls struct {
+	// lease outlasts the handler's context, so that a step can still store its result after a stop.
+	lease   context.Context
+	session *session
+	held    *heldAttempt
+}
+
+func (c *journalCalls) Open(pageToken string) (*ltspb.OpenJournalResponse, error) {
+	task, reply := c.held.task, &ltspb.OpenJournalResponse{}
+	request := &ltspb.OpenJournalRequest{
+		NodeGroup: c.session.group, NodeId: c.session.NodeID, InstanceId: task.InstanceId, Attempt: task.Attempt,
+		FencingToken: task.FencingToken, PageToken: pageToken,
+	}
+	return reply, c.call(c.held.ctx, "/lts.v1.TaskService/OpenJournal", request, reply)
+}
+
+func (c *journalCalls) Record(item *ltspb.StepItem) (*ltspb.RecordStepsResponse, error) {
+	task, reply := c.held.task, &ltspb.RecordStepsResponse{}
+	request := &ltspb.RecordStepsRequest{
+		NodeGroup: c.session.group, NodeId: c.session.NodeID, InstanceId: task.InstanceId, Attempt: task.Attempt,
+		FencingToken: task.FencingToken, Items: []*ltspb.StepItem{item},
+	}
+	return reply, c.call(c.lease, "/lts.v1.TaskService/RecordSteps", request, reply)
+}
+
+func (c *journalCalls) call(ctx context.Context, method string, request, reply proto.Message) error {
+	err := throughOutages(ctx, func() error { return c.session.client.call(ctx, method, request, reply) })
+	if hasReason(err, "UNSUPPORTED") || hasReason(err, "OLDER_TRACKER") {
+		return needsUpdate("HandleDurable")
+	}
+	if hasReason(err, "ATTEMPT_OVER") || hasReason(err, "ATTEMPT_FOREIGN") {
+		c.held.dropLease(ErrLeaseLost)
+	}
+	return err
 }
 
 // isLeaseOver is true a little early, so that the handler has stopped before the next attempt begins.

@@ -53,6 +53,25 @@ func appendPairs(words []string, prefix string, attrs ...slog.Attr) []string {
 	return words
 }
 
+// replayFilter drops the lines of a durable handler while it runs code that an earlier attempt has run.
+type replayFilter struct {
+	slog.Handler
+	held *heldAttempt
+}
+
+func (f replayFilter) Enabled(ctx context.Context, level slog.Level) bool {
+	run := f.held.attempt.durable.Load()
+	return (run == nil || !run.IsReplaying()) && f.Handler.Enabled(ctx, level)
+}
+
+func (f replayFilter) WithGroup(name string) slog.Handler {
+	return replayFilter{f.Handler.WithGroup(name), f.held}
+}
+
+func (f replayFilter) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return replayFilter{f.Handler.WithAttrs(attrs), f.held}
+}
+
 // warner logs failed calls, at most one in 30 s.
 type warner struct {
 	log      *slog.Logger

@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
-	"unicode"
-	"unicode/utf8"
 
+	"light-task-scheduler/lts/internal/journal"
 	"light-task-scheduler/lts/ltspb"
 )
 
@@ -41,6 +39,8 @@ type EndedParts struct {
 
 	parts        *attemptParts
 	batch, token string
+	// durable is nil outside of durable handlers.
+	durable *durableRun
 }
 
 // PartResult is the end of one part.
@@ -63,6 +63,9 @@ func (p PartResult) Decode(into any) error {
 // again finds the first part, so only open work runs. The outcome covers every part that was ever given to this batch.
 // Failed parts do not fail the run: check Failed. Return an error of RunParts from the handler.
 func (a *Attempt) RunParts(ctx context.Context, batch string, parts []Part, options PartsOptions) (EndedParts, error) {
+	if run := a.durable.Load(); run != nil {
+		return run.runParts(ctx, batch, parts, options)
+	}
 	if err := a.checkBatch(batch, parts, options); err != nil {
 		return EndedParts{}, DoNotRetry(err)
 	}
@@ -98,8 +101,7 @@ func (a *Attempt) checkBatch(batch string, parts []Part, options PartsOptions) e
 func isPlainPart(job *ltspb.Job) bool { return job.Parent != nil && !job.Parent.Step }
 
 func checkName(subject, name string) error {
-	isValid := name != "" && len(name) <= 1_000 && utf8.ValidString(name) && !strings.ContainsFunc(name, unicode.IsControl)
-	return require(isValid, subject, name, "1 to 1,000 bytes of UTF-8 without control characters")
+	return require(journal.IsValidName(name), subject, name, "1 to 1,000 bytes of UTF-8 without control characters")
 }
 
 // Results reads the ends of all parts, in the order in which their names were first stored. Call it in the handler.
@@ -107,6 +109,9 @@ func (e EndedParts) Results(ctx context.Context) ([]PartResult, error) {
 	var results []PartResult
 	for token := e.token; token != ""; {
 		page, err := e.parts.read(ctx, &ltspb.ReadBatchRequest{Batch: e.batch, PageToken: token})
+		if err != nil && e.durable != nil {
+			err = e.durable.failedCall(ctx, err)
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -45,6 +45,8 @@ type Worker struct {
 	options    WorkerOptions
 	handlers   map[string]Handler
 	middleware []func(Handler) Handler
+	// hasDurableTypes is true once HandleDurable has added a handler.
+	hasDurableTypes bool
 }
 
 // NewWorker returns a worker without handlers. JobType.Handle adds them.
@@ -76,7 +78,7 @@ func (w *Worker) Run(ctx context.Context) error {
 	host, _ := os.Hostname()
 	offer := &ltspb.TakeTasksRequest{
 		Types: slices.Sorted(maps.Keys(handlers)), Tags: append([]string{"lts.can:period"}, w.options.Tags...),
-		Shards: w.options.Shards, Release: w.options.Release,
+		Shards: w.options.Shards, Release: w.options.Release, JournalChunks: w.hasDurableTypes,
 		Lease: milliseconds(w.options.Lease), Wait: new(pollWait.Milliseconds()),
 		Host: sendable(host, 128), Pid: int32(os.Getpid()), Version: Version, ProcessId: newID(),
 	}

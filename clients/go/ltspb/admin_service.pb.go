@@ -653,8 +653,16 @@ type ListInstancesRequest struct {
 	// Returns failed_steps and skipped_steps. Servers before 0.22.0 ignore it.
 	WithSteps bool `protobuf:"varint,19,opt,name=with_steps,json=withSteps,proto3" json:"with_steps,omitempty"`
 	// limit_key under which the instances run. Empty means any. Like `text`, it has no index: a call reads up to 20,000
-	// instances that match the other fields. Servers before 0.25.0 ignore it, so check filtered_by_key.
-	LimitKey      string `protobuf:"bytes,20,opt,name=limit_key,json=limitKey,proto3" json:"limit_key,omitempty"`
+	// instances that match the other fields. Servers before 0.25.0 ignore it, so check all_filters_applied.
+	LimitKey string `protobuf:"bytes,20,opt,name=limit_key,json=limitKey,proto3" json:"limit_key,omitempty"`
+	// Lists only failed runs whose failure has this state. It has no index either, and the same check applies.
+	FailureState FailureState `protobuf:"varint,21,opt,name=failure_state,json=failureState,proto3,enum=ltspb.FailureState" json:"failure_state,omitempty"`
+	// Lists only runs, parts and steps that wait in a backoff: an attempt has failed, and the next one is not due yet. The same
+	// check applies.
+	InBackoff bool `protobuf:"varint,22,opt,name=in_backoff,json=inBackoff,proto3" json:"in_backoff,omitempty"`
+	// Lists only runs whose last attempt has run for at least this long, in milliseconds. 0 means any. It has no index, and
+	// the same check applies.
+	MinDuration   int64 `protobuf:"varint,23,opt,name=min_duration,json=minDuration,proto3" json:"min_duration,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -829,6 +837,27 @@ func (x *ListInstancesRequest) GetLimitKey() string {
 	return ""
 }
 
+func (x *ListInstancesRequest) GetFailureState() FailureState {
+	if x != nil {
+		return x.FailureState
+	}
+	return FailureState_FAILURE_STATE_UNSPECIFIED
+}
+
+func (x *ListInstancesRequest) GetInBackoff() bool {
+	if x != nil {
+		return x.InBackoff
+	}
+	return false
+}
+
+func (x *ListInstancesRequest) GetMinDuration() int64 {
+	if x != nil {
+		return x.MinDuration
+	}
+	return 0
+}
+
 // One page of instances.
 type ListInstancesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -842,10 +871,10 @@ type ListInstancesResponse struct {
 	SearchedAfter int64 `protobuf:"varint,3,opt,name=searched_after,json=searchedAfter,proto3" json:"searched_after,omitempty"`
 	// True if `text` was given and applied. Servers of 0.1.0 ignore it and return all instances.
 	Filtered bool `protobuf:"varint,4,opt,name=filtered,proto3" json:"filtered,omitempty"`
-	// True if limit_key was given and applied.
-	FilteredByKey *bool `protobuf:"varint,5,opt,name=filtered_by_key,json=filteredByKey,proto3,oneof" json:"filtered_by_key,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// True if limit_key, failure_state, in_backoff or min_duration was given and applied.
+	AllFiltersApplied *bool `protobuf:"varint,5,opt,name=all_filters_applied,json=allFiltersApplied,proto3,oneof" json:"all_filters_applied,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *ListInstancesResponse) Reset() {
@@ -906,9 +935,9 @@ func (x *ListInstancesResponse) GetFiltered() bool {
 	return false
 }
 
-func (x *ListInstancesResponse) GetFilteredByKey() bool {
-	if x != nil && x.FilteredByKey != nil {
-		return *x.FilteredByKey
+func (x *ListInstancesResponse) GetAllFiltersApplied() bool {
+	if x != nil && x.AllFiltersApplied != nil {
+		return *x.AllFiltersApplied
 	}
 	return false
 }
@@ -1986,7 +2015,7 @@ const file_ltspb_admin_service_proto_rawDesc = "" +
 	"\vinstance_id\x18\x01 \x01(\tR\n" +
 	"instanceId\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x18\n" +
-	"\amessage\x18\x03 \x01(\tR\amessage\"\xec\x04\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\"\xe8\x05\n" +
 	"\x14ListInstancesRequest\x12\x1d\n" +
 	"\n" +
 	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x17\n" +
@@ -2016,14 +2045,18 @@ const file_ltspb_admin_service_proto_rawDesc = "" +
 	"\rnot_in_output\x18\x12 \x01(\bR\vnotInOutput\x12\x1d\n" +
 	"\n" +
 	"with_steps\x18\x13 \x01(\bR\twithSteps\x12\x1b\n" +
-	"\tlimit_key\x18\x14 \x01(\tR\blimitKey\"\xf2\x01\n" +
+	"\tlimit_key\x18\x14 \x01(\tR\blimitKey\x128\n" +
+	"\rfailure_state\x18\x15 \x01(\x0e2\x13.ltspb.FailureStateR\ffailureState\x12\x1d\n" +
+	"\n" +
+	"in_backoff\x18\x16 \x01(\bR\tinBackoff\x12!\n" +
+	"\fmin_duration\x18\x17 \x01(\x03R\vminDuration\"\xfe\x01\n" +
 	"\x15ListInstancesResponse\x12-\n" +
 	"\tinstances\x18\x01 \x03(\v2\x0f.ltspb.InstanceR\tinstances\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12%\n" +
 	"\x0esearched_after\x18\x03 \x01(\x03R\rsearchedAfter\x12\x1a\n" +
-	"\bfiltered\x18\x04 \x01(\bR\bfiltered\x12+\n" +
-	"\x0ffiltered_by_key\x18\x05 \x01(\bH\x00R\rfilteredByKey\x88\x01\x01B\x12\n" +
-	"\x10_filtered_by_key\"\x82\x05\n" +
+	"\bfiltered\x18\x04 \x01(\bR\bfiltered\x123\n" +
+	"\x13all_filters_applied\x18\x05 \x01(\bH\x00R\x11allFiltersApplied\x88\x01\x01B\x16\n" +
+	"\x14_all_filters_applied\"\x82\x05\n" +
 	"\vGroupLimits\x12\x1d\n" +
 	"\abacklog\x18\x01 \x01(\x03H\x00R\abacklog\x88\x01\x01\x12$\n" +
 	"\vmax_running\x18\x02 \x01(\x05H\x01R\n" +
@@ -2192,6 +2225,7 @@ var file_ltspb_admin_service_proto_goTypes = []any{
 	(EndCause)(0),                  // 22: ltspb.EndCause
 	(*StreamSettings)(nil),         // 23: ltspb.StreamSettings
 	(InstanceState)(0),             // 24: ltspb.InstanceState
+	(FailureState)(0),              // 25: ltspb.FailureState
 }
 var file_ltspb_admin_service_proto_depIdxs = []int32{
 	21, // 0: ltspb.GetInstanceResponse.instance:type_name -> ltspb.Instance
@@ -2201,23 +2235,24 @@ var file_ltspb_admin_service_proto_depIdxs = []int32{
 	21, // 4: ltspb.WatchEndsResponse.instances:type_name -> ltspb.Instance
 	7,  // 5: ltspb.WatchEndsResponse.refusals:type_name -> ltspb.RefusedWait
 	24, // 6: ltspb.ListInstancesRequest.states:type_name -> ltspb.InstanceState
-	21, // 7: ltspb.ListInstancesResponse.instances:type_name -> ltspb.Instance
-	11, // 8: ltspb.SetKeyLimitsRequest.limits:type_name -> ltspb.KeyLimits
-	11, // 9: ltspb.SetKeyLimitsRequest.expected_limits:type_name -> ltspb.KeyLimits
-	11, // 10: ltspb.SetKeyLimitsResponse.limits:type_name -> ltspb.KeyLimits
-	10, // 11: ltspb.SetGroupLimitsRequest.limits:type_name -> ltspb.GroupLimits
-	10, // 12: ltspb.SetGroupLimitsRequest.expected_limits:type_name -> ltspb.GroupLimits
-	10, // 13: ltspb.SetGroupLimitsResponse.limits:type_name -> ltspb.GroupLimits
-	18, // 14: ltspb.ListNodesResponse.nodes:type_name -> ltspb.Node
-	0,  // 15: ltspb.Node.kind:type_name -> ltspb.NodeKind
-	1,  // 16: ltspb.Node.state:type_name -> ltspb.NodeState
-	20, // 17: ltspb.Node.resources:type_name -> ltspb.NodeResource
-	19, // 18: ltspb.Node.health:type_name -> ltspb.TrackerHealth
-	19, // [19:19] is the sub-list for method output_type
-	19, // [19:19] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	25, // 7: ltspb.ListInstancesRequest.failure_state:type_name -> ltspb.FailureState
+	21, // 8: ltspb.ListInstancesResponse.instances:type_name -> ltspb.Instance
+	11, // 9: ltspb.SetKeyLimitsRequest.limits:type_name -> ltspb.KeyLimits
+	11, // 10: ltspb.SetKeyLimitsRequest.expected_limits:type_name -> ltspb.KeyLimits
+	11, // 11: ltspb.SetKeyLimitsResponse.limits:type_name -> ltspb.KeyLimits
+	10, // 12: ltspb.SetGroupLimitsRequest.limits:type_name -> ltspb.GroupLimits
+	10, // 13: ltspb.SetGroupLimitsRequest.expected_limits:type_name -> ltspb.GroupLimits
+	10, // 14: ltspb.SetGroupLimitsResponse.limits:type_name -> ltspb.GroupLimits
+	18, // 15: ltspb.ListNodesResponse.nodes:type_name -> ltspb.Node
+	0,  // 16: ltspb.Node.kind:type_name -> ltspb.NodeKind
+	1,  // 17: ltspb.Node.state:type_name -> ltspb.NodeState
+	20, // 18: ltspb.Node.resources:type_name -> ltspb.NodeResource
+	19, // 19: ltspb.Node.health:type_name -> ltspb.TrackerHealth
+	20, // [20:20] is the sub-list for method output_type
+	20, // [20:20] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_ltspb_admin_service_proto_init() }

@@ -21,6 +21,67 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// What has become of a failure. A run has failed if it has ended as FAILED, LOST or MISSED.
+type FailureState int32
+
+const (
+	// Not set.
+	FailureState_FAILURE_STATE_UNSPECIFIED FailureState = 0
+	// Nobody has dealt with the failure.
+	FailureState_FAILURE_STATE_OPEN FailureState = 1
+	// The run waits in a backoff for its next attempt, or a retry of the failed run has not ended yet.
+	FailureState_FAILURE_STATE_RETRYING FailureState = 2
+	// A retry has succeeded, or a later run of the schedule. If the run has a data period, only a run for that period counts.
+	FailureState_FAILURE_STATE_REPAIRED FailureState = 3
+	// A user has decided that the failure needs no repair.
+	FailureState_FAILURE_STATE_DISMISSED FailureState = 4
+)
+
+// Enum value maps for FailureState.
+var (
+	FailureState_name = map[int32]string{
+		0: "FAILURE_STATE_UNSPECIFIED",
+		1: "FAILURE_STATE_OPEN",
+		2: "FAILURE_STATE_RETRYING",
+		3: "FAILURE_STATE_REPAIRED",
+		4: "FAILURE_STATE_DISMISSED",
+	}
+	FailureState_value = map[string]int32{
+		"FAILURE_STATE_UNSPECIFIED": 0,
+		"FAILURE_STATE_OPEN":        1,
+		"FAILURE_STATE_RETRYING":    2,
+		"FAILURE_STATE_REPAIRED":    3,
+		"FAILURE_STATE_DISMISSED":   4,
+	}
+)
+
+func (x FailureState) Enum() *FailureState {
+	p := new(FailureState)
+	*p = x
+	return p
+}
+
+func (x FailureState) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (FailureState) Descriptor() protoreflect.EnumDescriptor {
+	return file_ltspb_instance_proto_enumTypes[0].Descriptor()
+}
+
+func (FailureState) Type() protoreflect.EnumType {
+	return &file_ltspb_instance_proto_enumTypes[0]
+}
+
+func (x FailureState) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use FailureState.Descriptor instead.
+func (FailureState) EnumDescriptor() ([]byte, []int) {
+	return file_ltspb_instance_proto_rawDescGZIP(), []int{0}
+}
+
 // States of an instance. SUCCEEDED and all states below it are final and never change.
 type InstanceState int32
 
@@ -94,11 +155,11 @@ func (x InstanceState) String() string {
 }
 
 func (InstanceState) Descriptor() protoreflect.EnumDescriptor {
-	return file_ltspb_instance_proto_enumTypes[0].Descriptor()
+	return file_ltspb_instance_proto_enumTypes[1].Descriptor()
 }
 
 func (InstanceState) Type() protoreflect.EnumType {
-	return &file_ltspb_instance_proto_enumTypes[0]
+	return &file_ltspb_instance_proto_enumTypes[1]
 }
 
 func (x InstanceState) Number() protoreflect.EnumNumber {
@@ -107,7 +168,7 @@ func (x InstanceState) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use InstanceState.Descriptor instead.
 func (InstanceState) EnumDescriptor() ([]byte, []int) {
-	return file_ltspb_instance_proto_rawDescGZIP(), []int{0}
+	return file_ltspb_instance_proto_rawDescGZIP(), []int{1}
 }
 
 // Outcomes of an attempt.
@@ -171,11 +232,11 @@ func (x AttemptOutcome) String() string {
 }
 
 func (AttemptOutcome) Descriptor() protoreflect.EnumDescriptor {
-	return file_ltspb_instance_proto_enumTypes[1].Descriptor()
+	return file_ltspb_instance_proto_enumTypes[2].Descriptor()
 }
 
 func (AttemptOutcome) Type() protoreflect.EnumType {
-	return &file_ltspb_instance_proto_enumTypes[1]
+	return &file_ltspb_instance_proto_enumTypes[2]
 }
 
 func (x AttemptOutcome) Number() protoreflect.EnumNumber {
@@ -184,7 +245,7 @@ func (x AttemptOutcome) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use AttemptOutcome.Descriptor instead.
 func (AttemptOutcome) EnumDescriptor() ([]byte, []int) {
-	return file_ltspb_instance_proto_rawDescGZIP(), []int{1}
+	return file_ltspb_instance_proto_rawDescGZIP(), []int{2}
 }
 
 // Why a run or an attempt has ended, beyond its state or outcome. Later releases may add values.
@@ -224,6 +285,8 @@ const (
 	// The worker could not read the payload, and has not begun the job's code. Before its outcome FAILED or EXCEPTION counts,
 	// the job goes to the newest and then to the oldest worker, without using a retry. Since 0.25.0.
 	EndCause_END_CAUSE_UNREADABLE_PAYLOAD EndCause = 15
+	// With the outcome SLEEPS: a durable step has failed, and the run sleeps until the next try of that step.
+	EndCause_END_CAUSE_STEP_BACKOFF EndCause = 16
 )
 
 // Enum value maps for EndCause.
@@ -245,6 +308,7 @@ var (
 		13: "END_CAUSE_WAIT_NOT_NEEDED",
 		14: "END_CAUSE_WORKER_AWAY",
 		15: "END_CAUSE_UNREADABLE_PAYLOAD",
+		16: "END_CAUSE_STEP_BACKOFF",
 	}
 	EndCause_value = map[string]int32{
 		"END_CAUSE_UNSPECIFIED":                     0,
@@ -263,6 +327,7 @@ var (
 		"END_CAUSE_WAIT_NOT_NEEDED":                 13,
 		"END_CAUSE_WORKER_AWAY":                     14,
 		"END_CAUSE_UNREADABLE_PAYLOAD":              15,
+		"END_CAUSE_STEP_BACKOFF":                    16,
 	}
 )
 
@@ -277,11 +342,11 @@ func (x EndCause) String() string {
 }
 
 func (EndCause) Descriptor() protoreflect.EnumDescriptor {
-	return file_ltspb_instance_proto_enumTypes[2].Descriptor()
+	return file_ltspb_instance_proto_enumTypes[3].Descriptor()
 }
 
 func (EndCause) Type() protoreflect.EnumType {
-	return &file_ltspb_instance_proto_enumTypes[2]
+	return &file_ltspb_instance_proto_enumTypes[3]
 }
 
 func (x EndCause) Number() protoreflect.EnumNumber {
@@ -290,7 +355,7 @@ func (x EndCause) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use EndCause.Descriptor instead.
 func (EndCause) EnumDescriptor() ([]byte, []int) {
-	return file_ltspb_instance_proto_rawDescGZIP(), []int{2}
+	return file_ltspb_instance_proto_rawDescGZIP(), []int{3}
 }
 
 // Severity of a log line.
@@ -338,11 +403,11 @@ func (x LogLevel) String() string {
 }
 
 func (LogLevel) Descriptor() protoreflect.EnumDescriptor {
-	return file_ltspb_instance_proto_enumTypes[3].Descriptor()
+	return file_ltspb_instance_proto_enumTypes[4].Descriptor()
 }
 
 func (LogLevel) Type() protoreflect.EnumType {
-	return &file_ltspb_instance_proto_enumTypes[3]
+	return &file_ltspb_instance_proto_enumTypes[4]
 }
 
 func (x LogLevel) Number() protoreflect.EnumNumber {
@@ -351,7 +416,7 @@ func (x LogLevel) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use LogLevel.Descriptor instead.
 func (LogLevel) EnumDescriptor() ([]byte, []int) {
-	return file_ltspb_instance_proto_rawDescGZIP(), []int{3}
+	return file_ltspb_instance_proto_rawDescGZIP(), []int{4}
 }
 
 // One run of a job: an accepted submission, or one scheduled time of a schedule.
@@ -416,7 +481,13 @@ type Instance struct {
 	// Name of its data period: the month, date or instant at which that starts. Lists leave it out for parts.
 	Period string `protobuf:"bytes,27,opt,name=period,proto3" json:"period,omitempty"`
 	// The counts of its parts, shards or steps. Only GetInstance with with_parts returns them, and only if there are any.
-	Parts         *PartCounts `protobuf:"bytes,28,opt,name=parts,proto3,oneof" json:"parts,omitempty"`
+	Parts *PartCounts `protobuf:"bytes,28,opt,name=parts,proto3,oneof" json:"parts,omitempty"`
+	// State of its failure, if the run has failed or waits in a backoff. Not set for a failed run whose retry has failed
+	// too, because that retry now stands for the failure. Not set for parts and steps that have ended, unless they were
+	// dismissed. Only GetInstance and ListInstances return it.
+	FailureState *FailureState `protobuf:"varint,29,opt,name=failure_state,json=failureState,proto3,enum=ltspb.FailureState,oneof" json:"failure_state,omitempty"`
+	// Who has dismissed its failure, and why. Not set if nobody has.
+	Dismissal     *Dismissal `protobuf:"bytes,30,opt,name=dismissal,proto3,oneof" json:"dismissal,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -647,6 +718,84 @@ func (x *Instance) GetParts() *PartCounts {
 	return nil
 }
 
+func (x *Instance) GetFailureState() FailureState {
+	if x != nil && x.FailureState != nil {
+		return *x.FailureState
+	}
+	return FailureState_FAILURE_STATE_UNSPECIFIED
+}
+
+func (x *Instance) GetDismissal() *Dismissal {
+	if x != nil {
+		return x.Dismissal
+	}
+	return nil
+}
+
+// A user's decision that a failure needs no repair.
+type Dismissal struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Time of the decision, in milliseconds since 1970 UTC.
+	At int64 `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"`
+	// Name of the user. Empty if the cluster asks for no tokens.
+	By string `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`
+	// The user's note. May be empty.
+	Note          string `protobuf:"bytes,3,opt,name=note,proto3" json:"note,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Dismissal) Reset() {
+	*x = Dismissal{}
+	mi := &file_ltspb_instance_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Dismissal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Dismissal) ProtoMessage() {}
+
+func (x *Dismissal) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_instance_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Dismissal.ProtoReflect.Descriptor instead.
+func (*Dismissal) Descriptor() ([]byte, []int) {
+	return file_ltspb_instance_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Dismissal) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+func (x *Dismissal) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
+}
+
+func (x *Dismissal) GetNote() string {
+	if x != nil {
+		return x.Note
+	}
+	return ""
+}
+
 // How many parts of a run are done. The parts of those parts are not counted, unless they were added by addParts.
 type PartCounts struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -664,7 +813,7 @@ type PartCounts struct {
 
 func (x *PartCounts) Reset() {
 	*x = PartCounts{}
-	mi := &file_ltspb_instance_proto_msgTypes[1]
+	mi := &file_ltspb_instance_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -676,7 +825,7 @@ func (x *PartCounts) String() string {
 func (*PartCounts) ProtoMessage() {}
 
 func (x *PartCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_instance_proto_msgTypes[1]
+	mi := &file_ltspb_instance_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -689,7 +838,7 @@ func (x *PartCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartCounts.ProtoReflect.Descriptor instead.
 func (*PartCounts) Descriptor() ([]byte, []int) {
-	return file_ltspb_instance_proto_rawDescGZIP(), []int{1}
+	return file_ltspb_instance_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *PartCounts) GetTotal() int32 {
@@ -737,7 +886,7 @@ type RunState struct {
 
 func (x *RunState) Reset() {
 	*x = RunState{}
-	mi := &file_ltspb_instance_proto_msgTypes[2]
+	mi := &file_ltspb_instance_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -749,7 +898,7 @@ func (x *RunState) String() string {
 func (*RunState) ProtoMessage() {}
 
 func (x *RunState) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_instance_proto_msgTypes[2]
+	mi := &file_ltspb_instance_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -762,7 +911,7 @@ func (x *RunState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunState.ProtoReflect.Descriptor instead.
 func (*RunState) Descriptor() ([]byte, []int) {
-	return file_ltspb_instance_proto_rawDescGZIP(), []int{2}
+	return file_ltspb_instance_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *RunState) GetCheckpoint() string {
@@ -825,7 +974,7 @@ type LogLine struct {
 
 func (x *LogLine) Reset() {
 	*x = LogLine{}
-	mi := &file_ltspb_instance_proto_msgTypes[3]
+	mi := &file_ltspb_instance_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -837,7 +986,7 @@ func (x *LogLine) String() string {
 func (*LogLine) ProtoMessage() {}
 
 func (x *LogLine) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_instance_proto_msgTypes[3]
+	mi := &file_ltspb_instance_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -850,7 +999,7 @@ func (x *LogLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLine.ProtoReflect.Descriptor instead.
 func (*LogLine) Descriptor() ([]byte, []int) {
-	return file_ltspb_instance_proto_rawDescGZIP(), []int{3}
+	return file_ltspb_instance_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *LogLine) GetInstanceId() string {
@@ -927,7 +1076,7 @@ var File_ltspb_instance_proto protoreflect.FileDescriptor
 
 const file_ltspb_instance_proto_rawDesc = "" +
 	"\n" +
-	"\x14ltspb/instance.proto\x12\x05ltspb\x1a\x0fltspb/job.proto\"\xbf\a\n" +
+	"\x14ltspb/instance.proto\x12\x05ltspb\x1a\x0fltspb/job.proto\"\xd3\b\n" +
 	"\bInstance\x12\x1f\n" +
 	"\vinstance_id\x18\x01 \x01(\tR\n" +
 	"instanceId\x12\x1c\n" +
@@ -963,8 +1112,17 @@ const file_ltspb_instance_proto_rawDesc = "" +
 	"\brepaired\x18\x19 \x01(\bR\brepaired\x12\x16\n" +
 	"\x06erased\x18\x1a \x01(\bR\x06erased\x12\x16\n" +
 	"\x06period\x18\x1b \x01(\tR\x06period\x12,\n" +
-	"\x05parts\x18\x1c \x01(\v2\x11.ltspb.PartCountsH\x00R\x05parts\x88\x01\x01B\b\n" +
-	"\x06_parts\"s\n" +
+	"\x05parts\x18\x1c \x01(\v2\x11.ltspb.PartCountsH\x00R\x05parts\x88\x01\x01\x12=\n" +
+	"\rfailure_state\x18\x1d \x01(\x0e2\x13.ltspb.FailureStateH\x01R\ffailureState\x88\x01\x01\x123\n" +
+	"\tdismissal\x18\x1e \x01(\v2\x10.ltspb.DismissalH\x02R\tdismissal\x88\x01\x01B\b\n" +
+	"\x06_partsB\x10\n" +
+	"\x0e_failure_stateB\f\n" +
+	"\n" +
+	"_dismissal\"?\n" +
+	"\tDismissal\x12\x0e\n" +
+	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x0e\n" +
+	"\x02by\x18\x02 \x01(\tR\x02by\x12\x12\n" +
+	"\x04note\x18\x03 \x01(\tR\x04note\"s\n" +
 	"\n" +
 	"PartCounts\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\x05R\x05total\x12\x1c\n" +
@@ -997,7 +1155,13 @@ const file_ltspb_instance_proto_rawDesc = "" +
 	"\vtail_number\x18\t \x01(\x03R\n" +
 	"tailNumber\x12!\n" +
 	"\fdrop_through\x18\n" +
-	" \x01(\x03R\vdropThrough*\xee\x02\n" +
+	" \x01(\x03R\vdropThrough*\x9a\x01\n" +
+	"\fFailureState\x12\x1d\n" +
+	"\x19FAILURE_STATE_UNSPECIFIED\x10\x00\x12\x16\n" +
+	"\x12FAILURE_STATE_OPEN\x10\x01\x12\x1a\n" +
+	"\x16FAILURE_STATE_RETRYING\x10\x02\x12\x1a\n" +
+	"\x16FAILURE_STATE_REPAIRED\x10\x03\x12\x1b\n" +
+	"\x17FAILURE_STATE_DISMISSED\x10\x04*\xee\x02\n" +
 	"\rInstanceState\x12\x1e\n" +
 	"\x1aINSTANCE_STATE_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16INSTANCE_STATE_WAITING\x10\x01\x12\x18\n" +
@@ -1022,7 +1186,7 @@ const file_ltspb_instance_proto_rawDesc = "" +
 	"\x19ATTEMPT_OUTCOME_CANCELLED\x10\x05\x12\x18\n" +
 	"\x14ATTEMPT_OUTCOME_LOST\x10\x06\x12\x1f\n" +
 	"\x1bATTEMPT_OUTCOME_INTERRUPTED\x10\a\x12\x1a\n" +
-	"\x16ATTEMPT_OUTCOME_SLEEPS\x10\b*\x96\x04\n" +
+	"\x16ATTEMPT_OUTCOME_SLEEPS\x10\b*\xb2\x04\n" +
 	"\bEndCause\x12\x19\n" +
 	"\x15END_CAUSE_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12END_CAUSE_ORDINARY\x10\x01\x12\x17\n" +
@@ -1040,7 +1204,8 @@ const file_ltspb_instance_proto_rawDesc = "" +
 	"\x1cEND_CAUSE_STEP_RETRIED_ALONE\x10\f\x12\x1d\n" +
 	"\x19END_CAUSE_WAIT_NOT_NEEDED\x10\r\x12\x19\n" +
 	"\x15END_CAUSE_WORKER_AWAY\x10\x0e\x12 \n" +
-	"\x1cEND_CAUSE_UNREADABLE_PAYLOAD\x10\x0f*w\n" +
+	"\x1cEND_CAUSE_UNREADABLE_PAYLOAD\x10\x0f\x12\x1a\n" +
+	"\x16END_CAUSE_STEP_BACKOFF\x10\x10*w\n" +
 	"\bLogLevel\x12\x19\n" +
 	"\x15LOG_LEVEL_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fLOG_LEVEL_DEBUG\x10\x01\x12\x12\n" +
@@ -1060,35 +1225,39 @@ func file_ltspb_instance_proto_rawDescGZIP() []byte {
 	return file_ltspb_instance_proto_rawDescData
 }
 
-var file_ltspb_instance_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_ltspb_instance_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_ltspb_instance_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
+var file_ltspb_instance_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_ltspb_instance_proto_goTypes = []any{
-	(InstanceState)(0),  // 0: ltspb.InstanceState
-	(AttemptOutcome)(0), // 1: ltspb.AttemptOutcome
-	(EndCause)(0),       // 2: ltspb.EndCause
-	(LogLevel)(0),       // 3: ltspb.LogLevel
-	(*Instance)(nil),    // 4: ltspb.Instance
-	(*PartCounts)(nil),  // 5: ltspb.PartCounts
-	(*RunState)(nil),    // 6: ltspb.RunState
-	(*LogLine)(nil),     // 7: ltspb.LogLine
-	nil,                 // 8: ltspb.RunState.SignalsEntry
-	nil,                 // 9: ltspb.RunState.SignalTimesEntry
-	(*Job)(nil),         // 10: ltspb.Job
+	(FailureState)(0),   // 0: ltspb.FailureState
+	(InstanceState)(0),  // 1: ltspb.InstanceState
+	(AttemptOutcome)(0), // 2: ltspb.AttemptOutcome
+	(EndCause)(0),       // 3: ltspb.EndCause
+	(LogLevel)(0),       // 4: ltspb.LogLevel
+	(*Instance)(nil),    // 5: ltspb.Instance
+	(*Dismissal)(nil),   // 6: ltspb.Dismissal
+	(*PartCounts)(nil),  // 7: ltspb.PartCounts
+	(*RunState)(nil),    // 8: ltspb.RunState
+	(*LogLine)(nil),     // 9: ltspb.LogLine
+	nil,                 // 10: ltspb.RunState.SignalsEntry
+	nil,                 // 11: ltspb.RunState.SignalTimesEntry
+	(*Job)(nil),         // 12: ltspb.Job
 }
 var file_ltspb_instance_proto_depIdxs = []int32{
-	10, // 0: ltspb.Instance.job:type_name -> ltspb.Job
-	0,  // 1: ltspb.Instance.state:type_name -> ltspb.InstanceState
-	6,  // 2: ltspb.Instance.run_state:type_name -> ltspb.RunState
-	2,  // 3: ltspb.Instance.end_cause:type_name -> ltspb.EndCause
-	5,  // 4: ltspb.Instance.parts:type_name -> ltspb.PartCounts
-	8,  // 5: ltspb.RunState.signals:type_name -> ltspb.RunState.SignalsEntry
-	9,  // 6: ltspb.RunState.signal_times:type_name -> ltspb.RunState.SignalTimesEntry
-	3,  // 7: ltspb.LogLine.level:type_name -> ltspb.LogLevel
-	8,  // [8:8] is the sub-list for method output_type
-	8,  // [8:8] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	12, // 0: ltspb.Instance.job:type_name -> ltspb.Job
+	1,  // 1: ltspb.Instance.state:type_name -> ltspb.InstanceState
+	8,  // 2: ltspb.Instance.run_state:type_name -> ltspb.RunState
+	3,  // 3: ltspb.Instance.end_cause:type_name -> ltspb.EndCause
+	7,  // 4: ltspb.Instance.parts:type_name -> ltspb.PartCounts
+	0,  // 5: ltspb.Instance.failure_state:type_name -> ltspb.FailureState
+	6,  // 6: ltspb.Instance.dismissal:type_name -> ltspb.Dismissal
+	10, // 7: ltspb.RunState.signals:type_name -> ltspb.RunState.SignalsEntry
+	11, // 8: ltspb.RunState.signal_times:type_name -> ltspb.RunState.SignalTimesEntry
+	4,  // 9: ltspb.LogLine.level:type_name -> ltspb.LogLevel
+	10, // [10:10] is the sub-list for method output_type
+	10, // [10:10] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_ltspb_instance_proto_init() }
@@ -1103,8 +1272,8 @@ func file_ltspb_instance_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ltspb_instance_proto_rawDesc), len(file_ltspb_instance_proto_rawDesc)),
-			NumEnums:      4,
-			NumMessages:   6,
+			NumEnums:      5,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

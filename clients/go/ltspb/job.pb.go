@@ -1983,7 +1983,11 @@ type Step struct {
 	// Whether the step takes back earlier work, as a refund does. Once it has begun, a retry, skip or succeed that goes on
 	// from the failure needs `force`. Unset means true after a FAILURE edge, and false otherwise. With this field, only
 	// workers with the tag lts.can:undoes run the workflow.
-	Undoes        *bool `protobuf:"varint,10,opt,name=undoes,proto3,oneof" json:"undoes,omitempty"`
+	Undoes *bool `protobuf:"varint,10,opt,name=undoes,proto3,oneof" json:"undoes,omitempty"`
+	// Names of the steps of this workflow that the step takes back. It implies `undoes`. Once the step has begun, a retry
+	// that goes on from the failure needs `force` unless all of them run again. Files and libraries can give the names as
+	// `undoes`. From 0.25.0; only workers with the tag lts.can:undone-steps run the workflow.
+	UndoneSteps   []string `protobuf:"bytes,11,rep,name=undone_steps,json=undoneSteps,proto3" json:"undone_steps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2086,6 +2090,13 @@ func (x *Step) GetUndoes() bool {
 		return *x.Undoes
 	}
 	return false
+}
+
+func (x *Step) GetUndoneSteps() []string {
+	if x != nil {
+		return x.UndoneSteps
+	}
+	return nil
 }
 
 // The list for whose items a step runs. A string item is passed as its content, any other item as JSON. The step fails
@@ -3733,7 +3744,7 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"\n" +
 	"on_failure\x18\x02 \x01(\x0e2\x14.ltspb.FailureActionR\tonFailure\x12!\n" +
 	"\fmax_parallel\x18\x03 \x01(\x05R\vmaxParallel\x12#\n" +
-	"\rtotal_timeout\x18\x04 \x01(\x03R\ftotalTimeout\"\xb4\x02\n" +
+	"\rtotal_timeout\x18\x04 \x01(\x03R\ftotalTimeout\"\xd7\x02\n" +
 	"\x04Step\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
 	"\x03job\x18\x02 \x01(\v2\n" +
@@ -3746,7 +3757,8 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"\bfor_each\x18\b \x01(\v2\x0e.ltspb.ForEachR\aforEach\x12$\n" +
 	"\x0eon_any_failure\x18\t \x01(\bR\fonAnyFailure\x12\x1b\n" +
 	"\x06undoes\x18\n" +
-	" \x01(\bH\x00R\x06undoes\x88\x01\x01B\t\n" +
+	" \x01(\bH\x00R\x06undoes\x88\x01\x01\x12!\n" +
+	"\fundone_steps\x18\v \x03(\tR\vundoneStepsB\t\n" +
 	"\a_undoes\"\x9e\x01\n" +
 	"\aForEach\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\tR\x04step\x12\x12\n" +

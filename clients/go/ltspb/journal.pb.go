@@ -21,6 +21,79 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// A message to a durable run.
+type RunMessage struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Name under which the run receives it.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Id of the message, unique for its name in the run.
+	MessageId string `protobuf:"bytes,2,opt,name=message_id,json=messageId,proto3" json:"message_id,omitempty"`
+	// Its content.
+	Value string `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
+	// Arrival time, in milliseconds since 1970 UTC.
+	At            int64 `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RunMessage) Reset() {
+	*x = RunMessage{}
+	mi := &file_ltspb_journal_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RunMessage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RunMessage) ProtoMessage() {}
+
+func (x *RunMessage) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_journal_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RunMessage.ProtoReflect.Descriptor instead.
+func (*RunMessage) Descriptor() ([]byte, []int) {
+	return file_ltspb_journal_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *RunMessage) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RunMessage) GetMessageId() string {
+	if x != nil {
+		return x.MessageId
+	}
+	return ""
+}
+
+func (x *RunMessage) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+func (x *RunMessage) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
 // A message and its run, which is named as in SignalJobRequest.
 type SendMessageRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -45,7 +118,7 @@ type SendMessageRequest struct {
 
 func (x *SendMessageRequest) Reset() {
 	*x = SendMessageRequest{}
-	mi := &file_ltspb_journal_proto_msgTypes[0]
+	mi := &file_ltspb_journal_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -57,7 +130,7 @@ func (x *SendMessageRequest) String() string {
 func (*SendMessageRequest) ProtoMessage() {}
 
 func (x *SendMessageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_journal_proto_msgTypes[0]
+	mi := &file_ltspb_journal_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -70,7 +143,7 @@ func (x *SendMessageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendMessageRequest.ProtoReflect.Descriptor instead.
 func (*SendMessageRequest) Descriptor() ([]byte, []int) {
-	return file_ltspb_journal_proto_rawDescGZIP(), []int{0}
+	return file_ltspb_journal_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *SendMessageRequest) GetInstanceId() string {
@@ -138,7 +211,7 @@ type SendMessageResponse struct {
 
 func (x *SendMessageResponse) Reset() {
 	*x = SendMessageResponse{}
-	mi := &file_ltspb_journal_proto_msgTypes[1]
+	mi := &file_ltspb_journal_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -150,7 +223,7 @@ func (x *SendMessageResponse) String() string {
 func (*SendMessageResponse) ProtoMessage() {}
 
 func (x *SendMessageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_journal_proto_msgTypes[1]
+	mi := &file_ltspb_journal_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -163,7 +236,7 @@ func (x *SendMessageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendMessageResponse.ProtoReflect.Descriptor instead.
 func (*SendMessageResponse) Descriptor() ([]byte, []int) {
-	return file_ltspb_journal_proto_rawDescGZIP(), []int{1}
+	return file_ltspb_journal_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *SendMessageResponse) GetInstanceId() string {
@@ -191,7 +264,14 @@ var File_ltspb_journal_proto protoreflect.FileDescriptor
 
 const file_ltspb_journal_proto_rawDesc = "" +
 	"\n" +
-	"\x13ltspb/journal.proto\x12\x05ltspb\"\xe3\x01\n" +
+	"\x13ltspb/journal.proto\x12\x05ltspb\"e\n" +
+	"\n" +
+	"RunMessage\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1d\n" +
+	"\n" +
+	"message_id\x18\x02 \x01(\tR\tmessageId\x12\x14\n" +
+	"\x05value\x18\x03 \x01(\tR\x05value\x12\x0e\n" +
+	"\x02at\x18\x04 \x01(\x03R\x02at\"\xe3\x01\n" +
 	"\x12SendMessageRequest\x12\x1f\n" +
 	"\vinstance_id\x18\x01 \x01(\tR\n" +
 	"instanceId\x12\x17\n" +
@@ -223,10 +303,11 @@ func file_ltspb_journal_proto_rawDescGZIP() []byte {
 	return file_ltspb_journal_proto_rawDescData
 }
 
-var file_ltspb_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_ltspb_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
 var file_ltspb_journal_proto_goTypes = []any{
-	(*SendMessageRequest)(nil),  // 0: ltspb.SendMessageRequest
-	(*SendMessageResponse)(nil), // 1: ltspb.SendMessageResponse
+	(*RunMessage)(nil),          // 0: ltspb.RunMessage
+	(*SendMessageRequest)(nil),  // 1: ltspb.SendMessageRequest
+	(*SendMessageResponse)(nil), // 2: ltspb.SendMessageResponse
 }
 var file_ltspb_journal_proto_depIdxs = []int32{
 	0, // [0:0] is the sub-list for method output_type
@@ -241,15 +322,15 @@ func file_ltspb_journal_proto_init() {
 	if File_ltspb_journal_proto != nil {
 		return
 	}
-	file_ltspb_journal_proto_msgTypes[0].OneofWrappers = []any{}
 	file_ltspb_journal_proto_msgTypes[1].OneofWrappers = []any{}
+	file_ltspb_journal_proto_msgTypes[2].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ltspb_journal_proto_rawDesc), len(file_ltspb_journal_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   2,
+			NumMessages:   3,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

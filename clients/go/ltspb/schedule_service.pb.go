@@ -621,8 +621,11 @@ type TriggerScheduleRequest struct {
 	// If set, the call fails with VERSION_CONFLICT when the schedule has a run with a later `created_at`. Pass that of the
 	// newest run that you have seen, or 1, so that two callers start one run. Trackers before 0.23.0 ignore it.
 	UnlessRunAfter int64 `protobuf:"varint,7,opt,name=unless_run_after,json=unlessRunAfter,proto3" json:"unless_run_after,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Makes the run a sample, which closes no period although it has a scheduled_time. It needs a payload or parameters.
+	// Servers before 0.25.0 would ignore this and close the period, so first require `sample` in the reply of PreviewTrigger.
+	Sample        bool `protobuf:"varint,9,opt,name=sample,proto3" json:"sample,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TriggerScheduleRequest) Reset() {
@@ -702,6 +705,13 @@ func (x *TriggerScheduleRequest) GetUnlessRunAfter() int64 {
 		return x.UnlessRunAfter
 	}
 	return 0
+}
+
+func (x *TriggerScheduleRequest) GetSample() bool {
+	if x != nil {
+		return x.Sample
+	}
+	return false
 }
 
 // The new run.
@@ -1402,7 +1412,7 @@ const file_ltspb_schedule_service_proto_rawDesc = "" +
 	"\x16cancelled_instance_ids\x18\x02 \x03(\tR\x14cancelledInstanceIds\x12#\n" +
 	"\rrunning_count\x18\x03 \x01(\x03R\frunningCount\x12'\n" +
 	"\x0fcancelled_count\x18\x04 \x01(\x03R\x0ecancelledCount\x12\x12\n" +
-	"\x04more\x18\x05 \x01(\bR\x04more\"\xf8\x02\n" +
+	"\x04more\x18\x05 \x01(\bR\x04more\"\x90\x03\n" +
 	"\x16TriggerScheduleRequest\x12\x1d\n" +
 	"\n" +
 	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x17\n" +
@@ -1413,7 +1423,8 @@ const file_ltspb_schedule_service_proto_rawDesc = "" +
 	"ext_params\x18\x04 \x03(\v2,.ltspb.TriggerScheduleRequest.ExtParamsEntryR\textParams\x12\x1d\n" +
 	"\apayload\x18\x05 \x01(\fH\x00R\apayload\x88\x01\x01\x12%\n" +
 	"\x0escheduled_time\x18\x06 \x01(\x03R\rscheduledTime\x12(\n" +
-	"\x10unless_run_after\x18\a \x01(\x03R\x0eunlessRunAfter\x1a<\n" +
+	"\x10unless_run_after\x18\a \x01(\x03R\x0eunlessRunAfter\x12\x16\n" +
+	"\x06sample\x18\t \x01(\bR\x06sample\x1a<\n" +
 	"\x0eExtParamsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\n" +

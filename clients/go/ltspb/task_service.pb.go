@@ -119,7 +119,9 @@ type TakeTasksRequest struct {
 	// UUIDv7 that the caller generates once per start of its process. Without it, it gets no runs of schedules with @reboot.
 	ProcessId string `protobuf:"bytes,14,opt,name=process_id,json=processId,proto3" json:"process_id,omitempty"`
 	// True if the caller obeys `kept_ending` in Task. Other callers get no such tasks.
-	KeptEndings   bool `protobuf:"varint,15,opt,name=kept_endings,json=keptEndings,proto3" json:"kept_endings,omitempty"`
+	KeptEndings bool `protobuf:"varint,15,opt,name=kept_endings,json=keptEndings,proto3" json:"kept_endings,omitempty"`
+	// True if the caller runs durable jobs, with RecordSteps. Other callers get no runs with many durable steps.
+	JournalChunks bool `protobuf:"varint,16,opt,name=journal_chunks,json=journalChunks,proto3" json:"journal_chunks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -255,6 +257,13 @@ func (x *TakeTasksRequest) GetProcessId() string {
 func (x *TakeTasksRequest) GetKeptEndings() bool {
 	if x != nil {
 		return x.KeptEndings
+	}
+	return false
+}
+
+func (x *TakeTasksRequest) GetJournalChunks() bool {
+	if x != nil {
+		return x.JournalChunks
 	}
 	return false
 }
@@ -934,7 +943,7 @@ var File_ltspb_task_service_proto protoreflect.FileDescriptor
 
 const file_ltspb_task_service_proto_rawDesc = "" +
 	"\n" +
-	"\x18ltspb/task_service.proto\x12\x05ltspb\x1a\x14ltspb/instance.proto\x1a\x1altspb/worker_service.proto\"\x81\x04\n" +
+	"\x18ltspb/task_service.proto\x12\x05ltspb\x1a\x14ltspb/instance.proto\x1a\x1altspb/worker_service.proto\"\xa8\x04\n" +
 	"\x10TakeTasksRequest\x12\x1d\n" +
 	"\n" +
 	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x17\n" +
@@ -953,7 +962,8 @@ const file_ltspb_task_service_proto_rawDesc = "" +
 	"\aversion\x18\r \x01(\tR\aversion\x12\x1d\n" +
 	"\n" +
 	"process_id\x18\x0e \x01(\tR\tprocessId\x12!\n" +
-	"\fkept_endings\x18\x0f \x01(\bR\vkeptEndings\x1a<\n" +
+	"\fkept_endings\x18\x0f \x01(\bR\vkeptEndings\x12%\n" +
+	"\x0ejournal_chunks\x18\x10 \x01(\bR\rjournalChunks\x1a<\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +

@@ -18,7 +18,9 @@ import { fieldCases, fieldVerdicts, outboxSchema, startRelay } from '../../harne
 import { exampleOf, Program } from '../../harness/libraries/programs.js';
 
 const suite = new Suite();
-const programSource = join(packageRoot, 'test/harness/libraries/conformance/program.go');
+const programSources = ['program.go', 'program_steps.go'].map((name) =>
+  join(packageRoot, 'test/harness/libraries/conformance', name),
+);
 const testSource = join(packageRoot, 'test/features/go/module_test.go');
 const [program, tests] = [join(suite.folder, 'program'), join(suite.folder, 'tests')];
 const env = { GORACE: 'halt_on_error=1' };
@@ -27,13 +29,13 @@ const env = { GORACE: 'halt_on_error=1' };
 beforeAll(async () => {
   await suite.start('sqlite');
   await go('mod', 'download').catch(() => go('mod', 'download'));
-  await go('build', '-race', '-o', program, programSource);
+  await go('build', '-race', '-o', program, ...programSources);
   await go('test', '-race', '-vet=off', '-c', '-o', tests, testSource);
 }, 1_200_000);
 afterAll(() => suite.stop());
 
 it('the Go module passes go vet and gofmt, marks its stubs, and has the version and licence of the package', async () => {
-  for (const target of ['./...', programSource, testSource]) await go('vet', '-race', target);
+  for (const target of [['./...'], programSources, [testSource]]) await go('vet', '-race', ...target);
   const gofmt = join((await go('env', 'GOROOT')).trim(), 'bin/gofmt');
   expect(await new Program(gofmt, ['-l', goFolder, join(packageRoot, 'test')]).result()).toBe('');
   const read = (name: string): string => readFileSync(join(goFolder, name), 'utf8');
@@ -119,5 +121,7 @@ describeConformance({
     'abandons',
     'names',
     'batches',
+    'durable',
+    'step-timeouts',
   ],
 });

@@ -248,5 +248,6 @@ func main() {
 		job.SetResult("counted")
 		return nil
 	})
+	lts.Define[script](options.Group, "steps").HandleDurable(worker, runScript, lts.RetryDelay(time.Millisecond))
 	check(worker.Run(ctx))
 }
