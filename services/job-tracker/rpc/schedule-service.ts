@@ -103,14 +103,7 @@ export function scheduleService(handlers: Handlers, deps: ScheduleDeps): Record<
     RestoreSchedule: (request, call) => deps.definitions.restore(startedBy(call, request)),
     TriggerSchedule: (request, call) => trigger(schedules, request, call),
     TriggerOnNode: (request, call) => trigger(schedules, request, call),
-    PreviewTrigger: ({ own_data: hasOwnData, ...request }) => {
-      checkTrigger(request);
-      return schedules.previewTrigger(nameIn(request), {
-        scheduledTime: request.scheduled_time,
-        hasOwnData,
-        wantsSample: request.sample,
-      });
-    },
+    PreviewTrigger: (request) => previewTrigger(deps, request),
     UpdateSchedule: (request, call) => updateSchedule(deps, request, call),
     CompareSchedule: (request) => compareSchedule(schedules, request),
     BackfillSchedule: (request, call) => {
@@ -164,6 +157,15 @@ function periodHandlers(deps: ScheduleDeps): {
       return showSchedule(deps, { ...request, live_only: true });
     },
   };
+}
+
+function previewTrigger(
+  { schedules }: ScheduleDeps,
+  { own_data: hasOwnData, ...request }: ReceivedOf<'ScheduleService/PreviewTrigger'>,
+): Promise<ReplyOf<'ScheduleService/PreviewTrigger'>> {
+  checkTrigger(request);
+  const { scheduled_time: scheduledTime, sample: wantsSample } = request;
+  return schedules.previewTrigger(nameIn(request), { scheduledTime, hasOwnData, wantsSample });
 }
 
 async function showSchedule(

@@ -1,6 +1,5 @@
 import { messageOf } from '../../../shared/errors/lts-error.js';
 import type { RunMessage } from '../../../shared/grpc/generated/lts/v1/RunMessage.js';
-import type { JournalRecord } from '../../../shared/workflow/journal-chunks.js';
 import type { JobContext } from '../run/job-context.js';
 import { JournalLog } from './journal-log.js';
 import type { JournalFields } from '../../../shared/workflow/durable/journal-records.js';

@@ -41,6 +41,7 @@ it('restores a deleted schedule in the console', async () => {
   await page.getByRole('dialog').getByRole('button', { name: 'Restore' }).click();
   await shows('stock is restored, and suspended.');
   await page.getByRole('button', { name: 'Resume' }).waitFor();
+  expect(await suite.lts('schedule', 'get', ...selector('stock'))).toContain('SUSPENDED');
 });
 
 it('runs a sample of an earlier period from the command and from the console', async () => {

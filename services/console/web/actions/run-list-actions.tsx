@@ -31,7 +31,7 @@ export function RunListActions(): JSX.Element {
   const save: Action = { label: t.saveCsv, run: saveRuns };
   const isOfParts = query.has('parent') || query.has('parts');
   const changes = isOfParts ? [] : choice === 'failed' ? actionsOnFailures(filter) : actionsOnLiveRuns(filter, choice);
-  const [main = save, ...more] = [...changes, save];
+  const [main, ...more] = [...changes, save];
   return <ActionBar main={main} more={more} />;
 }
 

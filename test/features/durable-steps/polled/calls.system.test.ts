@@ -143,7 +143,8 @@ describe.each(['sqlite', 'postgres'])('on %s', (store) => {
     first.child.kill('SIGKILL');
     await me.job('run-now');
     await python('-c', program).says(`asked for a review of {'receipt': '${key}'}`);
-    await eventually(async () => (await site.client.get(me.run)).state === 'INSTANCE_STATE_SUCCEEDED');
+    await eventually(async () => (await site.client.get(me.run)).ended_at > 0);
+    expect((await site.client.get(me.run)).state).toBe('INSTANCE_STATE_SUCCEEDED');
   });
 
   it('erasure removes the results, also those in chunks', async () => {

@@ -121,18 +121,27 @@ export function prepareScheduleSql(db: Database): ScheduleSql {
        WHERE i.group_id = ? AND (i.task_id >= ? AND i.task_id < ? OR i.task_id >= ? AND i.task_id < ?) ORDER BY x.seq`,
     ),
     parked: db.prepare<unknown[], number>(parkedSelect).pluck(),
-    leave: run(
-      "INSERT OR REPLACE INTO left_runs (part, group_id, task_id, change, last_seq, next_key) VALUES (?, ?, ?, ?, ?, '')",
-    ),
-    leftOf: db.prepare(
-      'SELECT last_seq AS lastSeq, next_key AS nextKey FROM left_runs WHERE part = ? AND group_id = ? AND task_id = ? AND change = ?',
-    ),
-    moveLeft: run('UPDATE left_runs SET next_key = ? WHERE part = ? AND group_id = ? AND task_id = ? AND change = ?'),
-    removeLeft: run('DELETE FROM left_runs WHERE part = ? AND group_id = ? AND task_id = ? AND change = ?'),
+    ...prepareLeftRuns(db),
     markLast: run('UPDATE executing SET cancelling = 2 WHERE seq = ? AND cancelling = 0'),
     unmarkLast: run('UPDATE executing SET cancelling = 0 WHERE seq = ? AND cancelling = 2'),
     isLastAttempt: db
       .prepare<[number, number], number>('SELECT 1 FROM executing WHERE seq = ? AND attempt = ? AND cancelling = 2')
       .pluck(),
+  };
+}
+
+/** Prepares the statements about the runs that a change of their schedule has still to end. */
+function prepareLeftRuns(db: Database): Pick<ScheduleSql, 'leave' | 'leftOf' | 'moveLeft' | 'removeLeft'> {
+  return {
+    leave: db.prepare(
+      "INSERT OR REPLACE INTO left_runs (part, group_id, task_id, change, last_seq, next_key) VALUES (?, ?, ?, ?, ?, '')",
+    ),
+    leftOf: db.prepare(
+      'SELECT last_seq AS lastSeq, next_key AS nextKey FROM left_runs WHERE part = ? AND group_id = ? AND task_id = ? AND change = ?',
+    ),
+    moveLeft: db.prepare(
+      'UPDATE left_runs SET next_key = ? WHERE part = ? AND group_id = ? AND task_id = ? AND change = ?',
+    ),
+    removeLeft: db.prepare('DELETE FROM left_runs WHERE part = ? AND group_id = ? AND task_id = ? AND change = ?'),
   };
 }
