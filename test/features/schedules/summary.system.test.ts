@@ -75,7 +75,7 @@ it('runs a sample of an earlier period from the command and from the console', a
   const dialog = page.getByRole('dialog');
   await dialog.getByLabel(/^Sample/).check();
   await dialog.getByLabel('Period of the sample').fill('2021-03');
-  await dialog.getByLabel('Payload').fill('8');
+  await dialog.locator('[name=payload]').fill('8');
   await dialog.getByRole('button', { name: 'Run now' }).click();
   await eventually(() => runs.length === 2);
   expect(runs).toEqual(['2020 7', '2021 8']);
