@@ -1,6 +1,7 @@
 """Runs durable jobs with transactions of Django, and prints the end of each with the pages that it has stored."""
 
 import json
+import logging
 import os
 import threading
 
@@ -44,6 +45,7 @@ def end_of(job, task_id, *args):
     return [message, sorted(Page.objects.filter(run=task_id).values_list("number", flat=True))]
 
 
+logging.disable()
 threading.Thread(target=app.worker().run, daemon=True).start()
 # As in a TestCase, this thread has a transaction of its own meanwhile.
 with transaction.atomic():
