@@ -6,6 +6,7 @@ import socket
 import sys
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 url = sys.argv[1]
 calls = []
@@ -17,7 +18,7 @@ def work(size):
 
 
 def on_dbos():
-    """DBOS has its defaults, and starts workflows directly, without a queue."""
+    """DBOS has its defaults, and calls workflows directly, without a queue."""
     from dbos import DBOS
 
     DBOS(config={"name": "bench", "system_database_url": f"{url.rpartition('/')[0]}/dbos", "log_level": "ERROR"})
@@ -29,7 +30,7 @@ def on_dbos():
             step(size)
 
     DBOS.launch()
-    return lambda steps, size: DBOS.start_workflow(body, steps, size).get_result
+    return body
 
 
 def on_lts():
@@ -44,17 +45,19 @@ def on_lts():
             run.step(f"step {number}", lambda key: work(size))
 
     threading.Thread(target=app.worker(threads=200).run, daemon=True).start()
-    return lambda steps, size: body.submit(steps, size).result
+    return lambda steps, size: body.submit(steps, size).result()
 
 
-start = on_dbos() if url.startswith("postgres") else on_lts()
+run_once = on_dbos() if url.startswith("postgres") else on_lts()
+callers = ThreadPoolExecutor(200)
 channel = socket.socket(fileno=int(os.environ["NODE_CHANNEL_FD"]))
 channel.setblocking(True)
 channel.sendall(b'"ready"\n')
 for load in map(json.loads, channel.makefile("rb")):
     calls.clear()
     began_at = time.perf_counter()
-    for await_result in [start(load["steps"], load["bytes"]) for _ in range(load["runs"])]:
-        await_result()
+    # All runs of a load start at once.
+    for run in [callers.submit(run_once, load["steps"], load["bytes"]) for _ in range(load["runs"])]:
+        run.result()
     channel.sendall(json.dumps({"ms": (time.perf_counter() - began_at) * 1000, "calls": len(calls)}).encode() + b"\n")
 os._exit(0)
