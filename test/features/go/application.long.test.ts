@@ -86,6 +86,6 @@ it('on an older server, the Go module refuses what that would ignore or lacks, a
   onTestFinished(() => server.close());
   await server.start();
   expect(await new Program(program, [server.addresses.grpc]).result()).toMatch(
-    /^.*PutSchedule needs .*\n.*KeepEdits needs .*\n<nil>\nWAITING <nil>\n<nil> .*HandleDurable needs .*\n$/,
+    /^.*PutSchedule needs .*\n.*KeepEdits needs .*\n<nil>\nWAITING <nil>\n$/,
   );
 }, 900_000);

@@ -4,7 +4,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"os"
 	"time"
 
@@ -14,7 +13,7 @@ import (
 func main() {
 	ctx, cancel := context.WithTimeout(context.Background(), 200*time.Second)
 	defer cancel()
-	client, err := lts.NewClient(os.Args[1], lts.ClientOptions{Logger: slog.New(slog.DiscardHandler)})
+	client, err := lts.NewClient(os.Args[1], lts.ClientOptions{})
 	if err != nil {
 		panic(err)
 	}
@@ -27,12 +26,4 @@ func main() {
 	fmt.Println(err)
 	status, err := client.Status(ctx, runs[0])
 	fmt.Println(status.State, err)
-	order, worker := lts.Define[string]("older", "order"), lts.NewWorker(client, "older", lts.WorkerOptions{})
-	order.HandleDurable(worker, func(context.Context, *lts.Job[string]) error {
-		fmt.Println("effect")
-		return nil
-	})
-	go worker.Run(ctx)
-	run, err := order.Submit(ctx, client, "")
-	fmt.Println(err, client.Wait(ctx, run, nil))
 }

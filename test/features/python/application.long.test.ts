@@ -407,13 +407,15 @@ it('on an older server, a durable job fails before any effect, and other jobs of
   onTestFinished(() => server.close());
   await server.start();
   const code = `
-import threading
+import logging, threading
 from light_task_scheduler import App, Client, JobFailed
+logging.disable()
 app = App(Client('http://${server.addresses.json}'), 'older')
-order, note = app.job('order', durable=True)(lambda: print('effect')), app.job('note')(lambda: 7)
+app.job('order', durable=True)(lambda: print('effect'))
+app.job('note')(lambda: 7)
 threading.Thread(target=app.worker().run, daemon=True).start()
-try: order.submit().result()
+try: app.client.run(node_group='older', type='order')
 except JobFailed as error: print(error.message.splitlines()[0])
-print(note.submit().result())`;
+print(app.client.run(node_group='older', type='note')['message'])`;
   expect(await start(['-c', code]).result()).toMatch(/^RuntimeError: durable jobs need .* 0\.25\.0 or newer\n7\n$/);
 }, 900_000);
