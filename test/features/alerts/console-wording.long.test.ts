@@ -73,7 +73,7 @@ it('words problems in the language of the page, and those of a later release as 
   await page.getByRole('link', { name: '还有 2 条' }).waitFor();
   const [first, second] = await page.locator('.problems li').allTextContents();
   expect(first).toBe(
-    '分组 etl 有 3 次到期的运行无法开始 所有执行节点都在忙 · 有空闲槽位时即开始。增加执行节点可以缩短等待。近期无报告查看',
+    'etl  分组 etl 有 3 次到期的运行无法开始 所有执行节点都在忙 · 有空闲槽位时即开始。增加执行节点可以缩短等待。近期无报告查看',
   );
   expect(second?.trim()).toBe('Problem 0 查看');
 });

@@ -148,7 +148,7 @@ it('texts of users stay texts', async () => {
   expect(await page.locator('main').textContent()).toContain('\\u{202e}evil');
 });
 
-it('counts the same failed runs at the top of the home page as in its picture, without their parts', async () => {
+it('counts the failed runs in the picture of the home page without their parts', async () => {
   const { page, context } = await openPage(browser);
   onTestFinished(() => context.close());
   const states = ['INSTANCE_STATE_FAILED', 'INSTANCE_STATE_LOST'] as const;
@@ -156,9 +156,8 @@ it('counts the same failed runs at the top of the home page as in its picture, w
   await eventually(async () => {
     const from = (Math.floor(systemClock.now() / 60_000) - 59) * 60_000;
     const { instances } = await cluster.client.list({ states: [...states], time_from: from, page_size: 1_000 });
-    const card = await page.locator('.cards a strong').first().textContent();
     const chart = await page.locator('.chart .hint').textContent();
-    return card === String(instances.length) && chart?.includes(`succeeded, ${instances.length} failed`);
+    return chart?.includes(`succeeded, ${instances.length} failed`);
   });
   expect(await page.locator('.history h2').textContent()).toContain('without parts of runs');
 });

@@ -159,7 +159,7 @@ describe('schedules', () => {
 it('lists the heaviest cause first, one line for each, with its schedule', async () => {
   const page = await open('failures');
   await rowOf(page, /the key has expired.*compare-prices/).waitFor();
-  const counts = (await page.locator('.cause-list .count').allTextContents()).map(Number);
+  const counts = (await page.locator('.cause-list li:not(.repaired) .count').allTextContents()).map(Number);
   expect(counts).toEqual(counts.toSorted((a, b) => b - a));
   for (const cause of ['the key has expired', 'no such mailbox', 'scanner 4', 'supplier Norte'])
     expect([cause, await rowOf(page, cause).count()]).toEqual([cause, 1]);
@@ -260,7 +260,13 @@ describe('a phone', () => {
 
   it('finds a cause and runs its job again', async () => {
     const page = await open('', phone);
-    expect(await page.locator('.tabs a').allTextContents()).toEqual(['Home', 'Runs', 'Failures', 'Groups']);
+    await page.locator('.tabs .nav-count').waitFor();
+    expect(await page.locator('.tabs a').allTextContents()).toEqual([
+      'Home',
+      'Runs',
+      expect.stringMatching(/^Failures\d+$/),
+      'Groups',
+    ]);
     await tap(tab(page, 'Failures'), true);
     expect(await page.locator('[name=group]').isVisible()).toBe(false);
     await tap(page.getByRole('button', { name: 'Filters' }));

@@ -7,6 +7,7 @@ import { Block, CopyButton } from '../components/text.js';
 import type { Job, Schedule } from '../state/calls.js';
 import { denialReason } from '../state/session.js';
 import { f } from '../texts/form-texts.js';
+import { policyTexts } from '../texts/policies/policy-texts.js';
 import { t } from '../texts/texts.js';
 import { draftOf } from './draft.js';
 import { type Field, type FieldName, jobTable, type Section, stepTable } from './field-table.js';
@@ -96,7 +97,7 @@ function Policies({ job, fields, draft }: { job: Job; fields: readonly Field[]; 
   return (
     <div>
       <h2>{t.jobSettings}</h2>
-      {policies.length + fields.length === 0 && <p class="hint">{f.policy.onlyDefaults}</p>}
+      {policies.length + fields.length === 0 && <p class="hint">{policyTexts.onlyDefaults}</p>}
       {policies.length > 0 && (
         <dl class="pairs policies">
           {policies.map(([label, value]) => (

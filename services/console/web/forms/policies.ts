@@ -1,6 +1,6 @@
 import { formatCount, formatDuration, formatShare, formatTime } from '../format.js';
 import { type Job, num } from '../state/calls.js';
-import { f } from '../texts/form-texts.js';
+import { policyTexts } from '../texts/policies/policy-texts.js';
 import type { FieldName } from './field-table.js';
 
 /** The fields whose values `policiesOf` states. */
@@ -28,15 +28,15 @@ export const statedFields: readonly FieldName[] = [
 ];
 
 function periodText({ unit, offset, length, from, until }: NonNullable<Job['data_period']>): string {
-  if (unit === undefined) return f.policy.fixedPeriod(formatTime(num(from)), formatTime(num(until)));
+  if (unit === undefined) return policyTexts.fixedPeriod(formatTime(num(from)), formatTime(num(until)));
   const count = num(length) || 1;
-  return f.policy.period(unit.replace('PERIOD_UNIT_', '').toLowerCase(), Number(offset ?? -count), count);
+  return policyTexts.period(unit.replace('PERIOD_UNIT_', '').toLowerCase(), Number(offset ?? -count), count);
 }
 
 /** Returns the labels and values of the policies in which a job differs from the defaults. */
 export function policiesOf(job: Job): [label: string, value: string][] {
   const { retry_policy: retry, priority = 100 } = job;
-  const { labels } = f.policy;
+  const { labels } = policyTexts;
   const duration = (ms: string | number | undefined): string => (num(ms) > 0 ? formatDuration(num(ms)) : '');
   const isRetried = num(job.max_retry_times) > 0;
   // A list of delays is shown as a field of its own.
@@ -46,18 +46,18 @@ export function policiesOf(job: Job): [label: string, value: string][] {
   const needs = Object.entries(job.placement?.resources ?? {}).map((need) => need.join('='));
   const pairs: [string, string | false | undefined][] = [
     [labels.retries, isRetried && formatCount(num(job.max_retry_times))],
-    [labels.retryDelay, delay && retry?.law === 'RETRY_LAW_EXPONENTIAL' ? f.policy.doubling(delay) : delay],
+    [labels.retryDelay, delay && retry?.law === 'RETRY_LAW_EXPONENTIAL' ? policyTexts.doubling(delay) : delay],
     [labels.jitter, isRetried && num(retry?.jitter) > 0 && formatShare(num(retry?.jitter))],
     [labels.timeout, duration(job.execution_timeout)],
-    [labels.workerLoss, job.on_worker_loss === 'ON_WORKER_LOSS_FAIL' && f.policy.atMostOnce],
+    [labels.workerLoss, job.on_worker_loss === 'ON_WORKER_LOSS_FAIL' && policyTexts.atMostOnce],
     [labels.priority, priority !== 100 && formatCount(Number(priority))],
     [labels.limitKey, job.limit_key],
     [labels.startWithin, duration(job.start_within)],
     [labels.feedback, job.need_feedback === true && job.submit_node_group],
     [labels.resources, needs.join(', ')],
     [labels.period, job.data_period && periodText(job.data_period)],
-    [labels.overlap, isScheduled && f.policy.blocking[blocking ?? '']],
-    [labels.misfire, isScheduled && f.policy.misfire[job.misfire_policy?.action ?? '']],
+    [labels.overlap, isScheduled && policyTexts.blocking[blocking ?? '']],
+    [labels.misfire, isScheduled && policyTexts.misfire[job.misfire_policy?.action ?? '']],
   ];
   return pairs.filter((pair): pair is [string, string] => Boolean(pair[1]));
 }

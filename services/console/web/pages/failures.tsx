@@ -133,13 +133,15 @@ export function NoMatches(): JSX.Element {
   );
 }
 
-/** Causes of failures, a row for each. */
+/** Causes of failures, a row for each. Those with the most open failures come first. */
 export function CauseList({ causes, filter }: { causes: readonly Cause[]; filter: Filter }): JSX.Element {
   return (
     <ul class="cause-list">
-      {causes.map((cause) => (
-        <CauseRow key={cause.cause} cause={cause} filter={filter} />
-      ))}
+      {causes
+        .toSorted((a, b) => openCount(b) - openCount(a))
+        .map((cause) => (
+          <CauseRow key={cause.cause} cause={cause} filter={filter} />
+        ))}
     </ul>
   );
 }

@@ -1,8 +1,5 @@
-import { enPolicies } from './en-policies.js';
-
 /** English texts of the forms and details of jobs. They are loaded with those. */
 export const enForms = {
-  ...enPolicies,
   submit: 'Submit',
   jobMade: 'The job is accepted.',
   scheduleMade: 'The schedule is accepted.',

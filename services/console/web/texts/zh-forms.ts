@@ -1,9 +1,7 @@
 import type { enForms } from './en-forms.js';
-import { zhPolicies } from './zh-policies.js';
 
 /** Simplified Chinese texts of the forms and details of jobs. */
 export const zhForms = {
-  ...zhPolicies,
   submit: '提交',
   jobMade: '任务已接收。',
   scheduleMade: '定时计划已接收。',
