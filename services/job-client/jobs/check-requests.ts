@@ -143,6 +143,7 @@ const retryFields: Record<Exclude<keyof RetryJobsRequest, '_payload'>, FieldChec
   task_tracker: shortText,
   payload,
   only_failed: flag,
+  skip_repaired: flag,
   force: flag,
   from_steps: listCheck(nameCheck, 1_000),
   succeeded_steps: stepNames,

@@ -132,6 +132,45 @@ describe.each(sized(['sqlite'] as const, ['sqlite', 'postgres'] as const))('on %
     expect((await suite.client.get(march)).dismissal?.note).toBe('waived');
   });
 
+  describe('a schedule without a data period', () => {
+    const schedule = { node_group: 'shop', type: 'letter', cron_expression: '@never' };
+    const trigger = async (task_id: string, more: object = {}): Promise<Instance> =>
+      suite.ended((await suite.client.schedules.trigger({ node_group: 'shop', task_id, ...more })).instance_id);
+    const failOnce = async (task: string): Promise<Instance> => {
+      await suite.submit(task, schedule);
+      errors.set(task, 'down');
+      const failed = await trigger(task, { scheduled_time: Date.parse('2020-01-01') });
+      errors.delete(task);
+      return failed;
+    };
+
+    it('is not repaired by a manual run for one customer, but by one for all', async () => {
+      const failed = await failOnce('nightly');
+      await trigger('nightly', { ext_params: { customer: '北京云科' } });
+      expect(await stateOf(failed)).toBe('OPEN');
+      await trigger('nightly');
+      expect(await stateOf(failed)).toBe('REPAIRED');
+    });
+
+    it('has its repaired failures run again by a filter with a warning, unless that skips them', async () => {
+      await failOnce('recovered');
+      await trigger('recovered');
+      const runs = (): number => effects.filter((task) => task === 'recovered').length;
+      const retry = 'job retry --group shop --task-id recovered';
+      await lts(`${retry} --skip-repaired`);
+      expect((await suite.client.list({ node_group: 'shop', task_id: 'recovered' })).instances).toHaveLength(2);
+      expect(await lts(retry)).toContain('--skip-repaired');
+      await eventually(() => runs() === 2);
+    });
+
+    it('is repaired also if 130 others have recovered since', async () => {
+      const tasks = Array.from({ length: 131 }, (_, at) => `feed-${at}`);
+      await Promise.all(tasks.map(async (task) => (await failOnce(task), trigger(task))));
+      const { instances } = await suite.client.list({ node_group: 'shop', failure_state: 'OPEN', page_size: 1_000 });
+      expect(instances.filter(({ job }) => tasks.includes(job?.task_id ?? ''))).toEqual([]);
+    });
+  });
+
   it('runs the jobs and steps in a backoff now, and leaves delayed and sleeping runs alone', async () => {
     errors.set('sync-1', '503').set('sync-2', '503').set('order-1', '503');
     const retried = { node_group: 'shop', type: 'sync', max_retry_times: 3, retry_policy: { delay: 3_600_000 } };

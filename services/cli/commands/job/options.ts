@@ -91,6 +91,11 @@ export const retryOptions = {
   payload: { schema: verbatim({ max: 1_048_576 }), description: 'New payload, in place of the one that the jobs had.' },
   payloadFile: { schema: path('file'), description: 'File with the new payload. Use - for standard input.' },
   limit: { schema: int({ min: 1 }), description: 'Maximum number of jobs to run again, oldest first.' },
+  skipRepaired: {
+    schema: bool(),
+    default: false,
+    description: 'With a filter: leaves out the failed runs of a schedule that has succeeded since.',
+  },
   onlyFailed: {
     schema: bool(),
     default: false,

@@ -133,6 +133,7 @@ function filterRequest({ options, repeated }: ClientCall<RetryOptions>): RetryJo
     ended_from: period.time_from,
     ended_before: period.time_before,
     dry_run: dryRun,
+    skip_repaired: options.skipRepaired,
     only_failed: options.onlyFailed,
     force: options.force,
     ...payloadOf(options),

@@ -45,6 +45,7 @@ export function requestOf(
     states: [...failedStates],
     ended_from: endedFrom,
     ended_before: endedBefore,
+    skip_repaired: true,
     only_failed: isFromStart !== true,
   };
 }

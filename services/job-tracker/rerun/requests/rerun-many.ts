@@ -31,6 +31,7 @@ import type { TriggerOrder } from '../../manage/schedules/trigger-order.js';
 import type { Admission } from '../../admit/admission.js';
 import { causeOf } from '../../status/failure-cause.js';
 import { endedFilter } from '../../status/ended-filter.js';
+import { FailureStates, type RepairStore } from '../../status/repairs/failure-states.js';
 import { judgePlan } from './judge-plan.js';
 import { LaterRuns } from './later-runs.js';
 import { reviewRivals, RivalRuns, sampledWarning } from './rival-runs.js';
@@ -51,7 +52,9 @@ const failedStates: readonly FinalState[] = ['FAILED', 'LOST', 'CANCELLED'];
 
 export interface RerunDeps {
   ownership: Pick<Ownership, 'require'>;
-  store: ObstacleStore & WithStatus<'listInstances' | 'countMessages' | 'findSchedule' | 'findPastPeriods'>;
+  store: ObstacleStore &
+    RepairStore &
+    WithStatus<'listInstances' | 'countMessages' | 'findSchedule' | 'findPastPeriods'>;
   admission: Pick<Admission, 'rerun'>;
   schedules: Pick<ScheduleControl, 'trigger'>;
   catalog: HandlerEntries;
@@ -124,7 +127,7 @@ async function rerunByFilter(
     (before) => searches.run(() => store.status.listInstances({ ...filter, before })),
     request.page_token,
   );
-  let [plansLength, dismissed] = [0, 0];
+  let [plansLength, dismissed, repaired] = [0, 0, 0];
   do {
     const found = await order.next(Math.min(chunkRows, max - done.answers.length));
     const matching = found.filter((row) => request.cause === '' || causeOf(row) === request.cause);
@@ -133,18 +136,26 @@ async function rerunByFilter(
     const outermost = runs.filter(({ dismissal }) => dismissal === undefined);
     dismissed += runs.length - outermost.length;
     await Promise.all(outermost.map(({ taskId }) => lock(taskId)));
-    const rows = await where(outermost, isStillOwed);
+    const owed = await where(outermost, isStillOwed);
+    const states = await new FailureStates(store).add(owed);
+    const unrepaired = owed.filter(({ id }) => states.of(id)?.state !== 'REPAIRED');
+    const rows = request.skip_repaired ? unrepaired : owed;
+    repaired += rows.length - unrepaired.length;
     done.skipped += outermost.length - rows.length;
     const answers = await rerunAll(deps, await where(rows, hasNoSample), request);
     done.answers.push(...answers);
     done.nextToken = order.token;
     if ((plansLength += JSON.stringify(answers.map(({ plan }) => plan)).length) > maxPlansLength) break;
   } while (done.nextToken !== '' && done.answers.length < max && clock.monotonic() < until && !isExhausted(done));
-  if (dismissed > 0)
-    warnings.push(
-      `${counted(dismissed, 'dismissed failure was', 'dismissed failures were')} left out; a retry by instance id runs one`,
-    );
+  warnings.push(...stateWarnings(dismissed, repaired));
   return done;
+}
+
+/** Returns the warnings about the dismissed failures that a filter has left out, and the repaired ones that it has not. */
+function stateWarnings(dismissed: number, repaired: number): string[] {
+  const leftOut = `${counted(dismissed, 'dismissed failure was', 'dismissed failures were')} left out; a retry by instance id runs one`;
+  const included = `${counted(repaired, 'run is', 'runs are')} of a schedule that has succeeded since; --skip-repaired leaves such runs out`;
+  return [...(dismissed > 0 ? [leftOut] : []), ...(repaired > 0 ? [included] : [])];
 }
 
 async function where(rows: InstanceRow[], test: (row: InstanceRow) => Promise<boolean>): Promise<InstanceRow[]> {

@@ -5,6 +5,8 @@
  * A run and its reruns are one failure. If a rerun has failed too, that rerun stands for the failure, and the earlier run
  * has no state until the work is repaired. A rerun that was cancelled changes nothing.
  */
+import { isDeepStrictEqual } from 'node:util';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import type { Instance } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
 import { maxRepeats } from '../../../../shared/job/repeats.js';
 import type { FailureState } from '../../../../shared/job/run-states.js';
@@ -30,8 +32,11 @@ export interface Verdict {
 const redone: Verdict = { state: 'REPAIRED', isRedone: true };
 const verdictOf = (state: FailureState | undefined): Verdict => ({ state, isRedone: false });
 
-/** Bounds of the search for triggers and backfills: schedules in one request, and the newest successes of each. */
-const [maxSchedules, maxSuccesses] = [100, 400];
+/** The search for triggers and backfills reads many successes of the first schedules in a request, and a few of the others. */
+const deepSearch = { schedules: 100, successes: 400 };
+const shallowSuccesses = 10;
+/** Number of later manual runs whose payload and parameters are compared with those of a failed run. */
+const maxComparedRuns = 5;
 
 /** Finds the states of failed runs. Make one for each request, and give it the newest runs first. */
 export class FailureStates {
@@ -114,8 +119,9 @@ export class FailureStates {
     const { nodeGroup, taskId, scheduledAt, endedAt } = failed;
     if (scheduledAt === 0) return undefined;
     const name = `${nodeGroup} ${taskId}`;
-    if (!this.#successes.has(name) && this.#successes.size < maxSchedules) {
-      const rows = await newestRuns(this.#store, { nodeGroup, taskId, states: ['SUCCEEDED'] }, maxSuccesses, 1);
+    if (!this.#successes.has(name)) {
+      const count = this.#successes.size < deepSearch.schedules ? deepSearch.successes : shallowSuccesses;
+      const rows = await newestRuns(this.#store, { nodeGroup, taskId, states: ['SUCCEEDED'] }, count, 1);
       this.#successes.set(name, await withListedPeriods(this.#store, rows));
     }
     const later = this.#successes.get(name)?.filter((run) => run.endedAt >= endedAt && !run.isSample) ?? [];
@@ -126,8 +132,21 @@ export class FailureStates {
         ? run.period.from === period.from && run.period.until === period.until
         : run.scheduledAt === scheduledAt;
     if (later.some(isSameWork)) return redone;
-    return !period && later.some((run) => !run.period && run.scheduledAt > scheduledAt)
-      ? verdictOf('REPAIRED')
-      : undefined;
+    const newer = period ? [] : later.filter((run) => !run.period && run.scheduledAt > scheduledAt);
+    return (await this.#coversWork(newer, failed)) ? verdictOf('REPAIRED') : undefined;
+  }
+
+  /** Whether one of these successes counts as a repair. A manual run with other data may have served only one customer. */
+  async #coversWork(successes: readonly InstanceRow[], failed: InstanceRow): Promise<boolean> {
+    if (successes.length === 0) return false;
+    if (successes.some(({ manual }) => !manual)) return true;
+    const jobs = await this.#store.status.findJobs(
+      [failed, ...successes.slice(0, maxComparedRuns)].map(({ id }) => id),
+    );
+    const [own, ...others] = jobs.map((bytes) => {
+      const { payload, ext_params: params } = decodeJob(bytes);
+      return { payload, params };
+    });
+    return others.some((data) => isDeepStrictEqual(data, own));
   }
 }
