@@ -23,8 +23,8 @@ export function remark(fate: Fate, text: string | false | undefined, more: PlanR
 }
 
 /** Like `remark`, for a row that needs force. */
-export function obstacle(reason: ForceReason, text: string | false | undefined): PlanRow[] {
-  return remark(reason === 'REPEATS' ? 'RUNS' : 'UNCERTAIN', text, { force_reason: reason });
+export function obstacle(reason: ForceReason, text: string | false | undefined, more: PlanRow = {}): PlanRow[] {
+  return remark(reason === 'REPEATS' ? 'RUNS' : 'UNCERTAIN', text, { ...more, force_reason: reason });
 }
 
 export function withoutAdvice(text = ''): string {

@@ -102,7 +102,9 @@ type PlanRow struct {
 	// "REPEATS", "UNKNOWN" or "CHANGED" if the repair needs `force` for this row. Otherwise empty.
 	ForceReason string `protobuf:"bytes,7,opt,name=force_reason,json=forceReason,proto3" json:"force_reason,omitempty"`
 	// Explanation for people. Empty if the row only lists work.
-	Text          string `protobuf:"bytes,8,opt,name=text,proto3" json:"text,omitempty"`
+	Text string `protobuf:"bytes,8,opt,name=text,proto3" json:"text,omitempty"`
+	// Steps of the retried workflow whose work was undone. A retry that has them in `from_steps` does not get this row.
+	FromSteps     []string `protobuf:"bytes,9,rep,name=from_steps,json=fromSteps,proto3" json:"from_steps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -193,11 +195,18 @@ func (x *PlanRow) GetText() string {
 	return ""
 }
 
+func (x *PlanRow) GetFromSteps() []string {
+	if x != nil {
+		return x.FromSteps
+	}
+	return nil
+}
+
 var File_ltspb_plan_proto protoreflect.FileDescriptor
 
 const file_ltspb_plan_proto_rawDesc = "" +
 	"\n" +
-	"\x10ltspb/plan.proto\x12\x05ltspb\"\xde\x01\n" +
+	"\x10ltspb/plan.proto\x12\x05ltspb\"\xfd\x01\n" +
 	"\aPlanRow\x12#\n" +
 	"\x04fate\x18\x01 \x01(\x0e2\x0f.ltspb.PlanFateR\x04fate\x12\x18\n" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12\x14\n" +
@@ -206,7 +215,9 @@ const file_ltspb_plan_proto_rawDesc = "" +
 	"\x05names\x18\x05 \x03(\tR\x05names\x12\x16\n" +
 	"\x06within\x18\x06 \x01(\tR\x06within\x12!\n" +
 	"\fforce_reason\x18\a \x01(\tR\vforceReason\x12\x12\n" +
-	"\x04text\x18\b \x01(\tR\x04text*z\n" +
+	"\x04text\x18\b \x01(\tR\x04text\x12\x1d\n" +
+	"\n" +
+	"from_steps\x18\t \x03(\tR\tfromSteps*z\n" +
 	"\bPlanFate\x12\x19\n" +
 	"\x15PLAN_FATE_UNSPECIFIED\x10\x00\x12\x12\n" +
 	"\x0ePLAN_FATE_KEPT\x10\x01\x12\x12\n" +

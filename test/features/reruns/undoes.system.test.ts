@@ -205,3 +205,81 @@ describe('a step that names the steps that it undoes', () => {
     await expect((await scene()).submit({ workflow: { steps: shop(more) } })).rejects.toThrow(text);
   });
 });
+
+describe('a step that is retried alone after an undo', () => {
+  const shop = (undoes: true | string[] = ['charge']): Steps => [
+    step('charge'),
+    step('pack', 'charge'),
+    step('send', 'pack'),
+    step('survey'),
+    step('tell', [{ step: 'send', when: 'FAILURE' }], { undoes: false }),
+    step('refund', [{ step: 'send', when: 'FAILURE' }], { undoes }),
+  ];
+
+  /** Retries the newest run of a step by its own id. */
+  async function retryAlone(made: Scene & { run: RunRef }, name: string, more = {}): Promise<string | undefined> {
+    const find = async (parent: string): Promise<RunRef | undefined> => {
+      for (const { instance_id, job } of (await made.lts.client.list({ parent })).instances) {
+        const found = job?.task_id === name ? { instance_id, node_group: job.node_group } : await find(instance_id);
+        if (found) return found;
+      }
+      return undefined;
+    };
+    return retry(made, { ...(await find(made.run.instance_id)), only_failed: false, ...more });
+  }
+
+  it.each([
+    ['the workflow', shop()],
+    ['a nested workflow', nested(shop())],
+    ['an item', perItem(shop())],
+    [
+      'a step of the workflow',
+      [
+        step('charge'),
+        step('ship', 'charge', { job: { workflow: { steps: [step('send')] } } }),
+        step('refund', [], { on_any_failure: true, undoes: ['charge'] }),
+      ],
+    ],
+  ])('needs force in %s if it builds on an undone step', async (_, steps) => {
+    const made = await failed({ steps });
+    made.effects.length = 0;
+    await expect(retryAlone(made, 'send')).rejects.toThrow(
+      /^CHANGED: step refund .* undoes charge.*--from-step charge/,
+    );
+    expect(made.effects).toEqual([]);
+    await retryAlone(made, 'send', { force: true });
+    expect(made.effects).toEqual(['send']);
+  });
+
+  it('needs force again after a forced retry has failed', async () => {
+    const made = await failed({ steps: shop() });
+    made.broken.add('send');
+    await retryAlone(made, 'send', { force: true });
+    const [alone] = (await made.lts.client.list({ node_group: 'g', task_id: `${made.run.instance_id}/send` }))
+      .instances;
+    await expect(retry(made, { instance_id: alone?.instance_id })).rejects.toThrow('undoes charge');
+  });
+
+  it.each(['refund', 'survey', 'tell'])('passes for %s', async (name) => {
+    const given = await scene();
+    given.broken.add(name);
+    const made = await failed({ steps: shop() }, given);
+    made.effects.length = 0;
+    await retryAlone(made, name);
+    expect(made.effects).toEqual([name]);
+  });
+
+  it('passes after the undone step has run again', async () => {
+    const made = await failed({ steps: shop() });
+    made.effects.length = 0;
+    await retryAlone(made, 'charge');
+    await retryAlone(made, 'send');
+    expect(made.effects).toEqual(['charge', 'send']);
+  });
+
+  it('gives a note if the undo names no steps', async () => {
+    const made = await failed({ steps: shop(true) });
+    expect(await retryAlone(made, 'send')).toMatch(/step refund .* may have undone earlier work/);
+    expect(made.effects.at(-1)).toBe('send');
+  });
+});

@@ -39,6 +39,7 @@ import {
   unconfirmedReplay,
 } from './rerun-obstacles.js';
 import { jobOf } from '../../manage/run-state.js';
+import { reviewUndoneAround } from './undone-around.js';
 import { currentJobOf, currentStep, type HandlerEntries, reviewHandler } from './undone-work.js';
 import { withdrawnRerun } from '../history/withdrawn-rerun.js';
 import { cutOff, maxParts, WorkRows } from './work-rows.js';
@@ -62,7 +63,9 @@ export async function planRerun(
   const job = jobOf(row);
   const around = await enclosingRunOf(store, row);
   const rows = await repeatedWork(store, row, request.only_failed);
-  rows.push(...remark('NOTE', around && (await aloneWarning(store, around))));
+  const undone = around ? await reviewUndoneAround(store, row, request.only_failed || choosesSteps(request)) : [];
+  const mayGoOn = forceReasonsOf(undone).length === 0;
+  rows.push(...undone, ...remark('NOTE', around && (await aloneWarning(store, around, mayGoOn))));
   const journal = await journalOf(store, row);
   const hasSteps = journal !== undefined;
   const keeps = (request.only_failed || choosesSteps(request)) && (hasSteps || (await canGoOn(store, row, job)));
@@ -151,11 +154,12 @@ async function canGoOn(store: Store, { id, parent, runState }: InstanceRow, job:
   return Boolean(runState?.checkpoint) && !(await addersIn(store, parent)).some((adder) => adder.id === id);
 }
 
-async function aloneWarning(store: Store, runId: string): Promise<string> {
+/** @param mayGoOn whether the run around may go on where it was, since none of the work before is undone */
+async function aloneWarning(store: Store, runId: string, mayGoOn: boolean): Promise<string> {
   const run = await store.status.findInstance({ id: runId });
   const newest = (await withReruns(store, run ? [run] : [])).at(-1);
   const advice = `; to go on with that: lts job retry ${newest?.id ?? runId} --only-failed`;
-  return `it belongs to run ${runId}, which does not get the new result${isCompletedWithoutParts(newest?.endCause) ? '' : advice}`;
+  return `it belongs to run ${runId}, which does not get the new result${mayGoOn && !isCompletedWithoutParts(newest?.endCause) ? advice : ''}`;
 }
 
 /** Finds why a workflow cannot go on from its failed steps. Throws NOT_CHANGEABLE if it has none. */

@@ -85,13 +85,25 @@ export async function reviewUndoneSteps(
   const rows: PlanRow[] = [];
   for (const step of steps) {
     const kept: string[] = [];
-    for (const name of new Set([step, currentStep(current, step.name)].flatMap((each) => each?.undone_steps ?? [])))
-      if (await keepsWork(name)) kept.push(name);
+    for (const name of undoneStepsOf(step, current)) if (await keepsWork(name)) kept.push(name);
     if (kept.length === 0) continue;
-    const fact = `step ${step.name} of run ${runId} has run, and undoes ${kept.join(', ')}, which would not run again`;
-    rows.push(...obstacle('CHANGED', `${fact}; retry with ${kept.map((name) => `--from-step ${name}`).join(' ')}`));
+    const text = `${undoneFact(runId, step, kept)}; retry with ${fromStepOptions(kept)}`;
+    rows.push(...obstacle('CHANGED', text, { from_steps: kept }));
   }
   return rows;
+}
+
+/** Returns the steps that a step names as undone, in the definition that ran or in the current one. */
+export function undoneStepsOf(step: Step, current: CurrentJob): string[] {
+  return [...new Set([step, currentStep(current, step.name)].flatMap((each) => each?.undone_steps ?? []))];
+}
+
+export function undoneFact(runId: string, { name }: Step, kept: readonly string[]): string {
+  return `step ${name} of run ${runId} has run, and undoes ${kept.join(', ')}, which would not run again`;
+}
+
+export function fromStepOptions(names: readonly string[]): string {
+  return names.map((name) => `--from-step ${name}`).join(' ');
 }
 
 /** Reviews the failure handler of a run, if the run has work that a rerun would keep. */
