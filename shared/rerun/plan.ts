@@ -70,3 +70,8 @@ export function withPlanOf(sum: readonly PlanRow[], task: string, plan: readonly
   }
   return bounded(rows);
 }
+
+/** Returns the steps from which a workflow must run again, because their work was undone. */
+export function undoneStepsIn(rows: readonly PlanRow[]): string[] {
+  return [...new Set(rows.flatMap((row) => row.from_steps ?? []))];
+}

@@ -40,6 +40,33 @@ it('ships a refunded order only by force', async () => {
   expect(await runsOf('refunded')).toHaveLength(2);
 });
 
+it('leads with running a refunded order again from its charge', async () => {
+  const steps = [
+    { name: 'charge', job: { type: 'nothing' } },
+    { name: 'ship', job: { wait: { signal: 'packed', timeout: 1 } }, after: ['charge'] },
+    { name: 'refund', job: { type: 'nothing' }, on_any_failure: true, undoes: ['charge'] },
+  ];
+  const { instance_id: id } = await suite.run('unpaid', { node_group: 'shop', workflow: { steps } });
+  await open(`runs/${id}`);
+  await button(page, 'Run again').click();
+  await shows('The work of charge was undone. Run again from there.');
+  await page.getByLabel('Only what').check();
+  await confirm(page, 'Run unpaid again?', 'Run again');
+  await button(page, 'Force').waitFor();
+  await shows('The work of charge was undone. Run again from there.');
+  await page.getByLabel('Run again from charge').check();
+  await button(page, 'Force').waitFor({ state: 'hidden' });
+  await button(page, 'Back').click();
+  await button(page, 'Run again').click();
+  await confirm(page, 'Run unpaid again?', 'Run again from charge');
+  await shows('The job starts again.');
+  const [{ instance_id: again = '' } = {}] = await runsOf('unpaid');
+  await suite.ended(again);
+  const { instances } = await suite.client.list({ parent: again, with_jobs: true });
+  const charges = instances.filter(({ job }) => job?.task_id === 'charge' && job.known_result === undefined);
+  expect(charges).toHaveLength(1);
+});
+
 it('leads with finishing a half-done period, and shows a done one before it repeats it', async () => {
   const steps = [
     { name: 'bill', job: { type: 'nothing' } },

@@ -23,6 +23,8 @@ export interface Confirmation {
   /** Label of the confirm button. */
   button: string | ReadonlySignal<string>;
   isDangerous?: boolean;
+  /** The chosen way of the action. Another choice takes back the error of the last one, with its offer to force. */
+  variant?: ReadonlySignal<unknown>;
   /** Performs the action. A returned notice is shown; an error stays in the dialog, which may then offer to force it. */
   run: (force: boolean) => Promise<Notice | undefined>;
 }
@@ -103,6 +105,7 @@ function ConfirmDialog({ question }: { question: Confirmation }): JSX.Element {
       setState({ isBusy: false, failure: errorText(error) });
     }
   };
+  useLayoutEffect(() => setState((now) => ({ ...now, failure: '' })), [question.variant?.value]);
   const needsForce = state.failure.endsWith(forceAdvice);
   const look = question.isDangerous === true ? 'danger' : 'primary';
   return (

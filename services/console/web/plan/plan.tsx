@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { withoutCommands } from '../plain-text.js';
 import { useContext, useEffect, useState } from 'preact/hooks';
-import { labelOf, type PlanRow, withoutAdvice } from '../../../../shared/rerun/plan.js';
+import { labelOf, type PlanRow, undoneStepsIn, withoutAdvice } from '../../../../shared/rerun/plan.js';
 import { describeRow } from '../../../../shared/rerun/plan-words.js';
 import { call } from '../state/call.js';
 import type { Request, Run } from '../state/calls.js';
@@ -33,7 +33,14 @@ export function Plan({ rows }: { rows: readonly PlanRow[] }): JSX.Element | null
 export function PlanOf({ read }: { read: () => Promise<PlanRow[]> }): JSX.Element {
   const [rows, setRows] = useState<PlanRow[]>();
   useEffect(() => void read().then(setRows, () => setRows([])), []);
-  return rows ? <Plan rows={rows} /> : <p class="hint">{t.rerun.planning}</p>;
+  if (rows === undefined) return <p class="hint">{t.rerun.planning}</p>;
+  const undone = undoneStepsIn(rows);
+  return (
+    <>
+      <Plan rows={rows} />
+      {undone.length > 0 && <p class="warn">{t.rerun.undoneAdvice(undone)}</p>}
+    </>
+  );
 }
 
 /** Returns the plan for the retry of a run, also if that needs force. */

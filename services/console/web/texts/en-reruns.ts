@@ -9,6 +9,9 @@ export const enReruns = {
     extent: 'What runs again',
     onlyFailed: 'Only what failed: keeps checkpoints and succeeded steps, shards and parts',
     fromStart: 'Everything, also what has succeeded',
+    fromSteps: (steps: readonly string[]): string => `Run again from ${steps.join(', ')}`,
+    undoneAdvice: (steps: readonly string[]): string =>
+      `The work of ${steps.join(', ')} was undone. Run again from there.`,
     plan: 'Plan',
     planning: 'Working out the plan…',
     force: (count: number): string => `Force ${counted(count, 'job')} that would be refused otherwise`,

@@ -36,6 +36,8 @@ export const zhReruns = {
     extent: '重新运行的范围',
     onlyFailed: '仅失败的部分：保留检查点及已成功的步骤、分片和子任务',
     fromStart: '全部，包括已成功的部分',
+    fromSteps: (steps) => `从 ${steps.join('、')} 重新运行`,
+    undoneAdvice: (steps) => `${steps.join('、')} 的工作已被撤销，请从该处重新运行。`,
     plan: '执行方案',
     planning: '正在生成执行方案…',
     force: (count) => `强制运行 ${count.toLocaleString('zh-CN')} 个原本会被拒绝的任务`,
