@@ -1,5 +1,5 @@
 /** A failed period is told once, and ends only with its own success or a dismissal. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { dueItems, markOf, nextItems, withTold } from '../../services/job-tracker/alerts/due-items.js';
 import { endsReports } from '../../services/job-tracker/problems/documents.js';
 import { dismissPeriods } from '../../services/job-tracker/problems/period-requests.js';
@@ -70,6 +70,26 @@ it('a dismissal ends the problem for good, also across a failover', async () => 
   fixture.kill(fixture.siteOf(partitionOf(fixture)));
   await fixture.pass(3 * minute);
   expect([fixture.told().flat(), fixture.problems()]).toEqual([[`Ended: ${headline}`], []]);
+});
+
+it.each(['runs', 'period'])('a dismissal that was cut off before it stored the %s can be repeated', async (cutAt) => {
+  const fixture = await start();
+  await run(fixture, '2020-01-01', 'FAILED', 2);
+  const owner = ownerOf(fixture);
+  const dismissal = { at: 1, by: '', note: '' };
+  const crash = new Error('crash');
+  if (cutAt === 'runs') vi.spyOn(owner.store, 'dismiss').mockRejectedValueOnce(crash);
+  else {
+    await fixture.answer(owner.problems.refresh());
+    vi.spyOn(owner.problems, 'refresh').mockResolvedValueOnce();
+    vi.spyOn(owner.catalog, 'put').mockRejectedValueOnce(crash);
+  }
+  await expect(fixture.answer(dismissPeriods(owner, name, '2019-12', dismissal))).rejects.toThrow('crash');
+  expect(await fixture.answer(dismissPeriods(owner, name, '2019-12', dismissal))).toBe(1);
+  const { rows } = await fixture.answer(
+    owner.store.status.listInstances({ ...name, states: ['FAILED'], before: undefined, limit: 9 }),
+  );
+  expect(rows.map((row) => row.dismissal)).toEqual([dismissal]);
 });
 
 it('an upgrade opens no period from the past', async () => {

@@ -60,7 +60,7 @@ export function dismissPeriods(
   return closePeriods(deps, nodeGroup, rangesOf, dismissal);
 }
 
-/** Closes the open periods of these failed runs of one group. Throws NOT_OWNER. */
+/** Closes the open periods of these failed runs of one group. The caller dismisses these runs after it. Throws NOT_OWNER. */
 export async function dismissPeriodsOfRuns(
   deps: DismissDeps,
   nodeGroup: string,
@@ -73,15 +73,21 @@ export async function dismissPeriodsOfRuns(
       .filter(({ taskId }) => isOfTask(record, nodeGroup, taskId))
       .flatMap((run) => slotOf(record, run) ?? [])
       .map((slot) => [slot, slot]);
-  if (runs.length > 0) await closePeriods(deps, nodeGroup, rangesOf, dismissal);
+  if (runs.length > 0) await closePeriods(deps, nodeGroup, rangesOf, dismissal, new Set(rows.map(({ id }) => id)));
 }
 
-/** Closes periods, and dismisses all their failed runs, so that a period and its failure have one state. */
+/**
+ * Closes periods, and dismisses all their failed runs, so that a period and its failure have one state. The runs go first:
+ * if the call is cut off, its repetition still finds the periods open.
+ *
+ * @param leftOpen the runs by which a repetition finds the periods
+ */
 async function closePeriods(
   { catalog, problems, ownership, groups, store, clock }: DismissDeps,
   nodeGroup: string,
   rangesOf: (record: OpenPeriods) => SlotRange[],
   dismissal: Dismissal,
+  leftOpen: ReadonlySet<string> = new Set(),
 ): Promise<number> {
   const partition = String(ownership.require(nodeGroup));
   await problems.refresh();
@@ -92,9 +98,8 @@ async function closePeriods(
     const count = countOf(before.flatMap(({ slots }) => slots)) - countOf(periods.flatMap(({ slots }) => slots));
     if (stored === undefined || count === 0) return 0;
     const owned = groups.partitions.get(ownership.require(nodeGroup));
-    if (!(await catalog.put(endsReports, partition, { ...stored.value, periods }, stored, owned))) continue;
-    for (const record of before) await dismissRunsOfPeriods(store, record, rangesOf(record), dismissal);
-    return count;
+    for (const record of before) await dismissRunsOfPeriods(store, record, rangesOf(record), dismissal, leftOpen);
+    if (await catalog.put(endsReports, partition, { ...stored.value, periods }, stored, owned)) return count;
   }
   throw new LtsError('VERSION_CONFLICT', `the open periods of group ${nodeGroup} keep changing; call again`);
 }
@@ -104,6 +109,7 @@ async function dismissRunsOfPeriods(
   record: OpenPeriods,
   ranges: readonly SlotRange[],
   dismissal: Dismissal,
+  leftOpen: ReadonlySet<string>,
 ): Promise<void> {
   if (ranges.length === 0) return;
   const { node_group: nodeGroup, subject: taskId } = record.problem;
@@ -113,7 +119,7 @@ async function dismissRunsOfPeriods(
   for await (const rows of runPages(store, { nodeGroup, taskId, states: failedStates })) {
     const runs = (await withListedPeriods(store, rows)).filter((run) => isClosed(slotOf(record, run)));
     await store.dismiss(
-      runs.map(({ id }) => id),
+      runs.map(({ id }) => id).filter((id) => !leftOpen.has(id)),
       dismissal,
     );
   }
