@@ -1,6 +1,8 @@
 /** A sample runs a named period for one customer, and leaves it open. */
 import { expect, it } from 'vitest';
+import type { PlayedScheduler } from '../../../services/embedded/test-scheduler.js';
 import { dryTrigger } from '../../../shared/rerun/dry-trigger.js';
+import { textsOf } from '../../../shared/rerun/plan.js';
 import { played } from '../../kit/played.js';
 
 const name = { task_id: 'bill', node_group: 'shop' };
@@ -39,6 +41,18 @@ it.each([
   expect((await schedules.get(name)).open_periods).toEqual(open);
 });
 
+it.each([false, true])('a backfill with again: %s says that it runs a dismissed period', async (again) => {
+  const { lts, bills, schedules } = await billing();
+  const request = { ...name, period: '2090-11', again };
+  expect((await schedules.backfill({ ...request, dry_run: true })).warnings.join()).not.toContain('dismissed');
+  await (lts as PlayedScheduler).call('ScheduleService/DismissPeriods', { ...name, period: '2090-11' });
+  const note = 'the failure of 1 period (2090-11) was dismissed, but a backfill runs it all the same';
+  expect(textsOf((await schedules.backfill({ ...request, dry_run: true })).plan ?? [])).toContain(note);
+  expect((await schedules.backfill(request)).warnings).toContain(note);
+  await lts.advance('5m');
+  expect(bills).toEqual(['2090-12 all', '2090-11 all']);
+});
+
 it('refuses a sample that would do all the work, and one without periods', async () => {
   const { lts, bills, schedules } = await billing();
   await expect(schedules.trigger({ ...name, period: '2090-11', sample: true })).rejects.toThrow(
@@ -56,4 +70,9 @@ it('refuses a sample if the server does not confirm it, as those of 0.24.0 do no
   await expect(dryTrigger({ ...name, sample: true }, async () => reply)).rejects.toMatchObject({
     reason: 'OLDER_TRACKER',
   });
+});
+
+it('names --sample to a run with its own data for a period that is done', async () => {
+  const { schedules } = await billing();
+  expect((await schedules.trigger({ ...november, period: '2090-12' })).warnings.join()).toContain('add --sample');
 });

@@ -177,6 +177,7 @@ export async function planTrigger(
           })
         : [],
       remark('UNCERTAIN', isOwed && !isSample && ownDataWarning(rule, chosen)),
+      remark('NOTE', hasOwnData && !isOwed && !isSample && noSampleWarning(period)),
       remark('UNCERTAIN', isSample && sampleWarning(period, isOwed)),
       remark('UNCERTAIN', !isSample && sample && repeatedSample(sample)),
     ].flat(),
@@ -281,6 +282,10 @@ function otherPeriod(rule: PeriodRule, { nominal }: Period, isRepair: boolean): 
 
 function ownDataWarning(rule: PeriodRule, { nominal }: Period): string {
   return `this counts as the run for the period of ${nameOfPeriod(rule, nominal)}, and starts any followers, even if its payload or parameters cover only part of the work; for a part, add --sample`;
+}
+
+function noSampleWarning(period: string): string {
+  return `this run has its own payload or parameters, but stands for the whole period of ${period}; for a part, add --sample`;
 }
 
 function sampleWarning(period: string, isOwed: boolean): string {

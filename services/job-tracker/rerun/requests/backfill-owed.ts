@@ -30,7 +30,7 @@ export interface OwedDeps {
 /** Makes the row for some times of a backfill, or none without times. */
 export type ListTimes = (fate: Fate, times: readonly Occurrence[], text?: string) => PlanRow[];
 
-type StoredRun = LastRun & Pick<InstanceRow, 'manual'>;
+type StoredRun = LastRun & Pick<InstanceRow, 'manual' | 'dismissal'>;
 
 const pageRows = 1_000;
 const maxNamedRanges = 20;
@@ -87,17 +87,57 @@ export async function owedAmong(
   const gone = deleted.filter((time) => !isHalfDone(time));
   const [unseen, unfinished] = [gone.filter((time) => !wasHalfDone(time)), gone.filter(wasHalfDone)];
   const sampled = times.filter((time) => isSampled(time) && !isDone(time));
+  const open = owed.filter((time) => !isHalfDone(time));
   const rows = [
+    dismissedRows(list, open, stored, ledger),
     skippedRows(list, { unseen, unfinished, halfDone, sampled }, ledger),
     list('UNCERTAIN', unknown, unknownWarning(times, new Set(unknown), ledger)),
   ].flat();
   return {
-    owed: owed.filter((time) => !isHalfDone(time)),
+    owed: open,
     done: times.filter(isDone),
     unknown,
     rows,
     storedIds: all.map(({ id }) => id),
   };
+}
+
+/** Returns the note about dismissed times for a backfill that runs all its times. */
+export async function dismissedAmong(
+  deps: OwedDeps,
+  row: ScheduleRow,
+  times: readonly Occurrence[],
+  ledger: Ledger | undefined,
+  list: ListTimes,
+): Promise<PlanRow[]> {
+  const all = await storedRuns(deps, row, ledger ? 0 : (times[0]?.at ?? Infinity), ledger);
+  return dismissedRows(
+    list,
+    times,
+    all.filter((run) => !run.isSample),
+    ledger,
+  );
+}
+
+/** Names the times that run although a user has dismissed their failure. */
+function dismissedRows(
+  list: ListTimes,
+  times: readonly Occurrence[],
+  runs: readonly StoredRun[],
+  ledger: Ledger | undefined,
+): PlanRow[] {
+  const dismissed = times.filter(
+    matcher(
+      runs.filter((run) => run.dismissal),
+      ledger,
+    ),
+  );
+  const named = wordsFor(ledger).named(dismissed);
+  return list(
+    'NOTE',
+    dismissed,
+    `the failure of ${named} was dismissed, but a backfill runs ${dismissed.length === 1 ? 'it' : 'them'} all the same`,
+  );
 }
 
 /** Names the unknown times as ranges that contain no other time. */
@@ -198,13 +238,14 @@ async function storedRuns(
   do {
     const filter = { nodeGroup, taskId, states: [], before, limit: pageRows };
     const page = await searches.run(() => store.status.listInstances(filter));
-    const rows = page.rows.map(({ id, scheduledAt, createdAt, state, endedAt, manual }) => ({
+    const rows = page.rows.map(({ id, scheduledAt, createdAt, state, endedAt, manual, dismissal }) => ({
       id,
       scheduledAt,
       createdAt,
       state,
       endedAt,
       manual,
+      dismissal,
     }));
     runs.push(...(ledger ? await withPeriods(store, rows) : rows));
     // A run is created after its scheduled time.

@@ -17,7 +17,7 @@ import type { ScheduleRow } from '../../store/schedule-store.js';
 import type { RepairLocks } from '../history/repair-locks.js';
 import type { Occurrence, PeriodTimes } from '../../schedule/periods/period-times.js';
 import { ledgerOf } from '../../schedule/periods/periods.js';
-import { type ListTimes, owedAmong } from './backfill-owed.js';
+import { dismissedAmong, type ListTimes, owedAmong } from './backfill-owed.js';
 import type { ScheduleControl } from '../../manage/schedules/schedule-control.js';
 import type { TriggerOrder } from '../../manage/schedules/trigger-order.js';
 
@@ -64,7 +64,8 @@ async function fill(deps: BackfillDeps, request: BackfillScheduleRequest__Output
   const { owed: open, done, unknown, rows, storedIds } = again ? all : await owedAmong(deps, row, times, ledger, list);
   const hasNoTimes = facts.times.next(now)?.at === neverAt;
   const note = hasNoTimes ? `schedule ${taskId} ${noTimesText}` : request.period && times.length === 0 && notDueText;
-  const found = [...rows, ...remark('NOTE', note)];
+  const dismissed = again ? await dismissedAmong(deps, row, times, ledger, list) : [];
+  const found = [...rows, ...dismissed, ...remark('NOTE', note)];
   const reply = (runs: readonly Occurrence[], ids: string[]): BackfillScheduleResponse => ({
     scheduled_times: runs.map(({ at }) => at),
     instance_ids: ids,
