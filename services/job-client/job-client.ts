@@ -385,8 +385,8 @@ export class JobClient {
   }
 
   /**
-   * Stores a signal in a live run, and resolves with the id of the run. It wakes a sleeping run, and ends the steps that
-   * wait for it, now or later. A value that is no string goes as JSON. The first value of a name stays. Throws
+   * Stores a signal in a live run, and resolves with the id of the run. It ends the steps that wait for it, now or later.
+   * It wakes a sleeping run, but a durable sleep goes on. A value that is no string goes as JSON. The first value of a name stays. Throws
    * INSTANCE_NOT_FOUND, INVALID_ARGUMENT, or NOT_CHANGEABLE if the run has ended or has another value of that name.
    */
   async signal(run: RunName, name: string, value?: unknown): Promise<string> {

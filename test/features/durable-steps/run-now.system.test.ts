@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import type { PlayedScheduler } from '../../../services/embedded/test-scheduler.js';
 import { durable, type DurableContext } from '../../../services/task-tracker/index.js';
 import { played } from '../../kit/played.js';
 
@@ -91,4 +92,22 @@ it('ends a sleep after the awaited signal has come', async () => {
   await lts.advance('1s');
   await runNow();
   expect(effects).toEqual(['close']);
+});
+
+it.each<[string, string, RegExp, (context: DurableContext) => Promise<unknown>]>([
+  [
+    'a backoff',
+    'RETRY_BACKOFF',
+    /^step charge has failed, and its next try is due in [^,]+$/,
+    ({ step }) => step('charge', () => Promise.reject(new Error('503')), { retries: 1, delay: '1h' }),
+  ],
+  ['a sleep', 'SLEEPS', /^it sleeps for another [^,]+$/, ({ sleep }) => sleep('delivery', '7d')],
+  ['a wait', 'SLEEPS', /or until a signal comes$/, ({ waitFor }) => waitFor('payment', ['paid'], '3d')],
+  ['a receive', 'SLEEPS', /or until a message comes$/, ({ receive }) => receive('payment', 'paid', '3d')],
+])('explains %s with what ends it', async (_, reason, message, body) => {
+  const { lts, run } = await sleeping(body);
+  const { causes } = await (lts as PlayedScheduler).call('AdminService/ExplainInstance', {
+    instance_id: run.instance_id,
+  });
+  expect(causes).toMatchObject([{ reason: `WAIT_REASON_${reason}`, message: expect.stringMatching(message) }]);
 });

@@ -37,6 +37,8 @@ it('restores a deleted schedule in the console', async () => {
   await suite.submit('stock', yearly);
   await suite.lts('schedule', 'delete', ...selector('stock'));
   await open('schedules/books/stock');
+  await page.getByRole('button', { name: 'Restore' }).waitFor();
+  expect(await page.getByText('Fired so far').count()).toBe(0);
   await page.getByRole('button', { name: 'Restore' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Restore' }).click();
   await shows('stock is restored, and suspended.');

@@ -113,7 +113,7 @@ export const jobCommands: CommandSet = {
     command({
       path: ['job', 'signal'],
       description:
-        'Sends a signal to a live job. It wakes a sleeping job, and ends the steps that wait for it, now or later.',
+        'Sends a signal to a live job. It ends the steps that wait for it, now or later. It wakes a sleeping job, but a durable sleep goes on.',
       arguments: [instanceId, { name: 'name', required: false, description: 'Name of the signal. Required.' }],
       options: signalOptions,
       examples: [

@@ -162,7 +162,8 @@ function Facts({ schedule, group }: { schedule: ScheduleData; group: string }): 
       <Fact name={t.type}>{formatType(job.type)}</Fact>
       <Chain job={job} />
       {schedule.owner !== undefined && <Fact name={t.declaredBy}>{schedule.owner}</Fact>}
-      <Fact name={t.runsSoFar}>{formatCount(summaryOf(schedule).runs)}</Fact>
+      {/* An ended schedule keeps no count. */}
+      {num(schedule.ended_at) === 0 && <Fact name={t.runsSoFar}>{formatCount(summaryOf(schedule).runs)}</Fact>}
       {num(schedule.updated_at) > 0 && (
         <Fact name={t.changed}>
           <Time at={num(schedule.updated_at)} />

@@ -60,7 +60,7 @@ export const zhChanges: typeof enChanges = {
     live: '进行中',
     failed: '失败',
     half_done: '完成了一部分',
-    uncertain: '仅试运行',
+    uncertain: '仅抽样运行',
     missing: '缺失',
     unknown: '结果未保留',
     not_due: '未到时间',

@@ -6,7 +6,7 @@ export const zhForms = {
   jobMade: '任务已接收。',
   scheduleMade: '定时计划已接收。',
   storedLocally: '没有 tracker 响应。网关已保存该任务，稍后发送。',
-  runOnce: '试运行一次',
+  runOnce: '运行一次',
   runOnceHelp: '按表单中的内容以单独的名称运行一次。不保存定时计划，也不启动后续任务。',
   asText: 'YAML 或命令',
   command: '命令',

@@ -38,7 +38,7 @@ export const zhHealth = {
   explanations,
   repaired: '已修复',
   dataPeriod: '数据周期',
-  sampleOf: (period) => `${period} 的试运行`,
+  sampleOf: (period) => `${period} 的抽样运行`,
   skippedTime: '已跳过',
   pausedUntil: (time) => `暂停至 ${time}`,
   rejection: (by, comment) => `审批被${by && ` ${by} `}拒绝${comment && `：${comment}`}`,

@@ -23,12 +23,12 @@ const zh: typeof en = {
   restored: (task) => `${task} 已还原，处于暂停状态。`,
   restorable: '在保留期结束前，可以在它的页面上还原。',
   openDeleted: '打开它的页面',
-  sample: '试运行：只处理周期的一部分，该周期保持未完成',
-  samplePeriod: '试运行的周期',
+  sample: '抽样运行：真实执行，但只处理周期的一部分，该周期保持未完成',
+  samplePeriod: '抽样运行的周期',
   samplePeriodHint: '请用载荷或参数选择要处理的部分，例如一个客户。',
-  onePeriod: '试运行只针对一个周期，请只填写一个。',
+  onePeriod: '抽样运行只针对一个周期，请只填写一个。',
   notDue: '该周期尚未到期。',
-  sampleUnknown: '试运行要求所有 JobTracker 和网关的版本不低于 0.25.0。',
+  sampleUnknown: '抽样运行要求所有 JobTracker 和网关的版本不低于 0.25.0。',
 };
 
 /** The texts for restoring a schedule and for running a sample, in the language of the viewer. */
