@@ -1,5 +1,6 @@
 import type { ListLogsResponse__Output } from '../grpc/generated/lts/v1/ListLogsResponse.js';
 import type { LogLine__Output } from '../grpc/generated/lts/v1/LogLine.js';
+import { missedText } from './run-log-limit.js';
 
 /** A line as readers get it, without the fields that only workers set. */
 export type ReadLine = Omit<LogLine__Output, 'tail_number' | 'drop_through'>;
@@ -10,6 +11,8 @@ export class RunLogReader {
   #pageToken: string;
   /** Number of the known lines after the token. Servers before 0.25.0 give no cursors, so their last page is read again. */
   #knownLines = 0;
+  /** The highest tail number that was read, by attempt. */
+  readonly #readThrough = new Map<number, number>();
 
   /** @param after the cursor of the last known line, or the empty text */
   constructor(readPage: (pageToken: string) => Promise<ListLogsResponse__Output>, after = '') {
@@ -21,12 +24,21 @@ export class RunLogReader {
   async *newLines(): AsyncGenerator<ReadLine> {
     for (;;) {
       const { lines, next_page_token: next } = await this.#readPage(this.#pageToken);
-      for (const { tail_number: _number, drop_through: _through, ...line } of lines.slice(this.#knownLines)) yield line;
+      for (const line of lines.slice(this.#knownLines)) yield* this.#asRead(line);
       const isLastPage = next === '' || next === this.#pageToken;
       const token = isLastPage ? lines.at(-1)?.cursor : next;
       this.#knownLines = token ? 0 : lines.length;
       this.#pageToken = token || this.#pageToken;
       if (isLastPage) return;
     }
+  }
+
+  /** A stored mark counts all dropped lines of its attempt. The reader gets the number of those that it has missed. */
+  #asRead({ tail_number: number, drop_through: _through, ...line }: LogLine__Output): ReadLine[] {
+    const read = this.#readThrough.get(line.attempt) ?? 0;
+    if (number > read) this.#readThrough.set(line.attempt, number);
+    if (!line.dropped || read === 0) return [line];
+    const missed = line.dropped - read;
+    return missed > 0 ? [{ ...line, dropped: missed, text: missedText(missed) }] : [];
   }
 }

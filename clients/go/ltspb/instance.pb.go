@@ -963,7 +963,8 @@ type LogLine struct {
 	// up to here.
 	Dropped int64 `protobuf:"varint,8,opt,name=dropped,proto3" json:"dropped,omitempty"`
 	// Set by a worker for the lines that the server may drop: their position among such lines of the attempt, from 1. A
-	// line without it is kept as long as its run. Servers before 0.25.0 keep all lines.
+	// line without it is kept as long as its run. Servers before 0.25.0 keep all lines. ListLogs returns it, so that a
+	// follower can count the lines that it has missed: `dropped` of a mark, less the last tail_number that it has read.
 	TailNumber int64 `protobuf:"varint,9,opt,name=tail_number,json=tailNumber,proto3" json:"tail_number,omitempty"`
 	// Set by a worker: the server replaces the attempt's lines up to this tail_number with one line that marks the gap.
 	// At most the tail_number of this line.

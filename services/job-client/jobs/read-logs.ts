@@ -9,7 +9,7 @@ import { isRetryable, readInstance } from './wait-for-end.js';
 export interface LogLine extends Omit<ReadLine, 'cursor' | 'dropped'> {
   /** The place of the line, for the option `after` of `followLogs`. Empty from a JobTracker before 0.25.0. */
   cursor?: string;
-  /** Above 0 in the line that marks the gap of a long log: the number of lines that were dropped up to here. */
+  /** Above 0 in the line that marks the gap of a long log: the number of dropped lines that this reader has missed. */
   dropped?: number;
 }
 

@@ -114,6 +114,7 @@ export function toLogLine(row: StoredLogRow): LogLine {
     truncated: row.truncated,
     cursor: String(row.line),
     dropped: row.dropped,
+    tail_number: row.tailNumber ?? 0,
   };
 }
 

@@ -8,7 +8,7 @@ export interface LogRow {
   level: 'DEBUG' | 'INFO' | 'WARN' | 'ERROR';
   text: string;
   truncated: boolean;
-  /** Position among the attempt's lines that may be dropped, from 1. Missing in a line that is always kept. */
+  /** Position among the attempt's lines that may be dropped, from 1. Missing or 0 in a line that is always kept. */
   tailNumber?: number;
   /**
    * Drops the attempt's lines up to this `tailNumber`. The newest of them becomes the mark of the gap, in its place. So

@@ -220,7 +220,7 @@ export function results(fixture: () => StoreFixture): void {
     await open.store.appendLogs('group', [tail(4, 2)]);
     expect(await stored()).toEqual(['1 first', '3 kept', '4 gap 2', '5 other', '6 t3', '7 t4']);
     expect((await open.store.status.listLogs(job.id, 1, 3, 1)).rows).toMatchObject([
-      { level: 'WARN', truncated: true, text: expect.stringMatching(/^2 lines were dropped/) },
+      { level: 'WARN', truncated: true, tailNumber: 2, text: expect.stringMatching(/^2 lines were dropped/) },
     ]);
     // The worker has skipped lines, and sends the mark itself. A reader at line 7 gets it.
     await open.store.appendLogs('group', [tail(2 ** 40, 2 ** 40)]);

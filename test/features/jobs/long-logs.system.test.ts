@@ -87,6 +87,29 @@ it('gives a follower each line once, also those that are dropped later, and resu
   expect(await suite.lts('job', 'logs', id, '--after', seen[348]?.cursor ?? '')).toMatch(/^[^\n]* 350\n?$/);
 });
 
+it('tells a follower how many lines it has missed', async () => {
+  const { id, logUpTo, end } = await counting('missed');
+  const seen: LogLine[] = [];
+  const followed = (async (): Promise<void> => {
+    for await (const line of suite.client.followLogs({ instance_id: id })) seen.push(line);
+  })();
+  for (const last of [180, 1_000, 2_000]) {
+    logUpTo(last);
+    await eventually(() => seen.at(-1)?.text === String(last));
+  }
+  end();
+  await followed;
+  const marks = seen.filter(({ dropped }) => dropped);
+  expect(marks.length).toBeGreaterThan(1);
+  for (const mark of marks) {
+    const at = seen.indexOf(mark);
+    expect(mark.text).toMatch(new RegExp(`^${mark.dropped} lines were dropped.*--log-lines`));
+    if (!seen[at - 1]?.dropped && !seen[at + 1]?.dropped)
+      expect(mark.dropped).toBe(Number(seen[at + 1]?.text) - Number(seen[at - 1]?.text) - 1);
+  }
+  expect(seen.reduce((sum, { dropped }) => sum + (dropped || 1), 0)).toBe(2_000);
+});
+
 it('keeps a log of twice the limit whole, and stops a follower at its signal', async () => {
   const { id, logUpTo, end } = await counting('whole');
   logUpTo(200);

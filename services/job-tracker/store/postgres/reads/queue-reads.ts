@@ -13,7 +13,7 @@ interface LogData extends Omit<StoredLogRow, 'level'> {
 }
 
 const logSelect = byteLimited(
-  'SELECT l.id, l.line, l.attempt, l.at, l.level, l.text, l.truncated, coalesce(l.dropped, 0) AS dropped FROM lts.log l WHERE l.id = $1 AND l.line > $2::bigint AND ($3 = 0 OR l.attempt = $3) AND l.line <= $5::bigint ORDER BY l.line LIMIT $4',
+  'SELECT l.id, l.line, l.attempt, l.at, l.level, l.text, l.truncated, coalesce(l.dropped, 0) AS dropped, coalesce(l.tail_number, 0) AS "tailNumber" FROM lts.log l WHERE l.id = $1 AND l.line > $2::bigint AND ($3 = 0 OR l.attempt = $3) AND l.line <= $5::bigint ORDER BY l.line LIMIT $4',
   'text',
   'line',
 );
@@ -69,7 +69,7 @@ export class QueueReads {
   ): Promise<{ rows: StoredLogRow[]; nextAfter: number | undefined }> {
     const { rows } = await this.#read<LogData>(logSelect, [id, afterLine, attempt, limit, lastLine]);
     const { rows: found, full } = page(rows, limit, ({ text }) => text);
-    const lines = found.map(({ line, attempt: of, at, level, text, truncated, dropped }) => ({
+    const lines = found.map(({ line, attempt: of, at, level, text, truncated, dropped, tailNumber = 0 }) => ({
       id,
       line,
       attempt: of,
@@ -78,6 +78,7 @@ export class QueueReads {
       text,
       truncated,
       dropped,
+      tailNumber,
     }));
     return { rows: lines, nextAfter: full ? found.at(-1)?.line : undefined };
   }

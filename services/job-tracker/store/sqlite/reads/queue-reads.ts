@@ -29,7 +29,8 @@ export class QueueReads {
 
   constructor(db: Database) {
     this.#logs = db.prepare(
-      `SELECT l.line, l.attempt, l.at, l.level, l.text, l.truncated, coalesce(l.dropped, 0) AS dropped FROM instance i CROSS JOIN log l ON l.seq = i.seq
+      `SELECT l.line, l.attempt, l.at, l.level, l.text, l.truncated, coalesce(l.dropped, 0) AS dropped, coalesce(l.tail_number, 0) AS tailNumber
+       FROM instance i CROSS JOIN log l ON l.seq = i.seq
        WHERE i.id = unhex(?, '-') AND l.line > ? AND l.line <= ? AND (@attempt = 0 OR l.attempt = @attempt) ORDER BY l.line LIMIT ?`,
     );
     this.#lastLog = db
