@@ -60,7 +60,7 @@ it('leads with running a refunded order again from its charge', async () => {
   await button(page, 'Run again').click();
   await confirm(page, 'Run unpaid again?', 'Run again from charge');
   await shows('The job starts again.');
-  const [{ instance_id: again = '' } = {}] = await runsOf('unpaid');
+  const again = (await runsOf('unpaid'))[0]?.instance_id ?? '';
   await suite.ended(again);
   const { instances } = await suite.client.list({ parent: again, with_jobs: true });
   const charges = instances.filter(({ job }) => job?.task_id === 'charge' && job.known_result === undefined);
