@@ -176,8 +176,7 @@ export async function planTrigger(
             text: `the period of ${period} runs again at ${formatInstant(againAt)}, because this run is ahead of its time`,
           })
         : [],
-      remark('UNCERTAIN', isOwed && !isSample && ownDataWarning(rule, chosen)),
-      remark('NOTE', hasOwnData && !isOwed && !isSample && noSampleWarning(period)),
+      hasOwnData && !isSample ? noSampleRemark(period, isOwed) : [],
       remark('UNCERTAIN', isSample && sampleWarning(period, isOwed)),
       remark('UNCERTAIN', !isSample && sample && repeatedSample(sample)),
     ].flat(),
@@ -280,12 +279,11 @@ function otherPeriod(rule: PeriodRule, { nominal }: Period, isRepair: boolean): 
   return `the run is for the period of ${nameOfPeriod(rule, nominal)}, ${reason}; give --period to choose another`;
 }
 
-function ownDataWarning(rule: PeriodRule, { nominal }: Period): string {
-  return `this counts as the run for the period of ${nameOfPeriod(rule, nominal)}, and starts any followers, even if its payload or parameters cover only part of the work; for a part, add --sample`;
-}
-
-function noSampleWarning(period: string): string {
-  return `this run has its own payload or parameters, but stands for the whole period of ${period}; for a part, add --sample`;
+function noSampleRemark(period: string, isOwed: boolean): PlanRow[] {
+  const fact = isOwed
+    ? `this counts as the run for the period of ${period}, and starts any followers, even if its payload or parameters cover only part of the work`
+    : `this run has its own payload or parameters, but stands for the whole period of ${period}`;
+  return remark(isOwed ? 'UNCERTAIN' : 'NOTE', `${fact}; for a part, add --sample`);
 }
 
 function sampleWarning(period: string, isOwed: boolean): string {
