@@ -14,7 +14,7 @@ import {
 } from '../../../../shared/workflow/durable/resume-journal.js';
 import { maxSteps, type Quota, resultBytes, RunLimits } from '../../../../shared/workflow/durable/run-limits.js';
 import { SignalTakers } from '../../../../shared/workflow/durable/step-ends.js';
-import { type Journal, type JournalEntry, readJournal } from '../../../../shared/workflow/journal.js';
+import { isInBackoff, type Journal, type JournalEntry, readJournal } from '../../../../shared/workflow/journal.js';
 import { type JournalChunk, type JournalRecord, recordsOf } from '../../../../shared/workflow/journal-chunks.js';
 import type { Execution } from '../../queue/owned-groups.js';
 import { chunkBytesOf, journalOf } from '../../queue/stored-journal.js';
@@ -89,6 +89,7 @@ export class KeptJournal {
   readonly #fields: JournalFields;
   /** Names of the failures and timeouts after which no step has begun. */
   readonly #unfollowed = new Set<string>();
+  readonly #backoffs = new Map<string, JournalEntry>();
   /** The place of each step within the limits, by its name. */
   readonly #quotas = new Map<string, Quota>();
   /** What the next commit stores. Undefined if nothing has changed. */
@@ -114,6 +115,11 @@ export class KeptJournal {
 
   get entries(): JournalEntry[] {
     return [...this.#records.entries.values()];
+  }
+
+  /** The steps that wait for their next try. */
+  get backoffs(): Iterable<JournalEntry> {
+    return this.#backoffs.values();
   }
 
   /** Whether a new step must ask before it runs. */
@@ -220,6 +226,8 @@ export class KeptJournal {
   }
 
   #note(entry: JournalEntry): void {
+    if (isInBackoff(entry)) this.#backoffs.set(entry.name, entry);
+    else this.#backoffs.delete(entry.name);
     this.quotaOf(entry.name);
     this.limits.see(entry);
     if (isUnfollowedFailure(entry)) this.#unfollowed.add(entry.name);

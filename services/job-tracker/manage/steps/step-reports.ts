@@ -29,6 +29,8 @@ const wishes: Partial<Record<StepFailure__Output['outcome'], FailedTry['wish']>>
   ATTEMPT_OUTCOME_SLEEPS: 'postponed',
 };
 
+const minOverdueSleepMs = 1_000;
+
 /** Applies the reports of one call to a journal, and finds out whether the attempt must end. */
 export class StepReports {
   ending: AttemptEnding | undefined;
@@ -44,13 +46,14 @@ export class StepReports {
   async apply(item: CheckedItem): Promise<DurableStep> {
     const { name, result } = item;
     if (item.end) return this.#end(item);
-    // A result is stored even then, because its work is done.
     if (this.#execution.cancelling)
       this.#endWith({ outcome: 'ATTEMPT_OUTCOME_CANCELLED', message: 'cancelled between two steps' });
     const stored = this.#journal.find(name);
     if (stored && stored.until === undefined)
       return result ? toDurableStep(withoutValue(stored)) : toDurableStep(await this.#journal.whole(stored));
-    if (this.ending && !result) return { name };
+    // A sleep holds up no parallel branch. After any other ending, only work that is done is still stored.
+    const isStopped = this.ending !== undefined && this.ending.outcome !== 'ATTEMPT_OUTCOME_SLEEPS';
+    if (isStopped && !result && !item.error?.has_run) return { name };
     const entry = await this.#advance(item, stored);
     if (entry === 'mayRun') return { name, state: 'DURABLE_STEP_STATE_MAY_RUN', key: stepKeyOf(this.#journal, name) };
     if (entry?.until !== undefined) this.#sleepAt(entry);
@@ -67,7 +70,8 @@ export class StepReports {
     } catch (full) {
       return this.#fail(messageOf(full));
     }
-    if (invalid !== undefined)
+    // A wait that has begun keeps its time, whatever a replay computes for it.
+    if (invalid !== undefined && !(wait && pending?.signals))
       return this.#record(item, { name, error: { code: 'INVALID_ARGUMENT', message: invalid } });
     if (quota === 'beyond')
       return this.#record(item, { name, error: tooManySteps, ...(result && { isUnsaved: true }) });
@@ -173,7 +177,7 @@ export class StepReports {
     this.#endWith({
       outcome: 'ATTEMPT_OUTCOME_SLEEPS',
       message: sleepMessage([entry.name], entry),
-      retry_at: Math.min(entry.until || Infinity, this.#deps.clock.now() + maxSleepMs),
+      retry_at: Math.min(entry.until || Infinity, this.#nextTryAt(), this.#deps.clock.now() + maxSleepMs),
       end_cause: isInBackoff(entry) ? 'END_CAUSE_STEP_BACKOFF' : 'END_CAUSE_ORDINARY',
     });
   }
@@ -182,9 +186,26 @@ export class StepReports {
     this.#endWith({ outcome: 'ATTEMPT_OUTCOME_FAILED', message });
   }
 
-  /** Any other ending goes before a sleep. After the first sleep, a call applies only results, so there is no second. */
+  /**
+   * Returns when the run must wake for the next try of any step, since this attempt may end before it reaches that branch.
+   * An overdue step may have been removed from the code, so the time between its wakes doubles.
+   */
+  #nextTryAt(): number {
+    const now = this.#deps.clock.now();
+    let earliest = Infinity;
+    for (const entry of this.#journal.backoffs) {
+      const dueAt = Number(entry.until);
+      earliest = Math.min(earliest, dueAt > now ? dueAt : now + Math.max(now - dueAt, minOverdueSleepMs));
+    }
+    return earliest;
+  }
+
+  /** Any other ending goes before a sleep, and an earlier sleep before a later one. */
   #endWith(ending: AttemptEnding): void {
-    if (this.ending === undefined || this.ending.outcome === 'ATTEMPT_OUTCOME_SLEEPS') this.ending = ending;
+    const current = this.ending;
+    if (current !== undefined && current.outcome !== 'ATTEMPT_OUTCOME_SLEEPS') return;
+    const isLaterSleep = ending.outcome === current?.outcome && Number(ending.retry_at) >= Number(current?.retry_at);
+    if (!isLaterSleep) this.ending = ending;
   }
 }
 

@@ -85,6 +85,20 @@ describe.each(['sqlite', 'postgres'])('on %s', (store) => {
     expect(ending?.outcome).toBe('ATTEMPT_OUTCOME_FAILED');
   });
 
+  it('parallel branches are all recorded, and the run wakes for the earliest', async () => {
+    const me = await StepCaller.begin(site, 'branches');
+    const approval = { name: 'approval', wait: { signals: ['yes'], duration: '3d' } };
+    const reply = await me.record(approval, failure('mail', { retry_policy: { delay: '1h' } }), nap);
+    expect(reply.steps?.map(stateOf)).toEqual(['PENDING', 'PENDING', 'PENDING']);
+    expect(reply.ending?.message).toContain('mail');
+    await me.obey(reply);
+    await me.job('signal', 'other');
+    await me.take();
+    // The branch of the mail has not been reached in this attempt, and must not wait for three days.
+    expect((await me.record(approval)).ending?.retry_at).toBe(reply.ending?.retry_at);
+    expect(stateOf(await me.recordOne({ name: 'nap', wait: { duration: -45 } }))).toBe('PENDING');
+  });
+
   it('an attempt that is over, and another worker, can neither read nor record', async () => {
     const me = await StepCaller.begin(site, 'fenced');
     const first = me.task;

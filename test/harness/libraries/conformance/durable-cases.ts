@@ -188,6 +188,17 @@ async function runInParallel(stage: Stage): Promise<void> {
   expect(run.effects.toSorted()).toEqual(['flaky', 'flaky', 'last', 'quick', 'slow']);
 }
 
+async function failInParallel(stage: Stage): Promise<void> {
+  const ops = [step('first', { fails: 9, retries: 1 }), step('second', { holds: true, refuses: true, retries: 1 })];
+  const run = await Script.submit(stage, 'both-fail', [{ op: 'parallel', ops }]);
+  await run.reaches('second');
+  // The failure of the first step has suspended the attempt when the second one fails.
+  await stage.until(async () => (await run.job('get')).includes('boom'));
+  stage.release('both-fail');
+  expect(await run.ended()).toMatch(/^FAILED/);
+  expect(run.effects.filter((name) => name === 'second')).toHaveLength(1);
+}
+
 async function repairParts(stage: Stage): Promise<void> {
   const parts = { a: { do: 'return', text: 'A' }, b: { do: 'return', text: 'B' } };
   const run = await Script.submit(stage, 'fan', [
@@ -316,6 +327,7 @@ const cases: readonly Case[] = [
   { name: 'a retry goes on at the failed step, with its key', play: goOnAtFailedStep },
   { name: 'messages arrive in order and once, and waits time out', play: receiveInOrder },
   { name: 'steps run in parallel, and the retry of one repeats no other', setup: {}, play: runInParallel },
+  { name: 'the error of a step counts although another has suspended the attempt', setup: {}, play: failInParallel },
   { name: 'a batch of parts is a step, and a retry knows what has followed its failure', play: repairParts },
   { name: 'an invalid name, a huge result and a final error can be caught', play: catchMistakes },
   { name: 'a name used twice and a step inside a step fail the run, without a refund', play: failWithoutCatch },
