@@ -27,7 +27,7 @@ const (
 )
 
 // ErrSuspended is what errors.Is finds in the error of a durable call when the attempt ends: at a sleep, a wait, the
-// delay before a retry, or a stop. No step runs after it, and what the handler then returns does not count.
+// delay before a retry, or a stop. No step that is called after it runs, and what the handler then returns does not count.
 var ErrSuspended = journal.ErrSuspended
 
 var errStepTimeout = errors.New("the step has timed out")
@@ -36,7 +36,7 @@ var errStepTimeout = errors.New("the step has timed out")
 // that error fails the run without a retry.
 type StepError struct {
 	Step string
-	// Code is that of the last error's method Code() string, or one such as STEP_TIMEOUT or INVALID_ARGUMENT.
+	// Code is that of the last error's method Code() string, or one such as STEP_TIMEOUT, STEP_CANCELLED or INVALID_ARGUMENT.
 	Code    string
 	Message string
 }
@@ -173,10 +173,10 @@ func (r *durableRun) outsideOfSteps(ctx context.Context, name string, call func(
 	if scope, _ := ctx.Value(scopeKey{}).(durableScope); scope.run == r && r.IsRunning(scope.step) || isBelowStep() {
 		return r.refuse("%s is called inside a step; call steps, waits and RunParts outside of steps", name)
 	}
-	err := call(r)
+	err := r.Call(ctx, name, func() error { return call(r) })
 	// An errgroup would answer the suspension by cancelling the steps that still run.
 	if errors.Is(err, ErrSuspended) && ctx.Done() != r.done {
-		r.AwaitRunning(ctx)
+		r.AwaitCalls(ctx)
 	}
 	return err
 }

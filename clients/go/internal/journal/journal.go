@@ -1,5 +1,5 @@
 // Package journal keeps the durable steps of one attempt: the stored ones, the running ones, and the halt after which
-// none begins. The JobTracker decides about retries, limits and deadlines.
+// none is called. The JobTracker decides about retries, limits and deadlines.
 package journal
 
 import (
@@ -8,6 +8,8 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -63,9 +65,13 @@ type Journal struct {
 	stored             map[string]*ltspb.DurableStep
 	unreached          map[string]bool
 	usedNames, running map[string]bool
-	halt               *Halt
-	isClosed           bool
-	// changed is closed and replaced when a required step is reached, a step ends, or the attempt halts.
+	// cancelled has the steps that their callers have cancelled, until they are recorded as failed.
+	cancelled map[string]bool
+	// openCalls counts the calls of steps and waits that have not returned.
+	openCalls int
+	halt      *Halt
+	isClosed  bool
+	// changed is closed and replaced when a required step is reached, a call ends, or the attempt halts.
 	changed chan struct{}
 }
 
@@ -73,7 +79,7 @@ type Journal struct {
 func New(stop context.Context, calls Calls) *Journal {
 	return &Journal{
 		calls: calls, stop: stop, changed: make(chan struct{}), stored: map[string]*ltspb.DurableStep{},
-		unreached: map[string]bool{}, usedNames: map[string]bool{}, running: map[string]bool{},
+		unreached: map[string]bool{}, usedNames: map[string]bool{}, running: map[string]bool{}, cancelled: map[string]bool{},
 	}
 }
 
@@ -100,6 +106,20 @@ func (j *Journal) Open(isFirstAttempt bool) error {
 // IsReplaying reports whether an earlier attempt has come further than the handler is now.
 func (j *Journal) IsReplaying() bool { return j.isReplaying.Load() }
 
+// Call surrounds the whole call of a step or wait. The attempt does not end meanwhile. If the caller's context ends the
+// call, the next step or wait first records it as failed: what follows may undo it, so a replay must not run it.
+func (j *Journal) Call(ctx context.Context, name string, call func() error) (err error) {
+	j.locked(func() { j.openCalls++ })
+	defer j.locked(func() {
+		if err != nil && err == ctx.Err() && IsValidName(name) {
+			j.cancelled[name] = true
+		}
+		j.openCalls--
+		j.announce()
+	})
+	return call()
+}
+
 // Reach returns the end of a step or wait, or MAY_RUN with its key. The item is its `begin` or `wait`, which is sent only
 // if the JobTracker must decide. A name that was reached before halts the attempt with the error of twice.
 func (j *Journal) Reach(ctx context.Context, item *ltspb.StepItem, twice func() error) (*ltspb.DurableStep, error) {
@@ -111,7 +131,8 @@ func (j *Journal) Reach(ctx context.Context, item *ltspb.StepItem, twice func() 
 	stored, err := j.stored[name], j.err()
 	j.usedNames[name] = true
 	j.markReached(name, isValid && stored == nil)
-	mustAsk := stored != nil || item.GetWait() != nil || !isValid || j.beginFirst || len(j.unreached) > 0
+	cancelled := slices.Sorted(maps.Keys(j.cancelled))
+	mustAsk := stored != nil || item.GetWait() != nil || !isValid || j.beginFirst || len(j.unreached)+len(cancelled) > 0
 	j.mutex.Unlock()
 	switch {
 	case err != nil:
@@ -119,7 +140,7 @@ func (j *Journal) Reach(ctx context.Context, item *ltspb.StepItem, twice func() 
 	case stored != nil && stored.State != ltspb.DurableStepState_DURABLE_STEP_STATE_PENDING:
 		return stored, nil
 	case mustAsk:
-		return j.ask(ctx, item, isValid)
+		return j.ask(ctx, item, isValid, cancelled)
 	}
 	return &ltspb.DurableStep{State: ltspb.DurableStepState_DURABLE_STEP_STATE_MAY_RUN, Key: j.keyOf(name)}, nil
 }
@@ -135,10 +156,15 @@ func (j *Journal) markReached(name string, isNew bool) {
 	}
 }
 
-func (j *Journal) ask(ctx context.Context, item *ltspb.StepItem, isValid bool) (*ltspb.DurableStep, error) {
-	j.await(ctx, branchWait, func() bool { return !isValid || len(j.unreached) == 0 || j.halt != nil })
-	if err := j.Interruption(ctx); err != nil {
+func (j *Journal) ask(ctx context.Context, item *ltspb.StepItem, isValid bool, cancelled []string) (*ltspb.DurableStep, error) {
+	j.await(ctx, branchWait, func() bool { return !isValid || len(j.unreached) == 0 || j.halt != nil || j.isClosed })
+	if err := j.checkCall(ctx); err != nil {
 		return nil, err
+	}
+	for _, name := range cancelled {
+		if err := j.recordCancel(name); err != nil {
+			return nil, err
+		}
 	}
 	// Protobuf cannot carry broken UTF-8. A control character keeps the name invalid.
 	if item.Name = item.Name[:min(len(item.Name), maxSentNameBytes)]; !utf8.ValidString(item.Name) {
@@ -153,26 +179,66 @@ func (j *Journal) ask(ctx context.Context, item *ltspb.StepItem, isValid bool) (
 	return answer, err
 }
 
-// Record sends one report, and returns its answer. After a halt, it sends only results.
+func (j *Journal) recordCancel(name string) error {
+	answer, err := j.send(&ltspb.StepItem{Name: name, Kind: &ltspb.StepItem_Error{Error: &ltspb.StepFailure{
+		Error:   &ltspb.DurableStepError{Message: "its caller has cancelled it", Code: "STEP_CANCELLED"},
+		Outcome: ltspb.AttemptOutcome_ATTEMPT_OUTCOME_FAILED,
+	}}})
+	if answer == nil {
+		return err
+	}
+	j.locked(func() { delete(j.cancelled, name) })
+	return nil
+}
+
+// Record sends one report, and returns its answer. After a halt, the only answer is MAY_RUN.
 func (j *Journal) Record(item *ltspb.StepItem) (*ltspb.DurableStep, error) {
+	answer, err := j.send(item)
+	if err != nil && answer.GetState() != ltspb.DurableStepState_DURABLE_STEP_STATE_MAY_RUN {
+		return nil, err
+	}
+	return answer, nil
+}
+
+// send returns the answer if there is one, and ErrSuspended if the attempt has halted. The report of work that is done is
+// sent after any halt.
+func (j *Journal) send(item *ltspb.StepItem) (answer *ltspb.DurableStep, err error) {
 	j.callMutex.Lock()
 	defer j.callMutex.Unlock()
-	if item.GetResult() == nil {
-		if err := j.Err(); err != nil {
+	if item.GetResult() == nil && !item.GetError().GetHasRun() {
+		if err := j.checkCall(context.Background()); err != nil {
 			return nil, err
 		}
 	}
 	reply, err := j.calls.Record(item)
-	if err := j.obey(reply.GetEnding(), reply.GetBeginFirst(), err); err != nil {
-		return nil, err
+	if steps := reply.GetSteps(); len(steps) > 0 {
+		answer = steps[0]
 	}
-	return reply.Steps[0], nil
+	return answer, j.obey(reply.GetEnding(), reply.GetBeginFirst(), err)
 }
 
-// Run calls the work of a step, which also reports its end. The attempt does not end meanwhile.
+// checkCall is Interruption for a call that was made before any halt. A sleep lets that call go on to its end.
+func (j *Journal) checkCall(ctx context.Context) (err error) {
+	j.locked(func() { err = j.cutOff(ctx) })
+	return err
+}
+
+func (j *Journal) cutOff(ctx context.Context) error {
+	cancelled := ctx.Err()
+	if j.halt != nil && j.halt.wakeTime() != 0 {
+		if stop := context.Cause(j.stop); stop != nil {
+			j.haltWith(Halt{Err: stop})
+		} else if cancelled == nil {
+			return nil
+		}
+	}
+	return j.interruption(ctx)
+}
+
+// Run calls the work of a step, which also reports its end.
 func (j *Journal) Run(ctx context.Context, name string, work func() error) (err error) {
 	j.locked(func() {
-		if err = j.interruption(ctx); err == nil {
+		if err = j.cutOff(ctx); err == nil {
 			j.running[name] = true
 		}
 	})
@@ -185,7 +251,6 @@ func (j *Journal) Run(ctx context.Context, name string, work func() error) (err 
 			j.haltWith(Halt{Err: stop})
 		}
 		delete(j.running, name)
-		j.announce()
 	})
 	return work()
 }
@@ -196,9 +261,9 @@ func (j *Journal) IsRunning(name string) (isRunning bool) {
 	return isRunning
 }
 
-// AwaitRunning returns when no step runs, or when the context has ended.
-func (j *Journal) AwaitRunning(ctx context.Context) {
-	j.await(ctx, 0, func() bool { return len(j.running) == 0 })
+// AwaitCalls returns when each Call has returned, or when the context has ended.
+func (j *Journal) AwaitCalls(ctx context.Context) {
+	j.await(ctx, 0, func() bool { return j.openCalls == 0 })
 }
 
 // Fail ends the attempt as if the handler had returned the error, and returns ErrSuspended.
@@ -207,7 +272,7 @@ func (j *Journal) Fail(cause error) error {
 	return j.Err()
 }
 
-// Err returns ErrSuspended if no further step may begin.
+// Err returns ErrSuspended if no further step may be called.
 func (j *Journal) Err() (err error) {
 	j.locked(func() { err = j.err() })
 	return err
@@ -219,16 +284,17 @@ func (j *Journal) Interruption(ctx context.Context) (err error) {
 	return err
 }
 
-// Close lets no further step begin, and awaits the running ones. It returns the name of one of them, if there were any.
+// Close lets no further step be called, and awaits the open calls. It returns the name of a running step, if there was one.
 func (j *Journal) Close() (unfinished string) {
 	j.isReplaying.Store(false)
 	j.locked(func() {
 		j.isClosed = true
+		j.announce()
 		for unfinished = range j.running {
 			break
 		}
 	})
-	j.AwaitRunning(context.Background())
+	j.AwaitCalls(context.Background())
 	return unfinished
 }
 

@@ -194,6 +194,62 @@ func TestDurableDeadlineOfCaller(t *testing.T) {
 	equal(t, resultOf[string](t, s, run), "step ship failed: context deadline exceeded")
 }
 
+func TestDurableErrorBesideSleep(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 2)
+	Order.HandleDurable(s.worker, func(ctx context.Context, job *lts.Job[string]) error {
+		if job.Number > 1 {
+			job.SetResult(fmt.Sprint(s.elapsed(), " ", s.effectStep(ctx, "pay")))
+			return nil
+		}
+		var group sync.WaitGroup
+		hasBegun, hasHalted := make(chan bool), make(chan bool)
+		group.Go(func() {
+			_, _ = lts.RunStep(ctx, "pay", func(context.Context, string) (int, error) {
+				close(hasBegun)
+				<-hasHalted
+				return 0, lts.RetryAfter(time.Hour, declined{})
+			})
+		})
+		<-hasBegun
+		err := lts.SleepFor(ctx, "rest", day)
+		close(hasHalted)
+		group.Wait()
+		return err
+	})
+	s.StartWorker(s.worker)
+	run := must(Order.Submit(t.Context(), s.client, ""))
+	s.Advance(day)
+	equal(t, resultOf[string](t, s, run), "1h0m0s <nil>")
+}
+
+func TestDurableExpiredContext(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 2)
+	Order.HandleDurable(s.worker, func(ctx context.Context, job *lts.Job[string]) error {
+		// Only the first attempt is too late.
+		limited, release := context.WithTimeout(ctx, time.Duration(job.Number-1)*day)
+		defer release()
+		if err := s.effectStep(limited, "ship"); err != nil {
+			if failed, ok := errors.AsType[*lts.StepError](err); ok {
+				s.note(failed.Code)
+			}
+			if job.Payload == "fail" {
+				return err
+			}
+			check(s.effectStep(ctx, "refund"))
+		}
+		return lts.SleepFor(ctx, "rest", time.Hour)
+	})
+	s.StartWorker(s.worker)
+	for payload, effects := range map[string][]string{"refund": {"refund", "STEP_CANCELLED"}, "fail": {"ship"}} {
+		run := must(Order.Submit(t.Context(), s.client, payload, lts.Retries(1)))
+		s.Advance(day)
+		check(s.client.Wait(t.Context(), run, nil))
+		equal(t, s.effects(), effects)
+	}
+}
+
 func TestDurableParts(t *testing.T) {
 	t.Parallel()
 	s := newShop(t, 2)
