@@ -58,7 +58,8 @@ class JobContext:
     def run_parts(self, name: str, parts: Iterable[Mapping[str, Any]], *, max_parallel: int = 0) -> EndedParts:
         """Runs parts from `Job.part`, and waits for them without a slot. A durable job calls it outside of steps."""
         if steps := self._task._steps:
-            return run_durable_batch(steps, self._task._parts, name, parts, max_parallel)
+            with steps.journal.calling():
+                return run_durable_batch(steps, self._task._parts, name, parts, max_parallel)
         return self._task.run_parts(name, parts, max_parallel=max_parallel)
 
     async def arun_parts(self, name: str, parts: Iterable[Mapping[str, Any]], *, max_parallel: int = 0) -> EndedParts:
@@ -111,9 +112,12 @@ class JobContext:
     def step(self, name: str, work: Callable[[str], object], *, returns: Any = Any, **options: Any) -> Any:
         """Calls `work` with the idempotency key of the step, unless an earlier attempt has stored its result.
 
-        Returns the result as the type `returns`, or else as plain JSON. Raises StepFailed after the last try.
+        Returns the result as the type `returns`, or else as plain JSON, which is None for a value without a JSON form.
+        Raises StepFailed after the last try.
         """
-        return self._steps.step(name, work, returns, options)
+        # A thread of the job's own pool has no current job.
+        with contextlib.nullcontext() if _current_task.get() is self._task else job_scope(self._task):
+            return self._steps.step(name, work, returns, options)
 
     @overload
     async def astep(

@@ -6,7 +6,7 @@ import asyncio
 import contextlib
 import inspect
 import time
-from collections.abc import AsyncIterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
 from datetime import datetime
 from typing import Any, Callable
 
@@ -14,7 +14,7 @@ from .._durations import Duration
 from .._errors import Suspended
 from .._threads import off_loop
 from .._values import Json
-from .items import Received, StepPolicy, error_report, received_of, result_report
+from .items import Received, StepPolicy, error_report, has_run, received_of
 from .journal import MAY_RUN, current_step
 from .steps import Steps, succeeded
 
@@ -29,25 +29,27 @@ async def run_step(
     journal = steps.journal
     async with suspending_last(steps):
         policy = steps.policy_of(name, options)
-        answer = journal.reach(name) or await _ask(steps, name, {"begin": True})
-        if answer["state"] == MAY_RUN:
-            with journal.running(name):
-                answer = await _try_and_record(steps, name, work, answer["key"], policy)
-        return steps.result_of(name, answer, returns)
+        with _cancellable_call(steps, name):
+            answer = journal.reach(name) or await _ask(steps, name, {"begin": True})
+            if answer["state"] == MAY_RUN:
+                with journal.running(name):
+                    answer = await _try_and_record(steps, name, work, answer["key"], policy, returns)
+            return steps.result_of(name, answer, returns)
 
 
 async def run_wait(
     steps: Steps, name: str, kind: str, names: str | Sequence[str], until: Duration | datetime | None
 ) -> Received | None:
     async with suspending_last(steps):
-        stored = steps.journal.reach(name, is_wait=True)
-        answer = stored or await _ask(steps, name, steps.wait_report(name, kind, names, until))
+        with _cancellable_call(steps, name):
+            stored = steps.journal.reach(name, is_wait=True)
+            answer = stored or await _ask(steps, name, steps.wait_report(name, kind, names, until))
         return received_of(succeeded(name, answer))
 
 
 @contextlib.asynccontextmanager
 async def suspending_last(steps: Steps) -> AsyncIterator[None]:
-    """Holds a suspension back until the running steps have ended, because gather and TaskGroup would cancel them."""
+    """Holds a suspension back until the other calls have ended, because gather and TaskGroup would cancel them."""
     try:
         yield
     except Suspended:
@@ -56,29 +58,44 @@ async def suspending_last(steps: Steps) -> AsyncIterator[None]:
         raise
 
 
+@contextlib.contextmanager
+def _cancellable_call(steps: Steps, name: str) -> Iterator[None]:
+    with steps.journal.calling():
+        try:
+            yield
+        except asyncio.CancelledError:
+            steps.journal.note_cancel(name)
+            raise
+
+
 async def _ask(steps: Steps, name: str, report: Json) -> Json:
+    # The other tasks of a gather make their calls first, since the answer may halt the attempt.
+    await asyncio.sleep(0)
     if steps.journal.awaits_branches(name):
         await off_loop(lambda: steps.journal.wait_for_branches(name))
     return await _send(steps, steps.journal.ask, name, report)
 
 
-async def _try_and_record(steps: Steps, name: str, work: Callable[[str], object], key: str, policy: StepPolicy) -> Json:
+async def _try_and_record(
+    steps: Steps, name: str, work: Callable[[str], object], key: str, policy: StepPolicy, returns: Any
+) -> Json:
     began_at = time.monotonic()
     # A task of its own tells a cancel of the caller from an error of the work, whatever the work makes of that cancel.
-    trying = asyncio.ensure_future(_try(steps, name, work, key, policy))
+    trying = asyncio.ensure_future(_try(steps, name, work, key, policy, returns))
     try:
         is_late = not (await asyncio.wait([trying], timeout=policy.timeout))[0]
         if is_late:
             trying.cancel()
             await asyncio.wait([trying])
     except asyncio.CancelledError:
-        trying.cancel()
+        # Work that swallows the cancel of a stop may be incomplete.
+        is_cut_short = trying.cancel() and steps.link.saw_stop
         await asyncio.wait([trying])
-        if isinstance(ended := _end_of(trying), dict) and _has_run(ended):
+        if not is_cut_short and isinstance(ended := _end_of(trying), dict) and has_run(ended):
             await _send(steps, steps.record, name, ended, began_at)
         raise
     ended = _end_of(trying)
-    if is_late and not (isinstance(ended, dict) and _has_run(ended)):
+    if is_late and not (isinstance(ended, dict) and has_run(ended)):
         ended = error_report(_StepTimeout(f"timed out after {policy.timeout:g} s, the timeout of the step"), policy)
     if isinstance(ended, BaseException):
         raise ended
@@ -86,7 +103,7 @@ async def _try_and_record(steps: Steps, name: str, work: Callable[[str], object]
 
 
 async def _try(
-    steps: Steps, name: str, work: Callable[[str], object], key: str, policy: StepPolicy
+    steps: Steps, name: str, work: Callable[[str], object], key: str, policy: StepPolicy, returns: Any
 ) -> Json | BaseException:
     """Returns the report of a try, or the exception that is no error of the step."""
     current_step.set((steps.journal, name))
@@ -95,19 +112,15 @@ async def _try(
         # Models of some async libraries are awaitables whose result is themselves.
         while inspect.isawaitable(value) and value is not (value := await value):
             pass
-    except Exception as error:
+    except (Exception, asyncio.CancelledError) as error:
         return error_report(error, policy)
     except BaseException as error:
         return error
-    return result_report(value)
+    return steps.result_report(name, value, returns)
 
 
 def _end_of(trying: asyncio.Future[Json | BaseException]) -> Json | BaseException:
     return asyncio.CancelledError() if trying.cancelled() else trying.result()
-
-
-def _has_run(report: Json) -> bool:
-    return "result" in report or "has_run" in report["error"]
 
 
 async def _send(steps: Steps, call: Callable[..., Json], *args: object) -> Json:

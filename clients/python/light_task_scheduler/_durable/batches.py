@@ -11,7 +11,7 @@ from .._batches import run_batch
 from .._errors import DoNotRetry, LtsError
 from .._parts import EndedParts, PartResult, Parts
 from .._texts import name_refusal
-from .items import result_report
+from .items import final_error_report, result_report
 from .journal import MAY_RUN
 from .steps import Steps, succeeded
 
@@ -67,6 +67,5 @@ def _run(steps: Steps, parts: Parts, name: str, given: Iterable[Mapping[str, Any
 
 
 def _fail_step(steps: Steps, step: str, message: str, began_at: float) -> NoReturn:
-    failure = {"error": {"message": message, "code": "INVALID_ARGUMENT"}, "outcome": "FAILED"}
-    succeeded(step, steps.record(step, {"error": failure}, began_at))
+    succeeded(step, steps.record(step, final_error_report(message, "INVALID_ARGUMENT"), began_at))
     steps.journal.refuse(message)

@@ -3,21 +3,24 @@
 from __future__ import annotations
 
 import math
+import re
 import traceback
 from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta
-from typing import Any, NamedTuple, TypedDict
+from typing import Any, Callable, NamedTuple, TypedDict
 
-from .._app.codec import write_typed
+from .._app.codec import read_typed, write_typed
 from .._app.options import fields_of
 from .._durations import Duration, seconds_of
 from .._errors import DoNotRetry, RetryLater, Sleep, deciding_error
 from .._jobs import written_job
-from .._values import Json, encode, sendable
+from .._values import Json, UnfinishedWork, encode, sendable
 
 _MAX_RESULT_BYTES = 1024 * 1024
 # The JobTracker keeps less of each text.
 _MAX_ERROR_LENGTH = 2_000
+# The JobTracker refuses times around 1970, which it takes for seconds. A time before this year is simply over.
+_FIRST_SENT_YEAR = 2_000
 
 
 class StepOptions(TypedDict, total=False):
@@ -60,16 +63,30 @@ def policy_of(options: Mapping[str, Any]) -> StepPolicy:
     return StepPolicy(fields, timeout or None)
 
 
-def result_report(value: object) -> Json:
+def result_report(value: object, warn: Callable[[str], None] | None = None) -> Json:
+    """With `warn`, a value without a JSON form is stored as None. Otherwise it fails the step."""
     try:
         text = b"" if value is None else encode(write_typed(value, "the result"))
     except Exception as error:
+        if warn and not isinstance(error, UnfinishedWork):
+            kind = type(value).__name__
+            warn(f"its result of type {kind} has no JSON form, so the step returns None: {error}"[:_MAX_ERROR_LENGTH])
+            return result_report(None)
         message = sendable(f"the step has run, but its result cannot be stored: {error}"[:_MAX_ERROR_LENGTH])
         return {"error": {"error": {"message": message, "type": type(error).__name__}, "has_run": True}}
     return {"result": {"oversized_bytes": len(text)} if len(text) > _MAX_RESULT_BYTES else {"json": text.decode()}}
 
 
-def error_report(raised: Exception, policy: StepPolicy) -> Json:
+def has_run(report: Json) -> bool:
+    """Whether a report says that the work of its step is done."""
+    return "result" in report or "has_run" in report.get("error", ())
+
+
+def final_error_report(message: str, code: str) -> Json:
+    return {"error": {"error": {"message": sendable(message[:_MAX_ERROR_LENGTH]), "code": code}, "outcome": "FAILED"}}
+
+
+def error_report(raised: BaseException, policy: StepPolicy) -> Json:
     error = deciding_error(raised)
     code = getattr(error, "code", None)
     stack = "".join(traceback.format_exception(type(raised), raised, raised.__traceback__))
@@ -91,16 +108,30 @@ def error_report(raised: Exception, policy: StepPolicy) -> Json:
 def wait_report(kind: str, names: str | Sequence[str], until: Duration | datetime | None) -> Json:
     """`kind` is signals or messages. Raises ValueError or TypeError for a time that cannot be read."""
     wait: Json = {kind: [names] if isinstance(names, str) else list(names)}
+    if isinstance(until, str):
+        until = _time_or_seconds(until)
     if isinstance(until, datetime):
-        wait.update(written_job({"until": until}))
+        wait.update(written_job({"until": until}) if until.year >= _FIRST_SENT_YEAR else {"duration": 0})
     elif until is not None or not wait[kind]:
-        wait["duration"] = _milliseconds(until)
+        wait["duration"] = max(_milliseconds(until), 0)
     return {"wait": wait}
 
 
 def received_of(answer: Json) -> Received | None:
     got = answer.get("received")
     return Received(got["name"], got.get("value", ""), got.get("message_id", "")) if got else None
+
+
+def _time_or_seconds(text: str) -> datetime | float:
+    try:
+        if not re.match(r"\d{4}-", text):
+            return -seconds_of(text[1:]) if text.startswith("-") else seconds_of(text)
+        time: datetime = read_typed(datetime, text, "the time")
+        if time.utcoffset() is not None:
+            return time
+    except (TypeError, ValueError):
+        pass
+    raise ValueError(f'{text!r:.80} is no duration such as "30s", and no time in ISO 8601 with a zone')
 
 
 def _message_of(error: BaseException) -> str:

@@ -1,4 +1,4 @@
-"""The journal of one attempt: its two calls, the stored steps, and the halt after which no step begins."""
+"""The journal of one attempt: its two calls, the stored steps, and the halt after which no step is called."""
 
 from __future__ import annotations
 
@@ -19,6 +19,7 @@ from .._http import CALL_TIMEOUT
 from .._link import Link
 from .._texts import name_refusal
 from .._values import Json
+from .items import final_error_report, has_run
 
 MAY_RUN = "DURABLE_STEP_STATE_MAY_RUN"
 _PENDING = "DURABLE_STEP_STATE_PENDING"
@@ -43,13 +44,17 @@ class Journal:
         # The stored steps that the code has not reached, and the names of those that it must reach.
         self._stored: dict[str, Json] = {}
         self._unreached: dict[str, None] = {}
-        self._used_names: set[str] = set()
+        # For each step that the code has called, the number of the steps that it had called before.
+        self._positions: dict[str, int] = {}
+        # For each cancelled step that is not yet recorded, the position of the first step that follows the cancel.
+        self._cancelled: dict[str, int] = {}
+        self._open_calls = 0
         self._running: set[str] = set()
         self._batch_calls: dict[str, int] = {}
         # The fields of EndTask, or the exception that ends the attempt.
         self._halt: Json | BaseException | None = None
         self._has_code_ended = False
-        #: Is done once the attempt has halted and no step runs.
+        #: Is done once the attempt has halted and each call of a step or wait has ended.
         self.drained: Future[None] = Future()
         self.drained.set_running_or_notify_cancel()
 
@@ -81,9 +86,9 @@ class Journal:
             self._raise_if_halted()
             stored = self._stored.pop(name, None)
             is_valid = stored is not None or not name_refusal("", name)
-            if is_valid and name in self._used_names:
+            if is_valid and name in self._positions:
                 self.refuse(f"two steps are named {name}; in a loop, add the item to the name")
-            self._used_names.add(name)
+            self._positions.setdefault(name, len(self._positions))
             if is_valid and (stored is None or not self._stored):
                 self._link.is_replaying = False
             if name in self._unreached:
@@ -91,13 +96,13 @@ class Journal:
                 self._changed.notify_all()
             if stored and stored["state"] != _PENDING:
                 return stored
-            if stored or is_wait or not is_valid or self._begin_first or self._unreached:
+            if stored or is_wait or not is_valid or self._begin_first or self._unreached or self._cancelled:
                 return None
         return {"state": MAY_RUN, "key": self._key_of(name)}
 
     def awaits_branches(self, name: str) -> bool:
         """Whether other branches may still reach the required steps. A step with an invalid name need not wait."""
-        return bool(self._unreached) and self._halt is None and not name_refusal("", name)
+        return bool(self._unreached) and not self._is_over and not name_refusal("", name)
 
     def wait_for_branches(self, name: str) -> None:
         with self._changed:
@@ -106,6 +111,7 @@ class Journal:
 
     def ask(self, name: str, kind: Json) -> Json:
         """Sends the `begin` or the `wait` of a step, and returns the answer. Call `wait_for_branches` before."""
+        self._record_cancelled_before(name)
         is_valid = not name_refusal("", name)
         with self._changed:
             unreached = next(iter(self._unreached), "")
@@ -120,21 +126,35 @@ class Journal:
         return answer
 
     def record(self, item: Json) -> Json:
-        """Sends one report, and returns its answer. After a halt, it sends only results."""
-        with self._call_lock:
-            if "result" not in item:
-                self._raise_if_halted()
-            reply = self._call("RecordSteps", {"items": [item]})
-        if self._halt is not None:
+        """Sends one report, and returns its answer. After a halt, the only answer is MAY_RUN."""
+        answer = self._send(item)
+        if self._halt is not None and answer.get("state") != MAY_RUN:
             self._raise_if_halted()
-        answer: Json = reply["steps"][0]
         return answer
+
+    def note_cancel(self, name: str) -> None:
+        """Remembers that the caller has cancelled a step. What follows may undo it, so a replay must not run it."""
+        with self._changed:
+            if not name_refusal("", name):
+                self._cancelled[name] = len(self._positions)
+
+    @contextlib.contextmanager
+    def calling(self) -> Iterator[None]:
+        """Surrounds the whole call of a step or wait. The attempt does not end meanwhile."""
+        with self._changed:
+            self._open_calls += 1
+        try:
+            yield
+        finally:
+            with self._changed:
+                self._open_calls -= 1
+                self._note_if_drained()
 
     @contextlib.contextmanager
     def running(self, name: str) -> Iterator[None]:
-        """Surrounds the work of a step and its report. The attempt does not end meanwhile."""
+        """Surrounds the work of a step and its report."""
         with self._changed:
-            self._raise_if_halted()
+            self._raise_if_cut_off()
             self._running.add(name)
         try:
             yield
@@ -146,7 +166,6 @@ class Journal:
         finally:
             with self._changed:
                 self._running.remove(name)
-                self._note_if_drained()
 
     def count_batch(self, name: str) -> int:
         """Returns the number of the calls of `run_parts` with this name, including the present one."""
@@ -182,6 +201,7 @@ class Journal:
             if raised is None and self._halt is None and self._running:
                 self._halt = DoNotRetry(f"the job returned before the end of step {min(self._running)}; await it")
             self._has_code_ended = True
+            self._changed.notify_all()
             self._note_if_drained()
         self.drained.result()
         if "sender" in vars(self):
@@ -204,12 +224,43 @@ class Journal:
         with contextlib.suppress(Suspended, Stopped):
             self._call("RecordSteps", {"items": [item]})
 
+    def _record_cancelled_before(self, name: str) -> None:
+        with self._changed:
+            names = [each for each, position in self._cancelled.items() if position <= self._positions[name]]
+        for each in names:
+            answer = self._send({"name": each, **final_error_report("its caller has cancelled it", "STEP_CANCELLED")})
+            # The cancel has crossed the report of a failed try. The step gets another, so nothing may undo it.
+            if answer.get("state") == _PENDING:
+                self._raise_if_halted()
+            with self._changed:
+                self._cancelled.pop(each, None)
+
+    def _send(self, item: Json) -> Json:
+        """The report of work that is done is sent after any halt."""
+        with self._call_lock:
+            if not has_run(item):
+                self._raise_if_cut_off()
+            steps: list[Json] = self._call("RecordSteps", {"items": [item]}).get("steps") or [{}]
+        return steps[0]
+
+    @property
+    def _is_over(self) -> bool:
+        return self._halt is not None or self._has_code_ended
+
+    def _raise_if_cut_off(self) -> None:
+        """Checks a call that was made before any halt. A sleep lets it go on to its end, and other halts do not."""
+        with self._changed:
+            if self._link.stop_reason:
+                self._halt_with(Stopped())
+            if self._halt is None or not _wake_time(self._halt):
+                self._raise_if_halted()
+
     def _raise_if_halted(self) -> None:
         if self._halt is None and self._link.stop_reason:
             self._halt_with(Stopped())
         if isinstance(self._halt, Stopped):
             raise Stopped()
-        if self._halt is not None or self._has_code_ended:
+        if self._is_over:
             raise Suspended("the attempt ends here; let this exception pass")
 
     def _halt_with(self, halt: Json | BaseException) -> None:
@@ -221,7 +272,7 @@ class Journal:
             self._note_if_drained()
 
     def _note_if_drained(self) -> None:
-        if (self._halt is not None or self._has_code_ended) and not self._running and not self.drained.done():
+        if self._is_over and not self._open_calls and not self.drained.done():
             self.drained.set_result(None)
 
     def _refuse_transaction(self, name: str) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import inspect
 import time
 from collections.abc import Mapping, Sequence
@@ -14,7 +15,9 @@ from .._durations import Duration
 from .._errors import StepFailed
 from .._link import Link
 from .._values import Json
-from .items import Received, StepPolicy, error_report, policy_of, received_of, result_report, wait_report
+from .items import (
+    Received, StepPolicy, error_report, final_error_report, policy_of, received_of, result_report, wait_report,
+)
 from .journal import MAY_RUN, Journal, current_step
 
 
@@ -22,25 +25,28 @@ class Steps:
     """The durable calls of one attempt."""
 
     def __init__(self, journal: Journal, link: Link, defaults: Mapping[str, Any]) -> None:
-        self.journal, self._link, self._defaults = journal, link, defaults
+        self.journal, self.link, self._defaults = journal, link, defaults
 
     def step(self, name: str, work: Callable[[str], object], returns: Any, options: Mapping[str, Any]) -> Any:
         self.refuse_on_event_loop(name)
         policy = self.policy_of(name, options)
         if policy.timeout:
             self.journal.refuse(f"step {name} has a timeout, but a plain function cannot be cancelled; use astep")
-        answer = self.begin(name)
-        if answer["state"] == MAY_RUN:
-            with self.journal.running(name):
-                began_at = time.monotonic()
-                answer = self.record(name, self._try(name, work, answer["key"], policy), began_at)
-        return self.result_of(name, answer, returns)
+        with self.journal.calling():
+            answer = self.begin(name)
+            if answer["state"] == MAY_RUN:
+                with self.journal.running(name):
+                    began_at = time.monotonic()
+                    answer = self.record(name, self._try(name, work, answer["key"], policy, returns), began_at)
+            return self.result_of(name, answer, returns)
 
     def wait(
         self, name: str, kind: str, names: str | Sequence[str], until: Duration | datetime | None
     ) -> Received | None:
         self.refuse_on_event_loop(name)
-        answer = self.journal.reach(name, is_wait=True) or self._ask(name, self.wait_report(name, kind, names, until))
+        with self.journal.calling():
+            stored = self.journal.reach(name, is_wait=True)
+            answer = stored or self._ask(name, self.wait_report(name, kind, names, until))
         return received_of(succeeded(name, answer))
 
     def begin(self, name: str) -> Json:
@@ -50,15 +56,19 @@ class Steps:
         try:
             return wait_report(kind, names, until)
         except (TypeError, ValueError) as error:
-            self._link.log(f"step {name}: {error}", "WARN")
-            # The JobTracker stores a negative duration as a failed step, which the job can catch.
-            return {"wait": {"duration": -1}}
+            self.link.log(f"step {name}: {error}", "WARN")
+            return final_error_report(str(error), "INVALID_ARGUMENT")
+
+    def result_report(self, name: str, value: object, returns: Any) -> Json:
+        if returns is not Any:
+            return result_report(value)
+        return result_report(value, lambda text: self.link.log(f"step {name}: {text}", "WARN"))
 
     def record(self, name: str, report: Json, began_at: float) -> Json:
         """Returns the answer to the end of a try, with its result."""
         failure = report.get("error")
         if failure and failure.get("outcome") != "SLEEPS":
-            self._link.log(f"step {name}: {failure['error']['message']}", "WARN")
+            self.link.log(f"step {name}: {failure['error']['message']}", "WARN")
         answer = self.journal.record({"name": name, "duration": round((time.monotonic() - began_at) * 1000), **report})
         return {"result": report.get("result", {}).get("json", ""), **answer}
 
@@ -85,18 +95,18 @@ class Steps:
         self.journal.wait_for_branches(name)
         return self.journal.ask(name, report)
 
-    def _try(self, name: str, work: Callable[[str], object], key: str, policy: StepPolicy) -> Json:
+    def _try(self, name: str, work: Callable[[str], object], key: str, policy: StepPolicy, returns: Any) -> Json:
         token = current_step.set((self.journal, name))
         try:
             value = work(key)
-        except Exception as error:
+        except (Exception, asyncio.CancelledError) as error:
             return error_report(error, policy)
         finally:
             current_step.reset(token)
         if inspect.iscoroutine(value):
             value.close()
             self.journal.refuse(f"step {name} has returned a coroutine; in an async job, await astep")
-        return result_report(value)
+        return self.result_report(name, value, returns)
 
 
 def succeeded(name: str, answer: Json) -> Json:

@@ -5,7 +5,7 @@ import logging
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
-from datetime import timedelta
+from datetime import datetime, timedelta, timezone
 from decimal import Decimal
 
 import pytest
@@ -86,7 +86,7 @@ def test_a_result_that_new_code_cannot_read_runs_no_refund(lts, app, effects):
 
 
 @pytest.mark.parametrize("call, code", [
-    (lambda run: run.step("nan", lambda key: float("nan")), ""),
+    (lambda run: run.step("nan", lambda key: float("nan"), returns=float), ""),
     (lambda run: run.step("cut \ud83d", print), "INVALID_ARGUMENT"),
     (lambda run: run.step("x" * 2_000_000, print), "INVALID_ARGUMENT"),
     (lambda run: run.sleep("nap", "a week"), "INVALID_ARGUMENT"),
@@ -236,3 +236,54 @@ def test_a_durable_job_is_a_part_and_a_retry_runs_failed_parts_again(lts, app, e
         lts.client.call("JobService/RetryJobs", {"instance_id": first.instance_id, "only_failed": True})
         campaign.find("spring").result()
     assert sorted(effects) == ["ada", "bob", "list", "repaired", "report"]
+
+
+@pytest.mark.parametrize("past", [-1, "-5s", timedelta(days=-1), datetime.fromtimestamp(0, timezone.utc)])
+def test_a_time_in_the_past_is_over(lts, app, past):
+    @app.job("order", durable=True)
+    def order() -> bool:
+        current_job().sleep("nap", past)
+        return current_job().wait_for("boss", "approved", past) is None
+
+    with lts.worker(app):
+        assert order.submit().result()
+
+
+def test_a_sleep_takes_the_time_that_a_step_has_returned(lts, app):
+    @app.job("order", durable=True)
+    def order() -> None:
+        current_job().sleep("nap", current_job().step("due", lambda key: lts.now + timedelta(hours=2)))
+
+    with lts.worker(app):
+        run = order.submit()
+        lts.advance("1h")
+        assert not run.status().has_ended
+        lts.advance("1h")
+        run.result()
+
+
+@pytest.mark.parametrize("text", ["a week", "2030-01-01T00:00:00"])
+def test_the_error_of_an_unreadable_time_shows_it(lts, app, text):
+    order = app.job("order", durable=True)(lambda: current_job().sleep("nap", text))
+    with lts.worker(app), pytest.raises(JobFailed, match=text):
+        order.submit().result()
+
+
+def test_an_untyped_result_without_a_json_form_is_none(lts, app, note, effects):
+    @app.job("order", durable=True)
+    def order() -> None:
+        run = current_job()
+        effects.extend([run.step("row", lambda key: object()), run.step("file", lambda key: b"\xff")])
+        effects.append(run.step("run", lambda key: note.using(delay="9d").submit("later")))
+        run.sleep("nap", "1h")
+
+    with lts.worker(app):
+        run = order.submit()
+        lts.advance("1h")
+        run.result()
+    assert effects == [None] * 6
+    lines = lts.client.call("AdminService/ListLogs", {"instance_id": run.instance_id})["lines"]
+    warnings = [line["text"] for line in lines if line["level"] == "LOG_LEVEL_WARN"]
+    assert [text.split(" has ")[0] for text in warnings] == [
+        "step row: its result of type object", "step file: its result of type bytes", "step run: its result of type Run"
+    ]
