@@ -435,9 +435,10 @@ func (x *DurableStepError) GetStack() string {
 	return ""
 }
 
-// How an attempt must end. Copy these fields into EndTaskRequest, whatever the job's code returns, and begin no further
-// step. Steps that are running may finish: record their results, but not their errors. Of several endings, one with
-// another outcome than SLEEPS counts, or else the one with the earliest `retry_at`.
+// How an attempt must end. Copy these fields into EndTaskRequest, whatever the job's code returns, and let that code
+// call no further step. After SLEEPS, the steps and waits that it has called already go on to their ends. After any other
+// outcome, record only the results of running steps, and errors with `has_run`. Of several endings, one with another
+// outcome than SLEEPS counts, or else the one with the earliest `retry_at`.
 type AttemptEnding struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// SLEEPS if the run waits; otherwise FAILED, CANCELLED or INTERRUPTED.
