@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import type { PlayedScheduler } from '../../../services/embedded/test-scheduler.js';
 import { dryTrigger } from '../../../shared/rerun/dry-trigger.js';
 import { textsOf } from '../../../shared/rerun/plan.js';
+import { eventually } from '../../kit/eventually.js';
 import { played } from '../../kit/played.js';
 
 const name = { task_id: 'bill', node_group: 'shop' };
@@ -38,7 +39,8 @@ it.each([
   expect(warnings.join()).toContain(sample ? 'which stays open' : 'for a part, add --sample');
   await lts.advance('5m');
   expect(bills).toEqual(['2090-12 all', '2090-11 7']);
-  expect((await schedules.get(name)).open_periods).toEqual(open);
+  // The JobTracker updates this list after the commit of the run's end.
+  await eventually(async () => (await schedules.get(name)).open_periods.join() === open.join());
 });
 
 it.each([false, true])('a backfill with again: %s says that it runs a dismissed period', async (again) => {

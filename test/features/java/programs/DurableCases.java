@@ -132,12 +132,16 @@ public class DurableCases {
       }));
       var thread = new Thread(sibling);
       thread.start();
-      if (job.attempt() > 1) return sibling.get();
+      if (job.attempt() > 1) return refunding(job, sibling::get);
       began.await();
       sibling.cancel(true);
       thread.join();
       return sleep(job);
     });
+    play("past-due", job -> refunding(job, () -> {
+      job.sleep("overdue", Duration.ofDays(-1));
+      return "woke";
+    }));
     play("beside-sleep", job -> {
       var began = new CountDownLatch(job.attempt() == 1 ? 1 : 0);
       var slept = new CountDownLatch(1);
@@ -201,6 +205,9 @@ public class DurableCases {
     var retry = RetryJobsRequest.newBuilder().setNodeGroup("durable").setInstanceId(run.id()).setOnlyFailed(true);
     lts.client().call(JobServiceGrpc.getRetryJobsMethod(), retry.build());
     report("repaired-part", lts.client().runOfTask("durable", "failed-part").orElseThrow());
+    codes.put("slow-mail", job -> sleep(job) + effects.add("mail"));
+    var broken = java.util.stream.Stream.of("first", "").map(name -> DURABLE.part(name, "slow-mail"));
+    play("broken-source", job -> refunding(job, () -> job.runParts("mails", broken, 1)));
     var mails = List.of(PLAIN.part("mail", "mail"));
     play("parts-in-step", job -> job.step("outer", Integer.class, key -> job.runParts("mails", mails).failed()));
     var naps = List.of(DURABLE.part("nap", "sleeper"));

@@ -43,8 +43,11 @@ final class Batches {
     mapper = new Json(client.codec, true);
   }
 
-  /** {@code size} is 0 if it is unknown, and {@code maxParallel} is 0 without a limit. */
-  EndedParts run(String name, Iterator<JobPart> parts, int size, int maxParallel) {
+  /**
+   * {@code size} is 0 if it is unknown, and {@code maxParallel} is 0 without a limit. With {@code isDurable}, an error of the source is
+   * thrown only when the earlier parts have ended, so that no compensation overtakes them.
+   */
+  EndedParts run(String name, Iterator<JobPart> parts, int size, int maxParallel, boolean isDurable) {
     if (!JobChecks.isName(name)) throw new DoNotRetry(JobChecks.nameRefusal("a batch", name));
     var job = attempt.task.getJob();
     if (job.hasParent() && !job.getParent().getStep())
@@ -52,7 +55,14 @@ final class Batches {
     if (Commits.pending().isPresent())
       warn.accept("runParts waits inside a transaction: the parts do not see its changes, and may lack the connection that it holds");
     calls.requireSupport();
-    return new Batch(name, size, maxParallel).run(parts);
+    var batch = new Batch(name, size, maxParallel);
+    try {
+      batch.give(parts);
+    } catch (RuntimeException error) {
+      if (isDurable && !attempt.mustStop()) batch.awaitEnd();
+      throw error;
+    }
+    return batch.awaitEnd();
   }
 
   /** Waits for the parts of earlier attempts that this one has not given again. Its success would fail the run, and cancel them. */
@@ -92,7 +102,7 @@ final class Batches {
       joinedIds = joined.computeIfAbsent(name, key -> ConcurrentHashMap.newKeySet());
     }
 
-    EndedParts run(Iterator<JobPart> parts) {
+    void give(Iterator<JobPart> parts) {
       for (int room = 0; parts.hasNext(); room--) {
         var part = parts.next();
         // The proxy of each part in another group polls, so their number always has a limit.
@@ -102,6 +112,9 @@ final class Batches {
         add(encoder.encode(part, name, number));
         if (maxParallel > 0 && room == 1) flush();
       }
+    }
+
+    EndedParts awaitEnd() {
       flush();
       var end = waitUntil(request().setMaxParallel(maxParallel), ReadBatchResponse::getEnded);
       return new EndedParts(end, token -> calls.read(request().setPageToken(token)), mapper);

@@ -167,6 +167,7 @@ final class DurableAttempt {
       if (Commits.pending().isPresent())
         throw refuse(name + " is called inside a transaction, whose rollback would undo the work of stored steps;"
             + " remove @Transactional from the durable runner, and call a @Transactional method of another bean inside a step");
+      journal.recordCancelled();
       return call.get();
     } finally {
       synchronized (openCalls) {

@@ -241,7 +241,7 @@ public final class JobContext {
 
   private EndedParts runBatch(String name, Iterator<JobPart> parts, int size, int maxParallel) {
     if (newBatches == null) throw new IllegalStateException("runParts needs a scheduler; test it with a TestServer or @LtsTest");
-    Supplier<EndedParts> run = () -> batches().run(name, parts, size, maxParallel);
+    Supplier<EndedParts> run = () -> batches().run(name, parts, size, maxParallel, durable != null);
     return durable == null ? run.get() : durable.runParts(name, run);
   }
 
@@ -340,7 +340,7 @@ public final class JobContext {
   }
 
   private static StepWait.Builder waitOf(Duration length) {
-    return StepWait.newBuilder().setDuration(TimeUnit.MILLISECONDS.convert(length));
+    return StepWait.newBuilder().setDuration(Math.max(0, TimeUnit.MILLISECONDS.convert(length)));
   }
 
   private static List<String> sendable(String... names) {

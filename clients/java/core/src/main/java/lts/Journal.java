@@ -12,9 +12,11 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicReference;
 import lts.HeldAttempt.Stop;
 import lts.proto.*;
@@ -22,7 +24,8 @@ import lts.proto.*;
 /**
  * The stored steps of one attempt, and its calls about them. The JobTracker keeps the journal and applies its rules.
  *
- * <p>Once the attempt has an ending, it is halted: no step begins, and only the results of running steps are still recorded.
+ * <p>Once the attempt has an ending, it is halted, and the code can call no further step. After a sleep, the calls that have begun go on
+ * to their ends. After any other ending, only the results of running steps are still recorded.
  */
 final class Journal {
   /** Time for which a new step lets other threads replay their required steps, before it reports one as skipped. */
@@ -38,6 +41,7 @@ final class Journal {
   /** The names of those that may be compensations. */
   private final Set<String> required = new LinkedHashSet<>();
   private final Set<String> usedNames = new HashSet<>();
+  private final Queue<String> cancelled = new ConcurrentLinkedQueue<>();
   private volatile String journalKey;
   private volatile boolean needsBegin;
   private volatile boolean isReplaying;
@@ -81,19 +85,21 @@ final class Journal {
     return hasEnded(step) ? step : ask(name, StepItem.newBuilder().setWait(wait));
   }
 
-  /** Sends one report, and returns its answer. A halted attempt sends only results. */
+  /** Sends one report, and returns its answer. Throws if the attempt is halted, unless the step may still run. */
   DurableStep record(StepItem.Builder item) {
     var task = attempt.task;
     var request = RecordStepsRequest.newBuilder().setNodeGroup(task.getJob().getNodeGroup()).setNodeId(nodeId).addItems(item);
     request.setInstanceId(task.getInstanceId()).setAttempt(task.getAttempt()).setFencingToken(task.getFencingToken());
     synchronized (callLock) {
       var isOfDoneWork = item.hasResult() || item.getError().getHasRun();
-      if (!isOfDoneWork && ending != null) throw suspension();
+      if (!isOfDoneWork && isCutOff()) throw suspension();
       var reply = call(TaskServiceGrpc.getRecordStepsMethod(), request.build());
       needsBegin = reply.getBeginFirst();
       if (reply.hasEnding()) halt(reply.getEnding());
-      if (ending != null) throw suspension();
-      return reply.getSteps(0);
+      if (isCutOff()) throw suspension();
+      var answer = reply.getSteps(0);
+      if (ending != null && answer.getState() != DURABLE_STEP_STATE_MAY_RUN) throw suspension();
+      return answer;
     }
   }
 
@@ -135,6 +141,25 @@ final class Journal {
     throwIfStopped();
   }
 
+  /** Throws if the attempt is halted by anything but a sleep. */
+  void throwIfCutOff() {
+    if (isCutOff()) throw suspension();
+    throwIfStopped();
+  }
+
+  /** Notes a step whose thread the application has cancelled. */
+  void noteCancelled(String name) {
+    cancelled.add(name);
+  }
+
+  /** Stores the cancelled steps as failed, so that no replay runs them after the steps that follow, such as a refund. */
+  void recordCancelled() {
+    for (var name = cancelled.poll(); name != null; name = cancelled.poll()) {
+      var error = DurableStepError.newBuilder().setCode("STEP_CANCELLED").setMessage("its caller has cancelled it");
+      record(StepItem.newBuilder().setName(name).setError(StepFailure.newBuilder().setOutcome(ATTEMPT_OUTCOME_FAILED).setError(error)));
+    }
+  }
+
   /** Halts the attempt if its worker has stopped it. That replaces a sleep, because work may have been cut short. */
   void throwIfStopped() {
     var stop = attempt.stopReason();
@@ -163,6 +188,10 @@ final class Journal {
     if (ending == null || replacesSleep) ending = next;
     notifyAll();
     return suspension();
+  }
+
+  private boolean isCutOff() {
+    return ending != null && ending.getOutcome() != ATTEMPT_OUTCOME_SLEEPS;
   }
 
   private RunSuspended suspension() {
@@ -194,11 +223,13 @@ final class Journal {
   private DurableStep ask(String name, StepItem.Builder item) {
     var isValid = JobChecks.isName(name);
     if (isValid) awaitReplay();
-    throwIfHalted();
+    // A branch that has not reached its required step before the halt has not skipped it.
+    if (firstRequired().isEmpty()) throwIfCutOff();
+    else throwIfHalted();
     var answer = record(item.setName(name).setUnreached(firstRequired()));
     // A step with an invalid name is stored under another one.
     if (isValid || takeStored(answer.getName()) == null) isReplaying = false;
-    throwIfHalted();
+    throwIfCutOff();
     return answer;
   }
 

@@ -52,7 +52,7 @@ final class StepTry {
     if (isLate) return item.setError(options.newFailure().setError(DurableStepError.newBuilder().setCode("STEP_TIMEOUT")
         .setMessage("timed out after " + options.timeoutMs + " ms, the executionTimeout of the step")));
     if (error == null) return withResult(item, result);
-    journal.throwIfHalted();
+    journal.throwIfCutOff();
     throwIfCancelled(error);
     return item.setError(failureOf(error));
   }
@@ -78,10 +78,11 @@ final class StepTry {
     return job.attempt.isStopReported() || thread instanceof RunnerThread runner && runner.hasNoticedInterrupt();
   }
 
-  /** The application has cancelled the task of this thread, as after the failure of a sibling. That is no failure of the step. */
+  /** The application has cancelled the task of this thread, as after the failure of a sibling. The step uses no try. */
   private void throwIfCancelled(Throwable error) {
     if (thread instanceof RunnerThread) return;
     if (!thread.isInterrupted() && Outcomes.findCause(error, InterruptedException.class).isEmpty()) return;
+    journal.noteCancelled(name);
     thread.interrupt();
     throw (CancellationException) new CancellationException("the thread of step " + name + " was interrupted").initCause(error);
   }
