@@ -355,7 +355,7 @@ describe('lts', () => {
   it('says that the cancel of a task has ended its schedule', async () => {
     expect(await run(['job', 'cancel', '--task-id', 'nightly', '--group', 'g'])).toMatchObject({
       code: 0,
-      err: 'task nightly was a schedule; it no longer fires, and is deleted. With --all or --state, a cancel keeps the schedule\n',
+      err: 'task nightly was a schedule; it no longer fires, and is deleted. With --all or --state, a cancel keeps the schedule; to bring the schedule back within the retention: lts schedule restore --task-id nightly --group g\n',
     });
   });
 

@@ -41,6 +41,8 @@ class JobContext:
         self.fencing_token, self.scheduled_time, self.period = task.fencing_token, task.scheduled_time, task.period
         self.shard, self.inputs, self.signals = task.shard, task.inputs, task.signals
         self.log, self.progress = task.log, task.progress
+        self.sleep = self._sleep
+        self.run_parts = self._run_parts
         self.save = task.save
         self.save_now = task.save_now
         self.retries_used, self.retries_left = task.retries_used, task.retries_left
@@ -55,7 +57,7 @@ class JobContext:
         """Like `save`, without blocking the event loop."""
         await off_loop(lambda: self.save(value))
 
-    def run_parts(self, name: str, parts: Iterable[Mapping[str, Any]], *, max_parallel: int = 0) -> EndedParts:
+    def _run_parts(self, name: str, parts: Iterable[Mapping[str, Any]], *, max_parallel: int = 0) -> EndedParts:
         """Runs parts from `Job.part`, and waits for them without a slot. A durable job calls it outside of steps."""
         if steps := self._task._steps:
             with steps.journal.calling():
@@ -76,14 +78,14 @@ class JobContext:
         self.sleep(0)
 
     @overload
-    def sleep(self, seconds: Duration) -> None:
+    def _sleep(self, seconds: Duration) -> None:
         ...
 
     @overload
-    def sleep(self, name: str, /, until: Duration | datetime) -> None:
+    def _sleep(self, name: str, /, until: Duration | datetime) -> None:
         ...
 
-    def sleep(self, seconds: Any, until: Any = ...) -> None:
+    def _sleep(self, seconds: Any, until: Any = ...) -> None:
         """`sleep("delivery", "7d")` is a sleep of a durable job, for a duration or until a time. It holds no worker.
 
         `sleep("5s")` is like time.sleep, but raises Stopped as soon as the attempt must stop.
