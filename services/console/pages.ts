@@ -5,6 +5,7 @@ import { createGzip } from 'node:zlib';
 import { serveStatic } from '@hono/node-server/serve-static';
 import { type Context, Hono } from 'hono';
 import { packageRoot } from '../../shared/package-root.js';
+import { listSourceOf, preloadLinks } from './page-files.js';
 
 const folder = join(packageRoot, 'dist', 'services/console/web');
 const yearSeconds = 365 * 24 * 3_600;
@@ -30,8 +31,10 @@ export function pages(basePath: string, answersFor: (context: Context) => Promis
   app.get('*', (context) => {
     const isChinese = /(^|,)\s*zh/i.test(context.req.header('accept-language') ?? '');
     const language = isChinese ? 'zh-CN' : 'en';
-    const document = documents.get(language) ?? documentIn(language, basePath);
-    documents.set(language, document);
+    const source = listSourceOf(context.req.path.slice(basePath.length));
+    const name = `${language} ${source}`;
+    const document = documents.get(name) ?? documentIn(language, source, basePath);
+    documents.set(name, document);
     return sendDocument(context, document, answersFor(context));
   });
   return app;
@@ -58,18 +61,18 @@ function sendDocument(context: Context, document: string, answers: Promise<strin
 }
 
 /**
- * Builds the document for a language. It has preload links for the first requests of its script, so that the browser
+ * Builds the document for a language and the source of a page. It has preload links for the first requests of its script, so that the browser
  * need not wait for the script.
  */
-function documentIn(language: string, basePath: string): string {
+function documentIn(language: string, source: string, basePath: string): string {
   // Only a hash follows the language. Files such as en-forms-HASH.js are loaded on demand.
   const textsName = new RegExp(`^${language}-[\\w-]{8}\\.js$`);
   const texts = readdirSync(join(folder, 'assets')).find((name) => textsName.test(name));
+  const document = readFileSync(join(folder, 'index.html'), 'utf8');
   const first = [
     '<link rel="preload" href="./session" as="fetch" crossorigin />',
     ...(texts === undefined ? [] : [`<link rel="modulepreload" href="./assets/${texts}" />`]),
+    ...preloadLinks(folder, source, document),
   ];
-  return readFileSync(join(folder, 'index.html'), 'utf8')
-    .replace('<base href="/"', `<base href="${basePath}"`)
-    .replace('</head>', `${first.join('')}</head>`);
+  return document.replace('<base href="/"', `<base href="${basePath}"`).replace('</head>', `${first.join('')}</head>`);
 }

@@ -26,6 +26,7 @@ export default defineConfig({
     emptyOutDir: true,
     target: 'es2023',
     assetsInlineLimit: 0,
+    manifest: 'manifest.json',
     // One script for all that the first page needs: many small ones compress worse.
     rolldownOptions: { output: { codeSplitting: { groups: [{ name: 'main', tags: ['$initial'] }] } } },
     modulePreload: { polyfill: false },

@@ -54,6 +54,16 @@ describe('the console', () => {
   });
 
   it.each([
+    ['runs', /^runs-/],
+    ['failures', /^failures-/],
+    ['types', /^types-/],
+  ])('names the scripts of the list %s in its document, so that they load at once', async (path, script) => {
+    const document = await (await fetch(cluster.url + path)).text();
+    const preloaded = Array.from(document.matchAll(/"modulepreload" href="\.\/assets\/([^"]+)/g), ([, name]) => name);
+    expect(preloaded).toContainEqual(expect.stringMatching(script));
+  });
+
+  it.each([
     ['runs?state=failed&group=shop', ['credit-note/8808', 'has no field']],
     ['runs?task=nothing-like-this', ['Nothing fits the filter', 'Everything that is stored was searched.']],
     ['schedules', ['sales-report', 'every day at 06:30']],
