@@ -82,7 +82,8 @@ export class DurableAttempt {
 
   constructor(context: JobContext, clock: Clock, stored: Journal | undefined) {
     [this.#context, this.#clock, this.#journal] = [context, clock, new JournalWriter(context, stored)];
-    [this.#waits, this.#limits] = [new Waits(context, this.#journal), new RunLimits(resultBytes(this.entries))];
+    this.#waits = new Waits(context, this.#journal);
+    this.#limits = new RunLimits(resultBytes(this.entries));
     // Each running step listens.
     setMaxListeners(0, context.signal);
     this.abort = new WatchedSignal(context.signal, () => this.#stepAround()?.name);

@@ -36,7 +36,8 @@ export class JournalWriter {
     if ('refusal' in resumed) throw new DoNotRetry(resumed.refusal);
     this.#log = new JournalLog(context, stored?.entries ?? []);
     for (const change of resumed.changes) this.#log.append(change);
-    [this.#journal, this.#required] = [resumed.fields, resumed.required];
+    this.#journal = resumed.fields;
+    this.#required = resumed.required;
     if (isOwn) this.#ready = Promise.resolve();
     const { entries } = this;
     this.#firstNames = new Set(this.#log.entries.keys());

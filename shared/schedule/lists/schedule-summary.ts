@@ -1,6 +1,6 @@
 type Member = 'next_fire_time' | 'skipped_time' | 'last_fire_time' | 'last_manual_time' | 'fire_count' | 'manual_count';
 
-/** What every view says about the runs of a schedule. A time of 0 means none. */
+/** The counts and times of a schedule's runs, for all views. A time of 0 means none. */
 export interface ScheduleSummary {
   nextAt: number;
   /** Whether the next time will not run, because it was skipped. */

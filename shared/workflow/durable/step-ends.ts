@@ -17,7 +17,7 @@ export interface FailedTry {
   retries?: number | undefined;
   law?: RetryLaw | undefined;
   error: StepError;
-  /** What the step asks for: a further try by its settings, none, a `later` one, or one that is `postponed` and uses no try. */
+  /** The next try that the step asks for: a `retry` by its settings, `none`, a `later` one, or one that is `postponed` and uses no try. */
   wish: 'retry' | 'none' | 'later' | 'postponed';
   /** The delay that the step asks for, if it does. */
   delayMs?: number | undefined;
@@ -63,7 +63,7 @@ export interface WaitValue {
   id?: string;
 }
 
-/** What has arrived for a wait. */
+/** The signals and the message that have arrived for a wait. */
 export interface Arrivals {
   signalOf(name: string): { value: string; at: number } | undefined;
   /** The oldest unread message with one of its names. */

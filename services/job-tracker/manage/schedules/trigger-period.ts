@@ -66,7 +66,7 @@ interface Period {
 /** Number of the newest runs from which a trigger learns the outcomes of periods. */
 const maxComparedRuns = 100;
 
-/** What a user has chosen that decides about the period of a trigger. */
+/** The choices of a user that decide the period of a trigger. */
 export interface TriggerChoice {
   scheduledTime: number;
   hasOwnData: boolean;

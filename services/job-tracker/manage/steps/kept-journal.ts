@@ -92,12 +92,14 @@ export class KeptJournal {
   readonly #backoffs = new Map<string, JournalEntry>();
   /** The place of each step within the limits, by its name. */
   readonly #quotas = new Map<string, Quota>();
-  /** What the next commit stores. Undefined if nothing has changed. */
+  /** The chunks and received messages for the next commit. Undefined if nothing has changed. */
   #unsaved: Pick<JournalChange, 'chunks' | 'received'> | undefined;
 
   constructor(deps: KeptJournalDeps, execution: Execution, stored: StoredJournal, resumed: ResumedJournal) {
     const { row, job, checkpoint, entries } = stored;
-    [this.#deps, this.#execution, this.required] = [deps, execution, resumed.required];
+    this.#deps = deps;
+    this.#execution = execution;
+    this.required = resumed.required;
     this.job = { on_worker_loss: job.on_worker_loss, max_retry_times: job.max_retry_times };
     this.#fields = { ...resumed.fields, saves: checkpoint?.saves ?? 0 };
     this.#records = new JournalRecords(checkpoint, entries);

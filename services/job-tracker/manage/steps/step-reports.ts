@@ -36,11 +36,12 @@ export class StepReports {
   ending: AttemptEnding | undefined;
   readonly #deps: KeptJournalDeps;
   readonly #journal: KeptJournal;
-  readonly #attempt: number;
   readonly #execution: Execution;
 
   constructor(deps: KeptJournalDeps, journal: KeptJournal, execution: Execution) {
-    [this.#deps, this.#journal, this.#execution, this.#attempt] = [deps, journal, execution, execution.attempt];
+    this.#deps = deps;
+    this.#journal = journal;
+    this.#execution = execution;
   }
 
   async apply(item: CheckedItem): Promise<DurableStep> {
@@ -78,7 +79,7 @@ export class StepReports {
     if (result) return this.#record(item, this.#entryOfResult(name, result, pending, quota));
     if (wait) return this.#wait(item, wait, pending, quota);
     // The try of this attempt has failed already, so this report is a repetition.
-    if (pending?.failedIn === this.#attempt) return pending;
+    if (pending?.failedIn === this.#execution.attempt) return pending;
     if (error) return this.#record(item, this.#entryOfFailure(name, error, pending));
     if (pending && pending.signals === undefined)
       return Number(pending.until) > this.#deps.clock.now() ? pending : 'mayRun';
@@ -119,7 +120,7 @@ export class StepReports {
     const entry = entryAfterFailure(failed, this.#journal.job, this.#deps.clock.now());
     return {
       ...entry,
-      ...(entry.until !== undefined && { failedIn: this.#attempt }),
+      ...(entry.until !== undefined && { failedIn: this.#execution.attempt }),
       ...(failure.has_run && { isUnsaved: true }),
     };
   }

@@ -21,7 +21,7 @@ import { type RunWithPeriod, withListedPeriods } from './listed-periods.js';
 
 export type RepairStore = WithStatus<'findStates' | 'findInstance' | 'findJobs' | 'listInstances'>;
 
-/** What has become of a run that has ended without success. */
+/** The present state of a run that has ended without success. */
 export interface Verdict {
   /** Undefined if a later rerun stands for the failure. */
   state: FailureState | undefined;
