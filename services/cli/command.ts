@@ -1,5 +1,5 @@
 import type { SettingFields, ValuesOf } from '../../shared/config/settings.js';
-import type { ExitName } from './exit-codes.js';
+import type { ExitMeanings, ExitName } from './exit-codes.js';
 import type { Output } from './output/output.js';
 import type { Target } from './target.js';
 
@@ -42,8 +42,12 @@ export interface ClientCommand {
   definesJob?: boolean;
   /** Default of --timeout, if it differs from the general one. */
   timeout?: string;
-  /** Exit codes besides those of every command (ok, failed, usage, refused, unavailable, timeout). */
+  /** Exit codes with their general meanings, besides ok, failed, usage and those of a failed call. */
   exits: readonly ExitName[];
+  /** Exit codes that have a meaning of their own for this command. */
+  exitMeanings?: ExitMeanings;
+  /** Whether a failed call can end the command with refused, unavailable or timeout. Default: true. */
+  hasCallExits?: boolean;
   handler: () => Promise<ClientHandler<never>>;
 }
 

@@ -6,11 +6,12 @@ import { type AnySettings, defineSettings, type SettingFields, type Settings } f
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { aliases, commandNamed } from './aliases.js';
+import { clientExits, configExits, serviceExits, storeExits } from './help/command-exits.js';
 import { clientHeadings, commandHeadings, jobHeadings, serviceHeadings } from './help/headings.js';
 import { optionTexts, setHelp } from './help/layout.js';
 import type { ClientCommand } from './command.js';
 import { clientSettings } from './options/client-settings.js';
-import { exitCodes, type ExitName, exitOfError } from './exit-codes.js';
+import { exitCodes, type ExitName, exitOfError, generalMeanings } from './exit-codes.js';
 import { Output } from './output/output.js';
 import { processSettings } from './options/process-settings.js';
 import { watchRepeats } from './options/repeated-flags.js';
@@ -67,7 +68,7 @@ export function createProgram(
   return setHelp(program, {
     examples: firstSteps,
     headings: commandHeadings,
-    exits: Object.keys(exitCodes) as ExitName[],
+    exits: generalMeanings(...(Object.keys(exitCodes) as ExitName[])),
   });
 }
 
@@ -104,9 +105,8 @@ function addClientCommand(
   addOptions(subcommand, { fields: row.options, checks: [] }, { short: row.short ?? {} });
   addOptions(subcommand, commonSettingsOf(row), { short: { output: '-o' } });
   const repeated = watchRepeats(subcommand);
-  const ends: ExitName[] = ['ok', 'failed', 'usage', ...row.exits, 'refused', 'unavailable', 'timeout'];
   const headings = row.definesJob ? jobHeadings : clientHeadings;
-  setHelp(subcommand, { examples: row.examples, headings, exits: ends });
+  setHelp(subcommand, { examples: row.examples, headings, exits: clientExits(row) });
   subcommand.action(async () => end(exitCodes[await runClient(row, subcommand, otherKeys, repeated)].code));
 }
 
@@ -202,8 +202,11 @@ function addStoreCommand(
   const own = { fields: { ...row.options, ...outputSettings.fields }, checks: [] };
   addOptions(subcommand, own, { short: { output: '-o' } });
   addOptions(subcommand, storeSettings, { switchValues: true });
-  const exits: ExitName[] = ['ok', 'failed', 'usage', 'notFound', 'refused', 'unavailable', 'timeout'];
-  setHelp(subcommand, { examples: row.examples, headings: serviceHeadings, exits });
+  setHelp(subcommand, {
+    examples: row.examples,
+    headings: serviceHeadings,
+    exits: { ...storeExits, ...row.exitMeanings },
+  });
   subcommand.action(async () => {
     const given = subcommand.opts<Record<string, unknown>>();
     const options = asUsage(() =>
@@ -246,9 +249,8 @@ function asUsage<T>(load: () => T): T {
 function addService(program: Command, service: ServiceCommand, otherKeys: readonly string[]): void {
   const subcommand = program.command(service.name).description(service.description);
   addServiceOptions(subcommand, service);
-  const ends: ExitName[] = ['ok', 'failed', 'usage', 'software', 'config'];
   const note = 'Each option is also an environment variable, such as LTS_LOG_LEVEL, and a key in the file of --config.';
-  setHelp(subcommand, { examples: service.examples, headings: serviceHeadings, note, exits: ends });
+  setHelp(subcommand, { examples: service.examples, headings: serviceHeadings, note, exits: serviceExits });
   subcommand.action(async () => {
     const { config, ...flags } = subcommand.opts<{ config?: string }>();
     const { failStart, serve } = await import('./commands/service/serve.js');
@@ -282,7 +284,7 @@ function addConfig(
     .argument('[service]', `Service to show: ${services.map((service) => service.name).join(', ')}. Default: all.`)
     .option('--config <file>', 'YAML or JSON file with settings. Default: the file in LTS_CONFIG.')
     .addOption(new Option('-o, --output <value>', 'Output format.').choices(['table', 'json']).default('table'));
-  setHelp(parent, { examples: ['lts config worker', 'lts config job-tracker --config lts.yaml'] });
+  setHelp(parent, { examples: ['lts config worker', 'lts config job-tracker --config lts.yaml'], exits: configExits });
   parent.action(async (name: string | undefined) => {
     const { config, output } = parent.opts<{ config?: string; output: 'table' | 'json' }>();
     const { showConfig } = await import('./commands/service/show-config.js');

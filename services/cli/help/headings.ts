@@ -5,6 +5,11 @@ import { firingOptions, placementOptions, shardingOptions } from '../job-input/s
 /** The last match takes precedence, so the first heading can have all the rest. */
 export type Headings = Readonly<Record<string, RegExp>>;
 
+/** Returns the heading of a command or of the key of an option. */
+export function headingOf(key: string, headings: Headings): string | undefined {
+  return Object.entries(headings).findLast(([, pattern]) => pattern.test(key))?.[0];
+}
+
 const oneOf = (...patterns: string[]): RegExp => new RegExp(`^(?:${patterns.join('|')})$`);
 
 export const commandHeadings: Headings = {
@@ -20,12 +25,18 @@ const connection = { 'Connection and output': oneOf('target|access|namespace|tim
 
 export const clientHeadings: Headings = { Options: /./, ...connection };
 
+const everyday = oneOf('taskId|group|type|payload|json|delay|maxRetryTimes|cron|wait');
+
+/** Matches like `oneOf`, but leaves the everyday options to their own heading. */
+const rest = (...patterns: string[]): RegExp => new RegExp(`(?!${everyday.source})${oneOf(...patterns).source}`);
+
 export const jobHeadings: Headings = {
-  Job: /./,
+  Everyday: everyday,
+  Job: rest('.*'),
   Duplicates: oneOf('replace|ignoreOnExist|maxDebounce|failOnDuplicate|requestId|instanceId'),
-  'Retries and timeouts': oneOf('maxRetryTimes|retry.*|timeoutRun|startWithin|onWorkerLoss|maxLost'),
-  Result: oneOf('wait|waitTimeout|needFeedback|submitGroup'),
-  Schedule: oneOf(...Object.keys(firingOptions), 'follow.*'),
+  'Retries and timeouts': oneOf('retry.*|timeoutRun|startWithin|onWorkerLoss|maxLost'),
+  Result: oneOf('waitTimeout|needFeedback|submitGroup'),
+  Schedule: rest(...Object.keys(firingOptions), 'follow.*'),
   Placement: oneOf(...Object.keys(placementOptions)),
   'Shards and streams': oneOf(...Object.keys(shardingOptions), 'stream.*'),
   'Scripts and calls': oneOf(...Object.keys(builtInOptions), '(?:un)?set(?:Env|Header)'),

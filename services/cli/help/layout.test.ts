@@ -33,6 +33,46 @@ it('each help begins with examples, fits 80 columns, and has at most 25 entries 
   }
 });
 
+const helpOf = (name: string): string => helps.find((help) => help.startsWith(`Usage: lts ${name} [`)) ?? '';
+const exitsOf = (name: string): string =>
+  helpOf(name)
+    .split('\nExit codes:\n')[1]
+    ?.replaceAll(/\n {7}/g, ' ') ?? '';
+
+it('lts job submit shows the everyday options in its first 30 lines', () => {
+  const screen = helpOf('job submit').split('\n').slice(0, 30).join('\n');
+  const flags = ['task-id', 'group', 'type', 'payload', 'json', 'delay', 'max-retry-times', 'cron', 'wait'];
+  expect(flags.filter((flag) => !screen.includes(`\n  --${flag} `))).toEqual([]);
+});
+
+it.each([
+  ['job submit', [0, 1, 2, 4, 5, 124, 130]],
+  ['job get', [0, 1, 2, 3, 4, 5, 124]],
+  ['schedule trigger', [0, 1, 2, 3, 4, 5, 124, 130]],
+  ['import quartz', [0, 1, 2]],
+  ['config', [0, 1, 2, 78]],
+  ['job-tracker', [0, 1, 2, 70, 78]],
+])('lts %s lists the exit codes %j', (name, codes) => {
+  expect(
+    exitsOf(name)
+      .match(/^ *\d+/gm)
+      ?.map(Number),
+  ).toEqual(codes);
+});
+
+it('a meaning of an exit code stands only in the help of the commands that it concerns', () => {
+  const names = [
+    ...clientCommands.map(({ path }) => path.join(' ')),
+    ...storeCommands.map(({ name }) => `store ${name}`),
+  ];
+  const saying = (text: string): string[] => names.filter((name) => exitsOf(name).includes(text));
+  expect(saying('--wait')).toEqual(
+    clientCommands.filter(({ options }) => 'wait' in options).map(({ path }) => path.join(' ')),
+  );
+  expect(saying('left out times')).toEqual(['schedule backfill']);
+  expect(saying('The store has problems')).toEqual(['store check']);
+});
+
 it('each command has a heading', () => {
   expect(helps[0]).toMatch(/\nCommands:\n {2}help .*\n\n/);
 });

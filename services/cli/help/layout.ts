@@ -1,14 +1,14 @@
 import { type Command, Help, Option } from 'commander';
 import type { SettingDescription } from '../../../shared/config/describe-settings.js';
-import { exitCodes, type ExitName } from '../exit-codes.js';
-import type { Headings } from './headings.js';
+import { exitCodes, type ExitMeanings, type ExitName } from '../exit-codes.js';
+import { headingOf, type Headings } from './headings.js';
 
 /** The parts of a help text that commander does not have. */
 export interface HelpPage {
   examples: readonly string[];
   headings?: Headings;
   note?: string;
-  exits?: readonly ExitName[];
+  exits?: ExitMeanings;
 }
 
 /** Maximum length of a placeholder that lists its choices. A wider column would leave no room for the descriptions. */
@@ -40,20 +40,22 @@ function grouped<Item extends Command | Option>(
   const groups = new Map<string, Item[]>(Object.keys(headings).map((heading) => [`${heading}:`, []]));
   for (const item of items) {
     const key = item instanceof Option ? item.attributeName() : item.name();
-    const [own] = Object.entries(headings).findLast(([, pattern]) => pattern.test(key)) ?? [];
+    const own = headingOf(key, headings);
     const heading = own === undefined ? plainHeading(item) : `${own}:`;
     groups.set(heading, [...(groups.get(heading) ?? []), item]);
   }
   return groups;
 }
 
-function format(command: Command, helper: Help, { examples, note, exits = [] }: HelpPage): string {
+function format(command: Command, helper: Help, { examples, note, exits = {} }: HelpPage): string {
   const width = helper.helpWidth ?? 80;
   const [usage, description, ...lists] = Help.prototype.formatHelp
     .call(helper, command, helper)
     .trimEnd()
     .split('\n\n');
-  const codes = exits.map((name) => exitCodes[name]).toSorted((a, b) => a.code - b.code);
+  const codes = Object.entries(exits)
+    .map(([name, meaning]) => ({ code: exitCodes[name as ExitName].code, meaning }))
+    .toSorted((a, b) => a.code - b.code);
   const exitLines = codes.map(({ code, meaning }) => helper.formatItem(String(code).padStart(3), 3, meaning, helper));
   const sections = [
     usage,
@@ -61,7 +63,7 @@ function format(command: Command, helper: Help, { examples, note, exits = [] }: 
     ['Examples:', ...examples.map((example) => wrappedCommand(example, width))].join('\n'),
     ...lists,
     note && helper.boxWrap(note, width),
-    exits.length > 0 && ['Exit codes:', ...exitLines].join('\n'),
+    codes.length > 0 && ['Exit codes:', ...exitLines].join('\n'),
   ];
   return `${sections.filter(Boolean).join('\n\n')}\n`;
 }

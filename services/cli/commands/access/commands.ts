@@ -16,6 +16,7 @@ export const accessCommands: CommandSet = {
       options: initAccessOptions,
       examples: ['lts access init --host scheduler.example.com'],
       exits: [],
+      hasCallExits: false,
       handler: async () => (await import('./access.js')).initAccess,
     }),
     command({
@@ -26,6 +27,7 @@ export const accessCommands: CommandSet = {
       options: initAccessOptions,
       examples: ['lts access renew --host scheduler.example.com'],
       exits: [],
+      hasCallExits: false,
       handler: async () => (await import('./access.js')).renewAccess,
     }),
     command({
@@ -35,6 +37,7 @@ export const accessCommands: CommandSet = {
       options: createTokenOptions,
       examples: ['lts token create --name billing --role submit --out access/billing'],
       exits: [],
+      hasCallExits: false,
       handler: async () => (await import('./access.js')).createToken,
     }),
     command({

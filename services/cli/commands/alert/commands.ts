@@ -18,6 +18,10 @@ export const alertCommands: CommandSet = {
       options: problemOptions,
       examples: ['lts problem list'],
       exits: [],
+      exitMeanings: {
+        ok: 'There is no critical problem, or each one is silenced.',
+        failed: 'A problem is critical and not silenced, or the command failed.',
+      },
       handler: async () => (await import('./list-problems.js')).listProblems,
     }),
     command({
@@ -32,6 +36,7 @@ export const alertCommands: CommandSet = {
       ],
       timeout: testTimeout,
       exits: [],
+      exitMeanings: { failed: 'The test notice was not delivered, or the command failed.' },
       handler: async () => (await import('./channels.js')).setUpChannel,
     }),
     command({
@@ -42,6 +47,7 @@ export const alertCommands: CommandSet = {
       examples: ['lts alert test ops'],
       timeout: testTimeout,
       exits: ['notFound'],
+      exitMeanings: { failed: 'The test notice was not delivered, or the command failed.' },
       handler: async () => (await import('./channels.js')).testChannel,
     }),
     command({

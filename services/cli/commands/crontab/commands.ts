@@ -21,6 +21,7 @@ export const crontabCommands: CommandSet = {
         'lts import crontab /etc/crontab --group ops --node web-1',
       ],
       exits: [],
+      exitMeanings: { failed: 'A line was not imported, or the command failed.' },
       handler: async () => (await import('./import-crontab.js')).importCrontab,
     }),
   ],

@@ -29,6 +29,7 @@ export const definitionCommands: CommandSet = {
         'lts apply -f billing.yaml,etl.yaml',
       ],
       exits: [],
+      exitMeanings: { failed: 'A definition could not be applied, or the command failed.' },
       handler: async () => (await import('./apply.js')).apply,
     }),
     command({

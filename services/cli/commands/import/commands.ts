@@ -21,6 +21,8 @@ function importCommand({ name, what, files, example, options = importJobsOptions
     options,
     examples: [`lts import ${name} ${example} > jobs.yaml`],
     exits: [],
+    hasCallExits: false,
+    exitMeanings: { failed: 'A job was left out, or the command failed.' },
     handler: async () => (await import('./import-jobs.js')).importJobs(await importer()),
   });
 }
@@ -70,6 +72,7 @@ export const importCommands: CommandSet = {
       options: importCalendarOptions,
       examples: ['lts import calendar holidays.ics --name work --weekend SAT-SUN > work.yaml'],
       exits: [],
+      hasCallExits: false,
       handler: async () => (await import('./calendar/import-calendar.js')).importCalendar,
     }),
   ],

@@ -1,4 +1,5 @@
 import { type ArgumentSpec, command, type CommandSet } from '../../command.js';
+import { waitMeanings } from '../../exit-codes.js';
 import { submitOptions } from '../../job-input/submit-options.js';
 import { runOptions } from '../../options/common-options.js';
 import {
@@ -31,12 +32,17 @@ export const jobCommands: CommandSet = {
       arguments: [],
       options: submitOptions,
       examples: [
-        'lts job submit --task-id hello --group demo --type echo --payload world --wait',
-        'lts job submit --task-id report --group demo --json \'{"day":"monday"}\' --delay 5s --max-retry-times 3 --retry-delay 1s,10s,1m',
-        'lts job submit --task-id report --group demo --cron "0 3 * * *" --zone Europe/Berlin',
+        'lts job submit --task-id hello --group demo --type echo --payload hi --wait',
+        'lts job submit --task-id mail --group demo --json \'{"user":7}\' --delay 5s',
+        'lts job submit --task-id report --group demo --cron "0 3 * * *"',
         'lts job submit --file jobs.jsonl -o json',
       ],
-      exits: ['interrupted'],
+      exits: [],
+      exitMeanings: {
+        ...waitMeanings,
+        refused:
+          'The server refused a job, for example because of a value, a full disk or a full backlog. With --fail-on-duplicate, a job may have been a duplicate.',
+      },
       handler: async () => (await import('./submit-job.js')).submitJob,
     }),
     command({
@@ -81,7 +87,11 @@ export const jobCommands: CommandSet = {
         'lts job retry 01a22c97-41e6-7000-9f81-ecd9429bf152',
         'lts job retry --group demo --type report --ended-from -12h --dry-run',
       ],
-      exits: ['notFound', 'interrupted'],
+      exits: ['notFound'],
+      exitMeanings: {
+        ...waitMeanings,
+        refused: 'A job was not run again, or the given payload was not used. The output says why.',
+      },
       handler: async () => (await import('./retry-jobs.js')).retryJobs,
     }),
     command({
@@ -95,6 +105,7 @@ export const jobCommands: CommandSet = {
         'lts job erase --group demo --task-id hello --dry-run',
       ],
       exits: ['notFound'],
+      exitMeanings: { refused: 'The server refused the request, or runs were spared for work that has not ended.' },
       handler: async () => (await import('./erase-jobs.js')).eraseJobs,
     }),
     command({

@@ -48,6 +48,11 @@ export const nodeCommands: CommandSet = {
       ],
       timeout: '2s',
       exits: [],
+      hasCallExits: false,
+      exitMeanings: {
+        ok: 'Each checked node is healthy.',
+        failed: 'A node is not healthy or does not answer, or the command failed.',
+      },
       handler: async () => (await import('./check-node.js')).checkNode,
     }),
   ],

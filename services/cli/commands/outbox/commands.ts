@@ -12,6 +12,7 @@ export const outboxCommands: CommandSet = {
       options: {},
       examples: ['lts outbox schema postgres'],
       exits: [],
+      hasCallExits: false,
       handler: async () => (await import('./outbox.js')).printSchema,
     }),
     command({
@@ -21,6 +22,11 @@ export const outboxCommands: CommandSet = {
       options: outboxStatusOptions,
       examples: ['lts outbox status --from postgres://shop@db/shop'],
       exits: [],
+      hasCallExits: false,
+      exitMeanings: {
+        refused: 'The database has no table lts_submit, or its URL or password file cannot be used.',
+        unavailable: 'The database could not be reached, or a statement failed.',
+      },
       handler: async () => (await import('./outbox.js')).showStatus,
     }),
     command({
@@ -36,7 +42,14 @@ export const outboxCommands: CommandSet = {
       ],
       options: outboxResendOptions,
       examples: ['lts outbox resend 17 18 --from postgres://shop@db/shop'],
-      exits: ['notFound'],
+      exits: [],
+      hasCallExits: false,
+      exitMeanings: {
+        notFound: 'No refused row has one of the given numbers.',
+        refused:
+          'A row needs --new-ids, the database has no table lts_submit, or its URL or password file cannot be used.',
+        unavailable: 'The database could not be reached, or a statement failed.',
+      },
       handler: async () => (await import('./outbox.js')).resendRows,
     }),
   ],

@@ -1,4 +1,5 @@
 import { command, type CommandSet } from '../../command.js';
+import { waitMeanings } from '../../exit-codes.js';
 import { selectorOptions } from '../../options/common-options.js';
 import {
   backfillOptions,
@@ -98,6 +99,7 @@ export const scheduleCommands: CommandSet = {
         'lts schedule trigger --task-id bill --group shop --period 2026-11 --payload 7 --sample',
       ],
       exits: ['notFound'],
+      exitMeanings: waitMeanings,
       handler: async () => (await import('./trigger-schedule.js')).triggerSchedule,
     }),
     command({
@@ -107,6 +109,7 @@ export const scheduleCommands: CommandSet = {
       options: backfillOptions,
       examples: ['lts schedule backfill --task-id report --group demo --from -7d --dry-run'],
       exits: ['notFound'],
+      exitMeanings: { refused: 'The server refused the request, or left out times whose outcome is unknown.' },
       handler: async () => (await import('./schedule-periods.js')).backfillSchedule,
     }),
     command({
@@ -116,6 +119,7 @@ export const scheduleCommands: CommandSet = {
       options: dismissOptions,
       examples: ['lts schedule dismiss --task-id report --group demo --period 2026-12'],
       exits: ['notFound'],
+      exitMeanings: { notFound: 'The schedule does not exist, or none of the periods is open.' },
       handler: async () => (await import('./schedule-periods.js')).dismissPeriods,
     }),
     command({
@@ -156,6 +160,10 @@ export const scheduleCommands: CommandSet = {
         'lts schedule preview --stdin < requests.jsonl',
       ],
       exits: [],
+      exitMeanings: {
+        notFound: 'The calendar does not exist.',
+        refused: 'The expression or the window is not valid, or the server refused to show the calendar.',
+      },
       handler: async () => (await import('./schedule-preview.js')).previewSchedule,
     }),
   ],

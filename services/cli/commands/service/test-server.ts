@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import type { TestServerOptions } from '../../../embedded/app.js';
 import { exitCodes, exitOfError } from '../../exit-codes.js';
+import { testServerExits } from '../../help/command-exits.js';
 import { setHelp } from '../../help/layout.js';
 
 /** Adds `lts test-server`. Unlike the services, it reads no settings from the environment, so that tests are repeatable. */
@@ -11,7 +12,7 @@ export function addTestServer(program: Command): void {
     .description('Runs a scheduler whose time stands still, for the test fixtures of Python, Go and Java.')
     .option('--now <time>', 'Time at the start, such as 2027-03-01T00:00:00Z. Default: now.')
     .option('--outbox <url>', 'Test database whose table lts_submit it empties, and then relays for all groups.');
-  setHelp(command, { examples: ['lts test-server --now 2027-03-01T00:00:00Z'] });
+  setHelp(command, { examples: ['lts test-server --now 2027-03-01T00:00:00Z'], exits: testServerExits });
   command.action(async () => {
     const { runTestServer } = await import('../../../embedded/app.js');
     try {

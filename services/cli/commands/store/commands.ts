@@ -12,6 +12,7 @@ export const storeCommands: readonly StoreCommand[] = [
     description: 'Checks the identity of the store and whether its data is intact. Changes nothing.',
     options: {},
     examples: ['lts store check --data-dir ./data', 'LTS_POSTGRES_URL=… lts store check --store postgres'],
+    exitMeanings: { ok: 'The store is intact.', failed: 'The store has problems, or the command failed.' },
     handler: async () => (await import('./store.js')).checkStore,
   }),
   storeCommand({

@@ -1,6 +1,6 @@
 import type { SettingFields, ValuesOf } from '../../../../shared/config/settings.js';
 import type { JobTrackerConfig } from '../../../job-tracker/config.js';
-import type { ExitName } from '../../exit-codes.js';
+import type { ExitMeanings, ExitName } from '../../exit-codes.js';
 import type { Output } from '../../output/output.js';
 
 /** Input of the handler of a store command. */
@@ -20,6 +20,8 @@ export interface StoreCommand {
   description: string;
   options: SettingFields;
   examples: readonly string[];
+  /** Exit codes that have a meaning of their own for this command. */
+  exitMeanings?: ExitMeanings;
   handler: () => Promise<StoreHandler<never>>;
 }
 
