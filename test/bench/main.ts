@@ -10,6 +10,7 @@ import type { Report } from './report.js';
 import { access } from './scenarios/access.js';
 import { compare } from './scenarios/compare.js';
 import { consoleCosts } from './scenarios/console.js';
+import { disk } from './scenarios/disk.js';
 import { failover } from './scenarios/failover.js';
 import { growth } from './scenarios/growth.js';
 import { groups } from './scenarios/groups.js';
@@ -48,6 +49,7 @@ const scenarios: Record<ScenarioName, (options: Options) => Promise<Report>> = {
   python,
   growth,
   retention,
+  disk,
   subtasks,
   batches,
   workflows,

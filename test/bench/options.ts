@@ -26,6 +26,7 @@ export const usage = `npm run bench -- --scenario NAME [options]
                     workflows: how soon a step begins after the one before, against the submit of a plain job;
                     access: whether jobs pause while certificates change and tokens are revoked;
                     console: how soon its pages show a long history (--jobs), and what open pages cost a busy tracker;
+                    disk: by how much the store grows for each ended run (--jobs, default 100000);
                     rules: what 1,000 alert rules cost an idle tracker;
                     retention: what it costs to remove as much as arrives, and whether the store stops growing
   --store NAME      the store behind our trackers: sqlite (default) or postgres
@@ -78,6 +79,7 @@ export const scenarioNames = [
   'python',
   'growth',
   'retention',
+  'disk',
   'subtasks',
   'batches',
   'workflows',
@@ -191,6 +193,7 @@ const usualJobs = {
   python: 5_000,
   growth: 10_000_000,
   retention: 0,
+  disk: 100_000,
   subtasks: 1_000_000,
   batches: 100_000,
   workflows: 1_000,
@@ -258,6 +261,7 @@ export function readOptions(args: string[]): Options | undefined {
       'waiting',
       'growth',
       'retention',
+      'disk',
       'subtasks',
       'batches',
       'console',

@@ -161,3 +161,10 @@ test('retention: the cost beside a tracker that deletes nothing, and the size al
     store_mb: [positive, positive],
   });
 });
+
+test.each(['sqlite', 'postgres'])('disk: a run on %s takes more room than its payload', async (store) => {
+  const { code, stdout, stderr } = await bench(['--scenario', 'disk', '--store', store, '--jobs', '2000', '--json']);
+  expect({ code, stderr }).toMatchObject({ code: 0 });
+  const above = (payload: number): unknown => expect.toSatisfy((bytes: number) => bytes > payload);
+  expect(lastLine(stdout)).toMatchObject({ runs: 2_000, bytes_per_run: [above(100), above(2_048)] });
+});
