@@ -2,6 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import protobuf from 'protobufjs';
 import { packageRoot } from '../../shared/package-root.js';
+import { commonFirst, isPublic } from './field-order.js';
 import { generatedPage, inline, slug, table } from './markdown.js';
 import { typesOf } from '../../shared/grpc/contract.js';
 import type { MethodName } from '../../shared/grpc/methods.js';
@@ -11,7 +12,11 @@ const introduction = `The gRPC services, messages and enums of the package \`lts
 [the worker protocol](worker-protocol.md), which also has [the internal calls and fields](worker-protocol.md#internal-calls-and-fields).
 
 Leave a field that is "Output only" out of requests. A \`wait\` or \`page_size\` above its maximum is lowered to it.
-[\`buf.gen.yaml\`](../../proto/buf.gen.yaml) generates packages for Go and Java.`;
+[\`buf.gen.yaml\`](../../proto/buf.gen.yaml) generates packages for Go and Java.
+
+This page describes the current release. An older server answers a call that it lacks with UNIMPLEMENTED, ignores the fields of a request that it
+does not know, and leaves newer fields of its replies unset. A job is the exception: see [mixed versions](../operations/upgrading.md#mixed-versions).
+The [changelog](../../CHANGELOG.md) says what each release has added.`;
 
 const everydayCalls: [purpose: string, name: MethodName][] = [
   ['Submit a [job](#job), or create a schedule', 'JobService/SubmitJob'],
@@ -29,8 +34,6 @@ const everydayCalls: [purpose: string, name: MethodName][] = [
 ];
 
 type Item = protobuf.ReflectionObject;
-
-const isPublic = ({ comment }: Item): boolean => !comment?.startsWith('Internal');
 
 const link = ({ name }: { name: string }): string => `[${name}](#${slug(name)})`;
 
@@ -62,9 +65,12 @@ function membersOf(item: protobuf.ReflectionObject): string {
   if (!(item instanceof protobuf.Type) || item.fieldsArray.length === 0) return '';
   return table(
     ['field', 'number', 'type', 'meaning'],
-    item.fieldsArray
-      .filter(isPublic)
-      .map((field) => [`\`${field.name}\``, String(field.id), typeOf(field), inline(field.comment)]),
+    commonFirst(item.fieldsArray.filter(isPublic), item.name === 'Job').map((field) => [
+      `\`${field.name}\``,
+      String(field.id),
+      typeOf(field),
+      inline(field.comment),
+    ]),
   );
 }
 

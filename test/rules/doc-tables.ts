@@ -2,6 +2,7 @@ import { status } from '@grpc/grpc-js';
 import { clientSettings } from '../../services/cli/options/client-settings.js';
 import { clientCommands } from '../../services/cli/commands/client-commands.js';
 import { exitCodes } from '../../services/cli/exit-codes.js';
+import { headingOf, jobHeadings } from '../../services/cli/help/headings.js';
 import { processSettings } from '../../services/cli/options/process-settings.js';
 import { serviceCommands } from '../../services/cli/commands/service/commands.js';
 import { storeCommands } from '../../services/cli/commands/store/commands.js';
@@ -10,7 +11,7 @@ import type { AnySettings, SettingFields } from '../../shared/config/settings.js
 import { reasons } from '../../shared/errors/reasons.js';
 import { events } from '../../shared/log/events.js';
 import { type Family, familiesBySource } from '../../shared/metrics/families.js';
-import { table } from './markdown.js';
+import { describedElsewhere, slug, table } from './markdown.js';
 import { internalsText } from './contract-page.js';
 
 /** Returns the limits in the description of a value, such as "at least 1s", or ''. */
@@ -38,26 +39,55 @@ function settingsTable(settings: AnySettings): string {
   return table(['setting', 'default', 'meaning'], describeSettings(settings).map(settingRow));
 }
 
+/** Makes the tables of a page, in which an option that several commands share has one row. */
+class OptionTables {
+  /** The command under which each row stands. */
+  readonly #homes = new Map<string, string>();
+
+  /** Returns the table of the command's own rows, and links for the options that an earlier command has described. */
+  of(command: string, noun: string, options: readonly SettingDescription[], args: string[][] = []): string {
+    const rows = [...args];
+    const shared = new Map<string, string[]>();
+    for (const option of options) {
+      const row = settingRow(option);
+      const home = this.#homes.get(row.join());
+      if (home === undefined) {
+        this.#homes.set(row.join(), `[${command}](#${slug(command)})`);
+        rows.push(row);
+      } else shared.set(home, [...(shared.get(home) ?? []), option.flag]);
+    }
+    const own = rows.length === 0 ? [] : [table([noun, 'default', 'meaning'], rows)];
+    return [...own, ...describedElsewhere(shared)].join('\n\n');
+  }
+}
+
+/** Makes the table of each service, by the name in its mark. */
+function serviceTables(): [name: string, make: () => string][] {
+  const made = new OptionTables();
+  return serviceCommands.map(({ name, settings }) => {
+    const text = made.of(`lts ${name}`, 'setting', describeSettings(settings));
+    return [`settings of ${name}`, () => text];
+  });
+}
+
 /** Makes a section for each command that is not a service, with its arguments and options. */
 function commandSections(): string {
-  const section = (name: string, args: readonly (readonly string[])[], options: SettingFields): string[] =>
-    args.length === 0 && Object.keys(options).length === 0
-      ? []
-      : [
-          [
-            `### lts ${name}\n`,
-            table(
-              ['option', 'default', 'meaning'],
-              [...args, ...describeSettings({ fields: options, checks: [] }).map(settingRow)],
-            ),
-          ].join('\n'),
-        ];
+  const made = new OptionTables();
+  const place = ({ key }: SettingDescription): number =>
+    Object.keys(jobHeadings).indexOf(headingOf(key, jobHeadings) ?? '');
+  const section = (name: string, args: string[][], fields: SettingFields, definesJob = false): string[] => {
+    const options = describeSettings({ fields, checks: [] });
+    const ordered = definesJob ? options.toSorted((a, b) => place(a) - place(b)) : options;
+    const text = made.of(`lts ${name}`, 'option', ordered, args);
+    return text === '' ? [] : [`### lts ${name}\n\n${text}`];
+  };
   return [
-    ...clientCommands.flatMap(({ path, arguments: args, options }) =>
+    ...clientCommands.flatMap(({ path, arguments: args, options, definesJob }) =>
       section(
         path.join(' '),
         args.map((arg) => [`\`${arg.name}\``, arg.required ? 'required' : '', arg.description]),
         options,
+        definesJob,
       ),
     ),
     ...storeCommands.flatMap(({ name, options }) => section(`store ${name}`, [], options)),
@@ -100,7 +130,7 @@ function metricsTable(families: Record<string, Family>): string {
 
 /** All generated tables of the pages, by the names in their marks. */
 export const tables: ReadonlyMap<string, () => string> = new Map([
-  ...serviceCommands.map(({ name, settings }) => [`settings of ${name}`, () => settingsTable(settings)] as const),
+  ...serviceTables(),
   ['settings of all services', () => settingsTable(processSettings)],
   ['settings of the other commands', () => settingsTable(clientSettings)],
   ...Object.entries(familiesBySource).map(

@@ -3,7 +3,8 @@ import { type Node, SyntaxKind } from 'typescript/unstable/ast';
 import { type Checker, type Symbol as TypeSymbol, SymbolFlags } from 'typescript/unstable/sync';
 import { packageRoot } from '../../shared/package-root.js';
 import { readLibraries } from '../kit/read-libraries.js';
-import { generatedPage, inline, slug, table } from './markdown.js';
+import { commonFirst, isOutputOnly, isPublic } from './field-order.js';
+import { describedElsewhere, generatedPage, inline, slug, table } from './markdown.js';
 
 const introductions: Record<string, string> = {
   client:
@@ -35,17 +36,42 @@ function signatureOf(node: Node): string {
 
 const code = (text: string): string => (text.includes('`') ? `\`\` ${text} \`\`` : `\`${text}\``);
 
+/** One declaration of a member. A method has one for each overload. */
+interface Member {
+  name: string;
+  comment: string;
+  node: Node;
+  /** The message of the contract that declares the member, if any. */
+  message: string | undefined;
+}
+
+/** What the pages so far describe. */
+interface Described {
+  /** The page of each symbol that an earlier library describes. */
+  symbols: Map<TypeSymbol, string>;
+  /** The page and the section of each member, by its signature and comment. */
+  members: Map<string, { page: string; section: string }>;
+}
+
+/** Returns the declaration of the class or interface in which a member is declared. */
+const ownerOf = ({ node }: Member): Node & { name?: Node } => node.parent;
+
+/** Hides internal fields, and in requests the fields that only the server sets. */
+const isShown = (member: Member): boolean =>
+  isPublic(member) && (!isOutputOnly(member) || ownerOf(member).name?.getText().endsWith('__Output') === true);
+
 /** The reference of one library: its exports, then the unexported types that their signatures name. */
 class LibraryPage {
   private readonly checker: Checker;
   private readonly exported: readonly TypeSymbol[];
   /** All symbols that get a section. Grows while the sections are written. */
   readonly symbols: Set<TypeSymbol>;
-  /** The page of each symbol that an earlier library describes. */
-  private readonly elsewhere: ReadonlyMap<TypeSymbol, string>;
+  private readonly page: string;
+  private readonly described: Described;
 
-  constructor(checker: Checker, exports: readonly TypeSymbol[], elsewhere: ReadonlyMap<TypeSymbol, string>) {
-    this.elsewhere = elsewhere;
+  constructor(page: string, checker: Checker, exports: readonly TypeSymbol[], described: Described) {
+    this.page = page;
+    this.described = described;
     this.checker = checker;
     this.exported = exports.map((each) => this.resolve(each)).toSorted((a, b) => a.name.localeCompare(b.name, 'en'));
     this.symbols = new Set(this.exported);
@@ -73,28 +99,54 @@ class LibraryPage {
 
   private section(symbol: TypeSymbol): string[] {
     const members = this.membersOf(symbol);
+    const homes = new Map<string, Member[]>();
+    for (const member of members) {
+      const home = this.homeOf(member, symbol);
+      homes.set(home, [...(homes.get(home) ?? []), member]);
+    }
+    const own = homes.get('') ?? [];
+    homes.delete('');
     // The table of members says all about an interface, and about another name for a message of the contract.
     const heads = nodesOf(symbol).filter(
       (node) =>
         !(symbol.flags & (SymbolFlags.Class | SymbolFlags.Interface)) && !/= \w+__Output;$/.test(node.getText()),
     );
     const [base] = /^[^{]*?\bclass \w+ (extends \w+)/.exec(nodesOf(symbol)[0]?.getText() ?? '')?.slice(1) ?? [];
-    const shown = members.length > 0 ? members.map(([node]) => node) : heads;
+    const shown = members.length > 0 ? own.map(({ node }) => node) : heads;
     const links = new Set(shown.flatMap((node) => this.typesIn(node)).map((type) => this.link(type)));
     links.delete(this.link(symbol));
-    const rows = members.map(([node, comment]) => [code(signatureOf(node)), inline(comment)]);
+    const rows = own.map(({ name, node, comment }, at) => [
+      code(signatureOf(node)),
+      own[at - 1]?.name === name ? 'An overload of the above.' : inline(comment),
+    ]);
     return [
       `### ${symbol.name}`,
       base === undefined ? '' : code(`class ${symbol.name} ${base}`),
       ...heads.map((node) => code(signatureOf(node))),
       symbol.getDocumentationComment(this.checker).replaceAll(/^```\w/gm, '<!-- not run: part of a comment -->\n$&'),
       rows.length === 0 ? '' : table(['member', 'meaning'], rows),
+      ...describedElsewhere(Array.from(homes, ([home, held]) => [home, held.map(({ name }) => name)])),
       links.size === 0 ? '' : `Uses ${[...links].join(', ')}.`,
     ];
   }
 
+  /** Returns a link to the section that describes a member of `symbol`, or '' if its own section is to do so. */
+  private homeOf(member: Member, symbol: TypeSymbol): string {
+    const { comment, message } = member;
+    if (message !== undefined) return `[${message}](contract.md#${slug(message)})`;
+    if (comment === '') return '';
+    const key = `${signatureOf(member.node)} ${comment}`;
+    const known = this.described.members.get(key);
+    if (known !== undefined)
+      return `[${known.section}](${known.page === this.page ? '' : known.page}#${slug(known.section)})`;
+    const owner = this.exported.find((each) => nodesOf(each).includes(ownerOf(member)));
+    if (owner !== undefined && owner !== symbol) return this.link(owner);
+    this.described.members.set(key, { page: this.page, section: symbol.name });
+    return '';
+  }
+
   /** Returns the declarations of the public members, inherited ones included, each with its comment. */
-  private membersOf(symbol: TypeSymbol): [Node, string][] {
+  private membersOf(symbol: TypeSymbol): Member[] {
     if (!(symbol.flags & namedTypes)) return [];
     const type = this.checker.getDeclaredTypeOfSymbol(symbol);
     if (type.isUnionType()) return [];
@@ -105,10 +157,19 @@ class LibraryPage {
       ...statics.filter((each) => nodesOf(each).some((node) => /^(constructor\(|static )/.test(node.getText()))),
       ...this.checker.getPropertiesOfType(type).filter(isOurs),
     ];
-    return members.flatMap((member) =>
+    const declared = members.flatMap((member) =>
       nodesOf(member)
         .filter((node) => !/^(private |protected |#|'_)/.test(node.getText()))
-        .map((node): [Node, string] => [node, member.getDocumentationComment(this.checker)]),
+        .map((node): Member => ({
+          name: member.name.replace('__constructor', 'constructor'),
+          comment: member.getDocumentationComment(this.checker),
+          node,
+          message: isOfContract(member) ? basename(pathOf(member), '.d.ts') : undefined,
+        })),
+    );
+    return commonFirst(
+      declared.filter(isShown),
+      declared.some(({ message }) => message === 'Job'),
     );
   }
 
@@ -127,7 +188,7 @@ class LibraryPage {
   private link(symbol: TypeSymbol): string {
     const name = symbol.name.replace('__Output', '');
     if (isOfContract(symbol) && !this.exported.includes(symbol)) return `[${name}](contract.md#${slug(name)})`;
-    const page = this.exported.includes(symbol) ? undefined : this.elsewhere.get(symbol);
+    const page = this.exported.includes(symbol) ? undefined : this.described.symbols.get(symbol);
     if (page !== undefined) return `[${name}](${page}#${slug(name)})`;
     this.symbols.add(symbol);
     return `[${name}](#${slug(name)})`;
@@ -136,15 +197,15 @@ class LibraryPage {
 
 /** Returns the path and the text of the reference of each library. Reads the .d.ts files of the build. */
 export function libraryPages(): [name: string, text: string][] {
-  const described = new Map<TypeSymbol, string>();
+  const described: Described = { symbols: new Map(), members: new Map() };
   return readLibraries(packageRoot, (library, exports, checker): [string, string] => {
     const name = basename(library);
-    const page = new LibraryPage(checker, exports, described);
+    const page = new LibraryPage(`${name}.md`, checker, exports, described);
     const text = generatedPage(`The ${name} library`, [
       `All exports of \`${library}\`. ${introductions[name] ?? ''}`,
       ...page.blocks(),
     ]);
-    for (const symbol of page.symbols) if (!described.has(symbol)) described.set(symbol, `${name}.md`);
+    for (const symbol of page.symbols) if (!described.symbols.has(symbol)) described.symbols.set(symbol, `${name}.md`);
     return [`docs/reference/${name}.md`, text];
   });
 }

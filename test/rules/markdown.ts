@@ -38,3 +38,11 @@ export function linksIn(text: string): string[] {
     .map(([, link = '']) => link)
     .filter((link) => !link.startsWith('http'));
 }
+
+/** Names members or options that another section describes. Each of `places` is a link with the names that it has. */
+export function describedElsewhere(places: Iterable<readonly [link: string, names: readonly string[]]>): string[] {
+  return Array.from(
+    places,
+    ([link, names]) => `Described under ${link}: ${[...new Set(names)].map((name) => `\`${name}\``).join(', ')}.`,
+  );
+}

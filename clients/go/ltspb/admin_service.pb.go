@@ -174,19 +174,18 @@ type GetInstanceRequest struct {
 	Wait int32 `protobuf:"varint,4,opt,name=wait,proto3" json:"wait,omitempty"`
 	// Omits the payload of the job from the reply.
 	WithoutPayload bool `protobuf:"varint,5,opt,name=without_payload,json=withoutPayload,proto3" json:"without_payload,omitempty"`
-	// Returns failed_steps and skipped_steps. Servers before 0.22.0 ignore it.
+	// Returns failed_steps and skipped_steps.
 	WithSteps bool `protobuf:"varint,6,opt,name=with_steps,json=withSteps,proto3" json:"with_steps,omitempty"`
 	// With task_id: returns the live run that has begun, even if a newer one waits, and INVALID_ARGUMENT if several have.
-	// Servers before 0.23.0 ignore it.
 	PreferBegun bool `protobuf:"varint,7,opt,name=prefer_begun,json=preferBegun,proto3" json:"prefer_begun,omitempty"`
 	// Internal. For the worker of a retry, before its runner goes on after a wait for parts: the number of that wait in
-	// its attempt, from 1. Asks for `left_out_parts`. Servers before 0.23.0 ignore it.
+	// its attempt, from 1. Asks for `left_out_parts`.
 	EndedWait int32 `protobuf:"varint,8,opt,name=ended_wait,json=endedWait,proto3" json:"ended_wait,omitempty"`
 	// request_id of the job, with node_group. It takes precedence over instance_id and task_id.
 	RequestId string `protobuf:"bytes,9,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	// Internal. Asks for `schedule_stream`. Since 0.24.0.
+	// Internal. Asks for `schedule_stream`.
 	WithScheduleStream *bool `protobuf:"varint,10,opt,name=with_schedule_stream,json=withScheduleStream,proto3,oneof" json:"with_schedule_stream,omitempty"`
-	// Returns `parts` of the instance. Servers before 0.25.0 ignore it.
+	// Returns `parts` of the instance.
 	WithParts     *bool `protobuf:"varint,11,opt,name=with_parts,json=withParts,proto3,oneof" json:"with_parts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -307,7 +306,7 @@ type GetInstanceResponse struct {
 	// Internal. With `ended_wait`: the error with which the attempt must fail, if it lacks a half-done part that the run
 	// it repeats had with that `wait_number` or a lower one. Otherwise empty.
 	LeftOutParts string `protobuf:"bytes,2,opt,name=left_out_parts,json=leftOutParts,proto3" json:"left_out_parts,omitempty"`
-	// Internal. With `left_out_parts`: the cause of that failure. Since 0.24.0.
+	// Internal. With `left_out_parts`: the cause of that failure.
 	LeftOutCause *EndCause `protobuf:"varint,3,opt,name=left_out_cause,json=leftOutCause,proto3,enum=ltspb.EndCause,oneof" json:"left_out_cause,omitempty"`
 	// Internal. The present `stream` of the live schedule of the run, or of the run of a shard. Unset if there is no such
 	// schedule.
@@ -434,7 +433,7 @@ type AwaitedRun struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Id of the run. Required.
 	InstanceId string `protobuf:"bytes,1,opt,name=instance_id,json=instanceId,proto3" json:"instance_id,omitempty"`
-	// Group of the run. If it is empty, the server looks it up, which is slower and needs 0.24.0.
+	// Group of the run. If it is empty, the server looks it up, which is slower.
 	NodeGroup     string `protobuf:"bytes,2,opt,name=node_group,json=nodeGroup,proto3" json:"node_group,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -650,10 +649,10 @@ type ListInstancesRequest struct {
 	// Excludes the output of failed scripts and web calls from the search for `text`. The server sets it for callers who
 	// may not see that output in all searched groups.
 	NotInOutput bool `protobuf:"varint,18,opt,name=not_in_output,json=notInOutput,proto3" json:"not_in_output,omitempty"`
-	// Returns failed_steps and skipped_steps. Servers before 0.22.0 ignore it.
+	// Returns failed_steps and skipped_steps.
 	WithSteps bool `protobuf:"varint,19,opt,name=with_steps,json=withSteps,proto3" json:"with_steps,omitempty"`
 	// limit_key under which the instances run. Empty means any. Like `text`, it has no index: a call reads up to 20,000
-	// instances that match the other fields. Servers before 0.25.0 ignore it, so check all_filters_applied.
+	// instances that match the other fields. Older servers ignore it, so check all_filters_applied.
 	LimitKey string `protobuf:"bytes,20,opt,name=limit_key,json=limitKey,proto3" json:"limit_key,omitempty"`
 	// Lists only failed runs whose failure has this state. It has no index either, and the same check applies.
 	FailureState FailureState `protobuf:"varint,21,opt,name=failure_state,json=failureState,proto3,enum=ltspb.FailureState" json:"failure_state,omitempty"`
@@ -869,7 +868,7 @@ type ListInstancesResponse struct {
 	// Progress of the search, set in a short page that another page follows: all instances accepted after this time
 	// have been searched. In milliseconds since 1970 UTC.
 	SearchedAfter int64 `protobuf:"varint,3,opt,name=searched_after,json=searchedAfter,proto3" json:"searched_after,omitempty"`
-	// True if `text` was given and applied. Servers of 0.1.0 ignore it and return all instances.
+	// True if `text` was given and applied. Older servers ignore it and return all instances.
 	Filtered bool `protobuf:"varint,4,opt,name=filtered,proto3" json:"filtered,omitempty"`
 	// True if limit_key, failure_state, in_backoff or min_duration was given and applied.
 	AllFiltersApplied *bool `protobuf:"varint,5,opt,name=all_filters_applied,json=allFiltersApplied,proto3,oneof" json:"all_filters_applied,omitempty"`
@@ -966,8 +965,8 @@ type GroupLimits struct {
 	KeyInOrder *bool `protobuf:"varint,7,opt,name=key_in_order,json=keyInOrder,proto3,oneof" json:"key_in_order,omitempty"`
 	// Spaces the starts of all rates of the group and of its keys evenly: unused starts are saved for 20 ms only.
 	EvenStarts *bool `protobuf:"varint,8,opt,name=even_starts,json=evenStarts,proto3,oneof" json:"even_starts,omitempty"`
-	// Time from the end of a run to the erasure of its content, as by EraseJobs. A run with an undelivered result waits for
-	// its delivery. Milliseconds, from a minute to 3,660 days. This and the next two fields need JobTrackers from 0.24.0.
+	// Time from the end of a run to the erasure of its content, as by EraseJobs. A run with an undelivered result waits
+	// for its delivery. Milliseconds, from a minute to 3,660 days.
 	EraseAfter *int64 `protobuf:"varint,9,opt,name=erase_after,json=eraseAfter,proto3,oneof" json:"erase_after,omitempty"`
 	// Time for which ended runs stay readable, if that is longer than the retention. Milliseconds, in the same range.
 	KeepFor *int64 `protobuf:"varint,10,opt,name=keep_for,json=keepFor,proto3,oneof" json:"keep_for,omitempty"`
@@ -1304,7 +1303,7 @@ type SetGroupLimitsRequest struct {
 	// If set, the call fails with VERSION_CONFLICT unless these are all limits of the group.
 	ExpectedLimits *GroupLimits `protobuf:"bytes,3,opt,name=expected_limits,json=expectedLimits,proto3" json:"expected_limits,omitempty"`
 	// Pauses the group for this time, in milliseconds, at most 366 days. A group that is paused without an end stays so.
-	// Leave out `limits.paused`. Since 0.24.0.
+	// Leave out `limits.paused`.
 	PauseFor      *int64 `protobuf:"varint,4,opt,name=pause_for,json=pauseFor,proto3,oneof" json:"pause_for,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1435,7 +1434,7 @@ type ListNodesRequest struct {
 	// Also lists the gateways, and with with_gone those that went with stored entries. A gateway that reaches no tracker
 	// then lists only itself, instead of failing.
 	WithGateways bool `protobuf:"varint,3,opt,name=with_gateways,json=withGateways,proto3" json:"with_gateways,omitempty"`
-	// Internal. Lists only one worker of each group that needs a shared coordinator. Trackers before 0.23.0 ignore it.
+	// Internal. Lists only one worker of each group that needs a shared coordinator.
 	ToCoordinate  bool `protobuf:"varint,4,opt,name=to_coordinate,json=toCoordinate,proto3" json:"to_coordinate,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1828,7 +1827,7 @@ func (x *Node) GetHealth() *TrackerHealth {
 	return nil
 }
 
-// The connections of one tracker. Each fault is empty while that connection works, and for trackers before 0.25.0.
+// The connections of one tracker. Each fault is empty while that connection works.
 type TrackerHealth struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Node id of the tracker.

@@ -470,7 +470,7 @@ type JobResult struct {
 	ScheduledTime int64 `protobuf:"varint,12,opt,name=scheduled_time,json=scheduledTime,proto3" json:"scheduled_time,omitempty"`
 	// True if the message was truncated. It then ends in "… [truncated]".
 	Truncated bool `protobuf:"varint,13,opt,name=truncated,proto3" json:"truncated,omitempty"`
-	// Type of the job, or "default" if it has none. Since 0.25.0.
+	// Type of the job, or "default" if it has none.
 	Type          *string `protobuf:"bytes,14,opt,name=type,proto3,oneof" json:"type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -252,7 +252,7 @@ func (AttemptOutcome) EnumDescriptor() ([]byte, []int) {
 type EndCause int32
 
 const (
-	// It has not ended, or the sender is older than 0.24.0.
+	// It has not ended, or the sender does not know this field.
 	EndCause_END_CAUSE_UNSPECIFIED EndCause = 0
 	// The state or the outcome says all, as for a result, an error of the runner, a cancel or a loss.
 	EndCause_END_CAUSE_ORDINARY EndCause = 1
@@ -282,8 +282,8 @@ const (
 	EndCause_END_CAUSE_WAIT_NOT_NEEDED EndCause = 13
 	// A broadcast cancelled this shard, because its worker is away.
 	EndCause_END_CAUSE_WORKER_AWAY EndCause = 14
-	// The worker could not read the payload, and has not begun the job's code. Before its outcome FAILED or EXCEPTION counts,
-	// the job goes to the newest and then to the oldest worker, without using a retry. Since 0.25.0.
+	// The worker could not read the payload, and has not begun the job's code. Before its outcome FAILED or EXCEPTION
+	// counts, the job goes to the newest and then to the oldest worker, without using a retry.
 	EndCause_END_CAUSE_UNREADABLE_PAYLOAD EndCause = 15
 	// With the outcome SLEEPS: a durable step has failed, and the run sleeps until the next try of that step.
 	EndCause_END_CAUSE_STEP_BACKOFF EndCause = 16
@@ -472,11 +472,11 @@ type Instance struct {
 	FailedSteps int32 `protobuf:"varint,22,opt,name=failed_steps,json=failedSteps,proto3" json:"failed_steps,omitempty"`
 	// Number of the steps that did not run, if failed_steps is set.
 	SkippedSteps int32 `protobuf:"varint,23,opt,name=skipped_steps,json=skippedSteps,proto3" json:"skipped_steps,omitempty"`
-	// Why the run has ended. Programs read this, never the message. Since 0.24.0.
+	// Why the run has ended. Programs read this, never the message.
 	EndCause EndCause `protobuf:"varint,24,opt,name=end_cause,json=endCause,proto3,enum=ltspb.EndCause" json:"end_cause,omitempty"`
-	// True if the run has failed, and a retry of it has succeeded. Not set for parts and steps. Since 0.24.0.
+	// True if the run has failed, and a retry of it has succeeded. Not set for parts and steps.
 	Repaired bool `protobuf:"varint,25,opt,name=repaired,proto3" json:"repaired,omitempty"`
-	// True if its content was erased: `job` has only names and times, and the message is empty. Since 0.24.0.
+	// True if its content was erased: `job` has only names and times, and the message is empty.
 	Erased bool `protobuf:"varint,26,opt,name=erased,proto3" json:"erased,omitempty"`
 	// Name of its data period: the month, date or instant at which that starts. Lists leave it out for parts.
 	Period string `protobuf:"bytes,27,opt,name=period,proto3" json:"period,omitempty"`
@@ -957,14 +957,14 @@ type LogLine struct {
 	Text string `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
 	// True if the text was truncated, or if later lines were dropped because the attempt reached its log limit.
 	Truncated bool `protobuf:"varint,6,opt,name=truncated,proto3" json:"truncated,omitempty"`
-	// Set by the server. As page_token of ListLogs, it returns the lines after this one. Empty before 0.25.0.
+	// Set by the server. As page_token of ListLogs, it returns the lines after this one.
 	Cursor string `protobuf:"bytes,7,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	// Set by the server in the line that marks the gap of a long log: the number of the attempt's lines that were dropped
 	// up to here.
 	Dropped int64 `protobuf:"varint,8,opt,name=dropped,proto3" json:"dropped,omitempty"`
 	// Set by a worker for the lines that the server may drop: their position among such lines of the attempt, from 1. A
-	// line without it is kept as long as its run. Servers before 0.25.0 keep all lines. ListLogs returns it, so that a
-	// follower can count the lines that it has missed: `dropped` of a mark, less the last tail_number that it has read.
+	// line without it is kept as long as its run. ListLogs returns it, so that a follower can count the lines that it has
+	// missed: `dropped` of a mark, less the last tail_number that it has read.
 	TailNumber int64 `protobuf:"varint,9,opt,name=tail_number,json=tailNumber,proto3" json:"tail_number,omitempty"`
 	// Set by a worker: the server replaces the attempt's lines up to this tail_number with one line that marks the gap.
 	// At most the tail_number of this line.

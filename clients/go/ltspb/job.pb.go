@@ -882,7 +882,7 @@ type Job struct {
 	Delay *string `protobuf:"bytes,64,opt,name=delay,proto3,oneof" json:"delay,omitempty"`
 	// Input only. Idempotency key: any text of up to 256 bytes, unique in node_group until the retention has passed after
 	// the job's end. A resend gets the reply of the first submission, with a warning if its content differs.
-	// Another type is refused with REQUEST_ID_CONFLICT. Not for steps and parts. Needs JobTrackers from 0.24.0.
+	// Another type is refused with REQUEST_ID_CONFLICT. Not for steps and parts.
 	RequestId *string `protobuf:"bytes,65,opt,name=request_id,json=requestId,proto3,oneof" json:"request_id,omitempty"`
 	// Media type of the payload, for the runner. Empty means unknown. Maximum 128 characters.
 	ContentType string `protobuf:"bytes,5,opt,name=content_type,json=contentType,proto3" json:"content_type,omitempty"`
@@ -1004,13 +1004,12 @@ type Job struct {
 	// Ignores this submission while any run of its task lives. Otherwise it waits behind one that is running.
 	IgnoreOnExist bool `protobuf:"varint,60,opt,name=ignore_on_exist,json=ignoreOnExist,proto3" json:"ignore_on_exist,omitempty"`
 	// If the run succeeds with unread messages, a new run of the same job gets them. That run fails if it receives none.
-	// `messages.sendOrStart` sets it. Only for a job with a durable runner that is no schedule and no part. Since 0.25.0.
+	// `messages.sendOrStart` sets it. Only for a job with a durable runner that is no schedule and no part.
 	PassesMessages *bool `protobuf:"varint,70,opt,name=passes_messages,json=passesMessages,proto3,oneof" json:"passes_messages,omitempty"`
-	// Refuses this submission with INVALID_ARGUMENT if it would replace a job or schedule of another type, or be ignored as
-	// its duplicate. Typed jobs without replace_on_exist set it. Trackers before 0.23.0 ignore it.
+	// Refuses this submission with INVALID_ARGUMENT if it would replace a job or schedule of another type, or be ignored
+	// as its duplicate. Typed jobs without replace_on_exist set it.
 	SameTypeOnly bool `protobuf:"varint,1010,opt,name=same_type_only,json=sameTypeOnly,proto3" json:"same_type_only,omitempty"`
-	// Internal. Warns in the reply where same_type_only would refuse. Typed jobs with replace_on_exist set it. Trackers
-	// before 0.24.0 ignore it.
+	// Internal. Warns in the reply where same_type_only would refuse. Typed jobs with replace_on_exist set it.
 	WarnOtherType bool `protobuf:"varint,1011,opt,name=warn_other_type,json=warnOtherType,proto3" json:"warn_other_type,omitempty"`
 	// With replace_on_exist: the longest time, in milliseconds, from the first of the submissions that replace each other
 	// to the due time of the job. 0 means no limit. Maximum 366 days.
@@ -1723,8 +1722,8 @@ type RootRun struct {
 	ScheduledTime int64 `protobuf:"varint,2,opt,name=scheduled_time,json=scheduledTime,proto3" json:"scheduled_time,omitempty"`
 	// True if it is a run of a schedule.
 	Scheduled bool `protobuf:"varint,3,opt,name=scheduled,proto3" json:"scheduled,omitempty"`
-	// Internal. True if a run around this one has a limit_key, in any group. Its steps and parts then take no key of their
-	// own, because a run that holds one key while it waits for another could wait for ever. Since 0.25.0.
+	// Internal. True if a run around this one has a limit_key, in any group. Its steps and parts then take no key of
+	// their own, because a run that holds one key while it waits for another could wait for ever.
 	UnderKey      *bool `protobuf:"varint,1000,opt,name=under_key,json=underKey,proto3,oneof" json:"under_key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1986,7 +1985,7 @@ type Step struct {
 	Undoes *bool `protobuf:"varint,10,opt,name=undoes,proto3,oneof" json:"undoes,omitempty"`
 	// Names of the steps of this workflow that the step takes back. It implies `undoes`. Once the step has begun, a retry
 	// that goes on from the failure needs `force` unless all of them run again. Files and libraries can give the names as
-	// `undoes`. From 0.25.0; only workers with the tag lts.can:undone-steps run the workflow.
+	// `undoes`. Only workers with the tag lts.can:undone-steps run the workflow.
 	UndoneSteps   []string `protobuf:"bytes,11,rep,name=undone_steps,json=undoneSteps,proto3" json:"undone_steps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2329,8 +2328,8 @@ type Rerun struct {
 	SucceededSteps []string `protobuf:"bytes,2,rep,name=succeeded_steps,json=succeededSteps,proto3" json:"succeeded_steps,omitempty"`
 	// Steps that do not run. Steps that wait for their success do not run either.
 	SkippedSteps []string `protobuf:"bytes,3,rep,name=skipped_steps,json=skippedSteps,proto3" json:"skipped_steps,omitempty"`
-	// Failed optional steps that go on with their saved work, although later steps have run. Those run again. Workers
-	// of 0.23.0 ignore it, and keep the failure.
+	// Failed optional steps that go on with their saved work, although later steps have run. Those run again. Older
+	// workers ignore it, and keep the failure.
 	ResumedSteps  []string `protobuf:"bytes,1000,rep,name=resumed_steps,json=resumedSteps,proto3" json:"resumed_steps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2409,7 +2408,7 @@ type Script struct {
 	// values up to 8,192 bytes. Lists of jobs hide the values.
 	Environment map[string]string `protobuf:"bytes,4,rep,name=environment,proto3" json:"environment,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Working folder on the worker, as an absolute path. Default: the home folder of the user. With archive_url it is a
-	// relative path in the archive, since 0.24.0.
+	// relative path in the archive.
 	Folder string `protobuf:"bytes,5,opt,name=folder,proto3" json:"folder,omitempty"`
 	// User on the worker that runs the program. Default: the user of the worker.
 	User string `protobuf:"bytes,6,opt,name=user,proto3" json:"user,omitempty"`
@@ -2423,8 +2422,8 @@ type Script struct {
 	ArchiveUrl string `protobuf:"bytes,9,opt,name=archive_url,json=archiveUrl,proto3" json:"archive_url,omitempty"`
 	// SHA-256 of that file, as 64 hexadecimal digits. Required with archive_url.
 	ArchiveSha256 string `protobuf:"bytes,10,opt,name=archive_sha256,json=archiveSha256,proto3" json:"archive_sha256,omitempty"`
-	// Headers of the request for the archive, as in WebCall. They and the path or query of archive_url can refer to secrets.
-	// Since 0.24.0.
+	// Headers of the request for the archive, as in WebCall. They and the path or query of archive_url can refer to
+	// secrets.
 	ArchiveHeaders map[string]string `protobuf:"bytes,11,rep,name=archive_headers,json=archiveHeaders,proto3" json:"archive_headers,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -2762,12 +2761,12 @@ type Sharding struct {
 	// the order of their indexes. 0 means no limit. Only workers with the tag lts.can:flow split such a job.
 	MaxParallel int32 `protobuf:"varint,6,opt,name=max_parallel,json=maxParallel,proto3" json:"max_parallel,omitempty"`
 	// Load of each shard, in order, from 1 to 1,000,000. Further shards have the last one. Default 1.
-	// Without an allocation they mean BALANCED, since 0.24.0.
+	// Without an allocation they mean BALANCED.
 	// Only workers with the tag lts.can:allocation split a job with loads or with CUSTOM.
 	Loads []int32 `protobuf:"varint,7,rep,packed,name=loads,proto3" json:"loads,omitempty"`
 	// Makes a broadcast run every shard: the shard of a worker that has left moves to another worker, with its parameter.
-	// Set it if the runner divides its work by the index and the count of its shard. Since 0.25.0. Only workers with the
-	// tag lts.can:every-index split such a job.
+	// Set it if the runner divides its work by the index and the count of its shard. Only workers with the tag
+	// lts.can:every-index split such a job.
 	EveryIndex    *bool `protobuf:"varint,8,opt,name=every_index,json=everyIndex,proto3,oneof" json:"every_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2937,8 +2936,8 @@ type Parent struct {
 	// parameters and shard succeeded in that earlier run and added no parts, this one succeeds with the same result,
 	// without running. Unset: it runs.
 	Repeats string `protobuf:"bytes,3,opt,name=repeats,proto3" json:"repeats,omitempty"`
-	// Internal. True if the part is a job of its own: a step of a workflow or, from 0.25.0, a part of a batch. It then has
-	// its limit_key, owns the parts that it adds, and can wait for them. To run in another group, a part of a batch is a
+	// Internal. True if the part is a job of its own: a step of a workflow or a part of a batch. It then has its
+	// limit_key, owns the parts that it adds, and can wait for them. To run in another group, a part of a batch is a
 	// workflow with the single step "lts.part", which has the job.
 	Step bool `protobuf:"varint,4,opt,name=step,proto3" json:"step,omitempty"`
 	// Output only. Id of the part that has added this one. Empty if the run itself has.
@@ -2953,8 +2952,8 @@ type Parent struct {
 	WaitNumber int32 `protobuf:"varint,1001,opt,name=wait_number,json=waitNumber,proto3" json:"wait_number,omitempty"`
 	// Internal. A label by which a worker library recognizes the durable step that has added the part: up to 32 of 0-9
 	// a-f and the dot. The first value is kept. A part that another part adds gets the label of that one. Not set in jobs
-	// that are handed out. From 0.24.0 it may be "batch:" and the name of a batch, which lists show even without
-	// with_jobs: see ReadBatch. A part sends "0" with a part that has no name, which is refused in a batch.
+	// that are handed out. It may be "batch:" and the name of a batch, which lists show even without with_jobs: see
+	// ReadBatch. A part sends "0" with a part that has no name, which is refused in a batch.
 	Origin        string `protobuf:"bytes,1002,opt,name=origin,proto3" json:"origin,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

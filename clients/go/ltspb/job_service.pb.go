@@ -297,8 +297,8 @@ type ReadBatchRequest struct {
 	Joined int32 `protobuf:"varint,5,opt,name=joined,proto3" json:"joined,omitempty"`
 	// next_page_token of the previous reply. Empty asks whether the batch has ended.
 	PageToken string `protobuf:"bytes,6,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	// Maximum number of parts of the batch that have not ended, up to 1,000. 0 means no limit. The worker keeps it for the
-	// parts that it gives, and the JobTracker for those that it takes over from earlier runs. Since 0.25.0.
+	// Maximum number of parts of the batch that have not ended, up to 1,000. 0 means no limit. The worker keeps it for
+	// the parts that it gives, and the JobTracker for those that it takes over from earlier runs.
 	MaxParallel int32 `protobuf:"varint,7,opt,name=max_parallel,json=maxParallel,proto3" json:"max_parallel,omitempty"`
 	// True if the worker has further parts. The call then asks only for `room`. Needs max_parallel.
 	HasMore bool `protobuf:"varint,8,opt,name=has_more,json=hasMore,proto3" json:"has_more,omitempty"`
@@ -831,7 +831,7 @@ type SubmitJobsRequest struct {
 	// instance only if its own instance_id is newer.
 	FromFailStore bool `protobuf:"varint,2,opt,name=from_fail_store,json=fromFailStore,proto3" json:"from_fail_store,omitempty"`
 	// True if the caller keeps the jobs itself until a tracker has them. A gateway then replies REJECTED with may_repeat
-	// in place of STORED_LOCALLY. Gateways of 0.14.1 ignore it.
+	// in place of STORED_LOCALLY.
 	NoFailStore   bool `protobuf:"varint,3,opt,name=no_fail_store,json=noFailStore,proto3" json:"no_fail_store,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -959,10 +959,10 @@ type SubmitResult struct {
 	MayBeStored bool `protobuf:"varint,8,opt,name=may_be_stored,json=mayBeStored,proto3" json:"may_be_stored,omitempty"`
 	// REJECTED and NOT_OWNER: the reason is temporary, so the same job may be accepted later.
 	MayRepeat bool `protobuf:"varint,9,opt,name=may_repeat,json=mayRepeat,proto3" json:"may_repeat,omitempty"`
-	// Internal. For a refused part or step of a retry: the cause that its attempt reports if it fails. Since 0.24.0.
+	// Internal. For a refused part or step of a retry: the cause that its attempt reports if it fails.
 	EndCause *EndCause `protobuf:"varint,10,opt,name=end_cause,json=endCause,proto3,enum=ltspb.EndCause,oneof" json:"end_cause,omitempty"`
 	// True if the request_id was stored before, so that this submission has started nothing. The outcome is that of the
-	// first one, which may be an earlier try of the same call. Since 0.25.0.
+	// first one, which may be an earlier try of the same call.
 	Resent *bool `protobuf:"varint,11,opt,name=resent,proto3,oneof" json:"resent,omitempty"`
 	// With `resent`: the present state of the first run. Not set if there is none, as for a schedule or an ignored duplicate.
 	FirstRunState *InstanceState `protobuf:"varint,12,opt,name=first_run_state,json=firstRunState,proto3,enum=ltspb.InstanceState,oneof" json:"first_run_state,omitempty"`
@@ -1094,11 +1094,11 @@ type CancelJobRequest struct {
 	// Group of the job. Required without instance_id.
 	NodeGroup string `protobuf:"bytes,3,opt,name=node_group,json=nodeGroup,proto3" json:"node_group,omitempty"`
 	// Internal. With instance_id: cancels the run only if it is not running, and stores this as its message, truncated at
-	// 64 KiB. Otherwise the error is NOT_FOUND. Workers mark their own cancels of steps and shards with it. Since 0.23.0.
+	// 64 KiB. Otherwise the error is NOT_FOUND. Workers mark their own cancels of steps and shards with it.
 	Message *string `protobuf:"bytes,4,opt,name=message,proto3,oneof" json:"message,omitempty"`
 	// request_id of the job. It takes precedence over instance_id and task_id.
 	RequestId string `protobuf:"bytes,5,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	// Internal. With message: the cause that is stored beside it. Since 0.24.0.
+	// Internal. With message: the cause that is stored beside it.
 	EndCause      *EndCause `protobuf:"varint,6,opt,name=end_cause,json=endCause,proto3,enum=ltspb.EndCause,oneof" json:"end_cause,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -110,7 +110,6 @@ type SendMessageRequest struct {
 	// A further message to the run with this name and id is ignored. One line of at most 128 characters. Default: a new id.
 	MessageId string `protobuf:"bytes,6,opt,name=message_id,json=messageId,proto3" json:"message_id,omitempty"`
 	// If it is set, a live run must have this type and `passes_messages`; otherwise the call fails with INVALID_ARGUMENT.
-	// Since 0.25.0.
 	JobType       *string `protobuf:"bytes,7,opt,name=job_type,json=jobType,proto3,oneof" json:"job_type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -203,7 +202,7 @@ type SendMessageResponse struct {
 	// True if the run had a message with this name and id already. That one counts. With `passes_messages`, so does one
 	// of the 20 runs of its task before it.
 	Duplicate bool `protobuf:"varint,2,opt,name=duplicate,proto3" json:"duplicate,omitempty"`
-	// True if the request had `job_type`. Servers before 0.25.0 ignore that field, and leave this one unset.
+	// True if the request had `job_type`. Older servers ignore that field, and leave this one unset.
 	HasCheckedType *bool `protobuf:"varint,3,opt,name=has_checked_type,json=hasCheckedType,proto3,oneof" json:"has_checked_type,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache

@@ -129,7 +129,7 @@ type Schedule struct {
 	// The coming time that SkipNextTime has marked, in milliseconds since 1970 UTC. 0 means none.
 	SkippedTime int64 `protobuf:"varint,17,opt,name=skipped_time,json=skippedTime,proto3" json:"skipped_time,omitempty"`
 	// Number of runs that fire_count leaves out: those of triggers, backfills, retries and upstream schedules. Unset if
-	// there were none. Only JobTrackers from 0.25.0 count them.
+	// there were none.
 	ManualCount *int64 `protobuf:"varint,18,opt,name=manual_count,json=manualCount,proto3,oneof" json:"manual_count,omitempty"`
 	// Time at which the last of these runs was created, in milliseconds since 1970 UTC.
 	LastManualTime *int64 `protobuf:"varint,19,opt,name=last_manual_time,json=lastManualTime,proto3,oneof" json:"last_manual_time,omitempty"`

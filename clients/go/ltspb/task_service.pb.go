@@ -31,7 +31,7 @@ const (
 	// lease is still renewed.
 	StopReason_STOP_REASON_CANCELLED StopReason = 1
 	// The attempt has passed the `execution_timeout` of its job. Its lease is renewed for as long again, but at least a
-	// minute; trackers before 0.23.0 do not renew it. Stop the code, then end the attempt.
+	// minute. Stop the code, then end the attempt.
 	// Any outcome but SUCCESS and FAILED is stored as EXCEPTION, "timed out after …", and so is
 	// the end of the lease. The time counts anew when the group gets another owner.
 	StopReason_STOP_REASON_TIMEOUT StopReason = 2
@@ -93,8 +93,8 @@ type TakeTasksRequest struct {
 	NodeId string `protobuf:"bytes,2,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
 	// Job types that the caller runs. Required. 1 to 1,000. A job without a type has the type `default`.
 	Types []string `protobuf:"bytes,3,rep,name=types,proto3" json:"types,omitempty"`
-	// Tags of the caller, for jobs that ask for them in Placement.tags. Maximum 100, each with up to 128 characters.
-	// With `lts.can:period`, the caller gets jobs with a `data_period`. From 0.23.0, that has `from`, `until` and `date`.
+	// Tags of the caller, for jobs that ask for them in Placement.tags. Maximum 100, each with up to 128 characters. With
+	// `lts.can:period`, the caller gets jobs with a `data_period`. That has `from`, `until` and `date`.
 	Tags []string `protobuf:"bytes,4,rep,name=tags,proto3" json:"tags,omitempty"`
 	// Amounts that the node offers to all its jobs together, by name, in the form of Placement.resources. Maximum 8 names.
 	Resources map[string]string `protobuf:"bytes,5,rep,name=resources,proto3" json:"resources,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
@@ -110,7 +110,7 @@ type TakeTasksRequest struct {
 	Wait *int64 `protobuf:"varint,9,opt,name=wait,proto3,oneof" json:"wait,omitempty"`
 	// Length of the lease of each task, in milliseconds, from 5 seconds to 12 hours. 0 means 60 seconds.
 	Lease int64 `protobuf:"varint,10,opt,name=lease,proto3" json:"lease,omitempty"`
-	// Host name of the caller, for display. Up to 128 characters. From 0.23.0, like the next two.
+	// Host name of the caller, for display. Up to 128 characters.
 	Host string `protobuf:"bytes,11,opt,name=host,proto3" json:"host,omitempty"`
 	// Process id of the caller, for display.
 	Pid int32 `protobuf:"varint,12,opt,name=pid,proto3" json:"pid,omitempty"`
@@ -288,8 +288,7 @@ type ExtendTaskRequest struct {
 	// New log lines, at most 1,000. Only `text` is required; `at` defaults to now, and `instance_id` and `attempt` are
 	// ignored. The reply comes after they are stored. A repeated call may store them twice.
 	Logs []*LogLine `protobuf:"bytes,8,rep,name=logs,proto3" json:"logs,omitempty"`
-	// True if the attempt only waits for its parts, as `waiting` of Progress. Set it in all later extensions too. From
-	// 0.23.0.
+	// True if the attempt only waits for its parts, as `waiting` of Progress. Set it in all later extensions too.
 	Waiting       bool `protobuf:"varint,9,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -415,10 +414,10 @@ type EndTaskRequest struct {
 	// Only with INTERRUPTED: true if the job's code has certainly not begun. Then even a job with `on_worker_loss` FAIL
 	// runs again.
 	NotBegun bool `protobuf:"varint,11,opt,name=not_begun,json=notBegun,proto3" json:"not_begun,omitempty"`
-	// As in TaskResult. Only UNREADABLE_PAYLOAD needs to be given: the tracker itself sets TIMED_OUT. Since 0.24.0.
+	// As in TaskResult. Only UNREADABLE_PAYLOAD needs to be given: the tracker itself sets TIMED_OUT.
 	EndCause *EndCause `protobuf:"varint,12,opt,name=end_cause,json=endCause,proto3,enum=ltspb.EndCause,oneof" json:"end_cause,omitempty"`
 	// Internal. Id of the last part that the attempt has added. If a rewind of the store has lost it, the attempt ends
-	// INTERRUPTED. Since 0.24.0.
+	// INTERRUPTED.
 	LastPart      *string `protobuf:"bytes,13,opt,name=last_part,json=lastPart,proto3,oneof" json:"last_part,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

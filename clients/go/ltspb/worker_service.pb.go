@@ -55,7 +55,7 @@ type Task struct {
 	// is only valid together with the parts of that run. A runner that begins without it repeats work.
 	WithheldCheckpoint bool `protobuf:"varint,12,opt,name=withheld_checkpoint,json=withheldCheckpoint,proto3" json:"withheld_checkpoint,omitempty"`
 	// Internal. Only for a type that ends with ".failed": true if another worker would get the job after the end cause
-	// UNREADABLE_PAYLOAD. Since 0.25.0.
+	// UNREADABLE_PAYLOAD.
 	HasNextReader *bool `protobuf:"varint,13,opt,name=has_next_reader,json=hasNextReader,proto3,oneof" json:"has_next_reader,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

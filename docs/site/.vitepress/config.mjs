@@ -1,9 +1,10 @@
 // The site shows the repository's Markdown at the same paths, so that relative links work in both.
-import { existsSync, readFileSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitepress';
-import { slug } from '../../../test/rules/markdown.ts';
+import { llmsText } from '../../../test/rules/llms-text.ts';
+import { linksIn, slug } from '../../../test/rules/markdown.ts';
 
 const site = fileURLToPath(new URL('..', import.meta.url));
 const root = join(site, '../..');
@@ -63,6 +64,19 @@ const siteVue = {
   resolveId: (id, _importer, { ssr }) => (ssr && /^vue(\/|$)/.test(id) ? { id, external: true } : null),
 };
 
+/**
+ * Writes llms.txt, and copies the Markdown files to which it links beside their pages.
+ * @param {import('vitepress').SiteConfig} config
+ */
+function writeLlmsText({ outDir }) {
+  const text = llmsText(
+    readFileSync(join(root, 'README.md'), 'utf8'),
+    readFileSync(join(root, 'docs/README.md'), 'utf8'),
+  );
+  writeFileSync(join(outDir, 'llms.txt'), text);
+  for (const path of [...linksIn(text), 'docs/README.md']) cpSync(join(root, path), join(outDir, path));
+}
+
 export default defineConfig({
   title: 'LTS over gRPC',
   description: 'A distributed job scheduler',
@@ -76,11 +90,15 @@ export default defineConfig({
     config: (markdown) => markdown.use(showSourcePaths).use(keepBraces),
   },
   themeConfig: {
-    nav: [{ text: 'Manual', link: '/docs/README' }],
+    nav: [
+      { text: 'Manual', link: '/docs/README' },
+      { text: 'Production', link: '/docs/operations/production' },
+    ],
     sidebar: sidebar(),
     search: { provider: 'local' },
   },
   vite: { plugins: [siteVue], build: { chunkSizeWarningLimit: 2_000 } },
+  buildEnd: writeLlmsText,
   // VitePress only logs an error of a page, and writes that page without its content.
   transformHtml(html, _file, { page }) {
     if (page !== '404.md' && !html.includes('<h1')) throw new Error(`${page} has not been rendered`);

@@ -7,7 +7,7 @@ import { isRetryable, readInstance } from './wait-for-end.js';
 
 /** A line of a run's log. */
 export interface LogLine extends Omit<ReadLine, 'cursor' | 'dropped'> {
-  /** The place of the line, for the option `after` of `followLogs`. Empty from a JobTracker before 0.25.0. */
+  /** The place of the line, for the option `after` of `followLogs`. Empty if the JobTracker gives none. */
   cursor?: string;
   /** Above 0 in the line that marks the gap of a long log: the number of dropped lines that this reader has missed. */
   dropped?: number;

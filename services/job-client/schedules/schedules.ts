@@ -129,7 +129,7 @@ export class Schedules {
   /**
    * Makes the schedule exist as given, and changes nothing if it already does. Its suspension and its count stay, and so
    * does its next time unless the times change. Throws NOT_CHANGEABLE if an owner declares it or a single job has its
-   * task, and OLDER_TRACKER before 0.25.0.
+   * task, and OLDER_TRACKER if the server lacks this call.
    */
   async put(schedule: JobInput): Promise<PutScheduleResponse__Output> {
     const job = checkJob(withEndlessRepeat(schedule), this.#submitNodeGroup);
@@ -215,7 +215,7 @@ export class Schedules {
 
   /**
    * Brings a deleted schedule back until the retention ends. It returns suspended, and fires no missed time. Throws
-   * NOT_CHANGEABLE if a single job has its task, and OLDER_TRACKER before 0.25.0.
+   * NOT_CHANGEABLE if a single job has its task, and OLDER_TRACKER if the server lacks this call.
    */
   async restore(name: ScheduleName): Promise<RestoreScheduleResponse__Output> {
     const request = checkScheduleName(name);

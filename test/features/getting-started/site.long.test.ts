@@ -36,6 +36,16 @@ it('the site shows braces as text, and a link to a source file as its path', () 
   expect(html.replaceAll(/<[^>]*>/g, '')).toContain('{{secret.A}}, {{secret.B}}, index, image (deploy/Dockerfile)');
 });
 
+it('the site has an llms.txt, and the Markdown to which it links', () => {
+  project.write({
+    'docs/README.md': '# Index\n\n## Start\n\n| page | topic |\n|---|---|\n| [Page](guides/page.md) | A topic |\n',
+  });
+  expect(build('Its text.')).toMatchObject({ status: 0 });
+  const read = (path: string): string => readFileSync(join(site, '.vitepress/dist', path), 'utf8');
+  expect(read('llms.txt')).toContain('- [Page](docs/guides/page.md): A topic');
+  expect(read('docs/guides/page.md')).toContain('Its text.');
+});
+
 it.each([
   ['[gone](gone.md)', 'dead link'],
   ['[gone](../../deploy/gone.yaml)', 'dead link'],
