@@ -100,8 +100,8 @@ func (p *attemptParts) storedJob(batch string, part Part) *ltspb.Job {
 	run, job := p.task.Job, proto.CloneOf(part.job)
 	if job.LimitKey != "" && (run.LimitKey != "" || run.GetRootRun().GetUnderKey()) {
 		p.keyWarning.Do(func() {
-			p.warn(fmt.Sprintf("lts: the limits of the key %s do not apply to part %s and its like, because a run around "+
-				"them has a key; limit them with MaxParallel", job.LimitKey, part.name))
+			p.warn(fmt.Sprintf("lts: the limits of the key %s do not apply to part %s and similar parts, because their parent "+
+				"run has a key; limit them with MaxParallel", job.LimitKey, part.name))
 		})
 	}
 	if run.OnWorkerLoss == ltspb.OnWorkerLoss_ON_WORKER_LOSS_FAIL && job.OnWorkerLoss == 0 {

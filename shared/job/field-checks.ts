@@ -92,7 +92,7 @@ export function payload(value: unknown, field: string): unknown {
   if (!(bytes instanceof Uint8Array))
     return refuse(field, value, 'give a Uint8Array, a Buffer or a text, or use payload_json');
   if (bytes.length > maxPayloadBytes)
-    refuse(field, `${bytes.length} bytes long`, 'at most 1 MiB; store it elsewhere and submit where it lies');
+    refuse(field, `${bytes.length} bytes long`, 'at most 1 MiB; store the data elsewhere and submit its URL or id');
   return bytes;
 }
 

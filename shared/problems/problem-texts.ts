@@ -27,7 +27,7 @@ const zhRuns = ({ count, values }: Words): string => `${values['at_least'] ? '�
 
 /** The headline of each kind in English and in Chinese. */
 const headlines: Record<ProblemKindName, readonly [Headline, Headline]> = {
-  STORE_AWAY: ['The store cannot be used, so no job starts or ends', '存储不可用，任务无法开始或结束'],
+  STORE_AWAY: ['The store is unavailable, so no job can start or finish', '存储不可用，任务无法开始或结束'],
   REGISTRY_AWAY: ['The registry cannot be reached, so no tracker can take over', '无法连接注册中心，不能故障转移'],
   PARTITION_UNOWNED: [
     (w) => `${counted(w.count, 'partition has', 'partitions have')} no owner`,
@@ -45,11 +45,11 @@ const headlines: Record<ProblemKindName, readonly [Headline, Headline]> = {
   REPLICA_ASYNC: ['The database has only asynchronous replicas', '数据库只有异步副本'],
   STORE_MOVED: ['The store has moved to another server', '存储已迁移到另一台服务器'],
   STORE_REWOUND: ['The store went back in time', '存储已回退到较早的状态'],
-  LONG_SNAPSHOT: ['An old snapshot in the database slows the queues', '数据库中的旧快照拖慢了队列'],
+  LONG_SNAPSHOT: ['A long-running transaction in the database slows the queues', '数据库中的旧快照拖慢了队列'],
   CLOCK_OFFSET: ['The clocks of a tracker and the store differ', 'JobTracker 与存储的时钟不一致'],
   CLOCK_JUMPED: ['The clock of the store has jumped', '存储的时钟发生了跳变'],
-  PLAIN_TEXT_OPEN: ['Servers accept plain text without tokens', '有服务器接受不带令牌的明文连接'],
-  ACCESS_EXPIRES: ['A certificate or token ends soon', '证书或令牌即将过期'],
+  PLAIN_TEXT_OPEN: ['Some servers accept connections without TLS and tokens', '有服务器接受不带令牌的明文连接'],
+  ACCESS_EXPIRES: ['A certificate or token expires soon', '证书或令牌即将过期'],
   ACCESS_FILE_INVALID: ['A file of an access folder cannot be used', '访问目录中有文件无法使用'],
   ISSUER_UNCHECKED: ['The issuer of tokens is not checked', '未校验令牌的签发者'],
   PROVIDER_UNAVAILABLE: ['An identity provider cannot be reached', '无法连接身份提供方'],
@@ -59,12 +59,12 @@ const headlines: Record<ProblemKindName, readonly [Headline, Headline]> = {
     'All trackers are drained, so they keep their partitions',
     '所有 JobTracker 都已停止派发，因此仍保留各自的分区',
   ],
-  TRACKER_UNREACHABLE: ['Nobody reaches a tracker at its advertised address', '有 JobTracker 的公布地址无法访问'],
+  TRACKER_UNREACHABLE: ['A tracker is unreachable at its advertised address', '有 JobTracker 的公布地址无法访问'],
   TRACKER_WITHOUT_STORE: ['A tracker cannot use the store, while others can', '有 JobTracker 无法使用存储，其他的正常'],
   TRACKER_SLOW: [(w) => `Tracker ${w.subject} is overloaded`, (w) => `JobTracker ${w.subject} 负载过高`],
   CHANNEL_FAILING: [(w) => `Channel ${w.subject} cannot deliver notices`, (w) => `通道 ${w.subject} 无法发送通知`],
   CALENDAR_ENDS: [
-    (w) => `Calendar ${w.subject} is complete only until ${w.values['until']}`,
+    (w) => `Calendar ${w.subject} lists holidays only until ${w.values['until']}`,
     (w) => `日历 ${w.subject} 的规则只到 ${w.values['until']}`,
   ],
   HANDLERS_HELD: [
@@ -72,12 +72,15 @@ const headlines: Record<ProblemKindName, readonly [Headline, Headline]> = {
     (w) => `分组 ${w.group} 的失败处理任务无法启动`,
   ],
   FAILSTORE_OLD: [
-    (w) => `Gateway ${w.subject} keeps ${counted(w.count, 'request')} that it could not send`,
+    (w) => `Gateway ${w.subject} keeps ${counted(w.count, 'request')} that it could not deliver`,
     (w) => `网关 ${w.subject} 积压了 ${w.count} 个未能发送的请求`,
   ],
-  GATEWAY_CUT_OFF: [(w) => `Gateway ${w.subject} reaches no tracker`, (w) => `网关 ${w.subject} 无法连接 JobTracker`],
+  GATEWAY_CUT_OFF: [
+    (w) => `Gateway ${w.subject} cannot reach any tracker`,
+    (w) => `网关 ${w.subject} 无法连接 JobTracker`,
+  ],
   GATEWAY_BACKLOG: [
-    (w) => `Gateway ${w.subject} cannot pass on ${counted(w.count, 'request')}`,
+    (w) => `Gateway ${w.subject} cannot forward ${counted(w.count, 'request')}`,
     (w) => `网关 ${w.subject} 有 ${w.count} 个请求无法转发`,
   ],
   GATEWAY_GONE: [(w) => `The cluster has lost ${counted(w.count, 'gateway')}`, (w) => `集群失去了 ${w.count} 个网关`],
@@ -97,7 +100,7 @@ const headlines: Record<ProblemKindName, readonly [Headline, Headline]> = {
   RUN_STALLED: [(w) => `A run of ${w.jobs} makes no progress`, (w) => `${w.jobs} 的运行没有进展`],
   TASK_BLOCKED: [(w) => `Due runs of ${w.jobs} are blocked`, (w) => `${w.jobs} 的到期运行被阻塞`],
   FOLLOWER_MISSING: [
-    (w) => `The follower ${w.subject} of group ${w.group} was not started`,
+    (w) => `The downstream schedule ${w.subject} of group ${w.group} was not started`,
     (w) => `分组 ${w.group} 的后续调度 ${w.subject} 未被启动`,
   ],
   KEY_BLOCKED: [
@@ -141,7 +144,7 @@ const headlines: Record<ProblemKindName, readonly [Headline, Headline]> = {
     (w) => `${w.count === 1 ? 'Period' : 'Periods'} ${w.values['open_periods']} of ${w.jobs} did not succeed`,
     (w) => `${w.jobs} 的周期 ${w.values['open_periods']} 尚未成功`,
   ],
-  WORKFLOW_HELD: [(w) => `A workflow of ${w.jobs} waits for a person`, (w) => `${w.jobs} 的工作流在等待人工处理`],
+  WORKFLOW_HELD: [(w) => `A workflow of ${w.jobs} waits for an operator`, (w) => `${w.jobs} 的工作流在等待人工处理`],
   APPROVAL_WAITS: [
     (w) =>
       w.subject === ''

@@ -5,11 +5,11 @@ import { type Language, languages } from './problem-texts.js';
 type Remedy = readonly [english: string, chinese: string];
 
 const hung: Remedy = [
-  'Read the log of the run, and cancel it by its id if it hangs. If it is only slow, let it report progress',
+  'Read the log of the run, and cancel the run by its id if it hangs. If it is only slow, make its runner report progress',
   '查看该运行的日志；若已卡住，请按 ID 取消。若只是较慢，请让它报告进度',
 ];
 const slow: Remedy = [
-  'The run still logs, so let it end. If it always takes this long, let it report progress or give it more time',
+  'The run is still writing log lines, so let it finish. If it always takes this long, make its runner report progress, or allow it more time',
   '该运行仍在写日志，请等它结束。若它总是需要这么久，请让它报告进度，或给它留出更多时间',
 ];
 const failed: Remedy = [
@@ -17,7 +17,7 @@ const failed: Remedy = [
   '排除原因后用 --only-failed 重试失败的运行，已完成的工作会保留',
 ];
 const late: Remedy = [
-  'Ask a waiting run why it waits. Add workers, raise the limit, or cancel a run that hangs',
+  'Use lts job explain to see why a run waits. Then add workers, raise the limit, or cancel a run that hangs',
   '查看运行等待的原因，然后增加执行节点、提高限制，或取消卡住的运行',
 ];
 const crashed: Remedy = [
@@ -29,11 +29,11 @@ const remedies: Partial<Record<ProblemKindName, Remedy>> = {
   RUN_STALLED: hung,
   TASK_BLOCKED: hung,
   KEY_BLOCKED: [
-    'Let the run that holds the key end: fix its error, or cancel it by its id',
+    'One run blocks the other jobs of this key. Fix its error, or cancel it by its id',
     '让占用该键的运行结束：排除其错误，或按 ID 取消它',
   ],
   RUNS_LONG: [
-    'Read the log of the run, and cancel it by its id if it hangs',
+    'Read the log of the run, and cancel the run by its id if it hangs',
     '查看该运行的日志；若已卡住，请按 ID 取消',
   ],
   RETRIES_FAILING: [
@@ -46,15 +46,15 @@ const remedies: Partial<Record<ProblemKindName, Remedy>> = {
   PAUSED: ['Resume the group', '恢复该分组'],
   KEY_PAUSED: ['Resume the key', '恢复该键'],
   FOLLOWER_MISSING: [
-    'Create its schedule or correct its name, then run what it has missed',
+    'Create the downstream schedule or correct its name in followers, then trigger the runs that it has missed',
     '创建该定时计划或更正其名称，然后补跑错过的部分',
   ],
   WORKFLOW_HELD: [
-    'Open the run, and release it or decide about its failed step',
+    'Open the run. Release the workflow if it is on hold, or retry, skip or mark as succeeded its failed step',
     '打开该运行，解除暂停或处理失败的步骤',
   ],
   NOT_SUCCEEDED: [
-    'Check whether its last run has failed, still runs or never began',
+    'Check whether the last run has failed, is still running or never started',
     '检查最近的运行是已失败、仍在运行还是从未开始',
   ],
   TIMED_OUT: [

@@ -18,11 +18,12 @@ export async function timesOfPeriods(
     refuse(
       'period',
       period,
-      `it has ${all.length} periods of the schedule; a backfill runs the open ones, and a trigger with ${all[0]?.period}..${all.at(-1)?.period} runs all`,
+      `it covers ${all.length} periods of the schedule; a backfill runs the open ones, and a trigger with ${all[0]?.period}..${all.at(-1)?.period} runs all`,
     );
   const periods = all.filter(({ state }) => all.length === 1 || state !== 'no_time');
   const early = periods.find(({ scheduled_time: time }) => time === 0);
   if (early) refuse('period', period, `the period of ${early.period} is not due yet`);
-  if (periods.length === 0) refuse('period', period, 'the schedule has no time for these periods; name a single one');
+  if (periods.length === 0)
+    refuse('period', period, 'the schedule has no scheduled time for these periods; name a single period');
   return periods.map(({ scheduled_time: time }) => time);
 }

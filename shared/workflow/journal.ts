@@ -164,7 +164,7 @@ export function obstacleAt(journal: Journal, name: string | undefined): string |
 export function partsObstacle({ entries }: Journal): string | undefined {
   for (const entry of entries.filter((each) => hasFailedParts(each) || each.sawFailedParts)) {
     const step = entry.followedBy ?? (stateOfEntry(entry) === 'SUCCEEDED' ? entry.name : undefined);
-    if (step !== undefined) return `its failed parts would run again, although step ${step} may have made up for them`;
+    if (step !== undefined) return `its failed parts would run again, although step ${step} may have done their work`;
   }
   return undefined;
 }

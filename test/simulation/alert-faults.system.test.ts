@@ -104,7 +104,7 @@ it.each([
   };
   for (const { lane } of world.runningTrackers) lane.refusing = 'STORE_FAILED';
   await fixture.pass(4 * minute);
-  const headline = 'The store cannot be used, so no job starts or ends';
+  const headline = 'The store is unavailable, so no job can start or finish';
   expect(fixture.told()).toEqual([[headline]]);
   for (const { lane } of world.runningTrackers) lane.refusing = undefined;
   await fixture.pass(3 * minute);

@@ -66,7 +66,7 @@ it('a killed tracker is told and listed, and one that has shut down is not', asy
 it.each([
   [1, { stopped: true }, []],
   [1, {}, ['The cluster has lost 1 gateway']],
-  [11, { stopped: true, stored: 2 }, ['Gateway g on h cannot pass on 2 requests', 'The cluster has lost 1 gateway']],
+  [11, { stopped: true, stored: 2 }, ['Gateway g on h cannot forward 2 requests', 'The cluster has lost 1 gateway']],
 ])('a gateway whose reports end after %i min with %j is told as %j', async (minutes, last, told) => {
   const fixture = await start();
   for (let left = 6 * minutes; left >= 0; left--) {

@@ -89,7 +89,7 @@ it('alarms from 30 days before a calendar runs out', async () => {
   await fixture.put('calendar', 'far', { valid_until: '2027-02-15' });
   await fixture.put('calendar', 'near', { valid_until: '2027-02-14' });
   await fixture.pass(minute);
-  const headline = 'Calendar near is complete only until 2027-02-14';
+  const headline = 'Calendar near lists holidays only until 2027-02-14';
   expect(fixture.told()).toEqual([[headline]]);
   await fixture.put('calendar', 'near', { valid_until: '2027-12-31' });
   await fixture.pass(3 * minute);

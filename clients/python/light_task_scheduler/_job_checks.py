@@ -80,5 +80,6 @@ def _job_refusal(job: Json) -> str:
         return "the job has a delay and a start time; give only one"
     payload_bytes = len((job.get("payload") or "").rstrip("=")) * 3 // 4
     if payload_bytes > _MAX_PAYLOAD_BYTES:
-        return f"payload is {payload_bytes} bytes long; at most 1 MiB; store it elsewhere and submit where it lies"
+        advice = "store the data elsewhere and submit its URL or id"
+        return f"payload is {payload_bytes} bytes long; at most 1 MiB; {advice}"
     return ""

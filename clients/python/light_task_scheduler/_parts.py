@@ -24,7 +24,7 @@ from ._values import Json, encode
 
 _LOSS_WARNING = "on_worker_loss FAIL of a run does not apply to its parts; give each part FAIL or REQUEUE"
 _KEY_WARNING = (
-    "the limits of the key {} do not apply to part {} and its like, because a run around them has a key; "
+    "the limits of the key {} do not apply to part {} and similar parts, because their parent run has a key; "
     "limit them with max_parallel of run_parts"
 )
 _LIVE_STATES = ["WAITING", "READY", "EXECUTING", "CANCELLING"]
@@ -119,7 +119,7 @@ class Parts:
 
     def _wait(self, number: int = 0) -> EndedParts:
         if self.is_part:
-            raise DoNotRetry("a part cannot wait for parts; the run that it belongs to waits for all")
+            raise DoNotRetry("a part cannot wait for parts; the run that it belongs to waits for all of them")
         self._must_wait, began_at = True, time.monotonic()
         while live := next(self._list(states=_LIVE_STATES, page_size=1), None):
             self.pause(live["job"].get("type"), began_at)
@@ -283,7 +283,8 @@ class Parts:
             succeeded = part["state"] == "INSTANCE_STATE_SUCCEEDED"
             results.append(PartResult(name, part["instance_id"], succeeded, part.get("message", ""), is_cut))
         if not allow_truncated and (cut := next((part for part in results if part.truncated), None)):
-            self._link.log(f"the result of part {cut.name} was truncated at 64 KiB; see its member truncated", "WARN")
+            advice = "check the attribute truncated of each result"
+            self._link.log(f"the result of part {cut.name} was truncated at 64 KiB; {advice}", "WARN")
         return results[::-1]
 
     def _get(self, instance_id: str, **request: object) -> Json:

@@ -12,25 +12,27 @@ from ._own_results import OwnResults, PartFacts, part_facts
 from ._values import Json
 
 _ALL_PARTS_WARNING = (
-    "the runner may go on from an earlier attempt, so the results also have the parts that it added after its wait; "
+    "the runner may be resuming an earlier attempt, so the results also include the parts "
+    "that the earlier attempt added after this wait; "
     "select them by name"
 )
 _PASSED_PHASE_WARNING = (
     "a wait has left out the parts that an earlier attempt added next, and the runner has not added them again; "
-    "that is right if it adds only open work, but if it has skipped a wait, it has missed their results"
+    "that is correct if the runner adds only unfinished work, "
+    "but if it has skipped a wait, it has missed the results of those parts"
 )
 _OUTGROWN_WARNING = (
-    "part {} makes its phase larger than the one before; "
+    "part {} gives its phase more parts than the previous phase has; "
     "unless the runner selects results by name, it may repeat the work of an earlier attempt"
 )
 _UNCONFIRMED_ERROR = (
     "the runner may have skipped a wait: it has used results that lack the parts which an earlier attempt added next, "
-    "and has not added those again; check its last work, let it add all its parts, "
+    "and has not added those again; check what it did after the wait, make it add all its parts, "
     "and retry with --only-failed --force"
 )
 _OWN_RESULTS_ERROR = (
     "part {} is new, and may be built from the results of parts of its own type that an earlier attempt added; "
-    "select results by name; if the runner does, let it skip the parts that it has added before"
+    "select results by name; if the runner already does, make it skip the parts that it has added before"
 )
 
 

@@ -9,15 +9,15 @@ groups:
         for: 2m
         annotations:
           summary: "{{ $labels.kind }}{{ with $labels.node_group }} in group {{ . }}{{ end }}"
-          description: The command "lts problem list" and the home page of the console name the cause.
+          description: Run "lts problem list", or open the home page of the console, to see the cause.
 
       - alert: LtsNoTracker
         expr: absent(lts_partitions)
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: No JobTracker answers
-          description: Unless only the scrapes fail, no job starts and no schedule fires.
+          summary: No JobTracker reports metrics
+          description: Either Prometheus cannot scrape the JobTrackers, or all of them are down. If they are down, no job starts and no schedule fires.
 
       - alert: LtsProcessDown
         expr: up{job=~"lts.*"} == 0
@@ -25,4 +25,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} does not answer scrapes"
-          description: The page Targets of Prometheus has the error.
+          description: The process is down or unreachable. The Targets page of Prometheus shows the error.

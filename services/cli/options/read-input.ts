@@ -17,5 +17,5 @@ export function readInput(path: string, maxMiB: number, advice: string): Buffer 
 
 /** Reads a --payload-file. The job check enforces the exact limit. */
 export function readPayload(path: string): Buffer {
-  return readInput(path, 16, 'a payload has at most 1 MiB, so store it elsewhere and submit where it lies');
+  return readInput(path, 16, 'a payload has at most 1 MiB, so store the data elsewhere and submit its URL or id');
 }

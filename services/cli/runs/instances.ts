@@ -77,7 +77,7 @@ export function stateOf(instance: Instance__Output): string {
  */
 export function refuseEmptyState({ all, state }: { all: boolean; state: readonly string[] | undefined }): void {
   if (!all && state?.length === 0)
-    throw new UsageError('--state is empty; does a variable of the shell have no value? For all jobs there is --all');
+    throw new UsageError('--state is empty; is a shell variable unset? For all jobs there is --all');
 }
 
 /** Reads the attempts of an instance, oldest first. */

@@ -36,7 +36,7 @@ const words = {
     remedy: 'Remedy',
     end: 'End',
     success: 'a later run has succeeded',
-    quiet: 'no further run has failed for a while; these stay failed unless they are retried',
+    quiet: 'no further run has failed for a while; the earlier runs stay failed unless you retry them',
     test: (channel: string) => `Test of channel ${channel}: notices arrive here`,
   },
   'zh-CN': {

@@ -110,7 +110,7 @@ function fillUrl(format: string, text: string, valueOf: (name: string) => string
     .map((filler) => replaceReferences(text, () => filler))
     .map((each) => (URL.canParse(each) ? new URL(each).host : ''));
   if (hosts.every((host) => host === url.host)) return url;
-  throw new DeliveryFailed('a secret cannot stand in the host of url', { remedy: 'make the whole url a secret' });
+  throw new DeliveryFailed('the host of url cannot contain a secret', { remedy: 'make the whole url a secret' });
 }
 
 function secretPartsOf({ username, password, pathname, search, protocol }: URL): string[] {

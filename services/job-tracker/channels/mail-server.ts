@@ -24,7 +24,7 @@ export function mailServerOf(url: URL): MailServer {
       remedy: 'give ca=FILE or helo=NAME, or with smtp:// also tls=starttls or tls=none',
     });
   if (helo !== undefined && !/^[a-z\d][a-z\d.-]{0,252}$/i.test(helo))
-    throw new DeliveryFailed('helo in url is no host name', { remedy: 'give one such as lts.example.com' });
+    throw new DeliveryFailed('helo in url is not a host name', { remedy: 'give one such as lts.example.com' });
   const [user, pass] = [percentDecoded(url.username), percentDecoded(url.password)];
   if ((user === '') !== (pass === ''))
     throw new DeliveryFailed('url has only one of user and password', { remedy: 'give both, or none for a relay' });

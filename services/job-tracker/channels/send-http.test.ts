@@ -196,7 +196,7 @@ describe('secrets of channels', () => {
     );
     await expect(sendWith(settings, receiver.url, '{{secret.pay}}')).rejects.toThrow('secret pay is not for 127.0.0.1');
     await expect(sendWith(settings, receiver.url.replace('127.0.0.1', '{{secret.host}}'))).rejects.toThrow(
-      'cannot stand in the host',
+      'the host of url cannot contain a secret',
     );
     await expect(sendWith(settings, '{{secret.pay}}')).rejects.toThrow(/^url is no address(?!.*m4rk)/);
     expect(receiver.requests).toEqual([]);

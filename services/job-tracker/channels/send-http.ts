@@ -71,7 +71,9 @@ async function readAnswer(response: IncomingMessage, host: string): Promise<stri
       if (bytes >= maxAnswerBytes) break;
     }
   } catch (error) {
-    throw new DeliveryFailed(`${host} has broken off its answer (status ${response.statusCode}): ${messageOf(error)}`);
+    throw new DeliveryFailed(
+      `${host} closed the connection in the middle of its response (status ${response.statusCode}): ${messageOf(error)}`,
+    );
   }
   return Buffer.concat(chunks).toString();
 }

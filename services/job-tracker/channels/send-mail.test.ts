@@ -117,7 +117,7 @@ describe('a mail channel', () => {
     const server = await serverWith({ helo: 'lts.example.com' });
     await expect(sendTo(server.url)).rejects.toThrow(/554 .*Helo command rejected; add \?helo=NAME/);
     for (const name of ['', 'a%0D%0AQUIT', 'a'.repeat(254)])
-      await expect(sendTo(`${server.url}&helo=${name}`)).rejects.toThrow('helo in url is no host name');
+      await expect(sendTo(`${server.url}&helo=${name}`)).rejects.toThrow('helo in url is not a host name');
     await sendTo(`${server.url}&helo=lts.example.com`);
     expect(server.mails).toHaveLength(1);
   });

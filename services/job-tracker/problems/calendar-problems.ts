@@ -9,7 +9,8 @@ const warningDays = 30;
 export function calendarFindings(catalog: Pick<Catalog, 'entries'>, now: number): Finding[] {
   return [...catalog.entries('calendar').values()].flatMap(({ name, value: { valid_until: until } }): Finding[] => {
     if (now < ((parseDate(until) ?? Infinity) - warningDays) * dayMs) return [];
-    const cause = 'its schedules will fire on later holidays; add these days, and move valid_until';
+    const cause =
+      'schedules that use this calendar will fire on holidays after that date; add those holidays, and move valid_until';
     const namespace = namespaceOf(name);
     return [
       { kind: 'CALENDAR_ENDS', node_group: namespace && `${namespace}:*`, subject: name, values: { until }, cause },

@@ -26,7 +26,7 @@ export function crashFindings(crashes: readonly Departure[], quietMs: number, no
   }
   return [...rows.values()].flatMap((row): Finding[] => {
     const { group, nodeId, host, at } = row.at(-1) as Departure;
-    const cause = `${row.length} processes in a row went without a Goodbye, the last as ${nodeId} on ${host}; check its log and its memory limit`;
+    const cause = `${row.length} worker processes in a row disappeared without a clean shutdown, most recently ${nodeId} on ${host}; check its log and its memory limit`;
     return row.length >= minInRow && now - at < quietMs
       ? [{ kind: 'CRASH_LOOP', node_group: group, count: row.length, cause }]
       : [];

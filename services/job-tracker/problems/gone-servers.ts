@@ -73,16 +73,20 @@ export function serverFindings(
       ? {
           ...finding,
           kind: 'TRACKER_GONE',
-          cause: `${names} went without a shutdown; ${record.connected.filter((each) => each.group === group).length} left`,
+          cause: `${names} disappeared without a clean shutdown; trackers left: ${record.connected.filter((each) => each.group === group).length}`,
         }
-      : { ...finding, kind: 'GATEWAY_GONE', cause: `${names} has ended or is cut off; jobs may wait in its FailStore` };
+      : {
+          ...finding,
+          kind: 'GATEWAY_GONE',
+          cause: `${names} has stopped or is unreachable; unsent jobs may be waiting in its FailStore`,
+        };
   });
   const backlogs = gateways
     .backlogs()
     .flatMap(({ node: { node_id: nodeId, host, address, stored = 0 }, forMs }): Finding[] => {
       const [kind, subject] = ['GATEWAY_BACKLOG', `${nodeId} on ${host}`] as const;
       const isOld = forMs >= stallMs || before.some((each) => each.kind === kind && each.subject === subject);
-      const cause = `trackers have not accepted them; see: lts failstore list --target ${address}`;
+      const cause = `no tracker has accepted these requests; see: lts failstore list --target ${address}`;
       return isOld ? [{ kind, subject, count: stored, cause }] : [];
     });
   return [...gone, ...backlogs];

@@ -102,7 +102,7 @@ export function goneFindings({ connected, gone }: WorkerRecord, isInGrace: (work
       node_group: group,
       since: Math.min(...own.map(({ lastSeen }) => lastSeen)),
       count: Math.max(1, needed - size),
-      cause: `${names.join(', ')}${own.length > names.length ? ' …' : ''} went without a Goodbye; the group has ${size} of ${needed} workers`,
+      cause: `${names.join(', ')}${own.length > names.length ? ' …' : ''} disappeared without a clean shutdown; the group has ${size} of ${needed} workers`,
     };
   });
 }

@@ -76,7 +76,7 @@ export function workerFindings(worker: Worker): Finding[] {
   const blockedMs = worker.session?.blockedMs;
   const cause =
     blockedMs === undefined
-      ? 'its stream is lost'
+      ? 'its connection to the tracker is lost'
       : `the thread that runs its jobs has been blocked for ${roughDuration(blockedMs)}`;
   return [{ kind: 'NODE_SICK', node_group: worker.group, subject: worker.identity.nodeId, cause, values: { state } }];
 }

@@ -106,7 +106,10 @@ export class MissingFollowers {
       : clock.now() - ((await store.status.findInstance({ id }))?.endedAt ?? -Infinity) < dayMs;
     const misnamed = await misnamedSchedule(store, group, [subject]);
     if (isWanted)
-      return unstarted(id, misnamed ? `followers ${misnamed}` : 'create the schedule, or correct the followers');
+      return unstarted(
+        id,
+        misnamed ? `followers ${misnamed}` : 'create the schedule, or correct its name in followers',
+      );
     // A corrected name may be among them.
     for (const each of job?.followers ?? []) this.add({ ...suspect, subject: each });
     return undefined;
@@ -156,7 +159,7 @@ export class MissingFollowers {
 }
 
 function unstarted(id: string, advice: string): Miss {
-  return { id, cause: `, and could not start it; ${advice}` };
+  return { id, cause: `, but could not start this downstream schedule; ${advice}` };
 }
 
 function isOwed({ ran, ledger }: RanSlots, slot: number, { createdAt }: ScheduleRow): boolean {
@@ -170,6 +173,6 @@ function displacedRun(run: Success | undefined, leader: PeriodRule | undefined, 
   const [done, started] = [leader, own].map((rule) => nameOfPeriod(rule, run.nominal));
   return {
     id: run.id,
-    cause: ` for the period of ${done}, but starts it for ${started}; give both the same time_zone`,
+    cause: ` for the period of ${done}, but starts this downstream schedule for ${started}; give both schedules the same time_zone`,
   };
 }

@@ -244,7 +244,9 @@ export class ProblemWatch {
     this.#unknownSince = new Map(owned.map((partition) => [partition, this.#unknownSince.get(partition) ?? now]));
     const silent = [...this.#unknownSince].filter(([, since]) => now - since >= silentAfterMs).map(([each]) => each);
     const owners = new Set(silent.map((partition) => view.assignment?.owners[partition]));
-    const why = [...this.#errors.values()][0] ?? 'it may hang, be cut off from the store, or be of an older release';
+    const why =
+      [...this.#errors.values()][0] ??
+      'the tracker may hang, may be unable to reach the store, or may run an older release';
     const cause = `partitions ${formatRanges(silent)} belong to ${[...owners].join(', ')}; ${why}`;
     return silent.length === 0 ? [] : [{ kind: 'PARTITION_SILENT', count: silent.length, cause }];
   }

@@ -74,7 +74,8 @@ export async function relayFindings({ catalog, clock }: RelayReportDeps, isSettl
 
 /** The errors of rows are not among them, because everybody who reads problems would see parts of the jobs. */
 const causes = {
-  refused: 'their jobs do not run; see the errors with lts outbox status, fix the cause, and run lts outbox resend',
-  old: 'the scheduler does not accept them, or the relay cannot delete them; see the log of the relay',
-  gone: 'its relay has ended, or reaches no database or tracker; new rows wait until one runs',
+  refused:
+    'the jobs in these rows do not run; see the errors with lts outbox status, fix the cause, and run lts outbox resend',
+  old: 'the scheduler does not accept the jobs, or the relay cannot delete their rows; see the log of the relay',
+  gone: 'the relay has stopped, or cannot reach the database or a tracker; new rows wait until a relay runs again',
 };

@@ -241,11 +241,13 @@ export class Standstills {
     const about = { kind: 'TASK_BLOCKED', ...subjectOf(newest, true) } as const;
     const ends = rows.filter(({ endedAt }) => endedAt > 0).map(({ state }) => state);
     if (isCovering && (hanging ? [0] : [0, 1, 2]).every((at) => ends[at] === 'CANCELLED'))
-      return [{ ...about, cause: 'its runs do not end in time, so the next one cancels each (COVER_EARLY)' }];
+      return [
+        { ...about, cause: 'each run is still running when the next one is due, and is cancelled by it (COVER_EARLY)' },
+      ];
     if (hanging === undefined) {
       const { nextAt = 0 } = schedule;
       const isLoss = nextAt > 0 && (nextAt - newest.scheduledAt >= rareTimesMs || isOncePerPeriod(schedule));
-      const cause = `its time ${formatInstant(newest.scheduledAt, '')} was discarded, because an earlier run has not ended`;
+      const cause = `the run for ${formatInstant(newest.scheduledAt, '')} was discarded, because an earlier run has not ended`;
       return newest.state === 'DISCARDED' && isLoss ? [{ ...about, cause, instance_id: runs[0]?.id ?? '' }] : [];
     }
     const isOverdue = times.kind === 'repeat' && times.fixedDelay && clock.now() - hanging.assignedAt > times.interval;

@@ -38,7 +38,10 @@ export function mapFindings(
       cause: `partitions ${formatRanges(unowned)}`,
     },
     rules !== undefined && { kind: 'TZDATA_DIFFERS', cause: rules },
-    drain.ignored && { kind: 'DRAIN_IGNORED', cause: 'undrain one with lts node undrain, or start another' },
+    drain.ignored && {
+      kind: 'DRAIN_IGNORED',
+      cause: 'undrain one tracker with lts node undrain, or start another tracker',
+    },
   ];
   return findings.filter((finding) => finding !== false);
 }
@@ -71,7 +74,7 @@ export class TickDelays {
   /** Returns a finding if a third of the last ticks were late. */
   findings(nodeId: string): Finding[] {
     const slow = this.#delays.filter((delayMs) => delayMs > slowTickMs).length;
-    const cause = `its timers are often more than ${slowTickMs} ms late; give it more processor time, or add a tracker`;
+    const cause = `its timers are often more than ${slowTickMs} ms late; give it more CPU, or add a tracker`;
     return slow * 3 < judgedTicks ? [] : [{ kind: 'TRACKER_SLOW', subject: nodeId, cause }];
   }
 }

@@ -72,7 +72,7 @@ export class AttemptSecrets {
   fillUrl(text: string): URL {
     const filled = this.#replace(text, 'url', ({ value }) => encodeURIComponent(value));
     if (URL.canParse(filled) && new URL(filled).origin === new URL(text).origin) return new URL(filled);
-    throw new DoNotRetry('a secret cannot stand in the host of url');
+    throw new DoNotRetry('the host of url cannot contain a secret');
   }
 
   /** Throws DoNotRetry unless the program of the script is among those of each secret. */

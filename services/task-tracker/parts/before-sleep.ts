@@ -13,5 +13,7 @@ export async function warnIfFromBeforeSleep(calls: OwnerCalls, owner: PartsOwner
   if (sleep < 0) return;
   const part = await findInstance(calls, signal, { instance_id: partId, node_group: nodeGroup });
   if (part !== undefined && part.created_at < (attempts[sleep + 1]?.assigned_at ?? 0))
-    owner.warn('an unnamed part equals one from before the sleep, and does not run again; if it is new work, name it');
+    owner.warn(
+      'an unnamed part has the same content as a part from before the sleep, so it does not run again; if it is new work, name it',
+    );
 }

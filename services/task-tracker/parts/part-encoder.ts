@@ -66,7 +66,7 @@ export class PartEncoder {
     if (name === undefined && this.#owner.isResumed)
       throw new LtsError(
         'INVALID_ARGUMENT',
-        'a part has no name; a run that goes on from a checkpoint must name its parts',
+        'a part has no name; a run that resumes from a checkpoint must name its parts',
       );
     // A retry could not take over such parts, and would have to repeat all steps.
     if (isDurable && (name === undefined || this.#owner.isPart))
@@ -89,10 +89,10 @@ export class PartEncoder {
     let job = checkedJobOf(part, nodeGroup);
     const lostKey = (limitKey || root.under_key) && (job.limit_key || keysOfSteps(job)[0]);
     if (lostKey) {
-      const around = limitKey ? `this run has the key ${limitKey}` : 'a run around this one has a key';
+      const around = limitKey ? `this run has the key ${limitKey}` : 'a parent of this run has a key';
       this.#warnOnce(
         'limit_key',
-        `the limits of the key ${lostKey} do not apply to part ${name} and its like, because ${around}; limit them with max_parallel of runParts`,
+        `the limits of the key ${lostKey} do not apply to part ${name} and similar parts, because ${around}; limit them with max_parallel of runParts`,
       );
       job = withoutKeys(job);
     }

@@ -40,7 +40,8 @@ export async function resumeEarlier(
     if (part.job && !part.job.parent?.added_by) survey.add(part.job);
   }
   const obstacle = survey.obstacle(checkpoint);
-  if (obstacle && isDurable) throw new DoNotRetry(`the earlier run cannot go on: ${obstacle}; finish its work by hand`);
+  if (obstacle && isDurable)
+    throw new DoNotRetry(`the earlier run cannot be resumed: ${obstacle}; finish its work by hand`);
   if (obstacle) return context.log.warn(`the runner begins without its checkpoint, because ${obstacle}`);
   await copies.add(context, earlierId);
   context.parts.expectAll();

@@ -286,7 +286,10 @@ export class RunParts {
    */
   async wait(hooks?: WaitHooks, isBeforeCode = hooks === undefined): Promise<EndedParts> {
     if (this.#owner.isPart)
-      throw new LtsError('INVALID_ARGUMENT', 'a part cannot wait for parts; the run that it belongs to waits for all');
+      throw new LtsError(
+        'INVALID_ARGUMENT',
+        'a part cannot wait for parts; the run that it belongs to waits for all of them',
+      );
     this.needsNoSlot(hooks !== undefined || !this.#owner.isAtMostOnce);
     const adds = this.#adds;
     const { waitNumber } = this.#encoder;
@@ -394,7 +397,9 @@ export class RunParts {
     let isWarned = false;
     for await (const part of oldestFirst(read, cursors)) {
       if (part.truncated && !isWarned)
-        this.#owner.warn(`the result of part ${part.name} ${truncationOf(part.result)}; see its member truncated`);
+        this.#owner.warn(
+          `the result of part ${part.name} ${truncationOf(part.result)}; check the property truncated of each result`,
+        );
       isWarned ||= part.truncated;
       yield part;
     }

@@ -111,7 +111,7 @@ it('a stopped PostgreSQL under three trackers makes one notice and one "solved",
     timeoutMs: 600_000,
     everyMs: 500,
   });
-  const headline = 'The store cannot be used, so no job starts or ends';
+  const headline = 'The store is unavailable, so no job can start or finish';
   expect(told().map((each) => [each.status, ...summaries(each)])).toEqual([
     ['firing', headline],
     ['resolved', `Solved: ${headline}`],

@@ -71,7 +71,7 @@ it.runIf(sized(false, true))(
 
       await eventually(() => told().length > 3, { everyMs: 500, what: 'the end of the outage is told' });
       await eventually(async () => (await lts(['problem', 'list', ...target])).code === 0, { everyMs: 500 });
-      const headline = 'The store cannot be used, so no job starts or ends';
+      const headline = 'The store is unavailable, so no job can start or finish';
       expect(new Set(told())).toEqual(new Set([headline, `Solved: ${headline}`]));
       expect(await conclude(cluster, load)).toEqual([]);
     } finally {

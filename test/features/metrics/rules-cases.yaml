@@ -15,7 +15,7 @@ tests:
           - exp_labels: { kind: NO_WORKER, node_group: mail, severity: critical }
             exp_annotations:
               summary: NO_WORKER in group mail
-              description: The command "lts problem list" and the home page of the console name the cause.
+              description: Run "lts problem list", or open the home page of the console, to see the cause.
       - { eval_time: 5m, alertname: LtsProblem, exp_alerts: *noWorker }
       - { eval_time: 8m, alertname: LtsProblem, exp_alerts: [] }
 
@@ -38,7 +38,7 @@ tests:
         alertname: LtsProblem
         exp_alerts:
           - exp_labels: { kind: STORE_AWAY, severity: critical }
-            exp_annotations: { summary: STORE_AWAY, description: The command "lts problem list" and the home page of the console name the cause. }
+            exp_annotations: { summary: STORE_AWAY, description: Run "lts problem list", or open the home page of the console, to see the cause. }
 
   - name: one dead tracker is a warning, the last one is critical, and other programs are ignored
     interval: 1m
@@ -56,12 +56,12 @@ tests:
           - exp_labels: { job: lts/lts, instance: a, severity: warning }
             exp_annotations:
               summary: a does not answer scrapes
-              description: The page Targets of Prometheus has the error.
+              description: The process is down or unreachable. The Targets page of Prometheus shows the error.
       - { eval_time: 7m, alertname: LtsNoTracker, exp_alerts: [] }
       - eval_time: 9m
         alertname: LtsNoTracker
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: No JobTracker answers
-              description: Unless only the scrapes fail, no job starts and no schedule fires.
+              summary: No JobTracker reports metrics
+              description: Either Prometheus cannot scrape the JobTrackers, or all of them are down. If they are down, no job starts and no schedule fires.

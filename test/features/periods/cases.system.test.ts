@@ -209,7 +209,9 @@ describe('a backfill after the retention', () => {
     for (const until of ['03-20', '03-22']) {
       await office.until(until);
       await office.purge();
-      expect((await office.backfill('01-01')).warnings).toEqual([expect.stringContaining('are not kept any more')]);
+      expect((await office.backfill('01-01')).warnings).toEqual([
+        expect.stringContaining('were deleted by the retention; if one has failed'),
+      ]);
     }
     await office.until('03-23');
     expect([office.bills.length, new Set(office.billed()).size]).toEqual([81, 81]);

@@ -206,7 +206,7 @@ describe('a schedule that is made again', () => {
     }
     await office.until('02-25');
     expect(office.billed()).toEqual(months(1, 2));
-    expect(warnings).toEqual([expect.stringContaining('other bounds'), expect.stringMatching(leftOut)]);
+    expect(warnings).toEqual([expect.stringContaining('different boundaries'), expect.stringMatching(leftOut)]);
   });
 
   it('warns of a failed period whose time has passed', async () => {
@@ -253,7 +253,7 @@ describe('a schedule that is made again', () => {
 });
 
 describe('a monthly follower of a weekly leader', () => {
-  const openJanuary = /unless an upstream schedule starts it again for the period of 2091-01/;
+  const openJanuary = /unless an upstream schedule starts this schedule again for the period of 2091-01/;
   const leader = { task_id: 'load', cron_expression: '0 9 * * THU', followers: ['bill'] };
   beforeEach(async () => {
     await office.until('02-01');
@@ -348,7 +348,7 @@ describe('a monthly follower of a weekly leader', () => {
   it('warns when it is made again with another unit', async () => {
     await office.until('02-02');
     await remove();
-    expect(await office.submit({ ...follower, data_period: { unit: 'WEEK' } })).toContain('other bounds');
+    expect(await office.submit({ ...follower, data_period: { unit: 'WEEK' } })).toContain('different boundaries');
   });
 
   it('does not run again when a week is repeated', async () => {

@@ -90,7 +90,7 @@ it('a follower that its zone puts a month behind is a problem, and so is the mon
   await office.submit({ ...leader, time_zone: 'Asia/Tokyo' });
   await office.submit(follower);
   await office.until('02-01');
-  expect(await problem()).toMatch(/period of 2091-01, but starts it for 2090-12.*same time_zone/);
+  expect(await problem()).toMatch(/period of 2091-01, but starts this downstream schedule for 2090-12.*same time_zone/);
   await office.update({ time_zone: 'Asia/Tokyo' });
   await followAdvice();
   await office.until('03-01');
@@ -121,7 +121,7 @@ it('a follower whose name is corrected owes the period', async () => {
   await office.submit(follower);
   await office.submit({ ...leader, followers: ['bil'] });
   await office.until('02-02');
-  expect(await problem()).toContain('correct the followers');
+  expect(await problem()).toContain('correct its name in followers');
   await office.update({ followers: ['bill'] }, 'load');
   await followAdvice();
   expect(office.billed()).toEqual(['2091-01-01']);

@@ -36,7 +36,7 @@ it.each([
   const { lts, bills, schedules } = await billing();
   expect((await schedules.get(name)).open_periods).toEqual(['2090-11']);
   const { warnings } = await schedules.trigger({ ...november, sample });
-  expect(warnings.join()).toContain(sample ? 'which stays open' : 'for a part, add --sample');
+  expect(warnings.join()).toContain(sample ? 'which stays open' : 'only some of the data, add --sample');
   await lts.advance('5m');
   expect(bills).toEqual(['2090-12 all', '2090-11 7']);
   // The JobTracker updates this list after the commit of the run's end.
@@ -48,7 +48,7 @@ it.each([false, true])('a backfill with again: %s says that it runs a dismissed 
   const request = { ...name, period: '2090-11', again };
   expect((await schedules.backfill({ ...request, dry_run: true })).warnings.join()).not.toContain('dismissed');
   await (lts as PlayedScheduler).call('ScheduleService/DismissPeriods', { ...name, period: '2090-11' });
-  const note = 'the failure of 1 period (2090-11) was dismissed, but a backfill runs it all the same';
+  const note = 'the failure of 1 period (2090-11) was dismissed, but a backfill runs it anyway';
   expect(textsOf((await schedules.backfill({ ...request, dry_run: true })).plan ?? [])).toContain(note);
   expect((await schedules.backfill(request)).warnings).toContain(note);
   await lts.advance('5m');
@@ -58,11 +58,13 @@ it.each([false, true])('a backfill with again: %s says that it runs a dismissed 
 it('refuses a sample that would do all the work, and one without periods', async () => {
   const { lts, bills, schedules } = await billing();
   await expect(schedules.trigger({ ...name, period: '2090-11', sample: true })).rejects.toThrow(
-    'it would do all of it',
+    'would process the whole period',
   );
   const plain = { ...name, task_id: 'plain' };
   await lts.client.submit({ ...plain, cron_expression: '@never' });
-  await expect(schedules.trigger({ ...plain, payload: '7', sample: true })).rejects.toThrow('no run closes one');
+  await expect(schedules.trigger({ ...plain, payload: '7', sample: true })).rejects.toThrow(
+    'a sample run has no meaning',
+  );
   await lts.advance('5m');
   expect(bills).toEqual(['2090-12 all']);
 });

@@ -93,7 +93,7 @@ describe('a backfill after the retention', () => {
     const said = await backfill({ time_from: time, time_before: time + 1 });
     const bills = office.bills.filter(({ scheduledAt }) => scheduledAt === time);
     expect([said, bills.length]).toEqual([
-      expect.stringContaining(fields.data_period ? 'not kept any more' : 'is not known'),
+      expect.stringContaining(fields.data_period ? 'were deleted by the retention; if one has failed' : 'is not known'),
       1,
     ]);
   });
@@ -105,7 +105,10 @@ describe('a backfill after the retention', () => {
     await office.submit(monthly(20));
     await office.until('01-20T09:10');
     await failing(() => trigger('01-20T09:00'));
-    expect([await backfill(), office.billed()]).toEqual([expect.stringContaining('not kept any more'), months(1)]);
+    expect([await backfill(), office.billed()]).toEqual([
+      expect.stringContaining('were deleted by the retention; if one has failed'),
+      months(1),
+    ]);
   });
 
   it('does not repeat saved work whose retry has failed', async () => {
@@ -114,7 +117,10 @@ describe('a backfill after the retention', () => {
     await office.until('01-01T10:50');
     await failing(() => office.call('JobService/RetryJobs', { ...name, states: ['INSTANCE_STATE_FAILED'] }));
     await purgeOn('01-01T12:30');
-    expect([await backfill(), office.billed()]).toEqual([expect.stringContaining('do the rest by hand'), months(1)]);
+    expect([await backfill(), office.billed()]).toEqual([
+      expect.stringContaining('finish the remaining work by hand'),
+      months(1),
+    ]);
   });
 
   it('does not repeat saved work whose retry has failed, after many later runs', async () => {
@@ -349,7 +355,7 @@ describe('a follower that is made again', () => {
   });
 
   it('says that a backfill cannot run its periods', async () => {
-    expect(await backfill()).toContain('no times of its own');
+    expect(await backfill()).toContain('no scheduled times of its own');
   });
 
   it('stays a problem until the period has run for which its leader has missed it', async () => {

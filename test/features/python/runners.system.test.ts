@@ -319,7 +319,7 @@ def pay(task):
     start('closes', 'threads=2', code);
     const { instance_id } = await suite.run('closes', { node_group: 'closes', payload: 'bill(task)' });
     const { jobs } = await suite.client.retry({ instance_id, node_group: 'closes', only_failed: true });
-    expect((await suite.ended(jobs[0]?.new_instance_id ?? '')).message).toContain('half-done');
+    expect((await suite.ended(jobs[0]?.new_instance_id ?? '')).message).toContain('partly done');
     expect(await run('closes', `' '.join(closes)`)).toBe('SUCCEEDED: prepared prepared');
   });
 

@@ -137,14 +137,14 @@ it.each([[['1']], [['1', '2']]])(
   'parts with equal content and the ids %j as names do not stand for others',
   async (ids) => {
     const { again } = await failedMonth(ids.map((name) => named(name, 'z')));
-    expect(await again(named('3', 'z'))).toEqual(failed('half-done', 'charge z', 'book z'));
+    expect(await again(named('3', 'z'))).toEqual(failed('partly done', 'charge z', 'book z'));
   },
 );
 
 it('a half-done part among more than 1,000 failed ones fails the retry that leaves it out', async () => {
   const others = Array.from({ length: 1_100 }, (_each, at) => named(String(5_001 + at), 'y', 'pay'));
   const { bank, again } = await failedMonth([named('5000', 'z'), ...others], ['book z', 'y']);
-  expect(await again()).toEqual(failed('half-done.* 5000 '));
+  expect(await again()).toEqual(failed('partly done.* 5000 '));
   expect(bank.paid).toEqual(['charge z']);
 });
 
@@ -173,12 +173,12 @@ it.each<[Job, (name: string) => NewPart]>([
   await bank.deploy();
   await bank.stage.advance(30 * minuteMs);
   const { state, message } = await bank.stage.during(bank.stage.client.get(task));
-  expect([state, message]).toEqual(['INSTANCE_STATE_FAILED', expect.stringContaining('half-done')]);
+  expect([state, message]).toEqual(['INSTANCE_STATE_FAILED', expect.stringContaining('partly done')]);
 });
 
 it.each(['1', '3'])('the part named %s does not get the checkpoint of another number', async (name) => {
   const { again } = await failedMonth([named('1', 'a'), named('2', 'z')]);
-  expect(await again(named(name, 'z'))).toEqual(failed('half done as part 2'));
+  expect(await again(named(name, 'z'))).toEqual(failed('partly done as part 2'));
   expect(await again(named('2', 'z'))).toEqual(succeeded('book z'));
 });
 
@@ -215,7 +215,7 @@ it.each(['0', '1', 'ann'])(
 
 it('a renumbered part is refused if it had done work, also in a list that counts from 0', async () => {
   const { again } = await failedMonth([named('0', 'a', 'pay'), named('1', 'z')]);
-  expect(await again(named('0', 'z'))).toEqual(failed('half done as part 1'));
+  expect(await again(named('0', 'z'))).toEqual(failed('partly done as part 1'));
 });
 
 it('a renumbered part runs if it had done no work', async () => {

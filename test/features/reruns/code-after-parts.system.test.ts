@@ -93,7 +93,7 @@ describe.each<Job>([
     open.pop();
     const second = await bank.retry(id, onlyFailed);
     expect([closes.length, await bank.stateOf(second.id)]).toEqual([0, 'FAILED']);
-    expect(await messageOf(bank)).toContain('half-done');
+    expect(await messageOf(bank)).toContain('partly done');
     expect((await bank.retry(part, onlyFailed)).paid).toEqual(['book z']);
     const third = await bank.retry(second.id, onlyFailed);
     expect([third.paid, closes.length, await bank.stateOf(third.id)]).toEqual([[], 1, 'SUCCEEDED']);

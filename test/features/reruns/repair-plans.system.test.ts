@@ -126,7 +126,10 @@ it('lists work that was cut off as uncertain, and needs no force for it', async 
   await lts.client.cancel(instance_id);
   await lts.settle();
   const { jobs } = await lts.client.retry({ instance_id, only_failed: true, dry_run: true });
-  expect(lines(jobs[0]?.plan)).toEqual(['RUNS 1 whole run: t', 'UNCERTAIN 1 cut off, with work that may be done: t']);
+  expect(lines(jobs[0]?.plan)).toEqual([
+    'RUNS 1 whole run: t',
+    'UNCERTAIN 1 interrupted, whose work may already be done: t',
+  ]);
 });
 
 it('gives programs the reason of a refusal, and the rows with force', async () => {

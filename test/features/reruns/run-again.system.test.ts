@@ -74,7 +74,7 @@ describe('only_failed', () => {
     ['a workflow in another group', nested(undone, 'bank'), 'inner'],
   ])('is refused after the compensation by %s', async (_, steps, from) => {
     const made = await failed(steps, 'ship');
-    await expect(again(made, made.run)).rejects.toThrow(/may have undone|has gone on from its failures/);
+    await expect(again(made, made.run)).rejects.toThrow(/may have undone|continued after its failed steps/);
     await again(made, made.run, { from_steps: [from] });
     expect(made.effects).toEqual(['charge', 'refund', 'charge', 'ship']);
   });
@@ -90,7 +90,10 @@ describe('only_failed', () => {
         () => '',
         (error: Error) => error.message,
       );
-      expect([refusal.includes('has gone on'), refusal.includes('--from-step ship')]).toEqual([true, !undoes]);
+      expect([refusal.includes('continued after its failed steps'), refusal.includes('--from-step ship')]).toEqual([
+        true,
+        !undoes,
+      ]);
     },
   );
 });

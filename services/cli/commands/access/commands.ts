@@ -22,7 +22,7 @@ export const accessCommands: CommandSet = {
     command({
       path: ['access', 'renew'],
       description:
-        'Extends the authority, and reissues the certificates and tokens of the nodes. Providers, further keys and roles stay. Calls no server.',
+        'Extends the validity of the certificate authority, and reissues the certificates and tokens of the nodes. Identity providers, additional keys and roles are kept. Calls no server.',
       arguments: [],
       options: initAccessOptions,
       examples: ['lts access renew --host scheduler.example.com'],

@@ -56,7 +56,7 @@ export const revokeTokenOptions = {
   authority: {
     ...authority,
     description:
-      'Folder with the signing keys. If it is here, a name or id that neither they nor a provider can have made is refused.',
+      'Folder with the signing keys. If the folder exists, the command refuses a name or id that neither these keys nor an identity provider can have issued.',
   },
   name: {
     schema: text({ max: 256, word: 'name' }),

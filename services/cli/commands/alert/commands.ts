@@ -52,7 +52,8 @@ export const alertCommands: CommandSet = {
     }),
     command({
       path: ['alert', 'silence'],
-      description: 'Sends no notices about matching problems for a while. The same command again sets a new end.',
+      description:
+        'Suppresses notices about matching problems for a given time. Repeat the command to change when the silence ends.',
       arguments: [
         { name: 'kind', required: false, description: 'Kind of the problems, such as NO_WORKER. Default: all.' },
       ],

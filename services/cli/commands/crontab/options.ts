@@ -20,5 +20,9 @@ export const importCrontabOptions = {
     schema: text({ max: 64, word: 'zone' }),
     description: 'Time zone of the entries, unless the crontab sets CRON_TZ. Default: that of this host.',
   },
-  dryRun: { schema: bool(), default: false, description: 'Only shows what would become of each line.' },
+  dryRun: {
+    schema: bool(),
+    default: false,
+    description: 'Shows how each line would be imported, and changes nothing.',
+  },
 } as const;

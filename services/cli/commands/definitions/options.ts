@@ -12,7 +12,7 @@ export const applyOptions = {
     schema: bool(),
     default: false,
     description:
-      'Deletes schedules that no file has, in the groups that the files name, and likewise alert rules, silences and failure handlers if the files have any. Keeps those that have an owner. With --owner, deletes only what that owner has dropped, in all groups. Deletes nothing if an entry fails.',
+      'Deletes the schedules that are in none of the files, in the groups that the files name. Does the same for alert rules, silences and failure handlers, if the files contain any. Keeps entries that have an owner. With --owner, deletes only the entries that this owner no longer declares, in all groups. Deletes nothing if an entry fails.',
   },
   owner: {
     schema: text({ word: 'name', max: 128 }),
@@ -22,12 +22,12 @@ export const applyOptions = {
   revision: {
     schema: int({ min: 1, max: Number.MAX_SAFE_INTEGER }),
     description:
-      'With --owner: the number of this deployment. A lower one than before changes nothing. Default: the highest so far.',
+      'With --owner: the number of this deployment. A revision that is lower than an earlier one changes nothing. Default: the highest so far.',
   },
   force: {
     schema: bool(),
     default: false,
-    description: 'Creates schedules again that have ended or were deleted. With --owner, applies a lower revision too.',
+    description: 'Recreates schedules that have ended or were deleted. With --owner, applies a lower revision too.',
   },
   keepEdits: {
     schema: bool(),

@@ -8,11 +8,13 @@ export const importJobsOptions = {
   group: { schema: text(), description: 'Group for all jobs. Default: the groups of the source.' },
   start: {
     schema: text({ word: 'time' }),
-    description: 'Time of the change-over, such as 2027-01-04T00:00:00+08:00. No schedule fires before it.',
+    description:
+      'Time of the switch from the old scheduler, such as 2027-01-04T00:00:00+08:00. No schedule fires before it.',
   },
   outDir: {
     schema: path('folder'),
-    description: 'Empty folder that gets the jobs in several files, if one is too large for lts apply.',
+    description:
+      'Empty folder into which the jobs are written as several files. Use it if a single file would be too large for lts apply.',
   },
 } as const;
 

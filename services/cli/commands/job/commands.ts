@@ -16,7 +16,8 @@ import {
 const instanceId: ArgumentSpec = {
   name: 'instance-id',
   required: false,
-  description: 'Id that submit printed. Or give --task-id and --group for the newest instance.',
+  description:
+    'Id of the run, as lts job submit printed it. Or give --task-id and --group for the newest run of a task.',
 };
 
 /** `lts job`: commands on single jobs and their runs. */
@@ -67,7 +68,7 @@ export const jobCommands: CommandSet = {
       path: ['job', 'cancel'],
       description:
         'Cancels a waiting job, or asks the worker of a running job to stop it. With filters, cancels all matching jobs of a group or a task. --task-id alone also deletes a schedule.',
-      arguments: [{ ...instanceId, description: 'Id of the one run to cancel. Its schedule stays.' }],
+      arguments: [{ ...instanceId, description: 'Id of the run to cancel. Its schedule is not deleted.' }],
       options: cancelOptions,
       examples: [
         'lts job cancel --task-id hello --group demo',
@@ -80,7 +81,7 @@ export const jobCommands: CommandSet = {
     command({
       path: ['job', 'retry'],
       description:
-        'Runs an ended job again, or all failed jobs of a group that match the filters. Each ended run is run again at most once.',
+        'Retries a run that has ended, or all failed runs of a group that match the filters. Repeating the command does not retry the same run twice.',
       arguments: [{ ...instanceId, description: 'Id of the ended run. Or give filters for several runs.' }],
       options: retryOptions,
       examples: [
@@ -97,7 +98,7 @@ export const jobCommands: CommandSet = {
     command({
       path: ['job', 'erase'],
       description:
-        'Erases the payload, results and logs of an ended run for good, or of all runs of a group that match the filters.',
+        'Erases the payload, results and logs of an ended run permanently, or of all runs of a group that match the filters.',
       arguments: [{ ...instanceId, description: 'Id of the ended run. Or give filters for several runs.' }],
       options: eraseOptions,
       examples: [
@@ -124,7 +125,7 @@ export const jobCommands: CommandSet = {
     command({
       path: ['job', 'signal'],
       description:
-        'Sends a signal to a live job. It ends the steps that wait for it, now or later. It wakes a sleeping job, but a durable sleep goes on.',
+        'Sends a signal to a live job. The signal is stored, and completes the steps that wait for it now or later. It wakes a sleeping job, but does not end a durable sleep.',
       arguments: [instanceId, { name: 'name', required: false, description: 'Name of the signal. Required.' }],
       options: signalOptions,
       examples: [
@@ -136,7 +137,8 @@ export const jobCommands: CommandSet = {
     }),
     command({
       path: ['job', 'message'],
-      description: 'Sends a message to a live durable run, which receives those of a name in order, each once.',
+      description:
+        'Sends a message to a live durable run. The run receives the messages with one name in order, each once.',
       arguments: [instanceId, { name: 'name', required: false, description: 'Name of the message. Required.' }],
       options: messageOptions,
       examples: ['lts job message --task-id cart-7 --group shop item --value tea --message-id click-1'],

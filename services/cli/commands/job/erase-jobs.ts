@@ -73,7 +73,7 @@ async function requestOf({
     throw new UsageError(
       'give an instance id, or --group with --task-id, --type, --state, --ended-from or --ended-before',
     );
-  if (state?.length === 0) throw new UsageError('--state is empty; does a variable of the shell have no value?');
+  if (state?.length === 0) throw new UsageError('--state is empty; is a shell variable unset?');
   refuseRepeats(repeated);
   const period = parsePeriod(endedFrom, endedBefore, systemClock.now(), '--ended-');
   return {

@@ -61,7 +61,7 @@ export const cancelOptions = {
   all: {
     schema: bool(),
     default: false,
-    description: 'Cancels all jobs of the group, or of --task-id, that wait or run. Schedules stay.',
+    description: 'Cancels all jobs of the group, or of --task-id, that wait or run. Schedules are not deleted.',
   },
   limit: {
     schema: int({ min: 1 }),
@@ -104,7 +104,8 @@ export const retryOptions = {
   force: {
     schema: bool(),
     default: false,
-    description: 'Goes on although the plan has a row with REPEATS, UNKNOWN or CHANGED.',
+    description:
+      'Retries even if the plan warns that finished work would run again (REPEATS), that the outcome of some work is unknown (UNKNOWN), or that kept work is out of date (CHANGED).',
   },
   fromStep: {
     schema: list(text({ word: 'step' })),
@@ -140,13 +141,13 @@ export const runNowOptions = {
     schema: bool(),
     default: false,
     description:
-      'Moves all jobs of the group that have failed and wait for their next attempt. Delayed and sleeping jobs stay.',
+      'Starts the next attempt now for all jobs of the group that are waiting to be retried. Delayed and sleeping jobs keep waiting.',
   },
-  type: { schema: text({ max: 128 }), description: 'Moves all jobs of this type that are in a backoff.' },
+  type: { schema: text({ max: 128 }), description: 'Like --in-backoff, but only for jobs of this type.' },
   dryRun: {
     schema: bool(),
     default: false,
-    description: 'Prints the jobs in a backoff that would move, and changes nothing.',
+    description: 'Prints the jobs whose next attempt would start now, and changes nothing.',
   },
 } as const;
 
@@ -171,6 +172,6 @@ export const messageOptions = {
   value: { ...signalOptions.value, description: 'Value of the message, such as JSON. At most 64 KiB.' },
   messageId: {
     schema: verbatim({ max: 128 }),
-    description: 'The run ignores a further message with this name and id. Default: a new id.',
+    description: 'Id for deduplication: the run ignores a second message with the same name and id. Default: a new id.',
   },
 } as const;

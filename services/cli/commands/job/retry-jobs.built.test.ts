@@ -61,7 +61,7 @@ describe('lts job retry and cancel', () => {
     ['retry', '--group', 'g', '--type', 'bill', '--state', ''],
     ['cancel', '--group', 'g', '--state', ''],
   ])('never take an empty variable of a shell for all jobs: %s "%s" %s "%s" …', async (...words) => {
-    expect(await run(...words)).toMatchObject({ code: 2, err: expect.stringContaining('variable of the shell') });
+    expect(await run(...words)).toMatchObject({ code: 2, err: expect.stringContaining('is a shell variable unset') });
     expect(requests).toEqual([]);
   });
 

@@ -43,8 +43,8 @@ export const retryJobs: ClientHandler<RetryOptions> = async (call) => {
   const [id] = call.args;
   if (id === undefined) return retryMatching(call);
   // Without an id the server would repeat every failed job of the group.
-  if (id === '') throw new UsageError('the instance id is empty; does a variable of the shell have no value?');
-  if (hasFilter(call.options)) throw new UsageError('the instance id selects the job already; leave out the filters');
+  if (id === '') throw new UsageError('the instance id is empty; is a shell variable unset?');
+  if (hasFilter(call.options)) throw new UsageError('the instance id already selects the job; leave out the filters');
   return retryOne(id, call);
 };
 
@@ -113,9 +113,9 @@ function hasFilter({ taskId, type, state, cause, worker, endedFrom, endedBefore,
 function filterRequest({ options, repeated }: ClientCall<RetryOptions>): RetryJobsRequest {
   const { group, taskId, type, state, worker, endedFrom, endedBefore, dryRun, wait } = options;
   if (group === undefined) throw new UsageError('name the job by its instance id, or the group of the jobs: --group');
-  if (wait) throw new UsageError('--wait goes with an instance id');
+  if (wait) throw new UsageError('--wait needs an instance id');
   if (options.fromStep ?? options.succeededStep ?? options.skipStep)
-    throw new UsageError('--from-step, --succeeded-step and --skip-step go with an instance id');
+    throw new UsageError('--from-step, --succeeded-step and --skip-step need an instance id');
   if (!hasFilter({ ...options, limit: undefined }))
     throw new UsageError(
       'say which jobs: --task-id, --type, --state, --cause, --worker, --ended-from, --ended-before, or --all',

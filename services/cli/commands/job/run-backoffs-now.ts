@@ -27,8 +27,7 @@ export async function runBackoffsNow(call: ClientCall<ValuesOf<typeof runNowOpti
     throw new UsageError('an id selects one job; leave out --in-backoff, --type and --dry-run');
   if (!options.inBackoff && type === undefined) throw new UsageError('--dry-run goes with --in-backoff or --type');
   if (!group) throw new UsageError('name the group of the jobs: --group');
-  if (taskId === '' || type === '')
-    throw new UsageError('--task-id or --type is empty; does a variable of the shell have no value?');
+  if (taskId === '' || type === '') throw new UsageError('--task-id or --type is empty; is a shell variable unset?');
   refuseRepeats(call.repeated);
   if (!dryRun) output.surviveClosedOutput();
   const request = { node_group: group, task_id: taskId ?? '', type: type ?? '', dry_run: dryRun };

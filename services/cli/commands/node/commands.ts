@@ -19,7 +19,7 @@ export const nodeCommands: CommandSet = {
     command({
       path: ['node', 'drain'],
       description:
-        'Gives a tracker or worker no more work until it is undrained. Its partitions move to other trackers; what runs ends normally.',
+        'Gives a tracker or worker no more work until it is undrained. The partitions of a tracker move to other trackers. Running jobs finish normally.',
       arguments: [{ name: 'node-id', required: true, description: 'Id of the node, as lts node list shows it.' }],
       options: {},
       examples: ['lts node drain tracker-2'],

@@ -31,7 +31,7 @@ export const outboxCommands: CommandSet = {
     }),
     command({
       path: ['outbox', 'resend'],
-      description: 'Lets refused rows wait for a relay again, after you have fixed the cause.',
+      description: 'Queues refused rows again, so that a relay submits them. Fix the cause of the refusal first.',
       arguments: [
         {
           name: 'seq',

@@ -9,7 +9,10 @@ import {
 } from './options.js';
 
 const groupArgument = { name: 'group', required: true, description: 'Group that has the key.' };
-const keyArguments = [groupArgument, { name: 'key', required: true, description: 'limit_key of its jobs.' }];
+const keyArguments = [
+  groupArgument,
+  { name: 'key', required: true, description: 'Key, as given in the limit_key of its jobs.' },
+];
 
 /** `lts queue` and `lts key`: commands on the queues and limits of groups, and on their keys. */
 export const queueCommands: CommandSet = {
@@ -31,7 +34,7 @@ export const queueCommands: CommandSet = {
     command({
       path: ['queue', 'limit'],
       description: 'Sets limits of a group; the value none removes a limit. Without options, shows the limits.',
-      arguments: [{ name: 'group', required: true, description: 'node_group to limit.' }],
+      arguments: [{ name: 'group', required: true, description: 'Group to limit.' }],
       options: queueLimitOptions,
       examples: [
         'lts queue limit demo --max-running 10 --starts-per-second 0.5',
@@ -43,8 +46,9 @@ export const queueCommands: CommandSet = {
     }),
     command({
       path: ['queue', 'pause'],
-      description: 'Starts no more jobs of a group. Running ones continue, new ones are accepted, and all limits stay.',
-      arguments: [{ name: 'group', required: false, description: 'node_group to pause. Or give --all.' }],
+      description:
+        'Pauses a group, so that none of its jobs start. Running jobs continue, new jobs are accepted, and limits are kept.',
+      arguments: [{ name: 'group', required: false, description: 'Group to pause. Or give --all.' }],
       options: pauseOptions,
       examples: ['lts queue pause demo', 'lts queue pause --all --for 30m'],
       exits: [],
@@ -53,7 +57,7 @@ export const queueCommands: CommandSet = {
     command({
       path: ['queue', 'resume'],
       description: 'Starts the jobs of a paused group again, within its limits.',
-      arguments: [{ name: 'group', required: false, description: 'node_group to resume. Or give --all.' }],
+      arguments: [{ name: 'group', required: false, description: 'Group to resume. Or give --all.' }],
       options: resumeOptions,
       examples: ['lts queue resume demo'],
       exits: [],
@@ -61,7 +65,8 @@ export const queueCommands: CommandSet = {
     }),
     command({
       path: ['key', 'list'],
-      description: 'Shows keys of a group with their jobs and limits, those that hold most jobs first.',
+      description:
+        'Shows keys of a group with their jobs and limits, starting with the keys that have the most waiting jobs.',
       arguments: [groupArgument],
       options: keyListOptions,
       examples: ['lts key list demo'],
@@ -80,7 +85,8 @@ export const queueCommands: CommandSet = {
     }),
     command({
       path: ['key', 'pause'],
-      description: 'Starts no more jobs of a key. Running ones continue, new ones are accepted, and all limits stay.',
+      description:
+        'Pauses a key, so that none of its jobs start. Running jobs continue, new jobs are accepted, and limits are kept.',
       arguments: keyArguments,
       options: {},
       examples: ['lts key pause demo acme'],

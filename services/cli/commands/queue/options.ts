@@ -39,7 +39,7 @@ export const queueLimitOptions = {
   keyInOrder: { schema: negatable(), description: 'Runs the jobs of each key one after the other.' },
   eraseAfter: {
     schema: retention,
-    description: 'Erases the content of runs this long after their end, also of those that have ended already.',
+    description: 'Erases the content of runs this long after they end, including runs that have already ended.',
   },
   keepFor: { schema: retention, description: 'Keeps ended runs this long, if that is longer than --retention.' },
   keepFailedFor: { schema: retention, description: 'Keeps failed runs this long, if that is longer than --retention.' },
@@ -53,19 +53,27 @@ export const pauseOptions = {
   },
   for: {
     schema: duration({ min: 1_000 }),
-    description: 'Duration of the pause. A group that is paused without an end stays so.',
+    description: 'Duration of the pause. A group that is already paused indefinitely stays paused.',
   },
 } as const;
 
 export const resumeOptions = {
-  all: { schema: bool(), default: false, description: 'Ends all pauses that have a duration. The others stay.' },
+  all: {
+    schema: bool(),
+    default: false,
+    description: 'Resumes all groups that were paused with --for. Groups that are paused indefinitely stay paused.',
+  },
 } as const;
 
 export const keyLimitOptions = {
   maxRunning: { schema: keyRunning, description: 'Concurrency limit of the key.' },
   startsPerSecond: { schema: keyRate, description: 'Rate limit in attempts per second.' },
   inOrder: { schema: negatable(), description: 'Runs the jobs one after the other.' },
-  clear: { schema: bool(), default: false, description: 'Removes all overrides first. A pause stays.' },
+  clear: {
+    schema: bool(),
+    default: false,
+    description: 'Removes all overrides of the key first. A paused key stays paused.',
+  },
 } as const;
 
 export const keyListOptions = {

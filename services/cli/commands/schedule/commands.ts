@@ -81,7 +81,7 @@ export const scheduleCommands: CommandSet = {
     }),
     command({
       path: ['schedule', 'restore'],
-      description: 'Brings a deleted schedule back, suspended. This is possible until the retention ends.',
+      description: 'Restores a deleted schedule in the suspended state. This is possible until the retention ends.',
       arguments: [],
       options: selectorOptions,
       examples: ['lts schedule restore --task-id report --group demo'],
@@ -104,7 +104,8 @@ export const scheduleCommands: CommandSet = {
     }),
     command({
       path: ['schedule', 'backfill'],
-      description: 'Runs past periods or fire times that have not run, also those from before the schedule was made.',
+      description:
+        'Runs past periods or fire times that have not run, including those from before the schedule was created.',
       arguments: [],
       options: backfillOptions,
       examples: ['lts schedule backfill --task-id report --group demo --from -7d --dry-run'],
@@ -124,7 +125,7 @@ export const scheduleCommands: CommandSet = {
     }),
     command({
       path: ['schedule', 'skip'],
-      description: 'Skips the next time of a schedule. The times after it fire as usual.',
+      description: 'Skips the next run of a schedule. Later runs start as usual.',
       arguments: [],
       options: skipOptions,
       examples: ['lts schedule skip --task-id report --group demo'],

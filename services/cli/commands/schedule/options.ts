@@ -131,7 +131,7 @@ export const updateOptions = {
   clear: {
     schema: list(text({ word: 'option' })),
     description:
-      'Options whose defaults are restored, by their names without dashes in front, such as zone,param. Can be repeated.',
+      'Options to reset to their defaults, named without the leading dashes, such as zone,param. Can be repeated.',
   },
   ifVersion: {
     schema: int({ min: 1 }),
@@ -159,7 +159,7 @@ export const dismissOptions = { ...selectorOptions, period, note: noteOption } a
 
 export const skipOptions = {
   ...selectorOptions,
-  undo: { schema: bool(), default: false, description: 'Takes the skip back.' },
+  undo: { schema: bool(), default: false, description: 'Undoes the skip.' },
 } as const;
 
 export const triggerOptions = {
@@ -174,18 +174,19 @@ export const triggerOptions = {
   sample: {
     schema: bool(),
     default: false,
-    description: 'Runs only the part of the period that --payload or --param choose, and does not close the period.',
+    description:
+      'Marks the run as covering only the data that --payload or --param select, such as one customer. It does not count as the run of its period.',
   },
   node: { schema: text({ word: 'id' }), description: 'The only worker that may run it. It must be connected.' },
   at: {
     schema: text({ word: 'time' }),
     description:
-      'Fire time for which the run stands, not its data period: 2026-12-31T23:00:00Z, or milliseconds since 1970. Cannot be in the future. Default: now.',
+      'Scheduled time that the run gets (to name a data period, use --period): 2026-12-31T23:00:00Z, or milliseconds since 1970. Cannot be in the future. Default: now.',
   },
   instanceId: {
     schema: text({ word: 'id' }),
     description:
-      'UUIDv7 of the run. Use the one that an error has named to repeat the trigger safely. Default: a new one.',
+      'UUIDv7 of the run. After an error, pass the id from its message to repeat the trigger without creating a second run. Default: a new one.',
   },
   dryRun: { schema: bool(), default: false, description: 'Prints the plan, and changes nothing.' },
   wait: { schema: bool(), default: false, description: 'Waits until the run has ended.' },
@@ -198,9 +199,10 @@ export const backfillOptions = {
   period,
   from: {
     ...time,
-    description: 'First fire time, not a data period: 2026-12-01T00:00:00Z, -30d, or milliseconds since 1970.',
+    description:
+      'Start of the range of scheduled times (to name data periods, use --period): 2026-12-01T00:00:00Z, -30d, or milliseconds since 1970.',
   },
-  before: { ...time, description: 'End of the fire times. Default: now.' },
+  before: { ...time, description: 'End of the range of scheduled times. Default: now.' },
   atOnce: {
     schema: int({ min: 1, max: 1_000 }),
     default: 1,
@@ -240,7 +242,8 @@ export const previewOptions = {
   },
   spread: {
     schema: text({ max: 256 }),
-    description: 'Job by which the times of H and @every are spread, as group/task. Default: not spread.',
+    description:
+      'Job, as group/task, whose name determines the times that H and @every stand for. Default: not spread.',
   },
   window: {
     schema: text({ word: 'from-to' }),

@@ -26,7 +26,7 @@ export const backfillSchedule: ClientHandler<ValuesOf<typeof backfillOptions>> =
   if (options.period !== undefined && (from ?? before) !== undefined)
     throw new UsageError('give either --period, or --from and --before');
   if (from === undefined && options.period === undefined)
-    throw new UsageError('say since when: --from, such as --from -7d; or give --period');
+    throw new UsageError('give the start of the range, such as --from -7d, or give --period');
   const now = systemClock.now();
   const period = parsePeriod(from, before, now);
   if (period.time_from >= now)

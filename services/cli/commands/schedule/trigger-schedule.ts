@@ -36,7 +36,7 @@ export const triggerSchedule: ClientHandler<Options> = async (call) => {
       if (options.dryRun) throw error;
       if (answers.length > 0)
         output.message(
-          `${answers.length} of ${times.length} were started; to go on, repeat the command with --instance-id ${id}`,
+          `${answers.length} of ${times.length} were started; to start the others, repeat the command with --instance-id ${id}`,
         );
       throw triggerFailure(error, own, `--instance-id ${id}`);
     });

@@ -21,7 +21,7 @@ export const statisticsCommands: CommandSet = {
     command({
       path: ['failure', 'dismiss'],
       description:
-        'Marks open failures as needing no repair: that of one run, or all of a group that match the filters. They then keep no problem open, and a retry by filter leaves them out.',
+        'Marks one failed run, or all failed runs of a group that match the filters, as needing no retry. Dismissed failures no longer count as problems, and a retry by filter skips them.',
       arguments: [
         {
           name: 'instance-id',

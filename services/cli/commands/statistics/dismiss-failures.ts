@@ -57,7 +57,7 @@ function selectionOf(
     throw new UsageError(
       'give an instance id, or --group with --cause, --task-id, --type, --worker, --ended-from, --ended-before or --all',
     );
-  if (filters.includes('')) throw new UsageError('a filter is empty; does a variable of the shell have no value?');
+  if (filters.includes('')) throw new UsageError('a filter is empty; is a shell variable unset?');
   refuseRepeats(repeated);
   const now = systemClock.now();
   const period = parsePeriod(endedFrom, endedBefore, now, '--ended-');

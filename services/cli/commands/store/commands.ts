@@ -17,14 +17,14 @@ export const storeCommands: readonly StoreCommand[] = [
   }),
   storeCommand({
     name: 'backup',
-    description: 'Copies the store into a file, as it is at one moment. Trackers can keep running.',
+    description: 'Writes a consistent snapshot of the store to a file. Trackers can keep running.',
     options: backupOptions,
     examples: ['lts store backup --data-dir ./data --file queue-backup.db'],
     handler: async () => (await import('./store.js')).backupStore,
   }),
   storeCommand({
     name: 'migrate',
-    description: 'Runs all migrations, also those that remove what an older tracker needs.',
+    description: 'Runs all migrations, including those that remove what an older tracker needs.',
     options: {},
     examples: ['lts store migrate --data-dir ./data'],
     handler: async () => (await import('./store.js')).runMigrate,
@@ -40,7 +40,7 @@ export const storeCommands: readonly StoreCommand[] = [
   storeCommand({
     name: 'adopt',
     description:
-      'Use this after a restore. Makes this store the one of the cluster in ZooKeeper, if there is one, and lets workers accept it although they have seen a later state.',
+      'Registers a restored backup as the store of the cluster, so that running workers accept its older data.',
     options: adoptOptions,
     examples: [
       'lts store adopt --zookeeper 127.0.0.1:2181 --data-dir ./restored',
@@ -51,7 +51,7 @@ export const storeCommands: readonly StoreCommand[] = [
   storeCommand({
     name: 'acknowledge',
     description:
-      'Ends the problems STORE_REWOUND and STORE_MOVED, once you have checked what a restore or a failover has lost. Trackers can keep running.',
+      'Closes the problems STORE_REWOUND and STORE_MOVED, once you have checked what a restore or a failover has lost. Trackers can keep running.',
     options: {},
     examples: ['lts store acknowledge --data-dir ./data', 'LTS_POSTGRES_URL=… lts store acknowledge --store postgres'],
     handler: async () => (await import('./store.js')).runAcknowledge,
@@ -59,7 +59,7 @@ export const storeCommands: readonly StoreCommand[] = [
   storeCommand({
     name: 'set-registry',
     description:
-      'Makes the store name the registry of --registry, while no tracker runs. Trackers with another registry refuse to start.',
+      'Records in the store that the cluster uses the registry given by --registry. Stop all trackers first. Afterwards, trackers with another registry refuse to start.',
     options: setRegistryOptions,
     examples: ['LTS_POSTGRES_URL=… lts store set-registry --store postgres --registry postgres'],
     handler: async () => (await import('./store.js')).runSetRegistry,

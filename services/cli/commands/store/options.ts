@@ -48,7 +48,8 @@ export const adoptOptions = {
   force: {
     schema: bool(),
     default: false,
-    description: 'Adopts the store even if trackers are registered, or one has marked its server as a former primary.',
+    description:
+      'Adopts the store even if trackers are registered, or if a tracker has marked its database server as a former primary.',
   },
   paused: {
     schema: bool(),
@@ -61,6 +62,7 @@ export const setRegistryOptions = {
   force: {
     schema: bool(),
     default: false,
-    description: 'Changes the registry even if trackers hold partitions, as killed ones and those of a backup do.',
+    description:
+      'Changes the registry even if the store says that trackers own partitions, as it does after they were killed or after a restore.',
   },
 } as const satisfies SettingFields;

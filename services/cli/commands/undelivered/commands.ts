@@ -10,7 +10,7 @@ export const undeliveredCommands: CommandSet = {
   commands: [
     command({
       path: ['failstore', 'list'],
-      description: 'Lists what the gateway keeps on its disk because no tracker accepted it.',
+      description: 'Lists the requests that the gateway keeps on its disk because no tracker has accepted them.',
       arguments: [],
       options: failStoreListOptions,
       examples: ['lts failstore list --dead'],
@@ -19,7 +19,7 @@ export const undeliveredCommands: CommandSet = {
     }),
     command({
       path: ['failstore', 'resend'],
-      description: 'Sends dead entries again: those that were refused for good.',
+      description: 'Sends the entries of a FailStore again that a tracker has permanently refused (dead entries).',
       arguments: [
         {
           name: 'entry-id',

@@ -7,7 +7,7 @@ const step: ArgumentSpec = { name: 'step', description: 'Name of the step.', req
 const id = '01a22c97-41e6-7000-9f81-ecd9429bf152';
 
 const stepVerbs: readonly (readonly [word: string, change: WorkflowChange, description: string])[] = [
-  ['retry', 'WORKFLOW_CHANGE_RUN_STEP', 'Runs a failed step of a workflow again, while the workflow goes on.'],
+  ['retry', 'WORKFLOW_CHANGE_RUN_STEP', 'Retries a failed step of a workflow that is still running.'],
   ['succeed', 'WORKFLOW_CHANGE_STEP_SUCCEEDED', 'Marks a step that has failed or not begun as succeeded.'],
   [
     'skip',
@@ -17,8 +17,16 @@ const stepVerbs: readonly (readonly [word: string, change: WorkflowChange, descr
 ];
 
 const decisionVerbs: typeof stepVerbs = [
-  ['approve', 'WORKFLOW_CHANGE_APPROVE', 'Lets a step that waits for an approval succeed. The first decision stays.'],
-  ['reject', 'WORKFLOW_CHANGE_REJECT', 'Lets a step that waits for an approval fail. The first decision stays.'],
+  [
+    'approve',
+    'WORKFLOW_CHANGE_APPROVE',
+    'Approves a step that waits for an approval, so that it succeeds. Only the first decision counts.',
+  ],
+  [
+    'reject',
+    'WORKFLOW_CHANGE_REJECT',
+    'Rejects a step that waits for an approval, so that it fails. Only the first decision counts.',
+  ],
 ];
 
 /** `lts workflow` and `lts step`: commands that change a running workflow. */
@@ -30,7 +38,7 @@ export const workflowCommands: CommandSet = {
   commands: [
     command({
       path: ['workflow', 'hold'],
-      description: 'Keeps further steps of a workflow from starting. Running steps continue.',
+      description: 'Puts a workflow on hold, so that no more steps start. Running steps continue.',
       arguments: [run],
       options: holdOptions,
       examples: [`lts workflow hold ${id} --until +2h`],
@@ -39,7 +47,7 @@ export const workflowCommands: CommandSet = {
     }),
     command({
       path: ['workflow', 'release'],
-      description: 'Lets the steps of a held workflow begin again.',
+      description: 'Releases a workflow that is on hold, so that its remaining steps can start.',
       arguments: [run],
       options: {},
       examples: [`lts workflow release ${id}`],

@@ -3,7 +3,8 @@ import { bool, text, verbatim } from '../../../../shared/config/kinds.js';
 export const holdOptions = {
   until: {
     schema: text({ word: 'time' }),
-    description: 'Time at which the run goes on by itself: 2026-12-31T23:00:00Z, +2h, or milliseconds since 1970.',
+    description:
+      'Time at which the workflow is released automatically: 2026-12-31T23:00:00Z, +2h, or milliseconds since 1970.',
   },
 } as const;
 
@@ -11,7 +12,8 @@ export const stepOptions = {
   force: {
     schema: bool(),
     default: false,
-    description: 'Goes on although the plan has a row with REPEATS, UNKNOWN or CHANGED.',
+    description:
+      'Retries even if the plan warns that finished work would run again (REPEATS), that the outcome of some work is unknown (UNKNOWN), or that kept work is out of date (CHANGED).',
   },
 } as const;
 
@@ -21,5 +23,8 @@ export const stepRetryOptions = {
 } as const;
 
 export const decisionOptions = {
-  comment: { schema: verbatim({ max: 4_000 }), description: 'Reason for the decision, for the result and the audit.' },
+  comment: {
+    schema: verbatim({ max: 4_000 }),
+    description: 'Reason for the decision, which is stored in the result and in the audit log.',
+  },
 } as const;

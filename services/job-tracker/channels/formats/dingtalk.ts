@@ -14,7 +14,9 @@ const unknownRobot: Refusal = {
   remedy: 'the robot is removed or its access_token is mistyped; copy its address again',
 };
 
-const refusedText: Refusal = { remedy: 'it refuses a word or link; the notice follows with less text' };
+const refusedText: Refusal = {
+  remedy: 'DingTalk refuses a word or link in the notice; the notice is sent again with less text',
+};
 
 const refusals: Readonly<Record<number, Refusal>> = {
   130101: blocked,

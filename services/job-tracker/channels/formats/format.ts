@@ -63,6 +63,6 @@ export function refusalOfCode(
 
 /** The refusal of a receiver that limits the rate. */
 export const rateLimited = (retryAfterMs: number): Refusal => ({
-  remedy: 'it gets too many messages; if this lasts, give LTS a webhook of its own',
+  remedy: 'the webhook gets too many messages; if this continues, give LTS a webhook of its own',
   retryAfterMs,
 });

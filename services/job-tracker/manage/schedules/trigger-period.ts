@@ -93,13 +93,13 @@ export function checkSample(
     refuse(
       'sample',
       true,
-      `schedule ${row.taskId} does not run each data period once, so no run closes one; leave it out`,
+      `schedule ${row.taskId} does not run each data period once, so a sample run has no meaning; leave the option out`,
     );
   if (!choice.hasOwnData)
     refuse(
       'sample',
       true,
-      'give the payload or parameters that choose its part of the work; without them it would do all of it',
+      'give a payload or parameters that select a subset of the data; without them the run would process the whole period',
     );
 }
 
@@ -173,7 +173,7 @@ export async function planTrigger(
       remark('NOTE', isForLeader && `this run counts for ${period}, so no upstream schedule starts another`),
       againAt
         ? listed('NOTE', 'period', [period], {
-            text: `the period of ${period} runs again at ${formatInstant(againAt)}, because this run is ahead of its time`,
+            text: `the period of ${period} runs again at ${formatInstant(againAt)}, because this run comes before the scheduled time of that period`,
           })
         : [],
       hasOwnData && !isSample ? noSampleRemark(period, isOwed) : [],
@@ -281,9 +281,9 @@ function otherPeriod(rule: PeriodRule, { nominal }: Period, isRepair: boolean): 
 
 function noSampleRemark(period: string, isOwed: boolean): PlanRow[] {
   const fact = isOwed
-    ? `this counts as the run for the period of ${period}, and starts any followers, even if its payload or parameters cover only part of the work`
+    ? `this counts as the run for the period of ${period}, and starts any downstream schedules, even if its payload or parameters cover only part of the work`
     : `this run has its own payload or parameters, but stands for the whole period of ${period}`;
-  return remark(isOwed ? 'UNCERTAIN' : 'NOTE', `${fact}; for a part, add --sample`);
+  return remark(isOwed ? 'UNCERTAIN' : 'NOTE', `${fact}; if it covers only some of the data, add --sample`);
 }
 
 function sampleWarning(period: string, isOwed: boolean): string {
@@ -307,7 +307,7 @@ function workWarning({ period, state, instance_id: id }: Work, chosen: string): 
   const isHalfDone = state === 'half_done';
   const fact = `the period of ${period} has had a run${id && ` (${id})`}${isHalfDone ? ' that may have done part of its work' : ''}`;
   if (period === chosen)
-    return `${fact}, so this one may repeat ${isHalfDone ? 'that part' : 'its work, and that of any followers'}`;
+    return `${fact}, so this one may repeat ${isHalfDone ? 'that part' : 'its work, and that of any downstream schedules'}`;
   const how = id ? `with "lts job retry ${id} --only-failed"` : 'by hand, since it is past the retention';
   return `${fact}, so this one is for the period of ${chosen}${isHalfDone ? `; finish the earlier run ${how}` : ''}`;
 }

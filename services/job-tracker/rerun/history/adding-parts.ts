@@ -50,13 +50,13 @@ export async function reviewAdders(store: Store, run: InstanceRow): Promise<Plan
       } else if (id === run.id && !halfDone && (await hasCheckpoint(store, adder))) halfDone = adder;
     }
   const advice =
-    'retry the failed parts by their ids and leave this run failed, or force this once that work is skipped or safe to repeat';
+    'retry the failed parts by their ids and leave this run failed, or force the retry once the code skips that work or can safely repeat it';
   return [
     obstacle(
       'REPEATS',
       halfDone && `part ${halfDone.taskId} would begin without its checkpoint, because it must add its parts again`,
     ),
-    obstacle('REPEATS', withOwnWork && `${textOf(withOwnWork)}, which has work of its own; ${advice}`),
+    obstacle('REPEATS', withOwnWork && `${textOf(withOwnWork)}, which also does work of its own; ${advice}`),
     remark('RUNS', succeeded && !withOwnWork && textOf(succeeded)),
   ].flat();
 }

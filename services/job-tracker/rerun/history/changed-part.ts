@@ -25,7 +25,7 @@ export async function checkChangedPart(store: WithStatus<'findInstance'>, part: 
     const alone = `, or confirm the repeat with "lts job retry ${part.id} --payload NEW"`;
     throw new LtsError(
       'INVALID_ARGUMENT',
-      `with other content, the work that it has saved would run again; add it with its earlier content${isDone ? ', or leave it out' : alone}`,
+      `the part now has different content, so the work that it has saved would run again; add it with its earlier content${isDone ? ', or leave it out' : alone}`,
     );
   }
   if (isDone && decodeJob(part.job ?? Buffer.alloc(0)).on_worker_loss === 'ON_WORKER_LOSS_FAIL')

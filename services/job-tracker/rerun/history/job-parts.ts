@@ -44,12 +44,15 @@ async function resultOf(store: ObstacleStore, part: InstanceRow): Promise<string
     if (await mayHaveDoneWork(store, id))
       throw new LtsError(
         'INVALID_ARGUMENT',
-        `it has done part of its work by itself; finish it first with "lts job retry ${reruns.at(-1)?.id} --only-failed"`,
+        `a separate retry of this part has done some of its work; finish that retry first with "lts job retry ${reruns.at(-1)?.id} --only-failed"`,
       );
   }
   return undefined;
 }
 
 function stillRuns(id: string): LtsError {
-  return new LtsError('INVALID_ARGUMENT', `its work runs by itself, as ${id}; retry when that has ended`);
+  return new LtsError(
+    'INVALID_ARGUMENT',
+    `this part is already being retried as run ${id}; retry the parent when that run ends`,
+  );
 }

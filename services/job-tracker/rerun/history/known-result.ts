@@ -209,12 +209,15 @@ export class KnownResults {
     if (!isSame && !reruns.some((each) => isSamePart(decodeJob(each.job ?? Buffer.alloc(0)), job))) return nothing;
     const done = reruns.find(({ state, endedAt }) => state === 'SUCCEEDED' || endedAt === 0);
     if (done?.endedAt === 0)
-      throw new LtsError('INVALID_ARGUMENT', `its work runs by itself, as ${done.id}; retry when that has ended`);
+      throw new LtsError(
+        'INVALID_ARGUMENT',
+        `this part is already being retried as run ${done.id}; retry the parent when that run ends`,
+      );
     if (done) return knownResult(done.message);
     if (await someHasParts(this.#store, reruns))
       throw new LtsError(
         'INVALID_ARGUMENT',
-        `it has added parts by itself; finish it first with "lts job retry ${reruns.at(-1)?.id} --only-failed"`,
+        `a separate retry of this part has added parts; finish that retry first with "lts job retry ${reruns.at(-1)?.id} --only-failed"`,
       );
     const saved = reruns.findLast(({ runState }) => runState?.checkpoint);
     return knownState(saved && (await stateLeftBy(saved, () => Promise.resolve(false))));

@@ -8,8 +8,8 @@ import { withRepeated } from '../../store/find-runs.js';
 
 const maxNames = 100;
 const byId = '"lts job retry ID --only-failed" unless another part has done its work';
-const atWaitError = `the runner has left out half-done parts; let it add them before this wait, or finish each with ${byId}; then retry this run`;
-const atEndError = `it has left out half-done parts; finish each with ${byId}, and leave this run failed`;
+const atWaitError = `the runner has left out partly done parts; make it add them before this wait, or finish each with ${byId}; then retry this run`;
+const atEndError = `it has left out partly done parts; finish each with ${byId}, and leave this run failed`;
 
 const deletedPartsError = `${earlierRunGone}; half-done parts: `;
 

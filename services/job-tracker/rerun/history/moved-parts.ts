@@ -67,7 +67,9 @@ export async function checkOtherAdders(
   const row = adder ? await findPart(store, earlier.runId, adder) : undefined;
   if (row?.state === 'SUCCEEDED' && !hasEqualParts)
     throw new LtsError('INVALID_ARGUMENT', `${done}, which another part or shard had added; ${advice}`);
-  return [`part ${job.task_id} runs as a new part, although ${done}; named parts are recognized under any adder`];
+  return [
+    `part ${job.task_id} runs as a new part, although ${done}; give parts names, so that they are recognized whichever part or shard adds them`,
+  ];
 }
 
 /** Returns a text if a part of the earlier run has done work. */
@@ -76,7 +78,7 @@ async function workAt(store: Store, { runId }: PartPositions, name: string): Pro
   const versions = await withReruns(store, part ? [part] : []);
   const isDone = versions.some(({ state }) => state === 'SUCCEEDED');
   if (!isDone && !versions.some(({ runState }) => hasSavedSteps(runState?.checkpoint))) return undefined;
-  return `its content ${isDone ? 'has succeeded' : 'is half done'} as part ${name} of run ${runId}`;
+  return `its content ${isDone ? 'has succeeded' : 'is partly done'} as part ${name} of run ${runId}`;
 }
 
 /** A stored part names its run as its parent, and one that is being added names its adder. */

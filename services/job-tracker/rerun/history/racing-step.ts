@@ -24,5 +24,8 @@ export async function refuseRacingStep(store: ObstacleStore, job: Job__Output): 
   if (around.every(({ nodeGroup }) => nodeGroup === job.node_group)) return;
   const starts = [timeOfId(job.instance_id), ...around.map(({ createdAt }) => createdAt)];
   if (starts.some((at) => Math.abs(alone.createdAt - at) < concurrentMs))
-    throw new RefusedWork('END_CAUSE_STEP_RETRIED_ALONE', `its work runs or has run by itself, as ${alone.id}`);
+    throw new RefusedWork(
+      'END_CAUSE_STEP_RETRIED_ALONE',
+      `this step was retried separately: its work runs or has run by itself, as ${alone.id}`,
+    );
 }

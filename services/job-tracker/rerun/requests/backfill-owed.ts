@@ -136,7 +136,7 @@ function dismissedRows(
   return list(
     'NOTE',
     dismissed,
-    `the failure of ${named} was dismissed, but a backfill runs ${dismissed.length === 1 ? 'it' : 'them'} all the same`,
+    `the failure of ${named} was dismissed, but a backfill runs ${dismissed.length === 1 ? 'it' : 'them'} anyway`,
   );
 }
 
@@ -167,19 +167,19 @@ function skippedRows(
   const texts = new Map([
     [
       sampled,
-      `skipped ${named(sampled)}, of which a run with its own payload or parameters may have done a part; retry the failed run by its id, or use lts schedule trigger ${option}`,
+      `skipped ${named(sampled)}, because a run with its own payload or parameters may have done part of the work; retry the failed run by its id, or use lts schedule trigger ${option}`,
     ],
     [
       unseen,
-      `the runs for ${named(unseen)} are not kept any more; if one has failed, repeat it with lts schedule trigger ${option}`,
+      `the runs for ${named(unseen)} were deleted by the retention; if one has failed, repeat it with lts schedule trigger ${option}`,
     ],
     [
       unfinished,
-      `skipped ${named(unfinished)} whose runs may have done part of their work, and are past the retention; do the rest by hand`,
+      `skipped ${named(unfinished)} whose runs may have done part of their work, and were deleted by the retention; finish the remaining work by hand`,
     ],
     [
       halfDone,
-      `skipped ${named(halfDone)} whose runs were cut off or have done part of their work; check what they have done, then finish them with lts job retry --only-failed`,
+      `skipped ${named(halfDone)} whose runs were interrupted or have done part of their work; check what they have done, then finish them with lts job retry --only-failed`,
     ],
   ]);
   return [...texts].flatMap(([times, text]) => list('UNCERTAIN', times, text));

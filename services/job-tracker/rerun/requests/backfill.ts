@@ -34,10 +34,10 @@ const maxRuns = 1_000;
 const runsPerChunk = 50;
 /** Part of the period that is searched without a pause: 30 days. */
 const searchStepMs = 30 * 86_400_000;
-const tooManyText = `the period has more than ${maxRuns} times that have not run; choose a shorter one, and the next one after it`;
-const noTimesText = 'has no times of its own; run a past period with "lts schedule trigger --period"';
-const notDueText = 'the schedule has had no time for these periods so far';
-const againText = 'all work that these times have had, also if it has succeeded';
+const tooManyText = `the range has more than ${maxRuns} times that have not run; split it into shorter ranges, and backfill one after the other`;
+const noTimesText = 'has no scheduled times of its own; run a past period with "lts schedule trigger --period"';
+const notDueText = 'no scheduled time for these periods has passed yet';
+const againText = 'all work of these scheduled times, including work that has succeeded';
 
 /**
  * Creates runs for the scheduled times of a period. Their ids are derived from the call's id and their time, so a
@@ -153,7 +153,7 @@ function check(request: BackfillScheduleRequest__Output, now: number): void {
   if (request.period && (from !== 0 || before !== 0)) refuse('give either period, or time_from and time_before');
   if (from <= 0 && !request.period)
     refuse('time_from is missing; give the first fire time in milliseconds since 1970, or period');
-  if (until > now) refuse('time_before is in the future; the schedule itself runs the times to come');
+  if (until > now) refuse('time_before is in the future; a backfill runs only past times');
   if (until <= from)
     refuse(`the period ends at ${until}, before it begins at ${from}; give the later time in time_before`);
   if (atOnce < 0 || atOnce > maxRuns) refuse(`at_once is ${atOnce}; use 1 to ${maxRuns}, or 0 for 1`);
@@ -195,7 +195,7 @@ async function timesOf(
     await giveWay();
     for (const each of times.between(start, Math.min(start + searchStepMs, until)))
       if (found.push(each) > 100 * maxRuns)
-        throw new LtsError('INVALID_ARGUMENT', `the period has more than ${100 * maxRuns} times; choose a shorter one`);
+        throw new LtsError('INVALID_ARGUMENT', `the range has more than ${100 * maxRuns} times; choose a shorter one`);
   }
   return found.toSorted((a, b) => a.at - b.at);
 }

@@ -81,14 +81,17 @@ export async function changeWorkflow(
 async function changeSteps(deps: ChangeDeps, row: InstanceRow, request: Change): Promise<ChangeWorkflowResponse> {
   const { id, nodeGroup: group } = row;
   const job = jobOf(row);
-  if (!job.workflow) throw new LtsError('INVALID_ARGUMENT', `run ${id} is no workflow; it has no steps`);
+  if (!job.workflow) throw new LtsError('INVALID_ARGUMENT', `run ${id} is not a workflow; it has no steps`);
   // A hold starts nothing.
   if (request.change !== 'WORKFLOW_CHANGE_HOLD') {
     deps.checkStart?.({ workflow: job.workflow });
     await requireStartAround(deps, row);
   }
   if (isFinal(row.state))
-    throw new LtsError('NOT_CHANGEABLE', `run ${id} has ended; go on with lts job retry ${id} ${rerunOption(request)}`);
+    throw new LtsError(
+      'NOT_CHANGEABLE',
+      `run ${id} has ended; resume it with lts job retry ${id} ${rerunOption(request)}`,
+    );
   if (row.state === 'WAITING' || row.state === 'CANCELLING')
     throw new LtsError(
       'NOT_CHANGEABLE',
@@ -203,7 +206,7 @@ function partsToDecide(
   if (part !== undefined && !hasFailed(part))
     throw new LtsError(
       'NOT_CHANGEABLE',
-      `step ${step} ${stateText(part)}; decide about steps that have failed or not begun, or cancel it first`,
+      `step ${step} ${stateText(part)}; only a step that has failed or not begun can be marked or skipped, so cancel it first`,
     );
   const decision = change === 'WORKFLOW_CHANGE_SKIP_STEP' ? 'skipped' : 'succeeded';
   if (rerun[`${decision}_steps`].includes(step)) return [];

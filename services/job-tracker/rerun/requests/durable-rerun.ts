@@ -46,7 +46,7 @@ export function durableRerunOf(
     throw new LtsError('INVALID_ARGUMENT', 'only the steps of a workflow can be skipped or marked as succeeded');
   // A success leaves no state to its rerun.
   if (named.length > 0 && state === 'SUCCEEDED')
-    throw new LtsError('NOT_CHANGEABLE', 'a durable run that has succeeded cannot go on');
+    throw new LtsError('NOT_CHANGEABLE', 'a durable run that has succeeded cannot be resumed from a step');
   const stale = stepsAfterFailedParts(journal);
   const failed = new Set([journal.unsaved, ...journal.entries.filter(isFailure).map(({ name }) => name), ...stale]);
   const steps = named.length > 0 ? named : [blockedStepOf(journal) ?? []].flat();
@@ -63,7 +63,7 @@ export function durableRerunOf(
     obstacles.push(
       ...obstacle(
         'CHANGED',
-        `work may stay undone, since steps keep stored results that may lack the failed parts: ${kept.slice(0, maxNames).join(', ')}${kept.length > maxNames ? ' and later ones' : ''}; check their work`,
+        `work may be missed, because these steps keep stored results that may lack the failed parts: ${kept.slice(0, maxNames).join(', ')}${kept.length > maxNames ? ' and later ones' : ''}; check their work`,
       ),
     );
   // Failed parts run again, so the waits that have counted them must too.

@@ -34,7 +34,7 @@ export async function editedShards(store: Store, row: InstanceRow, job: Job__Out
   const has = async (states: InstanceRow['state'][]): Promise<boolean> =>
     job.repeats !== '' || hasParts(store, row, states);
   if (!current.sharding || !isDeepStrictEqual(codeOf(job), codeOf(current))) {
-    const obstacle = 'its succeeded shards would run again after an edit of the schedule; undo that edit first';
+    const obstacle = 'its succeeded shards would run again because the schedule was edited; undo that edit first';
     return (await has(['SUCCEEDED'])) ? { obstacle } : {};
   }
   if ((await fitsShards(store, row, job.sharding, current.sharding)) || !(await has([]))) return {};

@@ -61,7 +61,7 @@ export async function editedSteps(
   if (!bytes) return [];
   const [job, current] = [jobOf(row), decodeJob(bytes)];
   if (kindOf(job) !== kindOf(current) && (await hasSavedWork(store, row.id)))
-    return obstacle('CHANGED', `its saved work would run again after an edit of the schedule; ${undoAdvice}`);
+    return obstacle('CHANGED', `its saved work would run again because the schedule was edited; ${undoAdvice}`);
   const review = new EditReview(store, hasOtherSteps(current, job));
   await review.add({ run: row, steps: stepsIn(current), rerun, path: [] });
   return review.rows;
@@ -122,16 +122,16 @@ class EditReview {
     const said = `step ${[...path, name].join('/')} has ${isDone ? 'succeeded' : 'saved work'}`;
     const hasWork = await hasSavedWork(this.#store, id);
     if (hasWork && this.#hasNewSteps && (!now || (isDone && hasOtherSteps(step.job, now.job))))
-      return `${said}, and may run again under another name after an edit of the schedule; ${undoAdvice}`;
+      return `${said}, and may run again under another name because the schedule was edited; ${undoAdvice}`;
     if (now === undefined) return undefined;
     if (cause && (hasWork || isDone)) return `${said} before an edit of step ${cause}; ${undoAdvice}`;
     if (hasWork && again === 'WHOLE')
-      return `${said}, and would start over after an edit of the steps before it; ${undoAdvice}`;
+      return `${said}, and would start over because the steps before it were edited; ${undoAdvice}`;
     const startsOver = hasWork && differ(inputOf, step, now) && (isDone || (await this.#hasOnlyCheckpoint(id)));
     if (startsOver) this.rows.push(...remark('RUNS', `step ${name} has another payload, so all of it runs again`));
     if (startsOver || again !== 'RESUME') return undefined;
     if (hasWork && differ((each) => basisOf(each, run.nodeGroup), step, now))
-      return `${said}, such as shards or durable steps, that does not fit an edit of it; ${undoAdvice}`;
+      return `${said}, such as shards or durable steps, that no longer fits the edited step; ${undoAdvice}`;
     await this.#addInner(id, step, now, [...path, name]);
     return undefined;
   }

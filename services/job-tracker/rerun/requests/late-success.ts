@@ -12,10 +12,11 @@ function mayHaveLateSuccess({ state, attempts, lostTimes }: InstanceRow): boolea
 export async function lateSuccess(store: WithStatus<'listAttempts'>, row: InstanceRow): Promise<string | undefined> {
   if (!mayHaveLateSuccess(row)) return undefined;
   if (row.endCause === 'END_CAUSE_COMPLETED_DESPITE_CANCEL')
-    return `in run ${row.id}, ${completedDespiteCancel}, so its work is done; start any followers with "lts schedule trigger --at"`;
+    return `in run ${row.id}, ${completedDespiteCancel}, so its work is done; start any downstream schedules with "lts schedule trigger --at"`;
   const late = (await store.status.listAttempts(row.id)).find(({ lateOutcome }) => lateOutcome === 'SUCCESS');
   return (
-    late && `attempt ${late.attempt} of run ${row.id} has reported success after it was given up, so its work is done`
+    late &&
+    `attempt ${late.attempt} of run ${row.id} has reported success after the tracker had given it up, so its work is done`
   );
 }
 

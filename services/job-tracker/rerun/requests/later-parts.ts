@@ -22,7 +22,7 @@ export async function supersededPart(store: Store, row: InstanceRow): Promise<st
   const done = later.find(({ state }) => state === 'SUCCEEDED') ?? later.find(({ endedAt }) => endedAt === 0);
   if (done) return `the later run ${done.id} is ${done.state}, so a retry would repeat its work`;
   const newest = later.at(-1);
-  return newest && `the later run ${newest.id} has taken its place, and is ${newest.state}; retry that one`;
+  return newest && `the later run ${newest.id} has replaced this run, and is ${newest.state}; retry that one`;
 }
 
 /**

@@ -21,15 +21,18 @@ export async function repeatedCode(
   if (job.on_worker_loss !== 'ON_WORKER_LOSS_FAIL' || job.workflow) return [];
   if (isDurable) {
     const last = (await store.status.listAttempts(row.id)).at(-1);
-    return remark('UNCERTAIN', last && isCut(last) && 'a durable step that was cut off runs again, with the same key');
+    return remark(
+      'UNCERTAIN',
+      last && isCut(last) && 'a durable step that was interrupted runs again, with the same idempotency key',
+    );
   }
   if (await wasCutInWork(store, row))
-    return remark('UNCERTAIN', 'its runner was cut off and may have done its work, but is called again');
+    return remark('UNCERTAIN', 'its runner was interrupted and may have done its work, but is called again');
   const calledAgain = (code: string): PlanRow[] =>
     remark('RUNS', `its ${code} is called again, and repeats its work outside of parts`, { subject: 'code', count: 1 });
   if (!job.sharding) return (await hasParts(store, row)) ? calledAgain('runner') : [];
   for await (const parts of row.hookMark?.hasBegun ? partPages(store, row) : [])
-    if (parts.some(({ taskId }) => !numberForm.test(taskId))) return calledAgain('hook after');
+    if (parts.some(({ taskId }) => !numberForm.test(taskId))) return calledAgain('after hook');
   return [];
 }
 
@@ -42,7 +45,7 @@ export async function cutPart(store: ObstacleStore, run: InstanceRow): Promise<s
       const row = await store.status.findInstance({ id });
       const part = row && ((await runElsewhere(store, row)) ?? row);
       if (part && (await wasCutInWork(store, part)))
-        return `${row.taskId} (${id}) is at-most-once and may have done its work before it was cut off, but runs again${isAdded(row) ? ' if the runner adds it; otherwise the run goes on without it, so check its work' : ''}`;
+        return `${row.taskId} (${id}) is at-most-once and may have done its work before it was interrupted, but runs again${isAdded(row) ? ' if the runner adds it; otherwise the run continues without it, so check its work' : ''}`;
       const inner = part && (await cutPart(store, part));
       if (inner) return inner;
     }
@@ -56,7 +59,7 @@ export async function cutBatchPart(store: ObstacleStore, run: InstanceRow): Prom
       const part = await store.status.findInstance({ id });
       const work = part && ((await runElsewhere(store, part)) ?? part);
       if (part && work && (await wasCutInWork(store, work)) && !(await succeededAlone(store, part)))
-        return `part ${part.taskId} (${id}) is at-most-once, was cut off and may have done its work, but would run again even if the runner leaves it out; check each such part, and let the runner give those that are done a type that does nothing`;
+        return `part ${part.taskId} (${id}) is at-most-once, was interrupted and may have done its work, but would run again even if the runner leaves it out; check each such part, and for those that are done, make the runner pass a job type that does nothing`;
     }
   return undefined;
 }

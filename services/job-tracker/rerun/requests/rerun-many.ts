@@ -153,8 +153,8 @@ async function rerunByFilter(
 
 /** Returns the warnings about the dismissed failures that a filter has left out, and the repaired ones that it has not. */
 function stateWarnings(dismissed: number, repaired: number): string[] {
-  const leftOut = `${counted(dismissed, 'dismissed failure was', 'dismissed failures were')} left out; a retry by instance id runs one`;
-  const included = `${counted(repaired, 'run is', 'runs are')} of a schedule that has succeeded since; --skip-repaired leaves such runs out`;
+  const leftOut = `${counted(dismissed, 'dismissed failure was', 'dismissed failures were')} left out; to retry a dismissed run, give its instance id`;
+  const included = `${counted(repaired, 'run belongs', 'runs belong')} to a schedule that has succeeded since; --skip-repaired leaves such runs out`;
   return [...(dismissed > 0 ? [leftOut] : []), ...(repaired > 0 ? [included] : [])];
 }
 
@@ -270,7 +270,7 @@ function readable({ checkStart }: RerunDeps, run: InstanceRow, rows: PlanRow[]):
     checkStart?.({ workflow: { steps: [{ job: { node_group: run.nodeGroup, workflow: jobOf(run).workflow } }] } });
     return rows;
   } catch {
-    const text = 'the details need a role in all groups of the workflow';
+    const text = 'the details are hidden, because you need a role in all groups of the workflow';
     return rows.map((row) => (row.text && !row.subject ? { ...row, text } : row));
   }
 }
@@ -443,12 +443,14 @@ function check(request: RetryJobsRequest__Output): void {
     request.states.length > 0 ||
     from !== 0 ||
     before !== 0;
-  if (id === '' && choosesSteps(request)) refuse('steps are chosen for one run; give its instance_id');
+  if (id === '' && choosesSteps(request)) refuse('steps can be named only for a single run; give its instance_id');
   if (id !== '' && hasFilter) refuse('instance_id selects one job; leave out the filters');
   pageSize(size, maxRows, maxRows);
   if (!tokenForm.test(token)) refuse(`page_token is ${quoted(token)}; use next_page_token of the answer before`);
   if (payload !== undefined && (request.only_failed || choosesSteps(request)))
-    refuse('payload goes with the whole run: what succeeded had another one; leave only_failed or payload out');
+    refuse(
+      'a new payload needs a retry of the whole run, because the succeeded work used the old payload; leave only_failed or payload out',
+    );
   if (payload !== undefined) checkJob({ task_id: 'retry', node_group: nodeGroup, payload });
   // An omitted id must not select all failed jobs.
   if (id === '' && !hasFilter)

@@ -35,18 +35,21 @@ import { durableObstacles } from './durable-rerun.js';
 
 export const gapObstacle: PlanRow[] = obstacle(
   'UNKNOWN',
-  'the retention has deleted the run whose succeeded work it should keep; finish that work by hand (a forced retry keeps the work that the remaining runs know, and does the rest)',
+  'the retention has deleted the run whose succeeded work it should keep; finish that work by hand (a forced retry keeps the work that the stored runs show as done, and runs all other work)',
 );
 
 /** Returns why a run that is no workflow cannot go on where it was, apart from its durable steps. */
 export async function runnerObstacles(store: ObstacleStore, row: InstanceRow): Promise<PlanRow[]> {
   const isCut = await mayHaveCutHook(store, row, jobOf(row));
   return [
-    obstacle('UNKNOWN', isCut && `run ${row.id} may have been cut off in a hook that has done its work`),
+    obstacle(
+      'UNKNOWN',
+      isCut && `run ${row.id} may have been interrupted in a before or after hook that had already done its work`,
+    ),
     obstacle(
       'REPEATS',
       isCompletedWithoutParts(row.endCause) &&
-        `the runner of run ${row.id} has completed, and would repeat its work outside of parts; finish any half-done parts by their ids instead`,
+        `the runner of run ${row.id} has completed, and would repeat its work outside of parts; retry any partly done parts by their ids instead`,
     ),
     obstacle('UNKNOWN', unconfirmedReplay(row)),
     obstacle('UNKNOWN', await cutBatchPart(store, row)),
@@ -88,14 +91,14 @@ async function reviewJobPart(store: ObstacleStore, id: string): Promise<PlanRow[
   // A cancel can come between the success of a job in another group and its proxy's next poll. The rerun keeps that result.
   if (part === undefined || (await runElsewhere(store, part))?.state === 'SUCCEEDED') return [];
   const obstacles = (await reviewStep(store, id, undefined)).filter((row) => row.force_reason);
-  return obstacles.map((row) => ({ ...row, text: `part ${part.taskId} cannot go on: ${row.text}` }));
+  return obstacles.map((row) => ({ ...row, text: `part ${part.taskId} cannot be resumed: ${row.text}` }));
 }
 
 /** Returns a text if the runner may have recorded work as done that it has missed. A new run would succeed without it. */
 export function unconfirmedReplay({ id, hasReplayMark, runState }: InstanceRow): string | undefined {
   return (
     (hasReplayMark ?? readJournal(runState?.checkpoint)?.unconfirmed?.[0]) &&
-    `the runner of run ${id} may have worked with incomplete results of its parts; check its last work, let it add all parts of that run again, and use --only-failed`
+    `the runner of run ${id} may have worked with incomplete results of its parts; check what it did after its last wait, make it add all parts of that run again, and use --only-failed`
   );
 }
 
@@ -124,7 +127,7 @@ export async function proxyObstacle(
     ? job.repeats !== '' || (await mayHaveDoneWork(store, row.id))
     : there && (await areRerunAlone(store, [there]));
   if (!repeats) return undefined;
-  return `the step may repeat work that it has done in another group; retry its workflow${there ? `, or its job there, ${there.id}` : ''}`;
+  return `the step may repeat work that it has done in another group; retry its workflow${there ? `, or its job in that group, ${there.id}` : ''}`;
 }
 
 /** The effect of a rerun on the steps of a workflow. */
@@ -209,7 +212,7 @@ export async function reviewStep(store: ObstacleStore, id: string, current: Curr
 /** Names a step in the obstacles that it has, and adds advice to them. */
 export function ofStep(name: string, rows: readonly PlanRow[], advice: string): PlanRow[] {
   return rows.map((row) =>
-    row.force_reason ? { ...row, text: `step ${name} cannot go on: ${row.text}${advice}` } : row,
+    row.force_reason ? { ...row, text: `step ${name} cannot be resumed: ${row.text}${advice}` } : row,
   );
 }
 
@@ -217,13 +220,14 @@ export function ofStep(name: string, rows: readonly PlanRow[], advice: string): 
 async function workAlone(store: ObstacleStore, step: InstanceRow): Promise<string | undefined> {
   const runs = await withReruns(store, [step]);
   for (const run of runs) {
-    if (run.endedAt === 0 || run.state === 'SUCCEEDED') return `its work runs or has succeeded by itself, as ${run.id}`;
+    if (run.endedAt === 0 || run.state === 'SUCCEEDED')
+      return `it was retried separately as run ${run.id}, which is still live or has succeeded`;
     const late = await lateSuccess(store, run);
     if (late !== undefined) return late;
   }
   for (const { id } of runs.slice(1))
     if (await mayHaveDoneWork(store, id))
-      return `it has done part of its work by itself, which "lts job retry ${runs.at(-1)?.id} --only-failed" finishes`;
+      return `a separate retry has done part of its work, which "lts job retry ${runs.at(-1)?.id} --only-failed" finishes`;
   return undefined;
 }
 

@@ -28,13 +28,14 @@ export function rerunOf(
   chosen: Chosen,
 ): Rerun__Output | null {
   if (choosesSteps(chosen) && !workflow)
-    throw new LtsError('INVALID_ARGUMENT', 'the job is no workflow; it has no steps');
+    throw new LtsError('INVALID_ARGUMENT', 'the job is not a workflow; it has no steps');
   const names = new Set(workflow && withItemSteps(workflow).steps.map(({ name }) => name));
   const named = new Set<string>();
   for (const field of ['from_steps', 'succeeded_steps', 'skipped_steps'] as const)
     for (const name of chosen[field]) {
       if (!names.has(name)) throw invalidField(field, `${field} has ${quoted(name)}; the workflow has no such step`);
-      if (named.has(name)) throw new LtsError('INVALID_ARGUMENT', `step ${name} is named twice; decide once about it`);
+      if (named.has(name))
+        throw new LtsError('INVALID_ARGUMENT', `step ${name} is named twice; name each step in only one option`);
       named.add(name);
     }
   const kept = (steps: readonly string[] = []): string[] => steps.filter((name) => !named.has(name));

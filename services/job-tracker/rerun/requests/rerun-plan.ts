@@ -78,7 +78,9 @@ export async function planRerun(
     );
   const isDeleted = await isWorkDeleted(store, row);
   if (row.state === 'SUCCEEDED' && job.followers.length > 0 && request.from_steps.length === 0)
-    rows.push(...remark('RUNS', 'its followers start again, except those that run once for each data period'));
+    rows.push(
+      ...remark('RUNS', 'its downstream schedules start again, except those that run once for each data period'),
+    );
   const isChosen = choosesSteps(request);
   const decided = job.workflow ? (await storedSteps(store, row, job.rerun)).rerun : {};
   const durable = journal && durableRerunOf(row, journal, request);
@@ -93,7 +95,10 @@ export async function planRerun(
     : [...(await runnerObstacles(store, row)), ...handler];
   const found = rows.concat(
     isDeleted || (await hasFailedForGap(store, row)) ? gapObstacle : [],
-    remark('NOTE', sharding && 'it keeps the shards of the ended run, which the schedule has no longer'),
+    remark(
+      'NOTE',
+      sharding && 'the retry keeps the shards of the ended run, although the schedule now defines other shards',
+    ),
     edits,
     durable?.obstacles ?? [],
     own,
@@ -118,7 +123,7 @@ async function wholeRun(store: Store, row: InstanceRow, request: RetryJobsReques
   const withSaved = (text: string): PlanRow[] => rows.concat(listed('RUNS', 'saved_work', [row.taskId], { text }));
   const checkpoint = row.runState?.checkpoint;
   if (readJournal(checkpoint))
-    return withSaved('its durable steps all run again, with new keys; --only-failed keeps them');
+    return withSaved('its durable steps all run again, with new idempotency keys; --only-failed keeps them');
   if (request.only_failed || row.state === 'SUCCEEDED') return rows;
   // A filter may have very many plain jobs, which cost one read each.
   const isPlain = !checkpoint && !jobOf(row).repeats && !jobOf(row).workflow && !(await hasParts(store, row));
@@ -158,7 +163,7 @@ async function canGoOn(store: Store, { id, parent, runState }: InstanceRow, job:
 async function aloneWarning(store: Store, runId: string, mayGoOn: boolean): Promise<string> {
   const run = await store.status.findInstance({ id: runId });
   const newest = (await withReruns(store, run ? [run] : [])).at(-1);
-  const advice = `; to go on with that: lts job retry ${newest?.id ?? runId} --only-failed`;
+  const advice = `; to resume that run: lts job retry ${newest?.id ?? runId} --only-failed`;
   return `it belongs to run ${runId}, which does not get the new result${mayGoOn && !isCompletedWithoutParts(newest?.endCause) ? advice : ''}`;
 }
 
@@ -175,7 +180,7 @@ async function reviewSteps(
   if (!isChosen && row.state === 'SUCCEEDED' && resumed.size === 0 && !optional) {
     const [name, id] = [...unfinished][0] ?? [];
     const alone = id
-      ? `; if nothing has made up for step ${name}, finish it with "lts job retry ${id} --only-failed"`
+      ? `; if no other step has done the work of step ${name}, finish it with "lts job retry ${id} --only-failed"`
       : '';
     const from =
       name &&
@@ -186,7 +191,7 @@ async function reviewSteps(
     const onwards = isHarmless ? `; or, to run the steps after it too, use --from-step ${name} on this run` : '';
     throw new LtsError(
       'NOT_CHANGEABLE',
-      `run ${row.id} succeeded, and has gone on from its failures${alone}${onwards}`,
+      `run ${row.id} succeeded, because the workflow continued after its failed steps${alone}${onwards}`,
     );
   }
   const lost = unknown ?? rerun?.resumed_steps?.find((name) => !resumed.has(name));

@@ -122,7 +122,7 @@ function isPast({ offset, length }: PeriodRule): boolean {
 export function assumedWarning(rule: PeriodRule, slots: readonly number[], now: number): string | undefined {
   const slot = unitFor(rule, now);
   if (!slots.includes(slot)) return undefined;
-  return `the last run had no data_period, so it counts for the period of ${nameOfPeriod(rule, now)}; if it was for another, run "lts schedule trigger" with --at ${formatInstant(firstTimeFor(rule, slot))}`;
+  return `the last run had no data_period, so it counts for the period of ${nameOfPeriod(rule, now)}; if that run was for another period, run "lts schedule trigger" with --at ${formatInstant(firstTimeFor(rule, slot))}`;
 }
 
 function assumedSlot(

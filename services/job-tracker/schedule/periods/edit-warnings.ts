@@ -8,7 +8,8 @@ import { kindOf } from './slots.js';
 const maxNamedPeriods = 5;
 const maxAdvisedPeriods = 12;
 
-export const otherBounds = 'the new periods have other bounds, so the next one may overlap the last one or leave a gap';
+export const otherBounds =
+  'the new periods have different boundaries, so the next one may overlap the last one or leave a gap';
 
 /**
  * Says which periods an edit leaves without a run, and which time it leaves out.
@@ -30,9 +31,9 @@ export function editWarnings(
   if (isFollower) {
     if (before.slots?.kind !== kindOf(rule)) return [otherBounds];
     const owed = before.next(now)?.slots.filter((slot) => firstTimeFor(rule, slot) <= now) ?? [];
-    return owed.length === 0 ? [] : [`only upstream schedules start it now; ${triggerAdvice(rule, owed)}`];
+    return owed.length === 0 ? [] : [`only upstream schedules start this schedule now; ${triggerAdvice(rule, owed)}`];
   }
-  if (ledger === undefined || !after.isOncePerPeriod) return ['the new times can give a period several runs'];
+  if (ledger === undefined || !after.isOncePerPeriod) return ['with the new times, a period can get several runs'];
   const warnings: string[] = [];
   const [old, next] = [before.next(now), after.next(now)];
   const distance = (next?.slots[0] ?? 0) - (old?.slots[0] ?? 0);
@@ -54,7 +55,7 @@ export function leftOutWarning(ledger: Ledger, from: number): string | undefined
   const { times } = ledger;
   const next = times.next(from);
   if (next === undefined || times.rule === undefined || !ledger.hasRun(next)) return undefined;
-  return `${formatInstant(next.at)} is left out, because the period of ${nameOfPeriod(times.rule, next.nominal)} has had its run; if that did not succeed, retry it with --only-failed, or after the retention trigger the schedule`;
+  return `${formatInstant(next.at)} is left out, because the period of ${nameOfPeriod(times.rule, next.nominal)} has had its run; if that run did not succeed, retry it with --only-failed, or trigger the schedule if the retention has deleted the run`;
 }
 
 /** Says how to run these slots of a follower without times. A trigger repeats a period, so it names no other. */
@@ -63,5 +64,5 @@ export function triggerAdvice(rule: PeriodRule, slots: readonly number[]): strin
   const names = times.map((time) => nameOfPeriod(rule, time)).join(', ');
   const more =
     slots.length > times.length ? `; at least ${slots.length - times.length} later periods are open too` : '';
-  return `unless an upstream schedule starts it again for the period of ${names}, run "lts schedule trigger" with --at ${times.map(formatInstant).join(', then ')}${more}`;
+  return `unless an upstream schedule starts this schedule again for the period of ${names}, run "lts schedule trigger" with --at ${times.map(formatInstant).join(', then ')}${more}`;
 }

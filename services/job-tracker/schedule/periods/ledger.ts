@@ -132,7 +132,7 @@ export class Ledger {
     for (const { slot } of gap.filter(({ at }) => at >= this.times.plan.startAt)) {
       this.#state.cursor = Math.min(this.#state.cursor, slot);
       this.passed.delete(slot);
-      this.#lose(slot, 'its time had passed when the schedule was made again or changed');
+      this.#lose(slot, 'its time had passed when the schedule was recreated or changed');
     }
   }
 

@@ -201,7 +201,7 @@ function allDrained(nodeGroup: string, workers: { identity: { nodeId: string } }
   const named = `${ids.slice(0, 20).join(', ')}${ids.length > 20 ? ' …' : ''}`;
   return {
     reason: 'WAIT_REASON_WORKERS_DRAINED',
-    message: `all connected workers of group ${nodeGroup} are drained: ${named}; undrain one with lts node undrain, or start another`,
+    message: `all connected workers of group ${nodeGroup} are drained: ${named}; undrain one tracker with lts node undrain, or start another tracker`,
   };
 }
 

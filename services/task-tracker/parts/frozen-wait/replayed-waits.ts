@@ -23,19 +23,19 @@ import type { Part } from '../send-parts.js';
 import { factsOf, type PartFacts, type StoredPart, type StoredParts } from './stored-parts.js';
 
 const allPartsWarning =
-  'the runner may go on from an earlier attempt, so the results also have the parts that it added after its wait; select them by name';
+  'the runner may be resuming an earlier attempt, so the results also include the parts that the earlier attempt added after this wait; select them by name';
 
 const unconfirmedError =
-  'the runner may have skipped a wait: it has used results that lack the parts which an earlier attempt added next, and has not added those again; check its last work, let it add all its parts, and retry with --only-failed --force';
+  'the runner may have skipped a wait: it has used results that lack the parts which an earlier attempt added next, and has not added those again; check what it did after the wait, make it add all its parts, and retry with --only-failed --force';
 
 const ownResultsError = (name: string): string =>
-  `part ${name} is new, and may be built from the results of parts of its own type that an earlier attempt added; select results by name; if the runner does, let it skip the parts that it has added before`;
+  `part ${name} is new, and may be built from the results of parts of its own type that an earlier attempt added; select results by name; if the runner already does, make it skip the parts that it has added before`;
 
 const passedPhaseWarning =
-  'a wait has left out the parts that an earlier attempt added next, and the runner has not added them again; that is right if it adds only open work, but if it has skipped a wait, it has missed their results';
+  'a wait has left out the parts that an earlier attempt added next, and the runner has not added them again; that is correct if the runner adds only unfinished work, but if it has skipped a wait, it has missed the results of those parts';
 
 const outgrownWarning = (name: string): string =>
-  `part ${name} makes its phase larger than the one before; unless the runner selects results by name, it may repeat the work of an earlier attempt`;
+  `part ${name} gives its phase more parts than the previous phase has; unless the runner selects results by name, it may repeat the work of an earlier attempt`;
 
 const shiftedError =
   'a part has no name, and the runner has not added all its earlier parts again, so it may have run under another number; name the parts';

@@ -96,5 +96,5 @@ export class StepPhases {
 }
 
 export function unconfirmedStepError(step: string): string {
-  return `step ${step} may have skipped a wait: it has used results of parts, and has not added the parts of an earlier try again in their order; check its last work, let it add all its parts, and retry with --only-failed --force; if it calls all its waits, also for empty batches, and selects results by name, --from-step skips this check`;
+  return `step ${step} may have skipped a wait: it has used results of parts, and has not added the parts of an earlier try again in their order; check what it did after the wait, make it add all its parts, and retry with --only-failed --force; if it calls all its waits, also for empty batches, and selects results by name, --from-step skips this check`;
 }

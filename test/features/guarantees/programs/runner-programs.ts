@@ -90,7 +90,7 @@ export const runnerPrograms: Programs = {
     }),
     effects: [eachFlat('debit'), 'close the month'],
     deployAt: 'debit west',
-    warning: /adds only open work/,
+    warning: /adds only unfinished work/,
   },
   'first-line-of-a-long-part': {
     runners: ({ act }) => ({

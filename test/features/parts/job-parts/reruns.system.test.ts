@@ -115,7 +115,7 @@ describe.each(['office', 'billing'])('with parts in the group %s', (group) => {
     await state.lts.client.submit(job);
     const first = await ended(state.lts);
     state.broken.clear();
-    await expect(repaired(state.lts, first)).rejects.toThrow('part b@x cannot go on');
+    await expect(repaired(state.lts, first)).rejects.toThrow('part b@x cannot be resumed');
     expect(state.effects).toContain('refund b@x');
   });
 

@@ -57,7 +57,7 @@ final class PartEncoder {
     var isUnderKey = !task.getJob().getLimitKey().isEmpty() || task.getJob().getRootRun().getUnderKey();
     if (!isUnderKey || job.getLimitKey().isEmpty()) return;
     if (!hasWarnedOfKey)
-      warn.accept("the limits of the key " + job.getLimitKey() + " do not apply to these parts, because a run around them has a key;"
+      warn.accept("the limits of the key " + job.getLimitKey() + " do not apply to these parts, because their parent run has a key;"
           + " limit them with maxParallel of runParts");
     hasWarnedOfKey = true;
     job.clearLimitKey();
