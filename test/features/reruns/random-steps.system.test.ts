@@ -77,7 +77,7 @@ async function effectsOf(seed: number): Promise<string[]> {
     await stage.advance(minuteMs);
     const { state, message, instance_id: id } = await stage.during(client.get(task));
     if (state === 'INSTANCE_STATE_SUCCEEDED') return effects.toSorted();
-    expect(message).not.toMatch(/skipped a wait|adds other parts|continues without/);
+    expect(message).not.toMatch(/skipped a wait|adds other parts|goes on without/);
     if (state === 'INSTANCE_STATE_FAILED')
       await stage.during(client.retry({ node_group: 'a', instance_id: id, only_failed: true, force: true }));
   }
