@@ -22,7 +22,7 @@ export const englishPlan: PlanWords = {
     durable_step: '# durable step(s)',
     shard: '# shard(s)',
     part: '# part(s)',
-    cut_off: '# cut off, with work that may be done',
+    cut_off: '# interrupted, whose work may already be done',
     period: '# period(s)',
     time: '# scheduled time(s)',
     more: 'and # more',

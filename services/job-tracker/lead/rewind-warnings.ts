@@ -11,11 +11,11 @@ export async function rewindWarnings(catalog: CatalogStore): Promise<(StoreWarni
     const { lastCommitAt, isCertain, isRoutine } = each;
     const [last, noticed] = [new Date(lastCommitAt).toISOString(), subjectOf(each)];
     if (isRoutine) {
-      const message = `all JobTrackers had stopped cleanly, and the last commit is of ${last}. Nothing is lost unless one ran after that. ${howToEnd}`;
+      const message = `all JobTrackers had stopped cleanly, and the last commit was at ${last}. Nothing is lost unless one ran after that. ${howToEnd}`;
       return { reason: 'STORE_MOVED', subject: noticed, message };
     }
-    const state = lastCommitAt === 0 ? 'no commit has survived' : `the last surviving commit is of ${last}`;
-    const loss = `changes up to ${noticed} ${isCertain ? 'are' : 'may be'} lost: jobs can be missing or run again, also cancelled ones`;
+    const state = lastCommitAt === 0 ? 'no commit has survived' : `the last surviving commit was at ${last}`;
+    const loss = `changes up to ${noticed} ${isCertain ? 'are' : 'may be'} lost: jobs can be missing or run again, including cancelled ones`;
     const message = `${state}, and ${loss}. Check them. ${howToEnd}`;
     return { reason: 'STORE_REWOUND', subject: noticed, message };
   });

@@ -51,7 +51,7 @@ it.each([
 it('a month names its days for a backfill, and a local hour its instant', async () => {
   await office.until('03-10');
   await office.submit(daily);
-  await expect(trigger({ period: '2091-02' })).rejects.toThrow('it has 28 periods');
+  await expect(trigger({ period: '2091-02' })).rejects.toThrow('it covers 28 periods');
   for (const bad of ['2091-02-30', 'February', '2091-03..2091-01', '2091-02..'])
     await expect(backfill(bad)).rejects.toThrow(/^period/);
   await backfill('2091-02');

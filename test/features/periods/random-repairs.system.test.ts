@@ -76,7 +76,7 @@ class Operators {
 
   async #finishRun(run: Instance): Promise<void> {
     const said = await this.#retry(run);
-    const aloneId = /by itself.*lts job retry ([\w-]+)/.exec(said)?.[1];
+    const aloneId = /separate retry.*lts job retry ([\w-]+)/.exec(said)?.[1];
     const alone = (await this.#runs()).find(({ instance_id: id }) => id === aloneId);
     if (alone) await this.#finishRun(alone).then(() => this.#retry(run));
     await this.#bank.stage.advance(1_000);

@@ -284,7 +284,7 @@ it.each<[Job, number]>([
 describe('the retry of the failed work of an at-most-once run warns', () => {
   it.each<[Job, string, RegExp]>([
     [{ ...atMostOnce, type: 'batch' }, 'fund', /runner is called again/],
-    [{ ...atMostOnce, type: 'fees', sharding: { count: 2 } }, 'after', /hook after is called again/],
+    [{ ...atMostOnce, type: 'fees', sharding: { count: 2 } }, 'after', /after hook is called again/],
     [{ type: 'batch' }, 'fund', /^$/],
   ])('of code that had returned: %j', async (job, repeated, warning) => {
     const [bank, id] = await failed(job, 'b');

@@ -110,7 +110,7 @@ export async function expectProblem(
   const listed = (): Promise<ListedProblem[] | false> => scene.rewindProblems().then((all) => all.length > 0 && all);
   const problems = await eventually(listed, { everyMs: 500, what: 'STORE_REWOUND is listed' });
   expect(problems).toMatchObject([{ severity }]);
-  const named = Date.parse(/commit is of (\S+Z)/.exec(problems[0]?.cause ?? '')?.[1] ?? '');
+  const named = Date.parse(/commit was at (\S+Z)/.exec(problems[0]?.cause ?? '')?.[1] ?? '');
   expect(named).toBeGreaterThanOrEqual(from);
   expect(named).toBeLessThanOrEqual(until);
 }

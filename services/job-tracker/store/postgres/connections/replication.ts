@@ -28,7 +28,7 @@ export async function acksNotReplicated(
     return messages === 'error' ? { reason: 'ACKS_NOT_REPLICATED', message } : undefined;
   }
   const what = names === '' ? 'synchronous_standby_names is empty' : `synchronous_commit is ${level}`;
-  const message = `${what}, so a commit is confirmed before any of the ${replicas} replicas has it and a fail-over can lose it; for a safe one, name a stand-by there, with synchronous_commit = on`;
+  const message = `${what}, so a commit is confirmed before any of the ${replicas} replicas has it and a fail-over can lose it; for a safe fail-over, name a stand-by in synchronous_standby_names, with synchronous_commit = on`;
   return { reason: demanded ? 'ACKS_NOT_REPLICATED' : 'REPLICA_ASYNC', message };
 }
 
