@@ -20,7 +20,7 @@ it('a hanging run that blocks its schedule is told once, also across a failover'
   await fixture.pass(12 * minute);
   expect(fixture.notices[0]?.items[0]?.facts).toContainEqual([
     'Remedy',
-    expect.stringContaining('cancel it by its id'),
+    expect.stringContaining('cancel the run by its id'),
   ]);
   expect(fixture.told().flat()).toEqual([headline]);
   fixture.plans.clear();
