@@ -95,10 +95,7 @@ export async function planRerun(
     : [...(await runnerObstacles(store, row)), ...handler];
   const found = rows.concat(
     isDeleted || (await hasFailedForGap(store, row)) ? gapObstacle : [],
-    remark(
-      'NOTE',
-      sharding && 'the retry keeps the shards of the ended run, although the schedule now defines other shards',
-    ),
+    remark('NOTE', sharding && 'the retry keeps the shards of the ended run, not those of the edit'),
     edits,
     durable?.obstacles ?? [],
     own,
