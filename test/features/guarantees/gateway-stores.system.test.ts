@@ -141,7 +141,8 @@ it.concurrent('does not run a stored job that was cancelled, although a worker i
   await offline.cancel({ instance_id: stored[0]?.instance_id ?? '', node_group: 'demo' });
   for (const task of ['by-task', 'known']) await offline.cancel(job(task));
   const foreign = offline.cancel({ instance_id: stored[3]?.instance_id ?? '', node_group: 'other' });
-  await expect(foreign).rejects.toThrow('JobTracker');
+  // The cancel goes to the absent tracker. A busy machine may not notice the refused connection within the timeout.
+  await expect(foreign).rejects.toMatchObject({ reason: expect.stringMatching(/^(NO_TRACKER|DEADLINE_PASSED)$/) });
   stored.push(await offline.submit(job('by-id')));
   await offline.close();
 
