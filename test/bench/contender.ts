@@ -16,6 +16,8 @@ export interface Work {
   payload: number;
   /** Jobs a second at which they are submitted. Default: as fast as possible. */
   rate?: number | undefined;
+  /** The keys among which the jobs are spread, and how many jobs of each may run at once. Default: jobs without a key. */
+  keys?: { count: number; maxRunning?: number | undefined } | undefined;
   /** The workers. Default: one process with the slots with which the contender is fastest. */
   workers?: { processes: number; perProcess: number; slots: number };
   /** Set if each job takes time, writes two log lines and sends its result back, as far as the contender can. */

@@ -17,7 +17,7 @@ import { groups } from './scenarios/groups.js';
 import { embeddedStart } from './scenarios/embedded-start.js';
 import { imports } from './scenarios/imports.js';
 import { latency } from './scenarios/latency.js';
-import { application, backlog, manyWorkers, results } from './scenarios/loads.js';
+import { application, backlog, results } from './scenarios/loads.js';
 import { pollers } from './scenarios/pollers.js';
 import { go, java } from './scenarios/libraries.js';
 import { python } from './scenarios/python.js';
@@ -31,6 +31,7 @@ import { sleepers } from './scenarios/sleepers.js';
 import { outbox } from './scenarios/outbox.js';
 import { waiting } from './scenarios/waiting.js';
 import { waits } from './scenarios/waits.js';
+import { workers } from './scenarios/workers.js';
 import { workflows } from './scenarios/workflows.js';
 
 const scenarios: Record<ScenarioName, (options: Options) => Promise<Report>> = {
@@ -59,7 +60,7 @@ const scenarios: Record<ScenarioName, (options: Options) => Promise<Report>> = {
   application: (options) => compare(application, options),
   results: (options) => compare(results, options),
   backlog: (options) => compare(backlog, options),
-  workers: (options) => compare(manyWorkers, options),
+  workers,
   imports,
   embedded: embeddedStart,
   durable: durableSteps,

@@ -55,6 +55,8 @@ test.each([
   [['--scenario', 'throughput', '--store', 'oracle'], /--store cannot be "oracle"; choose sqlite, postgres/],
   [['--scenario', 'throughput', '--trackers', '2'], /--trackers 2 needs --store postgres/],
   [['--scenario', 'failover', '--trackers', '1'], /needs --trackers 2 or 3/],
+  [['--scenario', 'throughput', '--key-limit', '4'], /--key-limit needs --keys/],
+  [['--scenario', 'throughput', '--keys', '20', '--peers'], /--keys has a peer only with --key-limit 1/],
   [['--scenario', 'groups', '--part', 'all'], /--part cannot be "all"; choose slots, keys/],
   [['--scenario', 'waiting', '--beside', '5000'], /--beside belongs to --scenario groups/],
   [['--scenario', 'groups', '--peers'], /--peers belongs to --scenario throughput, latency, .* or timers/],

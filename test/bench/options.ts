@@ -1,12 +1,13 @@
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import type { Work } from './contender.js';
 import { BadArguments, readArguments } from '../kit/read-arguments.js';
 
 export const usage = `npm run bench -- --scenario NAME [options]
 
   --scenario NAME   application: single jobs of 10 ms and 2 KB, with two log lines and a result each;
                     results: callers who submit a job of 10 ms and wait for its result;
-                    backlog: how fast a worker drains a queue; workers: 500 workers of two slots;
+                    backlog: how fast a worker drains a queue; workers: 500 workers of two slots, and two of 500;
                     imports: how long the libraries take to load; embedded: start time and idle memory of Scheduler.start;
                     durable: durable steps, on PostgreSQL beside DBOS; python-durable: the same in Python;
                     throughput: all jobs as fast as they go; latency: one at a time, idle in between;
@@ -37,6 +38,8 @@ export const usage = `npm run bench -- --scenario NAME [options]
   --batch N         jobs per submit call (default 100; throughput only)
   --in-flight N     submit calls in flight (default: for each system those with which it is fastest, as the table shows,
                     64 with --batch 1; throughput), or callers (default 1000; results)
+  --keys N          spread the jobs among this many keys, and run without keys as well (throughput only)
+  --key-limit N     jobs of each key that may run at once (default: all); with 1, --peers runs graphile-worker's named queues
   --rate N          jobs a second, steadily (default: as fast as they go; application only)
   --warm-up N       jobs that each system runs without a pause before it is measured (default: --jobs, at most 30000;
                     latency 0; backlog has none)
@@ -127,6 +130,7 @@ export interface Options {
   rounds: number;
   /** The part of the scenario `groups`. Undefined selects both. */
   part: (typeof groupsParts)[number] | undefined;
+  keys: Work['keys'];
   keyedJobs: number;
   /** Number of jobs that wait beside the keyed ones. */
   beside: number;
@@ -162,6 +166,8 @@ const known = {
   payload: text,
   rounds: text,
   part: text,
+  keys: text,
+  'key-limit': text,
   'keyed-jobs': text,
   beside: text,
   schedules: text,
@@ -299,6 +305,7 @@ export function readOptions(args: string[]): Options | undefined {
       scenario === 'timers' || scenario === 'waiting' || scenario === 'growth' ? 1 : 100,
     ),
     part: values.part === undefined ? undefined : oneOf('part', values.part, groupsParts),
+    keys: keysOf(values, peers),
     keyedJobs: number('keyed-jobs', values['keyed-jobs'], 50_000, 1, 10_000_000),
     beside: number('beside', values.beside, 1_000_000, 2_000, 4_000_000),
     schedules: number('schedules', values.schedules, 1_000_000, 1_000, 10_000_000),
@@ -312,6 +319,16 @@ export function readOptions(args: string[]): Options | undefined {
     calendar: values.calendar ?? false,
     json: values.json ?? false,
   };
+}
+
+function keysOf(values: Partial<Record<'keys' | 'key-limit' | 'groups', string>>, hasPeers: boolean): Work['keys'] {
+  const count = number('keys', values.keys, undefined, 1, 1_000_000);
+  const maxRunning = number('key-limit', values['key-limit'], undefined, 1, 1_000_000);
+  if (count === undefined && maxRunning !== undefined) throw new BadArguments('--key-limit needs --keys');
+  if (count === undefined) return undefined;
+  if (values.groups !== undefined) throw new BadArguments('--keys has one group');
+  if (hasPeers && maxRunning !== 1) throw new BadArguments('--keys has a peer only with --key-limit 1');
+  return { count, maxRunning };
 }
 
 function loadOf(
@@ -335,6 +352,7 @@ function loadOf(
 
 function refuseForeignOptions(scenario: ScenarioName, values: Partial<Record<keyof typeof known, unknown>>): void {
   refuseForeign(scenario, values, 'throughput', scenario === 'results' ? ['batch'] : ['batch', 'in-flight']);
+  refuseForeign(scenario, values, 'throughput', ['keys', 'key-limit']);
   refuseForeign(scenario, values, 'failover', ['registry']);
   if (!comparedScenarios.includes(scenario))
     refuseForeign(

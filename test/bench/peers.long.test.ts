@@ -44,7 +44,12 @@ test.each([
     ['pg-boss', 'bullmq 6 (PostgreSQL)', 'light-task-scheduler, no delay'],
   ],
   ['results', ['--release', packageRoot], ['bullmq (synced)', 'light-task-scheduler, other release']],
-  ['workers', [], ['bullmq (synced)', 'graphile-worker (as documented)']],
+  ['workers', [], ['bullmq (synced)', 'graphile-worker (same shape)']],
+  [
+    'throughput',
+    ['--keys', '20', '--key-limit', '1'],
+    ['light-task-scheduler, no key', 'graphile-worker (named queues)'],
+  ],
   ['backlog', [], ['graphile-worker (large queue)', 'graphile-worker (as documented)', 'bullmq (synced)']],
 ])('%s with --peers: all systems do all jobs, and their processor time is measured', async (scenario, more, peers) => {
   const { code, stdout, stderr } = await bench([

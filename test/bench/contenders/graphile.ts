@@ -19,6 +19,24 @@ export function largeQueueGraphile(place: Place): Contender {
   });
 }
 
+/**
+ * graphile-worker with a runner for each of our workers. Each runner fetches one job more than it has slots, and completes
+ * jobs in batches.
+ */
+export function separateGraphile(place: Place): Contender {
+  // Each runner listens on a connection of its own.
+  return graphile('graphile-worker (same shape)', 2, place, { ...documentedSettings, hasRunnerForEach: true }, 600);
+}
+
+/**
+ * graphile-worker with a named queue for each key. It has no local queue, because one fetch of several jobs can take two of the
+ * same named queue, which then run at once.
+ */
+export function namedQueuesGraphile(place: Place): Contender {
+  const { localQueue: _unused, ...worker } = documentedSettings.worker;
+  return graphile('graphile-worker (named queues)', 2, place, { ...documentedSettings, worker });
+}
+
 /** graphile-worker with every setting at its default. Its worker is the limit, whatever is in flight. */
 export function defaultGraphile(place: Place): Contender {
   return graphile('graphile-worker (default)', 4, place, { maxPoolSize: 10, worker: {} });
@@ -29,13 +47,14 @@ function graphile(
   fastestInFlight: number,
   place: Place,
   settings: Omit<GraphileSettings, 'url'>,
+  maxConnections = 100,
 ): Contender {
   return new ProcessContender({
     name,
     fastestInFlight,
     isSlowAtSingleJobs: true,
     startServers: async () => {
-      const postgres = await startDistantPostgres(place);
+      const postgres = await startDistantPostgres(place, { max_connections: String(maxConnections) });
       const reached: GraphileSettings = { ...settings, url: postgres.url };
       return { producer: reached, worker: reached, pids: [postgres.server.pid], stop: postgres.stop };
     },

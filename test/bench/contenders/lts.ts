@@ -9,7 +9,7 @@ import { startTrackers, type Trackers, type TrackersOptions } from '../ours/serv
 /** Number of slots over all groups. Fewer limit the rate, more do not raise it. */
 const workThreads = 4_000;
 
-interface LtsOptions extends TrackersOptions, Pick<LtsSettings, 'keys' | 'parked'> {
+interface LtsOptions extends TrackersOptions, Pick<LtsSettings, 'parked'> {
   groups: number;
   /** Suffix of its name in the report, such as "no delay". */
   variant?: string;
@@ -31,8 +31,8 @@ export function lts(options: LtsOptions): Contender {
       const trackers: RelayedTrackers = await (options.withRelay === true ? startRelayedTrackers : start)(options);
       options.onStart?.(trackers);
       const { addresses, gateway, folder, access, servers, postgres, stop } = trackers;
-      const { groups, keys, parked, root } = options;
-      const settings: LtsSettings = { trackers: addresses, gateway, root, folder, groups, workThreads, keys, parked };
+      const { groups, parked, root } = options;
+      const settings: LtsSettings = { trackers: addresses, gateway, root, folder, groups, workThreads, parked };
       const as = (name: string): LtsSettings =>
         access === undefined ? settings : { ...settings, access: join(access, name) };
       const pids = [...servers, ...(postgres === undefined ? [] : [postgres])].map(({ pid }) => pid);

@@ -22,11 +22,11 @@ export async function startRelay(port: number, delayMs = 0): Promise<Relay> {
 }
 
 /** Starts a PostgreSQL. `url` leads to it with the delay. */
-export async function startDistantPostgres({
-  parent,
-  delay,
-}: Place): Promise<{ server: Postgres; url: string; stop: Relay['stop'] }> {
-  const server = await startPostgres({ parent });
+export async function startDistantPostgres(
+  { parent, delay }: Place,
+  settings: Record<string, string> = {},
+): Promise<{ server: Postgres; url: string; stop: Relay['stop'] }> {
+  const server = await startPostgres({ parent, settings });
   const relay = await startRelay(server.port, delay);
   const url = server.url.replace(`:${server.port}`, `:${relay.port}`);
   return { server, url, stop: () => relay.stop().then(() => server.stop()) };

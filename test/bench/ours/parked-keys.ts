@@ -15,7 +15,7 @@ const probes = 10;
 const probeSlots = 50;
 const timeoutMs = 120_000;
 
-/** The limits of a tracker's keys, and the keyed jobs that wait beside the measured ones. */
+/** The keyed jobs that wait beside the measured ones. */
 export class ParkedKeys {
   readonly #tracker: string;
   readonly #client: JobClient;
@@ -25,10 +25,6 @@ export class ParkedKeys {
     this.#tracker = tracker;
     this.#client = new JobClient({ trackers: [tracker], submitTimeout: timeoutMs });
     this.#queues = new Queues([tracker]);
-  }
-
-  async limitEachKey(maxRunning: number): Promise<void> {
-    await this.#client.limits.setGroup({ node_group: group, key_max_running: maxRunning });
   }
 
   /** Submits jobs of one paused key. */

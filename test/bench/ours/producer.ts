@@ -7,17 +7,19 @@ import { limitKeyOf, type LtsSettings, nodeGroupOf } from './settings.js';
 const accepted = 'SUBMIT_OUTCOME_ACCEPTED';
 
 serveProducer(
-  async ({ trackers, root = packageRoot, groups, keys, access }: LtsSettings, { application }, received) => {
+  async ({ trackers, root = packageRoot, groups, access }: LtsSettings, { application, keys }, received) => {
     const { JobClient } = (await import(`${root}/dist/services/job-client/index.js`)) as typeof Library;
     // Has no FailStore, so a job that the tracker refuses makes the benchmark fail. The queue to it may be long.
     const client = new JobClient({ trackers, submitTimeout: 60_000, nodeGroup: 'shop', ...(access && { access }) });
+    if (keys?.maxRunning !== undefined)
+      await client.limits.setGroup({ node_group: nodeGroupOf(0, 1), key_max_running: keys.maxRunning });
     const getsResults = application !== undefined;
     const hasFeedback = getsResults && !application.isAwaited;
     if (hasFeedback) client.onResult(({ task_id: task }) => received(Number(task)));
     return {
       getsResults,
       async submit(jobs) {
-        const [first, ...others] = jobs.map((job) => toJob(job, groups, keys, hasFeedback));
+        const [first, ...others] = jobs.map((job) => toJob(job, groups, keys?.count, hasFeedback));
         if (first === undefined) return;
         if (application?.isAwaited) return received(Number((await client.run(first)).job?.task_id));
         const results =

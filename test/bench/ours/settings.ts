@@ -14,8 +14,6 @@ export interface LtsSettings {
   groups: number;
   /** Number of simultaneous tasks over all groups. */
   workThreads: number;
-  /** Number of limit keys among which the jobs are spread. Undefined means jobs without a key. */
-  keys?: number | undefined;
   /** Number of other jobs that stay in the queues. Default 0. */
   parked?: number | undefined;
 }

@@ -3,7 +3,7 @@ import pg from 'pg';
 import { serveProducer } from '../frame/producer.js';
 import { type GraphilePayload, type GraphileSettings, rethrow, taskName } from './graphile-settings.js';
 
-serveProducer(async (settings: GraphileSettings) => {
+serveProducer(async (settings: GraphileSettings, { keys }) => {
   const pgPool = new pg.Pool({ connectionString: settings.url, max: settings.maxPoolSize });
   pgPool.on('error', rethrow).on('connect', (client) => void client.on('error', rethrow));
   const utils = await makeWorkerUtils({ pgPool, logger: new Logger(() => () => undefined) });
@@ -13,9 +13,10 @@ serveProducer(async (settings: GraphileSettings) => {
       const [first, ...others] = jobs.map(({ number, payload }) => ({
         identifier: taskName,
         payload: { number, data: payload } satisfies GraphilePayload,
+        ...(keys && { queueName: `customer-${number % keys.count}` }),
       }));
       if (first === undefined) return;
-      if (others.length === 0) await utils.addJob(first.identifier, first.payload);
+      if (others.length === 0) await utils.addJob(first.identifier, first.payload, first);
       else await utils.addJobs([first, ...others]);
     },
     async close() {

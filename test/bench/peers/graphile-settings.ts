@@ -3,6 +3,8 @@ export interface GraphileSettings {
   url: string;
   /** Concurrent connections to PostgreSQL. */
   maxPoolSize: number;
+  /** Whether each worker of the work is a runner. Otherwise one runner has all slots of a process. */
+  hasRunnerForEach?: boolean;
   worker: {
     concurrentJobs?: number;
     localQueue?: { size: number };

@@ -1,7 +1,13 @@
 import { BadArguments } from '../../kit/read-arguments.js';
 import type { Contender } from '../contender.js';
 import { bullmq, bullmqOnPostgres } from '../contenders/bullmq.js';
-import { defaultGraphile, documentedGraphile, largeQueueGraphile } from '../contenders/graphile.js';
+import {
+  defaultGraphile,
+  documentedGraphile,
+  largeQueueGraphile,
+  namedQueuesGraphile,
+  separateGraphile,
+} from '../contenders/graphile.js';
 import { lts } from '../contenders/lts.js';
 import { pgBoss } from '../contenders/pg-boss.js';
 import { measureFdatasync, storeParent } from '../frame/disk.js';
@@ -17,9 +23,11 @@ export async function compare(scenario: Scenario, options: Options): Promise<Rep
   const fdatasyncMs = measureFdatasync(parent);
   const rivals = options.peers ? rivalsOf(options, parent).filter(({ name }) => name.startsWith(options.peer)) : [];
   if (options.peers && rivals.length === 0) throw new BadArguments(`no peer's name begins with "${options.peer}"`);
+  const withoutKeys = options.keys && lts({ ...options, parent, variant: 'no key' });
   const [ours, ...peers] = await alternate(
     [
       lts({ ...options, parent }),
+      ...(withoutKeys ? [withoutKeys] : []),
       ...(options.monitored ? [lts({ ...options, parent, withMonitoring: true, variant: 'monitored' })] : []),
       ...(options.relay ? [lts({ ...options, parent, withRelay: true, variant: 'relayed' })] : []),
       ...(options.access ? [lts({ ...options, parent, secured: true, variant: 'TLS and tokens' })] : []),
@@ -29,7 +37,7 @@ export async function compare(scenario: Scenario, options: Options): Promise<Rep
         ? [lts({ ...options, parent, delay: 0, storeDelay: 0, variant: 'no delay' })]
         : []),
     ],
-    (contender) => scenario.work(options, contender),
+    (contender) => scenario.work(contender === withoutKeys ? { ...options, keys: undefined } : options, contender),
     options.rounds,
     (round, name, result) => {
       const { p50, p99 } = result.submitToStartMs;
@@ -51,11 +59,13 @@ export async function compare(scenario: Scenario, options: Options): Promise<Rep
 }
 
 /** The fastest peer has its turn right after ours, because the speed of a shared machine drifts. */
-function rivalsOf({ scenario, allPeers, store, delay }: Options, parent: string): Contender[] {
+function rivalsOf({ scenario, allPeers, store, delay, keys }: Options, parent: string): Contender[] {
   const place = { parent, delay };
+  if (keys !== undefined) return [namedQueuesGraphile(place)];
   const [large, documented, synced] = [largeQueueGraphile(place), documentedGraphile(place), bullmq(place, true)];
+  if (scenario === 'workers') return [separateGraphile(place), synced];
   if (scenario === 'results') return allPeers ? [synced, bullmq(place, false)] : [synced];
-  const isSmallWork = scenario === 'application' || scenario === 'workers';
+  const isSmallWork = scenario === 'application';
   const usual = isSmallWork ? [synced, documented] : [large, documented, synced];
   if (scenario === 'application' && store === 'postgres') usual.push(pgBoss(place), bullmqOnPostgres(place));
   return allPeers ? [...usual, ...(isSmallWork ? [large] : []), defaultGraphile(place), bullmq(place, false)] : usual;

@@ -1,4 +1,4 @@
-import type { Contender, Measurement } from '../contender.js';
+import type { Contender, Measurement, Work } from '../contender.js';
 import { lts } from '../contenders/lts.js';
 import { storeParent } from '../frame/disk.js';
 import { watchRss } from '../frame/memory.js';
@@ -18,9 +18,7 @@ interface Load {
   /** Its name in the JSON. */
   name: string;
   title: string;
-  /** Number of keys of its jobs. Undefined means none. */
-  keys?: number;
-  maxRunning?: number;
+  keys?: Work['keys'];
   /** Submits the jobs that wait beside the measured ones. */
   park?: (parked: ParkedKeys) => Promise<void>;
 }
@@ -43,11 +41,11 @@ interface Figures extends Pick<Measurement, 'jobsPerSecond' | 'processorUs' | 'l
 }
 
 function loadsOf({ beside, payload }: Options): Load[] {
-  const keyed = { keys: measuredKeys, maxRunning: keyMaxRunning };
+  const keyed = { keys: { count: measuredKeys, maxRunning: keyMaxRunning } };
   const text = 'x'.repeat(payload);
   return [
     { name: 'plain', title: 'no key' },
-    { name: 'one_key', title: 'one key without limits', keys: 1 },
+    { name: 'one_key', title: 'one key without limits', keys: { count: 1 } },
     { name: 'many_keys', title: `${whole(measuredKeys)} keys, ${keyMaxRunning} running each`, ...keyed },
     {
       name: 'beside_blocked_key',
@@ -76,7 +74,6 @@ export async function keys(options: Options): Promise<Report> {
     for (const load of loadsOf(options)) {
       const stage = await startStage(options, load);
       stages.push(stage);
-      if (load.maxRunning !== undefined) await stage.parked.limitEachKey(load.maxRunning);
       if (load.park !== undefined) process.stderr.write(`filling the store for ${load.name}\n`);
       await load.park?.(stage.parked);
     }
@@ -101,7 +98,6 @@ async function startStage({ store, beside }: Options, load: Load): Promise<Stage
     store,
     trackers: 1,
     groups: 1,
-    keys: load.keys,
     parked: load.park === undefined ? 0 : beside,
     onStart: (started) => (trackers = started),
   });
@@ -115,7 +111,7 @@ async function measureRound(options: Options, stage: Stage, round: number): Prom
   const { keyedJobs: jobs, batch, payload, beside } = options;
   const { load, contender, parked } = stage;
   const work = { jobs, warmUp: Math.ceil(jobs * warmUpShare), batch, inFlight: contender.fastestInFlight, payload };
-  const measured = await contender.run({ scenario: 'throughput', ...work });
+  const measured = await contender.run({ scenario: 'throughput', keys: load.keys, ...work });
   stage.rounds.push(measured);
   process.stderr.write(`round ${round} of ${options.rounds}  ${load.name}: ${whole(measured.jobsPerSecond)} jobs/s\n`);
   const waiting = await parked.waiting();

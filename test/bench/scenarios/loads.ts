@@ -85,16 +85,18 @@ export const backlog: Scenario = {
   }),
 };
 
-/** Jobs in bulk for 500 workers of two slots, in two processes. */
-export const manyWorkers: Scenario = {
-  ...table,
-  work: ({ jobs, payload, warmUp }, { fastestInFlight: inFlight }) => ({
-    scenario: 'throughput',
-    jobs,
-    warmUp,
-    batch: 100,
-    inFlight,
-    payload,
-    workers: { processes: 2, perProcess: 250, slots: 2 },
-  }),
-};
+/** Jobs in bulk for 1,000 slots in two processes. */
+export function workersOf(slots: number): Scenario {
+  return {
+    ...table,
+    work: ({ jobs, payload, warmUp }, { fastestInFlight: inFlight }) => ({
+      scenario: 'throughput',
+      jobs,
+      warmUp,
+      batch: 100,
+      inFlight,
+      payload,
+      workers: { processes: 2, perProcess: 500 / slots, slots },
+    }),
+  };
+}

@@ -8,13 +8,14 @@ import { ratioOf } from './rounds.js';
  * which it is fastest, unless the user sets one. All contenders run code that has to warm up.
  */
 export const throughput: Scenario = {
-  work: ({ jobs, batch, inFlight, payload, warmUp }, { fastestInFlight }) => ({
+  work: ({ jobs, batch, inFlight, payload, warmUp, keys }, { fastestInFlight }) => ({
     scenario: 'throughput',
     jobs,
     batch,
     inFlight: inFlight ?? fastestInFlight,
     payload,
     warmUp,
+    keys,
   }),
   headings: [
     'calls in flight',
