@@ -40,7 +40,7 @@ import type { UserStore } from '../user-store.js';
 import { PostgresCatalog } from './catalog.js';
 import { PostgresUsers } from './users.js';
 import { appendAudit, forgetAudit, listAudit, listRevocations, revoke } from './audit.js';
-import { Clashes, commit } from './commit/commit.js';
+import { Clashes, commit, commitText } from './commit/commit.js';
 import { type Connection, serverName } from './connections/connection.js';
 import { keepTimelines, timelinesOf } from './connections/timelines.js';
 import { FeedbackReads } from './reads/feedback-reads.js';
@@ -206,7 +206,7 @@ class PostgresStore implements QueueStore {
     };
     const { clock, answerTimeoutMs, requireSyncReplica, acceptOff } = this.#options;
     this.#lock = options.lock && new ProcessLease({ ...this.#options, ...options.lock });
-    this.#lanes = new Lanes(this.#options);
+    this.#lanes = new Lanes({ ...this.#options, commitText });
     this.#ordered = new OrderedCalls(this.#lanes.commits, clock, answerTimeoutMs);
     this.#health = new ServerHealth(this.#lanes, clock, requireSyncReplica, undefined, acceptOff);
     this.continuity = {

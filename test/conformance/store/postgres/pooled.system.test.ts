@@ -1,5 +1,7 @@
 import pg from 'pg';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { Connection } from '../../../../services/job-tracker/store/postgres/connections/connection.js';
+import { systemClock } from '../../../../shared/time/clock.js';
 import { type PgBouncer, startPgBouncer } from '../../../kit/pgbouncer.js';
 import { startPostgres } from '../../../kit/postgres.js';
 import { finish, OpenStore } from '../fixture.js';
@@ -49,5 +51,28 @@ it('leaves nothing in the sessions that others use next', async () => {
   );
   await other.end();
   expect(rows).toEqual([]);
+  await fixture.destroy();
+});
+
+it('names the statement of a commit only on a direct connection, also if a pooler accepts the options of a session', async () => {
+  const fixture = await PostgresFixture.make(await server);
+  const lenient = await startPgBouncer(await server, 'ignore_startup_parameters = options');
+  onTestFinished(() => lenient.stop());
+  const namesAt = async (url: string): Promise<number> => {
+    const options = {
+      url,
+      what: 'commit',
+      who: 'test',
+      pooled: false,
+      statementTimeoutMs: 0,
+      prepared: 'SELECT $1::int',
+    };
+    const connection = await Connection.make(options, systemClock);
+    await connection.query(options.prepared, [1]);
+    const { rows } = await connection.query('SELECT name FROM pg_prepared_statements', undefined);
+    await connection.close();
+    return rows.length;
+  };
+  expect([await namesAt(fixture.url), await namesAt(lenient.urlOf(fixture.url))]).toEqual([1, 0]);
   await fixture.destroy();
 });

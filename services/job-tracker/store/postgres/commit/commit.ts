@@ -18,7 +18,7 @@ import type { WriteMarks } from '../write-marks.js';
 const maxTransitions = 4_095;
 
 /** functions/commit/commit.sql describes the arguments. Evaluating the last one marks the write before the commit begins. */
-const commitText = `SELECT * FROM ${own}commit(
+export const commitText = `SELECT * FROM ${own}commit(
   p_parts => $1, p_epochs => $2, p_groups => $3, p_group_parts => $4, p_clients => $5, p_workers => $6, p_used_at => $7, p_rounds => $8,
   p_careful => CASE WHEN lts.mark_write($10, $11, $12) THEN $9::boolean END)`;
 

@@ -23,6 +23,8 @@ export interface ConnectionOptions {
   statementTimeoutMs: number;
   /** Accepts a former primary if no other host accepts writes, so that it can be checked and adopted. */
   acceptsFormer?: boolean;
+  /** A frequent statement that the session parses only once, unless a pooler stands in between. */
+  prepared?: string | undefined;
 }
 
 /** The server and the role of a connection, with the defaults of the driver, by the names of libpq. */
@@ -66,6 +68,8 @@ export class Connection {
   readonly #server: string;
   /** Called when the connection is lost, for each call without an answer. */
   readonly #waiting = new Set<(error: unknown) => void>();
+  /** The text of the statement that has a name in this session. */
+  #prepared: string | undefined;
   #why: unknown;
   #isLost = false;
 
@@ -111,6 +115,9 @@ export class Connection {
     try {
       await connection.#unlessLost(connection.#client.connect());
       await check?.(connection);
+      // Behind a pooler, the next statement may reach a session that does not know the name.
+      if (options.prepared !== undefined && !pooled && !(await connection.isPooled()))
+        connection.#prepared = options.prepared;
     } catch (error) {
       connection.destroy(error);
       if (!pooled && refusesOptions(error)) knownPoolers.add(connection.#server);
@@ -141,7 +148,8 @@ export class Connection {
   query<R extends pg.QueryResultRow>(text: string, values: readonly unknown[] | undefined): Promise<pg.QueryResult<R>> {
     if (!this.#acceptsFormer && isFormer(this.timeline)) this.destroy(new Error('another server has been promoted'));
     if (this.#isLost) return Promise.reject(this.#why ?? new Error('the connection was lost'));
-    return this.#unlessLost(this.#client.query<R>(text, values as unknown[] | undefined));
+    const statement = text === this.#prepared ? { name: 'lts', text } : text;
+    return this.#unlessLost(this.#client.query<R>(statement, values as unknown[] | undefined));
   }
 
   /**

@@ -15,6 +15,8 @@ export interface LanesOptions {
   clock: Clock;
   /** Timeout of every call. */
   answerTimeoutMs: number;
+  /** The statement that the connection for commits prepares. */
+  commitText?: string | undefined;
 }
 
 /** Maximum time of a read. Its caller does not wait longer. */
@@ -46,6 +48,7 @@ export class Lanes {
       return new Lane({
         ...options,
         what,
+        prepared: what === 'commit' ? options.commitText : undefined,
         answerTimeoutMs,
         isPatient,
         statementTimeoutMs: Math.round(answerTimeoutMs * serverTimeoutShare),
