@@ -7,10 +7,14 @@ import { chooseWorker, claimableWorkers, mayRun } from './choose-worker.js';
 import { nextReader } from './next-reader.js';
 import { type EndStart, NodeUsage } from './node-usage.js';
 import { Separation } from './separation.js';
+import { TurnLengths } from './turn-lengths.js';
 import type { Worker } from './worker.js';
 
 /** Maximum number of retries of a group whose last node is remembered. */
 const maxFailedNodes = 10_000;
+
+/** Size of a group from which a worker may get several jobs in its turn. The jobs of fewer workers share frames anyway. */
+const minWorkersForLongTurns = 32;
 
 /** A further condition for the worker of a job. */
 type Allows = (worker: Worker) => boolean;
@@ -22,7 +26,7 @@ export interface Taken {
   end?: EndStart | undefined;
 }
 
-/** The workers of one group. Each start takes the next one. */
+/** The workers of one group. They take turns at the starts. */
 export class GroupWorkers {
   readonly all = new Set<Worker>();
   /** The workers that may have attempts to get again. */
@@ -31,6 +35,9 @@ export class GroupWorkers {
   readonly separation: Separation;
   #order: Worker[] = [];
   #next = 0;
+  /** Number of jobs that the next worker has got in its turn. */
+  #takenInTurn = 0;
+  readonly #turns: TurnLengths;
   /** The nodes on which each retried run has failed. Runs and nodes are oldest first. */
   readonly #failedNodes = new Map<string, readonly string[]>();
 
@@ -41,6 +48,7 @@ export class GroupWorkers {
 
   constructor(clock: Pick<Clock, 'monotonic'> = systemClock) {
     this.separation = new Separation(this.all, clock);
+    this.#turns = new TurnLengths(clock);
   }
 
   add(worker: Worker): void {
@@ -155,8 +163,9 @@ export class GroupWorkers {
       this.#failedNodes.delete(this.#failedNodes.keys().next().value as string);
   }
 
-  /** Forgets the failures of a run whose attempt is not retried. */
-  passed({ id }: Execution): void {
+  /** Counts an attempt that is not retried, and forgets the failures of its run. */
+  passed({ id, type }: Execution): void {
+    if (this.#order.length >= minWorkersForLongTurns) this.#turns.ended(type);
     this.#failedNodes.delete(id);
   }
 
@@ -192,13 +201,22 @@ export class GroupWorkers {
     if (placement === undefined) {
       const found = this.#find(type, allows);
       if (found === undefined) return undefined;
-      this.#next = found.index + 1;
+      this.#countInTurn(found.index, type);
       return { worker: found.worker };
     }
     const worker = this.#choose(type, placement, allows);
     if (worker === undefined) return undefined;
     if (placement.order === 'ANY') this.#next = this.#order.indexOf(worker) + 1;
     return { worker, end: this.usage.begin(placement, worker.identity.nodeId, this.#order) };
+  }
+
+  /** Passes the turn on, unless the worker at this index may get another job in it. */
+  #countInTurn(index: number, type: string): void {
+    const workers = this.#order.length;
+    const taken = index === this.#next ? this.#takenInTurn + 1 : 1;
+    const goesOn = workers >= minWorkersForLongTurns && taken < this.#turns.lengthFor(type, workers);
+    this.#takenInTurn = goesOn ? taken : 0;
+    this.#next = goesOn ? index : index + 1;
   }
 
   /**
