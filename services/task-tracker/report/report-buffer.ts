@@ -1,4 +1,5 @@
 import type { Clock } from '../../../shared/time/clock.js';
+import { Pacer } from '../../../shared/time/pacer.js';
 import type { Run } from '../run/run.js';
 import type { BegunRun, RunLine, RunProgress, ToStream } from '../session/messages.js';
 import { EndedBatchWriter } from './ended-batch.js';
@@ -7,21 +8,28 @@ import { EndedBatchWriter } from './ended-batch.js';
 const longTickMs = 5;
 /** Number of lines that are sent at once, however short the tick. */
 const maxBufferedLines = 256;
+/** Under load, lines and progress wait this long for the end of a run, whose message takes them along. */
+const gatherMs = 10;
 
-/** Collects the reports of all runs in one tick and posts them as one message at its end, or earlier in a long tick. */
+/**
+ * Collects the reports of all runs in one tick and posts them as one message at its end, or earlier in a long tick. The end
+ * of a run never waits longer, because another runner may block this thread next.
+ */
 export class ReportBuffer {
   readonly #post: (message: ToStream) => void;
   readonly #clock: Clock;
+  readonly #pacer: Pacer;
   #ended: EndedBatchWriter | undefined;
   #lines: RunLine[] | undefined;
   /** Latest progress of each run. */
   #progress: Map<number, RunProgress> | undefined;
-  /** Wall time of the first entry; 0 while there is none. */
+  /** Wall time of the first entry in this tick; 0 while there is none. */
   #openedAt = 0;
 
   constructor(post: (message: ToStream) => void, clock: Clock) {
     this.#post = post;
     this.#clock = clock;
+    this.#pacer = new Pacer(clock, gatherMs, () => this.flush());
   }
 
   /** Posts the start of a run at once, because its timeout must run even if it blocks this thread. */
@@ -71,8 +79,8 @@ export class ReportBuffer {
   }
 
   flush(): void {
-    if (this.#openedAt === 0) return;
     this.#openedAt = 0;
+    if ((this.#ended ?? this.#lines ?? this.#progress) === undefined) return;
     const message: ToStream = {
       kind: 'report',
       ended: this.#ended?.finish(),
@@ -89,7 +97,13 @@ export class ReportBuffer {
     if (this.#openedAt === 0) {
       this.#openedAt = now;
       // The flush runs after the current code and the promises that it has settled.
-      process.nextTick(() => this.flush());
+      process.nextTick(() => this.#endTick());
     } else if (now - this.#openedAt > longTickMs) this.flush();
+  }
+
+  #endTick(): void {
+    if (this.#openedAt === 0) return;
+    this.#openedAt = 0;
+    if (this.#ended !== undefined || this.#pacer.allows()) this.flush();
   }
 }
