@@ -53,8 +53,9 @@ export function commitListener(
       wired().resultWatches.owed(group, id);
     },
     runs: {
-      ended: (id) => {
-        wired().runEnds.ended(id);
+      admitted: (admit) => wired().runEnds.admitted(admit),
+      ended: (id, last) => {
+        wired().runEnds.ended(id, last);
         wired().keyHolds.ended(id);
         const stopping = wired().runParts.ended(id);
         if (stopping === undefined) guarded.ended(id);

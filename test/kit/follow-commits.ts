@@ -16,7 +16,7 @@ export function followCommits(groups: OwnedGroups, listeners: Partial<CommitList
     attemptEnded: nothing,
     waitsUntil: nothing,
     resultOwed: nothing,
-    runs: { ended: nothing, waiting: nothing, active: nothing },
+    runs: { admitted: nothing, ended: nothing, waiting: nothing, active: nothing },
     counter: { count: nothing, started: nothing, ended: nothing },
     ...listeners,
   });

@@ -1,5 +1,5 @@
 /** The paths that only a busy tracker takes. */
-import { afterAll, beforeEach, expect, it } from 'vitest';
+import { afterAll, beforeEach, expect, it, vi } from 'vitest';
 import type { WorkerSession } from '../../services/job-tracker/dispatch/worker-session.js';
 import type { FeedbackRow } from '../../services/job-tracker/store/log-and-feedback-rows.js';
 import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
@@ -81,6 +81,40 @@ it('an admit that gets a slot within the wait is stored with its start', async (
   const results = await fixture.answer(submit(slotsOf(fixture) + 1));
   await fixture.pass(1_000);
   expect([outcomesOf(results), new Set(kinds)]).toEqual([['SUBMIT_OUTCOME_ACCEPTED'], new Set(['admit', 'finish'])]);
+});
+
+it('keyed admits that get a slot within the wait are stored with their starts', async () => {
+  const { fixture, submit, kinds } = await holdingFixture(1);
+  const calls = Array.from({ length: slotsOf(fixture) + 1 }, (_, i) => submit(1, { limit_key: `key-${i}` }));
+  expect(outcomesOf((await fixture.answer(Promise.all(calls))).flat())).toEqual(['SUBMIT_OUTCOME_ACCEPTED']);
+  await fixture.pass(1_000);
+  expect(new Set(kinds)).toEqual(new Set(['admit', 'finish', 'promote']));
+});
+
+it('held admits of one call and one key are stored in one commit, although their slots come one by one', async () => {
+  const { fixture, submit } = await holdingFixture(60_000);
+  const { parts } = fixture.ownerOf(0);
+  await fixture.answer(submit(slotsOf(fixture) - 1));
+  fixture.plans.set('brief', { durationMs: 20 });
+  await fixture.answer(submit(1, { type: 'brief' }));
+  const commits = vi.spyOn(parts.store, 'commit');
+  const held = submit(3, { limit_key: 'acme' });
+  expect(parts.groups.groups.get('group-1')?.held).toBe(3);
+  await fixture.answer(held);
+  const admits = commits.mock.calls.map(([{ transitions }]) => transitions.filter(({ kind }) => kind === 'admit'));
+  expect(admits.filter(({ length }) => length > 0)).toMatchObject([[{ start: expect.anything() }, {}, {}]]);
+});
+
+it('a key with a backlog reserves no slots until its last held job is released', async () => {
+  const { fixture, submit } = await holdingFixture(1_000);
+  const { parts } = fixture.ownerOf(0);
+  await fixture.answer(parts.limits.setKey('group-1', 'acme', { maxRunning: 1 }));
+  const hadSlot: boolean[] = [];
+  fixture.world.db.onApplied = (t) => void (t.kind === 'admit' && hadSlot.push(t.start !== undefined));
+  for (let i = 0; i < 3; i++) await fixture.answer(submit(1, { limit_key: 'acme' }));
+  await fixture.pass(10_000);
+  await fixture.answer(submit(1, { limit_key: 'acme' }));
+  expect(hadSlot).toEqual([true, true, false, true]);
 });
 
 it('admits that get no slot are stored after the wait in their order, and count for the backlog meanwhile', async () => {

@@ -40,6 +40,10 @@ export class KeyChecks {
   applied(t: Transition, outcome: Outcome, tables: Tables): void {
     if (outcome.kind === 'admit' && 'placement' in outcome && outcome.placement === 'heldByKey')
       this.#dueAtOnce.add(outcome.seq);
+    if (t.kind === 'admit' && 'placement' in outcome && outcome.placement === 'started') {
+      this.#dueAtOnce.add(outcome.seq);
+      this.#started(tables.rows.get(outcome.seq) as Row, t.createdAt, tables);
+    }
     if (t.kind === 'hurry' && outcome.kind === 'hurry' && outcome.left !== undefined) this.#hurried.add(t.id);
     if (t.kind === 'finish' && 'dueAt' in t.next && t.next.isHandOver)
       this.#handedOver.add(`${t.seq} ${t.attempt + 1}`);

@@ -1,7 +1,9 @@
 import { expect, it, vi } from 'vitest';
 import { getInstance } from '../../services/job-tracker/status/find-instance.js';
 import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
+import type { Instance } from '../../shared/grpc/generated/lts/v1/Instance.js';
 import { AlertFixture } from './alert-fixture.js';
+import { MemoryStatus } from './store/memory-status.js';
 
 const node_group = 'group-1';
 const request = {
@@ -33,4 +35,24 @@ it.each(['SUCCEEDED', 'CANCELLED', 'REPLACED'])('the commit of a run that is %s 
   await cluster.pass(8_000);
   expect((await answered).state).toBe(`INSTANCE_STATE_${state}`);
   expect((await answered).lateMs).toBeLessThan(100);
+});
+
+it('callers of queued runs cause no read, and after a takeover get their answer from one', async () => {
+  const cluster = await AlertFixture.start({ partitions: 1, groups: 1 });
+  const later = (): { trigger_time: number } => ({ trigger_time: cluster.world.storeWall.now() + 1_000 });
+  const endOf = async (id = ''): Promise<{ state: unknown; reads: number }> => {
+    const { runEnds } = cluster.ownerOf(0).parts;
+    vi.spyOn(runEnds, 'sweep').mockReturnValue();
+    const reads = vi.spyOn(MemoryStatus.prototype, 'findInstances').mockClear();
+    const end = await cluster.answer(new Promise((done) => runEnds.watch({ instance_id: id, node_group }, done)));
+    return { state: (end as Instance).state, reads: reads.mock.calls.length };
+  };
+  const state = 'INSTANCE_STATE_SUCCEEDED';
+  expect(await endOf(...(await cluster.submit(later())))).toEqual({ state, reads: 2 });
+  expect(await endOf(...(await cluster.submit(later())))).toEqual({ state, reads: 0 });
+
+  const ids = await cluster.submit(later());
+  cluster.kill(cluster.siteOf(0));
+  await cluster.pass(60_000);
+  expect(await endOf(...ids)).toEqual({ state, reads: 1 });
 });

@@ -41,6 +41,7 @@ function open(
     pipeline: {
       ...pipeline,
       endBundles: nothing,
+      bundleOf: nothing,
       isCrowdedBy: (nodeGroup: string) => nodeGroup === 'flood',
       add: (_transition: object, settle: (outcome: object) => void) =>
         settle({ kind: 'admit', result: 'accepted', seq: ++seq, placement: 'ready' }),

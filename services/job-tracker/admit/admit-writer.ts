@@ -4,7 +4,8 @@ import type { RunParts } from '../complete/run-parts.js';
 import type { Dispatcher } from '../dispatch/dispatcher.js';
 import type { Reservation } from '../dispatch/reservation.js';
 import type { Ownership } from '../lead/ownership.js';
-import type { CommitPipeline } from '../queue/commit-pipeline.js';
+import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
+import type { Bundle } from '../queue/fair-queue.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { GroupQueue, OwnedGroups } from '../queue/owned-groups.js';
 import type { WithStatus } from '../store/status-store.js';
@@ -57,8 +58,9 @@ export class AdmitWriter {
     const isPart = admit.policy.parent !== undefined;
     const mayStart = isDue && admit.runState === undefined && (isPart || group.held === 0);
     const reservation = mayStart ? this.#deps.dispatcher.reserve(group, admit, admit.job.length) : undefined;
-    if (reservation === undefined && !isPart && this.#holdForSlot(group, admit, reply)) return;
-    this.#commit(group, admit, reservation, reply);
+    const bundle = this.#deps.pipeline.bundleOf(admit);
+    if (reservation === undefined && !isPart && this.#holdForSlot(group, admit, bundle, reply)) return;
+    this.#commit(group, admit, bundle, reservation, reply);
   }
 
   /** Refuses a run for which there is no room. A run that is stored already, and only sent again, gets its first reply. */
@@ -73,20 +75,26 @@ export class AdmitWriter {
   }
 
   /** Returns false if the run should not wait for a slot. */
-  #holdForSlot(group: GroupQueue, admit: Admit, reply: Reply): boolean {
-    return this.held.hold(group, admit, (reservation) => {
+  #holdForSlot(group: GroupQueue, admit: Admit, bundle: Bundle | undefined, reply: Reply): boolean {
+    return this.held.hold(group, admit, bundle, (reservation) => {
       if (!this.isOpen(group)) return reply(refusal(admit.id, this.#deps.ownership.notOwner(group.name)));
       // Its first attempt begins when it is stored.
       admit.createdAt = Math.max(admit.createdAt, this.#deps.clock.now());
-      this.#commit(group, admit, reservation, reply);
+      this.#commit(group, admit, bundle, reservation, reply);
     });
   }
 
-  #commit(group: GroupQueue, admit: Admit, reservation: Reservation | undefined, reply: Reply): void {
+  #commit(
+    group: GroupQueue,
+    admit: Admit,
+    bundle: Bundle | undefined,
+    reservation: Reservation | undefined,
+    reply: Reply,
+  ): void {
     const { pipeline, groups, runParts, follow, dispatcher } = this.#deps;
     admit.start = reservation?.start;
     if (reservation === undefined) group.admitting++;
-    pipeline.add(admit, (outcome, error) => {
+    const settle: Settle<Admit> = (outcome, error) => {
       const isNewRun = error === undefined && 'placement' in outcome;
       const hasStarted = isNewRun && outcome.placement === 'started';
       if (reservation === undefined) group.admitting--;
@@ -98,6 +106,7 @@ export class AdmitWriter {
       // The reserved slot is free for another run.
       if (reservation !== undefined && !hasStarted) dispatcher.dispatch(group);
       reply(toResult(admit.id, outcome));
-    });
+    };
+    pipeline.add(admit, settle, undefined, group.name, bundle);
   }
 }

@@ -4,10 +4,11 @@
  * saves a write per job.
  *
  * Only a group that frees slots quickly holds admits, and for at most 100 ms. A held admit is neither stored nor
- * acknowledged. The admits of a group keep their order.
+ * acknowledged. The admits of a group keep their order, and those of a bundle (see commit-pipeline.ts) are stored together.
  */
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 import type { Reservation } from '../dispatch/reservation.js';
+import type { Bundle } from '../queue/fair-queue.js';
 import type { GroupQueue } from '../queue/owned-groups.js';
 import type { Admit } from '../store/transitions.js';
 
@@ -17,6 +18,9 @@ export type StoreAdmit = (reservation: Reservation | undefined) => void;
 interface Held {
   admit: Admit;
   store: StoreAdmit;
+  bundle: Bundle | undefined;
+  /** Arrival number among all held admits. */
+  order: number;
   /** Monotonic time until which it may wait. */
   until: number;
 }
@@ -40,7 +44,10 @@ export class HeldAdmits {
   readonly #deps: HeldAdmitDeps;
   readonly #queues = new Map<GroupQueue, { admits: Held[]; timer: Timer }>();
   readonly #rates = new WeakMap<GroupQueue, { at: number; started: number; perSecond: number }>();
+  /** The order of the last held admit of each bundle. */
+  readonly #bundleEnds = new Map<Bundle, number>();
   #bytes = 0;
+  #heldCount = 0;
 
   constructor(deps: HeldAdmitDeps) {
     this.#deps = deps;
@@ -50,17 +57,19 @@ export class HeldAdmits {
    * Holds an admit that has found no slot, and returns true. If it should not wait, stores the held ones before it and
    * returns false.
    */
-  hold(group: GroupQueue, admit: Admit, store: StoreAdmit): boolean {
+  hold(group: GroupQueue, admit: Admit, bundle: Bundle | undefined, store: StoreAdmit): boolean {
     const queue = this.#queues.get(group);
     const { placement, limitKey, startWithinMs } = admit.policy;
-    const isPlain =
-      admit.dueAt <= admit.createdAt && (placement ?? limitKey ?? startWithinMs ?? admit.runState) === undefined;
+    const isPlain = admit.dueAt <= admit.createdAt && (placement ?? startWithinMs ?? admit.runState) === undefined;
     const isAlike = admit.priority === (queue?.admits[0]?.admit ?? admit).priority;
-    if (!isPlain || !isAlike || this.#bytes > maxHeldBytes || !this.#getsSlotSoon(group)) {
+    // An admit that its key will hold needs no slot, and waits only to stay behind the others.
+    const followsAtOnce = (bundle?.lastOrder ?? -1) >= 0 || (queue === undefined && group.queuedKeys.has(limitKey));
+    if (!isPlain || !isAlike || followsAtOnce || this.#bytes > maxHeldBytes || !this.#getsSlotSoon(group)) {
       this.#release(group, Infinity);
       return false;
     }
-    const held = { admit, store, until: this.#deps.clock.monotonic() + maxWaitMs };
+    const held = { admit, store, bundle, order: this.#heldCount++, until: this.#deps.clock.monotonic() + maxWaitMs };
+    if (bundle !== undefined) this.#bundleEnds.set(bundle, held.order);
     if (queue === undefined) this.#queues.set(group, { admits: [held], timer: this.#expireIn(group, maxWaitMs) });
     else queue.admits.push(held);
     group.held++;
@@ -95,14 +104,20 @@ export class HeldAdmits {
     return isQuick && group.readyCount <= (rate.perSecond * maxWaitMs) / 1_000 && this.#deps.mayGetSlot(group);
   }
 
-  /** Stores the first admits: those that get a slot, and those whose wait ends by `expiredAt`. */
+  /** Stores the first admits: those that get a slot or need none, those whose wait ends by `expiredAt`, and the rest of their bundles. */
   #release(group: GroupQueue, expiredAt: number): void {
     const queue = this.#queues.get(group);
     if (queue === undefined) return;
     let count = 0;
-    for (const { admit, store, until } of queue.admits) {
+    let bundledUntil = -1;
+    for (const { admit, store, bundle, order, until } of queue.admits) {
       const reservation = this.#deps.reserve(group, admit);
-      if (reservation === undefined && until > expiredAt) break;
+      const mayWait = until > expiredAt && order > bundledUntil && !group.queuedKeys.has(admit.policy.limitKey);
+      if (reservation === undefined && mayWait) break;
+      if (bundle !== undefined) {
+        bundledUntil = Math.max(bundledUntil, this.#bundleEnds.get(bundle) ?? -1);
+        this.#bundleEnds.delete(bundle);
+      }
       count++;
       group.held--;
       this.#bytes -= admit.job.length;

@@ -202,7 +202,7 @@ export class Dispatcher {
     held = group.held,
   ): Reservation | undefined {
     if (
-      job.policy.limitKey !== undefined ||
+      group.queuedKeys.has(job.policy.limitKey) ||
       this.#pausedGroups.has(group.name) ||
       this.#stopped ||
       this.#groups.hasHalted(group.name) ||

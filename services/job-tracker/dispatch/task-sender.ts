@@ -72,14 +72,16 @@ export class TaskSender {
       const bytes = groups.groups.get(execution.nodeGroup)?.largeJobBytes ?? 0;
       session.reserve(bytes);
       const { seq, attempt, partition } = execution;
+      const at = clock.now();
       pipeline.add(
-        { kind: 'reassign', partition, seq, attempt, worker: worker.identity, at: clock.now() },
+        { kind: 'reassign', partition, seq, attempt, worker: worker.identity, at },
         (outcome, error) => {
           session.unreserve(bytes);
           execution.resending = false;
           if (error !== undefined) return directory.ofGroup(worker.group).sendAgain(worker, execution);
           const { applied, job, runState: state } = outcome;
           if (!applied) return;
+          execution.assignedAt = at;
           if (job !== undefined && worker.session === session && !execution.cancelling)
             this.#send(worker, session, execution, { job, state });
           else directory.notSent(worker, execution);

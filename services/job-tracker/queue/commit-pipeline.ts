@@ -2,6 +2,7 @@ import type { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { Histogram } from '../../../shared/metrics/histogram.js';
 import { type Bundle, FairQueue, type Queued } from './fair-queue.js';
+import { withoutUnfairStarts } from './keyed-starts.js';
 import { CommitFailed } from '../store/commit-failed.js';
 import type { HeldEpoch, QueueStore } from '../store/queue-store.js';
 import type { Outcome, OutcomeOf, Promote, Transition } from '../store/transitions.js';
@@ -145,6 +146,7 @@ export class CommitPipeline {
    *
    * @param bytes size of a job that the outcome is likely to contain
    * @param nodeGroup the group that the transition belongs to
+   * @param bundle the bundle of an admit that was held before it came here
    */
   add<T extends Transition>(
     transition: T,
@@ -153,8 +155,8 @@ export class CommitPipeline {
       ? transition.job.length + (transition.runState?.earlier?.bytes ?? 0)
       : smallBytes,
     nodeGroup = groupOf(transition),
+    bundle = this.bundleOf(transition),
   ): void {
-    const bundle = this.#bundleOf(transition);
     this.#push({ transition, settle: settle as SettleAny, bytes, lane: nodeGroup, order: this.#addedCount++, bundle });
   }
 
@@ -184,10 +186,11 @@ export class CommitPipeline {
     if (this.#bundles.size > 0) this.#bundles.clear();
   }
 
-  #bundleOf(transition: Transition): Bundle | undefined {
+  /** Returns the current bundle of an admit with a key. */
+  bundleOf(transition: Transition): Bundle | undefined {
     if (transition.kind !== 'admit' || transition.policy.limitKey === undefined) return undefined;
     const key = `${transition.nodeGroup}\n${transition.policy.limitKey}`;
-    if (!this.#bundles.has(key)) this.#bundles.set(key, { lastOrder: 0 });
+    if (!this.#bundles.has(key)) this.#bundles.set(key, { lastOrder: -1 });
     return this.#bundles.get(key);
   }
 
@@ -293,7 +296,8 @@ export class CommitPipeline {
       epoch: this.#owner.epochOf(partition) as number,
     }));
     epochs.sort((a, b) => a.partition - b.partition);
-    const outcomes = this.#store.commit({ epochs, transitions: taken.map((pending) => pending.transition) });
+    const transitions = withoutUnfairStarts(taken.map((pending) => pending.transition));
+    const outcomes = this.#store.commit({ epochs, transitions });
     // The promise may reject while the commit before it is still awaited.
     outcomes.catch(() => undefined);
     this.#sent.push({ taken, epochs, outcomes, sentAt: this.#clock.monotonic(), awaited: [] });

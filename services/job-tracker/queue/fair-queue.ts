@@ -9,6 +9,7 @@ export interface Queued {
 
 /** Items of one lane that go into the same batch, which may grow to twice its limit for them. */
 export interface Bundle {
+  /** The order of its last item. -1 until the first one is queued. */
   lastOrder: number;
 }
 

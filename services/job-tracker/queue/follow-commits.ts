@@ -53,8 +53,14 @@ export interface CommitListener {
     execution?: Execution,
     finish?: Pick<Finish, 'next' | 'at' | 'end'>,
   ): void;
-  /** Callbacks for the phases of a run. They matter only for schedules that limit their runs. */
-  runs: { ended(id: string): void; waiting(id: string, sleeps: boolean): void; active(id: string): void };
+  /** Callbacks for the phases of a run, for callers who wait and for schedules that limit their runs. */
+  runs: {
+    admitted(admit: Admit): void;
+    /** `last` is missing if the run has ended in a queue. */
+    ended(id: string, last?: { execution: Execution; finish: Pick<Finish, 'next' | 'at' | 'end'> }): void;
+    waiting(id: string, sleeps: boolean): void;
+    active(id: string): void;
+  };
   /** The counter for the statistics. */
   counter: Pick<RunCounter, 'count' | 'started' | 'ended'>;
 }
@@ -83,6 +89,7 @@ export class FollowCommits {
       this.#listener.runs.ended(outcome.existingId);
     }
     if (!('placement' in outcome)) return;
+    this.#listener.runs.admitted(admit);
     this.created(group, admit, outcome.seq, outcome.placement, reservation);
     if (outcome.placement === 'waiting') this.#listener.waitsUntil(admit.partition, admit.dueAt);
     if (outcome.result === 'replaced') this.#dispatchAfterLeaving(group, [{ placement: outcome.existingPlacement }]);
@@ -97,16 +104,19 @@ export class FollowCommits {
     reservation: Reservation | undefined,
   ): void {
     this.#listener.counter.count(group.name, instance.type, 'submitted');
+    const { limitKey } = instance.policy;
+    if (limitKey !== undefined) this.#usesKeys(group);
     if (placement === 'started') {
       if (reservation !== undefined && instance.job !== undefined)
         this.#startNew(instance, seq, reservation, instance.job);
       return;
     }
-    if (instance.policy.limitKey !== undefined) this.#usesKeys(group);
     if (placement !== 'ready') {
       group.waiting++;
       if (instance.type === builtInTypes.wait) group.waitArrivals++;
-      if (placement === 'heldByKey') group.heldByKey++;
+      if (placement !== 'heldByKey') return;
+      group.heldByKey++;
+      if (limitKey !== undefined) group.queuedKeys.held(limitKey, seq);
       return;
     }
     const { id, type, priority, dueAt, policy, job } = instance;
@@ -168,7 +178,7 @@ export class FollowCommits {
     const sleeps = runsAgain && end.outcome === 'SLEEPS';
     if (!sleeps) this.#listener.counter.ended(group.name, execution.type, how, at - execution.assignedAt, isPart);
     if (!runsAgain && execution.policy.step) this.#listener.stepEnded(execution, next.state, end);
-    if (!runsAgain) this.#listener.runs.ended(execution.id);
+    if (!runsAgain) this.#listener.runs.ended(execution.id, { execution, finish: { next, at, end } });
     else if ((outcome.waitingUntil ?? heldByKeyUntil) !== heldByKeyUntil)
       this.#listener.runs.waiting(execution.id, sleeps);
     if (!runsAgain && next.state === 'CANCELLED' && leavesHold(execution.policy.limitKey, execution.attempt))
@@ -243,7 +253,9 @@ export class FollowCommits {
     }
     for (const row of ready) {
       const group = this.#groups.group(row.nodeGroup, partition);
-      this.#left(group, row.seq, row.policy.limitKey === undefined ? 'waiting' : 'heldByKey');
+      const { limitKey } = row.policy;
+      this.#left(group, row.seq, limitKey === undefined ? 'waiting' : 'heldByKey');
+      if (limitKey !== undefined) group.queuedKeys.released(limitKey, row.seq);
       group.readyCount++;
       this.#listener.ready(group, row);
       this.#listener.runs.active(row.id);

@@ -5,6 +5,7 @@ import type { KeyLimits } from '../store/key-store.js';
 import type { ExecutingRow, ReadyKey } from '../store/queue-rows.js';
 import type { HeldEpoch, LoadedPartition } from '../store/queue-store.js';
 import { type RewindRecord, rewindRecordOf } from '../store/rewinds.js';
+import { QueuedKeys } from './queued-keys.js';
 import { ReadySet } from './ready-set.js';
 import { RunningParts } from './running-parts.js';
 import { StartGate } from './start-gate.js';
@@ -22,6 +23,7 @@ export interface GroupQueue {
   waitArrivals: number;
   /** Number of waiting rows that are held by their keys. */
   heldByKey: number;
+  readonly queuedKeys: QueuedKeys;
   /** Limits for each key of the group. Undefined until the group uses keys. */
   keyLimits: KeyLimits | undefined;
   /** Number of stored rows that are ready, in memory or not. */
@@ -348,6 +350,7 @@ export class OwnedGroups {
       waiting: 0,
       waitArrivals: 0,
       heldByKey: 0,
+      queuedKeys: new QueuedKeys(),
       keyLimits: undefined,
       readyCount: 0,
       oldestStored: undefined,

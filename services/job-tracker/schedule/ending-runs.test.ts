@@ -35,7 +35,12 @@ function start() {
   } as unknown as CommitPipeline;
   const ended: string[] = [];
   const follow = followCommits(groups, {
-    runs: { ended: (id) => ended.push(id), waiting: () => undefined, active: () => undefined },
+    runs: {
+      admitted: () => undefined,
+      ended: (id) => ended.push(id),
+      waiting: () => undefined,
+      active: () => undefined,
+    },
   });
   const clock = new VirtualClock(1_000);
   const ending = new EndingRuns({

@@ -279,6 +279,7 @@ export class Firing {
     const job = run.job ?? row.job;
     const mayStart =
       job !== undefined &&
+      row.policy.limitKey === undefined &&
       run.runState === undefined &&
       !isTooLate({ policy: row.policy, scheduledAt: run.scheduledAt }, this.#clock);
     const reservation = mayStart ? this.#dispatcher.reserve(group, row, job.length) : undefined;

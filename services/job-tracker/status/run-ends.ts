@@ -6,7 +6,9 @@ import type { Ownership } from '../lead/ownership.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import { rerunIdOf } from '../store/rerun-id.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
+import type { Admit } from '../store/transitions.js';
 import { toInstance, withoutPayload } from './instance-views.js';
+import { type LastAttempt, RecentRuns } from './watches/recent-runs.js';
 
 export interface RunEndsDeps {
   store: WithStatus<'findInstances' | 'findStates'>;
@@ -23,11 +25,15 @@ interface Waiter {
 const maxIdsPerRead = 500;
 /** Number of awaited runs that each sweep checks. */
 const idsPerSweep = 100;
+/** New runs are remembered for this long after a caller has begun to wait, so that other loads do not pay for it. */
+const rememberMs = 60_000;
+const noReruns: ReadonlySet<string> = new Set();
 
 /**
- * Wakes the callers who wait for runs of owned groups. A run is read when it is first awaited, unless it is executing,
- * and when a commit has ended it. One read is open at a time, and the next has all ids that came meanwhile. A commit of
- * unknown outcome reports no end, so the load of a partition reads all its runs again.
+ * Wakes the callers who wait for runs of owned groups. A recent run that ends on a worker needs no read: its answer
+ * comes from the commits of its admit and its end. Any other run is read when it is first awaited, unless memory knows that
+ * it is live, and when a commit has ended it. One read is open at a time, and the next has all ids that came meanwhile. A
+ * commit of unknown outcome reports no end, so the load of a partition reads all its runs again.
  */
 export class RunEnds {
   readonly #deps: RunEndsDeps;
@@ -36,6 +42,9 @@ export class RunEnds {
   readonly #listeners = new Map<string, Set<() => void>>();
   /** Ids to read, and whether their run has ended just now, so that it has no rerun yet. */
   readonly #due = new Map<string, boolean>();
+  readonly #recent = new RecentRuns();
+  /** Monotonic time until which new runs are remembered. */
+  #remembersUntil = -Infinity;
   #swept = this.#waiters.keys();
   #isReading = false;
 
@@ -48,7 +57,9 @@ export class RunEnds {
     this.#deps.ownership.require(group);
     const waiter = { group, done };
     this.#waiters.set(id, (this.#waiters.get(id) ?? new Set<Waiter>()).add(waiter));
-    if (this.#deps.groups.executions.get(id)?.nodeGroup !== group) this.#check(id, false);
+    this.#remembersUntil = this.#deps.clock.monotonic() + rememberMs;
+    const isLive = this.#recent.isLive(id, group) || this.#deps.groups.executions.get(id)?.nodeGroup === group;
+    if (!isLive) this.#check(id, false);
     return { cancel: () => this.#remove(id, waiter) };
   }
 
@@ -64,12 +75,22 @@ export class RunEnds {
     return { cancel };
   }
 
-  ended(id: string): void {
+  admitted(admit: Admit): void {
+    if (this.#deps.clock.monotonic() < this.#remembersUntil) this.#recent.add(admit);
+  }
+
+  /** @param last missing if the run has ended in a queue */
+  ended(id: string, last?: LastAttempt): void {
     if (this.#listeners.size > 0) for (const onEnd of this.#listeners.get(id) ?? []) onEnd();
-    if (this.#waiters.has(id)) this.#check(id, true);
+    const row = last && this.#waiters.has(id) ? this.#recent.endedRow(last) : undefined;
+    this.#recent.remove(id);
+    if (row !== undefined) this.#settle(id, row, noReruns);
+    else if (this.#waiters.has(id)) this.#check(id, true);
   }
 
   adopted(partition: number): void {
+    // Another owner may have ended them.
+    this.#recent.clear();
     for (const [id] of this.#of([partition])) this.#check(id, false);
   }
 
@@ -79,6 +100,7 @@ export class RunEnds {
 
   /** Checks some runs in turn, for ends that no commit of this owner has named, such as those of a repair. */
   sweep(): void {
+    if (this.#waiters.size === 0 && this.#deps.clock.monotonic() >= this.#remembersUntil) this.#recent.clear();
     // An old iterator keeps each table that the map has had since.
     if (this.#waiters.size === 0) this.#swept = this.#waiters.keys();
     for (let left = Math.min(idsPerSweep, this.#waiters.size); left > 0; left--) {

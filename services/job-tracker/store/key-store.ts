@@ -4,9 +4,13 @@ import type { QueuedPlacement } from './transitions.js';
 
 /*
  * Limits per key (`RunPolicy.limitKey`). A run that may not start is not ready: a keyed run that becomes due is held
- * among the waiting rows, so the ready set and the dispatcher know nothing of keys, and the owner keeps nothing per key.
+ * among the waiting rows, so the ready set and the dispatcher know nothing of keys, and no limit depends on the owner's memory.
  *
- * Every transition that holds, starts or ends a keyed run, or changes limits, notes the key. The next `promote` of the
+ * An admit that brings a slot skips all this and starts at once, if its key has a free place and nothing is ahead of it: the
+ * key has no held or ready run, and no waiting row of the partition is due. Otherwise it is held, and the owner frees the
+ * slot. A store may judge the admits of a batch together, before the batch's ends, and then hold some that could have started.
+ *
+ * A transition notes the key if it holds or ends a keyed run, changes limits, or makes room by a start. The next `promote` of the
  * partition gives each noted key a turn: `planTurn` says how many places it has, its first runs by (rank, arrival)
  * among the ready and held ones become or stay ready, and its other ready ones are held again. Runs are counted in an
  * index, so no counter can drift, and a turn can be repeated. Released runs join the back of the ready order, which

@@ -72,7 +72,10 @@ export interface Admit {
   request?: RequestKey | undefined;
   /** The state with which the run begins. Never with `start`. */
   runState?: RunState | undefined;
-  /** Starts the job in the same commit if it is due and not blocked. A slot is reserved for it. Never with a key. */
+  /**
+   * Starts the job in the same commit if it is due and not blocked. A slot is reserved for it. With a key, the store decides
+   * whether it starts; see key-store.ts.
+   */
   start?: { worker: WorkerIdentity; fence: number } | undefined;
 }
 

@@ -26,11 +26,15 @@ export const keyStep: fc.Arbitrary<KeyStep> = fc.oneof(
   fc.record({ do: fc.constant('hurry' as const), pick: fc.nat({ max: 1_000 }) }),
 );
 
-/** Gives a job or schedule a key, and takes away the slots that an owner would not have reserved for it. */
-export function withKey(t: Transition, limitKey: string | undefined): Transition {
+/**
+ * Gives a job or schedule a key. Runs of schedules lose their slots, which an owner does not reserve. A job keeps its slot only
+ * if it is alone in its batch, since stores may differ in how many admits of a larger batch they start.
+ */
+export function withKey(t: Transition, limitKey: string | undefined, isAlone: boolean): Transition {
   if (t.kind === 'fire') return { ...t, runs: t.runs.map((run) => ({ ...run, start: undefined })) };
   if (t.kind === 'enroll') return { ...t, policy: { ...t.policy, limitKey: modelKeys[0] } };
-  return t.kind === 'admit' && limitKey ? { ...t, start: undefined, policy: { ...t.policy, limitKey } } : t;
+  if (t.kind !== 'admit' || limitKey === undefined) return t;
+  return { ...t, start: isAlone ? t.start : undefined, policy: { ...t.policy, limitKey } };
 }
 
 /** Sorts the runs that keys have moved, since a store may serve its keys in any order. */

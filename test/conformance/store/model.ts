@@ -336,6 +336,7 @@ class Comparison {
       return withKey(
         transition,
         each.do === 'admit' ? [undefined, 'a', ...modelKeys][(this.#time + each.task) % 4] : undefined,
+        steps.length === 1,
       );
     });
     if (transitions.length === 0) return;

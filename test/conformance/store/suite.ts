@@ -12,6 +12,7 @@ import { demands } from './demands.js';
 import { failures } from './failures.js';
 import { fires } from './fires.js';
 import { runStates } from './run-states.js';
+import { keyedStarts } from './keyed-starts.js';
 import { keys } from './keys.js';
 import { leftRuns } from './left.js';
 import { limits } from './limits.js';
@@ -105,6 +106,9 @@ export function queueStoreConformance(name: string, make: MakeFixture): void {
     });
     describe('keys', () => {
       keys(current);
+    });
+    describe('keyed admits with a slot', () => {
+      keyedStarts(current);
     });
     describe('schedules', () => {
       schedules(current);

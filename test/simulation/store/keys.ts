@@ -4,6 +4,9 @@ import {
   heldToRead,
   planHurry,
   planTurn,
+  type KeyFacts,
+  needsTurnAfterStart,
+  placesForAdmits,
   rankInKey,
   stepKeyFacts,
 } from '../../../services/job-tracker/store/common/key-turn.js';
@@ -110,10 +113,22 @@ export function keyRow(tables: Tables, nodeGroup: string, key: string, max: numb
   };
 }
 
-export function startInKey(tables: Tables, row: Row, at: number): void {
+/** Whether the key of a new run, if it has one, lets it start in its admit. */
+export function mayStartInAdmit(tables: Tables, row: Row, now: number): boolean {
   const { limitKey: key } = row.policy;
-  noteKey(tables, row);
-  const rate = key && limitsOfKey(tables, row.nodeGroup, key).startsPerSecond;
+  if (key === undefined) return true;
+  const isAhead = (other: Row): boolean => other !== row;
+  const { held, ready } = runsOfKey(tables, row.nodeGroup, key);
+  const due = tables.in('WAITING').filter(({ partition, dueAt }) => partition === row.partition && dueAt <= now);
+  return ![...held, ...ready, ...due].some(isAhead) && placesForAdmits(factsOf(tables, row.nodeGroup, key), now) > 0;
+}
+
+export function startInKey(tables: Tables, row: Row, at: number, wasReady: boolean): void {
+  const { limitKey: key } = row.policy;
+  if (key === undefined) return;
+  const limits = limitsOfKey(tables, row.nodeGroup, key);
+  if (needsTurnAfterStart(limits, wasReady)) noteKey(tables, row);
+  const rate = limits.startsPerSecond;
   if (!rate) return;
   const stored = storedKey(tables, { ...row, key });
   stored.fullAt = afterStart(stored.fullAt, at, rate);
@@ -152,27 +167,36 @@ function noteWithSteps(tables: Tables, t: LimitKey | Rest): void {
 export function giveTurns(tables: Tables, t: Promote, outcome: PromoteOutcome): void {
   const due = tables.waking(t.partition).filter(({ wakeAt = Infinity }) => wakeAt <= t.now);
   for (const stored of due.slice(0, maxWokenKeys)) tables.notedKeys.set(nameOf(stored.nodeGroup, stored.key), stored);
-  const served = [...tables.notedKeys].filter(([, { partition }]) => partition === t.partition);
-  for (const [name, noted] of served) {
-    giveTurn(tables, served.length === 1 ? t : { ...t, room: 0 }, storedKey(tables, noted), outcome);
-    tables.notedKeys.delete(name);
-  }
+  const noted = [...tables.notedKeys].filter(([, { partition }]) => partition === t.partition);
+  const served = noted.filter(([name, { nodeGroup, key }]) => {
+    const { retrying, held, ready } = runsOfKey(tables, nodeGroup, key);
+    return tables.keys.has(name) || mainKeyOf(key) !== key || retrying.length + held.length + ready.length > 0;
+  });
+  for (const [, each] of served)
+    giveTurn(tables, served.length === 1 ? t : { ...t, room: 0 }, storedKey(tables, each), outcome);
+  for (const [name] of noted) tables.notedKeys.delete(name);
+}
+
+function factsOf(tables: Tables, nodeGroup: string, key: string): KeyFacts {
+  const limits = limitsOfKey(tables, nodeGroup, key);
+  const { retrying, running } = runsOfKey(tables, nodeGroup, key);
+  const taken = running.length + holdsOn(tables, nodeGroup, key).length;
+  const fullAt = tables.keys.get(nameOf(nodeGroup, key))?.fullAt;
+  const restsUntil = tables.keys.get(nameOf(nodeGroup, mainKeyOf(key)))?.restsUntil;
+  const rules = mainKeyOf(key) === key ? { restsUntil } : stepKeyFacts(limits, restsUntil);
+  const burstMs = tables.groups.get(nodeGroup)?.limits?.burstMs;
+  return { limits, running: taken, isRetrying: retrying.length > 0, fullAt, ...rules, burstMs };
 }
 
 function giveTurn(tables: Tables, t: Promote, stored: StoredKey, outcome: PromoteOutcome): void {
   const { nodeGroup, key } = stored;
-  const limits = limitsOfKey(tables, nodeGroup, key);
-  const { retrying, held, ready, running } = runsOfKey(tables, nodeGroup, key);
-  const taken = running.length + holdsOn(tables, nodeGroup, key).length;
-  const facts = { limits, running: taken, isRetrying: retrying.length > 0, fullAt: stored.fullAt };
-  const restsUntil = tables.keys.get(nameOf(nodeGroup, mainKeyOf(key)))?.restsUntil;
-  const rules = mainKeyOf(key) === key ? { restsUntil } : stepKeyFacts(limits, restsUntil);
-  const burstMs = tables.groups.get(nodeGroup)?.limits?.burstMs;
-  const { places, ...times } = planTurn({ ...facts, ...rules, burstMs, room: t.room }, t.now);
+  const { held, ready } = runsOfKey(tables, nodeGroup, key);
+  const facts = factsOf(tables, nodeGroup, key);
+  const { places, ...times } = planTurn({ ...facts, room: t.room }, t.now);
   Object.assign(stored, times);
   if (times.wakeAt === undefined && !hasLimits(stored.limits)) tables.keys.delete(nameOf(nodeGroup, key));
   const first = held.slice(0, heldToRead(places, ready.length));
-  const { released, takenBack } = chooseMoves(ready.map(ranked), first.map(ranked), places, limits);
+  const { released, takenBack } = chooseMoves(ready.map(ranked), first.map(ranked), places, facts.limits);
   for (const { row } of takenBack) {
     Object.assign(row, { state: 'WAITING', dueAt: heldByKeyUntil });
     (outcome.held ??= []).push({ nodeGroup, id: row.id, seq: row.seq, wasReady: true });

@@ -35,7 +35,7 @@ import {
   sameJob,
 } from './changes.js';
 import { areTooMany, endRuns } from './end-runs.js';
-import { freeKey, giveTurns, hurry, limitKey, rest, startInKey } from './keys.js';
+import { freeKey, giveTurns, hurry, limitKey, mayStartInAdmit, rest, startInKey } from './keys.js';
 import { attemptOf, newlyReady, type Row, type Tables, taskKey } from './rows.js';
 import { withRequest } from './requests.js';
 import { keptStateOf, passMessages, save, see, sendMessage, signal, firstState } from './run-states.js';
@@ -206,7 +206,8 @@ function ignore(tables: Tables, t: Admit, row: Row, existingId: string): AdmitOu
 }
 
 function place(tables: Tables, row: Row, t: Admit): Placement {
-  if (t.start === undefined || row.dueAt > t.createdAt) return enqueue(tables, row, t.createdAt);
+  if (t.start === undefined || row.dueAt > t.createdAt || !mayStartInAdmit(tables, row, t.createdAt))
+    return enqueue(tables, row, t.createdAt);
   Object.assign(row, {
     state: 'EXECUTING',
     attempts: 1,
@@ -214,6 +215,7 @@ function place(tables: Tables, row: Row, t: Admit): Placement {
     fence: t.start.fence,
     worker: t.start.worker,
   });
+  startInKey(tables, row, t.createdAt, false);
   return 'started';
 }
 
@@ -221,7 +223,7 @@ function start(tables: Tables, t: Start): StartOutcome {
   const row = tables.of(t.partition, t.seq);
   if (row?.state !== 'READY' || row.attempts !== t.attempt - 1) return { kind: 'start', started: false };
   Object.assign(row, { state: 'EXECUTING', attempts: t.attempt, fence: t.fence, worker: t.worker, assignedAt: t.at });
-  if (!row.kept?.isHandedOver) startInKey(tables, row, t.at);
+  if (!row.kept?.isHandedOver) startInKey(tables, row, t.at, true);
   row.kept &&= { ...row.kept, lastSave: 0, hasUnseen: false, isAsleep: false, isHandedOver: false };
   return { kind: 'start', started: true, job: t.wantJob ? row.job : undefined, ...keptStateOf(row) };
 }

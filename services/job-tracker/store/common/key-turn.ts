@@ -54,6 +54,11 @@ export function planTurn(facts: KeyFacts, now: number): TurnPlan {
   return restsUntil > now ? { ...plan, places: 0, wakeAt: restsUntil } : plan;
 }
 
+/** Returns how many admits of a key may start at once, if none of its runs is held or ready. */
+export function placesForAdmits(facts: KeyFacts, now: number): number {
+  return planTurn({ ...facts, room: Infinity }, now).places;
+}
+
 /** Returns what a key of steps takes from its main key. Under a pause it waits for the next change of limits. */
 export function stepKeyFacts(
   { isPaused }: KeyLimits,
@@ -77,6 +82,17 @@ function planByLimits(
   const tokens = Math.max(0, Math.floor(burst - Math.max(0, fullAt - now - roundingMs) / intervalMs));
   const nextTokenAt = fullAt - Math.max(0, burst - tokens - 1) * intervalMs;
   return { places: Math.min(free, tokens), fullAt, wakeAt: Math.max(now + minSleepMs, Math.ceil(nextTokenAt)) };
+}
+
+/**
+ * Whether a key needs a turn after a start. A rate needs it to plan its next starts. Otherwise a turn could only fill the place
+ * that the run has left in the ready order, which a low limit on running runs keeps taken.
+ */
+export function needsTurnAfterStart(
+  { maxRunning = Infinity, startsPerSecond, inOrder }: KeyLimits,
+  wasReady: boolean,
+): boolean {
+  return startsPerSecond !== undefined || (wasReady && !inOrder && maxRunning > maxReadyPerKey);
 }
 
 /** Returns the time at which a bucket is full after a start. */

@@ -225,11 +225,11 @@ function withoutEffect(t: Transition): Outcome | Pick<Admit | Enroll, 'kind'> {
   }
 }
 
-/** The placement of a job whose task was free. */
+/** The placement of a job whose task was free. A further row corrects it if its key has refused its start. */
 function placementOf({ dueAt, createdAt, start, policy }: Admit): Placement {
   if (dueAt > createdAt) return 'waiting';
-  if (policy.limitKey !== undefined) return 'heldByKey';
-  return start === undefined ? 'ready' : 'started';
+  if (start !== undefined) return 'started';
+  return policy.limitKey === undefined ? 'ready' : 'heldByKey';
 }
 
 function readyOf({ numbers, id, node_group, type, policy, job }: ReadyColumns): NewlyReady {

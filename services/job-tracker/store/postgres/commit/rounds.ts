@@ -34,6 +34,7 @@ class OpenRound {
   readonly others: Round['others'] = [];
   /** The arrivals, schedules, tasks and ids that its transitions change. */
   readonly subjects = new Set<number | string>();
+  hasKeyedStarts = false;
   readonly #jobs: Buffer[] = [];
   #jobBytes = 0;
 
@@ -53,7 +54,8 @@ class OpenRound {
 
   row(): Round {
     const { admits, hands, ends, fires, enrolls, others } = this;
-    return { admits, jobs: Buffer.concat(this.#jobs, this.#jobBytes), hands, ends, fires, enrolls, others };
+    const jobs = Buffer.concat(this.#jobs, this.#jobBytes);
+    return { admits, jobs, has_keyed_starts: this.hasKeyedStarts, hands, ends, fires, enrolls, others };
   }
 }
 
@@ -93,6 +95,7 @@ class Rounds {
     // depends on whether the first is kept.
     const round = this.#roundFor(phases.runs, [t.id]);
     round.admits.push(admitRow(t, ord, this.#names, round.addJob(t.job)));
+    round.hasKeyedStarts ||= t.start !== undefined && t.policy.limitKey !== undefined;
     if (t.runState !== undefined) round.others.push(stateRow(t, t.id, t.runState, this.#names));
   }
 

@@ -126,6 +126,7 @@ export const otherRow = {
 export const roundRow = {
   admits: admitRow,
   jobs: 'bytea',
+  has_keyed_starts: 'boolean',
   hands: handRow,
   ends: attemptEndRow,
   fires: firingRow,

@@ -121,6 +121,7 @@ CREATE TYPE own.other AS (ord integer, kind text, part integer, group_index inte
 CREATE TYPE own.round AS (
   admits own.admit[],
   jobs bytea,
+  has_keyed_starts boolean, -- an admit has both a key and a fence
   hands own.hand[],
   ends own.attempt_end[],
   fires own.firing[],

@@ -6,6 +6,7 @@ import { policyOf, policyText } from '../../common/policy-text.js';
 import { storedTypeClash } from '../../common/type-clash.js';
 import { endWaiting } from './ended-row.js';
 import type { Facts } from './facts-cache.js';
+import { KeyStarts, startNewInKey } from './key-starts.js';
 import { answerAgain, answers, forget, ignore, isForgotten, storedId } from './known-ids.js';
 import { scheduleOf } from './live-schedules.js';
 import { countsOf, leaveQueue } from './queued.js';
@@ -156,10 +157,12 @@ function replaceCurrent(
   return { kind: 'admit', result: 'replaced', seq, placement, existingId, existingSeq: task.seq, existingPlacement };
 }
 
-/** Puts a new current instance into its queue, or starts it if a slot is reserved. */
+/** Puts a new current instance into its queue, or starts it if a slot is reserved and its key allows it. */
 function place(w: WriterState, t: Admit, seq: number, facts: Facts): Placement {
-  if (t.start === undefined || t.dueAt > t.createdAt) return enqueue(w, seq, facts, t.createdAt, noCounts);
+  if (t.start === undefined || t.dueAt > t.createdAt || !new KeyStarts(w).allows(t, facts))
+    return enqueue(w, seq, facts, t.createdAt, noCounts);
   w.sql.addExecuting.run(seq, t.start.fence, w.names.worker(t.start.worker, t.createdAt), t.createdAt);
+  startNewInKey(w, facts, t.createdAt);
   return 'started';
 }
 

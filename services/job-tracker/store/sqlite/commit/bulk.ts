@@ -4,6 +4,7 @@ import { policyText } from '../../common/policy-text.js';
 import { factsOfAdmit, isForgottenJob } from './admit.js';
 import { recordEnd } from './ended-row.js';
 import type { Facts } from './facts-cache.js';
+import { KeyStarts, startNewInKey } from './key-starts.js';
 import { holdKey, startInKey } from './key-turns.js';
 import { scheduleOf } from './live-schedules.js';
 import { stateAtStart } from './run-states.js';
@@ -57,7 +58,8 @@ function admitAll(w: WriterState, admits: readonly Admit[]): Outcome[] | undefin
   const ready: unknown[] = [];
   const waiting: number[] = [];
   const known: Facts[] = [];
-  const outcomes: Outcome[] = [];
+  const outcomes: (Outcome & { placement: Placement })[] = [];
+  const keyStarts = new KeyStarts(w);
   for (const t of admits) {
     const facts = factsOfAdmit(w, t);
     const { groupId, clientId, taskId, priority, dueAt } = facts;
@@ -66,11 +68,11 @@ function admitAll(w: WriterState, admits: readonly Admit[]): Outcome[] | undefin
     const policy = policyText(t.policy) || null;
     instances.push(seq, t.id, groupId, taskId, t.type, priority, dueAt, t.createdAt, clientId || null, policy, t.job);
     const queue = queueOf(facts, t.createdAt);
-    const placement: Placement = queue === 'ready' && t.start !== undefined ? 'started' : queue;
-    if (queue !== 'ready') waiting.push(t.partition, dueIn(queue, facts), seq, groupId);
-    else if (t.start === undefined) ready.push(groupId, priority, dueAt, seq, t.type);
-    else executing.push(seq, t.start.fence, w.names.worker(t.start.worker, t.createdAt), t.createdAt);
-    outcomes.push({ kind: 'admit', result: 'accepted', seq, placement });
+    const start = queue !== 'waiting' && keyStarts.allows(t, facts) ? t.start : undefined;
+    if (start !== undefined) executing.push(seq, start.fence, w.names.worker(start.worker, t.createdAt), t.createdAt);
+    else if (queue === 'ready') ready.push(groupId, priority, dueAt, seq, t.type);
+    else waiting.push(t.partition, dueIn(queue, facts), seq, groupId);
+    outcomes.push({ kind: 'admit', result: 'accepted', seq, placement: start === undefined ? queue : 'started' });
   }
   const isStored =
     w.bulk.addInstances.changesAll(instances) &&
@@ -81,7 +83,9 @@ function admitAll(w: WriterState, admits: readonly Admit[]): Outcome[] | undefin
   if (!isStored) return undefined;
   known.forEach((facts, index) => {
     w.facts.set(++w.lastSeq, facts);
-    indexInKey(w, w.lastSeq, facts, queueOf(facts, (admits[index] as Admit).createdAt), 0);
+    const { createdAt } = admits[index] as Admit;
+    if (outcomes[index]?.placement === 'started') startNewInKey(w, facts, createdAt);
+    else indexInKey(w, w.lastSeq, facts, queueOf(facts, createdAt), 0);
   });
   return outcomes;
 }

@@ -22,24 +22,29 @@ export interface KeyedRun {
   seq: number;
 }
 
-/** The facts of a key for its turn. Flags are 0 or 1, and the last two are the maxima of its ready runs. */
-export type KeyFactsRow = [
-  isStored: number,
-  running: number,
-  isRetrying: number,
-  ready: number,
-  maxPriority: number,
-  maxSeq: number,
-];
+/** The facts of a key. Flags are 0 or 1, and `hasQueued` means held or ready runs. */
+export type KeyFactsRow = [isStored: number, running: number, isRetrying: number, hasQueued: number];
+
+/** The number of the ready runs of a key, and their maxima. */
+export type ReadyFactsRow = [ready: number, maxPriority: number, maxSeq: number];
 
 /** The statements of keys, prepared once per connection. Values are positional, in the order of the text. */
-export interface KeySql extends Record<RunName, Statement<unknown[]>> {
+export interface KeySql extends FactsSql, Record<RunName, Statement<unknown[]>> {
   stored: Statement<[number, string], StoredKey>;
   burstMs: Statement<[number], number | null>;
   due: Statement<[number, number], NotedKey>;
   /** The first runs of a key in a phase. */
   runs: Statement<[number, string, number, number], [priority: number, seq: number]>;
-  facts: Statement<[NotedKey], KeyFactsRow>;
+}
+
+/** The statements that describe a key. */
+interface FactsSql {
+  facts: Statement<[Omit<NotedKey, 'partition'>], KeyFactsRow>;
+  ready: Statement<[number, string], ReadyFactsRow>;
+  /** Whether a key has a row, or runs that are held, ready or before their retry. It takes the group and the key twice. */
+  isActive: Statement<[number, string, number, string], number>;
+  /** The first due time among the waiting rows of a partition. */
+  firstDue: Statement<[number], number | null>;
 }
 
 type RunName =
@@ -56,8 +61,6 @@ type RunName =
   | 'hold'
   | 'free';
 
-const inPhase = (phase: keyof typeof keyPhases): string =>
-  `FROM task INDEXED BY task_key WHERE group_id = @groupId AND limit_key = @key AND key_phase = ${keyPhases[phase]}`;
 const wakeOnConflict = 'ON CONFLICT DO UPDATE SET wake_at = 0';
 
 export function prepareKeySql(db: Database): KeySql {
@@ -77,13 +80,7 @@ export function prepareKeySql(db: Database): KeySql {
          ORDER BY key_priority, seq LIMIT ? + 0`,
       )
       .raw(),
-    facts: db
-      .prepare<[NotedKey], KeyFactsRow>(
-        `SELECT EXISTS (SELECT 1 FROM limit_key WHERE group_id = @groupId AND name = @key),
-           (SELECT count(*) ${inPhase('running')}) + (SELECT count(*) FROM key_hold WHERE group_id = @groupId AND name = @key),
-           EXISTS (SELECT 1 ${inPhase('retrying')}), count(*), max(key_priority), max(seq) ${inPhase('ready')}`,
-      )
-      .raw(),
+    ...prepareFacts(db),
 
     place: run(
       'UPDATE task SET limit_key = ?, key_phase = ?, key_priority = ?, due_at = ? WHERE group_id = ? AND task_id = ?',
@@ -115,5 +112,30 @@ export function prepareKeySql(db: Database): KeySql {
        CROSS JOIN instance i ON i.seq = r.seq CROSS JOIN task t ON t.group_id = i.group_id AND t.task_id = i.task_id
        WHERE i.group_id = @groupId AND t.limit_key IS NOT NULL ${wakeOnConflict}`,
     ),
+  };
+}
+
+function prepareFacts(db: Database): FactsSql {
+  const { retrying, held, ready, running } = keyPhases;
+  const named = 'FROM task INDEXED BY task_key WHERE group_id = @groupId AND limit_key = @key AND key_phase';
+  const positional = 'FROM task INDEXED BY task_key WHERE group_id = ? AND limit_key = ? AND key_phase';
+  return {
+    facts: db
+      .prepare<[Omit<NotedKey, 'partition'>], KeyFactsRow>(
+        `SELECT EXISTS (SELECT 1 FROM limit_key WHERE group_id = @groupId AND name = @key),
+           (SELECT count(*) ${named} = ${running}) + (SELECT count(*) FROM key_hold WHERE group_id = @groupId AND name = @key),
+           EXISTS (SELECT 1 ${named} = ${retrying}), EXISTS (SELECT 1 ${named} BETWEEN ${held} AND ${ready})`,
+      )
+      .raw(),
+    ready: db
+      .prepare<[number, string], ReadyFactsRow>(`SELECT count(*), max(key_priority), max(seq) ${positional} = ${ready}`)
+      .raw(),
+    isActive: db
+      .prepare<[number, string, number, string], number>(
+        `SELECT EXISTS (SELECT 1 ${positional} BETWEEN ${retrying} AND ${ready})
+           OR EXISTS (SELECT 1 FROM limit_key WHERE group_id = ? AND name = ?)`,
+      )
+      .pluck(),
+    firstDue: db.prepare<[number], number | null>('SELECT min(due_at) FROM waiting WHERE part = ?').pluck(),
   };
 }

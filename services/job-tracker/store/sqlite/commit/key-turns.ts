@@ -5,6 +5,7 @@ import {
   chooseMoves,
   heldToRead,
   type KeyFacts,
+  needsTurnAfterStart,
   planTurn,
   rankInKey,
   stepKeyFacts,
@@ -25,7 +26,7 @@ import {
 import type { NewlyReady } from '../../queue-rows.js';
 import type { Promote, PromoteOutcome } from '../../transitions.js';
 import type { Facts } from './facts-cache.js';
-import type { KeyedRun, KeyFactsRow, NotedKey, StoredKey } from './key-sql.js';
+import type { KeyedRun, KeyFactsRow, NotedKey, ReadyFactsRow, StoredKey } from './key-sql.js';
 import { storedId } from './known-ids.js';
 import { countsOf, leaveQueue } from './queued.js';
 import { factsOf, freshFactsOf, marksOf, newlyReady, noteKey, putInQueue, type WriterState } from './writer-state.js';
@@ -50,15 +51,42 @@ function limitsOfKey(w: WriterState, groupId: number, own: StoredKey | undefined
 
 /** Records the start of a run in its key, if it has one. */
 export function startInKey(w: WriterState, seq: number, facts: Facts, at: number): void {
-  const { groupId, limitKey: key, partition } = facts;
+  const { groupId, limitKey: key } = facts;
   if (key === undefined || marksOf(w, seq)?.isHandedOver) return;
   w.keys.setRunning.run(rankInKey(facts.priority, 1), groupId, facts.taskId);
-  noteKey(w, facts);
+  followStart(w, facts, key, at, true);
+}
+
+/** Spends a start of a key if it has a rate, and notes the key if it needs a turn. */
+export function followStart(w: WriterState, facts: Facts, key: string, at: number, wasReady: boolean): void {
+  const { groupId, partition } = facts;
   const stored = w.keys.stored.get(groupId, key);
-  const rate = rulesOfKey(w, groupId, key, stored).limits.startsPerSecond;
-  if (rate === undefined) return;
-  const fullAt = afterStart(stored?.fullAt ?? undefined, at, rate);
+  const { limits } = rulesOfKey(w, groupId, key, stored);
+  if (needsTurnAfterStart(limits, wasReady)) noteKey(w, facts);
+  if (limits.startsPerSecond === undefined) return;
+  const fullAt = afterStart(stored?.fullAt ?? undefined, at, limits.startsPerSecond);
   w.keys.setTimes.run(groupId, key, partition, fullAt, stored?.wakeAt ?? null);
+}
+
+/** Reads the facts of a key, its row, and whether it has held or ready runs. */
+export function factsOfKey(
+  w: WriterState,
+  groupId: number,
+  key: string,
+): { facts: KeyFacts; stored: StoredKey | undefined; hasQueued: boolean } {
+  const [isStored, running, isRetrying, hasQueued] = w.keys.facts.get({ groupId, key }) as KeyFactsRow;
+  const stored = isStored ? w.keys.stored.get(groupId, key) : undefined;
+  const { limits, restsUntil } = rulesOfKey(w, groupId, key, stored);
+  const burstMs = limits.startsPerSecond && (w.keys.burstMs.get(groupId) ?? undefined);
+  const facts = {
+    limits,
+    restsUntil,
+    burstMs,
+    running,
+    isRetrying: isRetrying === 1,
+    fullAt: stored?.fullAt ?? undefined,
+  };
+  return { facts, stored, hasQueued: hasQueued === 1 };
 }
 
 /** Sets the limits of a key, or of all keys. */
@@ -102,32 +130,28 @@ export function freeKey(w: WriterState, { nodeGroup, partition, key, id }: FreeK
 /** Gives a turn to the keys of the partition that are noted or due, and adds the moved runs to the outcome. */
 export function giveTurns(w: WriterState, t: Promote, outcome: PromoteOutcome): void {
   for (const { key, ...place } of w.keys.due.all(t.partition, t.now)) noteKey(w, { ...place, limitKey: key });
-  const served = [...w.notedKeys].filter(([, { partition }]) => partition === t.partition);
+  const noted = [...w.notedKeys].filter(([, { partition }]) => partition === t.partition);
+  const served = noted.map(([, key]) => key).filter((key) => needsTurn(w, key));
   const turn = served.length === 1 ? t : { ...t, room: 0 };
-  for (const [, noted] of served) giveTurn(w, turn, noted, outcome);
+  for (const key of served) giveTurn(w, turn, key, outcome);
   // The notes stay until here, since a transition that fails is undone.
-  for (const [name] of served) w.notedKeys.delete(name);
+  for (const [name] of noted) w.notedKeys.delete(name);
+}
+
+/** A key without queued runs and without a row has nothing to move or to plan. A key of steps follows its main key's row. */
+function needsTurn(w: WriterState, { groupId, key }: NotedKey): boolean {
+  return mainKeyOf(key) !== key || w.keys.isActive.get(groupId, key, groupId, key) === 1;
 }
 
 function giveTurn(w: WriterState, t: Promote, noted: NotedKey, outcome: PromoteOutcome): void {
   const { groupId, key, partition } = noted;
-  const [isStored, running, isRetrying, ready, maxPriority, maxSeq] = w.keys.facts.get(noted) as KeyFactsRow;
-  const stored = isStored ? w.keys.stored.get(groupId, key) : undefined;
-  const { limits, restsUntil } = rulesOfKey(w, groupId, key, stored);
-  const burstMs = limits.startsPerSecond && (w.keys.burstMs.get(groupId) ?? undefined);
-  const facts = {
-    limits,
-    restsUntil,
-    burstMs,
-    room: t.room,
-    running,
-    isRetrying: isRetrying === 1,
-    fullAt: stored?.fullAt ?? undefined,
-  };
-  const { places, fullAt, wakeAt } = planTurn(facts, t.now);
+  const { facts, stored, hasQueued } = factsOfKey(w, groupId, key);
+  const { places, fullAt, wakeAt } = planTurn({ ...facts, room: t.room }, t.now);
   const isIdle = wakeAt === undefined && (stored === undefined || w.keys.forget.run(groupId, key).changes > 0);
   if (!isIdle) w.keys.setTimes.run(groupId, key, partition, fullAt ?? null, wakeAt ?? null);
+  if (!hasQueued) return;
 
+  const [ready, maxPriority, maxSeq] = w.keys.ready.get(groupId, key) as ReadyFactsRow;
   const runs = (phase: number, limit: number): KeyedRun[] =>
     limit === 0 ? [] : w.keys.runs.all(groupId, key, phase, limit).map(([priority, seq]) => ({ priority, seq }));
   const held = runs(keyPhases.held, heldToRead(places, ready));
@@ -137,7 +161,7 @@ function giveTurn(w: WriterState, t: Promote, noted: NotedKey, outcome: PromoteO
   const { released, takenBack } =
     ready <= places && !mayOutrank
       ? { released: held.slice(0, places - ready), takenBack: [] }
-      : chooseMoves(runs(keyPhases.ready, ready), held, places, limits);
+      : chooseMoves(runs(keyPhases.ready, ready), held, places, facts.limits);
   for (const { seq } of takenBack) {
     takeBack(w, seq, partition);
     (outcome.held ??= []).push(heldRun(w, seq, groupId, true));

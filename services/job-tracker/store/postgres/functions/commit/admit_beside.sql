@@ -1,9 +1,11 @@
 -- Step 1 for an admit whose id or task is in use, or was a moment ago.
-CREATE FUNCTION own.admit_beside(a own.admit, p_jobs bytea, p_seq bigint, p_group_ids int[], p_worker_ids int[])
+CREATE FUNCTION own.admit_beside(a own.admit, p_jobs bytea, p_seq bigint, p_group_ids int[], p_worker_ids int[], p_is_refused boolean)
 RETURNS own.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_group CONSTANT int := p_group_ids[a.group_index];
   v_outcome own.outcome := own.repeated(a.ord, a.id, substring(p_jobs FROM a.job_offset FOR a.job_length), p_seq);
+  -- A key has judged only the admits that were due as they came.
+  v_may_start CONSTANT boolean := a.fence IS NOT NULL AND p_is_refused IS NOT TRUE AND (a.limit_key IS NULL OR a.due_at <= a.created_at);
   v_client int;
   v_schedule lts.schedule;
   -- The next instance of the task, or else its current one.
@@ -43,8 +45,8 @@ BEGIN
     v_earlier_due_at := CASE WHEN v_due_by < a.due_at THEN v_due_by END;
     a.due_at := coalesce(v_earlier_due_at, a.due_at);
   END IF;
-  v_state := CASE WHEN a.due_at > a.created_at OR a.limit_key IS NOT NULL THEN ${WAITING} WHEN a.fence IS NOT NULL THEN ${EXECUTING} ELSE ${READY} END;
-  v_due_at := CASE WHEN a.due_at <= a.created_at AND a.limit_key IS NOT NULL THEN own.held_by_key() ELSE a.due_at END;
+  v_state := CASE WHEN a.due_at > a.created_at THEN ${WAITING} WHEN v_may_start THEN ${EXECUTING} WHEN a.limit_key IS NOT NULL THEN ${WAITING} ELSE ${READY} END;
+  v_due_at := CASE WHEN a.due_at <= a.created_at AND v_state = ${WAITING} THEN own.held_by_key() ELSE a.due_at END;
 
   IF v_schedule.sched IS NULL AND (v_old.seq IS NULL OR (v_is_running AND NOT a.ignores)) THEN
     -- The task is free, or its current instance runs and nothing waits behind it yet.
@@ -88,6 +90,8 @@ BEGIN
     a.task_id, a.type, a.limit_key, v_due_by);
   IF v_due_at = own.held_by_key() THEN
     PERFORM own.note_keys(ARRAY[own.key_note(a.part, v_group, a.limit_key)]);
+  ELSIF v_state = ${EXECUTING} AND a.limit_key IS NOT NULL THEN
+    PERFORM own.start_in_keys(ARRAY[own.key_note(a.part, v_group, a.limit_key)], ARRAY[a.created_at], p_were_ready => false);
   END IF;
   RETURN v_outcome;
 END $$;

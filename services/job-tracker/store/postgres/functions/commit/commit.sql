@@ -33,7 +33,8 @@ DECLARE
 BEGIN
   FOREACH v_round IN ARRAY p_rounds LOOP
     IF cardinality(v_round.admits) + cardinality(v_round.hands) + cardinality(v_round.ends) > 0 THEN
-      RETURN QUERY SELECT * FROM own.apply_runs(v_round.admits, v_round.jobs, v_round.hands, v_round.ends, v_group_ids, v_client_ids, v_worker_ids, p_careful);
+      RETURN QUERY SELECT * FROM own.apply_runs(v_round.admits, v_round.jobs, v_round.hands, v_round.ends, v_group_ids, v_client_ids, v_worker_ids,
+        v_round.has_keyed_starts, p_careful);
     END IF;
     IF cardinality(v_round.fires) > 0 THEN
       RETURN QUERY SELECT * FROM own.fire(v_round.fires, v_worker_ids);

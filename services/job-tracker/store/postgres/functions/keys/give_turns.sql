@@ -6,7 +6,10 @@ DECLARE
   v_taken_back own.outcome[];
 BEGIN
   WITH served AS (
-    SELECT group_id, name FROM own.noted_keys() WHERE part = p_part
+    SELECT group_id, name FROM own.noted_keys() n WHERE part = p_part
+      -- A key without queued runs and without a row has nothing to move or to plan. A key of steps follows its main key's row.
+      AND coalesce((SELECT true FROM own.key_phases(n.group_id, n.name, 1, 3, 1)),
+        (SELECT true FROM lts.limit_key k WHERE k.group_id = n.group_id AND k.name = n.name), starts_with(name, '~'))
     UNION (SELECT group_id, name FROM lts.limit_key WHERE part = p_part AND wake_at <= p_now ORDER BY wake_at, group_id, name LIMIT 256)
   ), facts AS MATERIALIZED (
     SELECT s.group_id, s.name, k.at, k.has_own, k.paused, k.in_order, k.rests_until, k.full_at AS old_full_at, k.wake_at AS old_wake_at,
@@ -23,7 +26,7 @@ BEGIN
       CASE WHEN rests_until > p_now THEN rests_until
         WHEN full_at IS NOT NULL THEN greatest(p_now + 10, ceil(full_at - greatest(0, burst - greatest(0, b.tokens) - 1) * interval_ms)::bigint)
         WHEN is_kept THEN own.end_of_time() END AS wake_at
-    FROM facts f, LATERAL (SELECT floor(burst - greatest(0, full_at - p_now - 0.01) / interval_ms) AS tokens) b
+    FROM facts f, LATERAL (SELECT own.key_tokens(burst, interval_ms, full_at, p_now) AS tokens) b
   ), forgotten AS (
     DELETE FROM lts.limit_key WHERE ctid = ANY (ARRAY(SELECT at FROM planned WHERE at IS NOT NULL AND wake_at IS NULL AND NOT has_own))
   ), timed AS (

@@ -1,7 +1,19 @@
--- Notes the keys of runs that have started at these times, and spends their starts where a rate applies.
-CREATE FUNCTION own.start_in_keys(p_notes text[], p_ats bigint[]) RETURNS void LANGUAGE plpgsql AS $$
+-- Follows runs that have started at these times, from the ready order or in their admits. Spends their starts where a rate
+-- applies, and notes the keys that need a turn by needsTurnAfterStart of common/key-turn.ts.
+CREATE FUNCTION own.start_in_keys(p_notes text[], p_ats bigint[], p_were_ready boolean) RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+  v_noted text[];
+  v_has_rate boolean;
 BEGIN
-  PERFORM own.note_keys(p_notes);
+  SELECT array_agg(n.note), bool_or(k.rate IS NOT NULL) INTO v_noted, v_has_rate
+  FROM (SELECT DISTINCT note COLLATE "C" AS note FROM unnest(p_notes) note) n, own.key_limits(split_part(n.note, '#', 2)::int, split_part(n.note, '#', 3)) k
+  WHERE k.rate IS NOT NULL OR (p_were_ready AND NOT k.in_order AND coalesce(k.max_running > 32, true));
+  IF v_noted IS NOT NULL THEN
+    PERFORM own.note_keys(v_noted);
+  END IF;
+  IF v_has_rate IS NOT TRUE THEN
+    RETURN;
+  END IF;
   -- The same as spending them one by one, as afterStart of common/key-turn.ts does.
   INSERT INTO lts.limit_key (group_id, name, part, full_at)
   SELECT s.group_id, s.name, s.part, greatest(k.full_at + cardinality(s.ats) * (1000 / k.rate),
