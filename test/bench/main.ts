@@ -8,6 +8,7 @@ import { failRun } from '../kit/read-arguments.js';
 import { type Options, readOptions, type ScenarioName, usage } from './options.js';
 import type { Report } from './report.js';
 import { access } from './scenarios/access.js';
+import { ceiling } from './scenarios/ceiling.js';
 import { compare } from './scenarios/compare.js';
 import { consoleCosts } from './scenarios/console.js';
 import { disk } from './scenarios/disk.js';
@@ -51,6 +52,7 @@ const scenarios: Record<ScenarioName, (options: Options) => Promise<Report>> = {
   growth,
   retention,
   disk,
+  ceiling,
   subtasks,
   batches,
   workflows,

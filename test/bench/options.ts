@@ -27,6 +27,7 @@ export const usage = `npm run bench -- --scenario NAME [options]
                     workflows: how soon a step begins after the one before, against the submit of a plain job;
                     access: whether jobs pause while certificates change and tokens are revoked;
                     console: how soon its pages show a long history (--jobs), and what open pages cost a busy tracker;
+                    ceiling: what a job costs the tracker, its committing process and the WAL of PostgreSQL (--jobs, default 60000);
                     disk: by how much the store grows for each ended run (--jobs, default 100000);
                     rules: what 1,000 alert rules cost an idle tracker;
                     retention: what it costs to remove as much as arrives, and whether the store stops growing
@@ -83,6 +84,7 @@ export const scenarioNames = [
   'growth',
   'retention',
   'disk',
+  'ceiling',
   'subtasks',
   'batches',
   'workflows',
@@ -200,6 +202,7 @@ const usualJobs = {
   growth: 10_000_000,
   retention: 0,
   disk: 100_000,
+  ceiling: 60_000,
   subtasks: 1_000_000,
   batches: 100_000,
   workflows: 1_000,
@@ -268,6 +271,7 @@ export function readOptions(args: string[]): Options | undefined {
       'growth',
       'retention',
       'disk',
+      'ceiling',
       'subtasks',
       'batches',
       'console',

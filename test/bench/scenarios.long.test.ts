@@ -168,3 +168,12 @@ test.each(['sqlite', 'postgres'])('disk: a run on %s takes more room than its pa
   const above = (payload: number): unknown => expect.toSatisfy((bytes: number) => bytes > payload);
   expect(lastLine(stdout)).toMatchObject({ runs: 2_000, bytes_per_run: [above(100), above(2_048)] });
 });
+
+test('ceiling: a job of the application writes more WAL than one in bulk', async () => {
+  const { code, stdout, stderr } = await bench(['--scenario', 'ceiling', '--jobs', '2000', '--json']);
+  expect({ code, stderr }).toMatchObject({ code: 0 });
+  const costs = { tracker_us: positive, commit_us: positive, wal_bytes: positive };
+  const measured = lastLine(stdout) as Record<'bulk' | 'application', { wal_bytes: number }>;
+  expect(measured).toMatchObject({ bulk: costs, keys: costs, application: costs });
+  expect(measured.application.wal_bytes).toBeGreaterThan(measured.bulk.wal_bytes);
+});
