@@ -82,7 +82,7 @@ export class RequestIds {
     if (row !== undefined) return { ...request, instance_id: row.id };
     throw new LtsError(
       'INSTANCE_NOT_FOUND',
-      `group ${group} has no request_id ${quoted(requestId)}; its job may still be in a FailStore, or be past the retention`,
+      `group ${group} has no request_id ${quoted(requestId)}; its job may still be in an outbox table or a FailStore, or be past the retention`,
     );
   }
 
