@@ -1,9 +1,6 @@
 import { maxReadyPerKey } from '../store/key-store.js';
 import type { Admit, Transition } from '../store/transitions.js';
 
-/** A rate would take admits that are further apart for spread starts, although one slow commit starts them together. */
-const maxSpreadMs = 100;
-
 /**
  * Takes the slots away from the keyed admits of a commit where the turn of their key would start other jobs than the first
  * that came. The store judges each admit by the runs that it has already, so it cannot know this.
@@ -27,18 +24,12 @@ function isKeyed(t: Transition): t is Admit {
   return t.kind === 'admit' && t.policy.limitKey !== undefined;
 }
 
-/**
- * Whether one of a key's admits outranks or repeats another or is much older, or whether they would take more than one turn's
- * share of too few slots.
- */
+/** Whether one of a key's admits outranks or repeats another, or they would take more than one turn's share of too few slots. */
 function needsTurn(admits: readonly Admit[], someLackSlot: boolean): boolean {
   if (admits.length === 1) return false;
-  const first = admits[0] as Admit;
   return (
     (someLackSlot && admits.length > maxReadyPerKey) ||
-    admits.some(
-      ({ priority, createdAt }) => priority !== first.priority || createdAt - first.createdAt > maxSpreadMs,
-    ) ||
+    admits.some(({ priority }) => priority !== admits[0]?.priority) ||
     new Set(admits.map(({ taskId }) => taskId)).size < admits.length
   );
 }

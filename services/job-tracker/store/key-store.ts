@@ -9,6 +9,8 @@ import type { QueuedPlacement } from './transitions.js';
  * An admit that brings a slot skips all this and starts at once, if its key has a free place and nothing is ahead of it: the
  * key has no held or ready run, and no waiting row of the partition is due. Otherwise it is held, and the owner frees the
  * slot. A store may judge the admits of a batch together, before the batch's ends, and then hold some that could have started.
+ * A key with a rate never starts an admit: admits that a stalled store has gathered would all start together, each by the
+ * tokens of its own time.
  *
  * A transition notes the key if it holds or ends a keyed run, changes limits, or makes room by a start. The next `promote` of the
  * partition gives each noted key a turn: `planTurn` says how many places it has, its first runs by (rank, arrival)

@@ -93,14 +93,12 @@ export function keyedStarts(fixture: () => StoreFixture): void {
     expect(await placed(steps)).toEqual(['started', 'started']);
   });
 
-  it('spend the starts of a rate', async () => {
-    await limitAll({ startsPerSecond: 2 });
-    expect(await placed([withSlot('a', 'a1'), withSlot('a', 'a2')])).toEqual(['started', 'started']);
-    expect(await at('a', 'a3', t0 + 500)).toEqual(['started']);
-    expect(await at('a', 'a4', t0 + 999)).toEqual(['heldByKey']);
-    expect(await ready()).toEqual([]);
-    await placed([], t0 + 1_010);
-    expect(await ready()).toEqual(['a4']);
+  it('keep the rate of their key, also if a stalled store has gathered them over seconds', async () => {
+    await placed([limitKey('a', { startsPerSecond: 1 })]);
+    const sentAt = (now: number): Admit => withSlot('a', `a${now - t0}`, { dueAt: now, createdAt: now });
+    for (const now of [t0, t0 + 1_100, t0 + 2_200]) await placed([sentAt(now)], now);
+    expect([...(await running()), ...(await ready())]).toEqual(['a0']);
+    expect(await at('without-rate', 'other', t0 + 2_200)).toEqual(['started']);
   });
 
   it('wait for the hold of a cancelled run', async () => {

@@ -123,11 +123,11 @@ export function mayStartInAdmit(tables: Tables, row: Row, now: number): boolean 
   return ![...held, ...ready, ...due].some(isAhead) && placesForAdmits(factsOf(tables, row.nodeGroup, key), now) > 0;
 }
 
-export function startInKey(tables: Tables, row: Row, at: number, wasReady: boolean): void {
+export function startInKey(tables: Tables, row: Row, at: number): void {
   const { limitKey: key } = row.policy;
   if (key === undefined) return;
   const limits = limitsOfKey(tables, row.nodeGroup, key);
-  if (needsTurnAfterStart(limits, wasReady)) noteKey(tables, row);
+  if (needsTurnAfterStart(limits)) noteKey(tables, row);
   const rate = limits.startsPerSecond;
   if (!rate) return;
   const stored = storedKey(tables, { ...row, key });

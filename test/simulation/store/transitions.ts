@@ -215,7 +215,6 @@ function place(tables: Tables, row: Row, t: Admit): Placement {
     fence: t.start.fence,
     worker: t.start.worker,
   });
-  startInKey(tables, row, t.createdAt, false);
   return 'started';
 }
 
@@ -223,7 +222,7 @@ function start(tables: Tables, t: Start): StartOutcome {
   const row = tables.of(t.partition, t.seq);
   if (row?.state !== 'READY' || row.attempts !== t.attempt - 1) return { kind: 'start', started: false };
   Object.assign(row, { state: 'EXECUTING', attempts: t.attempt, fence: t.fence, worker: t.worker, assignedAt: t.at });
-  if (!row.kept?.isHandedOver) startInKey(tables, row, t.at, true);
+  if (!row.kept?.isHandedOver) startInKey(tables, row, t.at);
   row.kept &&= { ...row.kept, lastSave: 0, hasUnseen: false, isAsleep: false, isHandedOver: false };
   return { kind: 'start', started: true, job: t.wantJob ? row.job : undefined, ...keptStateOf(row) };
 }

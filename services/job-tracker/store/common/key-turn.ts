@@ -56,7 +56,7 @@ export function planTurn(facts: KeyFacts, now: number): TurnPlan {
 
 /** Returns how many admits of a key may start at once, if none of its runs is held or ready. */
 export function placesForAdmits(facts: KeyFacts, now: number): number {
-  return planTurn({ ...facts, room: Infinity }, now).places;
+  return facts.limits.startsPerSecond === undefined ? planTurn({ ...facts, room: Infinity }, now).places : 0;
 }
 
 /** Returns what a key of steps takes from its main key. Under a pause it waits for the next change of limits. */
@@ -88,11 +88,8 @@ function planByLimits(
  * Whether a key needs a turn after a start. A rate needs it to plan its next starts. Otherwise a turn could only fill the place
  * that the run has left in the ready order, which a low limit on running runs keeps taken.
  */
-export function needsTurnAfterStart(
-  { maxRunning = Infinity, startsPerSecond, inOrder }: KeyLimits,
-  wasReady: boolean,
-): boolean {
-  return startsPerSecond !== undefined || (wasReady && !inOrder && maxRunning > maxReadyPerKey);
+export function needsTurnAfterStart({ maxRunning = Infinity, startsPerSecond, inOrder }: KeyLimits): boolean {
+  return startsPerSecond !== undefined || (!inOrder && maxRunning > maxReadyPerKey);
 }
 
 /** Returns the time at which a bucket is full after a start. */

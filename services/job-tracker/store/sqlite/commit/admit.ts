@@ -162,7 +162,7 @@ function place(w: WriterState, t: Admit, seq: number, facts: Facts): Placement {
   if (t.start === undefined || t.dueAt > t.createdAt || !new KeyStarts(w).allows(t, facts))
     return enqueue(w, seq, facts, t.createdAt, noCounts);
   w.sql.addExecuting.run(seq, t.start.fence, w.names.worker(t.start.worker, t.createdAt), t.createdAt);
-  startNewInKey(w, facts, t.createdAt);
+  startNewInKey(w, facts);
   return 'started';
 }
 

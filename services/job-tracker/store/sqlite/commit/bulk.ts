@@ -84,7 +84,7 @@ function admitAll(w: WriterState, admits: readonly Admit[]): Outcome[] | undefin
   known.forEach((facts, index) => {
     w.facts.set(++w.lastSeq, facts);
     const { createdAt } = admits[index] as Admit;
-    if (outcomes[index]?.placement === 'started') startNewInKey(w, facts, createdAt);
+    if (outcomes[index]?.placement === 'started') startNewInKey(w, facts);
     else indexInKey(w, w.lastSeq, facts, queueOf(facts, createdAt), 0);
   });
   return outcomes;

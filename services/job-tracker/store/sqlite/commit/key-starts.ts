@@ -2,7 +2,7 @@ import { keyPhases } from '../../common/key-limit-columns.js';
 import { placesForAdmits, rankInKey } from '../../common/key-turn.js';
 import type { Admit } from '../../transitions.js';
 import type { Facts } from './facts-cache.js';
-import { factsOfKey, followStart } from './key-turns.js';
+import { factsOfKey } from './key-turns.js';
 import type { WriterState } from './writer-state.js';
 
 /** Decides which admits may use the slot that they bring, by the rule of key-store.ts. One object judges admits that are stored together. */
@@ -41,9 +41,8 @@ export class KeyStarts {
 }
 
 /** Puts a run that has started in its admit into the index of keys, if it has a key. */
-export function startNewInKey(w: WriterState, facts: Facts, at: number): void {
+export function startNewInKey(w: WriterState, facts: Facts): void {
   const { groupId, limitKey: key, priority, dueAt, taskId } = facts;
   if (key === undefined) return;
   w.keys.place.run(key, keyPhases.running, rankInKey(priority, 1), dueAt, groupId, taskId);
-  followStart(w, facts, key, at, false);
 }

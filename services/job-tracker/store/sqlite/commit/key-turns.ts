@@ -51,18 +51,12 @@ function limitsOfKey(w: WriterState, groupId: number, own: StoredKey | undefined
 
 /** Records the start of a run in its key, if it has one. */
 export function startInKey(w: WriterState, seq: number, facts: Facts, at: number): void {
-  const { groupId, limitKey: key } = facts;
+  const { groupId, limitKey: key, partition } = facts;
   if (key === undefined || marksOf(w, seq)?.isHandedOver) return;
   w.keys.setRunning.run(rankInKey(facts.priority, 1), groupId, facts.taskId);
-  followStart(w, facts, key, at, true);
-}
-
-/** Spends a start of a key if it has a rate, and notes the key if it needs a turn. */
-export function followStart(w: WriterState, facts: Facts, key: string, at: number, wasReady: boolean): void {
-  const { groupId, partition } = facts;
   const stored = w.keys.stored.get(groupId, key);
   const { limits } = rulesOfKey(w, groupId, key, stored);
-  if (needsTurnAfterStart(limits, wasReady)) noteKey(w, facts);
+  if (needsTurnAfterStart(limits)) noteKey(w, facts);
   if (limits.startsPerSecond === undefined) return;
   const fullAt = afterStart(stored?.fullAt ?? undefined, at, limits.startsPerSecond);
   w.keys.setTimes.run(groupId, key, partition, fullAt, stored?.wakeAt ?? null);

@@ -90,8 +90,6 @@ BEGIN
     a.task_id, a.type, a.limit_key, v_due_by);
   IF v_due_at = own.held_by_key() THEN
     PERFORM own.note_keys(ARRAY[own.key_note(a.part, v_group, a.limit_key)]);
-  ELSIF v_state = ${EXECUTING} AND a.limit_key IS NOT NULL THEN
-    PERFORM own.start_in_keys(ARRAY[own.key_note(a.part, v_group, a.limit_key)], ARRAY[a.created_at], p_were_ready => false);
   END IF;
   RETURN v_outcome;
 END $$;

@@ -13,7 +13,6 @@ DECLARE
   v_placed bigint[];
   -- The decision of the keys, see own.judge_starts.
   v_refused boolean[];
-  v_has_rate boolean;
   -- Positions of the remaining admits.
   v_beside bigint[];
   -- Arrivals whose hand-outs and ends run in order.
@@ -30,7 +29,7 @@ BEGIN
   IF cardinality(p_admits) > 0 THEN
     v_seqs := ARRAY(SELECT nextval('lts.seq') FROM generate_series(1, cardinality(p_admits)));
     IF p_has_keyed_starts THEN
-      SELECT refused, has_rate INTO v_refused, v_has_rate FROM own.judge_starts(p_admits, p_group_ids);
+      v_refused := own.judge_starts(p_admits, p_group_ids);
     END IF;
     v_placed := own.admit_free(p_admits, p_jobs, v_seqs, p_group_ids, p_client_ids, p_worker_ids, v_refused, p_careful);
     IF cardinality(v_placed) < cardinality(v_seqs) THEN
@@ -46,12 +45,6 @@ BEGIN
     END IF;
     IF v_notes IS NOT NULL THEN
       PERFORM own.note_keys(v_notes);
-    END IF;
-    IF v_has_rate THEN
-      PERFORM own.start_in_keys(array_agg(own.key_note(a.part, p_group_ids[a.group_index], a.limit_key)), array_agg(a.created_at), p_were_ready => false)
-      FROM unnest(p_admits) WITH ORDINALITY a
-      WHERE a.limit_key IS NOT NULL AND a.due_at <= a.created_at AND a.fence IS NOT NULL AND v_refused[a.ordinality] IS NOT TRUE
-        AND (v_beside IS NULL OR a.ordinality <> ALL (v_beside));
     END IF;
     IF v_beside IS NOT NULL AND cardinality(p_hands) + cardinality(p_ends) > 0 THEN
       SELECT own.live_among(array_agg(p_group_ids[a.group_index]), array_agg(a.task_id)) INTO v_ordered

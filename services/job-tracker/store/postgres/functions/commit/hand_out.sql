@@ -27,7 +27,7 @@ BEGIN
     array_agg(own.outcome('runState', ord, json_build_object('signals', signals::text), checkpoint => checkpoint)) FILTER (WHERE checkpoint IS NOT NULL OR signals IS NOT NULL)
   INTO v_ords, v_wanting, v_ids, v_notes, v_ats, v_states FROM moved;
   IF v_notes IS NOT NULL THEN
-    PERFORM own.start_in_keys(v_notes, v_ats, p_were_ready => true);
+    PERFORM own.start_in_keys(v_notes, v_ats);
   END IF;
   IF v_ords IS NULL THEN
     RETURN;

@@ -26,7 +26,7 @@ BEGIN
       CASE WHEN rests_until > p_now THEN rests_until
         WHEN full_at IS NOT NULL THEN greatest(p_now + 10, ceil(full_at - greatest(0, burst - greatest(0, b.tokens) - 1) * interval_ms)::bigint)
         WHEN is_kept THEN own.end_of_time() END AS wake_at
-    FROM facts f, LATERAL (SELECT own.key_tokens(burst, interval_ms, full_at, p_now) AS tokens) b
+    FROM facts f, LATERAL (SELECT floor(burst - greatest(0, full_at - p_now - 0.01) / interval_ms) AS tokens) b
   ), forgotten AS (
     DELETE FROM lts.limit_key WHERE ctid = ANY (ARRAY(SELECT at FROM planned WHERE at IS NOT NULL AND wake_at IS NULL AND NOT has_own))
   ), timed AS (

@@ -1,13 +1,13 @@
--- Follows runs that have started at these times, from the ready order or in their admits. Spends their starts where a rate
--- applies, and notes the keys that need a turn by needsTurnAfterStart of common/key-turn.ts.
-CREATE FUNCTION own.start_in_keys(p_notes text[], p_ats bigint[], p_were_ready boolean) RETURNS void LANGUAGE plpgsql AS $$
+-- Follows ready runs that have started at these times. Spends their starts where a rate applies, and notes the keys that need
+-- a turn by needsTurnAfterStart of common/key-turn.ts.
+CREATE FUNCTION own.start_in_keys(p_notes text[], p_ats bigint[]) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
   v_noted text[];
   v_has_rate boolean;
 BEGIN
   SELECT array_agg(n.note), bool_or(k.rate IS NOT NULL) INTO v_noted, v_has_rate
   FROM (SELECT DISTINCT note COLLATE "C" AS note FROM unnest(p_notes) note) n, own.key_limits(split_part(n.note, '#', 2)::int, split_part(n.note, '#', 3)) k
-  WHERE k.rate IS NOT NULL OR (p_were_ready AND NOT k.in_order AND coalesce(k.max_running > 32, true));
+  WHERE k.rate IS NOT NULL OR (NOT k.in_order AND coalesce(k.max_running > 32, true));
   IF v_noted IS NOT NULL THEN
     PERFORM own.note_keys(v_noted);
   END IF;
