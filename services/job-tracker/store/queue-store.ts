@@ -93,7 +93,7 @@ export interface QueueStore extends ScheduleReads {
    * Applies the transitions in order, and returns one outcome each; see the four endings above. At most 1,000 rows and 4 MiB.
    */
   commit(batch: CommitBatch): Promise<Outcome[]>;
-  /** Appends log lines in small steps between the commits. Drops lines of instances of other groups. */
+  /** Appends log lines in small steps between the commits, in the order of the calls. Drops lines of instances of other groups. */
   appendLogs(nodeGroup: string, lines: readonly LogRow[]): Promise<void>;
   /**
    * Reads the owed results of a JobClient group that are due, for jobs of these partitions, oldest first, after a

@@ -229,6 +229,23 @@ export function results(fixture: () => StoreFixture): void {
     expect(await stored(7)).toHaveLength(2);
   });
 
+  it('keeps the order of log lines whose calls overlap', async () => {
+    const open = await opened();
+    const job = admit();
+    await open.one(job);
+    const texts = Array.from({ length: 900 }, (_, i) => String(i));
+    const lines = texts.map((text): LogRow => ({
+      id: job.id,
+      attempt: 1,
+      at: t0,
+      level: 'INFO',
+      text,
+      truncated: false,
+    }));
+    await Promise.all([lines.slice(0, 500), lines.slice(500)].map((some) => open.store.appendLogs('group', some)));
+    expect((await open.store.status.listLogs(job.id, 0, 0, 1_000)).rows.map(({ text }) => text)).toEqual(texts);
+  });
+
   it('appends thousands of lines during commits', async () => {
     const open = await opened();
     const job = admit();

@@ -77,6 +77,7 @@ export class MemoryStore implements QueueStore {
   readonly users: UserStore = this.#facet('users');
   readonly catalog: QueueStore['catalog'] = this.#facet('catalog');
   readonly continuity: MemoryContinuity;
+  #lastAppend: Promise<void> = Promise.resolve();
 
   /** @param clockOffsetMs the store's clock minus the clock of the host */
   constructor(
@@ -163,7 +164,13 @@ export class MemoryStore implements QueueStore {
     return this.continuity.write('commit', (db) => db.commit(batch));
   }
 
-  async appendLogs(nodeGroup: string, lines: readonly LogRow[]): Promise<void> {
+  appendLogs(nodeGroup: string, lines: readonly LogRow[]): Promise<void> {
+    const appended = this.#lastAppend.then(() => this.#appendInSteps(nodeGroup, lines));
+    this.#lastAppend = appended.catch(() => undefined);
+    return appended;
+  }
+
+  async #appendInSteps(nodeGroup: string, lines: readonly LogRow[]): Promise<void> {
     for (let from = 0; from < lines.length; from += stepLines)
       await this.#run('appendLogs', (db) => db.appendLogs(nodeGroup, lines.slice(from, from + stepLines)));
   }

@@ -23,6 +23,8 @@ const deadOfGroup =
 
 /** Appends lines; those of unknown instances, and of other groups, are dropped. */
 export async function appendLogs(background: RunStatement, nodeGroup: string, lines: readonly LogRow[]): Promise<void> {
+  // All steps join the queue of the connection now, so that no step of a later call comes between them.
+  const steps: Promise<void>[] = [];
   for (let from = 0, to = 0; from < lines.length; from = to) {
     to = stepEnd(lines, from);
     const step = lines.slice(from, to);
@@ -44,8 +46,9 @@ export async function appendLogs(background: RunStatement, nodeGroup: string, li
       nodeGroup,
       JSON.stringify(drops),
     ];
-    await againOnConflict(() => background(appendSql, values));
+    steps.push(againOnConflict(() => background(appendSql, values)));
   }
+  await Promise.all(steps);
 }
 
 async function againOnConflict(work: () => Promise<unknown>): Promise<void> {
