@@ -9,6 +9,8 @@ const [maxCharacters, maxLines] = [600, 3];
  */
 const variablePatterns: readonly (readonly [RegExp, string])[] = [
   [/\b[a-z][a-z0-9+.-]{1,20}:\/\/[^\s"'<>]{1,300}/gi, '<address>'],
+  // An e-mail address. Its domain ends in letters, unlike the version in name@1.2.3.
+  [/[\p{L}\d._%+-]{1,64}@(?:[\p{L}\d-]{1,63}\.){1,8}\p{L}{2,24}/gu, '<address>'],
   [/"[^"\n]{1,300}"|`[^`\n]{1,300}`|“[^”\n]{1,300}”|「[^」\n]{1,300}」/g, '<text>'],
   // An apostrophe within a word is no quotation mark.
   [/(?<![\p{L}\d])'[^'\n]{1,300}'(?![\p{L}\d])/gu, '<text>'],

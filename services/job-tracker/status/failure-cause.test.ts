@@ -16,6 +16,7 @@ const same: [string, string, string][] = [
     'no commit 1a410efbd13591db07496601ebc7a059dd55cfe9',
   ],
   ['addresses', 'connect ECONNREFUSED 10.0.0.1:5432', 'connect ECONNREFUSED 10.0.17.2:6432'],
+  ['e-mail addresses', 'SMTP refused bob@example.com', 'SMTP refused li.na+账单@例子.example.org'],
   ['links', 'GET https://api.example.com/v1/a?b=1 gave 503', 'GET http://localhost/x gave 502'],
   ['quoted names', 'relation "orders_1" does not exist', 'relation "customers" does not exist'],
   ['single quotes', "no such table: 'a'", "no such table: 'it is b'"],
