@@ -16,8 +16,9 @@ const wrongUsage = 'An argument or an option is wrong.';
 export const storeExits: ExitMeanings = {
   ...generalMeanings('ok', 'failed'),
   usage: wrongUsage,
-  notFound: 'There is no store at --data-dir or --postgres-url.',
-  refused: 'The command was refused, for example because the store belongs to another cluster or to a newer release.',
+  notFound: 'There is no store in --data-dir, or in the database of --postgres-url.',
+  refused:
+    'The command was refused, for example because the database does not exist, or the store belongs to another cluster or to a newer release.',
   unavailable: 'The store or the registry could not be reached, or the store is locked.',
   timeout: 'The store or the registry did not answer in time.',
 };

@@ -233,7 +233,7 @@ function stored(job: PendingJob): SubmitResult__Output {
     instance_id: job.instanceId,
     outcome: 'SUBMIT_OUTCOME_STORED_LOCALLY',
     message:
-      'no JobTracker accepted the job in time: this JobClient keeps it on its disk and sends it later with the same id',
+      'no JobTracker accepted the job in time: the gateway, or a JobClient with a dataDir, keeps it on its disk and sends it later with the same id',
   });
 }
 

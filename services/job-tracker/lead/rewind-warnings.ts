@@ -2,7 +2,8 @@ import type { CatalogStore } from '../store/catalog-store.js';
 import { rewindEntry, rewindRecordOf, subjectOf } from '../store/rewinds.js';
 import type { StoreWarning } from '../store/store-health.js';
 
-const howToEnd = 'Acknowledge this in the console, or run: lts store acknowledge';
+const howToEnd =
+  'Acknowledge this in the console, or give the store settings of a JobTracker to: lts store acknowledge';
 
 /** Returns a warning for each loss of commits that nobody has acknowledged. Rejects if the store fails. */
 export async function rewindWarnings(catalog: CatalogStore): Promise<(StoreWarning & { subject: string })[]> {

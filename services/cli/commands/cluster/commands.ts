@@ -11,6 +11,7 @@ export const clusterCommands: CommandSet = {
       options: {},
       examples: ['lts cluster'],
       exits: [],
+      exitMeanings: { ok: 'A tracker has answered, also if the cluster is DEGRADED.' },
       handler: async () => (await import('./show-cluster.js')).showCluster,
     }),
   ],
