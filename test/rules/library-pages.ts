@@ -45,7 +45,7 @@ interface Member {
   message: string | undefined;
 }
 
-/** What the pages so far describe. */
+/** The symbols and members that earlier pages describe. */
 interface Described {
   /** The page of each symbol that an earlier library describes. */
   symbols: Map<TypeSymbol, string>;

@@ -24,6 +24,12 @@ export type NewInstance = Pick<
   'partition' | 'id' | 'nodeGroup' | 'type' | 'priority' | 'dueAt' | 'createdAt' | 'policy'
 > & { job: Buffer | undefined };
 
+/** The attempt with which a run has ended, and the transition that stored the end. */
+export interface LastAttempt {
+  execution: Execution;
+  finish: Pick<Finish, 'next' | 'at' | 'end'>;
+}
+
 /** Callbacks for committed changes, connected in `wire-tracker.ts`. */
 export interface CommitListener {
   /** Called when an instance became ready. */
@@ -57,7 +63,7 @@ export interface CommitListener {
   runs: {
     admitted(admit: Admit): void;
     /** `last` is missing if the run has ended in a queue. */
-    ended(id: string, last?: { execution: Execution; finish: Pick<Finish, 'next' | 'at' | 'end'> }): void;
+    ended(id: string, last?: LastAttempt): void;
     waiting(id: string, sleeps: boolean): void;
     active(id: string): void;
   };

@@ -3,12 +3,13 @@ import type { AwaitedRun__Output } from '../../../shared/grpc/generated/lts/v1/A
 import type { Instance } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 import type { Ownership } from '../lead/ownership.js';
+import type { LastAttempt } from '../queue/follow-commits.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import { rerunIdOf } from '../store/rerun-id.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { Admit } from '../store/transitions.js';
 import { toInstance, withoutPayload } from './instance-views.js';
-import { type LastAttempt, RecentRuns } from './watches/recent-runs.js';
+import { RecentRuns } from './watches/recent-runs.js';
 
 export interface RunEndsDeps {
   store: WithStatus<'findInstances' | 'findStates'>;

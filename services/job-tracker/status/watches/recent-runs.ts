@@ -1,16 +1,10 @@
 import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import { endCauseOf } from '../../../../shared/job/ends/older-ends.js';
-import type { Execution } from '../../queue/owned-groups.js';
+import type { LastAttempt } from '../../queue/follow-commits.js';
 import { smallJobBytes } from '../../store/queue-rows.js';
 import type { InstanceRow } from '../../store/status-store.js';
 import { namesOf } from '../../store/task-key.js';
-import type { Admit, Finish } from '../../store/transitions.js';
-
-/** The attempt with which a run has ended, and the transition that stored the end. */
-export interface LastAttempt {
-  execution: Execution;
-  finish: Pick<Finish, 'next' | 'at' | 'end'>;
-}
+import type { Admit } from '../../store/transitions.js';
 
 type Admitted = Pick<Admit, 'nodeGroup' | 'taskId' | 'createdAt' | 'dueAt'> & { job: Buffer | undefined };
 

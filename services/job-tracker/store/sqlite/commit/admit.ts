@@ -159,7 +159,8 @@ function replaceCurrent(
 
 /** Puts a new current instance into its queue, or starts it if a slot is reserved and its key allows it. */
 function place(w: WriterState, t: Admit, seq: number, facts: Facts): Placement {
-  if (t.start === undefined || t.dueAt > t.createdAt || !new KeyStarts(w).allows(t, facts))
+  if (t.start === undefined || t.dueAt > t.createdAt) return enqueue(w, seq, facts, t.createdAt, noCounts);
+  if (facts.limitKey !== undefined && !new KeyStarts(w).allows(t, facts))
     return enqueue(w, seq, facts, t.createdAt, noCounts);
   w.sql.addExecuting.run(seq, t.start.fence, w.names.worker(t.start.worker, t.createdAt), t.createdAt);
   startNewInKey(w, facts);
