@@ -114,10 +114,11 @@ export class Connection {
     );
     try {
       await connection.#unlessLost(connection.#client.connect());
-      await check?.(connection);
       // Behind a pooler, the next statement may reach a session that does not know the name.
       if (options.prepared !== undefined && !pooled && !(await connection.isPooled()))
         connection.#prepared = options.prepared;
+      // The check comes last: once it has found a former primary, the connection takes no further query.
+      await check?.(connection);
     } catch (error) {
       connection.destroy(error);
       if (!pooled && refusesOptions(error)) knownPoolers.add(connection.#server);
