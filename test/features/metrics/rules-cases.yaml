@@ -1,5 +1,5 @@
 # For `promtool test rules`.
-rule_files: [../../deploy/metrics/rules.yaml]
+rule_files: [../../../deploy/metrics/rules.yaml]
 evaluation_interval: 1m
 tests:
   - name: a problem is one alert, also when its group moves with a scrape from both owners
@@ -38,7 +38,9 @@ tests:
         alertname: LtsProblem
         exp_alerts:
           - exp_labels: { kind: STORE_AWAY, severity: critical }
-            exp_annotations: { summary: STORE_AWAY, description: Run "lts problem list", or open the home page of the console, to see the cause. }
+            exp_annotations:
+              summary: STORE_AWAY
+              description: Run "lts problem list", or open the home page of the console, to see the cause.
 
   - name: one dead tracker is a warning, the last one is critical, and other programs are ignored
     interval: 1m
