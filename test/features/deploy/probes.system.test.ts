@@ -1,11 +1,13 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import Database from 'better-sqlite3';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { serviceCommands } from '../../../services/cli/commands/service/commands.js';
 import { JobClient } from '../../../services/job-client/index.js';
 import { packageRoot } from '../../../shared/package-root.js';
 import { eventually } from '../../kit/eventually.js';
+import { lts } from '../../kit/lts.js';
 import { lastingPort } from '../../kit/ports.js';
 import { ServiceProcess } from '../../kit/service-process.js';
 import { sized } from '../../kit/sized.js';
@@ -84,12 +86,15 @@ it.runIf(sized(false, true))('every service answers both probes, the workers beh
   writeFileSync(join(folder, 'token'), 'a-token-of-the-executors');
   const bridge = ['--listen', anyPort, '--token-file', join(folder, 'token'), '--allow-targets', '127.0.0.1'];
   const worker = await start('task-tracker', ...runners, '--trackers', address, '--max-blocked', '2s', '--grace', '5m');
+  const outbox = join(folder, 'shop.db');
+  new Database(outbox).exec((await lts(['outbox', 'schema', 'sqlite'])).out).close();
   const all = [
     tracker,
     gateway,
     worker,
     await start('agent', '--coordinate', '*', '--no-disk', '--trackers', address),
     await start('xxl-bridge', ...bridge, '--trackers', address),
+    await start('relay', '--from', `sqlite:${outbox}`, '--gateway', address),
     await start('console', '--listen', anyPort, '--target', address),
     await start('standalone', ...standalone),
   ];
