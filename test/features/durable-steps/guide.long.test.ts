@@ -91,7 +91,11 @@ it.each(Object.entries(startWorkers))(
 
     const packed = await submit(orders, 'packed', 'order');
     await job('signal', orders, 'packed', 'packed');
-    await eventually(async () => (await suite.client.get({ instance_id: packed })).message.includes('delivery'));
+    // A signal that arrives during an attempt wakes the run once more, and "run now" does nothing while that replay runs.
+    await eventually(async () => {
+      const run = await suite.client.get({ instance_id: packed });
+      return run.message.includes('delivery') && stateOf(run) === 'WAITING' && run.due_at > Date.now() + 86_400_000;
+    });
     await job('run-now', orders, 'packed');
     expect(stateOf(await suite.ended(packed))).toBe('SUCCEEDED');
     expect(await stepsOf(orders, 'packed')).toEqual(['charge', 'ship', 'review']);
