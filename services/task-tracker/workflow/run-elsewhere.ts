@@ -66,8 +66,10 @@ export async function runElsewhere(context: WorkflowContext, run: Job__Output, s
     });
     await sendParts(calls, signal, [{ name: step.name ?? '', bytes: encodeJob(job) }]);
   };
+  let mayHaveRun = attempt > 1;
   try {
-    if (attempt === 1 || (await find()) === undefined) await submit();
+    if (!mayHaveRun || (await find()) === undefined) await submit();
+    mayHaveRun = true;
     log.info(
       `the ${run.workflow?.steps[0]?.name === partStepName ? 'part' : 'step'} runs in group ${jobRef.node_group} as ${jobRef.instance_id}`,
     );
@@ -78,7 +80,8 @@ export async function runElsewhere(context: WorkflowContext, run: Job__Output, s
     noteCause(signal, endCauseOf(ended));
     return ended.state === 'INSTANCE_STATE_SUCCEEDED' ? Outcome.success(ended.message) : Outcome.failed(ended.message);
   } catch (error) {
-    if (attempt > 1 && messageOf(error).includes('a repeat could not be recognised')) return forgotten(signal, jobRef);
+    if (messageOf(error).includes('a repeat could not be recognised'))
+      return mayHaveRun ? forgotten(signal, jobRef) : tooLate(run.node_group, jobRef);
     const why = signal.aborted ? (signal.reason as { why?: string }).why : undefined;
     // If only this worker stops, another attempt continues with the job.
     if (why === 'cancelled' || why === 'timeout') await cancelAndWait(calls, jobRef);
@@ -92,6 +95,13 @@ export async function runElsewhere(context: WorkflowContext, run: Job__Output, s
 function forgotten(signal: AbortSignal, { instance_id: id, node_group: group }: JobRef): Outcome {
   noteCause(signal, 'END_CAUSE_STEP_JOB_DELETED');
   return Outcome.failed(`${unknownEnd}: group ${group} does not keep its job ${id} any more, which may have succeeded`);
+}
+
+/** The job's id has the time at which the proxy was added, and a tracker refuses ids from before the retention. */
+function tooLate(ownGroup: string, { node_group: group }: JobRef): Outcome {
+  return Outcome.failed(
+    `it has not run: it waited in group ${ownGroup} for longer than the retention, so group ${group} refuses it; retry the run with --only-failed`,
+  );
 }
 
 function jobRefOf(

@@ -3,6 +3,7 @@ import { notedCause } from '../../../services/task-tracker/run/noted-cause.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
+import { silentLogger } from '../../../shared/log/logger.js';
 import { planSteps } from '../../../shared/workflow/plan-steps.js';
 import { forgottenId } from '../../../services/job-tracker/admit/check-id.js';
 import { runElsewhere } from '../../../services/task-tracker/workflow/run-elsewhere.js';
@@ -24,4 +25,21 @@ it('says that the end of a step is unknown if its job is deleted, and starts no 
     new Map([['ship', { end: 'FAILED', result: message, cause: notedCause(context.signal) }]]),
   );
   expect([plan.states.get('refund'), plan.failures]).toEqual(['SKIPPED', ['ship']]);
+});
+
+it('says the same if the job is deleted while the attempt that submitted it waits', async () => {
+  let submits = 0;
+  const call = async (_signal: AbortSignal, name: string): Promise<unknown> => {
+    if (name !== 'JobService/SubmitJobs') throw new LtsError('INSTANCE_NOT_FOUND', 'gone');
+    if (submits++ > 0) throw forgottenId(newId());
+    return { results: [{ outcome: 'SUBMIT_OUTCOME_ACCEPTED' }] };
+  };
+  const calls = { elsewhere: () => ({ call, close: async () => undefined }) };
+  const { signal } = new AbortController();
+  const first = { attempt: 1, log: silentLogger, idleWhen: () => undefined };
+  const context = { ...first, calls, instanceId: newId(), dueAt: 1, root: {}, signal };
+  const ship = { name: 'ship', job: { node_group: 'depot' } };
+  const { message } = await runElsewhere(context as unknown as WorkflowContext, decodeJob(Buffer.alloc(0)), ship);
+  expect([submits, notedCause(signal)]).toEqual([2, 'END_CAUSE_STEP_JOB_DELETED']);
+  expect(message).toMatch(/^its end is unknown: /);
 });
