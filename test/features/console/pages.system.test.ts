@@ -96,10 +96,7 @@ describe('the console', () => {
     await page.getByLabel('Reason').fill('moving <b>house');
     await confirm('Silence');
     await problem.getByText('silenced until').waitFor();
-    await page
-      .getByRole('row', { name: /NO_WORKER billing .* moving <b>house/ })
-      .getByText('End now')
-      .click();
+    await choose(page.getByRole('row', { name: /NO_WORKER billing .* moving <b>house/ }), 'End now');
     await confirm('End now');
     await problem.getByRole('button', { name: 'Silence' }).waitFor();
 
@@ -240,7 +237,9 @@ describe('the console', () => {
     await page.getByRole('button', { name: /^update-stock/ }).click();
     await page.locator('.step-form [name$=".type"]').fill('stock/count');
     await page.getByRole('button', { name: 'Save' }).click();
-    await shows('Saved.', 'stock/count');
+    await shows('Saved.');
+    await page.getByRole('link', { name: 'Definition' }).click();
+    await shows('stock/count');
     const changed = { name: 'update-stock', job: { type: 'stock/count' }, after: [{ step: 'order' }] };
     expect(await stepsOf()).toEqual(before.toSpliced(5, 1, changed));
   });
