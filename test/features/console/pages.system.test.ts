@@ -91,7 +91,8 @@ describe('the console', () => {
     onTestFinished(() => receiver.stop());
     const confirm = (name: string): Promise<void> => page.getByRole('dialog').getByRole('button', { name }).click();
     await page.goto(`${cluster.url}alerts`);
-    const problem = page.getByRole('listitem').filter({ hasText: 'group billing' });
+    // In the first seconds of the cluster, the same group has the problem BACKLOG_OLD instead.
+    const problem = page.getByRole('listitem').filter({ hasText: 'No worker can run the next job of group billing' });
     await problem.getByRole('button', { name: 'Silence' }).click();
     await page.getByLabel('Reason').fill('moving <b>house');
     await confirm('Silence');
