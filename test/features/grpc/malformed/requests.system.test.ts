@@ -105,6 +105,16 @@ function expectOrderly(name: string, told: Told<object>): void {
   expect({ name, tooLong: details.length > 1_100 }).toEqual({ name, tooLong: false });
 }
 
+/** A probe is a valid call that stays open and, by the contract, never gets an answer. */
+function isProbe(rpc: string, bytes: Buffer): boolean {
+  if (rpc !== 'ClusterService/WatchCluster') return false;
+  try {
+    return (rpcs.get(rpc)?.requestDeserialize(bytes) as { probe?: boolean } | undefined)?.probe === true;
+  } catch {
+    return false;
+  }
+}
+
 const isPassedOn = (kind: keyof typeof served, rpc: string): boolean =>
   kind === 'tracker' && served.gateway.includes(rpc.split('/')[0] as string);
 
@@ -148,7 +158,9 @@ describe.each(Object.keys(served) as (keyof typeof served)[])('the %s', (kind) =
       async () => {
         const nth = sized(12, 1);
         const damaged = damagedMessages(type, valid(known)).filter((_, i) => i % nth === 0);
-        const all = [...hostileMessages(type, valid(known), '', nth), ...damaged];
+        const all = [...hostileMessages(type, valid(known), '', nth), ...damaged].filter(
+          ({ bytes }) => !isProbe(rpc, bytes),
+        );
         for (const { name, bytes } of all) expectOrderly(name, await tell(callers[kind], rpc, bytes));
         if (needs !== undefined) await callers[kind].call('JobService/SubmitJob', { job: needs });
         expect((await tell(callers[kind], rpc, encodeLoose(type, valid(known)))).code).toBe(expected);
