@@ -80,7 +80,10 @@ it('runs a key in order, also through retries', async () => {
   ]);
   await cluster.pass(minute);
   expect(statesOf(rows)).toEqual(['FAILED', ...Array(5).fill('SUCCEEDED')]);
-  expect(rows.slice(1).map((row, i) => startOf(row) >= (rows[i]?.endedAt ?? Infinity))).not.toContain(false);
+  const gapsMs = rows.slice(1).map((row, i) => startOf(row) - (rows[i]?.endedAt ?? Infinity));
+  expect(Math.min(...gapsMs)).toBeGreaterThanOrEqual(0);
+  // The time is virtual. Each job starts with the end of the one before it, and waits for no timer.
+  expect(Math.max(...gapsMs)).toBeLessThan(100);
 });
 
 it('starts the job of a small key after at most 32 of a large one, which alone fills more slots than that', async () => {
