@@ -1,5 +1,4 @@
 import type { Instance__Output } from '../../shared/grpc/generated/lts/v1/Instance.js';
-import { proxiedStep } from '../../shared/workflow/step-elsewhere.js';
 import type { Application, Disturbance, Planned } from './application.js';
 import { Digests } from './digests.js';
 import { runnersOf } from './jobs.js';
@@ -96,9 +95,7 @@ class Play {
       await this.#do(pause(false));
     } else {
       await this.#end('stop', affected);
-      await stage.advance(kind === 'gap' ? 5 * minuteMs : retentionMs / 2);
-      // The manual lets a step or part in another group fail if no worker submits it within the retention.
-      if (kind === 'retention' && !(await this.#hasProxyToStart())) await stage.advance(1.5 * retentionMs);
+      await stage.advance(kind === 'gap' ? 5 * minuteMs : 2 * retentionMs);
       await stage.purge();
     }
     await this.#startWorkers();
@@ -128,17 +125,9 @@ class Play {
     await this.#stage.settle();
   }
 
-  /** Whether a step or part that belongs in another group still waits for its first worker. */
-  async #hasProxyToStart(parent?: Instance__Output): Promise<boolean> {
-    for (const run of await this.#live(parent))
-      if ((run.attempt === 0 && run.job && proxiedStep(run.job)) || (await this.#hasProxyToStart(run))) return true;
-    return false;
-  }
-
-  /** Lists the live runs, or the live parts of one. */
-  async #live(parent?: Instance__Output): Promise<Instance__Output[]> {
-    const parts = parent && { parent: parent.instance_id, node_group: parent.job?.node_group ?? '', with_jobs: true };
-    const page = this.#stage.client.list({ ...parts, states: ['WAITING', 'READY', 'EXECUTING', 'CANCELLING'] });
-    return (await this.#stage.during(page)).instances;
+  async #live(): Promise<Instance__Output[]> {
+    return (
+      await this.#stage.during(this.#stage.client.list({ states: ['WAITING', 'READY', 'EXECUTING', 'CANCELLING'] }))
+    ).instances;
   }
 }
