@@ -396,8 +396,8 @@ function wireWatches(deps: UpToRunPath): Watches {
 
 function wireIntake(earlier: UpToRunPath, { config, newId }: TrackerPorts, wired: Wired): Intake {
   const { store, groups, ownership, pipeline, follow, runParts, clock, log } = earlier;
-  const checkId: IdCheck = (id, now, mayBeAhead = false) =>
-    checkIdTime(id, now, config.retention + clock.doubtedMs, mayBeAhead || clock.test !== undefined);
+  const checkId: IdCheck = (id, now, mayBeAhead = false, firstSentAt) =>
+    checkIdTime(id, now, config.retention + clock.doubtedMs, mayBeAhead || clock.test !== undefined, firstSentAt);
   const disk = new DiskGuard(config.diskReserve, log);
   const backlog = new Backlog(config.backlogLimit);
   const catalog = new Catalog(store.catalog, clock);

@@ -3,7 +3,9 @@ import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitR
 import { readJob } from '../../../shared/job/read-job.js';
 import { Histogram } from '../../../shared/metrics/histogram.js';
 import type { DiskGuard } from '../queue/disk-guard.js';
-import type { InstanceRow } from '../store/status-store.js';
+import { isTooOld } from '../queue/old-id.js';
+import { firstSubmitTime } from '../queue/proxies.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { AdmitWriter, type AdmitWriterDeps } from './admit-writer.js';
 import { refusal, type Reply } from './answers.js';
 import type { HeldAdmits } from './held-admits.js';
@@ -11,7 +13,7 @@ import { JobAdmission, type JobAdmissionDeps } from './job-admission.js';
 import { PartAdmission, type PartAdmissionDeps } from './part-admission.js';
 import { KnownResults } from '../rerun/history/known-result.js';
 import { ScheduleAdmission, type ScheduleAdmissionDeps } from './schedule-admission.js';
-import { readSubmission, type SubmissionCheckDeps, SubmissionChecks } from './submission.js';
+import { readSubmission, type Submission, type SubmissionCheckDeps, SubmissionChecks } from './submission.js';
 
 /** Maximum number and size of the transitions that may wait for a commit before callers are asked to back off. */
 const maxPipelineDepth = 50_000;
@@ -23,7 +25,7 @@ export type AdmissionDeps = SubmissionCheckDeps &
   AdmitWriterDeps &
   JobAdmissionDeps &
   ScheduleAdmissionDeps &
-  PartAdmissionDeps & { disk: DiskGuard };
+  PartAdmissionDeps & { disk: DiskGuard; store: WithStatus<'listAttempts'> };
 
 /**
  * Step 1 of a job's way: the owner of its group checks it, commits it, and only then replies.
@@ -106,13 +108,14 @@ export class Admission {
     return this.#parts.waitsAdmitted();
   }
 
-  #admit(bytes: Buffer, fromFailStore: boolean, reply: Reply): void {
+  #admit(bytes: Buffer, fromFailStore: boolean, reply: Reply, firstSentAt?: number): void {
+    let submission: Submission | undefined;
     // A refusal names the id of the job, as far as it is known by then.
     let id = '';
     try {
-      const submission = readSubmission(bytes, fromFailStore);
+      submission = readSubmission(bytes, fromFailStore);
       id = submission.job.instance_id;
-      const checked = this.#checks.check(submission);
+      const checked = this.#checks.check(submission, firstSentAt);
       id = checked.id;
       switch (checked.kind) {
         case 'job':
@@ -123,7 +126,25 @@ export class Admission {
           return this.#parts.admit(checked, reply);
       }
     } catch (error) {
-      reply(refusal(id, toLtsError(error)));
+      if (submission?.kind === 'job' && firstSentAt === undefined && isTooOld(error))
+        void this.#admitLateStep(submission, error, reply);
+      else reply(refusal(id, toLtsError(error)));
+    }
+  }
+
+  /**
+   * Checks a job with too old an id again if it is a step from another group. Such an id has the time at which the step's
+   * proxy was added, and the proxy may have waited for a worker for any length of time.
+   *
+   * A live proxy alone does not prove that the job is new, because trackers before 0.23.0 deleted the jobs of live proxies.
+   */
+  async #admitLateStep({ job, bytes, fromFailStore }: Submission, tooOld: unknown, reply: Reply): Promise<void> {
+    try {
+      const firstSentAt = await firstSubmitTime(this.#deps.store, job);
+      if (firstSentAt === undefined) reply(refusal(job.instance_id, toLtsError(tooOld)));
+      else this.#admit(bytes, fromFailStore, reply, firstSentAt);
+    } catch (error) {
+      reply(refusal(job.instance_id, toLtsError(error)));
     }
   }
 

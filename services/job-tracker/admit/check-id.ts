@@ -25,16 +25,17 @@ function tooOld(id: string, why: string, now?: number): LtsError {
  * the retention.
  *
  * @param mayBeAhead true for jobs from a FailStore, whose ids cannot change any more, and in a test, whose time can be past
+ * @param firstSentAt a time before which nobody can have sent the id. Its age counts from then
  */
-export function checkIdTime(id: string, now: number, retentionMs: number, mayBeAhead = false): void {
+export function checkIdTime(id: string, now: number, retentionMs: number, mayBeAhead = false, firstSentAt = 0): void {
   const madeAt = timeOfId(id);
   if (madeAt > now + maxClockLeadMs && !mayBeAhead)
     throw invalidField(
       'instance_id',
       `instance_id is "${id}"; it was made ${Math.round((madeAt - now) / 1000)} s in the future, at ${formatInstant(madeAt)}, and the clock of the store says ${formatInstant(now)}: set the clock of the client or gateway that made it`,
     );
-  if (madeAt < now - retentionMs) throw tooOld(id, 'it is older than the retention', now);
+  if (Math.max(madeAt, firstSentAt) < now - retentionMs) throw tooOld(id, 'it is older than the retention', now);
 }
 
 /** `checkIdTime` with the retention of a tracker, and the lead that its clock allows. */
-export type IdCheck = (id: string, now: number, mayBeAhead?: boolean) => void;
+export type IdCheck = (id: string, now: number, mayBeAhead?: boolean, firstSentAt?: number) => void;

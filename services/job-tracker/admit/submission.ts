@@ -62,10 +62,10 @@ export class SubmissionChecks {
   }
 
   /** Throws if the id is too old, if another tracker owns the group, or if an older tracker could not run the job. */
-  check({ kind, job, bytes, fromFailStore }: Submission): CheckedSubmission {
+  check({ kind, job, bytes, fromFailStore }: Submission, firstSentAt?: number): CheckedSubmission {
     const { ownership, view, checkId, newId, clock } = this.#deps;
     const now = clock.now();
-    if (job.instance_id !== '') checkId(job.instance_id, now, fromFailStore);
+    if (job.instance_id !== '') checkId(job.instance_id, now, fromFailStore, firstSentAt);
     const partition = ownership.require(job.node_group, job.parent?.fencing_token);
     if (view.older.length > 0) this.#requireUpdatedTrackers(job);
     if (kind !== 'part') refuseSchedulerFields(job);

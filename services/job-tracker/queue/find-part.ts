@@ -1,5 +1,6 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { batchOf, takenBy } from '../../../shared/workflow/batches.js';
+import { repeatPart } from '../../../shared/workflow/changed-steps.js';
 import { possiblePartIds } from '../../../shared/workflow/part-id.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
@@ -14,6 +15,22 @@ export async function findPart(
     if (row?.taskId === name && row.parent === runId) return row;
   }
   return undefined;
+}
+
+/** Lists the part of a run with this name and, for a step, its repetitions within the run. */
+export async function partsNamed(
+  store: WithStatus<'findInstance'>,
+  runId: string,
+  name: string,
+  isStep: boolean,
+): Promise<InstanceRow[]> {
+  const parts: InstanceRow[] = [];
+  do {
+    const part = await findPart(store, runId, parts.length === 0 ? name : repeatPart(name, parts.length));
+    if (part === undefined) break;
+    parts.push(part);
+  } while (isStep);
+  return parts;
 }
 
 /** Throws INVALID_ARGUMENT if another batch has the name. Its result would pass for that of work which never ran. */

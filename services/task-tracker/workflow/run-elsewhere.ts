@@ -81,7 +81,7 @@ export async function runElsewhere(context: WorkflowContext, run: Job__Output, s
     return ended.state === 'INSTANCE_STATE_SUCCEEDED' ? Outcome.success(ended.message) : Outcome.failed(ended.message);
   } catch (error) {
     if (messageOf(error).includes('a repeat could not be recognised'))
-      return mayHaveRun ? forgotten(signal, jobRef) : tooLate(run.node_group, jobRef);
+      return mayHaveRun ? forgotten(signal, jobRef) : tooLate(jobRef);
     const why = signal.aborted ? (signal.reason as { why?: string }).why : undefined;
     // If only this worker stops, another attempt continues with the job.
     if (why === 'cancelled' || why === 'timeout') await cancelAndWait(calls, jobRef);
@@ -97,10 +97,10 @@ function forgotten(signal: AbortSignal, { instance_id: id, node_group: group }: 
   return Outcome.failed(`${unknownEnd}: group ${group} does not keep its job ${id} any more, which may have succeeded`);
 }
 
-/** The job's id has the time at which the proxy was added, and a tracker refuses ids from before the retention. */
-function tooLate(ownGroup: string, { node_group: group }: JobRef): Outcome {
+/** The job's id has the time at which the proxy was added, and a full store refuses ids from before its oldest run. */
+function tooLate({ node_group: group }: JobRef): Outcome {
   return Outcome.failed(
-    `it has not run: it waited in group ${ownGroup} for longer than the retention, so group ${group} refuses it; retry the run with --only-failed`,
+    `it has not run: it has waited for longer than the store keeps ended runs, so group ${group} refuses it; retry the run with --only-failed`,
   );
 }
 

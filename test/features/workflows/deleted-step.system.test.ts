@@ -27,7 +27,19 @@ it('says that the end of a step is unknown if its job is deleted, and starts no 
   expect([plan.states.get('refund'), plan.failures]).toEqual(['SKIPPED', ['ship']]);
 });
 
-it('says the same if the job is deleted while the attempt that submitted it waits', async () => {
+it('says that a step has not run if a full store refuses its first submit', async () => {
+  const calls = {
+    elsewhere: () => ({ call: () => Promise.reject(forgottenId(newId())), close: async () => undefined }),
+  };
+  const { signal } = new AbortController();
+  const context = { calls, attempt: 1, instanceId: newId(), dueAt: 1, root: {}, signal };
+  const ship = { name: 'ship', job: { node_group: 'depot' } };
+  const { message } = await runElsewhere(context as unknown as WorkflowContext, decodeJob(Buffer.alloc(0)), ship);
+  expect(message).toMatch(/^it has not run: .* group depot refuses it; retry the run with --only-failed$/);
+  expect(notedCause(signal)).not.toBe('END_CAUSE_STEP_JOB_DELETED');
+});
+
+it('says that the end is unknown if the job is deleted while the attempt that submitted it waits', async () => {
   let submits = 0;
   const call = async (_signal: AbortSignal, name: string): Promise<unknown> => {
     if (name !== 'JobService/SubmitJobs') throw new LtsError('INSTANCE_NOT_FOUND', 'gone');

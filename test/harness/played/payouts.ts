@@ -29,8 +29,8 @@ export class Payouts {
     [this.stage, this.#runnersOf] = [stage, runnersOf];
   }
 
-  static async start(runnersOf: RunnersOf = () => ({})): Promise<Payouts> {
-    const stage = await Stage.start();
+  static async start(runnersOf: RunnersOf = () => ({}), postgresUrl?: string): Promise<Payouts> {
+    const stage = await Stage.start(postgresUrl);
     onTestFinished(() => stage.close());
     return new Payouts(stage, runnersOf);
   }

@@ -1,11 +1,11 @@
 /* Finds the runs that have taken the place of a step, shard or part: by a rerun of it, or of any run around it. */
-import { repeatPart, stepOfPart } from '../../../../shared/workflow/changed-steps.js';
+import { stepOfPart } from '../../../../shared/workflow/changed-steps.js';
 import { hasSavedSteps } from '../../../../shared/workflow/journal.js';
 import { contentHashOf } from '../../../../shared/workflow/part-content.js';
 import { taskOfStep } from '../../../../shared/workflow/step-elsewhere.js';
 import { PartPositions, placeOf } from '../history/part-positions.js';
 import { enclosingRunOf } from '../../status/enclosing-run.js';
-import { findPart } from '../../queue/find-part.js';
+import { partsNamed } from '../../queue/find-part.js';
 import { withReruns } from '../../store/find-runs.js';
 import type { InstanceRow, WithStatus } from '../../store/status-store.js';
 import { jobOf } from '../../manage/run-state.js';
@@ -37,14 +37,14 @@ async function counterpartsOf(store: Store, row: InstanceRow): Promise<InstanceR
   const isStep = Boolean(jobOf(run).workflow);
   const name = isStep ? stepOfPart(ownName) : ownName;
   const isElsewhere = row.parent === undefined;
-  const siblings = isStep || isElsewhere ? await partsNamed(store, run, name, isStep) : [];
+  const siblings = isStep || isElsewhere ? await partsNamed(store, run.id, name, isStep) : [];
   // For a job in another group, these include the reruns of its proxy.
   const found = (await withReruns(store, siblings)).filter(({ seq }) => seq > row.seq);
   const laterRuns = await withReruns(store, [run, ...(await counterpartsOf(store, run))]);
   const positions = new PartPositions(store, run);
   for (const later of laterRuns.slice(1)) {
     const isNamed = isStep || isElsewhere || row.step;
-    const parts = await (isNamed ? partsNamed(store, later, name, isStep) : sameWork(store, row, positions, later));
+    const parts = await (isNamed ? partsNamed(store, later.id, name, isStep) : sameWork(store, row, positions, later));
     const mayAdd = isStep ? later.state !== 'SUCCEEDED' : later.endedAt === 0;
     const isProxy = later.nodeGroup !== run.nodeGroup;
     found.push(...(isProxy || (parts.length === 0 && mayAdd) ? [later] : parts));
@@ -59,22 +59,11 @@ async function sameWork(
   positions: PartPositions,
   later: InstanceRow,
 ): Promise<InstanceRow[]> {
-  const namesakes = await partsNamed(store, later, part.taskId, false);
+  const namesakes = await partsNamed(store, later.id, part.taskId, false);
   if (!placeOf(part.taskId) || namesakes.some((each) => contentHashOf(jobOf(each)) === contentHashOf(jobOf(part))))
     return namesakes;
   const name = await new PartPositions(store, later).nameOf(await positions.keyOf(part.taskId));
-  if (name !== undefined) return partsNamed(store, later, name, false);
+  if (name !== undefined) return partsNamed(store, later.id, name, false);
   // Without saved work, other content at its position counts as a correction.
   return hasSavedSteps(part.runState?.checkpoint) ? [] : namesakes;
-}
-
-/** Lists the part of a run with this name and, for a step, its repetitions within the run. */
-async function partsNamed(store: Store, run: InstanceRow, name: string, isStep: boolean): Promise<InstanceRow[]> {
-  const parts: InstanceRow[] = [];
-  do {
-    const part = await findPart(store, run.id, parts.length === 0 ? name : repeatPart(name, parts.length));
-    if (part === undefined) break;
-    parts.push(part);
-  } while (isStep);
-  return parts;
 }
