@@ -1,10 +1,10 @@
-import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 import type { PartitionListener } from '../lead/ownership-ports.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import { partPages } from '../queue/part-pages.js';
 import { jobOfProxy } from '../queue/proxies.js';
+import { ownsParts } from '../queue/running-parts.js';
 import type { KeyHold } from '../store/key-store.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { CancelledRunDeps } from './cancelled-runs.js';
@@ -104,26 +104,25 @@ export class KeyHolds implements PartitionListener {
     const { store } = this.#deps;
     const run = await store.status.findInstance({ id });
     if (run === undefined) return undefined;
-    const mayNest = run.type === builtInTypes.workflow;
     const job = jobOfProxy(run);
     const elsewhere = job && (await store.status.findInstance({ id: job.id }));
-    if (elsewhere !== undefined) return this.#findLiveAmong([elsewhere], true);
+    if (elsewhere !== undefined) return this.#findLiveAmong([elsewhere]);
     for await (const parts of partPages(store, run)) {
-      const liveId = await this.#findLiveAmong(parts, mayNest);
+      const liveId = await this.#findLiveAmong(parts);
       if (liveId !== undefined) return liveId;
     }
     return undefined;
   }
 
-  /** @param mayNest whether these runs can have parts of their own */
-  async #findLiveAmong(runs: readonly InstanceRow[], mayNest: boolean): Promise<string | undefined> {
+  async #findLiveAmong(runs: readonly InstanceRow[]): Promise<string | undefined> {
     const live = runs.filter(({ endedAt }) => endedAt === 0);
     const uncancelled = live.filter(({ state }) => state !== 'CANCELLING');
     await Promise.all(uncancelled.map(({ id, nodeGroup }) => this.#deps.cancel({ id, nodeGroup })));
     // Those that were queued may have ended by now, without their own parts.
     for (const { id } of live) if ((await this.#deps.store.status.findInstance({ id }))?.endedAt === 0) return id;
-    for (const { id, attempts, state } of runs) {
-      const liveId = mayNest && attempts > 0 && state !== 'SUCCEEDED' ? await this.#findLiveBelow(id) : undefined;
+    for (const run of runs) {
+      const mayHaveLiveParts = ownsParts({ policy: run }) && run.attempts > 0 && run.state !== 'SUCCEEDED';
+      const liveId = mayHaveLiveParts ? await this.#findLiveBelow(run.id) : undefined;
       if (liveId !== undefined) return liveId;
     }
     return undefined;

@@ -10,6 +10,7 @@ import type { FollowCommits } from '../queue/follow-commits.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import { partPages } from '../queue/part-pages.js';
 import { jobOfProxy } from '../queue/proxies.js';
+import { ownsParts } from '../queue/running-parts.js';
 import type { Rest } from '../store/key-store.js';
 import type { Save, See, Signal, SignalOutcome } from '../store/run-state-store.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
@@ -58,7 +59,7 @@ export async function applySignalChange(deps: PassDeps, change: SignalChange): P
   if ('cancel' in change)
     return deps.cancellation.apply({ kind: 'cancel', partition, nodeGroup, id, at: deps.clock.now() });
   const run = await deps.store.status.findInstance({ id });
-  return run?.nodeGroup === nodeGroup && give(deps, run, change.signal, true);
+  return run?.nodeGroup === nodeGroup && give(deps, run, change.signal);
 }
 
 /** Gives a signal to the live parts of a run, at any depth. Returns whether a wait of its group has it now. */
@@ -73,13 +74,13 @@ export async function passOn(deps: PassDeps, run: InstanceRow, signal: NamedSign
   let isTaken = false;
   for await (const parts of partPages(deps.store, run, liveStates))
     for (let at = 0; at < parts.length; at += partsAtOnce) {
-      const given = parts.slice(at, at + partsAtOnce).map((part) => give(deps, part, signal, isWorkflow));
+      const given = parts.slice(at, at + partsAtOnce).map((part) => give(deps, part, signal));
       if ((await Promise.all(given)).includes(true)) isTaken = true;
     }
   return isTaken;
 }
 
-async function give(deps: PassDeps, run: InstanceRow, signal: NamedSignal, mayHaveParts: boolean): Promise<boolean> {
+async function give(deps: PassDeps, run: InstanceRow, signal: NamedSignal): Promise<boolean> {
   if (run.type === builtInTypes.wait) {
     if ((await readJobOf(deps, run)).wait?.signal !== signal.name) return false;
     const { result, value } = await storeSignal(deps, run, { ...signal, endsWait: true });
@@ -87,7 +88,7 @@ async function give(deps: PassDeps, run: InstanceRow, signal: NamedSignal, mayHa
   }
   if (run.attempts === 0) return false;
   if (!signal.isForWaits) await storeSignal(deps, run, { ...signal, endsWait: false });
-  return mayHaveParts && passOn(deps, run, signal);
+  return ownsParts({ policy: run }) && passOn(deps, run, signal);
 }
 
 async function readJobOf({ store }: PassDeps, { id }: RunName): Promise<ReturnType<typeof readGivenFields>> {
