@@ -46,7 +46,11 @@ export async function startMembers(
   const client = new JobClient({ ...shared, nodeGroup, submitTimeout: submitTimeoutMs });
   started.add({ drain: () => client.close() });
   const workers = list.map((options) => new TaskTracker({ ...shared, ...defaults, ...options }));
-  started.add({ drain: async () => void (await Promise.all(workers.map((worker) => worker.drain()))) });
+  started.add({
+    drain: async () => {
+      await Promise.all(workers.map((worker) => worker.drain()));
+    },
+  });
   await startTogether(workers, list, loggerOf(log));
   return { client, workers, groups: list.map((each) => inNamespace(each.namespace ?? '', each.nodeGroup)) };
 }

@@ -374,7 +374,9 @@ describe('the FailStore', () => {
     expect((await client.cancel({ task_id: 'a', node_group: 'g' })).outcome).toBe('CANCEL_OUTCOME_STORED_LOCALLY');
     expect(new Set(tracker.jobs.map((sent) => sent.instance_id))).toEqual(new Set([first.instance_id]));
     const order: string[] = [];
-    const record = (what: string): undefined => void (order.includes(what) || order.push(what));
+    const record = (what: string): undefined => {
+      if (!order.includes(what)) order.push(what);
+    };
     tracker.onJob = ({ instance_id }) => record(instance_id);
     tracker.onCancel = ({ instance_id }) => {
       record(`cancel ${instance_id}`);

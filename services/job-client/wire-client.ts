@@ -67,7 +67,9 @@ export function wireClient(options: WireClientOptions): ClientDeps {
   const cutoff = new Cutoff();
   const oldTrackers = router.isGateway ? undefined : new OldTrackers(clients, clock);
   const throttle = new LogThrottle(clock);
-  const warn = (warning: string): void => void (throttle.shouldLog(warning) && log.warn('job.warning', { warning }));
+  const warn = (warning: string): void => {
+    if (throttle.shouldLog(warning)) log.warn('job.warning', { warning });
+  };
   const deps: CallDeps = { router, clients, clock, cutoff, oldTrackers, warn };
   const store = openStore(options);
   const wakeDrain = (): void => drain?.wake();

@@ -60,7 +60,9 @@ describe('the suite in one process', () => {
     writeFileSync(secrets, 'hook: { file: hook }');
     const flags = { dataDir: join(folder, 'channels'), allowTargets: 'api.example', secrets };
     const own = await startStandalone(config(flags), { log: silentLogger });
-    onTestFinished(async () => void (await Promise.all([own.drain(), hook.stop(), smtp.stop()])));
+    onTestFinished(async () => {
+      await Promise.all([own.drain(), hook.stop(), smtp.stop()]);
+    });
     const setUp = (format: string, ...words: string[]) =>
       lts(['alert', 'setup', format, '--format', format, ...words, '--target', own.address]);
     expect(await setUp('webhook', '--url', '{{secret.hook}}', '--sign-with', 'k3y!')).toMatchObject({ code: 0 });
@@ -218,7 +220,9 @@ describe('the settings of the parts', () => {
     const former = await startStandalone(config({ dataDir }), { log: silentLogger });
     await former.drain();
     const told: unknown[] = [];
-    const warn = (event: string, fields: unknown): void => void (event === 'settings.ignored' && told.push(fields));
+    const warn = (event: string, fields: unknown): void => {
+      if (event === 'settings.ignored') told.push(fields);
+    };
     const log = { ...silentLogger, warn, child: () => silentLogger };
     const later = await startStandalone(config({ dataDir, partitions: 8 }), { log });
     await later.drain();

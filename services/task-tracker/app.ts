@@ -102,6 +102,8 @@ export async function startAgent(
   if (own && config.coordinate === 'none') return own;
   const shared = await (await import('./start-coordinator.js')).startCoordinator(config, deps.log);
   if (!own) return shared;
-  const drain = async (): Promise<void> => void (await Promise.all([own.drain(), shared.drain()]));
+  const drain = async (): Promise<void> => {
+    await Promise.all([own.drain(), shared.drain()]);
+  };
   return { ...own, lines: [...own.lines, ...shared.lines], drain };
 }

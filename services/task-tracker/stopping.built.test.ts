@@ -108,7 +108,9 @@ describe('a shutdown', () => {
     const tracker = await fakeTracker();
     const held = gate();
     const worker = await startWorker(tracker, {
-      maps: async ({ waitForParts }) => void (await waitForParts()),
+      maps: async ({ waitForParts }) => {
+        await waitForParts();
+      },
       holds: held.runner,
     });
     const [maps, holds] = [taskOf({ type: 'maps' }), taskOf({ type: 'holds' })];

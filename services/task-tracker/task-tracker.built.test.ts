@@ -288,7 +288,9 @@ describe('a worker', () => {
   it('refuses tasks and trackers with an epoch below the newest it has seen', async () => {
     const tracker = await fakeTracker({ epoch: 5 });
     let ran = 0;
-    await startWorker(tracker, () => void ran++);
+    await startWorker(tracker, () => {
+      ran++;
+    });
     tracker.options.epoch = 4;
     tracker.session.tasks([taskOf({}, { epoch: 4 })]);
     // The stream is cut, and so is the next one, whose Owns is old as well.

@@ -46,7 +46,9 @@ export class OpenHandlers {
         hasBegun = true;
         writeFileSync(file, `${app} ${logId}`);
       },
-      end: () => void (hasBegun && remove(file)),
+      end: () => {
+        if (hasBegun) remove(file);
+      },
     };
   }
 }

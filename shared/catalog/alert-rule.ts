@@ -32,7 +32,10 @@ function check(rule: AlertRule__Output): void {
   if (rule.time_zone !== '' && by === '') refuse('time_zone', rule.time_zone, 'it needs by');
   if (rule.calendar !== '' && (by === '' || rule.time_zone === ''))
     refuse('calendar', rule.calendar, 'it needs by and time_zone');
-  if (!has('NOT_SUCCEEDED')) return void (by !== '' && refuse('by', by, 'it needs NOT_SUCCEEDED in on'));
+  if (!has('NOT_SUCCEEDED')) {
+    if (by !== '') refuse('by', by, 'it needs NOT_SUCCEEDED in on');
+    return;
+  }
   if (after === 0 && by === '') refuse('by', by, 'NOT_SUCCEEDED needs it, such as "0 6 * * *", or after, such as 25h');
   if (groups.length === 0 || groups.some((group) => group.endsWith('*')))
     refuse('node_groups', groups.join(), 'NOT_SUCCEEDED needs groups by their full names');

@@ -19,6 +19,8 @@ export const silence: CatalogKind<Silence__Output> = {
     until: requestTime,
     reason: text(500),
   },
-  check: ({ until }) => void (until === 0 && refuse('until', until, 'a silence needs an end')),
+  check: ({ until }) => {
+    if (until === 0) refuse('until', until, 'a silence needs an end');
+  },
   asText: { until: 'time' },
 };

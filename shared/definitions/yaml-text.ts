@@ -4,6 +4,10 @@ import { Document, visit } from 'yaml';
 export function yamlOf(definitions: object): string {
   const document = new Document(definitions);
   // Without quotes, a name << would be read as a merge.
-  visit(document, { Scalar: (_key, scalar) => void (scalar.value === '<<' && (scalar.type = 'QUOTE_DOUBLE')) });
+  visit(document, {
+    Scalar: (_key, scalar) => {
+      if (scalar.value === '<<') scalar.type = 'QUOTE_DOUBLE';
+    },
+  });
   return document.toString({ lineWidth: 0 }).slice(0, -1);
 }

@@ -84,8 +84,12 @@ function listening(): { log: Logger; missing: { tried: string[] }[]; found: unkn
   const found: unknown[] = [];
   const log: Logger = {
     ...silentLogger,
-    warn: (event, fields) => void (event === 'tracker.missing' && missing.push(fields as { tried: string[] })),
-    info: (event, fields) => void (event === 'stream.connected' && found.push(fields)),
+    warn: (event, fields) => {
+      if (event === 'tracker.missing') missing.push(fields as { tried: string[] });
+    },
+    info: (event, fields) => {
+      if (event === 'stream.connected') found.push(fields);
+    },
   };
   return { log, missing, found };
 }

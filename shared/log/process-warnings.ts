@@ -62,7 +62,9 @@ export function warningLogger(): Logger {
   const logger: Logger = {
     debug: () => undefined,
     info: () => undefined,
-    warn: (event, fields) => void (isLasting(event, fields) && emit(event, fields)),
+    warn: (event, fields) => {
+      if (isLasting(event, fields)) emit(event, fields);
+    },
     error: emit,
     child: () => logger,
   };

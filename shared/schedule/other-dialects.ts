@@ -20,8 +20,9 @@ const isStar = (field: string | undefined): boolean => field === '*' || field ==
 export function otherReadings(written: string, dialect: string): Reading[] {
   const text = written.trim();
   const readings: Reading[] = [];
-  const add = (found: RegExpExecArray | null, read: (parts: string[]) => Reading): void =>
-    void (found !== null && readings.push(read(found.slice(1).map((part) => part ?? ''))));
+  const add = (found: RegExpExecArray | null, read: (parts: string[]) => Reading): void => {
+    if (found !== null) readings.push(read(found.slice(1).map((part) => part ?? '')));
+  };
 
   add(/^(["'`“”])(.*)["'`“”]$/su.exec(text), ([, inner = '']) => ({
     expression: inner,

@@ -5,7 +5,9 @@ import { Pacer } from './pacer.js';
 it('lets a burst pass, then one action per interval, and a burst again after a pause', async () => {
   const clock = new VirtualClock();
   const times: number[] = [];
-  const act = (): void => void (pacer.allows() && times.push(clock.monotonic()));
+  const act = (): void => {
+    if (pacer.allows()) times.push(clock.monotonic());
+  };
   const pacer = new Pacer(clock, 50, act);
   for (let i = 0; i < 120; i++, await clock.advance(1)) act();
   await clock.advance(40);

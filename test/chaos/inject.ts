@@ -83,7 +83,9 @@ function pause(topology: Topology, target: string): Heal {
 async function quorumLoss({ zookeepers }: Topology, survivor: string): Promise<Heal> {
   const lost = [...zookeepers].flatMap(([name, server]) => (name === survivor ? [] : [server]));
   await Promise.all(lost.map((server) => server.kill()));
-  return async () => void (await Promise.all(lost.map(restarted)));
+  return async () => {
+    await Promise.all(lost.map(restarted));
+  };
 }
 
 /** Starts a server until it has joined its ensemble, which may fail on a busy machine. */

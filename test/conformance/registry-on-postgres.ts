@@ -51,7 +51,9 @@ export async function postgresRegistries(url: string, pooler?: string): Promise<
         proxy,
         interrupt: () => proxy.refuse(),
         heal: () => proxy.heal(),
-        expire: async () => void (await sql('DELETE FROM lts.registry_session WHERE session = $1', [own?.session])),
+        expire: async () => {
+          await sql('DELETE FROM lts.registry_session WHERE session = $1', [own?.session]);
+        },
       };
       made.push(one);
       return one;

@@ -142,7 +142,9 @@ describe('leases', () => {
     await registries.sql(`
       CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.5); RETURN NEW; END';
       CREATE TRIGGER slow BEFORE INSERT ON lts.registry_document FOR EACH ROW EXECUTE FUNCTION slow()`);
-    onTestFinished(async () => void (await registries.sql('DROP FUNCTION slow CASCADE')));
+    onTestFinished(async () => {
+      await registries.sql('DROP FUNCTION slow CASCADE');
+    });
     const write = (_: unknown, at: number): Promise<number> =>
       a.registry.document(`slow/${at}`).write(Buffer.from('x'), 'create');
     await Promise.all(Array.from({ length: 12 }, write));

@@ -32,7 +32,9 @@ function openPostgres(connectionString: string): Omit<OutboxDatabase, 'commit'> 
   return {
     dialect: 'postgres',
     query: async (sql, values) => (await pool.query<object>(sql, values)).rows,
-    exec: async (sql) => void (await pool.query(sql)),
+    exec: async (sql) => {
+      await pool.query(sql);
+    },
     async begin(...statements) {
       const connection = await pool.connect();
       await connection.query('BEGIN');

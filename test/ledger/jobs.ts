@@ -169,7 +169,10 @@ async function runSteps(context: DurableContext, ledger: Ledger, host: Host): Pr
  */
 async function giveParts(context: DurableContext | RunnerContext, i: number, parts: NamedPart[]): Promise<void> {
   const { onAbort } = JSON.parse(context.job.extParams['work'] ?? '') as Work;
-  if (onAbort === 'ignore') return void (await context.addParts(parts));
+  if (onAbort === 'ignore') {
+    await context.addParts(parts);
+    return;
+  }
   const jobs = parts.map((part, n): JobPart => ({ ...part, as_job: true, node_group: n === 0 ? 'a' : 'b' }));
   const { failed } = await (onAbort === 'throw'
     ? context.runParts(`line ${i}`, jobs, { max_parallel: 1 })

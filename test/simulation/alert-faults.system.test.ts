@@ -154,7 +154,7 @@ it.each(Array.from({ length: sized(1, 100) }, (_, i) => 2 * i + 4))(
     const { world } = fixture;
     await fixture.setUp();
     const from = world.db.catalog.findEntry('alert', 'failed')?.changedAt ?? 0;
-    void new Faults(world);
+    new Faults(world);
     await world.scheduler.runUntil(world.settings.loadUntilMs);
     const ended = (): number =>
       [...world.db.tables.rows.values()].filter(

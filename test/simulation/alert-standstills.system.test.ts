@@ -126,7 +126,9 @@ describe('while notices cannot be sent as usual', () => {
   it('the heartbeat stops until a channel delivers again', async () => {
     const fixture = await start();
     await fixture.put('channel', 'pulse', { format: 'heartbeat', url: 'http://127.0.0.1/' });
-    fixture.beforeNotice = async ({ channel }) => void (channel === 'ops' && (await Promise.reject(new Error('404'))));
+    fixture.beforeNotice = async ({ channel }) => {
+      if (channel === 'ops') await Promise.reject(new Error('404'));
+    };
     await fixture.submit({ node_group: 'nobody' });
     await toldAfter(fixture, 3);
     await fixture.pass(2 * minute);

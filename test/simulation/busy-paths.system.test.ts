@@ -110,7 +110,9 @@ it('a key with a backlog reserves no slots until its last held job is released',
   const { parts } = fixture.ownerOf(0);
   await fixture.answer(parts.limits.setKey('group-1', 'acme', { maxRunning: 1 }));
   const hadSlot: boolean[] = [];
-  fixture.world.db.onApplied = (t) => void (t.kind === 'admit' && hadSlot.push(t.start !== undefined));
+  fixture.world.db.onApplied = (t) => {
+    if (t.kind === 'admit') hadSlot.push(t.start !== undefined);
+  };
   for (let i = 0; i < 3; i++) await fixture.answer(submit(1, { limit_key: 'acme' }));
   await fixture.pass(10_000);
   await fixture.answer(submit(1, { limit_key: 'acme' }));

@@ -129,7 +129,9 @@ export class ClientSchedules {
   call(name: Named, does: 'suspend' | 'resume' | 'trigger' | 'delete' | 'cancel'): void {
     this.open++;
     this.#send(name, does).then(
-      () => void this.open--,
+      () => {
+        this.open--;
+      },
       (error: unknown) => {
         this.open--;
         const { reason = '', message } = error instanceof LtsError ? error : { message: String(error) };

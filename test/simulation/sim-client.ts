@@ -172,7 +172,9 @@ export class SimClient {
         this.#world.trace(`cancelled ${instance_ids.join()} ${outcome}`);
         this.#world.history.cancelAcked(instance_ids, this.#world.scheduler.now);
       },
-      () => void this.#sending--,
+      () => {
+        this.#sending--;
+      },
     );
   }
 

@@ -37,7 +37,9 @@ export function startWrongTrackers(world: World): void {
     scheduler.at(from, 'a wrong tracker starts', () => {
       const onCopy = hasWitness() && random.chance(0.5);
       const tracker = startWrongTracker(world, onCopy ? { db: copyOfStore(world) } : { advertised: mistypedAddress });
-      const kill = (): void => void (tracker.process.alive && tracker.crash(false));
+      const kill = (): void => {
+        if (tracker.process.alive) tracker.crash(false);
+      };
       scheduler.at(until, 'the wrong tracker is killed', kill);
       // Without a witness the id of the store decides, and a copy has that id. Nothing is promised then.
       if (onCopy) world.hub.onChange(() => hasWitness() || kill());

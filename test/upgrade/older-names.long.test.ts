@@ -31,7 +31,9 @@ async function openSite(): Promise<Site> {
   const startTracker: Site['startTracker'] = async (release, nodeId) => {
     const own = ['--listen', '127.0.0.1:0', '--node-id', nodeId, '--data-dir', join(folder, nodeId)];
     const tracker = release.start('job-tracker', ...store, ...own);
-    onTestFinished(async () => void (await tracker.stop()));
+    onTestFinished(async () => {
+      await tracker.stop();
+    });
     await tracker.address();
     return tracker;
   };
@@ -117,7 +119,9 @@ it('a workflow with steps in another script waits for an agent that knows such n
   const startAgent = (release: Release, nodeId: string): void => {
     const options = ['--trackers', address, '--group', node_group, '--node-id', nodeId, '--allow-programs', 'pwd'];
     const agent = release.start('agent', ...options, '--data-dir', join(folder, nodeId));
-    onTestFinished(async () => void (await agent.stop()));
+    onTestFinished(async () => {
+      await agent.stop();
+    });
   };
   const workflowOf = (name: string) => ({ steps: [{ name, job: { script: { program: 'pwd' } } }] });
   startAgent(old, 'old');
@@ -135,7 +139,9 @@ it('a part in another group waits for the update of all trackers, and for a work
   const client = connect([address]);
   const options = ['--trackers', address, '--group', node_group, '--node-id', 'old', '--allow-programs', 'pwd'];
   const agent = old.start('agent', ...options, '--data-dir', join(site.folder, 'agent'));
-  onTestFinished(async () => void (await agent.stop()));
+  onTestFinished(async () => {
+    await agent.stop();
+  });
   const sent: string[] = [];
   const parts = ['a@x', 'b@x'].map((name) => ({ name, as_job: true, node_group: 'mail', type: 'mail' }) as const);
   const runners: Runners = {

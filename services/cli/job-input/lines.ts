@@ -56,7 +56,7 @@ export async function* chunksOf(path: string): AsyncGenerator<string> {
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
     // Read again by lines, which throws an error with the line number.
-    for await (const line of allLinesOf(path)) void line;
+    for await (const _line of allLinesOf(path));
     throw new UsageError(`${path} is not UTF-8; save it as UTF-8`);
   }
 }

@@ -44,7 +44,9 @@ export class PaddedParts {
     if (adder === undefined || isInBatchOfPart(adder, job) || !(before || paddedForm.test(name))) return undefined;
     const id = this.#choose(runIdOf(adder), name);
     const answer = Promise.allSettled([before, id]).then(() => id);
-    const forget = (): void => void (this.#newest.get(adder) === answer && this.#newest.delete(adder));
+    const forget = (): void => {
+      if (this.#newest.get(adder) === answer) this.#newest.delete(adder);
+    };
     this.#newest.set(adder, answer);
     answer.then(forget, forget);
     return answer;

@@ -167,7 +167,10 @@ export class Sender {
     const { retry } = before.pending ?? {};
     const waitMs = retry?.revision === channel.revision ? retry.at - clock.now() : 0;
     let state: ChannelState = { ...before, items };
-    if (waitMs > 0 && waitMs <= maxRetryAfterMs) return void (await save(state));
+    if (waitMs > 0 && waitMs <= maxRetryAfterMs) {
+      await save(state);
+      return;
+    }
     const owed = dueMail(state.owed ?? [], clock.now());
     if (owed && (await save(state))) state = await this.#sendOwed(channel, state, owed);
     let left = new Set<string>();

@@ -97,7 +97,9 @@ export class AttemptSettlement {
       }
       // Followers start before the end is stored, so that none is lost.
       if (outcome === 'SUCCESS' && execution.policy.followers !== undefined)
-        return followers.before(execution, async (at) => void (await this.#commit(ending, this.#decide(ending, at))));
+        return followers.before(execution, async (at) => {
+          await this.#commit(ending, this.#decide(ending, at));
+        });
       const conflict = await this.#commit(ending, decision);
       if (conflict === undefined) return;
       if (conflict === 'scheduleStopped') ending.hints = { ...ending.hints, scheduleStopped: true };

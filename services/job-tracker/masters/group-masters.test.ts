@@ -32,7 +32,9 @@ class Owner {
       nameOf: ({ name }: Member) => name,
       newestTime: ({ heard }: Member) => heard,
       notify: (member: Member, master: GroupMaster) => void member.told.push(master),
-      ask: (member: Member) => void member.asked++,
+      ask: (member: Member) => {
+        member.asked++;
+      },
     };
     this.masters = new GroupMasters(this.groups, port, graceMs, this.clock);
   }

@@ -115,7 +115,9 @@ export class ProblemWatch {
     if (!this.#partitions.hasDepartures) return;
     const save = async (): Promise<void> => {
       await this.#running.get('conditions');
-      await this.#step('conditions', async () => void (await this.#partitions.round(this.#open)));
+      await this.#step('conditions', async () => {
+        await this.#partitions.round(this.#open);
+      });
     };
     await withDeadline(save(), lastRoundMs, 'a last round', this.#deps.clock).catch(() => undefined);
   }

@@ -416,7 +416,9 @@ it('stores all or none of the jobs that one batch has for a key', async () => {
     pipeline.endBundles();
     for (const limitKey of keys) {
       const admit = { kind: 'admit', partition: 0, nodeGroup: 'g', job: Buffer.alloc(1), policy: { limitKey } };
-      pipeline.add(admit as Transition, (_outcome, error) => void (error ?? stored.push(limitKey)));
+      pipeline.add(admit as Transition, (_outcome, error) => {
+        if (error === undefined) stored.push(limitKey);
+      });
     }
   };
   submit(Array.from({ length: 998 }, () => 'c'));

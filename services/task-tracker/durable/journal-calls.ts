@@ -105,7 +105,10 @@ export class JournalSender {
 
   async #sendAlone(signal: AbortSignal, request: SaveCheckpointRequest): Promise<void> {
     try {
-      if (!this.isOlder) return void (await this.#call(signal, request));
+      if (!this.isOlder) {
+        await this.#call(signal, request);
+        return;
+      }
     } catch (error) {
       if (!isUnsupported(error)) throw error;
       this.isOlder = true;

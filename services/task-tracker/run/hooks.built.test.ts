@@ -44,7 +44,14 @@ describe('a hook around a runner', () => {
     ['replaces an error', (_, next) => next().catch(() => 'fine'), fails, ended('SUCCESS', 'fine')],
     ['skips the runner with a result', () => 'cached', fails, ended('SUCCESS', 'cached')],
     ['swallows an error', (_, next) => next().catch(() => undefined), fails, ended('FAILED', 'no stock')],
-    ['drops the outcome', async (_, next) => void (await next()), () => Outcome.failed('no'), ended('FAILED', 'no')],
+    [
+      'drops the outcome',
+      async (_, next) => {
+        await next();
+      },
+      () => Outcome.failed('no'),
+      ended('FAILED', 'no'),
+    ],
     ['does not wait', (_, next) => void next(), fails, ended('FAILED', 'no stock')],
     ['forgets the runner', () => undefined, idle.a, ended('EXCEPTION', 'neither called next')],
     ['runs it twice', (_, next) => Promise.all([next(), next()]), idle.a, ended('EXCEPTION', 'twice')],

@@ -52,8 +52,9 @@ export class ProcessContender<ProducerSettings, WorkerSettings> implements Conte
         producer.call('open', [servers.producer, work]),
         ...workers.map((each) => each.call('distinct')),
       ]);
-      const openWorkers = async (): Promise<void> =>
-        void (await Promise.all(workers.map((each) => each.call('open', [servers.worker, work]))));
+      const openWorkers = async (): Promise<void> => {
+        await Promise.all(workers.map((each) => each.call('open', [servers.worker, work])));
+      };
       return measure({ producer, workers, openWorkers, servers: servers.pids }, work);
     };
   }

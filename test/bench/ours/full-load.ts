@@ -37,7 +37,9 @@ export class FullLoad {
   private constructor(trackers: Trackers, payload: string) {
     this.trackers = trackers;
     this.#client = new JobClient({ trackers: trackers.addresses });
-    this.#worker = new LightWorker(trackers.addresses[0] ?? '', group, slots, async () => void this.#ran++);
+    this.#worker = new LightWorker(trackers.addresses[0] ?? '', group, slots, async () => {
+      this.#ran++;
+    });
     this.#submitting = Promise.all(Array.from({ length: callsInFlight }, () => this.#keepSubmitting(payload)));
     // measure() reports the failure.
     this.#submitting.catch(() => undefined);

@@ -82,5 +82,7 @@ export function startExchanges(
 /** Starts workers with one slot each. Returns a function that stops them. */
 export function startPollers(call: TaskCall, group: string, count: number, onTask: () => void): () => Promise<void> {
   const stops = Array.from({ length: count }, (_, n) => startExchanges(call, group, 1, onTask, `poller-${n}`));
-  return async () => void (await Promise.all(stops.map((stop) => stop())));
+  return async () => {
+    await Promise.all(stops.map((stop) => stop()));
+  };
 }

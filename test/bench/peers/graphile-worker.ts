@@ -25,7 +25,9 @@ serveWorker(async (settings: GraphileSettings, { workers: shape }, task) => {
     logger: new Logger(() => () => undefined),
     preset: { worker },
     taskList: {
-      [taskName]: async (payload) => void (await task((payload as GraphilePayload).number, () => undefined)),
+      [taskName]: async (payload) => {
+        await task((payload as GraphilePayload).number, () => undefined);
+      },
     },
   };
   const runners: Runner[] = [];

@@ -4,7 +4,9 @@ import { queueName, startBoss } from './pg-boss.js';
 serveProducer(async (url: string) => {
   const boss = await startBoss(url);
   return {
-    submit: async (jobs) => void (await Promise.all(jobs.map((job) => boss.send(queueName, job)))),
+    submit: async (jobs) => {
+      await Promise.all(jobs.map((job) => boss.send(queueName, job)));
+    },
     close: () => boss.stop(),
   };
 });

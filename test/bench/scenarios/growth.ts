@@ -129,7 +129,9 @@ function operations(): Operation[] {
     },
     {
       name: 'the next 1,000 jobs for a cancel by filter',
-      run: async ({ open }) => void (await open.store.status.listLive('backlog', '', 1_000)),
+      run: async ({ open }) => {
+        await open.store.status.listLive('backlog', '', 1_000);
+      },
     },
     { name: 'note what has arrived', run: ({ open }) => open.store.indexArrivals() },
     {

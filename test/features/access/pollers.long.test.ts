@@ -45,7 +45,9 @@ it.each([
 ] as const)('answers an open poll with 503 when the %s gets a %s', async (who, how) => {
   const services = await startTrackerAndGateway();
   const pages = new ServiceProcess(['console', '--listen', '127.0.0.1:0', '--target', services.gatewayAddress]);
-  onTestFinished(async () => void (await Promise.all([pages.stop(), services.stop()])));
+  onTestFinished(async () => {
+    await Promise.all([pages.stop(), services.stop()]);
+  });
   const polling = new Poller(`http://${await pages.address()}`, 'py', 'waiting').take().catch(String);
   await eventually(async () =>
     (await lts(['node', 'list', '--target', services.gatewayAddress])).out.includes('waiting'),

@@ -60,7 +60,9 @@ function bodiesOf({ accepted }: NoticeReceiverFixture): object[] {
 
 it('the format alertmanager sends the keys, states and members that Alertmanager does', async () => {
   const [ours, theirs] = [await startNoticeReceiver('webhook'), await startNoticeReceiver('webhook')];
-  onTestFinished(async () => void (await Promise.all([ours.stop(), theirs.stop()])));
+  onTestFinished(async () => {
+    await Promise.all([ours.stop(), theirs.stop()]);
+  });
   const post = await startAlertmanager(theirs.url);
   const channel = new ToldChannel(sampleChannel('alertmanager', ours.url));
   const [a, b, c] = [failing('a'), failing('b'), failing('夜间')];

@@ -103,8 +103,9 @@ describe('a gRPC call to a Python server', () => {
   it('names the cause when it cannot connect', async () => {
     // Either try ends at once, and the time is that of the further tries.
     const soon = { connect_timeout: 1_500 };
+    const closedPort = await lastingPort();
     const [closed, withTls] = await Promise.all([
-      send('', { ...soon, address: `127.0.0.1:${await lastingPort()}` }),
+      send('', { ...soon, address: `127.0.0.1:${closedPort}` }),
       send('', { ...soon, plain_text: false }),
     ]);
     expect(String(closed.end)).toMatch(/cannot be reached: connect ECONNREFUSED 127\.0\.0\.1:\d+$/);

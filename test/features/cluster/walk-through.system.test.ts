@@ -58,7 +58,9 @@ it('a JobTracker that may not create its schema names a GRANT, with which it sta
   const start = (): ServiceProcess => {
     const store = ['--store', 'postgres', '--postgres-url', `postgres://guest@127.0.0.1:${postgres.port}/plain`];
     const tracker = new ServiceProcess(['job-tracker', '--listen', '127.0.0.1:0', '--data-dir', folder, ...store]);
-    onTestFinished(async () => void (await tracker.stop()));
+    onTestFinished(async () => {
+      await tracker.stop();
+    });
     return tracker;
   };
   const refused = start();

@@ -97,8 +97,9 @@ describe('the rules of durable steps', () => {
   it('a failed save reaches no catch', async () => {
     const effects: string[] = [];
     const runner = durable(({ step }) => step('a', () => effects.push('a')).catch(() => effects.push('refund')));
-    const save = async (): Promise<void> =>
-      void (effects.length > 0 && (await Promise.reject(new Error('store away'))));
+    const save = async (): Promise<void> => {
+      if (effects.length > 0) await Promise.reject(new Error('store away'));
+    };
     const failing = (context: RunnerContext): unknown =>
       runner(Object.defineProperty(context, 'save', { value: save }));
     expect([(await runOnce(failing, job)).outcome, effects]).toEqual(['EXCEPTION', ['a']]);

@@ -155,15 +155,18 @@ it('a store moves to replicas by set-registry, and further workers come by the a
 it('a replica warns of a member that it cannot reach, and of no other', async () => {
   const [url, closed] = [await database('apart'), `127.0.0.1:${await lastingPort()}`];
   const warned: string[] = [];
-  const listener = ({ message, code }: Error & { code?: string }): void =>
-    void (code === 'replica.unreachable' && warned.push(message));
+  const listener = ({ message, code }: Error & { code?: string }): void => {
+    if (code === 'replica.unreachable') warned.push(message);
+  };
   process.on('warning', listener);
   onTestFinished(() => void process.off('warning', listener));
   await start(url);
   await start(url, { log: undefined });
   const env = { LTS_STORE: 'postgres', LTS_REGISTRY: 'postgres', LTS_POSTGRES_URL: url, LTS_DATA_DIR: folder };
   const hidden = new ServiceProcess(['job-tracker', '--listen', '127.0.0.1:0', '--advertise', closed], env);
-  onTestFinished(async () => void (await hidden.stop()));
+  onTestFinished(async () => {
+    await hidden.stop();
+  });
   await eventually(() => warned.length > 0, { everyMs: 200 });
   expect(warned).toEqual([expect.stringContaining(closed)]);
 });

@@ -107,7 +107,9 @@ const isWorker = ({ words }: ShellCommand): boolean =>
 /** Starts a worker that runs until the end of the page. */
 async function startWorker({ words }: ShellCommand, cwd: string): Promise<string> {
   const worker = new ServiceProcess(words.slice(2), env, packageRoot, cwd);
-  onTestFinished(async () => void (await worker.stop()));
+  onTestFinished(async () => {
+    await worker.stop();
+  });
   await worker.says('"stream":"Work"');
   return worker.output;
 }

@@ -67,7 +67,9 @@ it.each(['postgres', 'mariadb'] as const)('database/sql on %s submits only the j
   const program = await build(kind, readFileSync(join(packageRoot, 'test/features/go/database_sql.go'), 'utf8'));
   const database = await startShopDatabase(kind);
   const server = new Server();
-  onTestFinished(async () => void (await Promise.all([server.close(), database.stop()])));
+  onTestFinished(async () => {
+    await Promise.all([server.close(), database.stop()]);
+  });
   await server.start();
   const session = await openSession(database.url);
   await createTables(session, kind);

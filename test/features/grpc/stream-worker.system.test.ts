@@ -123,7 +123,9 @@ describe('shards_only', () => {
         LTS_TRACKERS: suite.trackerAddress,
         LTS_DATA_DIR: join(suite.folder, node_group),
       });
-      onTestFinished(async () => void (await agent.stop()));
+      onTestFinished(async () => {
+        await agent.stop();
+      });
       expect([stateOf(await suite.ended(id)), calls(worker)]).toEqual(['SUCCEEDED', ['0', '1', '2', '3']]);
       const all = await suite.run('all', { node_group, type: 'echo', sharding: { broadcast: true } });
       expect([stateOf(all), calls(worker).length]).toEqual(['SUCCEEDED', 5]);

@@ -52,7 +52,9 @@ describe('a durable runner that has charged', () => {
         return error.message;
       }
     });
-    const part = (): void => void (effects.at(-1) === 'part' || effects.push('part'));
+    const part = (): void => {
+      if (effects.at(-1) !== 'part') effects.push('part');
+    };
     const lts = await played({ workers: [{ nodeGroup: 'g', runners: { saga: run, default: part } }] });
     const submitted = await lts.client.submit({ task_id: 't', node_group: 'g', type: 'saga' });
     await lts.advance('1h');

@@ -161,7 +161,10 @@ async function builtInJobs(requests: string[]): Promise<Job[]> {
   };
   grpc.register('/a.B/C', handle, same, same, 'unary');
   const port = await promisify(grpc.bindAsync.bind(grpc))('127.0.0.1:0', ServerCredentials.createInsecure());
-  onTestFinished(() => void [web.close(), grpc.forceShutdown()]);
+  onTestFinished(() => {
+    web.close();
+    grpc.forceShutdown();
+  });
   return [
     { script: { program: 'sh', text: 'env; cat' } },
     { web_call: { url: `http://127.0.0.1:${(web.address() as AddressInfo).port}/` } },
@@ -204,7 +207,9 @@ it('the library logs a warning of a submit and of an update once, and apply also
   const log: Logger = {
     ...{ debug() {}, info() {}, error() {} },
     child: () => log,
-    warn: (event, fields) => void (event === 'job.warning' && logged.push(fields?.['warning'])),
+    warn: (event, fields) => {
+      if (event === 'job.warning') logged.push(fields?.['warning']);
+    },
   };
   const { client } = await played({ log });
   const schedule = { node_group: 'g', task_id: 's', cron_expression: '@daily' };

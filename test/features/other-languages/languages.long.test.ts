@@ -20,7 +20,7 @@ afterAll(() => suite.stop());
 
 it('the loop with curl and jq is a worker, and payloads stay text', async () => {
   const PATH = [systemPart('curl'), systemPart('jq'), '/bin/sh'].map((path) => dirname(path)).join(':');
-  void new Program('/bin/sh', ['-c', exampleOf('worker.sh', suite.consoleUrl)], { PATH });
+  new Program('/bin/sh', ['-c', exampleOf('worker.sh', suite.consoleUrl)], { PATH });
   for (const payload of ['', 'a "b" $(c) `d` \\n %s\ne'])
     expect(await suite.run('t', { node_group: 'sh', type: 'shout', payload })).toMatchObject({
       state: 'INSTANCE_STATE_SUCCEEDED',

@@ -25,7 +25,9 @@ describe.each(['sqlite', 'postgres'] as const)('workers that poll on %s', (store
       '--no-disk',
       ...flags,
     ]);
-    onTestFinished(async () => void (await agent.stop()));
+    onTestFinished(async () => {
+      await agent.stop();
+    });
   };
 
   it('run the steps of a workflow once the agent runs that explain names', async () => {

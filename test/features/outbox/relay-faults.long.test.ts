@@ -102,7 +102,9 @@ it.each<DatabaseKind>(['sqlite', 'postgres', 'mariadb', 'mysql'])(
     ordering.abort();
     await orders;
     const db = await openSession(database.url);
-    onTestFinished(async () => void (await db.close()));
+    onTestFinished(async () => {
+      await db.close();
+    });
     await eventually(async () => (await db.run('SELECT seq FROM lts_submit')).length === 0);
     // Each key keeps its order, so these run after all that the scheduler has accepted.
     for (const key of keys) await db.run(insertSql, kind, JSON.stringify({ payload_text: 'last', limit_key: key }));

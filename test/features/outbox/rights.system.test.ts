@@ -52,7 +52,9 @@ it('a row can do only what its relay may, and its refusal becomes a problem', as
     ...['--data-dir', join(folder, 'data'), '--access', access, '--group', 'shop', '--allow-programs', 'touch'],
     ...['--outbox', builtIn.url, '--outbox-groups', 'shop,shop-*'],
   ]);
-  onTestFinished(async () => void (await standalone.stop()));
+  onTestFinished(async () => {
+    await standalone.stop();
+  });
   const gateway = await standalone.address();
   const recorder = await startRecorder([tracker], 'shop-eu', join(access, 'worker'));
   onTestFinished(() => recorder.stop());
@@ -74,7 +76,9 @@ it('a row can do only what its relay may, and its refusal becomes a problem', as
     '--data-dir',
     folder,
   ]);
-  onTestFinished(async () => void (await relay.stop()));
+  onTestFinished(async () => {
+    await relay.stop();
+  });
   expect(await errorsOf(own.db)).toEqual([
     expect.stringMatching(/^NOT_PERMITTED: .*relay needs the role submit:billing/),
   ]);

@@ -176,7 +176,9 @@ describe.each(kinds)('the table lts_submit on %s', (kind) => {
     'deletes the other rows while a transaction locks one, and runs each once',
     async () => {
       const open = await openSession(database.url);
-      onTestFinished(async () => void (await open.close()));
+      onTestFinished(async () => {
+        await open.close();
+      });
       // No row is relayed while another relay has the lease.
       await db.run(`INSERT INTO lts_outbox_relay VALUES (2, 'another relay', ${Date.now() + 29_000})
       ON CONFLICT (id) DO UPDATE SET holder = excluded.holder, until = excluded.until`);
@@ -197,7 +199,9 @@ describe.each(kinds)('the table lts_submit on %s', (kind) => {
     'relays other rows while a transaction is open, and its row only after its commit',
     async () => {
       const open = await openSession(database.url);
-      onTestFinished(async () => void (await open.close()));
+      onTestFinished(async () => {
+        await open.close();
+      });
       await open.run('BEGIN');
       await insert({ payload_text: 'slow' }, open);
       await db.run('BEGIN');

@@ -61,7 +61,9 @@ describe.each([false, true])('a failed part runs once if it is retried alone (fi
     ['its held workflow', { workflow: { steps, on_failure: 'HOLD' } }],
   ])('and with %s', async (_, job) => {
     const bank = await Payouts.start(() => ({
-      batch: async ({ addParts }) => void (await addParts([{ name: 'b', type: 'pay', payload: 'b' }])),
+      batch: async ({ addParts }) => {
+        await addParts([{ name: 'b', type: 'pay', payload: 'b' }]);
+      },
     }));
     const { client } = bank.stage;
     bank.broken.add('b');

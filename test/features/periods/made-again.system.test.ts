@@ -46,7 +46,9 @@ async function failUntil(date: string, failing = office.failing): Promise<void> 
 describe('a schedule that is made again', () => {
   const again = { cron_expression: '0 9 20 * *', ...month };
   const leftOut = /^2091-01-20T09:00.* is left out, because the period of 2091-01 has had its run/;
-  beforeEach(async () => void (await office.submit({ cron_expression: '0 9 1 * *', ...month })));
+  beforeEach(async () => {
+    await office.submit({ cron_expression: '0 9 1 * *', ...month });
+  });
 
   it('repeats no period whose run the retention has deleted, by a later time or by a backfill', async () => {
     await office.until('03-10');

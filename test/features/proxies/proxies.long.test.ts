@@ -31,7 +31,9 @@ describe.each(['nginx', 'haproxy'] as const)('behind %s as docs/operations/proxi
       'job-client',
       ...['--listen', '127.0.0.1:0', '--trackers', forWorkers, '--data-dir', dir],
     ]);
-    onTestFinished(async () => void (await gateway.stop()));
+    onTestFinished(async () => {
+      await gateway.stop();
+    });
 
     const documented = new RegExp(`^\`\`\`${kind}\\n([\\s\\S]*?)^\`\`\``, 'm').exec(page)?.[1] ?? '';
     const here = documented

@@ -294,7 +294,9 @@ it.each(['postgres', 'mariadb', 'sqlite'] as const)(
   async (kind) => {
     const database = await startShopDatabase(kind);
     const server = new Server();
-    onTestFinished(async () => void (await Promise.all([server.close(), database.stop()])));
+    onTestFinished(async () => {
+      await Promise.all([server.close(), database.stop()]);
+    });
     await server.start();
     await server.kill();
     const project = join(folder, kind);

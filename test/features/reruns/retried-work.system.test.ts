@@ -15,7 +15,10 @@ const parts: PartInput[] = ['a', 'b'].map((name) => ({ name, type: 'pay', payloa
 const flow = (job: Job, name = 's'): Job => ({ workflow: { steps: [{ name, job }] } });
 
 const runners: RunnersOf = (pay) => ({
-  batch: async ({ addParts }) => void (await pay('fund'), await addParts(parts)),
+  batch: async ({ addParts }) => {
+    await pay('fund');
+    await addParts(parts);
+  },
   sharded: {
     before: ({ signal }) => pay('before').then(() => signal.throwIfAborted()),
     run: ({ shard }) => pay(shard?.parameter || `${shard?.index}/${shard?.count}`),
@@ -26,7 +29,13 @@ const runners: RunnersOf = (pay) => ({
     },
   },
   shards: ({ shard }) => pay(`${shard?.index}/${shard?.count}`),
-  fees: { run: () => undefined, after: async ({ addParts }) => void (await pay('after'), await addParts(parts)) },
+  fees: {
+    run: () => undefined,
+    after: async ({ addParts }) => {
+      await pay('after');
+      await addParts(parts);
+    },
+  },
   cheque: durable(async ({ addParts, waitForParts, step }) => {
     await addParts(parts);
     for await (const { name, succeeded } of (await waitForParts()).results())

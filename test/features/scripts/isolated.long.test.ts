@@ -29,7 +29,9 @@ it('a script sees neither the files nor the network of its host, and a cancel st
     '--data-dir',
     folder,
   ]);
-  onTestFinished(async () => void (await agent.stop()));
+  onTestFinished(async () => {
+    await agent.stop();
+  });
 
   const text = `read name; touch /tmp/own; test -e ${program} || echo "$name" $(ls /tmp) $(grep -c ' lo:' /proc/net/dev) $(wc -l < /proc/net/tcp)`;
   expect((await suite.run('looks', { node_group: 'ops', payload: 'ada\n', script: { program, text } })).message).toBe(

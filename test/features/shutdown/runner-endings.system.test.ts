@@ -150,8 +150,9 @@ it('a broadcast with a new coordinator fails if a user cancels the shard of a co
       run: () => undefined,
     },
   }));
-  const pause = async (paused: boolean): Promise<void> =>
-    void (await lts.client.limits.setGroup({ node_group: 'g', paused }));
+  const pause = async (paused: boolean): Promise<void> => {
+    await lts.client.limits.setGroup({ node_group: 'g', paused });
+  };
   const run = await submit({ ...job, sharding: { broadcast: true } });
   await worker.drain();
   for (const name of ['w1', 'w2']) await startWorker('g', name);

@@ -30,7 +30,9 @@ it('a request runs once through two gateways, a failover and their FailStores', 
     dataDir: false,
     runners: (context) => void ran.push(context.job.text()),
   });
-  onTestFinished(async () => void (await Promise.all([worker.drain(0), patient.close(), hasty.close()])));
+  onTestFinished(async () => {
+    await Promise.all([worker.drain(0), patient.close(), hasty.close()]);
+  });
   await worker.start();
 
   const { instance_id: first } = await patient.run(job('ended'));

@@ -28,7 +28,9 @@ function writeApplication(root: string, type: string): (text: string) => void {
 function startWorker(root: string, ...more: string[]): ServiceProcess {
   const args = ['task-tracker', '--group', 'g', '--runners', 'runners.ts', ...more];
   const worker = new ServiceProcess(args, {}, packageRoot, root);
-  onTestFinished(async () => void (await worker.stop()));
+  onTestFinished(async () => {
+    await worker.stop();
+  });
   return worker;
 }
 

@@ -51,7 +51,17 @@ it('beyond its limit runs stay READY, while the steps of begun ones go on', asyn
 
 it('never cuts a type that a Node.js worker has offered, also while that is away', async () => {
   let hooks = 0;
-  const options = { nodeGroup: 'mixed', runners: { resize: { run: () => '', before: () => void hooks++ } } };
+  const options = {
+    nodeGroup: 'mixed',
+    runners: {
+      resize: {
+        run: () => '',
+        before: () => {
+          hooks++;
+        },
+      },
+    },
+  };
   await suite.startWorker('node', options);
   await suite.stopWorkers('node');
   pollUntilEnd(suite.trackerAddress, 'mixed');

@@ -58,7 +58,9 @@ export async function startPackageExecutor(
     nodeId: `127.0.0.1:${port}`,
     port,
     events: () => (existsSync(file) ? readFileSync(file, 'utf8').trimEnd().split('\n') : []),
-    signal: async (signal) => void (child.kill(signal) && (await once(child, 'exit'))),
+    signal: async (signal) => {
+      if (child.kill(signal)) await once(child, 'exit');
+    },
   };
 }
 

@@ -35,7 +35,8 @@ export async function maven(cwd: string, ...words: string[]): Promise<void> {
   const command = systemPart('maven');
   for (let tries = 1; ; tries++)
     try {
-      return void (await run(command, ['-B', '-ntp', '-U', ...words], { cwd, env, maxBuffer: 1 << 26 }));
+      await run(command, ['-B', '-ntp', '-U', ...words], { cwd, env, maxBuffer: 1 << 26 });
+      return;
     } catch (error) {
       const { stdout = '' } = error as { stdout?: string };
       if (tries < 3 && stdout.includes('Could not transfer')) continue;

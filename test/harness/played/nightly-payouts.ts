@@ -26,8 +26,9 @@ export const flow = (optional = false): Job => ({
 });
 const runners: RunnersOf = (pay) => ({
   shard: ({ shard, signal }) => pay(`${shard?.index ?? 0}`).then(() => signal.throwIfAborted()),
-  batch: async ({ addParts }) =>
-    void (await addParts(['0', '1'].map((payload) => ({ name: `p${payload}`, type: 'pay', payload })))),
+  batch: async ({ addParts }) => {
+    await addParts(['0', '1'].map((payload) => ({ name: `p${payload}`, type: 'pay', payload })));
+  },
   flaky: ({ period, attempt }) => (attempt === 1 ? Promise.reject(new Error('busy')) : pay(period?.date ?? '')),
   hooked: { before: () => pay('0'), run: () => pay('1') },
   durable: durable(async ({ step, addParts }) => {

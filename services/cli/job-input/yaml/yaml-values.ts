@@ -47,7 +47,10 @@ export class YamlValues {
     const anchors = new Map<string, Node>();
     visit(document, {
       Node: (_key, node) => {
-        if (!isAlias(node)) return void (node.anchor && anchors.set(node.anchor, node));
+        if (!isAlias(node)) {
+          if (node.anchor) anchors.set(node.anchor, node);
+          return;
+        }
         const target = anchors.get(node.source);
         if (target === undefined)
           throw new YamlNodeError(

@@ -37,8 +37,9 @@ export function SkipButton({ schedule }: { schedule: Schedule }): JSX.Element {
   const at = num(schedule.next_fire_times?.[0]);
   const undo = num(schedule.skipped_time) === at;
   const button = undo ? changeTexts.unskip : changeTexts.skip;
-  const run = async (): Promise<undefined> =>
-    void (await call('ScheduleService/SkipNextTime', { node_group, task_id, undo }));
+  const run = async (): Promise<undefined> => {
+    await call('ScheduleService/SkipNextTime', { node_group, task_id, undo });
+  };
   const confirm = (): void =>
     ask({ title: `${button}: ${formatFire(at, zone)}`, body: <p>{changeTexts.skipHelp}</p>, button, run });
   return (

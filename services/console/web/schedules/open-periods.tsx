@@ -16,7 +16,9 @@ export function OpenPeriods({ schedule }: { schedule: Schedule }): JSX.Element |
       title: `${changeTexts.dismiss}: ${period}`,
       body: <p>{changeTexts.dismissHelp}</p>,
       button: changeTexts.dismiss,
-      run: async () => void (await call('ScheduleService/DismissPeriods', { node_group, task_id, period })),
+      run: async () => {
+        await call('ScheduleService/DismissPeriods', { node_group, task_id, period });
+      },
     });
   return (
     <section>

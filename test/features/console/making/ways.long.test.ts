@@ -118,7 +118,10 @@ it('an agent runs an archive at its start, and stops it at its booked memory', a
     join(suite.folder, 'agent'),
     ...settings.split(' '),
   ]);
-  onTestFinished(async () => void [await agent.stop(), server.close()]);
+  onTestFinished(async () => {
+    await agent.stop();
+    server.close();
+  });
   const failed = await eventually(
     async () => (await suite.client.list({ ...nameOf('grow'), states: ['FAILED'] })).instances[0],
   );

@@ -54,9 +54,9 @@ export async function startApiServer(): Promise<ApiServer> {
     'service-account-key-file': 'accounts.key',
     'service-account-signing-key-file': 'accounts.key',
   };
-  await start('kube-apiserver', systemPart('kube_apiserver'), flags, folder).ready(
-    async () => void (await kubectl('get --raw /readyz')),
-  );
+  await start('kube-apiserver', systemPart('kube_apiserver'), flags, folder).ready(async () => {
+    await kubectl('get --raw /readyz');
+  });
   start('controllers', join(dirname(systemPart('kube_apiserver')), 'kube-controller-manager'), {
     kubeconfig,
     'secure-port': '0',

@@ -65,7 +65,9 @@ async function run(root: string, words: readonly string[]): Promise<Container> {
     if (child.exitCode === null) process.kill(pid, signal);
     return (await ended)[0];
   };
-  onTestFinished(async () => void (await end('SIGKILL')));
+  onTestFinished(async () => {
+    await end('SIGKILL');
+  });
   const exec = (line: string): Promise<string> =>
     runTool('nsenter', ['--target', `${pid}`, '--mount', '--net', '--pid', ...user, 'sh', '-c', line], { env });
   await eventually(async () => child.exitCode !== null || exec(image.healthcheck), { everyMs: 200 });

@@ -30,8 +30,8 @@ it('a typed payload with a time and a decimal passes through Node.js, Python, Ja
   await go('build', '-race', '-o', join(suite.folder, 'relay'), join(sources, 'relay.go'));
   const [java, ...flags] = javaWith(suite.folder);
   python('-c', relayToJava, suite.consoleUrl);
-  void new Program(java, [...flags, 'Relay', suite.address]);
-  void new Program(join(suite.folder, 'relay'), [suite.address]);
+  new Program(java, [...flags, 'Relay', suite.address]);
+  new Program(join(suite.folder, 'relay'), [suite.address]);
   const payload = z.object({ total: z.string(), at: z.iso.datetime({ offset: true }) });
   const pay = jobType({ type: 'pay', node_group: 'node', payload });
   const arrived: unknown[] = [];

@@ -7,7 +7,9 @@ import { minuteMs } from '../../../harness/played/stage.js';
 const partIn = (node_group: string, type: string): JobPart => ({ name: 'x', as_job: true, node_group, type });
 
 function runnerOf(part: JobPart): Runner {
-  return async ({ runParts }) => void (await runParts('batch', [part]));
+  return async ({ runParts }) => {
+    await runParts('batch', [part]);
+  };
 }
 
 const runnersOf: RunnersOf = (pay) => ({

@@ -112,7 +112,10 @@ export class Tables {
     // An INSERT may leave out columns that have a default.
     const defined = this.#columns.get(name) ?? columns;
     const spec = this.specs.find((each) => name.endsWith(each.name) && hasColumns(each, defined));
-    if (spec === undefined) return void this.misfits++;
+    if (spec === undefined) {
+      this.misfits++;
+      return;
+    }
     const rows = this.#rows.get(spec) ?? [];
     this.#rows.set(spec, rows);
     this.found++;
