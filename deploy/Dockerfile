@@ -1,13 +1,9 @@
 # One image for every role, which is its first argument: job-tracker, job-client, task-tracker, console, standalone, or any
 # other lts command. From the root of the repository, or of the unpacked npm package:
 #   docker build -f deploy/Dockerfile -t light-task-scheduler .
-ARG NODE_VERSION=24.23.0
+ARG NODE_VERSION=26.15.1
 
 FROM node:${NODE_VERSION}-trixie-slim AS build
-# better-sqlite3 is compiled where no binary of it fits.
-RUN apt-get update \
-  && apt-get install -y --no-install-recommends python3 make g++ \
-  && rm -rf /var/lib/apt/lists/*
 WORKDIR /build
 COPY package*.json ./
 # The npm package is already built, and has no lock file.

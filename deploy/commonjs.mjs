@@ -1,5 +1,5 @@
-// Writes dist/commonjs/, a copy of the libraries for loaders that cannot `require` an ES module: Jest, and Node.js before
-// 20.19. The conditions `module-sync` and `module` in package.json keep newer Node.js and bundlers on the ES modules.
+// Writes dist/commonjs/, a copy of the libraries for loaders that cannot `require` an ES module, such as Jest.
+// The conditions `module-sync` and `module` in package.json keep Node.js and bundlers on the ES modules.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { transform } from 'esbuild';

@@ -8,9 +8,8 @@ import { closeSync, existsSync, openSync, readFileSync, rmSync, statSync, writeS
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { build, isBuilt, npmCommand, root } from './build.mjs';
-import { nodeDir } from './node-headers.mjs';
 
-const minNodeVersion = 20;
+const minNodeVersion = 26;
 
 const log = (text) => process.stderr.write(`${text}\n`);
 
@@ -31,22 +30,16 @@ function isInstalled() {
 /** Runs npm: the same one that started this script, if there is one. */
 function npm(args) {
   const [command, first] = npmCommand();
-  const env = { ...process.env, npm_config_nodedir: nodeDir };
-  const { status, error } = spawnSync(command, [...first, ...args], { cwd: root, env, stdio: ['ignore', 2, 2] });
+  const { status, error } = spawnSync(command, [...first, ...args], { cwd: root, stdio: ['ignore', 2, 2] });
   if (error) log(`npm cannot be started: ${error.message}`);
   return error === undefined && status === 0;
 }
 
 function install() {
-  log('Installing packages (npm ci; the first time takes about three minutes if better-sqlite3 must be compiled) …');
+  log('Installing packages (npm ci) …');
   if (npm(['ci', '--no-audit', '--no-fund'])) return;
   fail(
-    [
-      'npm ci failed; the reason is above. Often it is one of these:',
-      '  no way to the package registry: check the network and `npm config get registry`;',
-      '  no compiler for better-sqlite3: install python3, make and g++ (Debian: sudo apt-get install python3 make g++).',
-      'Then run the same command again.',
-    ].join('\n'),
+    'npm ci failed; the reason is above. Check the network and `npm config get registry`, and run the command again.',
   );
 }
 

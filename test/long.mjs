@@ -17,7 +17,7 @@ const tests = (...paths) => [join(root, 'test/run.mjs'), '--project', 'long', `-
 
 /** What the paths of the files of each part match. A file belongs to the first part that fits. */
 const pathsOf = {
-  install: [/getting-started\/(install|node-versions)/],
+  install: [/getting-started\/install/],
   deploy: [/deploy\/tools\//],
   applications: [/bundlers\/(nest|next)/, /outbox\/orms/],
   rolling: [/upgrade\/rolling/],
@@ -82,7 +82,7 @@ const parts = {
     run: testsOf('sizes'),
   },
   install: {
-    checks: 'npm install from a folder, a tarball and a git address, and the unit tests on each supported Node.js',
+    checks: 'npm install from a folder, a tarball and a git address',
     minutes: 15,
     run: testsOf('install'),
   },

@@ -80,7 +80,7 @@ export default defineConfig({
     maxWorkers: 2 * availableParallelism(),
     passWithNoTests: leftOut.length > 0,
     projects: [
-      // From the source. All others run as compiled, since worker threads cannot load TypeScript on Node 20.
+      // From the source. All others run as compiled, since worker threads do not find a .ts file by its .js name.
       suite('unit', filesOf(root, ['unit']), {
         root,
         setupFiles: ['test/kit/declare-parts.ts', 'test/kit/seed-properties.ts'],

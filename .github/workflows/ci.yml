@@ -18,7 +18,7 @@ jobs:
     # .ci/run installs the servers that the tests start, which needs root on Debian. The tests also need an init to reap
     # orphaned processes, and the capabilities to mount a small disk and to run strace.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --init --cap-add SYS_ADMIN --cap-add SYS_PTRACE --security-opt apparmor=unconfined
     timeout-minutes: 60
     steps:
@@ -46,14 +46,14 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - run: npm run demo
       - run: npm test
 
   # Not part of .ci/run, which must also pass with a registry mirror that serves no advisories.
   audit:
     runs-on: ubuntu-latest
-    container: node:24-bookworm
+    container: node:26-bookworm
     timeout-minutes: 10
     steps:
       - uses: actions/checkout@v7

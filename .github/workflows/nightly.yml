@@ -12,7 +12,7 @@ permissions:
 jobs:
   list:
     runs-on: ubuntu-latest
-    container: node:24-bookworm
+    container: node:26-bookworm
     timeout-minutes: 15
     outputs:
       parts: ${{ steps.list.outputs.parts }}
@@ -34,7 +34,7 @@ jobs:
         part: ${{ fromJSON(needs.list.outputs.parts) }}
     runs-on: ubuntu-latest
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       # The last two options let bubblewrap make a root and a network.
       options: --init --cap-add SYS_ADMIN --cap-add SYS_PTRACE --security-opt apparmor=unconfined --cap-add NET_ADMIN --security-opt seccomp=unconfined
     timeout-minutes: 300
@@ -61,22 +61,6 @@ jobs:
         env:
           PART: ${{ matrix.part }}
 
-  # The oldest supported release.
-  node-20:
-    runs-on: ubuntu-latest
-    container:
-      image: node:20-bookworm
-      options: --init --cap-add SYS_ADMIN --cap-add SYS_PTRACE --security-opt apparmor=unconfined
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@v7
-        with:
-          persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v3
-      - uses: actions/setup-go@v7
-        with: { go-version: stable, cache: false }
-      - run: .ci/run
-
   postgres:
     strategy:
       fail-fast: false
@@ -85,7 +69,7 @@ jobs:
         package: [postgresql-14, postgresql]
     runs-on: ubuntu-latest
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --init --cap-add SYS_ADMIN --cap-add SYS_PTRACE --security-opt apparmor=unconfined
     timeout-minutes: 60
     steps:

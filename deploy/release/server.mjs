@@ -1,18 +1,20 @@
 // `npm run pack:server [-- FOLDER]`: packs the server for this platform, with the Node.js that runs this script, as an
-// archive and as a Python wheel. The packages are those of the checkout, so the native one fits that Node.js.
+// archive and as a Python wheel. The packages are those of the checkout.
 import { execFileSync } from 'node:child_process';
 import { chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, relative, resolve } from 'node:path';
-import { create, extract } from 'tar';
+import { createSync, extractSync } from 'tar';
 import { npmCommand, root } from '../build.mjs';
 
 /** @type {(name: string) => any} */
 const readJson = (name) => JSON.parse(readFileSync(join(root, name), 'utf8'));
 const node = realpathSync(process.execPath);
 
-/** Sources and object files of SQLite, which are ten times the size of its library. */
-const sqliteBuildFiles = /^node_modules\/better-sqlite3\/(deps|src|build\/(?!Release$|Release\/better_sqlite3\.node$))/;
+/** The sources of SQLite, and its binaries for other platforms. */
+const unusedSqliteFiles = new RegExp(
+  `^node_modules/better-sqlite3/(deps|src|prebuilds/(?!${process.platform}-${process.arch}[.]))`,
+);
 
 /** Returns the licence of the running Node.js. Throws if that program would not run on another machine. */
 function nodeLicence() {
@@ -39,13 +41,13 @@ function copyPackage(folder, scratch) {
   const args = [...first, 'pack', '--ignore-scripts', '--silent', '--pack-destination', scratch];
   const packed = execFileSync(npm, args, { cwd: root, encoding: 'utf8' }).trim();
   mkdirSync(folder, { recursive: true });
-  extract({ file: join(scratch, packed), cwd: folder, strip: 1, sync: true });
+  extractSync({ file: join(scratch, packed), cwd: folder, strip: 1 });
   for (const [path, { dev }] of Object.entries(readJson('package-lock.json').packages)) {
     // An optional package for another platform is not installed.
     if (path === '' || dev || !existsSync(join(root, path))) continue;
     // Nested packages have entries of their own.
     /** @type {(file: string) => boolean} */
-    const filter = (file) => basename(file) !== 'node_modules' && !sqliteBuildFiles.test(relative(root, file));
+    const filter = (file) => basename(file) !== 'node_modules' && !unusedSqliteFiles.test(relative(root, file));
     cpSync(join(root, path), join(folder, path), { recursive: true, dereference: true, filter });
   }
 }
@@ -66,7 +68,7 @@ function packServer(output) {
     chmodSync(join(server, 'bin/lts'), 0o755);
     mkdirSync(output, { recursive: true });
     const archive = join(output, `${name}.tar.gz`);
-    create({ file: archive, cwd: scratch, gzip: true, portable: true, sync: true }, [name]);
+    createSync({ file: archive, cwd: scratch, gzip: true, portable: true }, [name]);
     process.stdout.write(`${archive}\n`);
     execFileSync('python3', [join(root, 'deploy/release/server_wheel.py'), server, version, output], {
       stdio: 'inherit',

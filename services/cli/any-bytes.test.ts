@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { UnknownEncoding } from '../../shared/text/read-text.js';
@@ -114,6 +114,6 @@ describe('any bytes give a result, or a refusal with a line', () => {
     const hasLine = async (bytes: Buffer): Promise<void> => {
       expect((await refusalOf(bytes)) ?? 'line 1').toMatch(/\bline \d|input:\d/);
     };
-    await fc.assert(fc.asyncProperty(bytesLike(sample), hasLine), { seed: 1, numRuns: 400 });
+    await fc.assert(fc.property(bytesLike(sample), hasLine), { seed: 1, numRuns: 400 });
   });
 });

@@ -1,11 +1,11 @@
-import { createServer } from 'node:http2';
+import { createServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { lts } from '../../test/kit/lts.js';
 
 it.each([401, 403, 502])('the command names a proxy that answers %i, and what helps', async (http) => {
   const proxy = createServer();
-  proxy.on('stream', (stream) => {
+  proxy.on('stream', (stream: ServerHttp2Stream) => {
     stream.respond({ ':status': http });
     stream.end('<html>no</html>');
   });

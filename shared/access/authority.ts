@@ -1,5 +1,7 @@
 import { createPrivateKey, randomBytes, webcrypto, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
+// The library of certificates needs this polyfill before it is loaded.
+import 'reflect-metadata';
 import * as x509 from '@peculiar/x509';
 import { serverName } from './access.js';
 import { pemBlocks } from './access-folder.js';

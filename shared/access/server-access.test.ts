@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { Metadata, Server } from '@grpc/grpc-js';
+import 'reflect-metadata';
 import * as x509 from '@peculiar/x509';
 import { afterAll, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { VirtualClock } from '../../test/kit/virtual-clock.js';

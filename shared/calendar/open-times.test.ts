@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { checkedEntry } from '../catalog/entries.js';
 import { kindNamed } from '../catalog/kinds.js';
@@ -37,7 +37,7 @@ it.each([
   ]);
 });
 
-it('decides each half hour as a reference that reads the rules one by one', () => {
+it('decides each half hour as a reference that reads the rules one by one', async () => {
   const dateOf = (day: number): string => new Date(day * 86_400_000).toISOString().slice(0, 10);
   const weekdays = ['SUN', 'MON', 'TUE', 'WED', 'THU', 'FRI', 'SAT'];
   const clockOf = (slot: number): string => `${Math.floor(slot / 2)}:${slot % 2 === 0 ? '00' : '30'}`;
@@ -54,7 +54,7 @@ it('decides each half hour as a reference that reads the rules one by one', () =
     return { days: [ends.map((end) => weekdays[end as number] ?? end).join('..')], hours, open: a % 2 === 0, fits };
   });
   const rules = fc.array(rule, { maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(rules, rules, rules, day, (own, a, b, first) => {
       const all: Record<string, Calendar> = {
         own: { bases: ['a', 'b'], rules: own },

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Calendar } from '../grpc/generated/lts/v1/Calendar.js';
 import type { Job } from '../grpc/generated/lts/v1/Job.js';
@@ -88,9 +88,9 @@ describe('shift and open_day', () => {
     );
   }
 
-  it('moves each day as a walk from day to day does', () => {
+  it('moves each day as a walk from day to day does', async () => {
     const days = fc.uniqueArray(fc.integer({ min: 1, max: 31 }), { minLength: 1, maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(calendars, days, fc.boolean(), (calendar, listed, isNext) => {
         const shift = isNext ? 'CALENDAR_SHIFT_NEXT' : 'CALENDAR_SHIFT_PREVIOUS';
         expectDays(
@@ -106,8 +106,8 @@ describe('shift and open_day', () => {
     );
   });
 
-  it('takes the n-th open day of each month', () => {
-    fc.assert(
+  it('takes the n-th open day of each month', async () => {
+    await fc.assert(
       fc.property(calendars, fc.constantFrom(1, 2, 10, 22, -1, -3, -21), (calendar, n) => {
         expectDays(calendar, { cron_expression: '0 9,17 * * *', calendar: { name: 'c', open_day: n } }, (open) =>
           [...new Set(dates.map((_, i) => dateOf(i).slice(0, 7)))].flatMap((month) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { LtsError } from '../errors/lts-error.js';
 import { parseConnect } from '../registry/registries/zookeeper/servers.js';
@@ -25,18 +25,18 @@ const texts = fc
   .array(fc.oneof(marks, marks, marks, fc.string({ unit: 'binary', maxLength: 3 })), { maxLength: 6 })
   .map((parts) => parts.join(''));
 
-it('reads any text as addresses of trackers that can be written again, or refuses it', () => {
+it('reads any text as addresses of trackers that can be written again, or refuses it', async () => {
   const outcomes = new Set<boolean>();
   const holds = (text: string): void => {
     const { success, data = [] } = list(address()).schema.safeParse(text);
     outcomes.add(success && data.length > 0);
     expect(data.map((each) => parseAddress(formatAddress(each)))).toEqual(data);
   };
-  fc.assert(fc.property(texts, holds), seeded);
+  await fc.assert(fc.property(texts, holds), seeded);
   expect(outcomes.size).toBe(2);
 });
 
-it('reads any text as servers of ZooKeeper, or refuses it with CONFIG_INVALID', () => {
+it('reads any text as servers of ZooKeeper, or refuses it with CONFIG_INVALID', async () => {
   const outcomes = new Set<string>();
   const outcomeOf = (text: string): string => {
     try {
@@ -46,7 +46,7 @@ it('reads any text as servers of ZooKeeper, or refuses it with CONFIG_INVALID', 
       return error instanceof LtsError ? error.reason : String(error);
     }
   };
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (text) => void outcomes.add(outcomeOf(text))),
     seeded,
   );

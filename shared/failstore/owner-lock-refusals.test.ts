@@ -67,9 +67,9 @@ describe('better-sqlite3 without its native build', () => {
     const open = (): never => {
       throw new Error('Could not locate the bindings file. Tried:\n → /a/b.node');
     };
-    expect(() => requireNativeBuild(open)).toThrow(/^better-sqlite3 has no native build.*npm rebuild better-sqlite3/);
+    expect(() => requireNativeBuild(open)).toThrow(/^better-sqlite3 has no native build.*npm run build-release/);
     expect(() => requireNativeBuild()).not.toThrow();
-    expect(() => requireNativeBuild(open)).toThrow(/pnpm approve-builds.*dataDir: false/);
+    expect(() => requireNativeBuild(open)).toThrow(/node_modules\/better-sqlite3.*dataDir: false/);
   });
 
   it.each(['Bun', 'Deno'])('is reported without that command on %s, where no build helps', (runtime) => {
@@ -79,7 +79,7 @@ describe('better-sqlite3 without its native build', () => {
     process.versions[runtime.toLowerCase()] = '1.0.0';
     try {
       expect(() => requireNativeBuild(open)).toThrow(
-        new RegExp(`^${runtime} cannot load(?!.*rebuild).*dataDir: false`),
+        new RegExp(`^${runtime} cannot load(?!.*build-release).*dataDir: false`),
       );
     } finally {
       delete process.versions[runtime.toLowerCase()];

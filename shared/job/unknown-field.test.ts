@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import protobuf from 'protobufjs';
 import { expect, it } from 'vitest';
 import { asRepeated, decodeJob, encodeJob, jobMessage } from '../grpc/codecs/job-codec.js';
@@ -80,7 +80,7 @@ it('takes the forms that other encoders choose', () => {
   expect(forms.map((bytes) => unknownField(Buffer.from(bytes)))).toEqual([undefined, undefined, undefined]);
 });
 
-it('lets no bytes pass that read as another job after a retry has cut fields out of them', () => {
+it('lets no bytes pass that read as another job after a retry has cut fields out of them', async () => {
   const cut = ['parent', 'repeats', 'known_result', 'rerun'];
   const rest = (bytes: Buffer): unknown => Object.entries(decodeJob(bytes)).filter(([name]) => !cut.includes(name));
   const tag = fc.tuple(fc.constantFrom(2, 6, 7, 8, 10, 33, 36, 37, 39, 1_900), fc.constantFrom(0, 0, 2, 2, 1, 3, 4, 5));
@@ -98,7 +98,7 @@ it('lets no bytes pass that read as another job after a retry has cut fields out
       .finish(),
     ...value,
   ]);
-  const jobs = fc.sample(fc.array(fc.oneof(field, piece), { minLength: 1, maxLength: 4 }), {
+  const jobs = await fc.sample(fc.array(fc.oneof(field, piece), { minLength: 1, maxLength: 4 }), {
     seed: 1,
     numRuns: 20_000,
   });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type PlainDay, quartzCrons, type RandomCron, unixCrons } from '../../test/kit/random-cron.js';
 import { cron, type CronDialect } from './cron.js';
@@ -59,8 +59,8 @@ describe('a random expression', () => {
     ['QUARTZ', quartzCrons],
   ] as const)(
     'in %s has exactly the fires that a check of every second finds, in order',
-    (dialect: CronDialect, crons) => {
-      fc.assert(
+    async (dialect: CronDialect, crons) => {
+      await fc.assert(
         fc.property(crons, starts, (random, from) => {
           const timetable = cron({
             expression: random.text,
@@ -77,8 +77,8 @@ describe('a random expression', () => {
     },
   );
 
-  it('returns the same fire for every instant up to it', () => {
-    fc.assert(
+  it('returns the same fire for every instant up to it', async () => {
+    await fc.assert(
       fc.property(quartzCrons, starts, fc.double({ min: 0, max: 1, noNaN: true }), ({ text }, from, part) => {
         const timetable = cron({
           expression: text,

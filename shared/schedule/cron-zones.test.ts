@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type RandomCron, unixCrons } from '../../test/kit/random-cron.js';
 import { SlowZone } from '../../test/kit/slow-zone-fires.js';
@@ -103,13 +103,13 @@ describe('a time zone', () => {
     },
   );
 
-  it('has the right fires of random expressions around random jumps', () => {
+  it('has the right fires of random expressions around random jumps', async () => {
     const around = zones.flatMap(([zone, year]) =>
       jumps(zone, year)
         .slice(-4)
         .map((slow) => ({ zone, slow })),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         unixCrons,
         fc.constantFrom(...around),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { bounded } from './schedule-plan.js';
 import { grid } from './grid.js';
@@ -34,8 +34,8 @@ describe('a bounded timetable', () => {
 });
 
 describe('a set of numbers', () => {
-  it('finds the same next member as a check of each number', () => {
-    fc.assert(
+  it('finds the same next member as a check of each number', async () => {
+    await fc.assert(
       fc.property(fc.uniqueArray(fc.integer({ min: 0, max: 63 })), fc.integer({ min: 0, max: 64 }), (numbers, from) => {
         const expected = Array.from({ length: 64 }, (_, index) => index).find(
           (number) => number >= from && numbers.includes(number),

@@ -1,5 +1,5 @@
 import { CronExpressionParser } from 'cron-parser';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { unixCrons } from '../../test/kit/random-cron.js';
 import { cron } from './cron.js';
@@ -82,9 +82,9 @@ describe('an expression in dialect UNIX', () => {
 
   // cron-parser is right here, except that it refuses duplicates, and treats a star with a step in a day field as a
   // restriction, which cronie does not.
-  it('fires in UTC at the times of cron-parser', () => {
+  it('fires in UTC at the times of cron-parser', async () => {
     let compared = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(unixCrons, ({ text }) => {
         const [, , day = '', , weekday = ''] = text.split(' ');
         fc.pre(

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Mask } from './mask.js';
 import { formsOf } from './secret-forms.js';
@@ -23,7 +23,7 @@ it.each([
   expect(maskOf(value).hide(`a%20b\\n&lt; (${written}) %E2%82%AC`)).toBe('a%20b\\n&lt; (***) %E2%82%AC');
 });
 
-it('hides base64 of a value within longer data, in both alphabets', () => {
+it('hides base64 of a value within longer data, in both alphabets', async () => {
   const texts = fc.tuple(fc.string(), fc.stringMatching(/^[!-~]{8,40}$/), fc.string());
   const property = fc.property(texts, fc.constantFrom('base64', 'base64url'), ([before, secret, after], encoding) => {
     const encoded = Buffer.from(before + secret + after).toString(encoding);
@@ -31,7 +31,7 @@ it('hides base64 of a value within longer data, in both alphabets', () => {
     // One character at each end has bits of the neighbours, too.
     expect(encoded.length - shown.length).toBeGreaterThanOrEqual(Math.floor((secret.length * 4) / 3) - 1);
   });
-  fc.assert(property, { seed: 1, numRuns: 200 });
+  await fc.assert(property, { seed: 1, numRuns: 200 });
   // echo 1234 | base64
   expect(maskOf('1234').hide('MTIzNAo=')).toBe('***Ao=');
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { balanceShards, type ShardWorker } from './balance-shards.js';
 
@@ -33,11 +33,11 @@ describe('balanceShards', () => {
     expect(spread(1, [worker('a', 5), worker('b', 2)])).toEqual([[], [0]]);
   });
 
-  it('moves as few shards as any equal spread does', () => {
+  it('moves as few shards as any equal spread does', async () => {
     const nodes = fc.subarray(['a', 'b', 'c', 'd'], { minLength: 1 });
     const lasts = fc.array(fc.constantFrom('a', 'b', 'c', 'd', 'gone'), { minLength: 1, maxLength: 6 });
-    fc.assert(
-      fc.property(nodes, lasts, fc.infiniteStream(fc.nat(2)), (ids, ran, loads) => {
+    await fc.assert(
+      fc.property(nodes, lasts, fc.iterator(fc.nat(2)), (ids, ran, loads) => {
         const last = new Map(ran.entries());
         const workers = ids.map((nodeId) => worker(nodeId, loads.next().value));
         const shares = spread(ran.length, workers, last);

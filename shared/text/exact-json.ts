@@ -1,6 +1,6 @@
 /*
  * JSON.parse rounds every number to a double: 2064875200729235458 becomes …5500, and 1e400 is written back as null. Here such
- * numbers keep their text. Node.js 20 has no JSON.rawJSON.
+ * numbers keep their text.
  */
 
 /** A number of JSON that a double may not hold. */

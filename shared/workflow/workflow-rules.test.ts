@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { workflowRules } from '../../test/kit/workflow-rules.js';
 import type { Edge } from '../grpc/generated/lts/v1/Edge.js';
@@ -95,8 +95,10 @@ const anAction = fc.constantFrom('FAILURE_ACTION_GO_ON' as const, 'FAILURE_ACTIO
 const seeded = { seed: 36, numRuns: 3_000 };
 
 /** Checks a promise on random runs, with both actions after a failure. */
-function forAllRuns(check: (given: Case, played: Played, stepOf: (name?: string) => Step) => void): void {
-  fc.assert(
+async function forAllRuns(
+  check: (given: Case, played: Played, stepOf: (name?: string) => Step) => void,
+): Promise<void> {
+  await fc.assert(
     fc.property(aCase, anOrder, anAction, (given, order, onFailure) =>
       check(
         given,
@@ -109,8 +111,8 @@ function forAllRuns(check: (given: Case, played: Played, stepOf: (name?: string)
 }
 
 describe('random workflows', () => {
-  it('begin no step without `any` before all that it follows has ended, also through steps that do not run', () => {
-    forAllRuns((_, { began, ended }, stepOf) => {
+  it('begin no step without `any` before all that it follows has ended, also through steps that do not run', async () => {
+    await forAllRuns((_, { began, ended }, stepOf) => {
       const followed = ({ any, after = [] }: Step): string[] =>
         any ? [] : after.flatMap(({ step = '' }) => (began.has(step) ? [step] : followed(stepOf(step))));
       for (const [name, turn] of began)
@@ -119,8 +121,8 @@ describe('random workflows', () => {
     });
   });
 
-  it('run no step downstream of a failure, except past FAILURE, ALWAYS or `any`', () => {
-    forAllRuns(({ failing }, { began }, stepOf) => {
+  it('run no step downstream of a failure, except past FAILURE, ALWAYS or `any`', async () => {
+    await forAllRuns(({ failing }, { began }, stepOf) => {
       /** For each way from a step down to this one: whether something on it lets a failure pass. */
       const ways = (from: string, { any, after = [] }: Step): boolean[] =>
         after.flatMap(({ step, when }) => {
@@ -136,8 +138,8 @@ describe('random workflows', () => {
     });
   });
 
-  it('succeed only if each failure was optional, or had a handler that ran or that a person counted as succeeded', () => {
-    forAllRuns(({ steps, failing, rerun }, { began, succeeded }, stepOf) => {
+  it('succeed only if each failure was optional, or had a handler that ran or that a person counted as succeeded', async () => {
+    await forAllRuns(({ steps, failing, rerun }, { began, succeeded }, stepOf) => {
       const handlers = steps.filter(({ name = '' }) => began.has(name) || rerun?.succeeded_steps.includes(name));
       const handled = handlers.flatMap(({ after = [] }) => after.filter(({ when }) => when === 'EDGE_WHEN_FAILURE'));
       const open = [...failing].filter(
@@ -147,8 +149,8 @@ describe('random workflows', () => {
     });
   });
 
-  it('run the same steps whatever the order of their ends, as a slow reference does', () => {
-    fc.assert(
+  it('run the same steps whatever the order of their ends, as a slow reference does', async () => {
+    await fc.assert(
       fc.property(aCase, anOrder, ({ steps, failing }, order) => {
         const running = steps.filter((step) => fateOf(step, steps, failing).runs).map(({ name }) => name ?? '');
         expect(ranIn(play({ steps, failing }, order))).toEqual(running.toSorted());

@@ -70,7 +70,7 @@ export class FakeZooKeeper {
     socket.on('close', () => this.#sockets.delete(socket));
     let pending = Buffer.alloc(0);
     let shaken = false;
-    socket.on('data', (bytes) => {
+    socket.on('data', (bytes: Buffer) => {
       pending = Buffer.concat([pending, bytes]);
       while (pending.length >= 4 && pending.length >= 4 + pending.readInt32BE(0)) {
         const frame = pending.subarray(4, 4 + pending.readInt32BE(0));

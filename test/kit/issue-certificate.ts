@@ -1,5 +1,6 @@
 import { KeyObject, webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
+import 'reflect-metadata';
 import * as x509 from '@peculiar/x509';
 
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;

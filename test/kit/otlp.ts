@@ -5,7 +5,7 @@ import { json } from 'node:stream/consumers';
 import { context, trace } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http';
-import { BasicTracerProvider, BatchSpanProcessor, type SpanProcessor } from '@opentelemetry/sdk-trace-base';
+import { TracerProvider, BatchSpanProcessor, type SpanProcessor } from '@opentelemetry/sdk-trace';
 import { eventually } from './eventually.js';
 
 /** A span in the JSON form of OTLP, with its attributes by name. */
@@ -59,8 +59,11 @@ export class OtlpReceiver {
 
 /** Sets up OpenTelemetry's SDK in this thread, as an application does. Returns the function that removes it. */
 export function startSdk(url: string, exportIntervalMs: number, ...more: SpanProcessor[]): () => Promise<void> {
-  const batches = new BatchSpanProcessor(new OTLPTraceExporter({ url }), { scheduledDelayMillis: exportIntervalMs });
-  const provider = new BasicTracerProvider({ spanProcessors: [batches, ...more] });
+  const batches = new BatchSpanProcessor({
+    exporter: new OTLPTraceExporter({ url }),
+    scheduledDelayMillis: exportIntervalMs,
+  });
+  const provider = new TracerProvider({ spanProcessors: [batches, ...more] });
   trace.setGlobalTracerProvider(provider);
   context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
   return () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 // Makes random cron expressions with their meaning as plain sets and conditions, so that a slow and obvious check can
 // say when they fire.

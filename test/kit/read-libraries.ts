@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { API, type Checker, type Symbol as TypeSymbol } from 'typescript/unstable/sync';
+import { API, type Checker, type Symbol as TypeSymbol } from 'typescript/sync';
 
 interface Manifest {
   name: string;
@@ -33,7 +33,7 @@ export function readLibraries<T>(
   writeFileSync(project, JSON.stringify({ files: doors.map(([, file]) => file), compilerOptions }));
   const api = new API({ cwd: root });
   try {
-    const [opened] = api.updateSnapshot({ openProjects: [project] }).getProjects();
+    const [opened] = api.createSnapshot({ openProjects: [project] }).getProjects();
     if (opened === undefined) throw new Error(`${project} cannot be opened`);
     return doors.map(([door, file]) => {
       const source = opened.program.getSourceFile(file);

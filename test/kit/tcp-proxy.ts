@@ -142,8 +142,8 @@ export class TcpProxy {
     server.on('close', () => this.#end(pair));
     server.on('end', () => client.end());
     client.on('end', () => server.end());
-    client.on('data', (bytes) => this.#pass(pair, 'up', bytes));
-    server.on('data', (bytes) => this.#pass(pair, 'down', bytes));
+    client.on('data', (bytes: Buffer) => this.#pass(pair, 'up', bytes));
+    server.on('data', (bytes: Buffer) => this.#pass(pair, 'down', bytes));
   }
 
   #pass(pair: Pair, direction: Direction, bytes: Buffer): void {

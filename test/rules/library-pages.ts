@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
-import { type Node, SyntaxKind } from 'typescript/unstable/ast';
-import { type Checker, type Symbol as TypeSymbol, SymbolFlags } from 'typescript/unstable/sync';
+import { type Node, SyntaxKind } from 'typescript/ast';
+import { type Checker, type Symbol as TypeSymbol, SymbolFlags } from 'typescript/sync';
 import { packageRoot } from '../../shared/package-root.js';
 import { readLibraries } from '../kit/read-libraries.js';
 import { commonFirst, isOutputOnly, isPublic } from './field-order.js';

@@ -1,4 +1,4 @@
-import { type Checker, type Symbol as TypeSymbol, SymbolFlags, type Type, TypeFlags } from 'typescript/unstable/sync';
+import { type Checker, type Symbol as TypeSymbol, SymbolFlags, type Type, TypeFlags } from 'typescript/sync';
 import { readLibraries } from '../kit/read-libraries.js';
 import type { Facts } from './promises.js';
 

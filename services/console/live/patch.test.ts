@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type Patch, patched, patchOf } from './patch.js';
 
@@ -20,8 +20,8 @@ const textOf = (given: unknown): string =>
       : Object.fromEntries(Object.entries(each).toSorted(([a], [b]) => a.localeCompare(b))),
   );
 
-it('a patch turns any answer into any other, and leaves the former one as it is', () => {
-  fc.assert(
+it('a patch turns any answer into any other, and leaves the former one as it is', async () => {
+  await fc.assert(
     fc.property(value, value, (first, second) => {
       const [before, after] = [sent({ data: first }), sent({ data: second })];
       expect(textOf(patched(before, sent<Patch>(patchOf(before, after) ?? {})))).toBe(textOf(after));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Member } from '../../../shared/registry/registry.js';
 import { assign, type Assignment, type AssignmentInput } from './assign.js';
@@ -92,8 +92,8 @@ const countsOf = (owners: readonly string[], names: readonly string[]): number[]
   names.map((name) => owners.filter((owner) => owner === name).length);
 
 describe('assign to several owners', () => {
-  it('is even, gives all partitions to candidates, and moves as few as possible', () => {
-    fc.assert(
+  it('is even, gives all partitions to candidates, and moves as few as possible', async () => {
+    await fc.assert(
       fc.property(steps, fc.integer({ min: 1, max: 70 }), (played, partitions) => {
         const world = new World();
         let before: Assignment | undefined;
@@ -117,8 +117,8 @@ describe('assign to several owners', () => {
     );
   });
 
-  it('gives the same result for members in any order', () => {
-    fc.assert(
+  it('gives the same result for members in any order', async () => {
+    await fc.assert(
       fc.property(steps, fc.integer({ min: 1, max: 70 }), (played, partitions) => {
         const world = new World();
         for (const step of played) world.play(step);

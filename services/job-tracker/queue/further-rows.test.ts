@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { sized } from '../../../test/kit/sized.js';
 import type { DemandsRead, FurtherSizes, RowsRead, SeekRead } from './further-rows.js';
@@ -265,7 +265,7 @@ describe('FurtherRows', () => {
     expect(fixture.reads - reads).toBe(1);
   });
 
-  it('finds the first row that a free worker runs, whatever arrives, leaves or is on its way', () => {
+  it('finds the first row that a free worker runs, whatever arrives, leaves or is on its way', async () => {
     const types = ['a', 'b', 'c', 'd'];
     const free = fc.subarray(types, { minLength: 1 });
     const arrival = {
@@ -291,7 +291,7 @@ describe('FurtherRows', () => {
       demands: fc.integer({ min: 1, max: 4 }),
       segments: fc.integer({ min: 2, max: 20 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, fc.array(operation, { maxLength: 150, size: 'max' }), (max, operations) => {
         const fixture = new Fixture(6, max);
         fixture.untyped = operations.length % 3 === 0 ? 40 : 0;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ReadyRow } from '../store/queue-rows.js';
 import { compareReady } from '../store/ready-key.js';
@@ -24,9 +24,9 @@ const drain = (set: ReadySet): number[] => {
 };
 
 describe('ReadySet', () => {
-  it('knows the earliest due time over all priorities', () => {
+  it('knows the earliest due time over all priorities', async () => {
     const keys = fc.array(fc.tuple(fc.integer({ min: -3, max: 3 }), fc.nat(50)), { maxLength: 30 });
-    fc.assert(
+    await fc.assert(
       fc.property(keys, fc.nat(5), (all, taken) => {
         const set = new ReadySet(100, true);
         const rows = all.map(([priority, dueAt], seq) => row(seq, priority, dueAt));
@@ -76,7 +76,7 @@ describe('ReadySet', () => {
     expect([boundary?.seq, set.whole, drain(set)]).toEqual([6, false, [7, 8]]);
   });
 
-  it('returns every row exactly once and in order, whatever stays in the store', () => {
+  it('returns every row exactly once and in order, whatever stays in the store', async () => {
     const operation = fc.oneof(
       fc.record({
         kind: fc.constant('arrive' as const),
@@ -86,7 +86,7 @@ describe('ReadySet', () => {
       fc.record({ kind: fc.constant('take' as const) }),
       fc.record({ kind: fc.constant('reset' as const) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(operation, { maxLength: 200 }), (operations) => {
         const set = new ReadySet(4, true);
         const stored: ReadyRow[] = [];

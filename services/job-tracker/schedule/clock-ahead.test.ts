@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
@@ -313,8 +313,8 @@ describe('a schedule whose clock was ahead', () => {
     fc.record({ ahead: fc.constantFrom(0, 0, 10 * minute, hour, 100 * minute) }),
     fc.constant({ pause: true }),
   );
-  it('runs no time twice and skips none when it is resumed, however often the clock jumps', () => {
-    fc.assert(
+  it('runs no time twice and skips none when it is resumed, however often the clock jumps', async () => {
+    await fc.assert(
       fc.property(
         fc.array(step, { maxLength: 30 }),
         fc.constantFrom('SKIP', 'FIRE_ONCE', 'FIRE_ALL'),

@@ -1,11 +1,11 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { RunCounts } from './run-counts.js';
 import { RunTotals } from './run-totals.js';
 
-it('puts each duration into the bucket of its power of 4, and keeps the exact sum', () => {
+it('puts each duration into the bucket of its power of 4, and keeps the exact sum', async () => {
   const nearBound = fc.tuple(fc.nat(14), fc.integer({ min: -1, max: 1 })).map(([power, by]) => 4 ** power + by);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(nearBound, fc.integer({ min: -10, max: 1e9 }))), (durations) => {
       const totals = new RunTotals();
       const expected = Array.from({ length: 15 }, () => 0);

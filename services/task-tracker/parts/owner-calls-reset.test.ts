@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createServer } from 'node:http2';
+import { createServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { systemClock } from '../../../shared/time/clock.js';
@@ -7,7 +7,7 @@ import { OwnerCalls } from './owner-calls.js';
 
 it('repeats a call that a proxy resets, as nginx does when its gateway dies', async () => {
   let tries = 0;
-  const proxy = createServer().on('stream', (stream) => {
+  const proxy = createServer().on('stream', (stream: ServerHttp2Stream) => {
     stream.on('error', () => undefined).resume();
     stream.respond({ 'content-type': 'application/grpc' }, { waitForTrailers: true });
     if (++tries === 1) stream.destroy(new Error('the gateway is gone'));

@@ -33,7 +33,7 @@ function findRunners({ runners, default: all }: Exported): unknown {
 }
 
 const typeScriptAdvice =
-  'TypeScript needs `npm install tsx`, or Node.js 22.18 or newer, which has no enums and imports files as .ts';
+  'TypeScript needs `npm install tsx` if it has enums, or imports its files by another ending than .ts';
 let hasTsx = false;
 
 /** Lets this thread import TypeScript through the application's tsx. Without it, Node.js may strip the types itself. */

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { StreamCredits } from './credits.js';
 
@@ -12,9 +12,9 @@ describe('StreamCredits', () => {
     expect(credits.grant(8, 0)).toBe(12);
   });
 
-  it('never lets runs and unused credits exceed the slots, and always grants free slots in the end', () => {
+  it('never lets runs and unused credits exceed the slots, and always grants free slots in the end', async () => {
     const steps = fc.array(fc.constantFrom('arrive', 'end', 'grant'), { maxLength: 200 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 9 }), steps, (slots, walk) => {
         const credits = new StreamCredits();
         let running = 0;

@@ -34,7 +34,7 @@ async function beginNext(): Promise<void> {
 
 function begin({ port, settings, aborts }: WorkerStart): void {
   const worker = serveWorker(settings, systemClock, (message, transfer = []) => {
-    port.postMessage(message, transfer);
+    port.postMessage(message, [...transfer]);
     if (message.kind === 'abort') Atomics.add(aborts, 0, 1);
     else if (message.kind === 'left') port.close();
   });

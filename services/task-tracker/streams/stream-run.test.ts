@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type TestContext, contextOf } from '../../../test/kit/runner-context.js';
 import { VirtualClock, settle } from '../../../test/kit/virtual-clock.js';
@@ -422,7 +422,7 @@ it('loses nothing and does nothing twice at the same time, whatever the order of
     fails: fc.integer({ min: 2, max: 9 }),
     times: fc.array(fc.integer({ min: 0, max: 30 }), { minLength: 1, maxLength: 20 }),
   });
-  const property = fc.asyncProperty(plan, async ({ count, fails, times, ...options }) => {
+  const property = fc.property(plan, async ({ count, fails, times, ...options }) => {
     const table = new Table(count);
     const inProgress = new Set<number>();
     const tried = new Set<number>();

@@ -1,4 +1,4 @@
-import { createPublicKey, type JsonWebKey } from 'node:crypto';
+import { createPublicKey, type webcrypto } from 'node:crypto';
 import { z } from 'zod';
 import { LtsError, messageOf } from '../../errors/lts-error.js';
 import { accessFiles, readAccessFile } from '../access-folder.js';
@@ -13,7 +13,7 @@ export function isSafeAddress(address: string): boolean {
 }
 
 /** Whether a key is a supported public key. Other types are ignored, as RFC 7517 requires. */
-function isPublicKey(key: JsonWebKey): boolean {
+function isPublicKey(key: webcrypto.JsonWebKey): boolean {
   if (typeof key.kty === 'string' && !['RSA', 'EC', 'OKP'].includes(key.kty)) return true;
   try {
     createPublicKey({ key, format: 'jwk' });

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { MethodDefinition } from '@grpc/grpc-js';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { sized } from '../../../test/kit/sized.js';
 import { rawContract, slowRawContract } from '../contract.js';
@@ -165,9 +165,9 @@ function damaged(content: Buffer, { at, byte, cut, again }: Damage): Buffer {
 }
 
 describe('the quick codecs', () => {
-  it('write a job to the same bytes as protobufjs, since a repeated submission is recognised by its bytes', () => {
+  it('write a job to the same bytes as protobufjs, since a repeated submission is recognised by its bytes', async () => {
     let compared = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(job, (each) => {
         compared++;
         return encodeJob(each as Job).equals(encodeSlowly(each as Job));
@@ -177,13 +177,13 @@ describe('the quick codecs', () => {
     expect(compared).toBe(runs.numRuns);
   });
 
-  it('read a job like protobufjs, with the same own fields, also from random bytes', () => {
+  it('read a job like protobufjs, with the same own fields, also from random bytes', async () => {
     const read = (decode: typeof readSlowly, content: Buffer): unknown =>
       tried(() => {
         const found = decode(content);
         return [{ ...found }, Object.getPrototypeOf(found) === Object.prototype ? 'whole' : 'given', found.type];
       });
-    fc.assert(
+    await fc.assert(
       fc.property(job, damage, (each, how) => {
         const content = encodeSlowly(each as Job);
         expectEqual(read(readGivenFields, content), read(readSlowly, content));
@@ -194,7 +194,7 @@ describe('the quick codecs', () => {
     );
   });
 
-  it('read a part like protobufjs, also from random bytes', () => {
+  it('read a part like protobufjs, also from random bytes', async () => {
     const fencing = fc.oneof(fc.constant(0), fc.maxSafeNat());
     const parts = fc.property(job, fencing, damage, (each, token, how) => {
       const parent = encodeSlowly({ parent: { instance_id: newId(), fencing_token: token } });
@@ -206,7 +206,7 @@ describe('the quick codecs', () => {
         else for (const name of jobFieldNames as (keyof Job)[]) expectEqual(found[name], slow[name]);
       }
     });
-    fc.assert(parts, runs);
+    await fc.assert(parts, runs);
   });
 
   it('are used by clients as well as by servers', () => {
@@ -252,10 +252,10 @@ describe('the quick codecs', () => {
     ['results', results],
   ] as [string, fc.Arbitrary<object>][])(
     'encode and decode a message of the kind "%s" like protobufjs',
-    (kind, messages) => {
+    async (kind, messages) => {
       const [write, read] = quick[kind] as Codec;
       const [writeSlowly, readSlow] = slow[kind] as Codec;
-      fc.assert(
+      await fc.assert(
         fc.property(messages, damage, (message, how) => {
           const content = writeSlowly(message);
           expectEqual(read(content), readSlow(content));

@@ -2,7 +2,6 @@ import { startRedis } from '../../kit/redis.js';
 import type { Contender } from '../contender.js';
 import { ProcessContender } from '../frame/process-contender.js';
 import { type Place, startDistantPostgres, startRelay } from '../frame/relay.js';
-import { installExtraPeers } from '../peers/extra-peers.js';
 import type { BullmqSettings } from '../peers/bullmq-settings.js';
 
 const scripts = {
@@ -47,7 +46,6 @@ export function bullmqOnPostgres(place: Place): Contender {
     fastestInFlight: 8,
     isSlowAtSingleJobs: true,
     startServers: async () => {
-      installExtraPeers();
       const { url, server, stop } = await startDistantPostgres(place);
       const settings: BullmqSettings = { server: { connectionString: url, migrate: true, max: 4 }, concurrency: 100 };
       return { producer: settings, worker: settings, pids: [server.pid], stop };

@@ -2,7 +2,7 @@ import { serveProducer } from '../frame/producer.js';
 import { type BullmqPayload, type BullmqSettings, libraryFor, queueName } from './bullmq-settings.js';
 
 serveProducer(async ({ server }: BullmqSettings, { application }, received) => {
-  const { Queue, QueueEvents } = await libraryFor(server);
+  const { Queue, QueueEvents } = libraryFor(server);
   const connection = { ...server, maxRetriesPerRequest: null };
   const queue = new Queue<BullmqPayload>(queueName, {
     connection,
@@ -27,6 +27,8 @@ serveProducer(async ({ server }: BullmqSettings, { application }, received) => {
       else if (others.length === 0) await queue.add(first.name, first.data);
       else await queue.addBulk([first, ...others]);
     },
-    close: async () => void (await Promise.all([queue.close(), events?.close()])),
+    close: async () => {
+      await Promise.all([queue.close(), events?.close()]);
+    },
   };
 });

@@ -1,5 +1,4 @@
-import * as onRedis from 'bullmq';
-import { importExtraPeer } from './extra-peers.js';
+import * as bullmq from 'bullmq';
 
 /** How BullMQ is run. */
 export interface BullmqSettings {
@@ -17,13 +16,8 @@ export interface BullmqPayload {
   data: string;
 }
 
-type Library = typeof onRedis;
-type WithBackends = Library & { createPostgresBackend: unknown; setDefaultBackendFactory(factory: unknown): void };
-
-/** Returns the version of the library for a server. */
-export async function libraryFor(server: BullmqSettings['server']): Promise<Library> {
-  if ('host' in server) return onRedis;
-  const { default: library } = (await importExtraPeer('bullmq')) as { default: WithBackends };
-  library.setDefaultBackendFactory(library.createPostgresBackend);
-  return library;
+/** Returns the library, set up for a server. */
+export function libraryFor(server: BullmqSettings['server']): typeof bullmq {
+  if (!('host' in server)) bullmq.setDefaultBackendFactory(bullmq.createPostgresBackend);
+  return bullmq;
 }

@@ -3,7 +3,7 @@ import { serveWorker } from '../frame/worker.js';
 import { type BullmqPayload, type BullmqSettings, libraryFor, queueName } from './bullmq-settings.js';
 
 serveWorker(async ({ server, concurrency }: BullmqSettings, { workers: shape }, task) => {
-  const { Worker } = await libraryFor(server);
+  const { Worker } = libraryFor(server);
   let started = 0;
   let ended = 0;
   let wake: (() => void) | undefined;
@@ -25,6 +25,8 @@ serveWorker(async ({ server, concurrency }: BullmqSettings, { workers: shape }, 
     async flushed() {
       while (ended < started) await new Promise<void>((resolve) => (wake = resolve));
     },
-    close: async () => void (await Promise.all(workers.map((worker) => worker.close()))),
+    close: async () => {
+      await Promise.all(workers.map((worker) => worker.close()));
+    },
   };
 });

@@ -1,4 +1,4 @@
-/* Peers that are no dependencies of the project: pg-boss asks for Node.js 22, and BullMQ is there in another version. */
+/* Peers that only a few scenarios use, and that are installed on demand. */
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { packageRoot } from '../../../shared/package-root.js';
 import { systemPart } from '../../kit/system-parts.js';
 
-const packages = ['bullmq@6.9.0', 'pg-boss@12.40.0', '@dbos-inc/dbos-sdk@5.3.0'];
+const packages = ['pg-boss@12.45.0', '@dbos-inc/dbos-sdk@5.3.0'];
 const pythonDbos = 'dbos==3.9.0';
 const folder = join(packageRoot, 'node_modules/.cache', packages.join('-').replace('/', '-'));
 

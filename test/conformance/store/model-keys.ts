@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { allKeys, type KeyLimits } from '../../../services/job-tracker/store/key-store.js';
 import type { Outcome, Transition } from '../../../services/job-tracker/store/transitions.js';
 

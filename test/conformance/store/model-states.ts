@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { InstanceRow } from '../../../services/job-tracker/store/status-store.js';
 import type { Transition } from '../../../services/job-tracker/store/transitions.js';
 import { handOver, save, signal, sleep } from './fixture.js';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { deepStrictEqual as same } from 'node:assert';
 import { expect, it } from 'vitest';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
@@ -163,7 +163,7 @@ export function model(fixture: () => StoreFixture): void {
     ]);
     let runs = 0;
     let failedAt: number | undefined;
-    const property = fc.asyncProperty(runOf(hasKeys ? stepWithKeys : step), async (batches) => {
+    const property = fc.property(runOf(hasKeys ? stepWithKeys : step), async (batches) => {
       // Interrupts the shrinking. fast-check then reports the smallest failure so far.
       if (failedAt !== undefined && systemClock.monotonic() - failedAt > maxShrinkMs)
         throw new fc.PreconditionFailure(true);

@@ -7,7 +7,8 @@ import { afterAll, expect, it } from 'vitest';
 import { packageRoot } from '../../../shared/package-root.js';
 import { outsideProject } from '../../harness/deploy/outside-project.js';
 
-const canRequireEsm = Reflect.get(process.features, 'require_module') === true;
+/** With this option, Node.js cannot `require` an ES module, like plain Jest. */
+const likeJest = '--no-experimental-require-module';
 const project = outsideProject();
 mkdirSync(join(project.folder, 'node_modules'));
 symlinkSync(packageRoot, join(project.folder, 'node_modules/light-task-scheduler'));
@@ -38,13 +39,17 @@ it('a Node.js that cannot require ES modules runs all libraries from the copy, w
         await (await testScheduler()).close();
       })();`,
   });
-  const flags = canRequireEsm ? ['--no-experimental-require-module'] : [];
-  expect(node(...flags, 'app.cjs')).toBe('true thread');
+  expect(node(likeJest, 'app.cjs')).toBe('true thread');
 });
 
-it('other versions of Node.js and bundlers load the ES modules, so that a program has the package once', () => {
+it('such a Node.js also loads the code that makes the certificates of replicas', () => {
+  const authority = JSON.stringify(join(packageRoot, 'dist/commonjs/shared/access/authority.js'));
+  expect(node(likeJest, '-p', `typeof require(${authority})`)).toBe('object');
+});
+
+it('Node.js and bundlers load the ES modules, so that a program has the package once', () => {
   const path = node('-p', "require.resolve('light-task-scheduler/client')");
-  expect(path.includes('/dist/commonjs/')).toBe(!canRequireEsm);
+  expect(path).not.toContain('/dist/commonjs/');
   const { metafile } = buildSync({
     stdin: { contents: "require('light-task-scheduler/job-type')", resolveDir: project.folder },
     bundle: true,

@@ -3,7 +3,7 @@ import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { packageRoot } from '../../../shared/package-root.js';
 import { eventually } from '../../kit/eventually.js';
@@ -96,7 +96,7 @@ it('warns of a job that was stopped after an earlier import', async () => {
 
 it('brings each parameter to the tracker as it is', async () => {
   const unit = fc.constantFrom(...Array.from(' \n\n\r\t#:-\'"\\|>a1\0\x85\ufeff\u2028'), '😀', '---', 'null');
-  const params = fc.sample(fc.string({ unit, minLength: 1, maxLength: 30 }), { numRuns: 900, seed: 1 });
+  const params = await fc.sample(fc.string({ unit, minLength: 1, maxLength: 30 }), { numRuns: 900, seed: 1 });
   writeFileSync(join(folder, 'texts.sql'), jobsInsert(params));
   await expectToApplyTwice((await run('import', 'xxl-job', 'texts.sql', '--zone', 'UTC', '--group', 'texts')).out);
   const { jobs } = JSON.parse((await run('export', '--group', 'texts', '-o', 'json')).out) as {

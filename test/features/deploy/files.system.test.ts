@@ -30,7 +30,7 @@ describe('Dockerfile', () => {
   });
 
   it('pins its base, runs as a user that is not root, and drains', () => {
-    for (const base of image.bases) expect(base).toMatch(/^node:24\.\d+\.\d+-\w+-slim$/);
+    for (const base of image.bases) expect(base).toMatch(/^node:26\.\d+\.\d+-\w+-slim$/);
     expect(image.user).toMatch(/^[1-9]\d*:[1-9]\d*$/);
     expect(image.stopSignal).toBe('SIGTERM');
     expect(image.volumes).toEqual([image.environment['LTS_DATA_DIR']]);
@@ -299,11 +299,12 @@ function typeErrors(manifests: readonly Manifest[]): string {
   }
 }
 
-it('the workflows lead with Node.js 24, and one job has the oldest supported release', () => {
-  const releasesOf = (name: string): string[] =>
-    readFileSync(join(packageRoot, `.github/workflows/${name}.yml`), 'utf8').match(/(?<=node:)\d+/g) ?? [];
-  expect([releasesOf('ci'), releasesOf('nightly')]).toEqual([
-    ['24', '24'],
-    ['24', '24', '20', '24'],
-  ]);
+it('the workflows and the image use the release of Node.js that the package requires', () => {
+  const read = (path: string): string => readFileSync(join(packageRoot, path), 'utf8');
+  const { engines } = JSON.parse(read('package.json')) as { engines: { node: string } };
+  const workflows = ['ci', 'nightly', 'release'].map((name) => `.github/workflows/${name}.yml`);
+  for (const path of [...workflows, 'deploy/Dockerfile']) {
+    const releases = new Set(read(path).match(/(?<=node:|node-version: |NODE_VERSION=)\d+/g));
+    expect([path, [...releases]]).toEqual([path, [engines.node.replace('>=', '')]]);
+  }
 });

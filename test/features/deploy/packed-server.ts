@@ -1,16 +1,28 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { dirname } from 'node:path';
+import { cpSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { eventually } from '../../kit/eventually.js';
 import { systemPart } from '../../kit/system-parts.js';
 import { runTool } from './tools/run-tool.js';
 import { testFolder } from './tools/test-folder.js';
 
+export const nodeLicence = 'The licence of Node.js';
+
+/** Copies the running Node.js into the layout of a build from nodejs.org, since some installations omit the licence. */
+function nodeWithLicence(): string {
+  const prefix = testFolder();
+  const node = join(prefix, 'bin/node');
+  cpSync(process.execPath, node, { dereference: true });
+  writeFileSync(join(prefix, 'LICENSE'), nodeLicence);
+  return node;
+}
+
 /** Runs the script of `npm run pack:server`, and returns the paths that it prints. */
 export async function packServer(): Promise<{ archive: string; wheel: string }> {
   const env = { ...process.env, PATH: `${dirname(systemPart('python'))}:${process.env['PATH']}` };
-  const printed = await runTool(process.execPath, ['deploy/release/server.mjs', testFolder()], { env });
+  const printed = await runTool(nodeWithLicence(), ['deploy/release/server.mjs', testFolder()], { env });
   const [archive = '', wheel = ''] = printed.trim().split('\n');
   return { archive, wheel };
 }

@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { version } from '../../../shared/version.js';
-import { expectWorkingServer, packServer } from './packed-server.js';
+import { expectWorkingServer, nodeLicence, packServer } from './packed-server.js';
 import { runTool } from './tools/run-tool.js';
 import { testFolder } from './tools/test-folder.js';
 
@@ -17,6 +17,9 @@ it('the archive runs a job outside the checkout, without Node.js on the PATH', a
   symlinkSync(`../${name}/bin/lts`, join(home, 'bin/lts'));
 
   await expectWorkingServer(join(home, 'bin/lts'));
-  expect(readFileSync(join(home, name, 'LICENSE-NODE'), 'utf8')).toContain('Node.js');
+  expect(readFileSync(join(home, name, 'LICENSE-NODE'), 'utf8')).toBe(nodeLicence);
   expect(readdirSync(join(home, name, 'lib/package/node_modules'))).not.toContain('vitest');
+  expect(readdirSync(join(home, name, 'lib/package/node_modules/better-sqlite3/prebuilds'))).toEqual([
+    `${process.platform}-${process.arch}.node`,
+  ]);
 });

@@ -17,10 +17,9 @@ for (const type of Object.keys(runners)) {
 }
 await lts.close();`;
 
-it('a plain job turns on no promise hooks, which would slow down each await of the application', async () => {
+it('neither a plain job nor a durable one turns on promise hooks, which would slow down each await of the application', async () => {
   const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', program], {
     cwd: packageRoot,
   });
-  // From Node.js 24, the async context of steps needs none either.
-  expect(stdout).toBe(`plain false\nsteps ${Number.parseInt(process.versions.node) < 24}\n`);
+  expect(stdout).toBe('plain false\nsteps false\n');
 });

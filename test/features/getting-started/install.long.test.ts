@@ -1,6 +1,6 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { packageRoot } from '../../../shared/package-root.js';
@@ -8,34 +8,14 @@ import { eventually } from '../../kit/eventually.js';
 import { lastingPort } from '../../kit/ports.js';
 import { cloneInto, forms, npmEnv, outsideProject, runMainJob } from '../../harness/deploy/outside-project.js';
 
-/**
- * Replaces the releases of better-sqlite3 on GitHub by a folder with the installed binary, so that nothing is compiled.
- */
-function releasesOfSqlite(folder: string): string {
-  const own = join(packageRoot, 'node_modules/better-sqlite3');
-  const { version } = JSON.parse(readFileSync(join(own, 'package.json'), 'utf8')) as { version: string };
-  const { platform, arch, versions } = process;
-  const name = `better-sqlite3-v${version}-node-v${versions.modules}-${platform}-${arch}.tar.gz`;
-  mkdirSync(folder);
-  execFileSync('tar', ['-czf', join(folder, name), '-C', own, 'build/Release/better_sqlite3.node']);
-  return folder;
-}
-
 describe('npm install', () => {
   const sources = outsideProject();
   const clone = join(sources.folder, 'clone');
-  let env: NodeJS.ProcessEnv;
 
   const run = (cwd: string, command: string, ...args: string[]): string =>
-    execFileSync(command, args, { cwd, env, encoding: 'utf8' });
+    execFileSync(command, args, { cwd, env: npmEnv, encoding: 'utf8' });
 
-  beforeAll(() => {
-    env = {
-      ...npmEnv,
-      npm_config_better_sqlite3_local_prebuilds: releasesOfSqlite(join(sources.folder, 'sqlite')),
-    };
-    cloneInto(clone);
-  });
+  beforeAll(() => cloneInto(clone));
   afterAll(() => sources.remove());
 
   /** Installs the package from this address in an empty project. */
@@ -61,7 +41,7 @@ describe('npm install', () => {
 
   it('of a tarball brings the example application, which compiles, passes its tests and survives a kill', async () => {
     const tarball = run(packageRoot, 'npm', 'pack', '--silent', '--pack-destination', sources.folder).trim();
-    const others = ['better-sqlite3@12', 'zod', 'typescript@5', '@types/node@20', '@types/better-sqlite3'];
+    const others = ['better-sqlite3', 'zod', 'typescript', '@types/node', '@types/better-sqlite3'];
     const project = install(join(sources.folder, tarball), ...others);
     const { folder } = project;
     cpSync(join(folder, 'node_modules/light-task-scheduler/docs/example'), folder, { recursive: true });

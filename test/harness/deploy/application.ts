@@ -29,14 +29,12 @@ export class Application {
     cpSync(join(packageRoot, sourceFolders[name]), this.folder, { recursive: true });
   }
 
-  /** Installs its dependencies and the packed file. SQLite's binary is copied, so that nothing is compiled. */
+  /** Installs its dependencies and the packed file. */
   async install(): Promise<void> {
     if (existsSync(join(this.folder, 'node_modules/light-task-scheduler'))) return;
     const packed = (await this.run(['npm', 'pack', '--silent', '--ignore-scripts', packageRoot])).trim();
     const options = ['--ignore-scripts', '--no-audit', '--no-fund', '--no-package-lock', '--prefer-offline'];
     await this.run(['npm', 'install', ...options, `./${packed}`]);
-    const binary = 'node_modules/better-sqlite3/build/Release/better_sqlite3.node';
-    cpSync(join(packageRoot, binary), join(this.folder, binary));
   }
 
   /** Runs a command and returns its standard output. Rejects with all output if it fails. */

@@ -42,7 +42,9 @@ export class Prometheus {
       stopSignal: 'SIGTERM',
     });
     const prometheus = new Prometheus(server, `http://${address}`);
-    await server.ready(async () => void (await prometheus.query('vector(1)')));
+    await server.ready(async () => {
+      await prometheus.query('vector(1)');
+    });
     return prometheus;
   }
 

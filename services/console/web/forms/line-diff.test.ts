@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { diffRows } from './line-diff.js';
 
@@ -10,9 +10,9 @@ it('puts changed lines beside each other, and leaves gaps for added and removed 
   expect(rows).toEqual(['a=a', 'b≠B', 'c=c', 'd≠_', 'e=e', '_≠f']);
 });
 
-it('shows each line once and in order, and calls only equal lines unchanged', () => {
+it('shows each line once and in order, and calls only equal lines unchanged', async () => {
   const lines = fc.array(fc.constantFrom('a', 'b', 'c'));
-  fc.assert(
+  await fc.assert(
     fc.property(lines, lines, (a, b) => {
       const rows = diffRows(a, b);
       expect(rows.flatMap(({ before }) => before ?? [])).toEqual([...a.keys()]);

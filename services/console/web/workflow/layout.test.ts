@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
 import { boxSize, layOut } from './layout.js';
@@ -26,8 +26,8 @@ describe('the layout of a workflow', () => {
     expect(lines.map(({ from, to }) => `${from} ${to}`)).toEqual(['load check', 'load count', 'check end']);
   });
 
-  it('never lets a step lie before one that it follows, on another one, or outside', () => {
-    fc.assert(
+  it('never lets a step lie before one that it follows, on another one, or outside', async () => {
+    await fc.assert(
       fc.property(workflows, (steps) => {
         const { boxes, width, height } = layOut(steps);
         const boxOf = (name = ''): { x: number; y: number } => boxes.get(name) ?? { x: Number.NaN, y: Number.NaN };

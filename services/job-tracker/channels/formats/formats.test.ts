@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { sampleItem, sampleNotice } from '../../../../test/kit/channels/sample-notice.js';
 import type { Notice } from '../notice.js';
@@ -47,14 +47,14 @@ describe('Markdown', () => {
     );
   });
 
-  it('keeps headline and link within the 4,096 bytes of WeCom, and cuts no character', () => {
+  it('keeps headline and link within the 4,096 bytes of WeCom, and cuts no character', async () => {
     const texts = fc.string({
       unit: fc.constantFrom('*', '错', '😀', 'a'),
       minLength: 1,
       maxLength: 2_000,
       size: 'max',
     });
-    fc.assert(
+    await fc.assert(
       fc.property(texts, fc.nat(1_900), (text, length) => {
         const url = `https://lts.example.com/${'a'.repeat(length)}`;
         const item = sampleItem({

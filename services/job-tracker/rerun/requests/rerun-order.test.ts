@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { InstanceRow } from '../../store/status-store.js';
 import { type ReadPage, RerunOrder, tokenForm } from './rerun-order.js';
@@ -7,7 +7,7 @@ it('yields each run once and oldest first, wherever a call ends, and none that a
   const small = fc.integer({ min: 1, max: 7 });
   const runs = fc.uniqueArray(fc.integer({ min: 1, max: 60 }), { maxLength: 40, size: 'max' });
   await fc.assert(
-    fc.asyncProperty(runs, small, small, small, async (given, scanned, max, perCall) => {
+    fc.property(runs, small, small, small, async (given, scanned, max, perCall) => {
       const stored = given.toSorted((a, b) => b - a);
       const read: ReadPage = async (before = (stored[0] ?? 0) + 1) => ({
         rows: stored.filter((seq) => seq < before && seq >= before - scanned).map((seq) => ({ seq }) as InstanceRow),

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { chmod, lstat, mkdir, readdir, realpath, rm, symlink } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, normalize, sep } from 'node:path';
-import type { ReadEntry } from 'tar';
+import type { ReadEntry, TarError } from 'tar';
 import { messageOf } from '../../../../shared/errors/lts-error.js';
 import { DoNotRetry } from '../../run/outcome.js';
 
@@ -21,33 +21,30 @@ export async function inspect(file: string, checkSize: (bytes: number) => void):
   let bytes = 0;
   for await (const start of createReadStream(file, { end: 3, encoding: 'hex' }))
     if (start === '504b0304') throw new DoNotRetry('the archive is a zip file; pack it as tar or tar.gz');
-  const { Parser } = await import('tar');
-  const source = createReadStream(file);
   const folders = new Set(['.']);
-  await new Promise((resolve, reject) => {
-    const parser = new Parser({ strict: true, maxDecompressionRatio });
-    const check = (entry: ReadEntry): void => {
-      try {
-        checkEntry(entry);
-        const known = folders.size;
-        for (let folder = dirname(entry.path); !folders.has(folder); folder = dirname(folder)) folders.add(folder);
-        bytes += entry.size + entryBytes * (1 + folders.size - known);
-        checkSize(bytes);
-        entry.resume();
-      } catch (error) {
-        reject(error);
-        parser.abort(error as Error);
-      }
-    };
-    parser.on('entry', check).on('ignoredEntry', check).on('end', resolve);
-    // tar ignores these pax records, and would write the map of the holes as the content.
-    parser.on('meta', (records: string) => /^\d+ GNU\.sparse\./m.test(records) && reject(new DoNotRetry(sparseText)));
-    parser.on('error', (error) =>
-      reject(new DoNotRetry(`the archive is no valid tar or tar.gz file: ${messageOf(error)}`)),
-    );
-    source.on('error', reject).pipe(parser);
-  }).finally(() => source.destroy());
+  for await (const entry of entriesOf(file)) {
+    checkEntry(entry);
+    const known = folders.size;
+    for (let folder = dirname(entry.path); !folders.has(folder); folder = dirname(folder)) folders.add(folder);
+    bytes += entry.size + entryBytes * (1 + folders.size - known);
+    checkSize(bytes);
+  }
   return bytes;
+}
+
+/** Reads the entries of an archive. Throws DoNotRetry if the file is no valid archive. */
+async function* entriesOf(file: string): AsyncGenerator<ReadEntry> {
+  const { entries } = await import('tar');
+  const source = createReadStream(file);
+  try {
+    yield* entries(source, { strict: true, maxDecompressionRatio });
+  } catch (error) {
+    // An error of the disk has no such code, and may pass.
+    if ((error as TarError).tarCode === undefined) throw error;
+    throw new DoNotRetry(`the archive is no valid tar or tar.gz file: ${messageOf(error)}`);
+  } finally {
+    source.destroy();
+  }
 }
 
 function checkEntry({ path, type, linkpath = '' }: ReadEntry): void {
@@ -76,14 +73,13 @@ export async function unpack(file: string, folder: string): Promise<void> {
     maxDecompressionRatio,
     // Each read is inflated at once, in the worker's thread.
     maxReadSize: 65_536,
-    filter: (path, entry) => {
-      const { type, linkpath = '' } = entry as ReadEntry;
+    filter: (path, { type, linkpath = '' }) => {
       if (type === 'SymbolicLink') links.set(join(folder, path), linkpath);
       return type !== 'SymbolicLink';
     },
     // With `strict`, the call would end while files are still being written.
     onwarn: (_code, text) => void warnings.push(text),
-    onReadEntry: (entry) => void (entry.mode = entry.type === 'Directory' || (entry.mode ?? 0) & 0o100 ? 0o700 : 0o600),
+    onEntry: (entry) => void (entry.mode = entry.type === 'Directory' || (entry.mode ?? 0) & 0o100 ? 0o700 : 0o600),
   });
   if (warnings.length > 0) throw new Error(`the archive cannot be unpacked: ${warnings[0]}`);
   await createLinks(links);

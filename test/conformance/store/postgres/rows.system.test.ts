@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { type Row, rowBytes, type RowType } from '../../../../services/job-tracker/store/postgres/commit/row-bytes.js';
 import * as rowTypes from '../../../../services/job-tracker/store/postgres/commit/rows.js';
@@ -58,7 +58,7 @@ it('writes rows that the server reads back unchanged', async () => {
     bytes: orNull(fc.uint8Array().map((bytes) => Buffer.from(bytes))),
     args: orNull(fc.record({ text })),
   });
-  const rows: Row<typeof outer>[] = fc.sample(outerRows, { seed: 1, numRuns: 200 });
+  const rows: Row<typeof outer>[] = await fc.sample(outerRows, { seed: 1, numRuns: 200 });
   const [read] = await fixture.sql<{ rows: unknown }>('SELECT json_strip_nulls(to_json($1::outer_row[])) AS rows', [
     rowBytes(outer, rows),
   ]);

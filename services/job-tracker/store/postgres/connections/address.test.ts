@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import pg from 'pg';
 import { expect, it } from 'vitest';
 import { driverAddress, readAddress } from './address.js';
@@ -56,17 +56,17 @@ it.each([
   );
 });
 
-it('passes any user and password on to the driver', () => {
+it('passes any user and password on to the driver', async () => {
   const text = fc.string({ unit: 'binary', minLength: 1 }).filter((each) => !each.includes('\0'));
   const passes = (user: string, password: string): void => {
     const address = readAddress(`postgres://${encodeURIComponent(user)}:${encodeURIComponent(password)}@host/lts`);
     const client = new pg.Client({ connectionString: driverAddress(address, { host: 'host', port: '' }) });
     expect([client.user, client.password, client.database]).toEqual([user, password, 'lts']);
   };
-  fc.assert(fc.property(text, text, passes), { ...seeded, numRuns: 500 });
+  await fc.assert(fc.property(text, text, passes), { ...seeded, numRuns: 500 });
 });
 
-it('gives a result or CONFIG_INVALID for any text', () => {
+it('gives a result or CONFIG_INVALID for any text', async () => {
   const marks = fc.constantFrom(
     ...':@/?#%,&=[] \0\uD800'.split(''),
     '%2F',
@@ -87,7 +87,8 @@ it('gives a result or CONFIG_INVALID for any text', () => {
     }
   };
   const starts = fc.constantFrom('', 'postgres://', 'postgres://u:p@h/d?');
-  const outcomes = fc.sample(fc.tuple(starts, text), seeded).map(([start, parts]) => outcomeOf(start + parts.join('')));
+  const urls = await fc.sample(fc.tuple(starts, text), seeded);
+  const outcomes = urls.map(([start, parts]) => outcomeOf(start + parts.join('')));
   expect(new Set(outcomes)).toEqual(new Set(['string', 'CONFIG_INVALID']));
   expect(() => readAddress(`postgres://${':@'.repeat(1_000_000)}`)).toThrow('more than 16384 characters');
 });

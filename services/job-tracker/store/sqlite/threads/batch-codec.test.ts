@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { CommitBatch } from '../../queue-store.js';
 import type { Outcome, Transition } from '../../transitions.js';
@@ -217,9 +217,9 @@ const anyOutcome: fc.Arbitrary<Outcome> = fc.oneof(
 ) as fc.Arbitrary<Outcome>;
 
 describe('a packed batch', () => {
-  it('is the same after it was packed and unpacked', () => {
+  it('is the same after it was packed and unpacked', async () => {
     const epochs = fc.array(fc.record({ partition, epoch: time }));
-    fc.assert(
+    await fc.assert(
       fc.property(epochs, fc.array(transition as fc.Arbitrary<Transition>, { maxLength: 30 }), (held, transitions) => {
         const batch: CommitBatch = { epochs: held, transitions };
         expect(unpackBatch(structuredClone(packBatch(batch)))).toEqual(batch);
@@ -255,8 +255,8 @@ describe('a packed batch', () => {
 });
 
 describe('packed outcomes', () => {
-  it('are the same after they were packed and unpacked', () => {
-    fc.assert(
+  it('are the same after they were packed and unpacked', async () => {
+    await fc.assert(
       fc.property(fc.array(anyOutcome, { maxLength: 30 }), (outcomes) => {
         const expected = structuredClone(outcomes);
         expect(plain(unpackOutcomes(structuredClone(packOutcomes(outcomes))))).toEqual(plain(expected));

@@ -20,7 +20,7 @@ export type ThreadMessage<N> =
 /** A thread's end of its channel. */
 export interface ThreadPort {
   on(event: 'message', listener: (message: CallMessage) => void): unknown;
-  postMessage(message: ThreadMessage<unknown>, transfer?: ArrayBuffer[]): void;
+  postMessage(message: ThreadMessage<unknown>, transfer: ArrayBuffer[]): void;
 }
 
 /** The role of a thread, with its options. */

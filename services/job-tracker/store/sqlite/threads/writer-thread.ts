@@ -79,7 +79,7 @@ class WriterServer {
   constructor(port: ThreadPort, options: WriterOptions, clock: Clock) {
     this.#port = port;
     this.#clock = clock;
-    this.#writer = new Writer(options, (notice) => port.postMessage({ notice }));
+    this.#writer = new Writer(options, (notice) => port.postMessage({ notice }, []));
     this.#direct = directCalls(this.#writer, () => {
       while (this.#queue.length > 0) this.#runStep();
     });
