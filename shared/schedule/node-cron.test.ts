@@ -1,5 +1,5 @@
 import { CronExpressionParser } from 'cron-parser';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { lastYear } from './civil-date.js';
 import { cron, type CronSpec } from './cron.js';
@@ -42,10 +42,10 @@ const expressions = fc
   .map((fields) => fields.join(' ').trim());
 
 describe('dialect NODE', () => {
-  it('accepts what cron-parser accepts, and fires at its times in zones without clock changes', () => {
+  it('accepts what cron-parser accepts, and fires at its times in zones without clock changes', async () => {
     let compared = 0;
     const starts = fc.integer({ min: Date.UTC(2026, 0), max: Date.UTC(2032, 0) });
-    fc.assert(
+    await fc.assert(
       fc.property(expressions, starts, fc.constantFrom('UTC', 'Asia/Kathmandu'), (expression, from, zone) => {
         let theirs: number | undefined;
         const at = (start: number): number =>
@@ -80,7 +80,9 @@ describe('dialect NODE', () => {
     ['0 5/25 * * *', 'the hour has 24 values'],
     ['0 61 * * * *', 'got value 61 expected range 0-59'],
     ['0 0 9 * * Monday', 'not valid in dialect NODE'],
-    ['0 0 15W * *', 'Invalid characters'],
+    ['0 0 15W * *', 'not valid in dialect NODE'],
+    ['0 0 LW * *', 'not valid in dialect NODE'],
+    ['0 0 1,LW * *', 'not valid in dialect NODE'],
   ])('refuses %s', (expression, message) => {
     expect(() => fires(expression, 0, 1)).toThrow(message);
   });

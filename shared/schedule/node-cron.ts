@@ -19,6 +19,8 @@ export function parseNodeCron(given: readonly string[], spread: string, refuse: 
   const texts = given.length === 5 ? ['0', ...given] : given;
   const prepared = specs.map((spec, i) => prepare({ spec, grammar: unixGrammar, spread, refuse }, texts[i] ?? ''));
   const fields = readFields(prepared.join(' '), refuse);
+  // cron-parser reads LW, but the table of days below would leave that day out.
+  if (fields.dayOfMonth.hasLastWeekdayChar) throw refuse('', 'not valid in dialect NODE (it has no LW)');
   const { second, minute, hour, month } = fields;
   return {
     seconds: NumberSet.of(second.values),
