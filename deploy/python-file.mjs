@@ -6,6 +6,7 @@ import { posix } from 'node:path';
 const source = new URL('../clients/python/light_task_scheduler/', import.meta.url);
 const target = new URL('../dist/python/', import.meta.url);
 const importLine = /^(?:from (\S+) )?import (\([^)]*\)|.+)\n/gm;
+const versionCheck = /^if sys\.version_info < .*\n.*\n/m;
 const imports = new Set();
 const modules = new Map();
 
@@ -24,8 +25,15 @@ function add(name) {
 }
 
 add('__init__');
+// The check of the version comes before the imports that an older Python lacks.
+const main = modules.get('__init__');
+const [check] = versionCheck.exec(main.code);
+main.code = main.code.replace(check, '').trim();
+const firstImports = ['from __future__ import annotations', 'import sys'];
+for (const line of firstImports) imports.delete(line);
 const sections = [
-  `# Generated from clients/python/light_task_scheduler. License: Apache-2.0.\n${modules.get('__init__').head}`,
+  `# Generated from clients/python/light_task_scheduler. License: Apache-2.0.\n${main.head}`,
+  [...firstImports, check.trim()].join('\n\n'),
   [...imports].toSorted((a, b) => (a < b ? -1 : 1)).join('\n'),
   ...[...modules].map(([name, { code }]) => `# ${name}.py\n${code}`),
 ];

@@ -23,7 +23,7 @@ def platform_tag(server: Path) -> str:
     """Returns the oldest platform on which the native files of the server run."""
     machine = platform.machine()
     if sys.platform == "darwin":
-        # Node.js 24 needs macOS 13.5, and tags name only major versions.
+        # Node.js 26 needs macOS 13.5, and tags name only major versions.
         return f"macosx_14_0_{machine}"
     native_files = [server / "lib/node", *server.rglob("*.node")]
     minors = [int(minor) for path in native_files for minor in re.findall(rb"GLIBC_2\.(\d+)", path.read_bytes())]
@@ -44,7 +44,7 @@ def entries(server: Path, version: str, tag: str, info: str) -> Iterator[Entry]:
             f"Version: {version}",
             "Summary: The server of LTS over gRPC and the command lts, without an installation of Node.js.",
             "License: Apache-2.0. Node.js and the packages that it runs have their own licences, which are included.",
-            "Requires-Python: >=3.9",
+            "Requires-Python: >=3.15",
         ],
         "WHEEL": ["Wheel-Version: 1.0", "Generator: light-task-scheduler", "Root-Is-Purelib: false", f"Tag: {tag}"],
         "entry_points.txt": ["[console_scripts]", f"lts = {MODULE}:main"],

@@ -13,6 +13,11 @@ Every duration can be a text such as "30s", or a timedelta. A number is seconds,
 milliseconds, as in the contract.
 """
 
+import sys
+
+if sys.version_info < (3, 15):
+    raise ImportError(f"light_task_scheduler needs Python 3.15 or newer, but this is Python {sys.version.split()[0]}")
+
 from ._app.app import App
 from ._app.context import JobContext, current_job
 from ._app.job import Job

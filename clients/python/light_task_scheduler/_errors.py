@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import builtins
 import math
 
 from ._durations import Duration, seconds_of
@@ -106,8 +105,7 @@ class BatchFailed(LtsError):
 
 def members_of(error: BaseException) -> tuple[BaseException, ...]:
     """Returns the members of an exception group, as a TaskGroup raises it. Other exceptions have none."""
-    is_group = isinstance(error, getattr(builtins, "BaseExceptionGroup", ()))
-    return tuple(getattr(error, "exceptions")) if is_group else ()
+    return error.exceptions if isinstance(error, BaseExceptionGroup) else ()
 
 
 def deciding_error(error: BaseException) -> BaseException:

@@ -6,9 +6,9 @@ import asyncio
 import math
 import threading
 import time
-from collections.abc import Coroutine
 from concurrent.futures import Future
 from contextvars import ContextVar
+from types import CoroutineType
 from typing import Any, Callable
 
 from ._errors import DoNotRetry, Stopped
@@ -48,7 +48,7 @@ class Link:
         #: Tasks and blocking calls that application code has started, each with its name and its place in the code.
         self.started_work: dict[asyncio.Future[Any], tuple[str, str]] = {}
         #: Coroutines that its tasks and blocking calls have returned.
-        self.returned_coroutines: list[Coroutine[Any, Any, Any]] = []
+        self.returned_coroutines: list[CoroutineType[Any, Any, Any]] = []
         #: Whether the runner has cancelled a task, whose coroutines may then be dropped before they have begun.
         self.has_cancelled_task = False
         #: Blocking calls that were not begun because of a shutdown.

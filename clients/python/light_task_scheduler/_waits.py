@@ -101,7 +101,7 @@ class Waits:
             self._wake()
             if self._has_thread:
                 return
-            # Python 3.12 starts no thread once the main one has ended.
+            # If the system refuses a thread, the caller serves the waits.
             with contextlib.suppress(RuntimeError):
                 threading.Thread(target=self._serve, args=(call,), name="lts-waits", daemon=True).start()
                 self._has_thread = True

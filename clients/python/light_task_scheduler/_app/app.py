@@ -8,7 +8,7 @@ import inspect
 import threading
 from collections.abc import Coroutine, Iterable, Iterator
 from functools import partial
-from typing import TYPE_CHECKING, Any, Callable, Protocol, overload
+from typing import Any, Callable, Protocol, Unpack, overload
 
 from .._client import Client
 from .._durable.items import StepOptions, policy_of
@@ -31,13 +31,10 @@ from .signature import UntypedResult
 from .status import JobResult
 from .workflow import Step, Workflow
 
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
-
 
 class _JobDecorator(Protocol):
     @overload
-    def __call__(  # type: ignore[misc]
+    def __call__(
         self, function: Callable[Arguments, Coroutine[Any, Any, Result]]
     ) -> Job[Arguments, Coroutine[Any, Any, Result], Result]:
         ...

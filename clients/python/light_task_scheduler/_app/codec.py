@@ -8,7 +8,6 @@ import importlib
 import json
 import re
 import sys
-import types
 import typing
 import uuid
 from collections.abc import Mapping, Sequence
@@ -78,7 +77,7 @@ def read_typed(hint: Any, value: Any, path: str) -> Any:
         return _read_alias(hint, value, path)
     if hasattr(hint, "__supertype__"):
         return read_typed(hint.__supertype__, value, path)
-    if kind in (typing.Union, getattr(types, "UnionType", typing.Union)):
+    if kind is typing.Union:
         return _read_union(args, value, path)
     if value is None and kind in (list, Sequence, dict, Mapping):
         # Go writes an empty slice or map as null.
@@ -171,9 +170,7 @@ def _read_single(hint: Any, value: Any, path: str) -> Any:
         return Decimal(str(value))
     if isinstance(value, str):
         if hint in (datetime, date, time_of_day):
-            # Before 3.11, Python reads neither Z nor most lengths of a fraction.
-            text = re.sub(r"\.\d+", lambda digits: f"{digits[0]:0<7.7}", value.replace("Z", "+00:00"))
-            return hint.fromisoformat(text)
+            return hint.fromisoformat(value)
         if hint is timedelta and (found := _ISO_DURATION.fullmatch(value)):
             units = zip(("days", "hours", "minutes", "seconds"), map(float, found.groups("0")[1:]))
             return timedelta(**dict(units)) * (-1 if found[1] else 1)

@@ -10,7 +10,7 @@ import sys
 from collections.abc import Awaitable, Iterable, Iterator, Mapping, Sequence
 from contextvars import ContextVar
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, Callable, TypeVar, Union, overload
+from typing import Any, Callable, TypeVar, Union, Unpack, overload
 
 from .._batches import whole_results
 from .._durable.async_steps import run_step, run_wait, suspending_last
@@ -22,9 +22,6 @@ from .._parts import EndedParts
 from .._task import Task
 from .._threads import off_loop
 from .._values import Json
-
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
 
 _Result = TypeVar("_Result")
 _Names = Union[str, Sequence[str]]

@@ -4,8 +4,7 @@ from __future__ import annotations
 
 import copy
 import functools
-import typing
-from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Callable, Generic, ParamSpec, TypeVar, Unpack, cast
 
 from .._awaiting import resolve
 from .._durable.items import StepOptions
@@ -26,12 +25,7 @@ from .status import JobResult, RunStatus
 from .workflow import Step
 
 if TYPE_CHECKING:
-    from typing_extensions import ParamSpec, Unpack
-
     from .app import App
-else:
-    # Python 3.9 has no ParamSpec.
-    ParamSpec = getattr(typing, "ParamSpec", TypeVar)
 
 Arguments = ParamSpec("Arguments")
 #: The value of a direct call: the result, or a coroutine with it.

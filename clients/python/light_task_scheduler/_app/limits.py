@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any, TypedDict
+from typing import TYPE_CHECKING, Any, TypedDict, Unpack
 
 from .._threads import off_loop
 from .._values import Json
 
 if TYPE_CHECKING:
-    from typing_extensions import Unpack
-
     from .app import App
 
 

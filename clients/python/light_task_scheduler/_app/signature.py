@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
+import annotationlib
 import contextlib
-import importlib
 import inspect
-import sys
 import types
 import typing
 import warnings
@@ -52,11 +51,8 @@ class UntypedResult:
 
 
 def _signature_of(function: Callable[..., object]) -> inspect.Signature:
-    """Since Python 3.14, annotations are evaluated here, and may name classes that do not exist yet."""
-    options: Json = {}
-    if sys.version_info >= (3, 14):
-        options["annotation_format"] = importlib.import_module("annotationlib").Format.FORWARDREF
-    return inspect.signature(function, **options)
+    """Annotations are evaluated here, and may name classes that do not exist yet."""
+    return inspect.signature(function, annotation_format=annotationlib.Format.FORWARDREF)
 
 
 class JobSignature:

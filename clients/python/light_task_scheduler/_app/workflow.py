@@ -5,7 +5,7 @@ from __future__ import annotations
 import copy
 import warnings
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any, Literal
+from typing import TYPE_CHECKING, Any, Literal, Unpack
 
 from .._jobs import is_schedule
 from .._values import Json
@@ -15,8 +15,6 @@ from .run import ResultReader, Run, stored_run
 from .signature import JobSignature, UntypedResult
 
 if TYPE_CHECKING:
-    from typing_extensions import Unpack
-
     from .app import App
 
 
