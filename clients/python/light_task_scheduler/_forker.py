@@ -15,6 +15,7 @@ import socket
 import stat
 import struct
 import sys
+import warnings
 from typing import Callable
 
 from ._connections import close_django_connections, cut_inherited_connections, warn_of_fork_losses
@@ -99,6 +100,8 @@ class Forker:
     def __init__(self, child_main: Callable[[socket.socket], None]) -> None:
         close_django_connections()
         warn_of_fork_losses()
+        # Python warns of other threads too. If warnings are errors, it raises that one after it has forked.
+        warnings.filterwarnings("ignore", r".* is multi-threaded, use of fork\(\)", DeprecationWarning, __name__)
         flush_files()
         self._control, other = socket.socketpair()
         # The application may have set a default timeout for sockets.

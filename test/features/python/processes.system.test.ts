@@ -38,6 +38,17 @@ worker.run()`,
   expect(await worker.result()).toMatch(/unlocked[^]*SIGKILL/);
 });
 
+it('a Python worker forks beside a thread, although the application treats warnings as errors', async () => {
+  const code = `
+import warnings
+warnings.simplefilter('error', DeprecationWarning)
+threading.Thread(target=time.sleep, args=(600,), daemon=True).start()
+worker.stop()
+worker.run()
+print('ended')`;
+  expect(await start('strict', code).result()).toContain('ended');
+});
+
 it('a Python worker warns of the connections and threads that its processes lack, but not of its own', async () => {
   const forks = `client.submit(node_group='forks'); worker.stop(); worker.run()`;
   expect(await start('forks', forks).result()).toBe('');
