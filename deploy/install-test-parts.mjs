@@ -6,8 +6,19 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, rmSync, writeFileSync } from 'node:fs';
 import './ensure-built.mjs';
 
-const { condaPrefix, findPart, howToGet, packageManager, partNames, systemParts, variableOf } =
-  await import('../dist/test/kit/system-parts.js');
+const {
+  condaPrefix,
+  findBasePython,
+  pythonPackages,
+  pythonPrefix,
+  pythonVersion,
+  findPart,
+  howToGet,
+  packageManager,
+  partNames,
+  systemParts,
+  variableOf,
+} = await import('../dist/test/kit/system-parts.js');
 
 const policyFile = '/usr/sbin/policy-rc.d';
 
@@ -95,6 +106,20 @@ function install(missing) {
   keepServicesOff(missing.flatMap((part) => part.service ?? []));
 }
 
+/** Makes a virtual environment, or without a fitting Python one of conda-forge, and installs the latest packages. */
+function installPython() {
+  process.stderr.write(
+    `Installing Python packages for the ${wanted} in ${pythonPrefix}: ${pythonPackages.join(' ')}\n`,
+  );
+  const base = findBasePython();
+  rmSync(pythonPrefix, { recursive: true, force: true });
+  const isMade = base
+    ? run(base, ['-m', 'venv', pythonPrefix])
+    : run('micromamba', ['create', '-qy', '-p', pythonPrefix, '-c', 'conda-forge', `python=${pythonVersion}`, 'pip']);
+  if (isMade) run(`${pythonPrefix}/bin/python3`, ['-m', 'pip', 'install', '--quiet', ...pythonPackages]);
+  else process.stderr.write(`That needs Python ${pythonVersion} with venv, or micromamba, on the PATH\n`);
+}
+
 const wanted = process.argv[2] ?? 'tests';
 const ofTests = partNames.filter(
   (name) => !systemParts[name].deployOnly && (wanted === 'long tests' || !systemParts[name].longOnly),
@@ -111,6 +136,7 @@ if (process.getuid?.() === 0 && packageManager() === 'apt-get') {
   const packages = ofConda.map((name) => systemParts[name].condaPackage);
   if (ofConda.some(isMissing))
     run('micromamba', ['create', '-qy', '-p', condaPrefix, '-c', 'conda-forge', ...packages]);
+  if (needed.includes('python') && !process.env[variableOf('python')] && isMissing('python')) installPython();
 }
 if (wanted === 'peers' || process.env.CI === 'true') {
   const lines = needed.filter(isMissing).map((name) => `  ${systemParts[name].title}: ${howToGet(name)}\n`);

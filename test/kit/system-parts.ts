@@ -30,6 +30,25 @@ export interface SystemPart {
 /** The environment for the packages of conda-forge. */
 export const condaPrefix: string = join(homedir(), '.cache/lts-test-parts');
 
+/** The Python that the library requires. A test compares it with `.python-version`. */
+export const pythonVersion = '3.15';
+/** The environment of the part `python`. */
+export const pythonPrefix: string = join(homedir(), `.cache/lts-test-python-${pythonVersion}`);
+/** The packages of PyPI in that environment. application.long.test.ts runs Django with psycopg 3 instead. */
+export const pythonPackages: readonly string[] = [
+  'celery',
+  'django',
+  'flake8',
+  'grpcio',
+  'mypy',
+  'pip',
+  'protobuf',
+  'psycopg2-binary',
+  'redis',
+];
+const versionCheck = `import sys; assert sys.version_info >= (${pythonVersion.replace('.', ', ')})`;
+const packagesCheck = `import importlib.metadata as m; [m.distribution(each) for each in ${JSON.stringify(pythonPackages)}]`;
+
 const brewPrefixes = ['/opt/homebrew', '/usr/local', '/home/linuxbrew/.linuxbrew'];
 const inBrew = (path: string): string[] => brewPrefixes.map((prefix) => join(prefix, path));
 const programFolders = ['/usr/bin', '/usr/sbin', ...inBrew('bin'), ...inBrew('sbin')];
@@ -194,42 +213,11 @@ export const systemParts = {
   },
   curl: { title: 'curl', findIn: file('curl'), packages: everywhere('curl') },
   python: {
-    title: 'Python with gRPC and protobuf',
-    findIn: working('python3', '-c', 'import grpc, google.protobuf'),
-    packages: { 'apt-get': 'python3-grpcio python3-protobuf', dnf: 'python3-grpcio python3-protobuf' },
-    otherwise: 'python3 -m venv VENV && VENV/bin/pip install grpcio protobuf',
-  },
-  mypy: { title: 'mypy', findIn: file('mypy'), packages: { ...everywhere('mypy'), dnf: 'python3-mypy' } },
-  flake8: { title: 'flake8', findIn: file('flake8'), packages: { ...everywhere('flake8'), dnf: 'python3-flake8' } },
-  pip: {
-    title: 'Python with pip',
-    findIn: working('python3', '-c', 'import pip'),
-    packages: { 'apt-get': 'python3-pip' },
-    otherwise: 'python3 -m venv VENV',
-    longOnly: true,
-  },
-  new_python: {
-    title: 'Python 3.14 or newer, with venv',
-    findIn: working('python3', '-c', 'import ensurepip, sys; assert sys.version_info >= (3, 14)'),
-    folders: [join(homedir(), '.pyenv/versions/*/bin'), join(condaPrefix, 'bin')],
-    condaPackage: 'python=3.14',
-    packages: { dnf: 'python3', brew: 'python' },
-    otherwise: 'pyenv install 3.14',
-    longOnly: true,
-  },
-  django: {
-    title: 'Python with Django and psycopg2',
-    findIn: working('python3', '-c', 'import django, psycopg2'),
-    packages: { 'apt-get': 'python3-django python3-psycopg2', dnf: 'python3-django python3-psycopg2' },
-    otherwise: 'python3 -m venv VENV && VENV/bin/pip install django psycopg2-binary',
-    longOnly: true,
-  },
-  celery: {
-    title: 'Python with Celery and its Redis client',
-    findIn: working('python3', '-c', 'import celery, redis'),
-    packages: { 'apt-get': 'python3-celery python3-redis', dnf: 'python3-celery python3-redis' },
-    otherwise: 'python3 -m venv VENV && VENV/bin/pip install celery redis',
-    longOnly: true,
+    title: `Python ${pythonVersion} with the packages of the tests`,
+    findIn: working('python3', '-c', `${versionCheck}; ${packagesCheck}`),
+    folders: [join(pythonPrefix, 'bin')],
+    packages: {},
+    otherwise: `python${pythonVersion} -m venv ${pythonPrefix} && ${pythonPrefix}/bin/pip install ${pythonPackages.join(' ')}`,
   },
   jq: { title: 'jq', findIn: file('jq'), packages: everywhere('jq'), longOnly: true },
   go: {
@@ -407,6 +395,15 @@ export function findPart(name: PartName, env: Environment = process.env): string
     if (path !== undefined) return path;
   }
   return undefined;
+}
+
+/** Returns a Python on the PATH that can make the environment of the part `python`. */
+export function findBasePython(env: Environment = process.env): string | undefined {
+  const check = `${versionCheck}; import ensurepip`;
+  const finders = ['python3', `python${pythonVersion}`].map((name) => working(name, '-c', check));
+  return onPath(env)
+    .flatMap((folder) => finders.map((find) => find(folder)))
+    .find((path) => path !== undefined);
 }
 
 export function packageManager(env: Environment = process.env): PackageManager | undefined {

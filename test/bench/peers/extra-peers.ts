@@ -21,7 +21,7 @@ export function installPythonDbos(): string {
   const environment = join(packageRoot, 'node_modules/.cache', pythonDbos);
   const interpreter = join(environment, 'bin/python');
   if (existsSync(join(environment, 'bin/dbos'))) return interpreter;
-  execFileSync(systemPart('pip'), ['-m', 'venv', environment], { stdio: ['ignore', 2, 2] });
+  execFileSync(systemPart('python'), ['-m', 'venv', environment], { stdio: ['ignore', 2, 2] });
   execFileSync(interpreter, ['-m', 'pip', 'install', '--quiet', pythonDbos], { stdio: ['ignore', 2, 2] });
   return interpreter;
 }

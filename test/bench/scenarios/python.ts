@@ -65,7 +65,7 @@ export async function python(options: Options): Promise<Report> {
 
 /** Fills a queue, and returns the jobs a second from the first effect to the last. Throws unless each job ran once. */
 async function drain({ name, program, url }: System, queue: string, jobs: number): Promise<number> {
-  const [command, folder] = [systemPart('celery'), serverFolder('lts-python')];
+  const [command, folder] = [systemPart('python'), serverFolder('lts-python')];
   const [file, script] = [join(folder, 'effects'), join(packageRoot, 'test/bench/python', program)];
   const env = { PYTHONPATH: join(packageRoot, 'clients/python') };
   const argsOf = (mode: string, count: number): string[] => ['-B', script, mode, url, queue, String(count), file];

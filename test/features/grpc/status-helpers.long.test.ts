@@ -72,7 +72,7 @@ func main() {
 const readers: Record<string, (address: string) => Promise<Program>> = {
   python: async (address) => {
     const target = join(server.folder, 'python');
-    await run(systemPart('pip'), [
+    await run(systemPart('python'), [
       '-m',
       'pip',
       'install',
@@ -88,7 +88,7 @@ const readers: Record<string, (address: string) => Promise<Program>> = {
       `--grpc_out=${target}`,
     ];
     await run(systemPart('protoc'), [`-I${proto}`, ...flags, ...filesIn(proto, '.proto')]);
-    return new Program(systemPart('pip'), ['-S', '-c', inPython, address], { PYTHONPATH: target });
+    return new Program(systemPart('python'), ['-S', '-c', inPython, address], { PYTHONPATH: target });
   },
   java: async (address) => {
     writeFileSync(join(folder, 'Read.java'), inJava);

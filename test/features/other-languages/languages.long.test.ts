@@ -49,12 +49,14 @@ client.wait(result['instance_id'], 3)`;
     cpSync(pythonFolder, source, { recursive: true });
     const install = ['-m', 'pip', 'install', '--target', target, source];
     // pip fetches setuptools from the index that the environment names.
-    await promisify(execFile)(systemPart('pip'), install);
+    await promisify(execFile)(systemPart('python'), install);
     const about = readdirSync(target).filter((name) => name.endsWith('.dist-info'));
     expect(about).toHaveLength(1);
     expect(readFileSync(join(target, ...about, 'METADATA'), 'utf8')).toContain('License-Expression: Apache-2.0');
     const check = `import importlib.resources as r; print(r.files('light_task_scheduler').joinpath('py.typed').is_file())`;
-    expect(await new Program(systemPart('pip'), ['-S', '-c', check], { PYTHONPATH: target }).result()).toBe('True\n');
+    expect(await new Program(systemPart('python'), ['-S', '-c', check], { PYTHONPATH: target }).result()).toBe(
+      'True\n',
+    );
   });
 
   it('extends the lease of a longer job, and lets it finish after SIGTERM', async () => {

@@ -24,7 +24,7 @@ const start = (args: string[], env: Record<string, string> = {}): Program =>
 beforeAll(async () => {
   await suite.start('sqlite', { hasConsole: true });
   cpSync(pythonFolder, join(folder, 'source'), { recursive: true });
-  await promisify(execFile)(systemPart('new_python'), ['-m', 'venv', join(folder, 'venv')]);
+  await promisify(execFile)(systemPart('python'), ['-m', 'venv', join(folder, 'venv')]);
   const packages = [
     'django',
     'fastapi',

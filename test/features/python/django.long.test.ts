@@ -29,7 +29,7 @@ it.each(['processes', 'threads'])(
     onTestFinished(() => postgres.stop());
     const PYTHONPATH = `${pythonFolder}:${join(packageRoot, 'test/features/python/django')}`;
     const env = { PYTHONPATH, DJANGO_SETTINGS_MODULE: 'shop.settings', DATABASE_URL: postgres.url };
-    const start = (...args: string[]): Program => new Program(systemPart('django'), ['-B', ...args], env);
+    const start = (...args: string[]): Program => new Program(systemPart('python'), ['-B', ...args], env);
     await start('-m', 'django', 'migrate', '--run-syncdb').result();
     const worker = start('-c', exampleOf('django_worker.py', suite.consoleUrl).replace('threads=', `${kind}=`));
     expect(await start('-c', billing, suite.consoleUrl, '0', '0').result()).toMatch(/^300 [1-4]\n$/);
@@ -58,7 +58,7 @@ worker.runner('async')(sync_to_async(lambda task: backend_pid() != early))
 worker.run()`;
   const PYTHONPATH = `${pythonFolder}:${join(packageRoot, 'test/features/python/django')}`;
   const env = { PYTHONPATH, DJANGO_SETTINGS_MODULE: 'shop.settings', DATABASE_URL: postgres.url };
-  const worker = new Program(systemPart('django'), ['-B', '-c', code], env);
+  const worker = new Program(systemPart('python'), ['-B', '-c', code], env);
   const runBoth = async (retries: number): Promise<void> => {
     const work = { node_group: 'bare', max_retry_times: retries, retry_policy: { delay: 1 } };
     for (const type of ['plain', 'async']) expect.soft((await suite.run(type, { ...work, type })).message).toBe('true');
@@ -106,7 +106,7 @@ it.each(['processes', 'threads'])('a checkpoint follows the transaction of Djang
   const folder = join(packageRoot, 'test/features/python/django');
   const env = { DJANGO_SETTINGS_MODULE: 'shop.settings', DATABASE_URL: postgres.url, URL: suite.consoleUrl };
   const start = (...args: string[]): Program =>
-    new Program(systemPart('django'), ['-B', ...args], { ...env, PYTHONPATH: `${pythonFolder}:${folder}` });
+    new Program(systemPart('python'), ['-B', ...args], { ...env, PYTHONPATH: `${pythonFolder}:${folder}` });
   await start('-m', 'django', 'migrate', '--run-syncdb').result();
   start(join(folder, 'pages.py'), kind);
   const work = { node_group: 'pages', max_retry_times: 1, retry_policy: { delay: 1 } };
@@ -129,7 +129,7 @@ it('a durable step may open a transaction, and a step or wait inside one fails t
   const folder = join(packageRoot, 'test/features/python/django');
   const env = { DJANGO_SETTINGS_MODULE: 'shop.settings', DATABASE_URL: postgres.url, URL: suite.consoleUrl };
   const start = (...args: string[]): Program =>
-    new Program(systemPart('django'), ['-B', ...args], { ...env, PYTHONPATH: `${pythonFolder}:${folder}` });
+    new Program(systemPart('python'), ['-B', ...args], { ...env, PYTHONPATH: `${pythonFolder}:${folder}` });
   await start('-m', 'django', 'migrate', '--run-syncdb').result();
   const refused = [expect.stringContaining('open the transaction inside a step'), []];
   expect(JSON.parse(await start(join(folder, 'durable.py')).result())).toEqual([['', [1, 2]], refused, refused]);

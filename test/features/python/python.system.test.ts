@@ -1,4 +1,4 @@
-// System parts: python, mypy, flake8.
+// System parts: python.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -6,7 +6,7 @@ import { packageRoot } from '../../../shared/package-root.js';
 import { version } from '../../../shared/version.js';
 import { stateOf, Suite, type Work } from '../../harness/one-process/suite.js';
 import { eventually } from '../../kit/eventually.js';
-import { systemPart } from '../../kit/system-parts.js';
+import { pythonVersion, systemPart } from '../../kit/system-parts.js';
 import { exampleOf, Program, python, pythonFolder, pythonWorker } from '../../harness/libraries/programs.js';
 
 const suite = new Suite();
@@ -36,14 +36,18 @@ describe('the Python library', () => {
       'deploy/release/server_wheel.py',
     ].map((path) => join(packageRoot, path));
     const files = [join(pythonFolder, 'light_task_scheduler'), ...programs];
-    const types = new Program(systemPart('mypy'), [
+    const types = new Program(systemPart('python'), [
+      '-m',
+      'mypy',
       '--strict',
       `--config-file=${join(pythonFolder, 'pyproject.toml')}`,
-      '--python-version=3.9',
+      `--python-version=${pythonVersion}`,
       '--cache-dir=/dev/null',
       ...files,
     ]);
-    expect(await new Program(systemPart('flake8'), ['--max-line-length=120', ...files]).result()).toBe('');
+    expect(await new Program(systemPart('python'), ['-m', 'flake8', '--max-line-length=120', ...files]).result()).toBe(
+      '',
+    );
     expect(await types.result()).toContain('no issues found');
     expect(readFileSync(join(pythonFolder, 'light_task_scheduler/_exchange.py'), 'utf8')).toContain(
       `VERSION = "${version}"`,
@@ -249,6 +253,32 @@ print(fails(lambda: Client('http://${suite.address}').submit(node_group='a')))`)
     expect(output).toMatch(/^UNREACHABLE\nUNREACHABLE\nCONFIG_INVALID: .* speaks gRPC/);
   });
 });
+
+it('the library, the wheel of the server and the tests require the same Python', () => {
+  const read = (path: string): string => readFileSync(join(packageRoot, path), 'utf8');
+  expect(read('.python-version')).toBe(`${pythonVersion}\n`);
+  expect(read('clients/python/pyproject.toml')).toContain(`requires-python = ">=${pythonVersion}"`);
+  expect(read('deploy/release/server_wheel.py')).toContain(`"Requires-Python: >=${pythonVersion}"`);
+});
+
+it.each(['clients/python', 'dist/python'])(
+  'the library in %s tells an older Python which one it needs',
+  async (folder) => {
+    // Python parses a whole file before it runs the check, so newer syntax there would hide the message.
+    const code = `
+import ast, importlib.util, pathlib, sys
+ast.parse(pathlib.Path(importlib.util.find_spec('light_task_scheduler').origin).read_text(), feature_version=(3, 9))
+sys.version_info, sys.version, sys.modules['annotationlib'] = (3, 9, 2), '3.9.2 (main)', None
+try: import light_task_scheduler
+except ImportError as error: print(error)`;
+    const program = new Program(systemPart('python'), ['-S', '-B', '-c', code], {
+      PYTHONPATH: join(packageRoot, folder),
+    });
+    expect(await program.result()).toBe(
+      `light_task_scheduler needs Python ${pythonVersion} or newer, but this is Python 3.9.2\n`,
+    );
+  },
+);
 
 it('the single file of the Python library defines each name once, and runs the examples', async () => {
   const PYTHONPATH = join(packageRoot, 'dist/python');

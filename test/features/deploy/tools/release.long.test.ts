@@ -19,7 +19,7 @@ it('the release packs the package, the Python library and the chart, and lists t
     jobs: Record<string, { steps: { name?: string; run?: string }[] }>;
   };
   const steps = Object.values(jobs).flatMap((job) => job.steps);
-  const PATH = `${dirname(systemPart('pip'))}:${process.env['PATH']}:${dirname(systemPart('helm'))}`;
+  const PATH = `${dirname(systemPart('python'))}:${process.env['PATH']}:${dirname(systemPart('helm'))}`;
   const IMAGE = 'example.invalid/team/scheduler';
   // A build would replace the files under the other tests.
   const env = { ...process.env, PATH, IMAGE, RUNNER_TEMP: testFolder(), npm_config_ignore_scripts: 'true' };

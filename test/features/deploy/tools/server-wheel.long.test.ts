@@ -9,9 +9,9 @@ it('the wheel runs a job outside the checkout, without Node.js on the PATH', asy
   const { wheel } = await packServer();
   const environment = join(testFolder(), 'venv');
   const python = join(environment, 'bin/python');
-  await runTool(systemPart('pip'), ['-m', 'venv', '--without-pip', environment]);
+  await runTool(systemPart('python'), ['-m', 'venv', '--without-pip', environment]);
   const source = ['--no-index', '--find-links', join(wheel, '..')];
-  await runTool(systemPart('pip'), [
+  await runTool(systemPart('python'), [
     '-m',
     'pip',
     '--python',
