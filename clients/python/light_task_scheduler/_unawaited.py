@@ -14,7 +14,7 @@ import threading
 import time
 import warnings
 import weakref
-from types import CodeType, FrameType
+from types import CodeType, FrameType, TracebackType
 from typing import Any
 
 from ._link import Link, current_link
@@ -125,6 +125,12 @@ async def finish_started_work(link: Link) -> None:
             link.unawaited = coroutine.__qualname__
 
 
+def _dropped_code(trace: TracebackType | None) -> CodeType | None:
+    """Python gives the hook no object, but the dropped coroutine is an argument of the function that has warned."""
+    values = trace.tb_frame.f_locals.values() if trace else ()
+    return next((each.cr_code for each in values if inspect.iscoroutine(each)), None)
+
+
 @functools.cache
 def watch_dropped_coroutines() -> None:
     """Notes each coroutine that a runner drops before it has begun."""
@@ -138,7 +144,7 @@ def watch_dropped_coroutines() -> None:
             dropper = sys._getframe(1)
             # A library that expects a plain callback drops the application's coroutine. So does a cancel, on purpose.
             is_intended = link.has_cancelled_task or is_asyncio(dropper)
-            is_own = is_application_code(getattr(event.object, "cr_code", None))
+            is_own = is_application_code(_dropped_code(event.exc_traceback))
             if is_application_code(dropper.f_code) or is_own and not is_intended:
                 link.unawaited = found[1]
 
