@@ -59,7 +59,11 @@ def track_work(link: Link, work: asyncio.Future[Any], name: str, caller: FrameTy
         if link.emit and inspect.iscoroutine(result := getattr(work, "_result", None)):
             link.returned_coroutines.append(result)
 
-    work.add_done_callback(note_result)
+    # A quick call is done already. Its runner then goes on without a turn of the loop, and may end before a callback.
+    if work.done():
+        note_result(work)
+    else:
+        work.add_done_callback(note_result)
     while caller and is_asyncio(caller):
         # A coroutine such as wait_for answers for what it starts, and the loop's callbacks belong to no runner.
         if caller.f_code.co_flags & inspect.CO_COROUTINE or caller.f_code.co_name == "_run":

@@ -90,6 +90,16 @@ it.each([
   ['plain', 'def run(task): charge()', 'FAILED'],
   ['await', 'async def run(task): charge()', 'FAILED'],
   ['threaded', 'async def run(task): await asyncio.to_thread(charge)', 'FAILED'],
+  [
+    'quick',
+    `from concurrent.futures import Executor, Future
+class AtOnce(Executor):
+    def submit(self, call): done = Future(); done.set_result(call()); return done
+async def run(task):
+    asyncio.get_running_loop().set_default_executor(AtOnce())
+    await asyncio.to_thread(charge)`,
+    'FAILED',
+  ],
   ['passed', 'async def pay(): return charge()\nasync def run(task): await asyncio.gather(pay(), pay())', 'FAILED'],
   ['callback', 'def run(task):\n    with contextlib.ExitStack() as commit: commit.callback(charge)', 'FAILED'],
   [
