@@ -41,6 +41,8 @@ export const pythonPackages: readonly string[] = [
   'flake8',
   'grpcio',
   'mypy',
+  // Celery's transport for Redis imports it.
+  'packaging',
   'pip',
   'protobuf',
   'psycopg2-binary',
