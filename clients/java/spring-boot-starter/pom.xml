@@ -16,6 +16,7 @@
 
   <dependencyManagement>
     <dependencies>
+      <!-- The starter runs on Spring Boot 3.5 and 4, so it is compiled against the older one. -->
       <dependency>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-dependencies</artifactId>
@@ -60,13 +61,13 @@
     <dependency>
       <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
-      <version>3.0.4</version>
+      <version>3.3.1</version>
       <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-health</artifactId>
-      <version>4.0.10</version>
+      <version>4.2.1</version>
       <optional>true</optional>
     </dependency>
     <!-- submitInTransaction needs the first. With both, the starter recognizes a commit that PostgreSQL turns into a rollback. -->

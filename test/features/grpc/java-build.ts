@@ -32,6 +32,6 @@ export async function compileWithStubs(folder: string): Promise<void> {
       .map((file) => `"${file}"`)
       .join('\n'),
   );
-  const flags = [...quickJvm.map((flag) => `-J${flag}`), '-Xlint:all', '-Werror', '--release', '17', '-proc:none'];
+  const flags = [...quickJvm.map((flag) => `-J${flag}`), '-Xlint:all', '-Werror', '--release', '25', '-proc:none'];
   await run(systemPart('javac'), [...flags, '-cp', classPath(), '-d', '.', '@sources'], { cwd: folder });
 }

@@ -110,7 +110,7 @@ it('the jars have sources, Javadoc and the fields that Maven Central requires', 
 
 it.each([
   ['3.5.16', 'protobuf-java-3.'],
-  ['4.2.0', 'protobuf-java-4.'],
+  ['4.2.1', 'protobuf-java-4.'],
 ])('on Spring Boot %s, each order is charged once across a deployment and a killed tracker', async (boot, protobuf) => {
   const jar = await build(boot);
   expect(readFileSync(jar).includes(protobuf)).toBe(true);

@@ -65,7 +65,7 @@ async function provideOutbox(): Promise<void> {
   vi.stubEnv('JDBC_URL', `jdbc:postgresql://${host}${pathname}?user=${username}`);
 }
 
-it.each(['3.5.16', '4.2.0'])(
+it.each(['3.5.16', '4.2.1'])(
   'on Spring Boot %s, tests move the time of a server',
   { timeout: buildTimeoutMs },
   async (boot) => {

@@ -5,8 +5,7 @@
   <version>1</version>
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <maven.compiler.source>17</maven.compiler.source>
-    <maven.compiler.target>17</maven.compiler.target>
+    <maven.compiler.release>25</maven.compiler.release>
   </properties>
   <dependencies>
     <!-- Of service files with one name, the first stays. These two jars displace both files of grpc-core. -->
@@ -26,7 +25,7 @@
     <plugins>
       <plugin>
         <artifactId>maven-shade-plugin</artifactId>
-        <version>3.6.0</version>
+        <version>3.6.2</version>
         <executions><execution><goals><goal>shade</goal></goals></execution></executions>
       </plugin>
     </plugins>

@@ -9,6 +9,9 @@
   <groupId>test</groupId>
   <artifactId>shop</artifactId>
   <version>1</version>
+  <properties>
+    <java.version>25</java.version>
+  </properties>
   <dependencies>
     <!-- DEPENDENCIES -->
   </dependencies>
