@@ -43,7 +43,7 @@ public class Interrupts {
     insertAround(job, rows::awaitLock);
   }
 
-  /** The JDK clears and restores the flag while it loads a class, and while it waits without interruption. */
+  /** The JDK clears and restores the flag while it loads a class, waits without interruption, or reads the socket of a new connection. */
   @LtsRunner("uses-the-jdk") public void usesTheJdk(JobContext job) {
     insertAround(job, () -> {
       rows.awaitLock();

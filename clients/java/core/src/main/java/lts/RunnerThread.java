@@ -18,6 +18,8 @@ final class RunnerThread extends Thread {
   private static final List<String> SILENT_CODE = List.of("java.lang.ClassLoader", "ch.qos.logback.", "org.apache.logging.log4j.");
   /** These classes restore the flag only after a wait that the interrupt has not ended, as in {@code lock()} or {@code join()}. */
   private static final String UNINTERRUPTIBLE_WAITS = "java.util.concurrent.";
+  /** A socket with a timeout, as of a JDBC driver, clears and restores the flag when it takes its lock, and then goes on. */
+  private static final String SOCKET = "sun.nio.ch.NioSocketImpl";
 
   private final Object lock = new Object();
   /** Whether the worker has interrupted the current attempt. */
@@ -99,7 +101,8 @@ final class RunnerThread extends Thread {
 
   private boolean isRestoredAfterWait() {
     var callers = callers();
-    return currentThread() == this && !callers.isEmpty() && callers.get(0).startsWith(UNINTERRUPTIBLE_WAITS);
+    if (currentThread() != this || callers.isEmpty()) return false;
+    return callers.getFirst().startsWith(UNINTERRUPTIBLE_WAITS) || callers.getFirst().equals(SOCKET);
   }
 
   /** Returns the classes on the stack, from the caller of this class outwards. It uses no lambda, whose first use loads classes. */
