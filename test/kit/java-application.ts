@@ -21,7 +21,7 @@ export async function javaApplication(
   const project = `${coordinatesOf('test:application:1')}<dependencies>${dependencies}</dependencies>`;
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, 'pom.xml'), `<project><modelVersion>4.0.0</modelVersion>${project}</project>`);
-  await maven(folder, 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies');
+  await maven(folder, 'org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies');
   const classPath = ['-cp', [folder, ...filesIn(folder, '.jar')].join(delimiter)];
   const flags = [...quickJvm.map((flag) => `-J${flag}`), '-proc:none', '-encoding', 'UTF-8'];
   await promisify(execFile)(systemPart('javac'), [...flags, ...classPath, '-d', folder, join(packageRoot, source)]);

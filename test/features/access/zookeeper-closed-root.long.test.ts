@@ -16,8 +16,8 @@ const sessionMs = 4_000;
 /** The newest 3.9, and two libraries that its server needs but does not bring. */
 const artifacts = [
   ['org.apache.zookeeper', 'zookeeper', '[3.9.3,3.10-alpha)'],
-  ['io.dropwizard.metrics', 'metrics-core', '4.1.12.1'],
-  ['org.xerial.snappy', 'snappy-java', '1.1.10.5'],
+  ['io.dropwizard.metrics', 'metrics-core', '4.2.40'],
+  ['org.xerial.snappy', 'snappy-java', '1.1.10.13'],
 ];
 let zookeeper: ZooKeeperServer;
 
@@ -29,7 +29,7 @@ async function downloadZooKeeper(): Promise<string> {
     join(folder, 'pom.xml'),
     `<project><modelVersion>4.0.0</modelVersion>${coordinates(['test', 'test', '1'])}<dependencies>${dependencies}</dependencies></project>`,
   );
-  await maven(folder, 'org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies');
+  await maven(folder, 'org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies');
   return join(folder, 'target/dependency/*');
 }
 

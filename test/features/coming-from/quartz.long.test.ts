@@ -17,8 +17,8 @@ import { postgresPrograms, startPostgres } from '../../kit/postgres.js';
 const run = promisify(execFile);
 const libraries = [
   'org.quartz-scheduler:quartz:2.5.2',
-  'org.postgresql:postgresql:42.7.8',
-  'com.zaxxer:HikariCP:5.1.0',
+  'org.postgresql:postgresql:42.7.15',
+  'com.zaxxer:HikariCP:7.1.0',
 ];
 const tables = ['job_details', 'triggers', 'cron_triggers', 'simple_triggers', 'simprop_triggers'].map(
   (name) => `qrtz_${name}`,

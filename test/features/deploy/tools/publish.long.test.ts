@@ -106,7 +106,7 @@ it(
       </dependency></dependencies>
     </project>`,
     );
-    await maven(application, 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies');
+    await maven(application, 'org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies');
     expect(readdirSync(join(application, 'target/dependency'))).toEqual(
       expect.arrayContaining([`${starter}-${next}.jar`, `light-task-scheduler-${next}.jar`]),
     );
