@@ -29,7 +29,7 @@ const packageOwners: Record<string, string[]> = {
   'better-sqlite3': [
     'services/job-tracker/store/sqlite/',
     'shared/failstore/',
-    'services/job-client/relay/database/drivers.ts',
+    'services/job-client/relay/database/sqlite-process.ts',
   ],
   mysql2: ['services/job-client/relay/database/drivers.ts'],
   'node-zookeeper-client': ['shared/registry/registries/zookeeper/'],

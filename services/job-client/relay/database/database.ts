@@ -3,7 +3,8 @@ import { LtsError, messageOf } from '../../../../shared/errors/lts-error.js';
 import { type Clock, systemClock } from '../../../../shared/time/clock.js';
 import { withDeadline } from '../../../../shared/time/deadline.js';
 import { type DatabaseAddress, type Dialect, readAddress } from './address.js';
-import { connect, type Connection, isLocked, type Result } from './drivers.js';
+import type { Connection, Result } from './connection.js';
+import { connect, isLocked } from './drivers.js';
 
 const statementTimeoutMs = 30_000;
 const lockRetryMs = 10;

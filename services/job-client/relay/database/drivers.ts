@@ -2,25 +2,14 @@
 import { readFileSync } from 'node:fs';
 import type { Connection as MysqlConnection } from 'mysql2/promise';
 import type { DatabaseAddress } from './address.js';
-
-export interface Result {
-  rows: unknown[];
-  /** Number of rows that the statement has inserted, changed or deleted. */
-  changes: number;
-}
-
-/** A connection on which each statement is a transaction that sees only committed rows. */
-export interface Connection {
-  run(sql: string, values: readonly string[]): Promise<Result>;
-  /** Ends the connection at once. */
-  destroy(): void;
-}
+import type { Connection } from './connection.js';
+import { openSqlite } from './sqlite-connection.js';
 
 const connectTimeoutMs = 10_000;
 const applicationName = 'lts-relay';
 
 /** @param password replaces that of the URL */
-export function connect(address: DatabaseAddress, password: string | undefined): Promise<Connection> {
+export async function connect(address: DatabaseAddress, password: string | undefined): Promise<Connection> {
   if (address.dialect === 'sqlite') return openSqlite(address.name);
   const url = new URL(address.url);
   if (password !== undefined) url.password = encodeURIComponent(password);
@@ -97,19 +86,5 @@ async function connectMysql(url: URL): Promise<Connection> {
       return Array.isArray(result) ? { rows: result, changes: 0 } : { rows: [], changes: result.affectedRows };
     },
     destroy: () => connection.destroy(),
-  };
-}
-
-async function openSqlite(file: string): Promise<Connection> {
-  const { default: Sqlite } = await import('better-sqlite3');
-  // Waiting for a lock would block the thread, which may be that of the application that holds it.
-  const db = new Sqlite(file, { fileMustExist: true, timeout: 0 });
-  return {
-    async run(sql, values) {
-      const statement = db.prepare(sql);
-      if (statement.reader) return { rows: statement.all(values), changes: 0 };
-      return { rows: [], changes: statement.run(values).changes };
-    },
-    destroy: () => void db.close(),
   };
 }

@@ -1,0 +1,47 @@
+/*
+ * Opens the SQLite file of an application in a child process. The relay may run inside that application, whose driver
+ * can have its own copy of SQLite. Two copies in one process do not see each other's locks, and damage the file.
+ */
+import { fork } from 'node:child_process';
+import type { Connection, Result } from './connection.js';
+
+export interface SqliteRequest {
+  sql: string;
+  values: readonly string[];
+}
+
+export type SqliteReply = { result: Result } | { message: string; code: unknown };
+
+/** The file is opened by the first statement, which fails if that is not possible. */
+export function openSqlite(file: string): Connection {
+  const child = fork(new URL('sqlite-process.js', import.meta.url), [file], {
+    // The options of the application, such as its debugger or its instrumentation, are not for this process.
+    execArgv: [],
+    env: { ...process.env, NODE_OPTIONS: '' },
+    serialization: 'advanced',
+    stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
+  });
+  /** The statements without a reply, oldest first. */
+  const pending: PromiseWithResolvers<Result>[] = [];
+  const failAll = (error: Error): void => {
+    for (const { reject } of pending.splice(0)) reject(error);
+  };
+  child.on('error', failAll);
+  child.on('disconnect', () => failAll(new Error('the process that has the file open has ended')));
+  child.on('message', (reply: SqliteReply) => {
+    const statement = pending.shift();
+    if ('result' in reply) statement?.resolve(reply.result);
+    else statement?.reject(Object.assign(new Error(reply.message), { code: reply.code }));
+  });
+  return {
+    run(sql, values) {
+      const statement = Promise.withResolvers<Result>();
+      pending.push(statement);
+      child.send({ sql, values } satisfies SqliteRequest);
+      return statement.promise;
+    },
+    destroy() {
+      if (child.connected) child.disconnect();
+    },
+  };
+}
