@@ -6,6 +6,11 @@ updates:
     groups:
       compatible:
         update-types: [minor, patch]
+    # ARCHITECTURE.md says why these keep their major versions.
+    ignore:
+      - { dependency-name: hono, update-types: ['version-update:semver-major'] }
+      - { dependency-name: '@peculiar/x509', update-types: ['version-update:semver-major'] }
+      - { dependency-name: protobufjs, update-types: ['version-update:semver-major'] }
   - package-ecosystem: npm
     directory: /docs/site
     schedule: { interval: monthly }

@@ -25,11 +25,12 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      # For grpcurl, which Debian does not have.
+      # For grpcurl and the required Python, which Debian does not have.
       - uses: mamba-org/setup-micromamba@v3
       # Debian's Go is older than the library needs.
       - uses: actions/setup-go@v7
         with: { go-version: stable, cache: false }
+      - uses: ./.github/actions/java
       - run: .ci/run
 
   # The commands of the README that need only Node.js. `npm test` names the files that need another system.

@@ -56,6 +56,7 @@ jobs:
         uses: mamba-org/setup-micromamba@v3
       - uses: actions/setup-go@v7
         with: { go-version: stable, cache: false }
+      - uses: ./.github/actions/java
       # Each night plays other seeds. The log names the first.
       - run: npm run test:long -- "$PART" --from "$((GITHUB_RUN_NUMBER * 5000 + 1))"
         env:
@@ -87,4 +88,7 @@ jobs:
           DEBIAN_FRONTEND: noninteractive
           PACKAGE: ${{ matrix.package }}
       - uses: mamba-org/setup-micromamba@v3
+      - uses: actions/setup-go@v7
+        with: { go-version: stable, cache: false }
+      - uses: ./.github/actions/java
       - run: npm test -- --project system test/conformance test/upgrade test/features

@@ -53,6 +53,9 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: 26
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - name: Read the version, name the image, and make a password
         id: names
         run: |
@@ -113,8 +116,7 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: 26
-      - uses: actions/setup-java@v5
-        with: { distribution: temurin, java-version: 25 }
+      - uses: ./.github/actions/java
       - uses: actions/download-artifact@v7
         with:
           pattern: files-*

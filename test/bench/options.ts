@@ -57,7 +57,7 @@ export const usage = `npm run bench -- --scenario NAME [options]
   --rounds N        rounds; medians are shown (default 3 where --peers applies and for console, 15 for imports and embedded, else 1; growth, timers and waiting have one)
   --peers           the same work on graphile-worker, tuned, and on BullMQ, synced, alternating round by round
                     (timers: after it, as many schedules as they take; results: only BullMQ; application on
-                    PostgreSQL: also BullMQ 6 and pg-boss, which are installed for it)
+                    PostgreSQL: also BullMQ on it, and pg-boss, which is installed)
   --peer NAME       like --peers, but only those whose names begin with this, such as "bullmq (synced)"
   --all-peers       the same with the defaults of both as well, which takes much longer
   --access          the same work with TLS and tokens as well (throughput and latency)

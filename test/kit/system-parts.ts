@@ -228,9 +228,10 @@ export const systemParts = {
     packages: { 'apt-get': 'golang-go', dnf: 'golang', brew: 'go' },
   },
   javac: {
-    title: 'a Java compiler',
-    findIn: file('javac'),
-    packages: { 'apt-get': 'default-jdk-headless', dnf: 'java-latest-openjdk-devel', brew: 'openjdk' },
+    title: 'a compiler for Java 25',
+    findIn: working('javac', '--release', '25', '-version'),
+    packages: { dnf: 'java-latest-openjdk-devel', brew: 'openjdk' },
+    otherwise: 'put a JDK of adoptium.net on the PATH',
   },
   grpc_java: {
     title: 'the jars of gRPC, with their dependencies',
@@ -268,7 +269,12 @@ export const systemParts = {
     otherwise: debianOnly,
     longOnly: true,
   },
-  maven: { title: 'Maven', findIn: file('mvn'), packages: everywhere('maven') },
+  maven: {
+    title: 'Maven 3.10',
+    findIn: file('mvn'),
+    packages: { brew: 'maven' },
+    otherwise: 'put a release of maven.apache.org on the PATH',
+  },
   grpc_go: {
     title: 'the sources of gRPC for Go',
     findIn: folderWith('src/google.golang.org/grpc', 'src/github.com/golang/protobuf/proto/wrappers.go'),

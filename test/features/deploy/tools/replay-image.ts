@@ -28,9 +28,6 @@ export async function replayImage(context: string, folder: string): Promise<stri
     ...process.env,
     PATH: imagePath,
     TMPDIR: '/tmp',
-    CFLAGS: '-O0',
-    CXXFLAGS: '-O0',
-    npm_config_build_from_source: 'true',
   };
   let [root, cwd] = ['', '/'];
   for (const step of DockerfileParser.parse(deployText('Dockerfile')).getInstructions()) {
