@@ -161,7 +161,7 @@ class LibraryPage {
       nodesOf(member)
         .filter((node) => !/^(private |protected |#|'_)/.test(node.getText()))
         .map((node): Member => ({
-          name: member.name.replace('__constructor', 'constructor'),
+          name: member.name.replace('__constructor', 'constructor').replace(/^__@(\w+)@\d+$/, '[Symbol.$1]'),
           comment: member.getDocumentationComment(this.checker),
           node,
           message: isOfContract(member) ? basename(pathOf(member), '.d.ts') : undefined,
