@@ -41,7 +41,7 @@ it('respects the lock of an application that has its own copy of SQLite in the s
 it('fails a statement whose connection is closed, and names a missing file', async () => {
   const { file, relay } = await openTwice();
   relay.destroy();
-  await expect(relay.run('SELECT 1', [])).rejects.toThrow('Channel closed');
+  await expect(relay.run('SELECT 1', [])).rejects.toThrow('has ended');
 
   const missing = await connect(readAddress(`sqlite:${file}-missing`), undefined);
   onTestFinished(() => missing.destroy());

@@ -12,6 +12,8 @@ export interface SqliteRequest {
 
 export type SqliteReply = { result: Result } | { message: string; code: unknown };
 
+const endedText = 'the process that has the file open has ended';
+
 /** The file is opened by the first statement, which fails if that is not possible. */
 export function openSqlite(file: string): Connection {
   const child = fork(new URL('sqlite-process.js', import.meta.url), [file], {
@@ -27,7 +29,7 @@ export function openSqlite(file: string): Connection {
     for (const { reject } of pending.splice(0)) reject(error);
   };
   child.on('error', failAll);
-  child.on('disconnect', () => failAll(new Error('the process that has the file open has ended')));
+  child.on('disconnect', () => failAll(new Error(endedText)));
   child.on('message', (reply: SqliteReply) => {
     const statement = pending.shift();
     if ('result' in reply) statement?.resolve(reply.result);
@@ -35,6 +37,7 @@ export function openSqlite(file: string): Connection {
   });
   return {
     run(sql, values) {
+      if (!child.connected) return Promise.reject(new Error(endedText));
       const statement = Promise.withResolvers<Result>();
       pending.push(statement);
       child.send({ sql, values } satisfies SqliteRequest);
