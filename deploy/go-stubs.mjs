@@ -27,7 +27,8 @@ try {
     writeFileSync(join(copy, 'ltspb', name), text);
   }
   const local = ['go', 'run', 'google.golang.org/protobuf/cmd/protoc-gen-go'];
-  const plugins = [{ local, out: process.argv[2] ?? 'ltspb', opt: `module=${goPackage}` }];
+  // Without include_imports, buf leaves out the files that hold only the types of these messages' fields.
+  const plugins = [{ local, out: process.argv[2] ?? 'ltspb', opt: `module=${goPackage}`, include_imports: true }];
   const template = JSON.stringify({ version: 'v2', clean: true, inputs: [{ directory: copy, types }], plugins });
   execFileSync(join(root, 'node_modules/.bin/buf'), ['generate', '--template', template], { cwd: module });
 } finally {
