@@ -26,7 +26,7 @@ afterAll(async () => {
 const masked = (line: string): string =>
   line
     .replaceAll(/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, 'ID')
-    .replace(/ {2}[\d.]+ +\d{4}[a-z]$/, '')
+    .replace(/ {2}[\d.]+ +\d{4}[a-z](?= +\w+$)/, '')
     .replaceAll(/ +/g, ' ')
     .trim();
 
