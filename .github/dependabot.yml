@@ -9,7 +9,6 @@ updates:
     # ARCHITECTURE.md says why these keep their major versions.
     ignore:
       - { dependency-name: hono, update-types: ['version-update:semver-major'] }
-      - { dependency-name: '@peculiar/x509', update-types: ['version-update:semver-major'] }
       - { dependency-name: protobufjs, update-types: ['version-update:semver-major'] }
   - package-ecosystem: npm
     directory: /docs/site

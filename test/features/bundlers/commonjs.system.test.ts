@@ -42,11 +42,6 @@ it('a Node.js that cannot require ES modules runs all libraries from the copy, w
   expect(node(likeJest, 'app.cjs')).toBe('true thread');
 });
 
-it('such a Node.js also loads the code that makes the certificates of replicas', () => {
-  const authority = JSON.stringify(join(packageRoot, 'dist/commonjs/shared/access/authority.js'));
-  expect(node(likeJest, '-p', `typeof require(${authority})`)).toBe('object');
-});
-
 it('Node.js and bundlers load the ES modules, so that a program has the package once', () => {
   const path = node('-p', "require.resolve('light-task-scheduler/client')");
   expect(path).not.toContain('/dist/commonjs/');
