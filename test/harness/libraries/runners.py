@@ -57,12 +57,13 @@ def forks(task: Task) -> object:
     context = multiprocessing.get_context("fork")
     begun = context.Event()
 
-    def idle() -> None:
+    def compute() -> None:
         begun.set()
-        while True:
-            time.sleep(0.01)
+        # A system call would make Python look for signals. The limit counts only the time in which this process runs.
+        while time.process_time() < 10:
+            pass
 
-    child = context.Process(target=idle)
+    child = context.Process(target=compute)
     child.start()
     begun.wait()
     child.terminate()
