@@ -32,6 +32,8 @@ export async function compileWithStubs(folder: string): Promise<void> {
       .map((file) => `"${file}"`)
       .join('\n'),
   );
-  const flags = [...quickJvm.map((flag) => `-J${flag}`), '-Xlint:all', '-Werror', '--release', '25', '-proc:none'];
+  // Debian's protoc writes each oneof as a field of the type Object, of which the check `serial` warns.
+  const checks = '-Xlint:all,-serial';
+  const flags = [...quickJvm.map((flag) => `-J${flag}`), checks, '-Werror', '--release', '25', '-proc:none'];
   await run(systemPart('javac'), [...flags, '-cp', classPath(), '-d', '.', '@sources'], { cwd: folder });
 }
