@@ -1,4 +1,4 @@
-import { subscribersOf, watchReads } from '../run/watch-abort.js';
+import { subscribersOf, watchReads, watchSubscribing } from '../run/watch-abort.js';
 
 /** Name of the step that uses a signal. Undefined for code outside of steps. */
 type User = string | undefined;
@@ -17,14 +17,9 @@ export class WatchedSignal {
   constructor(source: AbortSignal, currentUser: () => User) {
     [this.signal, this.#source, this.#currentUser] = [this.#controller.signal, source, currentUser];
     source.addEventListener('abort', this.#abort);
-    // `AbortSignal.any` adds no listener, but reads `aborted`.
-    for (const name of ['addEventListener', 'aborted']) {
-      const get = (): unknown => {
-        if (currentUser() !== this.#lastUser) this.#changeUser();
-        return Reflect.get(AbortSignal.prototype, name, this.signal);
-      };
-      Object.defineProperty(this.signal, name, { get, configurable: true });
-    }
+    watchSubscribing(this.signal, () => {
+      if (currentUser() !== this.#lastUser) this.#changeUser();
+    });
   }
 
   /** Code outside of steps counts for each of them, because it may pass the abort on in a flag or another signal. */
