@@ -17,9 +17,8 @@ const endedText = 'the process that has the file open has ended';
 /** The file is opened by the first statement, which fails if that is not possible. */
 export function openSqlite(file: string): Connection {
   const child = fork(new URL('sqlite-process.js', import.meta.url), [file], {
-    // The options of the application, such as its debugger or its instrumentation, are not for this process.
+    // The options of the application's command, such as its debugger, are not for this process.
     execArgv: [],
-    env: { ...process.env, NODE_OPTIONS: '' },
     serialization: 'advanced',
     stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
   });

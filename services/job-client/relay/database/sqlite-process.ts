@@ -19,6 +19,10 @@ function answer({ sql, values }: SqliteRequest): SqliteReply {
 
 // A reply cannot be sent after the parent has gone, which is no error.
 process.on('message', (request: SqliteRequest) => process.send?.(answer(request), undefined, {}, () => undefined));
-process.on('disconnect', () => db?.close());
+process.on('disconnect', () => {
+  db?.close();
+  // A module that NODE_OPTIONS has loaded may keep the process alive.
+  process.exit();
+});
 // A terminal or systemd signals this process too, while the parent still needs it to drain.
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => undefined);
