@@ -67,7 +67,8 @@ describe('the console', () => {
     ['runs?state=failed&group=shop', ['credit-note/8808', 'has no field']],
     ['runs?task=nothing-like-this', ['Nothing fits the filter', 'Everything that is stored was searched.']],
     ['schedules', ['sales-report', 'every day at 06:30']],
-    ['schedules?view=day', ['fires of all schedules', 'nightly-crm-sync']],
+    // Tomorrow, because the next 24 hours lack a daily schedule in the quarter of an hour in which it has fired.
+    ['schedules?view=day&day=1', ['fires of all schedules', 'nightly-crm-sync']],
     ['schedules/reports/sales-report?tab=versions', ['Next times', 'Run now', 'Versions', 'As it was made']],
     ['schedules/reports/sales-report/edit', ['every day at 06:30', 'Next times']],
     ['schedules/warehouse/restock?tab=definition', ['find-missing', 'worth > 10000', 'any end']],
