@@ -21,7 +21,10 @@ export interface ReceivedSpan {
   attributes: Record<string, unknown>;
 }
 
-type SentSpan = Omit<ReceivedSpan, 'attributes'> & { attributes: { key: string; value: object }[] };
+type SentSpan = Omit<ReceivedSpan, 'attributes' | 'status'> & {
+  attributes: { key: string; value: object }[];
+  status: Partial<ReceivedSpan['status']>;
+};
 
 /** A receiver of OTLP over HTTP. */
 export class OtlpReceiver {
@@ -31,7 +34,9 @@ export class OtlpReceiver {
       const { resourceSpans } = body as { resourceSpans: { scopeSpans: { spans: SentSpan[] }[] }[] };
       for (const span of resourceSpans.flatMap(({ scopeSpans }) => scopeSpans).flatMap(({ spans }) => spans)) {
         const attributes = span.attributes.map(({ key, value }): [string, unknown] => [key, Object.values(value)[0]]);
-        this.spans.push({ ...span, attributes: Object.fromEntries(attributes) });
+        // The JSON of protobuf leaves out a field that has its default value.
+        const status = { ...span.status, code: span.status.code ?? 0 };
+        this.spans.push({ ...span, status, attributes: Object.fromEntries(attributes) });
       }
       response.end('{}');
     });

@@ -57,10 +57,10 @@ it.each(['module', 'commonjs'])(
   },
 );
 
-it('TypeScript that Node.js cannot load is refused with both remedies', async () => {
+it('TypeScript that Node.js cannot load is refused with the remedy', async () => {
   const root = folder();
   writeApplication(root, 'module');
   const worker = startWorker(root);
   expect(await worker.exited()).toBe(78);
-  expect(worker.output).toMatch(/npm install tsx.*Node\.js 22\.18/);
+  expect(worker.output).toMatch(/npm install tsx.*enums/);
 });
