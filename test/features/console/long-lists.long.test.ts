@@ -132,8 +132,10 @@ it('the end of the log of an attempt is found among the lines of others, also af
 it('of very many workers the first are shown, any is found, and only their changes are sent', async () => {
   await Promise.all(upTo(210, 210).map((number) => workerOf(`crowd-${number}`)));
   const session = await page.context().newCDPSession(page);
-  const events: string[] = [];
-  session.on('Network.eventSourceMessageReceived', ({ data }) => events.push(data));
+  const events: { call: string; data: string }[] = [];
+  session.on('Network.eventSourceMessageReceived', ({ requestId, eventName, data }) =>
+    events.push({ call: `${requestId} ${eventName}`, data }),
+  );
   await session.send('Network.enable');
   await page.goto(`${cluster.url}nodes?text=crowd`);
   await page.getByText('and 10 more').click();
@@ -142,5 +144,8 @@ it('of very many workers the first are shown, any is found, and only their chang
   await cluster.client.submit({ task_id: 'job', node_group: 'crowd-207' });
   await page.locator('[data-row]', { hasText: 'crowd-207' }).getByText('1 / 1').waitFor();
   expect(await page.locator('[data-row]').allTextContents()).toEqual([expect.stringContaining('crowd-207')]);
-  expect(Math.min(...events.map(({ length }) => length))).toBeLessThan((events[0]?.length ?? 0) / 4);
+  // The page has further calls. Only that of the nodes names all workers.
+  const whole = events.findLast(({ data }) => new Set(data.match(/crowd-\d+/g)).size === 210);
+  const sizes = events.filter(({ call }) => call === whole?.call).map(({ data }) => data.length);
+  expect(Math.min(...sizes)).toBeLessThan((whole?.data.length ?? 0) / 4);
 });
