@@ -147,12 +147,12 @@ const parts = {
 /** The run for a release has all parts but the benchmarks and `sizes`, some of them smaller. */
 const { timers: _timers, peers: _peers, sizes: _sizes, ...releaseParts } = parts;
 for (const [name, minutes, ...smaller] of [
-  ['chaos', 25, '--minutes', '10'],
-  ['chaos-registry', 11, '--minutes', '5'],
-  ['chaos-sqlite', 11, '--minutes', '5'],
-  ['kills', 7, '--kills', '100'],
-  ['simulate', 20, '--seeds', '500'],
-  ['ledger', 9, '--seeds', '500'],
+  ['chaos', 13, '--minutes', '10'],
+  ['chaos-registry', 6, '--minutes', '5'],
+  ['chaos-sqlite', 6, '--minutes', '5'],
+  ['kills', 4, '--kills', '100'],
+  ['simulate', 9, '--seeds', '500'],
+  ['ledger', 8, '--seeds', '500'],
 ]) {
   // The last value of an option counts.
   releaseParts[name] = { ...parts[name], minutes, run: [...parts[name].run, ...smaller] };
