@@ -35,7 +35,8 @@ async function green(folder: string, { proof }: Mutant): Promise<boolean> {
     project,
     test,
     '-t',
-    name,
+    // Vitest puts " > " between the names of a suite and its test.
+    name.replaceAll(' ', ' (?:> )?'),
     '--bail=1',
   ];
   const { stdout } = await promisify(execFile)(process.execPath, args, {
