@@ -212,7 +212,11 @@ describe('a client', () => {
     const told = await Promise.all(
       Array.from({ length: 50 }, () => hostile.tell('AdminService/ListNodes', {}, metadata)),
     );
-    expect(told.every(({ code }) => code === told[0]?.code)).toBe(true);
+    // A client that is still writing reports the same refusal with another code.
+    const codes = told.map((answer) =>
+      JSON.stringify(answer).includes('ENHANCE_YOUR_CALM') ? status.RESOURCE_EXHAUSTED : answer.code,
+    );
+    expect(new Set(codes).size).toBe(1);
   });
 });
 
