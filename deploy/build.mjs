@@ -3,6 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
+  chmodSync,
   copyFileSync,
   existsSync,
   mkdirSync,
@@ -133,6 +134,8 @@ export function build() {
   }
   copyFileSync(join(root, 'shared/on-demand.cjs'), join(root, 'dist/shared/on-demand.cjs'));
   if (!runNode([join(root, 'deploy/commonjs.mjs')])) return false;
+  // npx does this only at its first call in a folder, and not for a new build or clone in the same place.
+  chmodSync(join(root, 'dist/services/cli/main.js'), 0o755);
   removeOrphans();
   removeUnneeded(simplifyDeclarations());
   mkdirSync(dirname(stampFile), { recursive: true });
