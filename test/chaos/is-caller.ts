@@ -1,11 +1,11 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 
 /**
- * Whether a process has the connection with this local port on 127.0.0.1, which identifies the callers of a server.
+ * Whether a process has the connection between these ports of 127.0.0.1, which identifies the callers of a server.
  * Reads /proc of Linux.
  */
-export function isCaller(pid: number, port: number): boolean {
-  const inode = socketOf(port);
+export function isCaller(pid: number, port: number, serverPort: number): boolean {
+  const inode = socketOf(port, serverPort);
   if (inode === undefined) return false;
   const folder = `/proc/${pid}/fd`;
   try {
@@ -16,12 +16,12 @@ export function isCaller(pid: number, port: number): boolean {
   }
 }
 
-/** Returns the inode of the socket with this port. */
-function socketOf(port: number): string | undefined {
-  const own = `0100007F:${port.toString(16).toUpperCase().padStart(4, '0')}`;
+/** Returns the inode of a connection. Its local port alone is ambiguous, since connections to other servers may share it. */
+function socketOf(port: number, serverPort: number): string | undefined {
+  const address = (each: number): string => `0100007F:${each.toString(16).toUpperCase().padStart(4, '0')}`;
   const line = readFileSync('/proc/net/tcp', 'utf8')
     .split('\n')
-    .find((text) => text.slice(6, 6 + own.length) === own);
+    .find((text) => text.includes(`: ${address(port)} ${address(serverPort)} `));
   return line?.trim().split(/\s+/)[9];
 }
 

@@ -134,7 +134,7 @@ export class Link {
     if (pid === undefined) return false;
     const known = pair.callers.get(pid);
     if (known !== undefined) return known;
-    const is = isCaller(pid, pair.client.remotePort ?? 0);
+    const is = isCaller(pid, pair.client.remotePort ?? 0, pair.client.localPort ?? 0);
     pair.callers.set(pid, is);
     return is;
   }
