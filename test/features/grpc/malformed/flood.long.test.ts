@@ -214,7 +214,9 @@ describe('a client', () => {
     );
     // A client that is still writing reports the same refusal with another code.
     const codes = told.map((answer) =>
-      JSON.stringify(answer).includes('ENHANCE_YOUR_CALM') ? status.RESOURCE_EXHAUSTED : answer.code,
+      'details' in answer && answer.code === status.UNAVAILABLE && answer.details.includes('ENHANCE_YOUR_CALM')
+        ? status.RESOURCE_EXHAUSTED
+        : answer.code,
     );
     expect(new Set(codes).size).toBe(1);
   });
