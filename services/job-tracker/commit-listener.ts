@@ -37,6 +37,7 @@ export function commitListener(
       wired().cancelledRuns.add({ id, nodeGroup: group.name });
     },
     keyHeld: () => wired().keyHolds.check(),
+    keyHeldForParts: (hold) => wired().keyHolds.live.add(hold),
     queuedEnded: (id) => wake(wired().runParts.runOf(id)),
     stepEnded: (step, ...end) => {
       if (!isJobPart(step.policy)) announceStep(groups, directory, step, ...end);
@@ -52,19 +53,25 @@ export function commitListener(
       delivery.owed(group, execution && finish && freshResult(execution, finish, group));
       wired().resultWatches.owed(group, id);
     },
-    runs: {
-      admitted: (admit) => wired().runEnds.admitted(admit),
-      ended: (id, last) => {
-        wired().runEnds.ended(id, last);
-        wired().keyHolds.ended(id);
-        const stopping = wired().runParts.ended(id);
-        if (stopping === undefined) guarded.ended(id);
-        else void stopping.then(() => guarded.ended(id));
-      },
-      waiting: (id, sleeps) => guarded.waiting(id, sleeps),
-      active: (id) => guarded.active(id),
-    },
+    runs: phaseListener(guarded, wired),
     counter,
+  };
+}
+
+/** Passes the phases of each run to the components that follow them. */
+function phaseListener(guarded: TrackerDeps['guarded'], wired: Wired): CommitListener['runs'] {
+  return {
+    admitted: (admit) => wired().runEnds.admitted(admit),
+    ended: (id, last) => {
+      wired().runEnds.ended(id, last);
+      const stopping = wired().runParts.ended(id);
+      // This follows `runParts`, which counts a step as running until its own parts have stopped.
+      wired().keyHolds.ended(id);
+      if (stopping === undefined) guarded.ended(id);
+      else void stopping.then(() => guarded.ended(id));
+    },
+    waiting: (id, sleeps) => guarded.waiting(id, sleeps),
+    active: (id) => guarded.active(id),
   };
 }
 

@@ -11,6 +11,7 @@ export function followCommits(groups: OwnedGroups, listeners: Partial<CommitList
     cancelling: nothing,
     retryCancelled: nothing,
     keyHeld: nothing,
+    keyHeldForParts: nothing,
     queuedEnded: nothing,
     stepEnded: nothing,
     attemptEnded: nothing,

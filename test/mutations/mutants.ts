@@ -295,6 +295,20 @@ export const mutants: readonly Mutant[] = [
     proof: onSqlite('keeps the place of a run that is cancelled'),
   },
   {
+    guard: 'keys: a run keeps its place for its parts before its retry (PostgreSQL)',
+    file: `${postgresFunctions}/keys/hold_for_parts.sql`,
+    from: 'l.is_handed_over IS NULL',
+    to: 'false',
+    proof: onPostgres('keeps the place of a run that waits for its retry'),
+  },
+  {
+    guard: 'keys: a kept place goes to its own run (SQLite)',
+    file: `dist/${tracker}/store/common/key-turn.js`,
+    from: 'Number(holders.has(b.seq)) - Number(holders.has(a.seq))',
+    to: '0',
+    proof: onSqlite('gives the kept place to its run'),
+  },
+  {
     guard: 'waiting: a signal during an attempt ends its sleep (SQLite)',
     file: `${sqlite}/run-states.js`,
     from: 'w.states.sleep.get(seq) === 1',

@@ -5,14 +5,15 @@ import type { OwnedGroups } from '../queue/owned-groups.js';
 import { partPages } from '../queue/part-pages.js';
 import { jobOfProxy } from '../queue/proxies.js';
 import { ownsParts } from '../queue/running-parts.js';
-import type { KeyHold } from '../store/key-store.js';
+import type { FreeKey, KeyHold } from '../store/key-store.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { CancelledRunDeps } from './cancelled-runs.js';
+import { LiveHolds } from './live-holds.js';
 import type { RunParts } from './run-parts.js';
 
 export interface KeyHoldDeps extends CancelledRunDeps {
   store: WithStatus<'findInstance' | 'listByIds' | 'listKeyHolds'>;
-  groups: Pick<OwnedGroups, 'partitions' | 'isOpen' | 'partitionOf'>;
+  groups: Pick<OwnedGroups, 'partitions' | 'isOpen' | 'partitionOf' | 'executions' | 'runningParts'>;
   pipeline: Pick<CommitPipeline, 'add'>;
   runParts: Pick<RunParts, 'cancelled'>;
   clock: Clock;
@@ -22,35 +23,53 @@ export interface KeyHoldDeps extends CancelledRunDeps {
 const pollMs = 500;
 
 /**
- * Frees the keys that cancelled runs hold (`KeyHold`), once no step or part below them lives any more. The store has all
+ * Frees the keys that ended runs hold (`KeyHold`), once no step or part below them lives any more. The store has all
  * facts, so a new owner goes on where the last one stopped. It also cancels what that one has left uncancelled, which
  * might otherwise hold the key for ever.
  */
 export class KeyHolds implements PartitionListener {
+  /** The holds of runs that have not ended. */
+  readonly live: LiveHolds;
   readonly #deps: KeyHoldDeps;
   /** The ids of the steps and parts that were last seen alive, each with the id of the run whose hold waits for it. */
   #awaited = new Map<string, string>();
+  /** The id of the run that `#passOnIfLive` is reading, unless the answer is outdated already. */
+  #readId: string | undefined;
   #isChecking = false;
   #isCheckDue = false;
   #timer: Timer | undefined;
 
   constructor(deps: KeyHoldDeps) {
     this.#deps = deps;
+    this.live = new LiveHolds(deps.groups, (hold) => void this.#freeLive(hold));
   }
 
-  adopted(): void {
+  adopted(partition: number): void {
+    this.dropped([partition]);
     this.check();
+  }
+
+  dropped(partitions: readonly number[]): void {
+    this.live.dropped(partitions);
+    if (this.#readId !== undefined) this.#checkAfterRead();
   }
 
   /** Handles the end of any run. */
   ended(id: string): void {
-    if (this.#awaited.size > 0 && this.#awaited.has(id)) this.check();
+    this.live.partEnded(id);
+    if (this.live.delete(id) || (this.#awaited.size > 0 && this.#awaited.has(id))) this.check();
+    if (id === this.#readId) this.#checkAfterRead();
   }
 
   /** Checks all holds of the owned groups. Call this after a commit that may have stored one. */
   check(): void {
     this.#isCheckDue = true;
     if (!this.#isChecking) void this.#checkWhileDue();
+  }
+
+  #checkAfterRead(): void {
+    this.#readId = undefined;
+    this.check();
   }
 
   async #checkWhileDue(): Promise<void> {
@@ -73,7 +92,9 @@ export class KeyHolds implements PartitionListener {
   async #checkAll(): Promise<boolean> {
     const { store, groups, runParts, log } = this.#deps;
     const holds = await store.status.listKeyHolds();
-    const owned = holds.filter(({ nodeGroup }) => groups.partitions.has(groups.partitionOf(nodeGroup)));
+    const owned = holds.filter(
+      ({ id, nodeGroup }) => groups.partitions.has(groups.partitionOf(nodeGroup)) && !this.live.has(id),
+    );
     if (owned.length > 0) await runParts.cancelled;
     const awaitedByRun = new Map(Array.from(this.#awaited, ([id, runId]) => [runId, id]));
     this.#awaited = new Map();
@@ -81,7 +102,9 @@ export class KeyHolds implements PartitionListener {
     let hasFailed = false;
     for (const hold of owned) {
       try {
-        const liveId = (await this.#stillLives(awaitedByRun.get(hold.id))) ?? (await this.#findLiveBelow(hold.id));
+        const stoppingId = await this.#stillLives(awaitedByRun.get(hold.id));
+        if (stoppingId === undefined && (await this.#passOnIfLive(hold))) continue;
+        const liveId = stoppingId ?? (await this.#findLiveBelow(hold.id));
         if (liveId === undefined) freed.push(this.#free(hold));
         else this.#awaited.set(liveId, hold.id);
       } catch (error) {
@@ -91,6 +114,15 @@ export class KeyHolds implements PartitionListener {
       }
     }
     return (await Promise.all(freed)).includes(false) || hasFailed || this.#awaited.size > 0;
+  }
+
+  /** Gives a hold to `live` if its run has not ended, such as after a takeover. Resolves with false if it has. */
+  async #passOnIfLive(hold: KeyHold): Promise<boolean> {
+    this.#readId = hold.id;
+    const isLive = (await this.#deps.store.status.findInstance({ id: hold.id }))?.endedAt === 0;
+    if (isLive && this.#readId === hold.id) this.live.add(hold);
+    this.#readId = undefined;
+    return isLive;
   }
 
   /** Returns the id if its run is still stopping. This spares the search below a run with many parts. */
@@ -128,8 +160,15 @@ export class KeyHolds implements PartitionListener {
     return undefined;
   }
 
-  /** Resolves with whether the hold is removed. */
-  async #free(hold: KeyHold): Promise<boolean> {
+  /** Frees the hold of a live run, unless it has live parts. If the commit fails, a later check finds the hold again. */
+  async #freeLive(hold: KeyHold): Promise<void> {
+    if (await this.#free({ ...hold, ifOutlivesParts: true })) return;
+    this.live.delete(hold.id);
+    this.#deps.clock.after(pollMs, () => this.check(), { unref: true });
+  }
+
+  /** Resolves with whether the transition is committed. */
+  async #free(hold: Omit<FreeKey, 'kind' | 'partition'>): Promise<boolean> {
     const { groups, pipeline } = this.#deps;
     const partition = groups.partitionOf(hold.nodeGroup);
     if (!groups.isOpen(partition)) return false;

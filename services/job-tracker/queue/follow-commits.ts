@@ -5,7 +5,7 @@ import type { Reservation } from '../dispatch/reservation.js';
 import type { RunCounter } from '../statistics/run-counter.js';
 import type { FinalState } from '../store/instance-state.js';
 import type { Execution, GroupQueue, OwnedGroups } from './owned-groups.js';
-import { heldByKeyUntil, type HurryOutcome, leavesHold } from '../store/key-store.js';
+import { heldByKeyUntil, type HurryOutcome, type KeyHold, leavesHold } from '../store/key-store.js';
 import { type ExecutingRow, type NewlyReady, type ReadyRow, smallJobBytes } from '../store/queue-rows.js';
 import type { RunState } from '../store/run-state-store.js';
 import type {
@@ -44,6 +44,8 @@ export interface CommitListener {
   retryCancelled(group: GroupQueue, id: string): void;
   /** Called when a cancelled run may have left a hold on its key. */
   keyHeld(): void;
+  /** Called when a run that waits for its next attempt has a hold on its key. */
+  keyHeldForParts(hold: KeyHold): void;
   /** Called when an instance has ended that was not on a worker. */
   queuedEnded(id: string): void;
   /** Called when a step of a workflow has reached its final state. */
@@ -189,6 +191,8 @@ export class FollowCommits {
       this.#listener.runs.waiting(execution.id, sleeps);
     if (!runsAgain && next.state === 'CANCELLED' && leavesHold(execution.policy.limitKey, execution.attempt))
       this.#listener.keyHeld();
+    if (outcome.holdsKey)
+      this.#listener.keyHeldForParts({ nodeGroup: group.name, key: execution.policy.limitKey ?? '', id: execution.id });
     if (outcome.waitingUntil !== undefined) {
       if (runsAgain) group.waiting++;
       this.waits(group, outcome.waitingUntil);

@@ -18,8 +18,13 @@ import type { QueuedPlacement } from './transitions.js';
  * index, so no counter can drift, and a turn can be repeated. Released runs join the back of the ready order, which
  * makes keys take turns. A run that is handed over to another worker counts as running, and is never held.
  *
- * A run that has begun and ends CANCELLED may leave steps and parts behind that are still stopping. So the commit of its
- * end also stores a `KeyHold`, which counts as a running run of the key until the owner removes it with `freeKey`.
+ * Steps and parts work in the place of their run, and can outlast its attempt. The commit that ends the attempt then stores a
+ * `KeyHold`, which counts as a running run of the key until the owner removes it with `freeKey`. There are two cases:
+ *
+ * - A run that has begun ends CANCELLED. Its steps and parts may still be stopping.
+ * - A run waits for its next attempt, and has live parts. A store may judge that after the other ends of the batch. When
+ *   the run is due, it is held like any other, so a pause and a rate apply. But if its key limits the running runs, a turn
+ *   takes it first and does not count its hold. Its start removes the hold. If it ends before that, the hold stays.
  *
  * The owner ends each commit of a group with keys by a `promote`. Keys that are still noted at the end of a commit are
  * stored as due, like those that wait for their rate, and `nextDue` reports them. So a kill loses no turn.
@@ -72,7 +77,7 @@ export interface Rest {
   until: number;
 }
 
-/** The place that a cancelled run keeps in its key. */
+/** The place that a run keeps in its key for its steps and parts, while it is not on a worker. */
 export interface KeyHold {
   nodeGroup: string;
   key: string;
@@ -80,7 +85,7 @@ export interface KeyHold {
   id: string;
 }
 
-/** Whether a run that ends CANCELLED leaves a hold. Keys of steps have no limits, and so need none. */
+/** Whether a run can leave a hold. Keys of steps have no limits, and so need none. */
 export function leavesHold(key: string | undefined, attempts: number): key is string {
   return key !== undefined && attempts > 0 && mainKeyOf(key) === key;
 }
@@ -89,6 +94,8 @@ export function leavesHold(key: string | undefined, attempts: number): key is st
 export interface FreeKey extends KeyHold {
   kind: 'freeKey';
   partition: number;
+  /** Removes it only if its run is live, and has no live part. */
+  ifOutlivesParts?: true | undefined;
 }
 
 /** Limits of a key. Undefined means those for all keys, or none. */
@@ -155,7 +162,7 @@ export interface KeyRow {
   retrying: number;
   held: number;
   ready: number;
-  /** Runs on workers or between two workers, and holds. */
+  /** Runs on workers or between two workers, and the holds of runs that are neither held nor ready. */
   running: number;
   /** Time of its next turn, if it waits for one. */
   wakeAt: number | undefined;
@@ -163,8 +170,10 @@ export interface KeyRow {
   restsUntil?: number | undefined;
   /** Id of a run that has one of its places: a running one, else one with a hold, a ready one, or one before its retry. */
   holder: string | undefined;
-  /** Id of the oldest cancelled run that has a hold on it. */
-  cancelledHolder?: string | undefined;
+  /** Id of the oldest ended run that has a hold on it. */
+  endedHolder?: string | undefined;
+  /** Id of the oldest run that has a hold on it, and whose next attempt is not due yet. */
+  waitingHolder?: string | undefined;
 }
 
 /** Status reads of keys. They run beside the commits. */

@@ -272,6 +272,8 @@ export interface FinishOutcome {
   ready?: NewlyReady | undefined;
   /** Due time of an instance that waits for it after the end, or `heldByKeyUntil`. */
   waitingUntil?: number | undefined;
+  /** The run waits for its next attempt, and has a `KeyHold` for its live parts. */
+  holdsKey?: true | undefined;
   /** The JobClient group that must get the result. */
   owedTo?: string | undefined;
 }

@@ -1,11 +1,13 @@
 import { beforeEach, expect, it } from 'vitest';
 import {
   allKeys,
+  type FreeKey,
   heldByKeyUntil,
   type KeyLimits,
   stepKeyOf,
   storedKeyOf,
 } from '../../../services/job-tracker/store/key-store.js';
+import { partKey, partsTask } from '../../../services/job-tracker/store/task-key.js';
 import type { Admit, PromoteOutcome, Transition } from '../../../services/job-tracker/store/transitions.js';
 import {
   admit,
@@ -146,7 +148,7 @@ export function keys(fixture: () => StoreFixture): void {
     expect(await ready()).toEqual([]);
     expect(await open.store.status.listKeyHolds()).toEqual([hold]);
     expect(await open.store.status.findKeys('group', ['a'], 10)).toMatchObject([
-      { running: 1, held: 1, holder: hold.id, cancelledHolder: hold.id },
+      { running: 1, held: 1, holder: hold.id, endedHolder: hold.id },
     ]);
 
     await turn([free, free], t0 + 6);
@@ -172,6 +174,66 @@ export function keys(fixture: () => StoreFixture): void {
       cancel({ taskId: 'new' }),
     ]);
     expect(await open.store.status.listKeyHolds()).toEqual([]);
+  });
+
+  /** Starts the ready runs, and gives this one a part that is not due. Returns the transitions that may follow. */
+  const withPart = async (run: Admit): Promise<{ free: FreeKey; failed: Transition; endPart: Transition }> => {
+    const policy = { ...defaultPolicy, parent: run.id };
+    await turn([...(await startAll(t0)), admit({ taskId: partKey(run.id, 'part'), dueAt: t0 + 99_000, policy })]);
+    return {
+      free: { kind: 'freeKey', partition: 0, nodeGroup: 'group', key: 'a', id: run.id, ifOutlivesParts: true },
+      failed: retry(await seqOf(run.taskId), t0 + 1_000),
+      endPart: cancel({ taskId: partsTask(run.id) }),
+    };
+  };
+
+  it('keeps the place of a run that waits for its retry, until its parts have ended', async () => {
+    const run = keyed('a', 'run');
+    await limited({ maxRunning: 1 }, [run, keyed('a', 'next')]);
+    const { free, failed, endPart } = await withPart(run);
+    expect(await open.one(failed)).toMatchObject({ applied: true, holdsKey: true });
+    await turn([free]);
+    expect(await ready()).toEqual([]);
+    expect(await open.store.status.findKeys('group', ['a'], 10)).toMatchObject([
+      { running: 1, retrying: 1, held: 1, holder: run.id, waitingHolder: run.id, endedHolder: undefined },
+    ]);
+
+    await turn([endPart, free]);
+    expect(await ready()).toEqual(['next']);
+  });
+
+  it('gives the kept place to its run before older retries, within the rate, and removes the hold at the start', async () => {
+    const run = keyed('a', 'run');
+    await turn([keyed('a', 'older0'), keyed('a', 'older1'), run]);
+    const { failed } = await withPart(run);
+    const older = [retry(await seqOf('older0'), t0 + 500), retry(await seqOf('older1'), t0 + 500)];
+    await turn([...older, failed, limitKey('a', { maxRunning: 1, isPaused: true })]);
+    await turn([], t0 + 1_000);
+    expect(await ready()).toEqual([]);
+    expect(await open.store.status.findKeys('group', ['a'], 10)).toMatchObject([{ running: 0, held: 3 }]);
+
+    await turn([limitKey('a', { maxRunning: 1 })], t0 + 1_000);
+    expect(await ready()).toEqual(['run']);
+    await turn([limitKey('a', { maxRunning: 2 })], t0 + 1_001);
+    expect(await ready()).toEqual(['run', 'older0']);
+    await turn([limitKey('a', { maxRunning: 2, startsPerSecond: 1 })], t0 + 1_002);
+    expect(await ready()).toEqual(['run']);
+    await turn(await startAll(t0 + 1_003), t0 + 1_003);
+    expect(await open.store.status.listKeyHolds()).toEqual([]);
+  });
+
+  it.each<[string, Transition]>([
+    ['cancelled', cancel({ taskId: 'run' })],
+    ['replaced', admit({ taskId: 'run', replaceOnExist: true, dueAt: t0 + 99_000 })],
+  ])('leaves it to the owner to free the place of a run with parts that is %s before its retry', async (_how, end) => {
+    const run = keyed('a', 'run');
+    await limited({ maxRunning: 1 }, [run, keyed('a', 'next')]);
+    const { free, failed, endPart } = await withPart(run);
+    await turn([failed]);
+    await turn([end, endPart, free]);
+    expect(await ready()).toEqual([]);
+    await turn([{ ...free, ifOutlivesParts: undefined }]);
+    expect(await ready()).toEqual(['next']);
   });
 
   it('saves starts only for the time that the group says', async () => {

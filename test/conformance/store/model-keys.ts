@@ -6,7 +6,8 @@ import type { Outcome, Transition } from '../../../services/job-tracker/store/tr
 export type KeyStep =
   | { do: 'limitKey'; key: string; limits: KeyLimits }
   | { do: 'hurry'; pick: number }
-  | { do: 'freeKey'; pick: number };
+  | { do: 'freeKey'; pick: number; ifOutlivesParts: true | undefined }
+  | { do: 'cancelParts'; pick: number };
 
 export const modelKeys: readonly string[] = ['a', 'b c'];
 
@@ -22,7 +23,12 @@ export const keyStep: fc.Arbitrary<KeyStep> = fc.oneof(
     key: fc.constantFrom(...modelKeys),
     limits: fc.oneof(limits, limits, fc.constant({ isPaused: true })),
   }),
-  fc.record({ do: fc.constant('freeKey' as const), pick: fc.nat({ max: 1_000 }) }),
+  fc.record({
+    do: fc.constant('freeKey' as const),
+    pick: fc.nat({ max: 1_000 }),
+    ifOutlivesParts: fc.constantFrom(true as const, undefined),
+  }),
+  fc.record({ do: fc.constant('cancelParts' as const), pick: fc.nat({ max: 1_000 }) }),
   fc.record({ do: fc.constant('hurry' as const), pick: fc.nat({ max: 1_000 }) }),
 );
 

@@ -7,6 +7,7 @@ import { systemClock } from '../../../shared/time/clock.js';
 import type { GroupLimits } from '../../../services/job-tracker/store/group-limits.js';
 import type { LoadedGroup } from '../../../services/job-tracker/store/queue-rows.js';
 import type { Bounded, Enroll, ScheduleRow } from '../../../services/job-tracker/store/schedule-store.js';
+import { partKey, partsTask } from '../../../services/job-tracker/store/task-key.js';
 import type { Admit, Outcome, Transition } from '../../../services/job-tracker/store/transitions.js';
 import type { KeyHold } from '../../../services/job-tracker/store/key-store.js';
 import type { InstanceRow } from '../../../services/job-tracker/store/status-store.js';
@@ -340,6 +341,7 @@ class Comparison {
       );
     });
     if (transitions.length === 0) return;
+    if (this.#hasKeys && steps.length > 1) transitions.unshift(...this.#newParts());
     const translated = transitions.map((each) => this.#reference.translate(each, this.#tested));
     const [outcomes, expected] = await Promise.all([
       this.#tested.commit(transitions),
@@ -372,8 +374,19 @@ class Comparison {
       await open.commit(
         Array.from({ length: 13 }, (_, task) => cancel({ taskId: `task-${task}` }, { nodeGroup: this.#group })),
       );
+      const parents = this.#view.instances.flatMap(({ parent }) => parent ?? []);
+      await open.commit(parents.map((id) => cancel({ taskId: partsTask(id) }, { nodeGroup: this.#group })));
       await open.commit(executing.map(({ seq, attempt }) => finish(seq, { attempt })));
     }
+  }
+
+  /** Gives a part to each keyed run in its first attempt, so that its retry keeps its place. Such a part never comes due. */
+  #newParts(): Admit[] {
+    const { instances } = this.#view;
+    return instances
+      .filter(({ state, attempts, limitKey }) => state === 'EXECUTING' && attempts === 1 && limitKey !== undefined)
+      .filter(({ id }) => !instances.some(({ parent }) => parent === id))
+      .map(({ id }) => admit({ nodeGroup: this.#group, taskId: partKey(id, 'part'), dueAt: t0 + 86_400_000 }));
   }
 
   /** Remembers the ids that the store must know. Of ignored jobs, these are only the ids that clients made. */
@@ -394,14 +407,17 @@ class Comparison {
     if (each.do === 'promote') return promote(this.#now, { limit: each.limit });
     if (each.do === 'limit') return limit(each.limits, { nodeGroup: this.#group });
     if (each.do === 'limitKey') return limitKey(each.key, each.limits, { nodeGroup: this.#group });
-    if (each.do === 'freeKey') {
+    if (each.do === 'freeKey' || each.do === 'cancelParts') {
       const hold = this.#view.holds[each.pick % this.#view.holds.length];
-      return hold && { kind: 'freeKey', partition: 0, ...hold };
+      if (hold === undefined) return undefined;
+      if (each.do === 'cancelParts') return cancel({ taskId: partsTask(hold.id) }, { nodeGroup: this.#group });
+      return { kind: 'freeKey', partition: 0, ...hold, ifOutlivesParts: each.ifOutlivesParts };
     }
     if (each.do === 'enroll' || each.do === 'fire' || each.do === 'alter' || each.do === 'endRuns')
       return this.#schedule(each);
     // Chooses a live instance every other time, since most end soon.
-    const known = this.#view.instances.filter(({ endedAt }) => each.pick % 2 === 0 || endedAt === 0);
+    const runs = this.#view.instances.filter(({ parent }) => parent === undefined);
+    const known = runs.filter(({ endedAt }) => each.pick % 2 === 0 || endedAt === 0);
     // Keys hold most runs, so a start or an end would rarely find one that it applies to.
     const fitting = known.filter(({ state }) => this.#hasKeys && state === neededStates[each.do]);
     const among = fitting.length > 0 ? fitting : known;

@@ -82,7 +82,8 @@ export class CancelledRun {
     await this.#client.run({ node_group: 'shop', task_id: 'probe', type: 'probe' });
     const { instance_id } = await this.#client.get(run);
     const explanation = JSON.stringify(await this.#client.explain(next));
-    if (explanation.includes(`run ${instance_id} was cancelled`)) this.effects.push('next job waits for the run');
+    if (explanation.includes(`run ${instance_id} has ended, but keeps its place`))
+      this.effects.push('next job waits for the run');
   }
 
   /** Probes, lets the step end, and returns the effects once the step and the next job have ended. */

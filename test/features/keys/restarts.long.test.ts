@@ -5,7 +5,8 @@ import type { Cluster, ClusterOptions } from '../../harness/cluster/cluster.js';
 import { eventually } from '../../kit/eventually.js';
 import { ServiceProcess } from '../../kit/service-process.js';
 import { heldUntilStepEnds, withStepElsewhere } from './cancelled-run.js';
-import { effectsAcrossKill, startOnCluster } from './restarts.js';
+import { effectsAcrossKill, effectsOfRetryAcrossKill, startOnCluster } from './restarts.js';
+import { heldUntilPartEnds } from './retrying-run.js';
 
 const runners = fileURLToPath(new URL('endless-runner.js', import.meta.url));
 
@@ -20,6 +21,13 @@ it.each<ClusterOptions>([{ store: 'postgres' }, { store: 'postgres', registry: '
   'a cancelled run holds its key across a kill of a tracker with %j',
   async (options) => {
     expect(await effectsAcrossKill(options)).toEqual(heldUntilStepEnds);
+  },
+);
+
+it.each<ClusterOptions>([{ store: 'postgres' }, { store: 'postgres', registry: 'postgres', trackers: 2 }])(
+  'a run that waits for its retry holds its key for its part across a kill of a tracker with %j',
+  async (options) => {
+    expect(await effectsOfRetryAcrossKill(options)).toEqual(heldUntilPartEnds);
   },
 );
 

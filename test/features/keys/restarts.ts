@@ -2,13 +2,21 @@ import { onTestFinished } from 'vitest';
 import { JobClient } from '../../../services/job-client/index.js';
 import { Cluster, type ClusterOptions } from '../../harness/cluster/cluster.js';
 import { CancelledRun, withNestedStep } from './cancelled-run.js';
+import { RetryingRun } from './retrying-run.js';
 
-export async function startOnCluster(options: ClusterOptions): Promise<{ cluster: Cluster; scene: CancelledRun }> {
+async function startCluster(
+  options: ClusterOptions,
+): Promise<{ cluster: Cluster; client: JobClient; trackers: string[] }> {
   const cluster = await Cluster.start(options);
   onTestFinished(() => cluster.stop());
   const trackers = cluster.trackers.map(({ address }) => address);
   const client = new JobClient({ trackers, submitTimeout: 180_000 });
   onTestFinished(() => client.close());
+  return { cluster, client, trackers };
+}
+
+export async function startOnCluster(options: ClusterOptions): Promise<{ cluster: Cluster; scene: CancelledRun }> {
+  const { cluster, client, trackers } = await startCluster(options);
   return { cluster, scene: new CancelledRun(client, trackers) };
 }
 
@@ -26,5 +34,19 @@ export async function effectsAcrossKill(options: ClusterOptions): Promise<string
   await cluster.tracker('a').kill();
   await cluster.tracker('a').start();
   await scene.startShopWorker();
+  return scene.playToEnd();
+}
+
+/** Kills the tracker of a run that waits for its retry while its part goes on. */
+export async function effectsOfRetryAcrossKill(options: ClusterOptions): Promise<string[]> {
+  const { cluster, client, trackers } = await startCluster({ graceMs: 600_000, ...options });
+  const scene = new RetryingRun(client);
+  await scene.startWorker(trackers);
+  await scene.begin();
+  await scene.untilBackoff();
+  await scene.submitNext();
+
+  await cluster.tracker('a').kill();
+  await cluster.tracker('a').start();
   return scene.playToEnd();
 }

@@ -5,6 +5,7 @@ import {
   planHurry,
   planTurn,
   type KeyFacts,
+  limitsRunning,
   needsTurnAfterStart,
   placesForAdmits,
   rankInKey,
@@ -20,6 +21,7 @@ import {
   type HurryOutcome,
   type KeyLimits,
   type KeyRow,
+  leavesHold,
   type LimitKey,
   limitsInForce,
   mainKeyOf,
@@ -30,6 +32,7 @@ import {
 } from '../../../services/job-tracker/store/key-store.js';
 import { compareReady } from '../../../services/job-tracker/store/ready-key.js';
 import { heldUntil } from '../../../services/job-tracker/store/schedule-store.js';
+import { partsTask, storedFormOf } from '../../../services/job-tracker/store/task-key.js';
 import type { Promote, PromoteOutcome, QueuedPlacement } from '../../../services/job-tracker/store/transitions.js';
 import { keepsPlace, noteKey, placementOf } from './changes.js';
 import { newlyReady, type Row, type StoredKey, type Tables, taskKey } from './rows.js';
@@ -80,14 +83,32 @@ export function runsOfKey(tables: Tables, nodeGroup: string, key: string): Recor
   return byPhase;
 }
 
-/** Returns the ids of the cancelled runs that hold a key, oldest first. */
+/** Returns the ids of the runs that hold a key, oldest first. */
 function holdsOn(tables: Tables, nodeGroup: string, key: string): string[] {
   const holds = [...tables.keyHolds.values()].filter((hold) => hold.nodeGroup === nodeGroup && hold.key === key);
   return holds.map(({ id }) => id).sort();
 }
 
+function isLive(tables: Tables, id: string): boolean {
+  return tables.live.has(tables.byId.get(id)?.seq ?? -1);
+}
+
+function hasLiveParts(tables: Tables, runId: string): boolean {
+  const prefix = `$${storedFormOf(partsTask(runId))}#`;
+  return tables.live.values().some(({ key }) => key.startsWith(prefix));
+}
+
+/** Stores the hold of a run that waits for its next attempt, if it has live parts. */
+export function holdKeyForParts(tables: Tables, row: Row): { holdsKey?: true } {
+  const { id, nodeGroup, policy, attempts } = row;
+  if (keepsPlace(row) || !leavesHold(policy.limitKey, attempts) || !hasLiveParts(tables, id)) return {};
+  tables.keyHolds.set(id, { nodeGroup, key: policy.limitKey, id });
+  return { holdsKey: true };
+}
+
 export function freeKey(tables: Tables, t: FreeKey): { kind: 'freeKey' } {
-  if (holdsOn(tables, t.nodeGroup, t.key).includes(t.id)) {
+  const mayFree = !t.ifOutlivesParts || (isLive(tables, t.id) && !hasLiveParts(tables, t.id));
+  if (mayFree && holdsOn(tables, t.nodeGroup, t.key).includes(t.id)) {
     tables.keyHolds.delete(t.id);
     tables.notedKeys.set(nameOf(t.nodeGroup, t.key), t);
   }
@@ -96,7 +117,10 @@ export function freeKey(tables: Tables, t: FreeKey): { kind: 'freeKey' } {
 
 export function keyRow(tables: Tables, nodeGroup: string, key: string, max: number): KeyRow {
   const { notDue, retrying, held, ready, running } = runsOfKey(tables, nodeGroup, key);
-  const holds = holdsOn(tables, nodeGroup, key);
+  const due = new Set([...held, ...ready].map(({ id }) => id));
+  const holds = holdsOn(tables, nodeGroup, key).filter((id) => !due.has(id));
+  const endedHolder = holds.find((id) => !isLive(tables, id));
+  const waitingHolder = holds.find((id) => isLive(tables, id));
   const count = (rows: readonly unknown[]): number => Math.min(rows.length, max);
   return {
     key,
@@ -108,8 +132,9 @@ export function keyRow(tables: Tables, nodeGroup: string, key: string, max: numb
     running: count([...running, ...holds]),
     wakeAt: tables.keys.get(nameOf(nodeGroup, key))?.wakeAt,
     restsUntil: tables.keys.get(nameOf(nodeGroup, key))?.restsUntil,
-    holder: running[0]?.id ?? holds[0] ?? (ready[0] ?? retrying[0])?.id,
-    cancelledHolder: holds[0],
+    holder: running[0]?.id ?? endedHolder ?? waitingHolder ?? (ready[0] ?? retrying[0])?.id,
+    endedHolder,
+    waitingHolder,
   };
 }
 
@@ -126,6 +151,7 @@ export function mayStartInAdmit(tables: Tables, row: Row, now: number): boolean 
 export function startInKey(tables: Tables, row: Row, at: number): void {
   const { limitKey: key } = row.policy;
   if (key === undefined) return;
+  tables.keyHolds.delete(row.id);
   const limits = limitsOfKey(tables, row.nodeGroup, key);
   if (needsTurnAfterStart(limits)) noteKey(tables, row);
   const rate = limits.startsPerSecond;
@@ -192,11 +218,13 @@ function giveTurn(tables: Tables, t: Promote, stored: StoredKey, outcome: Promot
   const { nodeGroup, key } = stored;
   const { held, ready } = runsOfKey(tables, nodeGroup, key);
   const facts = factsOf(tables, nodeGroup, key);
-  const { places, ...times } = planTurn({ ...facts, room: t.room }, t.now);
+  const dueHolders = [...held, ...ready].filter(({ id }) => limitsRunning(facts.limits) && tables.keyHolds.has(id));
+  const holders = new Set(dueHolders.map(({ seq }) => seq));
+  const { places, ...times } = planTurn({ ...facts, running: facts.running - holders.size, room: t.room }, t.now);
   Object.assign(stored, times);
   if (times.wakeAt === undefined && !hasLimits(stored.limits)) tables.keys.delete(nameOf(nodeGroup, key));
-  const first = held.slice(0, heldToRead(places, ready.length));
-  const { released, takenBack } = chooseMoves(ready.map(ranked), first.map(ranked), places, facts.limits);
+  const first = held.filter(({ seq }, i) => i < heldToRead(places, ready.length) || holders.has(seq));
+  const { released, takenBack } = chooseMoves(ready.map(ranked), first.map(ranked), places, facts.limits, holders);
   for (const { row } of takenBack) {
     Object.assign(row, { state: 'WAITING', dueAt: heldByKeyUntil });
     (outcome.held ??= []).push({ nodeGroup, id: row.id, seq: row.seq, wasReady: true });

@@ -35,7 +35,7 @@ import {
   sameJob,
 } from './changes.js';
 import { areTooMany, endRuns } from './end-runs.js';
-import { freeKey, giveTurns, hurry, limitKey, mayStartInAdmit, rest, startInKey } from './keys.js';
+import { freeKey, giveTurns, holdKeyForParts, hurry, limitKey, mayStartInAdmit, rest, startInKey } from './keys.js';
 import { attemptOf, newlyReady, type Row, type Tables, taskKey } from './rows.js';
 import { withRequest } from './requests.js';
 import { keptStateOf, passMessages, save, see, sendMessage, signal, firstState } from './run-states.js';
@@ -257,7 +257,7 @@ function finish(tables: Tables, t: Finish): FinishOutcome {
     if (outcome === 'SLEEPS') row.kept = { ...row.kept, isAsleep: true };
     if (outcome === 'SLEEPS' && row.kept?.hasUnseen) row.dueAt = t.at;
     if (outcome === 'SLEEPS' && suspended) row.dueAt = Math.max(row.dueAt, t.at + 1);
-    return { kind: 'finish', applied: true, ...enqueueFreed(tables, row, t.at) };
+    return { kind: 'finish', applied: true, ...enqueueFreed(tables, row, t.at), ...holdKeyForParts(tables, row) };
   }
   if (outcome === 'LOST') row.lostTimes++;
   row.outcome = outcome;

@@ -12,7 +12,7 @@ export function explainKey(
   now: number,
   main: KeyRow = row,
 ): WaitCause {
-  const { running, ready, retrying, holder, cancelledHolder, wakeAt } = row;
+  const { running, ready, retrying, holder, waitingHolder, wakeAt } = row;
   const limits = main.key === row.key ? limitsInForce(row.ownLimits, ofAll) : {};
   const { inOrder, maxRunning = Infinity, startsPerSecond } = limits;
   const {
@@ -32,13 +32,11 @@ export function explainKey(
       message: `a runner has asked ${key} to rest for another ${roughDuration(restsUntil - now)}; "lts key resume ${names}" ends that`,
       until: restsUntil,
     };
-  if (cancelledHolder !== undefined && (inOrder || running >= maxRunning))
-    return {
-      reason: 'WAIT_REASON_KEY_RUNNING',
-      message: `run ${cancelledHolder} was cancelled, and keeps its place in ${key} until its steps and parts have stopped`,
-    };
+  const hold = explainHold(row, limits, key);
+  if (hold !== undefined) return { reason: 'WAIT_REASON_KEY_RUNNING', message: hold };
   if (inOrder && holder !== undefined) {
-    const doing = running > 0 ? 'is running' : ready > 0 ? 'waits for a worker' : 'waits for its retry';
+    const isOnWorker = running > 0 && holder !== waitingHolder;
+    const doing = isOnWorker ? 'is running' : ready > 0 ? 'waits for a worker' : 'waits for its retry';
     return {
       reason: running + retrying > 0 ? 'WAIT_REASON_KEY_RUNNING' : 'WAIT_REASON_KEY_TURN',
       message: `${key} runs its jobs one after the other, and run ${holder} ${doing}`,
@@ -61,4 +59,14 @@ export function explainKey(
     reason: 'WAIT_REASON_KEY_TURN',
     message: `keys take turns, and ${counted(ready, 'earlier job')} of ${key} ${ready === 1 ? 'waits' : 'wait'} for a worker`,
   };
+}
+
+/** Names the run whose hold keeps a key full, if there is one. In a key in order, a retry keeps its place without a hold too. */
+function explainHold(row: KeyRow, { inOrder, maxRunning = Infinity }: KeyLimits, key: string): string | undefined {
+  const { running, endedHolder, waitingHolder } = row;
+  if (!inOrder && running < maxRunning) return undefined;
+  if (endedHolder !== undefined)
+    return `run ${endedHolder} has ended, but keeps its place in ${key} until its steps and parts have stopped`;
+  if (waitingHolder === undefined || inOrder) return undefined;
+  return `run ${waitingHolder} waits for its next attempt, and keeps its place in ${key} until its parts have ended`;
 }

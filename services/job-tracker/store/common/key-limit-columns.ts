@@ -34,14 +34,17 @@ export interface KeyData<Id> extends KeyLimitColumns, Pick<KeyRow, 'key' | keyof
   wakeAt: number | null;
   holder: Id | null;
   restsUntil: number | null;
+  /** Number of the holds whose runs are neither held nor ready. */
   holds: number;
-  cancelledHolder: Id | null;
+  endedHolder: Id | null;
+  waitingHolder: Id | null;
 }
 
 export function keyRowOf(data: KeyData<string>, maxCounted: number): KeyRow {
   const { key, notDue, retrying, held, ready, running } = data;
-  const cancelledHolder = data.cancelledHolder ?? undefined;
-  const holder = running > 0 ? data.holder : (cancelledHolder ?? data.holder);
+  const endedHolder = data.endedHolder ?? undefined;
+  const waitingHolder = data.waitingHolder ?? undefined;
+  const holder = running > 0 ? data.holder : (endedHolder ?? waitingHolder ?? data.holder);
   return {
     key,
     ownLimits: keyLimitsOf(data),
@@ -52,7 +55,8 @@ export function keyRowOf(data: KeyData<string>, maxCounted: number): KeyRow {
     running: Math.min(running + data.holds, maxCounted),
     wakeAt: data.wakeAt ?? undefined,
     holder: holder ?? undefined,
-    cancelledHolder,
+    endedHolder,
+    waitingHolder,
     restsUntil: data.restsUntil ?? undefined,
   };
 }

@@ -102,15 +102,27 @@ export function heldToRead(places: number, ready: number): number {
   return Math.min(places, Math.max(0, places - ready) + 1);
 }
 
-/** Chooses the held runs that become ready, and the ready runs that are held again. `priority` is `rankInKey`. */
+/** Whether a key limits its running runs, so that its holds matter. */
+export function limitsRunning({ maxRunning, inOrder }: KeyLimits): boolean {
+  return inOrder === true || maxRunning !== undefined;
+}
+
+/**
+ * Chooses the held runs that become ready, and the ready runs that are held again. `priority` is `rankInKey`.
+ *
+ * @param holders the arrivals of the runs that have a `KeyHold`, which come before all others
+ */
 export function chooseMoves<Run extends Omit<ReadyKey, 'dueAt'>>(
   ready: readonly Run[],
   held: readonly Run[],
   places: number,
   { isPaused, inOrder }: KeyLimits,
+  holders: ReadonlySet<number>,
 ): { released: Run[]; takenBack: Run[] } {
   if (ready.length + held.length <= places) return { released: [...held], takenBack: [] };
-  const first = new Set([...ready, ...held].sort((a, b) => a.priority - b.priority || a.seq - b.seq).slice(0, places));
+  const compare = (a: Run, b: Run): number =>
+    Number(holders.has(b.seq)) - Number(holders.has(a.seq)) || a.priority - b.priority || a.seq - b.seq;
+  const first = new Set([...ready, ...held].sort(compare).slice(0, places));
   return {
     released: held.filter((run) => first.has(run)),
     takenBack: ready.filter((run) => !first.has(run) && (isPaused || inOrder || !urgentRanks.includes(run.priority))),

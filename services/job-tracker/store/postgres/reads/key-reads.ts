@@ -19,12 +19,13 @@ const namesTexts = {
 const runsIn = (phase: string, limit: string): string => `FROM ${own}key_runs(g.group_id, v.key, '${phase}', ${limit})`;
 const counts = Object.keys(keyPhases).map((phase) => `(SELECT count(*) ${runsIn(phase, '$3')}) AS "${phase}"`);
 const holders = ['running', 'ready', 'retrying'].map((phase) => `(SELECT id ${runsIn(phase, '1')})`);
-const holdsOfKey = 'FROM lts.key_hold WHERE group_id = g.group_id AND name = v.key';
+const holdsOfKey = `(SELECT count(*) AS holds, (array_agg(id ORDER BY id) FILTER (WHERE at IS NULL))[1] AS "endedHolder",
+  (array_agg(id ORDER BY id) FILTER (WHERE at IS NOT NULL))[1] AS "waitingHolder" FROM ${own}key_holds(g.group_id, v.key) WHERE NOT is_due)`;
 
-const rowsText = `SELECT v.key, ${keyLimitColumns}, k.wake_at AS "wakeAt", k.rests_until AS "restsUntil", ${counts.join(', ')}, coalesce(${holders.join(', ')}) AS holder,
-    (SELECT count(*) ${holdsOfKey}) AS holds, (SELECT id ${holdsOfKey} ORDER BY id LIMIT 1) AS "cancelledHolder"
+const rowsText = `SELECT v.key, ${keyLimitColumns}, k.wake_at AS "wakeAt", k.rests_until AS "restsUntil", ${counts.join(', ')}, coalesce(${holders.join(', ')}) AS holder, h.*
   FROM lts.node_group g CROSS JOIN unnest($2::text[]) WITH ORDINALITY v (key, n)
     LEFT JOIN LATERAL (SELECT * FROM lts.limit_key WHERE group_id = g.group_id AND name = v.key OFFSET 0) k ON true
+    CROSS JOIN LATERAL ${holdsOfKey} h
   WHERE g.name = $1 ORDER BY v.n`;
 
 export async function listKeys(

@@ -4,8 +4,9 @@ import { policyText } from '../../common/policy-text.js';
 import { factsOfAdmit, isForgottenJob } from './admit.js';
 import { recordEnd } from './ended-row.js';
 import type { Facts } from './facts-cache.js';
+import { holdKey } from './key-holds.js';
 import { KeyStarts, startNewInKey } from './key-starts.js';
-import { holdKey, startInKey } from './key-turns.js';
+import { startInKey } from './key-turns.js';
 import { scheduleOf } from './live-schedules.js';
 import { stateAtStart } from './run-states.js';
 import { oweResult } from './run-transitions.js';
@@ -103,7 +104,7 @@ function startAll(w: WriterState, starts: readonly Start[]): Outcome[] | undefin
     if (facts.limitKey !== undefined) keyed.push([facts, t]);
   }
   if (!w.bulk.execute.changesAll(attempts) || !w.bulk.removeReady.changesAll(keys)) return undefined;
-  for (const [facts, { seq, at }] of keyed) startInKey(w, seq, facts, at);
+  for (const [facts, t] of keyed) startInKey(w, t, facts);
   return starts.map((t) => ({
     kind: 'start',
     started: true,

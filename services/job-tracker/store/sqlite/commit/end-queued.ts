@@ -5,7 +5,7 @@ import type { QueuedPlacement } from '../../transitions.js';
 import { stateCodes } from '../../common/codes.js';
 import { endWaiting } from './ended-row.js';
 import type { Facts } from './facts-cache.js';
-import { holdKey } from './key-turns.js';
+import { holdKey } from './key-holds.js';
 import { storedId } from './known-ids.js';
 import { countsOf, leaveQueue } from './queued.js';
 import { oweResult } from './run-transitions.js';

@@ -23,7 +23,7 @@ export interface KeyedRun {
 }
 
 /** The facts of a key. Flags are 0 or 1, and `hasQueued` means held or ready runs. */
-export type KeyFactsRow = [isStored: number, running: number, isRetrying: number, hasQueued: number];
+export type KeyFactsRow = [isStored: number, running: number, holds: number, isRetrying: number, hasQueued: number];
 
 /** The number of the ready runs of a key, and their maxima. */
 export type ReadyFactsRow = [ready: number, maxPriority: number, maxSeq: number];
@@ -41,6 +41,8 @@ export interface KeySql extends FactsSql, Record<RunName, Statement<unknown[]>> 
 interface FactsSql {
   facts: Statement<[Omit<NotedKey, 'partition'>], KeyFactsRow>;
   ready: Statement<[number, string], ReadyFactsRow>;
+  /** The held and ready runs of a key that have a hold. */
+  dueHolders: Statement<[number, string], KeyedRun & { phase: number }>;
   /** Whether a key has a row, or runs that are held, ready or before their retry. It takes the group and the key twice. */
   isActive: Statement<[number, string, number, string], number>;
   /** The first due time among the waiting rows of a partition. */
@@ -59,7 +61,12 @@ type RunName =
   | 'rest'
   | 'endRest'
   | 'hold'
-  | 'free';
+  | 'free'
+  | 'freeAtStart';
+
+/** The holds under the name h, each with the row of its run in `task` under the name t, if that run is live. */
+export const holdsWithTasks = `key_hold h LEFT JOIN instance i ON i.id = h.id
+  LEFT JOIN task t ON t.group_id = i.group_id AND t.task_id = i.task_id AND t.seq = i.seq`;
 
 const wakeOnConflict = 'ON CONFLICT DO UPDATE SET wake_at = 0';
 
@@ -100,8 +107,11 @@ export function prepareKeySql(db: Database): KeySql {
     rest: run(`INSERT INTO limit_key (group_id, name, part, rests_until) VALUES (?, ?, ?, ?)
        ON CONFLICT DO UPDATE SET rests_until = max(coalesce(rests_until, 0), excluded.rests_until)`),
     endRest: run('UPDATE limit_key SET rests_until = NULL WHERE group_id = ? AND name = ?'),
-    hold: run('INSERT INTO key_hold (group_id, name, id) SELECT group_id, ?, id FROM instance WHERE seq = ?'),
+    hold: run('INSERT OR IGNORE INTO key_hold (group_id, name, id) SELECT group_id, ?, id FROM instance WHERE seq = ?'),
     free: run('DELETE FROM key_hold WHERE group_id = ? AND name = ? AND id = ?'),
+    freeAtStart: run(
+      'DELETE FROM key_hold WHERE group_id = ? AND name = ? AND id = (SELECT id FROM instance WHERE seq = ?)',
+    ),
     wake: run(`INSERT INTO limit_key (group_id, name, part, wake_at) VALUES (?, ?, ?, 0) ${wakeOnConflict}`),
     forget: run(`DELETE FROM limit_key WHERE group_id = ? AND name = ? AND NOT ${hasOwnLimits}`),
     wakeWaiting: run('UPDATE limit_key SET wake_at = 0 WHERE group_id = ? AND wake_at > 0'),
@@ -123,13 +133,17 @@ function prepareFacts(db: Database): FactsSql {
     facts: db
       .prepare<[Omit<NotedKey, 'partition'>], KeyFactsRow>(
         `SELECT EXISTS (SELECT 1 FROM limit_key WHERE group_id = @groupId AND name = @key),
-           (SELECT count(*) ${named} = ${running}) + (SELECT count(*) FROM key_hold WHERE group_id = @groupId AND name = @key),
+           (SELECT count(*) ${named} = ${running}), (SELECT count(*) FROM key_hold WHERE group_id = @groupId AND name = @key),
            EXISTS (SELECT 1 ${named} = ${retrying}), EXISTS (SELECT 1 ${named} BETWEEN ${held} AND ${ready})`,
       )
       .raw(),
     ready: db
       .prepare<[number, string], ReadyFactsRow>(`SELECT count(*), max(key_priority), max(seq) ${positional} = ${ready}`)
       .raw(),
+    dueHolders: db.prepare(
+      `SELECT t.key_priority AS priority, t.seq, t.key_phase AS phase FROM ${holdsWithTasks}
+       WHERE h.group_id = ? AND h.name = ? AND t.key_phase IN (${held}, ${ready})`,
+    ),
     isActive: db
       .prepare<[number, string, number, string], number>(
         `SELECT EXISTS (SELECT 1 ${positional} BETWEEN ${retrying} AND ${ready})

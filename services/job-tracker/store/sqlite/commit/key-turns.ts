@@ -1,10 +1,10 @@
-import { idToBytes } from '../../../../../shared/ids.js';
 import { keyLimitsOf, keyPhases } from '../../common/key-limit-columns.js';
 import {
   afterStart,
   chooseMoves,
   heldToRead,
   type KeyFacts,
+  limitsRunning,
   needsTurnAfterStart,
   planTurn,
   rankInKey,
@@ -12,11 +12,9 @@ import {
 } from '../../common/key-turn.js';
 import {
   allKeys,
-  type FreeKey,
   heldByKeyUntil,
   type HeldRun,
   type KeyLimits,
-  leavesHold,
   type LimitKey,
   limitsInForce,
   mainKeyOf,
@@ -24,7 +22,7 @@ import {
   stepKeyOf,
 } from '../../key-store.js';
 import type { NewlyReady } from '../../queue-rows.js';
-import type { Promote, PromoteOutcome } from '../../transitions.js';
+import type { Promote, PromoteOutcome, Start } from '../../transitions.js';
 import type { Facts } from './facts-cache.js';
 import type { KeyedRun, KeyFactsRow, NotedKey, ReadyFactsRow, StoredKey } from './key-sql.js';
 import { storedId } from './known-ids.js';
@@ -50,10 +48,11 @@ function limitsOfKey(w: WriterState, groupId: number, own: StoredKey | undefined
 }
 
 /** Records the start of a run in its key, if it has one. */
-export function startInKey(w: WriterState, seq: number, facts: Facts, at: number): void {
+export function startInKey(w: WriterState, { seq, attempt, at }: Start, facts: Facts): void {
   const { groupId, limitKey: key, partition } = facts;
   if (key === undefined || marksOf(w, seq)?.isHandedOver) return;
   w.keys.setRunning.run(rankInKey(facts.priority, 1), groupId, facts.taskId);
+  if (attempt > 1) w.keys.freeAtStart.run(groupId, key, seq);
   const stored = w.keys.stored.get(groupId, key);
   const { limits } = rulesOfKey(w, groupId, key, stored);
   if (needsTurnAfterStart(limits)) noteKey(w, facts);
@@ -62,13 +61,13 @@ export function startInKey(w: WriterState, seq: number, facts: Facts, at: number
   w.keys.setTimes.run(groupId, key, partition, fullAt, stored?.wakeAt ?? null);
 }
 
-/** Reads the facts of a key, its row, and whether it has held or ready runs. */
+/** Reads the facts of a key, its row, and whether it has held or ready runs, and holds. All holds count as running. */
 export function factsOfKey(
   w: WriterState,
   groupId: number,
   key: string,
-): { facts: KeyFacts; stored: StoredKey | undefined; hasQueued: boolean } {
-  const [isStored, running, isRetrying, hasQueued] = w.keys.facts.get({ groupId, key }) as KeyFactsRow;
+): { facts: KeyFacts; stored: StoredKey | undefined; hasQueued: boolean; hasHolds: boolean } {
+  const [isStored, running, holds, isRetrying, hasQueued] = w.keys.facts.get({ groupId, key }) as KeyFactsRow;
   const stored = isStored ? w.keys.stored.get(groupId, key) : undefined;
   const { limits, restsUntil } = rulesOfKey(w, groupId, key, stored);
   const burstMs = limits.startsPerSecond && (w.keys.burstMs.get(groupId) ?? undefined);
@@ -76,11 +75,11 @@ export function factsOfKey(
     limits,
     restsUntil,
     burstMs,
-    running,
+    running: running + holds,
     isRetrying: isRetrying === 1,
     fullAt: stored?.fullAt ?? undefined,
   };
-  return { facts, stored, hasQueued: hasQueued === 1 };
+  return { facts, stored, hasQueued: hasQueued === 1, hasHolds: holds > 0 };
 }
 
 /** Sets the limits of a key, or of all keys. */
@@ -109,18 +108,6 @@ export function rest(w: WriterState, { nodeGroup, partition, key, until }: Rest)
   return { kind: 'rest' };
 }
 
-/** Stores the hold of a run that ends CANCELLED, if it leaves one. The caller notes its key. */
-export function holdKey(w: WriterState, seq: number, { limitKey: key }: Facts, attempts: number): void {
-  if (leavesHold(key, attempts)) w.keys.hold.run(key, seq);
-}
-
-export function freeKey(w: WriterState, { nodeGroup, partition, key, id }: FreeKey): { kind: 'freeKey' } {
-  const groupId = w.names.knownGroup(nodeGroup);
-  if (groupId !== undefined && w.keys.free.run(groupId, key, idToBytes(id)).changes > 0)
-    noteKey(w, { partition, groupId, limitKey: key });
-  return { kind: 'freeKey' };
-}
-
 /** Gives a turn to the keys of the partition that are noted or due, and adds the moved runs to the outcome. */
 export function giveTurns(w: WriterState, t: Promote, outcome: PromoteOutcome): void {
   for (const { key, ...place } of w.keys.due.all(t.partition, t.now)) noteKey(w, { ...place, limitKey: key });
@@ -139,8 +126,10 @@ function needsTurn(w: WriterState, { groupId, key }: NotedKey): boolean {
 
 function giveTurn(w: WriterState, t: Promote, noted: NotedKey, outcome: PromoteOutcome): void {
   const { groupId, key, partition } = noted;
-  const { facts, stored, hasQueued } = factsOfKey(w, groupId, key);
-  const { places, fullAt, wakeAt } = planTurn({ ...facts, room: t.room }, t.now);
+  const { facts, stored, hasQueued, hasHolds } = factsOfKey(w, groupId, key);
+  const dueHolders = hasQueued && hasHolds && limitsRunning(facts.limits) ? w.keys.dueHolders.all(groupId, key) : [];
+  const running = facts.running - dueHolders.length;
+  const { places, fullAt, wakeAt } = planTurn({ ...facts, running, room: t.room }, t.now);
   const isIdle = wakeAt === undefined && (stored === undefined || w.keys.forget.run(groupId, key).changes > 0);
   if (!isIdle) w.keys.setTimes.run(groupId, key, partition, fullAt ?? null, wakeAt ?? null);
   if (!hasQueued) return;
@@ -148,14 +137,18 @@ function giveTurn(w: WriterState, t: Promote, noted: NotedKey, outcome: PromoteO
   const [ready, maxPriority, maxSeq] = w.keys.ready.get(groupId, key) as ReadyFactsRow;
   const runs = (phase: number, limit: number): KeyedRun[] =>
     limit === 0 ? [] : w.keys.runs.all(groupId, key, phase, limit).map(([priority, seq]) => ({ priority, seq }));
-  const held = runs(keyPhases.held, heldToRead(places, ready));
+  const holders = new Set(dueHolders.map(({ seq }) => seq));
+  const held = [
+    ...dueHolders.filter(({ phase }) => phase === keyPhases.held),
+    ...runs(keyPhases.held, heldToRead(places, ready)).filter(({ seq }) => !holders.has(seq)),
+  ];
   const [first] = held;
   // Mostly no ready run has to give way, and then they need not be read.
   const mayOutrank = ready > 0 && first !== undefined && (first.priority - maxPriority || first.seq - maxSeq) < 0;
   const { released, takenBack } =
-    ready <= places && !mayOutrank
+    ready <= places && !mayOutrank && holders.size === 0
       ? { released: held.slice(0, places - ready), takenBack: [] }
-      : chooseMoves(runs(keyPhases.ready, ready), held, places, facts.limits);
+      : chooseMoves(runs(keyPhases.ready, ready), held, places, facts.limits, holders);
   for (const { seq } of takenBack) {
     takeBack(w, seq, partition);
     (outcome.held ??= []).push(heldRun(w, seq, groupId, true));

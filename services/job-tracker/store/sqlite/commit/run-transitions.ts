@@ -18,7 +18,8 @@ import { endCauseCode, outcomeCodes, stateCodes } from '../../common/codes.js';
 import { policyText } from '../../common/policy-text.js';
 import { recordEnd } from './ended-row.js';
 import type { Facts } from './facts-cache.js';
-import { giveTurns, heldRun, holdKey, startInKey } from './key-turns.js';
+import { holdKey, holdKeyForParts } from './key-holds.js';
+import { giveTurns, heldRun, startInKey } from './key-turns.js';
 import { runStateOf } from '../../common/run-state-columns.js';
 import { fallAsleep, stateAtStart } from './run-states.js';
 import {
@@ -59,7 +60,7 @@ function startFrom(w: WriterState, t: Start, facts: Facts | undefined): boolean 
   if (w.sql.execute.run(t.fence, worker, t.at, groupId, priority, dueAt, t.seq, t.attempt - 1).changes === 0)
     return false;
   w.sql.removeReady.run(groupId, priority, dueAt, t.seq);
-  startInKey(w, t.seq, facts, t.at);
+  startInKey(w, t, facts);
   return true;
 }
 
@@ -165,7 +166,8 @@ function runAgain(w: WriterState, t: Finish, facts: Facts, next: NextAttempt): F
   if (!next.isHandOver) {
     const freed = enqueueFreed(w, t.seq, moved, t.at, counts);
     if (dueAt > t.at && beginsBackoff(t.end)) w.sql.markBackoff.run(t.partition, dueAt, t.seq);
-    return outcomeOf(freed, undefined);
+    const waits = outcomeOf(freed, undefined);
+    return holdKeyForParts(w, t.seq, facts, t.attempt) ? { ...waits, holdsKey: true } : waits;
   }
   w.states.handOver.run(t.seq);
   w.hasStates = 1;

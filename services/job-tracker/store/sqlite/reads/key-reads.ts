@@ -2,6 +2,7 @@ import type { Database, Statement } from 'better-sqlite3';
 import { idFromBytes } from '../../../../../shared/ids.js';
 import { hasOwnLimits, type KeyData, keyLimitColumns, keyPhases, keyRowOf } from '../../common/key-limit-columns.js';
 import type { KeyHold, KeyRow } from '../../key-store.js';
+import { holdsWithTasks } from '../commit/key-sql.js';
 
 type Page = [{ nodeGroup: string; after: string; limit: number }];
 
@@ -13,7 +14,8 @@ const counts = Object.entries(keyPhases).map(
 const holders = [keyPhases.running, keyPhases.ready, keyPhases.retrying].map(
   (code) => `(SELECT seq ${ofKey} AND key_phase = ${code} ORDER BY key_priority, seq LIMIT 1)`,
 );
-const holdsOfKey = 'FROM key_hold WHERE group_id = g.group_id AND name = v.value';
+const holdsOfKey = `FROM ${holdsWithTasks} WHERE h.group_id = g.group_id AND h.name = v.value
+  AND coalesce(t.key_phase NOT IN (${keyPhases.held}, ${keyPhases.ready}), true)`;
 const keyAfter = (name: string): string =>
   `(SELECT limit_key FROM task INDEXED BY task_key WHERE group_id = ${groupId} AND limit_key > ${name} ORDER BY limit_key LIMIT 1)`;
 
@@ -38,7 +40,8 @@ export class KeyReads {
     this.#rows = db.prepare(
       `SELECT v.value AS key, ${keyLimitColumns}, k.wake_at AS wakeAt, k.rests_until AS restsUntil, ${counts.join(', ')},
          (SELECT id FROM instance WHERE seq = coalesce(${holders.join(', ')})) AS holder,
-         (SELECT count(*) ${holdsOfKey}) AS holds, (SELECT min(id) ${holdsOfKey}) AS cancelledHolder
+         (SELECT count(*) ${holdsOfKey}) AS holds, (SELECT min(h.id) ${holdsOfKey} AND t.seq IS NULL) AS endedHolder,
+         (SELECT min(h.id) ${holdsOfKey} AND t.seq IS NOT NULL) AS waitingHolder
        FROM node_group g CROSS JOIN json_each(@keys) v LEFT JOIN limit_key k ON k.group_id = g.group_id AND k.name = v.value
        WHERE g.name = @nodeGroup ORDER BY v.key`,
     );
@@ -55,8 +58,9 @@ export class KeyReads {
     const rows = this.#rows.all({ nodeGroup, keys: JSON.stringify(keys), max: maxCounted });
     return rows.map((row) => {
       const holder = row.holder && idFromBytes(row.holder);
-      const cancelledHolder = row.cancelledHolder && idFromBytes(row.cancelledHolder);
-      return keyRowOf({ ...row, holder, cancelledHolder }, maxCounted);
+      const endedHolder = row.endedHolder && idFromBytes(row.endedHolder);
+      const waitingHolder = row.waitingHolder && idFromBytes(row.waitingHolder);
+      return keyRowOf({ ...row, holder, endedHolder, waitingHolder }, maxCounted);
     });
   }
 

@@ -51,10 +51,7 @@ BEGIN
       ON CONFLICT (group_id, name) DO UPDATE SET rests_until = greatest(k.rests_until, excluded.rests_until);
       PERFORM own.note_keys(ARRAY[own.key_note(t.part, p_group, v_args ->> 'key'), own.key_note(t.part, p_group, '~' || (v_args ->> 'key'))]);
     WHEN 'freeKey' THEN
-      DELETE FROM lts.key_hold WHERE group_id = p_group AND name = v_args ->> 'key' AND id = v_id;
-      IF FOUND THEN
-        PERFORM own.note_keys(ARRAY[own.key_note(t.part, p_group, v_args ->> 'key')]);
-      END IF;
+      PERFORM own.free_key(t.part, p_group, p_key => v_args ->> 'key', p_id => v_id, p_if_outlives_parts => v_args ? 'ifOutlivesParts');
     WHEN 'hurry' THEN
       RETURN QUERY SELECT * FROM own.hurry(t.ord, t.part, p_group, v_id, v_at, p_checkpoint => v_args -> 'checkpoint');
     WHEN 'message' THEN

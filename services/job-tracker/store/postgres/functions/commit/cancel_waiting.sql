@@ -11,7 +11,7 @@ BEGIN
   END IF;
   -- The condition is leavesHold of key-store.ts.
   IF coalesce(p_state, ${CANCELLED}) = ${CANCELLED} AND p_live.attempts > 0 AND NOT starts_with(p_live.limit_key, '~') THEN
-    INSERT INTO lts.key_hold (group_id, name, id) VALUES (p_live.group_id, p_live.limit_key, p_live.id);
+    INSERT INTO lts.key_hold (group_id, name, id) VALUES (p_live.group_id, p_live.limit_key, p_live.id) ON CONFLICT DO NOTHING;
   END IF;
   INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, owed, message, end_cause, unseen, signals, checkpoint)
   VALUES (p_live.seq, p_at, p_live.id, coalesce(p_state, ${CANCELLED}), p_live.attempts, p_live.retry_times, p_live.lost_times, v_owed,

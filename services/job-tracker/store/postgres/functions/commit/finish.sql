@@ -28,7 +28,7 @@ BEGIN
   ), held AS (
     -- The condition is leavesHold of key-store.ts.
     INSERT INTO lts.key_hold (group_id, name, id)
-    SELECT group_id, limit_key, id FROM gone WHERE final_state = ${CANCELLED} AND NOT starts_with(limit_key, '~')
+    SELECT group_id, limit_key, id FROM gone WHERE final_state = ${CANCELLED} AND NOT starts_with(limit_key, '~') ON CONFLICT DO NOTHING
   ), queued AS (
     INSERT INTO lts.feedback (owed, next_at, id, client_id, part, deliveries, dead, last_error)
     SELECT owed, 0, id, client_id, part, 0, false, '' FROM gone WHERE client_id IS NOT NULL

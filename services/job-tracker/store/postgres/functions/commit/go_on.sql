@@ -40,6 +40,7 @@ BEGIN
   INTO v_ords, v_seqs, v_dues, v_ready, v_stopped, v_notes, v_changed_ids, v_new_policies FROM moved;
   IF v_notes IS NOT NULL THEN
     PERFORM own.note_keys(v_notes);
+    RETURN QUERY SELECT * FROM own.hold_for_parts(v_ords, v_seqs);
   END IF;
   IF v_stopped IS NOT NULL THEN
     RETURN NEXT own.outcome('setEach', 0, '{"scheduleStopped":true}', numbers => v_stopped);

@@ -15,14 +15,17 @@ BEGIN
     SELECT s.group_id, s.name, k.at, k.has_own, k.paused, k.in_order, k.rests_until, k.full_at AS old_full_at, k.wake_at AS old_wake_at,
       k.in_order AND EXISTS (SELECT FROM own.key_runs(s.group_id, s.name, 'retrying', 1)) AS is_kept,
       CASE WHEN k.in_order OR k.max_running IS NOT NULL THEN
-        CASE WHEN k.in_order THEN 1 ELSE k.max_running END - (SELECT count(*) FROM own.key_runs(s.group_id, s.name, 'running', NULL))
-          - (SELECT count(*) FROM lts.key_hold h WHERE h.group_id = s.group_id AND h.name = s.name) END AS free,
+        CASE WHEN k.in_order THEN 1 ELSE k.max_running END - (SELECT count(*) FROM own.key_runs(s.group_id, s.name, 'running', NULL)) - c.holds END AS free,
+      -- The held and ready runs that have a hold, or NULL. They come first, and their holds do not count.
+      CASE WHEN c.holds > 0 THEN (SELECT array_agg(h.at) FROM own.key_holds(s.group_id, s.name) h WHERE h.is_due) END AS holders,
       CASE WHEN k.rate IS NOT NULL THEN greatest(1, k.rate * (k.burst_ms / 1000::float8)) END AS burst, 1000 / k.rate AS interval_ms,
       CASE WHEN k.rate IS NOT NULL AND k.full_at > p_now THEN least(k.full_at, p_now + greatest(1, k.rate * (k.burst_ms / 1000::float8)) * (1000 / k.rate) + 1000) END AS full_at
-    FROM served s, own.key_limits(s.group_id, s.name) k
+    FROM served s, own.key_limits(s.group_id, s.name) k,
+      LATERAL (SELECT CASE WHEN k.in_order OR k.max_running IS NOT NULL THEN
+        (SELECT count(*) FROM lts.key_hold h WHERE h.group_id = s.group_id AND h.name = s.name) END AS holds OFFSET 0) c
   ), planned AS MATERIALIZED (
     SELECT f.*, CASE WHEN paused OR is_kept OR rests_until > p_now THEN 0
-        ELSE greatest(0, least(greatest(32, (SELECT p_room FROM facts HAVING count(*) = 1)), free, b.tokens)) END::int AS places,
+        ELSE greatest(0, least(greatest(32, (SELECT p_room FROM facts HAVING count(*) = 1)), free + coalesce(cardinality(holders), 0), b.tokens)) END::int AS places,
       CASE WHEN rests_until > p_now THEN rests_until
         WHEN full_at IS NOT NULL THEN greatest(p_now + 10, ceil(full_at - greatest(0, burst - greatest(0, b.tokens) - 1) * interval_ms)::bigint)
         WHEN is_kept THEN own.end_of_time() END AS wake_at
@@ -34,20 +37,22 @@ BEGIN
     WHERE (wake_at IS NOT NULL OR has_own) AND (full_at, wake_at) IS DISTINCT FROM (old_full_at, old_wake_at)
     ON CONFLICT (group_id, name) DO UPDATE SET full_at = excluded.full_at, wake_at = excluded.wake_at
   ), looked AS MATERIALIZED (
-    SELECT p.group_id, p.name, p.places, p.paused OR p.in_order AS holds_urgent, r.ready, h.held, h.ats, h.first_priority, r.last_priority, h.first_seq, r.last_seq
+    SELECT p.group_id, p.name, p.places, p.holders, p.paused OR p.in_order AS holds_urgent, r.ready, h.held, h.ats, h.first_priority, r.last_priority, h.first_seq, r.last_seq
     FROM planned p,
       LATERAL (SELECT count(*) AS ready, max(priority) AS last_priority, max(seq) AS last_seq FROM own.key_runs(p.group_id, p.name, 'ready', NULL)) r,
       LATERAL (SELECT count(*) AS held, array_agg(at) AS ats, min(priority) AS first_priority, min(seq) AS first_seq
         FROM own.key_runs(p.group_id, p.name, 'held', least(p.places, greatest(0, p.places - r.ready) + 1))) h
   ), sorted AS MATERIALIZED (
     -- Mostly no ready run has to give way, and then they need not be ranked.
-    SELECT *, ready <= places AND (ready + held <= places OR ready = 0 OR (first_priority, first_seq) > (last_priority, last_seq)) AS is_plain FROM looked
+    SELECT *, holders IS NULL AND ready <= places AND (ready + held <= places OR ready = 0 OR (first_priority, first_seq) > (last_priority, last_seq)) AS is_plain FROM looked
   ), moves AS (
     SELECT unnest(ats[1 : places - ready]) AS at, false AS is_ready FROM sorted WHERE is_plain AND held > 0
     UNION ALL SELECT r.at, r.is_ready FROM sorted s, LATERAL (
-      SELECT *, row_number() OVER (ORDER BY priority, seq) <= s.places AS is_first FROM (
+      SELECT *, row_number() OVER (ORDER BY at <> ALL (s.holders), priority, seq) <= s.places AS is_first FROM (
         SELECT *, true AS is_ready FROM own.key_runs(s.group_id, s.name, 'ready', NULL)
-        UNION ALL SELECT *, false FROM own.key_runs(s.group_id, s.name, 'held', s.held)) c) r
+        UNION ALL SELECT *, false FROM own.key_runs(s.group_id, s.name, 'held', s.held) f WHERE f.at <> ALL (coalesce(s.holders, '{}'))
+        -- A run with a hold has begun, which gives its rank.
+        UNION ALL SELECT ctid, priority - 4294967296, seq, id, false FROM lts.live WHERE ctid = ANY (s.holders) AND state + 0 = ${WAITING}) c) r
     WHERE NOT s.is_plain AND CASE WHEN r.is_ready THEN NOT r.is_first AND (s.holds_urgent OR r.priority NOT IN (-2147483648, -2147483648 - 4294967296)) ELSE r.is_first END
   ), moved AS (
     UPDATE lts.live l SET state = CASE WHEN m.is_ready THEN ${WAITING} ELSE ${READY} END, due_at = CASE WHEN m.is_ready THEN own.held_by_key() ELSE p_release_at END
