@@ -66,7 +66,7 @@ function phaseListener(guarded: TrackerDeps['guarded'], wired: Wired): CommitLis
       wired().runEnds.ended(id, last);
       const stopping = wired().runParts.ended(id);
       // This follows `runParts`, which counts a step as running until its own parts have stopped.
-      wired().keyHolds.ended(id);
+      wired().keyHolds.ended(id, last === undefined);
       if (stopping === undefined) guarded.ended(id);
       else void stopping.then(() => guarded.ended(id));
     },

@@ -15,7 +15,7 @@ export interface KeyHoldDeps extends CancelledRunDeps {
   store: WithStatus<'findInstance' | 'listByIds' | 'listKeyHolds'>;
   groups: Pick<OwnedGroups, 'partitions' | 'isOpen' | 'partitionOf' | 'executions' | 'runningParts'>;
   pipeline: Pick<CommitPipeline, 'add'>;
-  runParts: Pick<RunParts, 'cancelled'>;
+  runParts: Pick<RunParts, 'cancelled' | 'check'>;
   clock: Clock;
 }
 
@@ -55,9 +55,9 @@ export class KeyHolds implements PartitionListener {
   }
 
   /** Handles the end of any run. */
-  ended(id: string): void {
-    this.live.partEnded(id);
-    if (this.live.delete(id) || (this.#awaited.size > 0 && this.#awaited.has(id))) this.check();
+  ended(id: string, wasQueued: boolean): void {
+    const mayLeaveHold = this.live.ended(id, wasQueued);
+    if (mayLeaveHold || (this.#awaited.size > 0 && this.#awaited.has(id))) this.check();
     if (id === this.#readId) this.#checkAfterRead();
   }
 
@@ -118,10 +118,18 @@ export class KeyHolds implements PartitionListener {
 
   /** Gives a hold to `live` if its run has not ended, such as after a takeover. Resolves with false if it has. */
   async #passOnIfLive(hold: KeyHold): Promise<boolean> {
-    this.#readId = hold.id;
-    const isLive = (await this.#deps.store.status.findInstance({ id: hold.id }))?.endedAt === 0;
-    if (isLive && this.#readId === hold.id) this.live.add(hold);
+    const { store, groups, runParts } = this.#deps;
+    const { id, nodeGroup } = hold;
+    this.#readId = id;
+    const isLive = (await store.status.findInstance({ id }))?.endedAt === 0;
+    const isCurrent = this.#readId === id;
     this.#readId = undefined;
+    const partition = groups.partitionOf(nodeGroup);
+    if (isLive && isCurrent && groups.partitions.has(partition)) {
+      // Only for a run that `runParts` knows does a cancelled part count as running until its own parts have stopped.
+      void runParts.check({ partition, nodeGroup }, { parent: id });
+      this.live.add(hold, { isInherited: true });
+    }
     return isLive;
   }
 

@@ -4,6 +4,12 @@ import type { KeyHold } from '../store/key-store.js';
 
 type Groups = Pick<OwnedGroups, 'partitionOf' | 'executions' | 'runningParts'>;
 
+interface Watched {
+  hold: KeyHold;
+  /** Whether the hold was found in the store. A tracker of 0.24.0 may then have started its run without removing it. */
+  isInherited: boolean;
+}
+
 /**
  * Watches the runs that hold their key between two attempts (`KeyHold`), and asks for a hold to be freed whenever the last
  * part of its run may have ended. The store decides whether it has. Parts have the group of their run, so this owner sees
@@ -12,9 +18,9 @@ type Groups = Pick<OwnedGroups, 'partitionOf' | 'executions' | 'runningParts'>;
 export class LiveHolds {
   readonly #groups: Groups;
   readonly #askToFree: (hold: KeyHold) => void;
-  readonly #byRun = new Map<string, KeyHold>();
+  readonly #byRun = new Map<string, Watched>();
   /** The same holds, by the prefix of their parts' ids. A run that loses a shared prefix keeps its hold until its next start. */
-  readonly #byPrefix = new Map<string, KeyHold>();
+  readonly #byPrefix = new Map<string, Watched>();
   /** The ids of the runs whose parts on workers are awaited. */
   readonly #awaiting = new Set<string>();
 
@@ -28,28 +34,32 @@ export class LiveHolds {
   }
 
   /** Watches a hold. Its parts may have ended already. */
-  add(hold: KeyHold): void {
-    this.#byRun.set(hold.id, hold);
-    this.#byPrefix.set(partPrefixOf(hold.id), hold);
+  add(hold: KeyHold, { isInherited = false }: { isInherited?: boolean } = {}): void {
+    const watched = { hold, isInherited };
+    this.#byRun.set(hold.id, watched);
+    this.#byPrefix.set(partPrefixOf(hold.id), watched);
     void this.#askWhenPartsStop(hold);
   }
 
-  /** Stops watching a run, and returns whether it was watched. */
-  delete(runId: string): boolean {
-    if (this.#byRun.size === 0 || !this.#byRun.delete(runId)) return false;
-    this.#byPrefix.delete(partPrefixOf(runId));
-    return true;
+  /** Stops watching a run. */
+  delete(runId: string): void {
+    if (this.#byRun.delete(runId)) this.#byPrefix.delete(partPrefixOf(runId));
   }
 
   dropped(partitions: readonly number[]): void {
-    for (const { id, nodeGroup } of this.#byRun.values())
-      if (partitions.includes(this.#groups.partitionOf(nodeGroup))) this.delete(id);
+    for (const { hold } of this.#byRun.values())
+      if (partitions.includes(this.#groups.partitionOf(hold.nodeGroup))) this.delete(hold.id);
   }
 
-  /** Handles the end of any run, which may be a part of a watched one. */
-  partEnded(id: string): void {
-    const hold = this.#byPrefix.size === 0 ? undefined : this.#byPrefix.get(prefixOf(id));
-    if (hold !== undefined && !this.#groups.executions.has(hold.id)) void this.#askWhenPartsStop(hold);
+  /** Handles the end of any run, which may be watched, or be a part of a watched one. Returns whether it may leave its hold behind. */
+  ended(id: string, wasQueued: boolean): boolean {
+    if (this.#byRun.size === 0) return false;
+    const parent = this.#byPrefix.get(prefixOf(id));
+    if (parent !== undefined && (parent.isInherited || !this.#groups.executions.has(parent.hold.id)))
+      void this.#askWhenPartsStop(parent.hold);
+    const own = this.#byRun.get(id);
+    this.delete(id);
+    return own !== undefined && (own.isInherited || wasQueued);
   }
 
   async #askWhenPartsStop(hold: KeyHold): Promise<void> {

@@ -104,7 +104,7 @@ export class RunParts implements PartitionListener {
    * Checks a job before its start. If it is a part whose run may be over, it must wait for the returned promise, which
    * never rejects.
    */
-  check(place: Place, { parent }: RunPolicy): Promise<void> | undefined {
+  check(place: Place, { parent }: Pick<RunPolicy, 'parent'>): Promise<void> | undefined {
     return parent === undefined ? undefined : this.#check(parent, place);
   }
 

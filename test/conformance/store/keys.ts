@@ -202,6 +202,14 @@ export function keys(fixture: () => StoreFixture): void {
     expect(await ready()).toEqual(['next']);
   });
 
+  it('gives a turn to a key that has only a hold when the limits for all keys are raised', async () => {
+    const run = keyed('a', 'run');
+    await limited({ maxRunning: 1 }, [run, keyed('a', 'next')]);
+    await turn([(await withPart(run)).failed]);
+    await turn([limitKey(allKeys, { maxRunning: 2 })]);
+    expect(await ready()).toEqual(['next']);
+  });
+
   it('gives the kept place to its run before older retries, within the rate, and removes the hold at the start', async () => {
     const run = keyed('a', 'run');
     await turn([keyed('a', 'older0'), keyed('a', 'older1'), run]);

@@ -5,7 +5,12 @@ import type { Cluster, ClusterOptions } from '../../harness/cluster/cluster.js';
 import { eventually } from '../../kit/eventually.js';
 import { ServiceProcess } from '../../kit/service-process.js';
 import { heldUntilStepEnds, withStepElsewhere } from './cancelled-run.js';
-import { effectsAcrossKill, effectsOfRetryAcrossKill, startOnCluster } from './restarts.js';
+import {
+  effectsAcrossKill,
+  effectsOfNestedPartAcrossKill,
+  effectsOfRetryAcrossKill,
+  startOnCluster,
+} from './restarts.js';
 import { heldUntilPartEnds } from './retrying-run.js';
 
 const runners = fileURLToPath(new URL('endless-runner.js', import.meta.url));
@@ -32,6 +37,10 @@ it.each<ClusterOptions>([{ store: 'postgres' }, { store: 'postgres', registry: '
 );
 
 describe.each(['sqlite', 'postgres'] as const)('on %s', (store) => {
+  it('a run that waits for its retry holds its key for the part of its cancelled part', async () => {
+    expect(await effectsOfNestedPartAcrossKill({ store })).toEqual(heldUntilPartEnds);
+  });
+
   it('a cancelled run holds its key after its own worker is lost', async () => {
     const { cluster, scene } = await startOnCluster({ store, graceMs: 5_000 });
     const worker = startWorkerProcess(cluster, 'shop');

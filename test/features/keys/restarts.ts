@@ -50,3 +50,21 @@ export async function effectsOfRetryAcrossKill(options: ClusterOptions): Promise
   await cluster.tracker('a').start();
   return scene.playToEnd();
 }
+
+/** The same for a run whose part has a part of its own, and is cancelled in its backoff after the kill. */
+export async function effectsOfNestedPartAcrossKill(options: ClusterOptions): Promise<string[]> {
+  const { cluster, client, trackers } = await startCluster({ graceMs: 600_000, ...options });
+  const scene = new RetryingRun(client);
+  await scene.startWorker(trackers);
+  await scene.begin({ type: 'outer' });
+  await scene.untilBackoff();
+  const partId = await scene.partInBackoff();
+  await scene.submitNext();
+
+  await cluster.tracker('a').kill();
+  await cluster.tracker('a').start();
+  await scene.probe();
+  await client.cancel({ node_group: 'shop', instance_id: partId });
+  await scene.probe();
+  return scene.playToEnd();
+}

@@ -7,6 +7,7 @@ import { eventually } from '../../kit/eventually.js';
 export const key = { node_group: 'shop', limit_key: 'customer' } as const;
 export const run = { node_group: 'shop', task_id: 'order' } as const;
 const hourMs = 3_600_000;
+const retry = { max_retry_times: 1, retry_policy: { delay: hourMs, jitter: 0 } };
 
 /** The effects if the key is held until the part has ended, and no longer. */
 export const heldUntilPartEnds: readonly string[] = ['attempt 1', 'part began', 'part ended', 'next job'];
@@ -29,6 +30,12 @@ export class RetryingRun {
         if (attempt > 1) return;
         await eventually(() => this.effects.includes('part began'));
         if (job.text() === 'hang') await eventually(() => signal.aborted);
+        throw new Error('the shop is down');
+      },
+      // Fails while its part, which is an order, waits for its own retry.
+      outer: async ({ runParts }) => {
+        const batch = runParts('orders', [{ name: 'inner', type: 'order', as_job: true, ...retry }]);
+        await Promise.race([batch, eventually(() => this.effects.includes('part began'))]);
         throw new Error('the shop is down');
       },
       part: async () => {
@@ -54,7 +61,6 @@ export class RetryingRun {
 
   /** Submits the run, whose retry comes after an hour, and waits until its part has begun. */
   async begin(fields: Partial<JobInput> = {}): Promise<void> {
-    const retry = { max_retry_times: 1, retry_policy: { delay: hourMs, jitter: 0 } };
     await this.#client.submit({ ...key, ...run, type: 'order', ...retry, ...fields });
     await eventually(() => this.effects.includes('part began'));
   }
@@ -63,6 +69,15 @@ export class RetryingRun {
     await eventually(async () => {
       const { state, attempt } = await this.#client.get({ ...run, task_id: taskId });
       return state === 'INSTANCE_STATE_WAITING' && attempt === 1;
+    });
+  }
+
+  /** Waits until the only part of the run is in its backoff, and returns its id. */
+  async partInBackoff(): Promise<string> {
+    const { instance_id: parent } = await this.#client.get(run);
+    return eventually(async () => {
+      const [part] = (await this.#client.list({ node_group: 'shop', parent })).instances;
+      return part?.state === 'INSTANCE_STATE_WAITING' && part.instance_id;
     });
   }
 

@@ -175,6 +175,8 @@ export function limitKey(tables: Tables, t: LimitKey): { kind: 'limitKey' } {
   const firstReady = ofGroup(tables.in('READY')).sort(compareReady).slice(0, maxTouchedRows);
   for (const { policy } of [...ofGroup(tables.in('EXECUTING', 'CANCELLING')), ...firstReady])
     if (policy.limitKey !== undefined) storedKey(tables, { ...t, key: policy.limitKey }).wakeAt = 0;
+  for (const hold of tables.keyHolds.values())
+    if (hold.nodeGroup === nodeGroup) storedKey(tables, { ...t, key: hold.key }).wakeAt = 0;
   return { kind: 'limitKey' };
 }
 

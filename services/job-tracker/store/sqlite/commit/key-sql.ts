@@ -23,7 +23,7 @@ export interface KeyedRun {
 }
 
 /** The facts of a key. Flags are 0 or 1, and `hasQueued` means held or ready runs. */
-export type KeyFactsRow = [isStored: number, running: number, holds: number, isRetrying: number, hasQueued: number];
+export type KeyFactsRow = [isStored: number, running: number, hasHolds: number, isRetrying: number, hasQueued: number];
 
 /** The number of the ready runs of a key, and their maxima. */
 export type ReadyFactsRow = [ready: number, maxPriority: number, maxSeq: number];
@@ -41,6 +41,7 @@ export interface KeySql extends FactsSql, Record<RunName, Statement<unknown[]>> 
 interface FactsSql {
   facts: Statement<[Omit<NotedKey, 'partition'>], KeyFactsRow>;
   ready: Statement<[number, string], ReadyFactsRow>;
+  holds: Statement<[number, string], number>;
   /** The held and ready runs of a key that have a hold. */
   dueHolders: Statement<[number, string], KeyedRun & { phase: number }>;
   /** Whether a key has a row, or runs that are held, ready or before their retry. It takes the group and the key twice. */
@@ -120,7 +121,8 @@ export function prepareKeySql(db: Database): KeySql {
        FROM (SELECT seq FROM executing UNION ALL
          SELECT * FROM (SELECT seq FROM ready WHERE group_id = @groupId ORDER BY priority, due_at, seq LIMIT ${maxTouchedRows})) r
        CROSS JOIN instance i ON i.seq = r.seq CROSS JOIN task t ON t.group_id = i.group_id AND t.task_id = i.task_id
-       WHERE i.group_id = @groupId AND t.limit_key IS NOT NULL ${wakeOnConflict}`,
+       WHERE i.group_id = @groupId AND t.limit_key IS NOT NULL
+       UNION SELECT group_id, name, @partition, 0 FROM key_hold WHERE group_id = @groupId ${wakeOnConflict}`,
     ),
   };
 }
@@ -133,13 +135,16 @@ function prepareFacts(db: Database): FactsSql {
     facts: db
       .prepare<[Omit<NotedKey, 'partition'>], KeyFactsRow>(
         `SELECT EXISTS (SELECT 1 FROM limit_key WHERE group_id = @groupId AND name = @key),
-           (SELECT count(*) ${named} = ${running}), (SELECT count(*) FROM key_hold WHERE group_id = @groupId AND name = @key),
+           (SELECT count(*) ${named} = ${running}), EXISTS (SELECT 1 FROM key_hold WHERE group_id = @groupId AND name = @key),
            EXISTS (SELECT 1 ${named} = ${retrying}), EXISTS (SELECT 1 ${named} BETWEEN ${held} AND ${ready})`,
       )
       .raw(),
     ready: db
       .prepare<[number, string], ReadyFactsRow>(`SELECT count(*), max(key_priority), max(seq) ${positional} = ${ready}`)
       .raw(),
+    holds: db
+      .prepare<[number, string], number>('SELECT count(*) FROM key_hold WHERE group_id = ? AND name = ?')
+      .pluck(),
     dueHolders: db.prepare(
       `SELECT t.key_priority AS priority, t.seq, t.key_phase AS phase FROM ${holdsWithTasks}
        WHERE h.group_id = ? AND h.name = ? AND t.key_phase IN (${held}, ${ready})`,

@@ -61,15 +61,19 @@ export function startInKey(w: WriterState, { seq, attempt, at }: Start, facts: F
   w.keys.setTimes.run(groupId, key, partition, fullAt, stored?.wakeAt ?? null);
 }
 
-/** Reads the facts of a key, its row, and whether it has held or ready runs, and holds. All holds count as running. */
+/**
+ * Reads the facts of a key, its row, and whether it has held or ready runs. If the key limits its running runs, all its
+ * holds count as running, and `hasHolds` says whether there are any.
+ */
 export function factsOfKey(
   w: WriterState,
   groupId: number,
   key: string,
 ): { facts: KeyFacts; stored: StoredKey | undefined; hasQueued: boolean; hasHolds: boolean } {
-  const [isStored, running, holds, isRetrying, hasQueued] = w.keys.facts.get({ groupId, key }) as KeyFactsRow;
+  const [isStored, running, hasHolds, isRetrying, hasQueued] = w.keys.facts.get({ groupId, key }) as KeyFactsRow;
   const stored = isStored ? w.keys.stored.get(groupId, key) : undefined;
   const { limits, restsUntil } = rulesOfKey(w, groupId, key, stored);
+  const holds = hasHolds && limitsRunning(limits) ? (w.keys.holds.get(groupId, key) ?? 0) : 0;
   const burstMs = limits.startsPerSecond && (w.keys.burstMs.get(groupId) ?? undefined);
   const facts = {
     limits,
@@ -127,7 +131,7 @@ function needsTurn(w: WriterState, { groupId, key }: NotedKey): boolean {
 function giveTurn(w: WriterState, t: Promote, noted: NotedKey, outcome: PromoteOutcome): void {
   const { groupId, key, partition } = noted;
   const { facts, stored, hasQueued, hasHolds } = factsOfKey(w, groupId, key);
-  const dueHolders = hasQueued && hasHolds && limitsRunning(facts.limits) ? w.keys.dueHolders.all(groupId, key) : [];
+  const dueHolders = hasQueued && hasHolds ? w.keys.dueHolders.all(groupId, key) : [];
   const running = facts.running - dueHolders.length;
   const { places, fullAt, wakeAt } = planTurn({ ...facts, running, room: t.room }, t.now);
   const isIdle = wakeAt === undefined && (stored === undefined || w.keys.forget.run(groupId, key).changes > 0);

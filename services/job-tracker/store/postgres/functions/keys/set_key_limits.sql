@@ -14,7 +14,8 @@ BEGIN
   UPDATE lts.limit_key SET wake_at = 0 WHERE group_id = p_group AND wake_at > 0;
   INSERT INTO lts.limit_key (group_id, name, part, wake_at) SELECT DISTINCT p_group, limit_key, p_part, 0 FROM (
     (SELECT group_id, limit_key FROM lts.live WHERE part = p_part AND state >= ${EXECUTING} OFFSET 0)
-    UNION ALL (SELECT group_id, limit_key FROM lts.live WHERE group_id = p_group AND state = ${READY} ORDER BY priority, due_at, seq LIMIT 10000)) l
+    UNION ALL (SELECT group_id, limit_key FROM lts.live WHERE group_id = p_group AND state = ${READY} ORDER BY priority, due_at, seq LIMIT 10000)
+    UNION ALL SELECT group_id, name FROM lts.key_hold WHERE group_id = p_group) l
   WHERE group_id = p_group AND limit_key IS NOT NULL
   ON CONFLICT (group_id, name) DO UPDATE SET wake_at = 0;
 END $$;
