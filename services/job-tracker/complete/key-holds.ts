@@ -126,7 +126,7 @@ export class KeyHolds implements PartitionListener {
     this.#readId = undefined;
     const partition = groups.partitionOf(nodeGroup);
     if (isLive && isCurrent && groups.partitions.has(partition)) {
-      // Only for a run that `runParts` knows does a cancelled part count as running until its own parts have stopped.
+      // `runParts` must know the run, so that a cancelled part of it counts as running until its own parts have stopped.
       void runParts.check({ partition, nodeGroup }, { parent: id });
       this.live.add(hold, { isInherited: true });
     }

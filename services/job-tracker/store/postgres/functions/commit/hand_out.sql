@@ -6,7 +6,8 @@ DECLARE
   v_ids uuid[];
   v_notes text[];
   v_ats bigint[];
-  v_may_have_holds lts.key_hold[];
+  -- The keyed runs that start a further attempt, and so may have a hold.
+  v_retried_seqs bigint[];
   v_states own.outcome[];
 BEGIN
   WITH found AS (
@@ -20,20 +21,21 @@ BEGIN
       has_unseen = CASE WHEN h.is_reassign THEN l.has_unseen END,
       last_save = CASE WHEN h.is_reassign THEN l.last_save END
     FROM found h WHERE l.ctid = h.at
-    RETURNING h.ord, h.wants_job, l.id, l.assigned_at, l.part, l.group_id, l.attempts, l.checkpoint, l.signals,
+    RETURNING h.ord, h.wants_job, l.id, l.assigned_at, l.part, l.group_id, l.seq, l.attempts, l.checkpoint, l.signals,
       CASE WHEN NOT h.is_reassign AND h.is_handed_over IS NULL THEN l.limit_key END AS started_key
   )
   SELECT array_agg(ord), array_agg(ord) FILTER (WHERE wants_job), array_agg(id) FILTER (WHERE wants_job),
     array_agg(own.key_note(part, group_id, started_key)) FILTER (WHERE started_key IS NOT NULL), array_agg(assigned_at) FILTER (WHERE started_key IS NOT NULL),
-    array_agg((group_id, started_key, id)::lts.key_hold) FILTER (WHERE started_key IS NOT NULL AND attempts > 1),
+    array_agg(seq) FILTER (WHERE started_key IS NOT NULL AND attempts > 1),
     array_agg(own.outcome('runState', ord, json_build_object('signals', signals::text), checkpoint => checkpoint)) FILTER (WHERE checkpoint IS NOT NULL OR signals IS NOT NULL)
-  INTO v_ords, v_wanting, v_ids, v_notes, v_ats, v_may_have_holds, v_states FROM moved;
+  INTO v_ords, v_wanting, v_ids, v_notes, v_ats, v_retried_seqs, v_states FROM moved;
   IF v_notes IS NOT NULL THEN
     PERFORM own.start_in_keys(v_notes, v_ats);
   END IF;
-  IF v_may_have_holds IS NOT NULL THEN
-    DELETE FROM lts.key_hold WHERE ctid = ANY (ARRAY(SELECT h.at FROM unnest(v_may_have_holds) r,
-      LATERAL (SELECT ctid AS at FROM lts.key_hold WHERE group_id = r.group_id AND name = r.name AND id = r.id OFFSET 0) h));
+  IF v_retried_seqs IS NOT NULL THEN
+    DELETE FROM lts.key_hold WHERE ctid = ANY (ARRAY(SELECT h.at FROM unnest(v_retried_seqs) r (seq),
+      LATERAL (SELECT group_id, limit_key, id FROM lts.live WHERE seq = r.seq OFFSET 0) l,
+      LATERAL (SELECT ctid AS at FROM lts.key_hold WHERE group_id = l.group_id AND name = l.limit_key AND id = l.id OFFSET 0) h));
   END IF;
   IF v_ords IS NULL THEN
     RETURN;
