@@ -10,7 +10,7 @@ name: lts-postgres
 
 # What every LTS service has in common.
 x-lts: &lts
-  image: light-task-scheduler:0.25.0
+  image: light-task-scheduler:0.26.0
   networks: [lts]
   restart: unless-stopped
   read_only: true

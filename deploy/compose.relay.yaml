@@ -4,7 +4,7 @@
 #   docker compose -f deploy/compose.yaml -f deploy/compose.relay.yaml up --build --wait
 services:
   relay:
-    image: light-task-scheduler:0.25.0
+    image: light-task-scheduler:0.26.0
     command: [relay]
     networks: [lts]
     restart: unless-stopped

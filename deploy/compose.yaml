@@ -12,7 +12,7 @@ name: lts
 
 # What every LTS service has in common.
 x-lts: &lts
-  image: light-task-scheduler:0.25.0
+  image: light-task-scheduler:0.26.0
   networks: [lts]
   restart: unless-stopped
   read_only: true

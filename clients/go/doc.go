@@ -10,4 +10,4 @@
 package lts
 
 // Version is the release of this module.
-const Version = "0.25.0"
+const Version = "0.26.0"

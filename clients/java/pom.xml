@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>light-task-scheduler</groupId>
   <artifactId>light-task-scheduler-parent</artifactId>
-  <version>0.25.0</version>
+  <version>0.26.0</version>
   <packaging>pom</packaging>
   <name>LTS over gRPC</name>
   <description>Java libraries of the job scheduler LTS over gRPC</description>

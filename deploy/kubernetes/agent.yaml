@@ -32,7 +32,7 @@ spec:
             matchLabels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: agent }
       containers:
         - name: agent
-          image: light-task-scheduler:0.25.0
+          image: light-task-scheduler:0.26.0
           args: [agent]
           envFrom:
             - configMapRef: { name: lts-settings }

@@ -43,7 +43,7 @@ spec:
             matchLabels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: console }
       containers:
         - name: console
-          image: light-task-scheduler:0.25.0
+          image: light-task-scheduler:0.26.0
           args: [console]
           envFrom:
             - configMapRef: { name: lts-settings }

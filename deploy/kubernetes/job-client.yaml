@@ -72,7 +72,7 @@ spec:
             matchLabels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: job-client }
       containers:
         - name: job-client
-          image: light-task-scheduler:0.25.0
+          image: light-task-scheduler:0.26.0
           args: [job-client]
           envFrom:
             - configMapRef: { name: lts-settings }

@@ -59,7 +59,7 @@ spec:
             matchLabels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: job-tracker }
       containers:
         - name: job-tracker
-          image: light-task-scheduler:0.25.0
+          image: light-task-scheduler:0.26.0
           args: [job-tracker]
           envFrom:
             - configMapRef: { name: lts-settings }

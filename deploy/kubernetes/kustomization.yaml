@@ -18,4 +18,4 @@ configMapGenerator:
 images:
   - name: light-task-scheduler
     newName: registry.example.com/light-task-scheduler
-    newTag: 0.25.0
+    newTag: 0.26.0

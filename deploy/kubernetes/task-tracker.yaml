@@ -56,7 +56,7 @@ spec:
             matchLabels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: task-tracker }
       containers:
         - name: task-tracker
-          image: light-task-scheduler:0.25.0
+          image: light-task-scheduler:0.26.0
           args: [task-tracker]
           envFrom:
             - configMapRef: { name: lts-settings }

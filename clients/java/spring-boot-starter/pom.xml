@@ -4,7 +4,7 @@
   <parent>
     <groupId>light-task-scheduler</groupId>
     <artifactId>light-task-scheduler-parent</artifactId>
-    <version>0.25.0</version>
+    <version>0.26.0</version>
   </parent>
   <artifactId>light-task-scheduler-spring-boot-starter</artifactId>
   <name>LTS over gRPC for Spring Boot</name>

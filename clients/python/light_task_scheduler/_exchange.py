@@ -13,7 +13,7 @@ from ._jobs import new_id
 from ._older_servers import without_newer_fields
 from ._values import Json
 
-VERSION = "0.25.0"
+VERSION = "0.26.0"
 # Time after which an older server is asked again, since it may have been updated.
 _FALLBACK_SECONDS = 30.0
 #: Longest time for which a goodbye may delay the stop.

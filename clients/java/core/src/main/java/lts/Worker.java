@@ -17,7 +17,7 @@ import lts.proto.TakeTasksRequest;
 
 /** Runs the jobs of one group on a pool of threads, and extends their leases meanwhile. It can be started once. */
 public final class Worker implements AutoCloseable {
-  private static final String VERSION = "0.25.0";
+  private static final String VERSION = "0.26.0";
 
   private final Client client;
   private final TakeTasksRequest.Builder poll = TakeTasksRequest.newBuilder().setLease(60_000).setVersion(VERSION);
