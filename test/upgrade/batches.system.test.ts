@@ -5,6 +5,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { JobClient } from '../../services/job-client/index.js';
 import { jobType } from '../../services/task-tracker/job-type.js';
 import { lastingPort } from '../kit/ports.js';
+import { sized } from '../kit/sized.js';
 import { releasesWith, unpack } from './fixtures.js';
 import { Release } from './release.js';
 import { restored } from './restore.js';
@@ -167,7 +168,10 @@ async function expectTypedSchedules({ client }: Upgraded): Promise<void> {
   expect(changes.map(({ outcome }) => outcome)).toEqual(declared.jobs.map(() => 'DEFINITION_OUTCOME_UNCHANGED'));
 }
 
-describe.each(releasesWith('batches'))('batches, chunks, messages and request ids of release %s', (release) => {
+// CI takes the oldest, whose stores pass the most migrations.
+const releases = releasesWith('batches').slice(0, sized(1, Infinity));
+
+describe.each(releases)('batches, chunks, messages and request ids of release %s', (release) => {
   it.each(['sqlite', 'postgres'] as const)('continue on %s, and repeat no finished work', async (kind) => {
     const { folder, printed } = unpack(release, `batches-${kind}`);
     onTestFinished(() => rmSync(folder, { recursive: true }));

@@ -7,9 +7,9 @@ import { packageRoot } from '../../shared/package-root.js';
 const folder = join(packageRoot, 'test/upgrade/fixtures');
 
 /** The releases with fixtures, the oldest first. */
-export const releases: string[] = ['6971c1c', '7087944e', 'f7e2bae0', '25defb4f', '2c11fb1c'];
+export const releases: string[] = ['6971c1c', '7087944e', 'f7e2bae0', '25defb4f', '2c11fb1c', '3089d245'];
 
-type Scenario = 'features' | 'state' | 'durable' | 'batches' | 'periods';
+type Scenario = 'features' | 'state' | 'durable' | 'batches' | 'marks' | 'outboxes' | 'periods';
 
 /** Returns the releases that also have the fixtures of this scenario. */
 export function releasesWith(scenario: Scenario): string[] {

@@ -12,13 +12,15 @@ import { playBasics } from './scenario.js';
 import { playBatches } from './scenario-batches.js';
 import { playDurable } from './scenario-durable.js';
 import { playFeatures } from './scenario-features.js';
+import { playMarks } from './scenario-marks.js';
+import { playOutboxes } from './scenario-outboxes.js';
 import { playState } from './scenario-state.js';
 import { Services } from './services.js';
 
 const [root, name, only] = process.argv.slice(2);
 if (root === undefined || name === undefined) {
   process.stderr.write(
-    'usage: node dist/test/upgrade/make-fixtures.js CHECKOUT NAME [basics|features|state|durable|batches]\n',
+    'usage: node dist/test/upgrade/make-fixtures.js CHECKOUT NAME [basics|features|state|durable|batches|marks|outboxes]\n',
   );
   process.exit(2);
 }
@@ -29,6 +31,8 @@ const scenarios = {
   state: playState,
   durable: playDurable,
   batches: playBatches,
+  marks: playMarks,
+  outboxes: playOutboxes,
 };
 const work = mkdtempSync(join(tmpdir(), 'lts-fixtures-'));
 const target = join(packageRoot, 'test/upgrade/fixtures', name);
@@ -89,7 +93,7 @@ async function make(scenario: keyof typeof scenarios, kind: 'sqlite' | 'postgres
 }
 
 try {
-  for (const scenario of ['basics', 'features', 'state', 'durable', 'batches'] as const)
+  for (const scenario of Object.keys(scenarios) as (keyof typeof scenarios)[])
     if (only === undefined || only === scenario)
       for (const kind of ['sqlite', 'postgres'] as const) await make(scenario, kind);
 } finally {

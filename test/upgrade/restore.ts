@@ -5,6 +5,8 @@ import pg from 'pg';
 import { onTestFinished } from 'vitest';
 import { startPostgres } from '../kit/postgres.js';
 
+const dayMs = 86_400_000;
+
 /**
  * Restores an unpacked store for one test, and returns the options with which a tracker opens it.
  *
@@ -22,4 +24,12 @@ export async function restored(store: 'sqlite' | 'postgres', folder: string, cha
   await client.query(`${readFileSync(join(folder, 'store.sql'), 'utf8')}\nSET search_path = lts; ${change}`);
   await client.end();
   return ['--store', 'postgres', '--postgres-url', server.url];
+}
+
+/** Returns SQL that adds the age of the fixture to the deadlines of sleeps, approvals and retries, which are about a year. */
+export function postponeDeadlines(kind: 'sqlite' | 'postgres', writtenAt: number): string {
+  const tables = kind === 'sqlite' ? ['instance', 'task', 'waiting'] : ['instance', 'live'];
+  const isDeadline = `due_at BETWEEN ${writtenAt + 365 * dayMs} AND ${writtenAt + 366 * dayMs}`;
+  const change = `SET due_at = due_at + ${Date.now() - writtenAt} WHERE ${isDeadline}`;
+  return tables.map((table) => `UPDATE ${table} ${change};`).join('\n');
 }

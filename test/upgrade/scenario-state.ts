@@ -70,8 +70,11 @@ const readings = [
 ];
 
 const effectsFile = ({ options }: Services): string => join(options.folder, 'effects.txt');
-const libraryUrl = ({ options }: Services, service: string): string =>
-  pathToFileURL(join(options.release.root, 'dist/services', service, 'index.js')).href;
+
+/** Returns the URL of a library of the release that the services run. */
+export function libraryUrl({ options }: Services, service: string, file = 'index.js'): string {
+  return pathToFileURL(join(options.release.root, 'dist/services', service, file)).href;
+}
 
 /** Returns the lines with this prefix that the runners have written, before and after the upgrade. */
 export function effects(services: Services, prefix: string): string[] {
@@ -94,9 +97,13 @@ export async function startAlertingTracker(services: Services, url: string): Pro
   return tracker;
 }
 
-export function startRecordingWorker(services: Services, runners = 'state-runners.js'): ServiceProcess {
+export function startRecordingWorker(
+  services: Services,
+  runners = 'state-runners.js',
+  options = '--group work --node-id worker-1 --work-threads 32',
+): ServiceProcess {
   return services.start(
-    `task-tracker --group work --node-id worker-1 --work-threads 32 --trackers ${services.options.address}`,
+    `task-tracker ${options} --trackers ${services.options.address}`,
     ['--runners', fileURLToPath(new URL(runners, import.meta.url))],
     { UPGRADE_EFFECTS: effectsFile(services), UPGRADE_LIBRARY: libraryUrl(services, 'task-tracker') },
   );

@@ -9,7 +9,7 @@ import { lastingPort } from '../kit/ports.js';
 import { sized } from '../kit/sized.js';
 import { releasesWith, unpack } from './fixtures.js';
 import { Release } from './release.js';
-import { restored } from './restore.js';
+import { postponeDeadlines, restored } from './restore.js';
 import {
   applicationDatabase,
   declared,
@@ -21,15 +21,6 @@ import {
 import { Services } from './services.js';
 
 const lts = new Release();
-const dayMs = 86_400_000;
-
-/** Returns SQL that adds the age of the fixture to the deadlines of sleeps and approvals, which are at most 366 days. */
-function postponeDeadlines(kind: 'sqlite' | 'postgres', writtenAt: number): string {
-  const tables = kind === 'sqlite' ? ['instance', 'task', 'waiting'] : ['instance', 'live'];
-  const isDeadline = `due_at BETWEEN ${writtenAt + 365 * dayMs} AND ${writtenAt + 366 * dayMs}`;
-  const change = `SET due_at = due_at + ${Date.now() - writtenAt} WHERE ${isDeadline}`;
-  return tables.map((table) => `UPDATE ${table} ${change};`).join('\n');
-}
 
 function untilSucceeded(services: Services, ...tasks: string[]): Promise<void> {
   return services.until(`${tasks.join(', ')} succeeded`, (count) =>

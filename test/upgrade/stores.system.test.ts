@@ -41,11 +41,12 @@ function told(record: Fields): Fields {
 }
 
 /**
- * Returns the stored fields of a job. Ignores the progress, which the worker reports, and whether a due job is ready.
+ * Returns the stored fields of a job. Ignores the progress, which the worker reports, and whether a due job is ready,
+ * which also ends its backoff.
  */
 function storedOf(job: Fields): Fields {
   const { state, due_at: due } = job;
-  if (state === 'INSTANCE_STATE_WAITING' && Number(due) <= Date.now()) return without(job, 'state');
+  if (state === 'INSTANCE_STATE_WAITING' && Number(due) <= Date.now()) return without(job, 'state', 'failure_state');
   return /EXECUTING|CANCELLING/.test(String(state)) ? without(job, 'progress', 'progress_text') : job;
 }
 

@@ -5,7 +5,7 @@ import type { PostgresFixture } from './fixture.js';
 const sharedNames = functionFiles.filter(isShared).map((file) => basename(file, '.sql'));
 const ownPrefix = own.replace('lts.', '');
 
-/** Tables and types, without the types of this release's functions, and the partitions for a time, which are created continuously. */
+/** Tables and types, without the types of the sets of functions, and the partitions for a time, which are created continuously. */
 const relations = `
   SELECT c.oid, CASE relkind WHEN 'c' THEN 2 ELSE 1 END AS kind, relname AS name, relispartition AS "isPart", concat_ws(', ',
     CASE WHEN relispartition THEN 'other rows of ' || (SELECT inhparent::regclass FROM pg_inherits WHERE inhrelid = c.oid) END,
@@ -15,7 +15,7 @@ const relations = `
     array_to_string(reloptions, ', ')) AS options
   FROM pg_class c
   WHERE relnamespace = 'lts'::regnamespace AND relkind IN ('r', 'p', 'c') AND (NOT relispartition OR pg_get_expr(relpartbound, c.oid) = 'DEFAULT')
-    AND NOT starts_with(relname, '${ownPrefix}')`;
+    AND relname !~ '^r[0-9]+_[0-9]+_[0-9a-f]{8}_'`;
 
 const columns = `
   SELECT kind, name, attnum, concat_ws(' ', ' ', attname, format_type(atttypid, atttypmod),

@@ -1,0 +1,57 @@
+// System parts: none.
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { eventually } from '../kit/eventually.js';
+import { lastingPort } from '../kit/ports.js';
+import { storesFor } from '../kit/sized.js';
+import { releasesWith, unpack } from './fixtures.js';
+import { Release } from './release.js';
+import { restored } from './restore.js';
+import { startDurableTracker } from './scenario-durable.js';
+import { applicationUrl, outboxTables, startRelay } from './scenario-outboxes.js';
+import { applicationDatabase, effects, startRecordingWorker } from './scenario-state.js';
+import { type ListedJob, Services } from './services.js';
+
+const lts = new Release();
+const waitingRows = { lts_outbox: ['1', '2', '3'], lts_submit: ['1', '2', '3', '4'] };
+
+/** Expects that these rows of each table have run once, one after the other. */
+async function expectRun(services: Services, ...lastRows: string[]): Promise<void> {
+  for (const table of outboxTables) {
+    const names = [...waitingRows[table], ...lastRows];
+    await eventually(() => effects(services, table).length >= 2 * names.length, { what: `the rows of ${table}` });
+    expect(effects(services, table)).toEqual(
+      names.flatMap((name) => [`${table} ${name} begins`, `${table} ${name} ends`]),
+    );
+  }
+}
+
+describe.each(releasesWith('outboxes'))('the rows that release %s has left in both outboxes', (release) => {
+  it.each(storesFor('sqlite'))('run once, in order and under their ids, on %s', async (kind) => {
+    const { folder, printed } = unpack(release, `outboxes-${kind}`);
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const [store, address] = [await restored(kind, folder), `127.0.0.1:${await lastingPort()}`];
+    const services = new Services({ release: lts, folder, gates: join(folder, 'gates'), store, address });
+    onTestFinished(() => services.killAll());
+    const database = applicationDatabase(services);
+    onTestFinished(() => database.close());
+    const idsSql = `SELECT instance_id FROM lts_outbox WHERE error IS NULL
+      UNION ALL SELECT ${kind === 'sqlite' ? 'job' : 'CAST(job AS json)'} ->> 'instance_id' FROM lts_submit WHERE seq BETWEEN 2 AND 4`;
+    const ids = (await database.query(idsSql, [])) as { instance_id: string }[];
+    expect(ids).toHaveLength(6);
+    await startDurableTracker(services);
+    expect(await services.printAll(Object.keys(printed))).toMatchObject(printed);
+
+    startRecordingWorker(services);
+    startRelay(services);
+    await expectRun(services);
+    const runs = await services.run<ListedJob[]>('job list');
+    expect(runs.map(({ instance_id }) => ({ instance_id }))).toEqual(expect.arrayContaining(ids));
+
+    await lts.json('outbox', 'resend', '--new-ids', '--from', applicationUrl(services));
+    await expectRun(services, 'refused');
+    for (const table of outboxTables)
+      await eventually(async () => (await database.query(`SELECT seq FROM ${table}`, [])).length === 0);
+  });
+});
