@@ -44,9 +44,9 @@ async function register(site: StoreSite, nodeId: string, version: string): Promi
   );
 }
 
-it('a JobTracker migrates nothing until the registration of one of 0.23.0 has expired', async () => {
-  const site = await storeOf('25defb4f', 'postgres', '--registry', 'postgres');
-  await register(site, 'too-old', '0.23.0');
+it('a JobTracker migrates nothing until the registration of one of 0.24.0 has expired', async () => {
+  const site = await storeOf('3089d245', 'postgres', '--registry', 'postgres');
+  await register(site, 'too-old', '0.24.0');
   await register(site, 'previous', previousRelease.version);
   const before = await schemaOf(site);
 
@@ -54,7 +54,7 @@ it('a JobTracker migrates nothing until the registration of one of 0.23.0 has ex
   await refused.says(/TRACKERS_RUNNING|store\.opened/);
   expect(refused.output).not.toContain('store.opened');
   await refused.exited();
-  expect(refused.output).toMatch(/too-old \(0\.23\.0\).*stop all JobTrackers/);
+  expect(refused.output).toMatch(/too-old \(0\.24\.0\).*stop all JobTrackers/);
   expect(refused.output).not.toContain('previous (');
   expect(await schemaOf(site)).toEqual(before);
 
@@ -83,7 +83,7 @@ it('this release migrates the stores of the previous one, since only a migration
 });
 
 it('a command without the address of ZooKeeper migrates nothing while an old JobTracker holds a partition', async () => {
-  const site = await storeOf('25defb4f', 'postgres');
+  const site = await storeOf('2c11fb1c', 'postgres');
   await query(site, `UPDATE lts.meta SET registry = 'zookeeper'`);
   await query(site, `UPDATE lts.ownership SET node_id = 'too-old', incarnation = 'first' WHERE part = 0`);
   const url = site.options[site.options.indexOf('--postgres-url') + 1] ?? '';
@@ -95,7 +95,7 @@ it('a command without the address of ZooKeeper migrates nothing while an old Job
   const before = await schemaOf(site);
   const refused = await migrate().finally(() => clearInterval(reading));
   await tracker.end();
-  expect(refused.err).toMatch(/older than 0\.24\.0 are running: too-old/);
+  expect(refused.err).toMatch(/older than 0\.25\.0 are running: too-old/);
   expect(await schemaOf(site)).toEqual(before);
 
   await eventually(async () => (await migrate()).code === 0, { everyMs: 500 });

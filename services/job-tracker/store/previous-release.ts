@@ -7,7 +7,7 @@ import { isOlder } from '../../../shared/older-releases.js';
 import type { Member } from '../../../shared/registry/registry.js';
 
 /** The release before this one, with the versions of its schemas. Update it when the work on a new release begins. */
-export const previousRelease = { version: '0.24.0', sqliteSchema: 33, postgresSchema: 40 } as const;
+export const previousRelease = { version: '0.25.0', sqliteSchema: 37, postgresSchema: 44 } as const;
 
 /** Throws TRACKERS_RUNNING if one of the registered trackers is older than the previous release. */
 export function refuseOldTrackers(trackers: readonly Member[]): void {
