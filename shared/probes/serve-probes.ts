@@ -1,7 +1,8 @@
 import { once } from 'node:events';
-import { BroadcastChannel, setEnvironmentData, Worker } from 'node:worker_threads';
+import { BroadcastChannel, setEnvironmentData } from 'node:worker_threads';
 import { type Address, formatAddress } from '../config/address.js';
 import { cannotListen } from '../grpc/listen.js';
+import { startThread } from '../start-thread.js';
 import { type Phase, probeChannel, type ProbeReport } from './probe-reports.js';
 
 export interface Probes {
@@ -11,7 +12,7 @@ export interface Probes {
 
 /** Serves `/healthz` and `/readyz` until the process ends. Call it before the services start. Rejects with CONFIG_INVALID. */
 export async function serveProbes(listen: Address): Promise<Probes> {
-  const thread = new Worker(new URL('probe-thread.js', import.meta.url), { workerData: listen, execArgv: [] });
+  const thread = startThread(new URL('probe-thread.js', import.meta.url), { workerData: listen, execArgv: [] });
   const [port] = (await once(thread, 'message').catch((error: Error) => {
     throw cannotListen(listen.host, listen.port, error);
   })) as [number];

@@ -141,6 +141,7 @@ const wordOwners: { pattern: RegExp; what: string; owners: string[] }[] = [
       'shared/time/clock.ts',
     ],
   },
+  { pattern: /\bnew Worker\(new URL/, what: 'a thread without startThread', owners: ['shared/start-thread.ts'] },
   { pattern: /\bperformance\b/, what: 'performance', owners: ['shared/time/'] },
   { pattern: /\bcreateInsecure\b/, what: 'credentials of its own', owners: ['shared/grpc/'] },
   { pattern: /\bprocess\.(env\b|hrtime)/, what: 'process.env', owners: ['shared/config/'] },

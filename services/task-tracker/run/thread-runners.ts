@@ -1,8 +1,9 @@
 import { once } from 'node:events';
 import { availableParallelism } from 'node:os';
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Mastership } from '../../../shared/master/master-lease.js';
+import { startThread } from '../../../shared/start-thread.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 import { readEnded } from '../report/ended-batch.js';
 import type { ReportBuffer } from '../report/report-buffer.js';
@@ -82,14 +83,6 @@ export class ThreadRunners {
   }
 }
 
-/**
- * Undefined makes a thread inherit the flags of this process, whose loaders the runners may need. Node.js refuses V8
- * flags in an explicit list, and cannot start a file with `--input-type`.
- */
-function loaderArguments(): string[] | undefined {
-  return process.execArgv.some((argument) => argument.startsWith('--input-type')) ? [] : undefined;
-}
-
 /** A run in a thread, awaited by the main thread. */
 interface AwaitedRun {
   run: Run;
@@ -106,10 +99,8 @@ class RunnerThread {
   constructor(deps: ThreadRunnersDeps, onGone: () => void) {
     this.#deps = deps;
     const workerData: RunnerThreadSettings = { url: deps.url, namespace: deps.namespace, logLines: deps.logLines };
-    this.#worker = new Worker(new URL('runner-thread.js', import.meta.url), {
-      workerData,
-      execArgv: loaderArguments(),
-    });
+    // It inherits the flags of this process, whose loaders the runners may need.
+    this.#worker = startThread(new URL('runner-thread.js', import.meta.url), { workerData });
     this.#worker.on('message', (message: ToStream) => this.#take(message));
     const gone = (error: Error): void => {
       this.alive = false;

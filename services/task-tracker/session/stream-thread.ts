@@ -1,5 +1,6 @@
-import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads';
+import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import { LtsError, messageOf } from '../../../shared/errors/lts-error.js';
+import { startThread } from '../../../shared/start-thread.js';
 import type { ThreadSettings, ToMain, ToStream } from './messages.js';
 import type { WorkerStart } from './stream-thread-entry.js';
 
@@ -55,7 +56,7 @@ export class StreamThread implements StreamSide {
 /** The stream thread. It starts with the first worker of the process and ends with the last one. */
 class SharedThread {
   static #current: SharedThread | undefined;
-  readonly #worker = new Worker(new URL('stream-thread-entry.js', import.meta.url), { execArgv: [] });
+  readonly #worker = startThread(new URL('stream-thread-entry.js', import.meta.url), { execArgv: [] });
   readonly #listeners = new Set<StreamListener>();
 
   private constructor() {

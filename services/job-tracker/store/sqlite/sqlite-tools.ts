@@ -1,10 +1,10 @@
 import type Database from 'better-sqlite3';
 import { closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { Worker } from 'node:worker_threads';
 import { recogniseFullDisk } from '../../../../shared/disk/why-full.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import type { Member, RegistryKind } from '../../../../shared/registry/registry.js';
+import { startThread } from '../../../../shared/start-thread.js';
 import { refuseHolders } from '../named-registry.js';
 import type { StoreIdentity } from '../queue-store.js';
 import type { Loss } from '../rewinds.js';
@@ -67,7 +67,7 @@ export class SqliteTools implements StoreTools {
     const unfinished = `${file}.unfinished`;
     rmSync(unfinished, { force: true });
     return this.#reading((db) => {
-      const syncing = new Worker(new URL('./threads/sync-thread.js', import.meta.url), {
+      const syncing = startThread(new URL('./threads/sync-thread.js', import.meta.url), {
         workerData: { file: unfinished },
       });
       try {

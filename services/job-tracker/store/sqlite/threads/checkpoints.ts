@@ -1,6 +1,7 @@
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
 import type { Database } from 'better-sqlite3';
 import { recogniseFullDisk } from '../../../../../shared/disk/why-full.js';
+import { startThread } from '../../../../../shared/start-thread.js';
 import { systemClock } from '../../../../../shared/time/clock.js';
 import { kindOf } from '../sqlite-errors.js';
 
@@ -57,7 +58,7 @@ export class Checkpoints {
     const now = systemClock.monotonic();
     if (now - this.#besideAt < betweenBesideMs) return;
     this.#besideAt = now;
-    const thread = new Worker(new URL('./checkpoint-thread.js', import.meta.url), {
+    const thread = startThread(new URL('./checkpoint-thread.js', import.meta.url), {
       workerData: { file: this.#db.name },
     });
     thread.unref();

@@ -1,6 +1,6 @@
 import type { EventEmitter } from 'node:events';
-import { Worker } from 'node:worker_threads';
 import { LtsError, messageOf } from '../../../../../shared/errors/lts-error.js';
+import { startThread } from '../../../../../shared/start-thread.js';
 import type { Clock, Timer } from '../../../../../shared/time/clock.js';
 import type { FailureMessage } from '../store-failure.js';
 
@@ -30,7 +30,7 @@ export interface ThreadStart {
 }
 
 const startWorker: StartThread = (workerData) =>
-  new Worker(new URL('thread-entry.js', import.meta.url), { workerData });
+  startThread(new URL('thread-entry.js', import.meta.url), { workerData });
 
 /** Starts a thread. Returns the parts of a Worker that a store uses. */
 export type StartThread = (
