@@ -25,6 +25,10 @@ jobs:
         with:
           node-version: 26
           check-latest: true
+      - uses: mamba-org/setup-micromamba@v3
+        if: runner.os == 'Linux'
+      - run: deploy/release/compile-sqlite.sh
+        if: runner.os == 'Linux'
       - run: npm run pack:server -- "$RUNNER_TEMP/release"
       - name: Start the packed server, without Node.js on the PATH
         run: |
@@ -32,6 +36,7 @@ jobs:
           tar -xzf release/lts-server-*.tar.gz
           echo '{"call":"advance","by":"1d"}' | env PATH=/none lts-server-*/bin/lts test-server > replies
           grep -x '{}' replies
+          grep -q 'Permission is hereby granted' lts-server-*/LICENSE-NODE
       - uses: actions/upload-artifact@v7
         with:
           name: files-${{ matrix.system }}

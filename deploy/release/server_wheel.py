@@ -25,7 +25,7 @@ def platform_tag(server: Path) -> str:
     if sys.platform == "darwin":
         # Node.js 26 needs macOS 13.5, and tags name only major versions.
         return f"macosx_14_0_{machine}"
-    native_files = [server / "lib/node", *server.rglob("*.node")]
+    native_files = [server / "lib/node", *server.glob("lib/system/*"), *server.rglob("*.node")]
     minors = [int(minor) for path in native_files for minor in re.findall(rb"GLIBC_2\.(\d+)", path.read_bytes())]
     return f"manylinux_2_{max(minors)}_{machine}" if minors else f"linux_{machine}"
 

@@ -33,5 +33,5 @@ function loadProblem(): string {
   const runtime = `Node.js ${version} on ${platform}-${arch}`;
   return isBundled
     ? `dataDir needs better-sqlite3, a native module that this bundle cannot load; mark better-sqlite3 as external in the bundler and install it beside the bundle, for ${runtime}, or omit dataDir`
-    : `better-sqlite3 has no native build that loads in ${runtime}; on a system other than Linux, macOS or Windows on x64 or arm64, compile it with \`npm run build-release\` in node_modules/better-sqlite3`;
+    : `better-sqlite3 has no native build that loads in ${runtime}; its own builds need glibc 2.34, musl, macOS or Windows, on x64 or arm64. Elsewhere, compile it with \`npm run build-release\` in node_modules/better-sqlite3`;
 }

@@ -8,21 +8,19 @@ import { systemPart } from '../../kit/system-parts.js';
 import { runTool } from './tools/run-tool.js';
 import { testFolder } from './tools/test-folder.js';
 
-export const nodeLicence = 'The licence of Node.js';
-
-/** Copies the running Node.js into the layout of a build from nodejs.org, since some installations omit the licence. */
-function nodeWithLicence(): string {
+/** Copies the running Node.js into the layout of a build from nodejs.org, with this licence or without that file. */
+export function copyOfNode(licence?: string): string {
   const prefix = testFolder();
   const node = join(prefix, 'bin/node');
   cpSync(process.execPath, node, { dereference: true });
-  writeFileSync(join(prefix, 'LICENSE'), nodeLicence);
+  if (licence !== undefined) writeFileSync(join(prefix, 'LICENSE'), licence);
   return node;
 }
 
-/** Runs the script of `npm run pack:server`, and returns the paths that it prints. */
-export async function packServer(): Promise<{ archive: string; wheel: string }> {
+/** Runs the script of `npm run pack:server` with this Node.js, and returns the paths that it prints. */
+export async function packServer(node = process.execPath): Promise<{ archive: string; wheel: string }> {
   const env = { ...process.env, PATH: `${dirname(systemPart('python'))}:${process.env['PATH']}` };
-  const printed = await runTool(nodeWithLicence(), ['deploy/release/server.mjs', testFolder()], { env });
+  const printed = await runTool(node, ['deploy/release/server.mjs', testFolder()], { env });
   const [archive = '', wheel = ''] = printed.trim().split('\n');
   return { archive, wheel };
 }

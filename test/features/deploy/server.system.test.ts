@@ -1,14 +1,14 @@
 // System parts: python.
-import { mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { version } from '../../../shared/version.js';
-import { expectWorkingServer, nodeLicence, packServer } from './packed-server.js';
+import { copyOfNode, expectWorkingServer, packServer } from './packed-server.js';
 import { runTool } from './tools/run-tool.js';
 import { testFolder } from './tools/test-folder.js';
 
 it('the archive runs a job outside the checkout, without Node.js on the PATH', async () => {
-  const { archive } = await packServer();
+  const { archive } = await packServer(copyOfNode());
   const name = `lts-server-${version}-${process.platform}-${process.arch}`;
   expect(basename(archive)).toBe(`${name}.tar.gz`);
   const home = join(testFolder(), 'Zoë’s tools');
@@ -17,7 +17,8 @@ it('the archive runs a job outside the checkout, without Node.js on the PATH', a
   symlinkSync(`../${name}/bin/lts`, join(home, 'bin/lts'));
 
   await expectWorkingServer(join(home, 'bin/lts'));
-  expect(readFileSync(join(home, name, 'LICENSE-NODE'), 'utf8')).toBe(nodeLicence);
+  expect(readFileSync(join(home, name, 'LICENSE-NODE'), 'utf8')).toContain(`/node/blob/${process.version}/LICENSE`);
+  expect(existsSync(join(home, name, 'lib/system/libatomic.so.1'))).toBe(true);
   expect(readdirSync(join(home, name, 'lib/package/node_modules'))).not.toContain('vitest');
   expect(readdirSync(join(home, name, 'lib/package/node_modules/better-sqlite3/prebuilds'))).toEqual([
     `${process.platform}-${process.arch}.node`,
