@@ -15,14 +15,13 @@ RUN npm pack --ignore-scripts --silent \
   && mkdir /app \
   && tar -xzf light-task-scheduler-*.tgz -C /app --strip-components=1 \
   && npm prune --omit=dev --no-audit --no-fund \
-  && mv node_modules /app/ \
-  && chmod +x /app/dist/services/cli/main.js
+  && mv node_modules /app/
 
 FROM node:${NODE_VERSION}-trixie-slim
 ENV NODE_ENV=production LTS_DATA_DIR=/data LTS_PROBE_LISTEN=0.0.0.0:7491
 # `lts store backup` needs a pg_dump that is at least as new as the server. Debian has 17, and PostgreSQL's own
 # repository the other versions.
-ARG POSTGRES_VERSION=17
+ARG POSTGRES_VERSION=18
 RUN apt-get update \
   && if [ "$POSTGRES_VERSION" != 17 ]; then apt-get install -y --no-install-recommends ca-certificates postgresql-common \
     && /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh -y; fi \

@@ -4,17 +4,22 @@ import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { Readable } from 'node:stream';
-import { expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { packageRoot } from '../../../../shared/package-root.js';
 import { eventually } from '../../../kit/eventually.js';
 import { systemPart } from '../../../kit/system-parts.js';
 import { readImage } from '../../../harness/deploy/deploy-files.js';
-import { imagePath, replayImage, rootWords } from './replay-image.js';
+import { imagePath, makeBaseImage, replayImage } from './replay-image.js';
+import { diskFolder, rootWords } from './root-folder.js';
 import { runTool } from './run-tool.js';
 import { testFolder } from './test-folder.js';
 
 const image = readImage();
 const read = (name: string): string => readFileSync(join(packageRoot, name), 'utf8');
+
+const base = diskFolder();
+beforeAll(() => makeBaseImage(base.path), 1_800_000);
+afterAll(() => base[Symbol.dispose]());
 
 /** Each fills a folder, and returns the context of a build in it. */
 const contexts: Record<string, (folder: string) => Promise<string>> = {
@@ -44,7 +49,7 @@ interface Container {
 /** Runs the image with a read-only root, a uid that it does not know, and a network that has only loopback. */
 async function run(root: string, words: readonly string[]): Promise<Container> {
   const env = { ...image.environment, PATH: imagePath };
-  const user = [systemPart('setpriv'), '--reuid=1002920000', '--regid=0', '--clear-groups', '--no-new-privs'];
+  const user = ['setpriv', '--reuid=1002920000', '--regid=0', '--clear-groups', '--no-new-privs'];
   const walls = [
     '--remount-ro',
     '/',
@@ -76,8 +81,11 @@ async function run(root: string, words: readonly string[]): Promise<Container> {
 }
 
 it.each(Object.entries(contexts))('the image builds from the %s, and runs as the manual says', async (_name, fill) => {
-  expect(systemPart('tini')).toMatch(/bin\/tini$/);
-  const root = await replayImage(await fill(testFolder()), testFolder());
+  const stages = diskFolder();
+  onTestFinished(() => stages[Symbol.dispose]());
+  // The pg_dump of Debian, so that the test needs no repository but Debian's.
+  const args = { POSTGRES_VERSION: '17' };
+  const root = await replayImage({ base: base.path, context: await fill(testFolder()), args }, stages.path);
   const words =
     /^docker run .* light-task-scheduler (standalone .*)$/m.exec(read('docs/operations/deploy.md'))?.[1] ?? '';
   const standalone = await run(root, words.split(' '));
@@ -88,6 +96,8 @@ it.each(Object.entries(contexts))('the image builds from the %s, and runs as the
   expect(await standalone.exec(submit)).toContain('world');
   expect(await standalone.exec('curl -f 127.0.0.2:7480')).toContain('<html');
   expect(await standalone.exec('curl -f --json {} 127.0.0.2:7470/lts.v1.AdminService/ListQueues')).toContain('demo');
+  expect(await standalone.exec('pg_dump --version')).toContain('(PostgreSQL) 17.');
+  expect(await standalone.exec('command -v python3 make cc || echo none')).toBe('none\n');
   expect(await standalone.stop()).toBe(0);
 
   writeFileSync(

@@ -1,40 +1,54 @@
-import { existsSync, mkdirSync } from 'node:fs';
+import { cpSync, mkdirSync, realpathSync, symlinkSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { DockerfileParser } from 'dockerfile-ast';
 import { systemPart } from '../../../kit/system-parts.js';
-import { deployText } from '../../../harness/deploy/deploy-files.js';
+import { deployText, readImage } from '../../../harness/deploy/deploy-files.js';
+import { rootWords } from './root-folder.js';
 import { runTool } from './run-tool.js';
 
 /** The PATH inside an image. */
-export const imagePath = '/usr/local/bin:/base/bin:/usr/bin:/bin';
+export const imagePath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
-/**
- * Returns the words with which bubblewrap makes a folder the root. The system and the Node.js of this machine stand for
- * the base image and its Debian packages.
- */
-export function rootWords(root: string): string[] {
-  const system = ['/usr', '/bin', '/lib', '/lib64', '/etc'].filter((folder) => existsSync(folder));
+/** Fills a folder like the base image: the smallest Debian of its release, with libatomic, Node.js and npm. */
+export async function makeBaseImage(root: string): Promise<void> {
+  const release = /-(\w+)-slim$/.exec(readImage().bases[0] ?? '')?.[1] ?? '';
+  await runTool(systemPart('debootstrap'), ['--variant=minbase', '--include=libatomic1', release, root]);
+  const npm = realpathSync(join(dirname(process.execPath), 'npm'));
+  cpSync(join(npm, '../..'), join(root, 'usr/local/lib/node_modules/npm'), { recursive: true });
+  symlinkSync('../lib/node_modules/npm/bin/npm-cli.js', join(root, 'usr/local/bin/npm'));
+  cpSync(process.execPath, join(root, 'usr/local/bin/node'), { dereference: true });
+}
+
+/** Returns the words of bubblewrap that let npm and apt reach the registries as they do on this machine. */
+function networkWords(): string[] {
   return [
-    ...['--bind', root, '/', ...system.flatMap((folder) => ['--ro-bind', folder, folder])],
-    ...['--ro-bind', dirname(dirname(process.execPath)), '/base', '--bind', join(root, 'local'), '/usr/local/bin'],
-    ...['--dev', '/dev', '--proc', '/proc', '--perms', '1777', '--tmpfs', '/tmp', '--die-with-parent'],
+    ...['/etc/hosts', '/etc/resolv.conf'].flatMap((file) => ['--ro-bind', file, file]),
+    ...['--ro-bind', '/etc/ssl/certs/ca-certificates.crt', '/tmp/ca', '--setenv', 'NODE_EXTRA_CA_CERTS', '/tmp/ca'],
+    ...['--bind-try', join(homedir(), '.npm'), '/tmp/npm', '--setenv', 'npm_config_cache', '/tmp/npm'],
   ];
 }
 
-/** Runs the steps of the Dockerfile, except those of apt-get. Each stage is a folder. Returns that of the last one. */
-export async function replayImage(context: string, folder: string): Promise<string> {
-  const env = {
-    ...process.env,
-    PATH: imagePath,
-    TMPDIR: '/tmp',
-  };
+export interface Build {
+  /** Folder of `makeBaseImage`. */
+  base: string;
+  context: string;
+  /** The values of `--build-arg`. */
+  args: Record<string, string>;
+}
+
+/** Runs the steps of the Dockerfile. Each stage is a copy of the base in `folder`. Returns that of the last one. */
+export async function replayImage({ base, context, args }: Build, folder: string): Promise<string> {
   let [root, cwd] = ['', '/'];
+  let env: NodeJS.ProcessEnv = {};
   for (const step of DockerfileParser.parse(deployText('Dockerfile')).getInstructions()) {
     const [keyword, text] = [step.getKeyword(), step.getArgumentsContent() ?? ''];
     if (keyword === 'FROM') {
       [root, cwd] = [join(folder, / AS (\w+)/.exec(text)?.[1] ?? 'image'), '/'];
-      mkdirSync(join(root, 'local'), { recursive: true });
+      env = { PATH: imagePath, HOME: '/root' };
+      await runTool('cp', ['-a', base, root]);
+    } else if (keyword === 'ARG' || keyword === 'ENV') {
+      for (const [, name = '', value] of text.matchAll(/(\w+)=(\S+)/g)) env[name] = args[name] ?? value;
     } else if (keyword === 'WORKDIR') {
       cwd = text;
       mkdirSync(join(root, cwd), { recursive: true });
@@ -43,9 +57,8 @@ export async function replayImage(context: string, folder: string): Promise<stri
       const [source, target = ''] = text.split(' ');
       const words = ['-c', `cp -a ./${source} "$0"`, join(root, resolve(cwd, target))];
       await runTool('sh', words, { cwd: stage === undefined ? context : join(folder, stage) });
-    } else if (keyword === 'RUN' && !text.startsWith('apt-get')) {
-      // npm keeps its settings and its cache in the home folder.
-      const words = [...rootWords(root), '--bind', homedir(), homedir(), '--chdir', cwd, 'sh', '-c', text];
+    } else if (keyword === 'RUN') {
+      const words = [...rootWords(root), ...networkWords(), '--chdir', cwd, 'sh', '-c', text];
       await runTool(systemPart('bwrap'), words, { env });
     }
   }
