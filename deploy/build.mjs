@@ -18,6 +18,7 @@ import { fileURLToPath } from 'node:url';
 
 export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const stampFile = join(root, 'dist/.built');
+const entriesFile = join(root, 'deploy/entries/package.json');
 const sourceFolders = ['services', 'shared', 'test', 'proto'];
 const sourceFiles = [
   'package.json',
@@ -57,7 +58,7 @@ function fingerprint() {
 
 /** Whether `dist/` is made from the present sources. */
 export function isBuilt() {
-  return existsSync(stampFile) && readFileSync(stampFile, 'utf8') === fingerprint();
+  return existsSync(stampFile) && existsSync(entriesFile) && readFileSync(stampFile, 'utf8') === fingerprint();
 }
 
 /** Whether the packages are installed that a build needs; `npm ci --omit=dev` leaves them out. */
@@ -117,6 +118,15 @@ function removeUnneeded(declarations) {
   }
 }
 
+/** Leads the entries of the package to dist/: see deploy/entries/not-built.js. */
+function connectEntries() {
+  const folder = join(root, 'deploy/entries');
+  mkdirSync(join(folder, 'built'), { recursive: true });
+  for (const [name, entry] of Object.entries(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).exports))
+    if (entry.module) writeFileSync(join(folder, `built/${name}.js`), `export * from '../../.${entry.module}';\n`);
+  writeFileSync(entriesFile, '{ "type": "module", "imports": { "#built/*": "./built/*.js" } }\n');
+}
+
 const runNode = (args) => spawnSync(process.execPath, args, { cwd: root, stdio: ['ignore', 2, 2] }).status === 0;
 
 /** Builds unconditionally. Returns false on failure, with the reason on standard error. */
@@ -134,10 +144,11 @@ export function build() {
   }
   copyFileSync(join(root, 'shared/on-demand.cjs'), join(root, 'dist/shared/on-demand.cjs'));
   if (!runNode([join(root, 'deploy/commonjs.mjs')])) return false;
-  // npx does this only at its first call in a folder, and not for a new build or clone in the same place.
+  // The manual and the image start this file directly.
   chmodSync(join(root, 'dist/services/cli/main.js'), 0o755);
   removeOrphans();
   removeUnneeded(simplifyDeclarations());
+  connectEntries();
   mkdirSync(dirname(stampFile), { recursive: true });
   writeFileSync(stampFile, built);
   return true;

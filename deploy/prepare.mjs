@@ -1,6 +1,5 @@
-// The `prepare` script of npm. It runs after `npm ci` here, before packing, and when another project installs this
-// folder or a git address. Only the last case needs it, since a clone has no `dist/`; in the others it does no needless
-// work. Never calls ensure-built.mjs, which runs `npm ci` under a lock that this script would wait for.
+// The `prepare` script of npm. It builds after `npm ci` here, before packing, and when another project installs this
+// folder or a git address. Never calls ensure-built.mjs, which runs `npm ci` under a lock that this script would wait for.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { isAbsolute, join, relative } from 'node:path';
@@ -12,7 +11,7 @@ function isDependency() {
   return path.startsWith('..') || isAbsolute(path);
 }
 
-/** Installs the dependencies, which npm omits when it links a folder. The `prepare` of that install then builds. */
+/** Installs the dependencies, which npm omits when it packs or links a folder. The `prepare` of that install then builds. */
 function installAll() {
   const [command, first] = npmCommand();
   // Overrides the options that the outer npm passes down in the environment.
@@ -25,6 +24,7 @@ function prepare() {
   const hasSources = ['services', 'shared', 'proto', 'tsconfig.json'].every((name) => existsSync(join(root, name)));
   if (!hasSources || isBuilt()) return true;
   if (canBuild()) return build();
+  if (process.env.npm_command === 'pack') return installAll();
   return !isDependency() || existsSync(join(root, 'dist/services/cli/main.js')) || installAll();
 }
 

@@ -82,8 +82,8 @@ const parts = {
     run: testsOf('sizes'),
   },
   install: {
-    checks: 'npm install from a folder, a tarball and a git address',
-    minutes: 15,
+    checks: 'a new clone, and the package in a project with npm, pnpm and Yarn, without Python or a compiler',
+    minutes: 25,
     run: testsOf('install'),
   },
   deploy: {

@@ -2,20 +2,18 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { packageRoot } from '../../../shared/package-root.js';
 import { eventually } from '../../kit/eventually.js';
 import { lastingPort } from '../../kit/ports.js';
-import { cloneInto, forms, npmEnv, outsideProject, runMainJob } from '../../harness/deploy/outside-project.js';
+import { forms, npmEnv, outsideProject, runMainJob } from '../../harness/deploy/outside-project.js';
 
 describe('npm install', () => {
   const sources = outsideProject();
-  const clone = join(sources.folder, 'clone');
 
   const run = (cwd: string, command: string, ...args: string[]): string =>
     execFileSync(command, args, { cwd, env: npmEnv, encoding: 'utf8' });
 
-  beforeAll(() => cloneInto(clone));
   afterAll(() => sources.remove());
 
   /** Installs the package from this address in an empty project. */
@@ -26,18 +24,6 @@ describe('npm install', () => {
     run(project.folder, 'npm', 'install', '--no-audit', '--no-fund', address, ...others);
     return project;
   }
-
-  it('of a git address builds the package', async () => {
-    const project = install(`git+file://${clone}`);
-    project.write(forms.esm);
-    expect(await runMainJob(project.folder, 'runners.js', 'client.js')).toBe('hi Ada');
-  });
-
-  it('of the folder of a new clone installs what the clone needs, and builds it', async () => {
-    const project = install(clone);
-    project.write(forms.esm);
-    expect(await runMainJob(project.folder, 'runners.js', 'client.js')).toBe('hi Ada');
-  });
 
   it('of a tarball brings the example application, which compiles, passes its tests and survives a kill', async () => {
     const tarball = run(packageRoot, 'npm', 'pack', '--silent', '--pack-destination', sources.folder).trim();

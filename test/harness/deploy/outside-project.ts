@@ -66,7 +66,8 @@ export const npmEnv: NodeJS.ProcessEnv = { NODE_EXTRA_CA_CERTS: process.env['TES
 
 /** Makes a repository with a commit of the current files. */
 export function cloneInto(folder: string): void {
-  const left = /^((docs\/site\/)?node_modules|(docs\/site\/\.vitepress\/)?dist|data|\.git|shared\/grpc\/generated)$/;
+  const left =
+    /^((docs\/site\/)?node_modules|(docs\/site\/\.vitepress\/)?dist|data|\.git|shared\/grpc\/generated)$|^deploy\/entries\/(built|package\.json)$/;
   cpSync(packageRoot, folder, { recursive: true, filter: (path) => !left.test(relative(packageRoot, path)) });
   const who = ['-c', 'user.name=t', '-c', 'user.email=t@example.org'];
   for (const words of [['init'], ['add', '--all'], [...who, 'commit', '--quiet', '-m', 'All']])

@@ -1,0 +1,94 @@
+// Follows the manual word for word, with each package manager, and without Python, make or a compiler.
+import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { version } from '../../../shared/version.js';
+import { newUserEnv } from '../../harness/deploy/new-user.js';
+import { cloneInto, npmEnv, outsideProject } from '../../harness/deploy/outside-project.js';
+import { runTool } from '../deploy/tools/run-tool.js';
+import { testFolder } from '../deploy/tools/test-folder.js';
+import { commandsWith, firstProgram, installCommands } from './install-steps.js';
+
+const sources = outsideProject();
+const tarball = join(sources.folder, `light-task-scheduler-${version}.tgz`);
+afterAll(() => sources.remove());
+
+type Shell = (line: string, cwd?: string) => Promise<string>;
+
+/** Makes a project with the first program, and a shell in it that has the package manager of this npm package. */
+async function newProject(manager: string): Promise<{ folder: string; sh: Shell }> {
+  const [folder, tools] = [join(testFolder(), 'shop'), testFolder()];
+  writeFileSync(join(tools, 'package.json'), '{}');
+  await runTool('npm', ['install', manager], { cwd: tools, env: npmEnv });
+  const env = newUserEnv(tools, join(tools, 'node_modules/.bin'));
+  mkdirSync(folder);
+  writeFileSync(join(folder, 'package.json'), '{ "name": "shop" }');
+  writeFileSync(join(folder, 'hello.mjs'), firstProgram.text);
+  return { folder, sh: (line, cwd = folder) => runTool('sh', ['-ec', line], { cwd, env }) };
+}
+
+function removeInstalled(folder: string): void {
+  for (const name of readdirSync(folder))
+    if (/^(node_modules|\.pnp\..*|\.yarn|data)$/.test(name)) rmSync(join(folder, name), { recursive: true });
+}
+
+describe('the file that npm pack makes in a new clone', () => {
+  beforeAll(async () => {
+    const cwd = join(sources.folder, 'clone');
+    cloneInto(cwd);
+    await runTool('npm', ['pack', '--pack-destination', sources.folder], { cwd, env: newUserEnv(sources.folder) });
+  }, 1_800_000);
+
+  it.each([
+    ['npm@11', 'npm', 'npm ci', 'node', 'npx lts'],
+    ['npm@latest', 'npm', 'npm ci', 'node', 'npx lts'],
+    ['pnpm@latest', 'pnpm', 'pnpm install --frozen-lockfile', 'node', 'pnpm lts'],
+    ['@yarnpkg/cli-dist@latest', 'Yarn', 'yarn install --immutable', 'yarn node', 'yarn lts'],
+    ['yarn@1', 'Yarn 1', 'yarn install --frozen-lockfile --ignore-scripts', 'node', 'yarn lts'],
+  ])('installs with %s, again from the lock file, and runs', async (manager, row, installFromLock, node, lts) => {
+    const { folder, sh } = await newProject(manager);
+    cpSync(tarball, join(folder, `light-task-scheduler-${version}.tgz`));
+    await sh(installCommands(row));
+    expect(await sh(`${node} hello.mjs`)).toBe(firstProgram.output);
+
+    removeInstalled(folder);
+    await sh(installFromLock);
+    expect(await sh(`${node} hello.mjs`)).toBe(firstProgram.output);
+    // Certificates need peer dependencies, which Yarn does not install by itself.
+    await sh(`${lts} access init --dir access`);
+    expect(existsSync(join(folder, 'access/tracker/tls.crt'))).toBe(true);
+  });
+});
+
+describe.each(['npm@11', 'npm@latest'])('%s', (manager) => {
+  const page = 'docs/operations/install.md';
+  const settings = installCommands('npm').replace(/^npm install .*\n/m, '');
+
+  async function projectBesideClone(): Promise<{ folder: string; sh: Shell; clone: string }> {
+    const project = await newProject(manager);
+    const clone = join(project.folder, '../light-task-scheduler');
+    cloneInto(clone);
+    await project.sh(settings);
+    return { ...project, clone };
+  }
+
+  async function expectWorkingInstall(folder: string, sh: Shell): Promise<void> {
+    expect(await sh('node hello.mjs')).toBe(firstProgram.output);
+    removeInstalled(folder);
+    await sh('npm ci');
+    expect(await sh('node hello.mjs')).toBe(firstProgram.output);
+    expect(await sh('npx lts --version')).toBe(`${version}\n`);
+  }
+
+  it('links a clone', async () => {
+    const { folder, sh } = await projectBesideClone();
+    await sh(commandsWith(page, 'npm install ../'));
+    await expectWorkingInstall(folder, sh);
+  });
+
+  it('installs a git URL', async () => {
+    const { folder, sh, clone } = await projectBesideClone();
+    await sh(commandsWith(page, 'npm install git+').replace(/git\+https:\S+/, `git+file://${clone}`));
+    await expectWorkingInstall(folder, sh);
+  });
+});
