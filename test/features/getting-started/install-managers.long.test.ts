@@ -13,7 +13,7 @@ const sources = outsideProject();
 const tarball = join(sources.folder, `light-task-scheduler-${version}.tgz`);
 afterAll(() => sources.remove());
 
-type Shell = (line: string, cwd?: string) => Promise<string>;
+type Shell = (line: string) => Promise<string>;
 
 /** Makes a project with the first program, and a shell in it that has the package manager of this npm package. */
 async function newProject(manager: string): Promise<{ folder: string; sh: Shell }> {
@@ -24,7 +24,7 @@ async function newProject(manager: string): Promise<{ folder: string; sh: Shell 
   mkdirSync(folder);
   writeFileSync(join(folder, 'package.json'), '{ "name": "shop" }');
   writeFileSync(join(folder, 'hello.mjs'), firstProgram.text);
-  return { folder, sh: (line, cwd = folder) => runTool('sh', ['-ec', line], { cwd, env }) };
+  return { folder, sh: (line) => runTool('sh', ['-ec', line], { cwd: folder, env }) };
 }
 
 function removeInstalled(folder: string): void {
@@ -61,34 +61,20 @@ describe('the file that npm pack makes in a new clone', () => {
 });
 
 describe.each(['npm@11', 'npm@latest'])('%s', (manager) => {
-  const page = 'docs/operations/install.md';
-  const settings = installCommands('npm').replace(/^npm install .*\n/m, '');
-
-  async function projectBesideClone(): Promise<{ folder: string; sh: Shell; clone: string }> {
-    const project = await newProject(manager);
-    const clone = join(project.folder, '../light-task-scheduler');
+  it.each([
+    ['a clone', 'npm install ../'],
+    ['a git URL', 'npm install git+'],
+  ])('installs %s, again from the lock file, and runs', async (_source, command) => {
+    const { folder, sh } = await newProject(manager);
+    const clone = join(folder, '../light-task-scheduler');
     cloneInto(clone);
-    await project.sh(settings);
-    return { ...project, clone };
-  }
-
-  async function expectWorkingInstall(folder: string, sh: Shell): Promise<void> {
+    await sh(installCommands('npm').replace(/^npm install .*\n/m, ''));
+    await sh(commandsWith('docs/operations/install.md', command).replace(/git\+https:\S+/, `git+file://${clone}`));
     expect(await sh('node hello.mjs')).toBe(firstProgram.output);
+
     removeInstalled(folder);
     await sh('npm ci');
     expect(await sh('node hello.mjs')).toBe(firstProgram.output);
     expect(await sh('npx lts --version')).toBe(`${version}\n`);
-  }
-
-  it('links a clone', async () => {
-    const { folder, sh } = await projectBesideClone();
-    await sh(commandsWith(page, 'npm install ../'));
-    await expectWorkingInstall(folder, sh);
-  });
-
-  it('installs a git URL', async () => {
-    const { folder, sh, clone } = await projectBesideClone();
-    await sh(commandsWith(page, 'npm install git+').replace(/git\+https:\S+/, `git+file://${clone}`));
-    await expectWorkingInstall(folder, sh);
   });
 });
