@@ -29,11 +29,11 @@ add('__init__');
 const main = modules.get('__init__');
 const [check] = versionCheck.exec(main.code);
 main.code = main.code.replace(check, '').trim();
-const firstImports = ['from __future__ import annotations', 'import sys'];
-for (const line of firstImports) imports.delete(line);
+const firstImport = 'import sys';
+imports.delete(firstImport);
 const sections = [
   `# Generated from clients/python/light_task_scheduler. License: Apache-2.0.\n${main.head}`,
-  [...firstImports, check.trim()].join('\n\n'),
+  [firstImport, check.trim()].join('\n\n'),
   [...imports].toSorted((a, b) => (a < b ? -1 : 1)).join('\n'),
   ...[...modules].map(([name, { code }]) => `# ${name}.py\n${code}`),
 ];

@@ -1,7 +1,5 @@
 """Wraps the folder of a packed server in a wheel. Arguments: that folder, the version, and the folder for the wheel."""
 
-from __future__ import annotations
-
 import base64
 import csv
 import hashlib

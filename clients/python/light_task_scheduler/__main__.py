@@ -1,7 +1,5 @@
 """The worker command: python -m light_task_scheduler MODULE:NAME."""
 
-from __future__ import annotations
-
 import importlib
 from argparse import ArgumentParser
 

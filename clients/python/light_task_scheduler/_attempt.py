@@ -1,7 +1,5 @@
 """The worker's record of one attempt, from its lease to its stored result. Times are monotonic."""
 
-from __future__ import annotations
-
 import math
 import time
 from typing import Any

@@ -1,7 +1,5 @@
 """Runs awaitables on an event loop: by default one for the process, so that they can share connections and locks."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import inspect

@@ -1,7 +1,5 @@
 """`run_parts`. The JobTracker knows the parts of each batch, so the worker only gives parts, waits and reads."""
 
-from __future__ import annotations
-
 import functools
 import itertools
 import math

@@ -1,7 +1,5 @@
 """Saves the checkpoint of one attempt, with the replay mark behind it."""
 
-from __future__ import annotations
-
 import threading
 
 from ._client import Client

@@ -1,7 +1,5 @@
 """Writes and reads checkpoints. A runner that does not recognize what it has saved repeats its work."""
 
-from __future__ import annotations
-
 import json
 import warnings
 from typing import Any, Dict, List

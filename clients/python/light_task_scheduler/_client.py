@@ -1,7 +1,5 @@
 """The client: submits, reads and cancels jobs."""
 
-from __future__ import annotations
-
 import itertools
 import os
 import time

@@ -1,7 +1,5 @@
 """Keeps runners from the application's connections that they cannot use: inherited ones, and broken ones of Django."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import socket

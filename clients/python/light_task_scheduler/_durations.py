@@ -1,7 +1,5 @@
 """Reads the durations that the library's own calls and options take."""
 
-from __future__ import annotations
-
 import re
 from datetime import timedelta
 from typing import Union

@@ -1,7 +1,5 @@
 """The exceptions that the library raises, and those by which runners choose an outcome."""
 
-from __future__ import annotations
-
 import math
 
 from ._durations import Duration, seconds_of

@@ -1,7 +1,5 @@
 """Calls ExchangeTasks, or on servers before 0.23.0 the three calls that it combines."""
 
-from __future__ import annotations
-
 import os
 import socket
 import threading

@@ -4,8 +4,6 @@ It is forked before the worker starts any thread, so no child inherits a held lo
 kill the children when the worker dies. Each child leads a process group, which has the programs that it starts.
 """
 
-from __future__ import annotations
-
 import contextlib
 import gc
 import io

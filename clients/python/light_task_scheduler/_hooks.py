@@ -1,7 +1,5 @@
 """The hooks that an App or a Worker can register."""
 
-from __future__ import annotations
-
 import contextlib
 import inspect
 from typing import Any, Callable, ContextManager, TypeVar

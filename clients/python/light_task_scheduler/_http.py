@@ -1,7 +1,5 @@
 """Posts single calls to the consoles."""
 
-from __future__ import annotations
-
 import contextlib
 import http.client
 import ipaddress

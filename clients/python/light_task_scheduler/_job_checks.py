@@ -1,7 +1,5 @@
 """The scheduler's rules for names, sizes and durations, for jobs that it sees only after their transaction."""
 
-from __future__ import annotations
-
 import re
 from typing import Any, Callable
 

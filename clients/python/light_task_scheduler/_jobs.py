@@ -1,7 +1,5 @@
 """Writes jobs in the JSON of the contract."""
 
-from __future__ import annotations
-
 import base64
 import os
 import uuid

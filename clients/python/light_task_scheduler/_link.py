@@ -1,7 +1,5 @@
 """The connection of a running attempt to its worker."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 import threading

@@ -1,7 +1,5 @@
 """The logger of the library, and the way from `logging` to the log of a run."""
 
-from __future__ import annotations
-
 import logging
 
 from ._link import current_link

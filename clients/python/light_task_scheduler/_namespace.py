@@ -1,7 +1,5 @@
 """A namespace is a prefix of groups, which only clients and workers know."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Servers before 0.24.0 know no causes of ends, those before 0.25.0 no durable jobs, and all refuse unknown fields."""
 
-from __future__ import annotations
-
 from ._values import Json
 
 #: Start of the message in which an interrupted attempt keeps its result. The Node.js library writes the same.

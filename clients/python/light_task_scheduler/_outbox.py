@@ -1,7 +1,5 @@
 """Inserts jobs into the table lts_submit, on a connection of the application. A relay submits them after the commit."""
 
-from __future__ import annotations
-
 import contextlib
 import importlib
 import inspect

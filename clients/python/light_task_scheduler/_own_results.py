@@ -1,7 +1,5 @@
 """Recognizes a runner that makes a part of each result, although the results include the parts that it has made so."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from typing import Literal, NamedTuple
 

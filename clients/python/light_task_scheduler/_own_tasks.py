@@ -1,7 +1,5 @@
 """Tells the asyncio tasks of a run from those of installed packages, such as caches and pools, which other runs use."""
 
-from __future__ import annotations
-
 import asyncio
 from types import FrameType
 from typing import Any

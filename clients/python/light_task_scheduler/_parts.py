@@ -1,7 +1,5 @@
 """The parts that one attempt adds and waits for."""
 
-from __future__ import annotations
-
 import functools
 import itertools
 import json

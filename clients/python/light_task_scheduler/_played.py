@@ -1,7 +1,5 @@
 """The time and the address that a test server gives to all clients of this process."""
 
-from __future__ import annotations
-
 import time
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Keeps the slots of a worker filled, and stops the runners that must stop."""
 
-from __future__ import annotations
-
 import math
 import time
 from collections import deque

@@ -1,7 +1,5 @@
 """Slots that are lasting processes. Both sides send lines of JSON, each with a kind and a value."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

@@ -1,7 +1,5 @@
 """The loop that owns all state of a worker. Blocking calls run in lanes, which report back to it."""
 
-from __future__ import annotations
-
 import contextlib
 import queue
 import selectors

@@ -1,7 +1,5 @@
 """Keeps the parts that a runner had added after a wait out of that wait, when a later attempt replays it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any, Callable

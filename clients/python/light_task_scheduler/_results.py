@@ -1,7 +1,5 @@
 """Turns the result of a runner into text. Its type never fails work that is done."""
 
-from __future__ import annotations
-
 import math
 from typing import Any
 

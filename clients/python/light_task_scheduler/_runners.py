@@ -1,7 +1,5 @@
 """Calls the application's runners and hooks, and turns what they do into outcomes."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import traceback

@@ -8,8 +8,6 @@ A frozen gateway stays in a load balancer's rotation. So while reports have no r
 first reply counts. The first call stays open, because it may only be slow, and it alone carries log lines and a poll.
 """
 
-from __future__ import annotations
-
 import random
 import time
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """Handles the signals that ask a process to end."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal

@@ -1,7 +1,5 @@
 """The interface of slots, and slots that are lasting threads."""
 
-from __future__ import annotations
-
 import contextlib
 import queue
 import threading

@@ -1,7 +1,5 @@
 """One attempt, as its runner sees it."""
 
-from __future__ import annotations
-
 import base64
 import json
 import threading

@@ -1,7 +1,5 @@
 """The rule for names, and texts with half of a character. The gateway mends such a field, or refuses it as a name."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

@@ -1,7 +1,5 @@
 """Makes blocking calls for async code."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from concurrent.futures import Future

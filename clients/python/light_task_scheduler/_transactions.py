@@ -1,7 +1,5 @@
 """Makes the checkpoints and the Sleep of one attempt follow the transactions of Django."""
 
-from __future__ import annotations
-
 import sys
 from contextvars import Context, ContextVar
 from functools import partial, wraps

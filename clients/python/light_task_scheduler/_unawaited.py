@@ -1,7 +1,5 @@
 """Finds async work that a runner has not awaited. Python only prints a warning for it."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import functools

@@ -1,7 +1,5 @@
 """Converts Python values to JSON, and refuses those that would lose their content."""
 
-from __future__ import annotations
-
 import asyncio
 import dataclasses
 import io

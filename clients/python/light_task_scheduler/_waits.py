@@ -4,8 +4,6 @@ A calm poll is long, and a new wait interrupts it. An interruption costs the con
 polls are short instead. Many waits are polled in batches, at a limited rate.
 """
 
-from __future__ import annotations
-
 import contextlib
 import math
 import threading

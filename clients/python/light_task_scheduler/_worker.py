@@ -1,7 +1,5 @@
 """The worker: its options, its runners and hooks, and its life cycle."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import mmap

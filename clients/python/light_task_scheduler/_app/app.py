@@ -1,7 +1,5 @@
 """The typed jobs and schedules of an application."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import inspect

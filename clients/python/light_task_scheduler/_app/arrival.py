@@ -1,7 +1,5 @@
 """Lets a call about a new run wait for the relay, because just after a commit the job is still in lts_submit."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Awaitable

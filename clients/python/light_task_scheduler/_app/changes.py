@@ -1,7 +1,5 @@
 """Compares a value with what its reader gets. JSON has no classes, so only the annotations choose them."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Iterator
 from decimal import Decimal

@@ -1,7 +1,5 @@
 """Writes typed values as JSON, and reads them by their annotations. Pydantic takes all other types."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import importlib

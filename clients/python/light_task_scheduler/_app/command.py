@@ -1,7 +1,5 @@
 """The parts that the worker commands share."""
 
-from __future__ import annotations
-
 import logging
 from argparse import ArgumentParser
 

@@ -1,7 +1,5 @@
 """The running attempt, as a typed job sees it, and its trace."""
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import importlib

@@ -1,7 +1,5 @@
 """Receives results from the feedback queue. The JSON API has no streams, so it polls."""
 
-from __future__ import annotations
-
 import asyncio
 import signal
 import threading

@@ -1,7 +1,5 @@
 """A typed job."""
 
-from __future__ import annotations
-
 import copy
 import functools
 from typing import TYPE_CHECKING, Any, Callable, Generic, ParamSpec, TypeVar, Unpack, cast

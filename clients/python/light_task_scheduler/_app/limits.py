@@ -1,7 +1,5 @@
 """The limits of a group and of its keys."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, TypedDict, Unpack
 

@@ -1,7 +1,5 @@
 """Changes single schedules while the application runs."""
 
-from __future__ import annotations
-
 import warnings
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, NamedTuple

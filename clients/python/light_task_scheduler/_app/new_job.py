@@ -1,7 +1,5 @@
 """A job with its arguments, and the ways to submit it."""
 
-from __future__ import annotations
-
 import warnings
 from collections.abc import Sequence
 from typing import Any, Generic

@@ -1,7 +1,5 @@
 """The options of typed jobs, and their fields in the contract."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from datetime import datetime, timedelta
 from typing import Any, Literal, TypedDict

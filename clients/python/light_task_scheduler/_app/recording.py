@@ -1,7 +1,5 @@
 """The client of unit tests."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import time

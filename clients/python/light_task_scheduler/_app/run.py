@@ -1,7 +1,5 @@
 """A submitted job."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Generic, Protocol, TypeVar, cast
 

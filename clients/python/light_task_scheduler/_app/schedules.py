@@ -1,7 +1,5 @@
 """Applies the schedules of an owner, with one call for each group."""
 
-from __future__ import annotations
-
 from typing import Any, Callable
 
 from .._client import Client

@@ -1,7 +1,5 @@
 """Maps the arguments of a function to a payload, and its return value to a result."""
 
-from __future__ import annotations
-
 import annotationlib
 import contextlib
 import inspect

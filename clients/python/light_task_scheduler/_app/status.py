@@ -1,7 +1,5 @@
 """What an application reads about its runs."""
 
-from __future__ import annotations
-
 from datetime import datetime, timezone
 from typing import Any, Dict, Literal, NamedTuple, cast
 

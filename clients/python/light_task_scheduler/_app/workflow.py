@@ -1,7 +1,5 @@
 """Workflows whose steps are typed jobs."""
 
-from __future__ import annotations
-
 import copy
 import warnings
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Steps and waits for coroutines."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import inspect

@@ -1,7 +1,5 @@
 """`run_parts` in a durable job. Its wait is a step, so that a retry knows which steps have followed failed parts."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterable, Mapping

@@ -1,7 +1,5 @@
 """Writes the reports of RecordSteps, and reads its answers."""
 
-from __future__ import annotations
-
 import math
 import re
 import traceback

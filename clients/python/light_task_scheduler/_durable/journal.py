@@ -1,7 +1,5 @@
 """The journal of one attempt: its two calls, the stored steps, and the halt after which no step is called."""
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import threading

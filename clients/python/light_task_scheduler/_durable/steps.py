@@ -1,7 +1,5 @@
 """Steps and waits for plain functions, and what the async forms share with them."""
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 import time

@@ -1,7 +1,5 @@
 """The backend for django.tasks. A queue is a group, and the import path of a task is its type."""
 
-from __future__ import annotations
-
 import base64
 import json
 import re

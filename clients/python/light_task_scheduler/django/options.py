@@ -1,7 +1,5 @@
 """The options of single tasks. Django's own decorator has no place for them."""
 
-from __future__ import annotations
-
 import importlib
 from typing import Any, Callable
 

@@ -1,7 +1,5 @@
 """The table lts_submit in Django: its migration, its system check, and the jobs that still wait in it."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Builds the worker for the tasks of a backend, for the command and for tests."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any
 

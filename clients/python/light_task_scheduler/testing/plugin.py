@@ -1,7 +1,5 @@
 """The plugin that pytest loads by its entry point. No other module imports pytest."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Starts `lts test-server`, and controls it with lines of JSON on its standard streams."""
 
-from __future__ import annotations
-
 import importlib
 import json
 import os

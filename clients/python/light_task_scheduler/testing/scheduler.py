@@ -1,7 +1,5 @@
 """The scheduler of a test."""
 
-from __future__ import annotations
-
 import contextlib
 import importlib
 import re

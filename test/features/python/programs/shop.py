@@ -1,5 +1,6 @@
 """The typed jobs of app.test.ts. Strict mypy checks this file, and fails for an ignored error that does not occur."""
 
+# Tests that jobs work in a module whose annotations are texts.
 from __future__ import annotations
 
 import asyncio

@@ -1,7 +1,5 @@
 """The worker command for django.tasks."""
 
-from __future__ import annotations
-
 from argparse import ArgumentParser
 from typing import Any
 
