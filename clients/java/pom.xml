@@ -40,8 +40,9 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>25</maven.compiler.release>
     <grpc.version>1.86.0</grpc.version>
-    <!-- Stubs of protobuf 3 also run with protobuf 4, but not the other way round. -->
-    <protobuf.version>3.25.9</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
+    <!-- Stubs refuse a protobuf that is older than their generator, and Spring Boot 4.1.0 gives applications this one. -->
+    <protoc.version>4.34.2</protoc.version>
   </properties>
 
   <dependencyManagement>

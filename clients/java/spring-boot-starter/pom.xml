@@ -16,11 +16,11 @@
 
   <dependencyManagement>
     <dependencies>
-      <!-- The starter runs on Spring Boot 3.5 and 4, so it is compiled against the older one. -->
+      <!-- It also sets the versions of Jackson and of the other libraries that an application shares with the starter. -->
       <dependency>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-dependencies</artifactId>
-        <version>3.5.16</version>
+        <version>4.2.1</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -46,28 +46,20 @@
       <artifactId>spring-boot-configuration-processor</artifactId>
       <optional>true</optional>
     </dependency>
-    <!-- JSON and health of Spring Boot 3. -->
+    <!-- The application's JSON: Spring Boot 4 supports Jackson 2 and 3. -->
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
       <optional>true</optional>
     </dependency>
     <dependency>
-      <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-actuator</artifactId>
-      <optional>true</optional>
-    </dependency>
-    <!-- JSON and health of Spring Boot 4. -->
-    <dependency>
       <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
-      <version>3.3.1</version>
       <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-health</artifactId>
-      <version>4.2.1</version>
       <optional>true</optional>
     </dependency>
     <!-- submitInTransaction needs the first. With both, the starter recognizes a commit that PostgreSQL turns into a rollback. -->

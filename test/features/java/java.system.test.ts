@@ -95,6 +95,7 @@ it("runs the guide's worker of 15 lines and its client", async () => {
   worker.child.kill('SIGTERM');
   await worker.exited;
   expect(worker.output).toMatch(/runs \[charge\] of group shop[^]*has stopped/);
+  expect(worker.output).not.toMatch(/^WARNING: A /m);
 });
 
 it.runIf(sized(false, true))("runs the guide's broadcast", async () => {

@@ -11,7 +11,7 @@ import { eventually } from '../../kit/eventually.js';
 import { startPostgres } from '../../kit/postgres.js';
 import { blocksOf } from '../../rules/blocks.js';
 import { Server } from '../../harness/libraries/conformance/server.js';
-import { buildTimeoutMs, javaProgram, maven, quickJvm } from '../../harness/libraries/jars.js';
+import { bootVersion, buildTimeoutMs, javaProgram, maven, quickJvm } from '../../harness/libraries/jars.js';
 import { outboxSchema, startRelay } from '../../harness/libraries/outbox.js';
 import { Program } from '../../harness/libraries/programs.js';
 
@@ -31,10 +31,9 @@ beforeAll(async () => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 /** Returns the jar of the application. */
-async function build(boot: string): Promise<string> {
-  const [project, model] = [join(folder, boot), join(packageRoot, 'test/features/spring/shop')];
-  const modules = ['starter-data-jpa', 'starter-json', 'starter-actuator'];
-  if (boot.startsWith('4')) modules.push('micrometer-tracing-brave');
+async function build(): Promise<string> {
+  const [project, model] = [join(folder, 'shop'), join(packageRoot, 'test/features/spring/shop')];
+  const modules = ['starter-data-jpa', 'starter-json', 'starter-actuator', 'micrometer-tracing-brave'];
   const dependencies = [
     ...modules.map((name) => ['org.springframework.boot', `spring-boot-${name}`]),
     ['io.micrometer', 'micrometer-tracing-bridge-brave'],
@@ -45,7 +44,7 @@ async function build(boot: string): Promise<string> {
   writeFileSync(join(project, 'src/main/java/shop/Billing.java'), billing);
   mkdirSync(join(project, 'src/main/resources'));
   writeFileSync(join(project, 'src/main/resources/application.properties'), properties);
-  const pom = readFileSync(join(model, 'pom.xml'), 'utf8').replace('BOOT_VERSION', boot);
+  const pom = readFileSync(join(model, 'pom.xml'), 'utf8').replace('BOOT_VERSION', bootVersion);
   writeFileSync(join(project, 'pom.xml'), pom.replace('<!-- DEPENDENCIES -->', starter + dependencies.join('')));
   await maven(project, repository, 'package');
   return join(project, 'target/shop-1.jar');
@@ -108,12 +107,8 @@ it('the jars have sources, Javadoc and the fields that Maven Central requires', 
   expect(readFileSync(installed('-parent', '.pom'), 'utf8')).toMatch(/<url>[^]*<licenses>[^]*<developers>[^]*<scm>/);
 });
 
-it.each([
-  ['3.5.16', 'protobuf-java-3.'],
-  ['4.2.1', 'protobuf-java-4.'],
-])('on Spring Boot %s, each order is charged once across a deployment and a killed tracker', async (boot, protobuf) => {
-  const jar = await build(boot);
-  expect(readFileSync(jar).includes(protobuf)).toBe(true);
+it('each order is charged once across a deployment and a killed tracker', async () => {
+  const jar = await build();
   const { server, sql, start, relay } = await stage(jar);
   const old = start('lts.worker.grace=0', 'settle.cron=0 0 0 29 2 *');
   const trace = await ask(old, 'place 1');

@@ -8,7 +8,7 @@ import { packageRoot } from '../../../shared/package-root.js';
 import { ltsLauncher } from '../../kit/lts-launcher.js';
 import { startPostgres } from '../../kit/postgres.js';
 import { blocksOf } from '../../rules/blocks.js';
-import { buildTimeoutMs, filesIn, maven, quickJvm } from '../../harness/libraries/jars.js';
+import { bootVersion, buildTimeoutMs, filesIn, maven, quickJvm } from '../../harness/libraries/jars.js';
 import { outboxSchema } from '../../harness/libraries/outbox.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-tested-'));
@@ -23,7 +23,7 @@ beforeAll(async () => {
 }, buildTimeoutMs);
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-function writeProject(project: string, boot: string): void {
+function writeProject(project: string): void {
   const ownFiles = readdirSync(join(model, 'tested')).map((file) => ({
     file,
     text: readFileSync(join(model, 'tested', file), 'utf8'),
@@ -46,7 +46,7 @@ function writeProject(project: string, boot: string): void {
     ([group, name, scope]) =>
       `<dependency><groupId>${group}</groupId><artifactId>${name}</artifactId><scope>${scope}</scope></dependency>`,
   );
-  const pom = readFileSync(join(model, 'shop/pom.xml'), 'utf8').replace('BOOT_VERSION', boot);
+  const pom = readFileSync(join(model, 'shop/pom.xml'), 'utf8').replace('BOOT_VERSION', bootVersion);
   writeFileSync(
     join(project, 'pom.xml'),
     pom.replace('<!-- DEPENDENCIES -->', blocks[0]?.text + dependencies.join('')),
@@ -65,29 +65,25 @@ async function provideOutbox(): Promise<void> {
   vi.stubEnv('JDBC_URL', `jdbc:postgresql://${host}${pathname}?user=${username}`);
 }
 
-it.each(['3.5.16', '4.2.1'])(
-  'on Spring Boot %s, tests move the time of a server',
-  { timeout: buildTimeoutMs },
-  async (boot) => {
-    const project = join(folder, boot);
-    writeProject(project, boot);
-    onTestFinished(() => void vi.unstubAllEnvs());
-    vi.stubEnv('LTS_BIN', ltsLauncher());
-    await provideOutbox();
-    await maven(
-      project,
-      repository,
-      `-DargLine=${quickJvm.join(' ')}`,
-      '-Dspring.jpa.hibernate.ddl-auto=update',
-      'package',
-    );
+it('tests move the time of a server', { timeout: buildTimeoutMs }, async () => {
+  const project = join(folder, 'shop');
+  writeProject(project);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  vi.stubEnv('LTS_BIN', ltsLauncher());
+  await provideOutbox();
+  await maven(
+    project,
+    repository,
+    `-DargLine=${quickJvm.join(' ')}`,
+    '-Dspring.jpa.hibernate.ddl-auto=update',
+    'package',
+  );
 
-    const reports = filesIn(join(project, 'target/surefire-reports'), '.xml').map((file) => readFileSync(file, 'utf8'));
-    expect(reports.join().match(/<testcase /g)).toHaveLength(26);
-    expect(reports.join()).not.toContain('<skipped');
-    expect(reports.join()).toContain('receipt: charged 1');
-    const libraries = readFileSync(join(project, 'target/shop-1.jar'), 'latin1').match(/BOOT-INF\/lib\/[\w.-]+/g) ?? [];
-    expect(libraries).toContainEqual(expect.stringContaining('light-task-scheduler-spring-boot-starter'));
-    expect(libraries.filter((name) => /junit|-test-/.test(name))).toEqual([]);
-  },
-);
+  const reports = filesIn(join(project, 'target/surefire-reports'), '.xml').map((file) => readFileSync(file, 'utf8'));
+  expect(reports.join().match(/<testcase /g)).toHaveLength(26);
+  expect(reports.join()).not.toContain('<skipped');
+  expect(reports.join()).toContain('receipt: charged 1');
+  const libraries = readFileSync(join(project, 'target/shop-1.jar'), 'latin1').match(/BOOT-INF\/lib\/[\w.-]+/g) ?? [];
+  expect(libraries).toContainEqual(expect.stringContaining('light-task-scheduler-spring-boot-starter'));
+  expect(libraries.filter((name) => /junit|-test-/.test(name))).toEqual([]);
+});

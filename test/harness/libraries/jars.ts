@@ -16,6 +16,8 @@ export type JavaModule = 'core' | 'spring-boot-starter';
 export const quickJvm: readonly string[] = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xshare:auto'];
 /** Timeout for a hook that may have to wait for Maven. */
 export const buildTimeoutMs = 1_200_000;
+/** The release of Spring Boot for the applications of tests. */
+export const bootVersion = '4.2.1';
 
 const run = promisify(execFile);
 const hashOf = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 16);
@@ -76,10 +78,10 @@ async function buildJars(): Promise<void> {
   }
 }
 
-/** Returns the class path of a folder of classes with a library. The starter brings Spring Boot 3. */
+/** Returns the class path of a folder of classes with a library. The starter brings Spring Boot. */
 export function classPathOf(classes: string, module: JavaModule = 'core'): string {
   const jars = filesIn(join(copy, 'clients/java', module, 'target'), '.jar');
-  return [classes, ...jars.filter((jar) => !/(spring-boot-health|jackson-\w+-3)[^/]*$/.test(jar))].join(delimiter);
+  return [classes, ...jars].join(delimiter);
 }
 
 /** Compiles the sources in a folder against a library. The first call after a change takes a minute or more. */

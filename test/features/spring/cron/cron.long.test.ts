@@ -53,9 +53,7 @@ function timesOf(expression: string, dialect: CronDialect, count: number): numbe
 
 it("each expression has Spring's times, or the starter warns", async () => {
   const [command, ...flags] = javaWith(classes, 'spring-boot-starter');
-  // The output would otherwise begin with the JVM's warning about protobuf.
-  const quiet = '--sun-misc-unsafe-memory-access=allow';
-  const output = await new Program(command, [quiet, ...flags, 'lts.spring.Translate', ...expressions]).result();
+  const output = await new Program(command, [...flags, 'lts.spring.Translate', ...expressions]).result();
   const lines = output.trim().split('\n');
   expect(lines).toHaveLength(expressions.length);
   const faults = lines.flatMap((line, index) => {

@@ -8,9 +8,9 @@ import lts.spring.*;
 import org.slf4j.*;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.SpringApplication;
-import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
+import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.*;
 import org.springframework.context.event.*;
 import org.springframework.context.event.EventListener;
@@ -53,7 +53,7 @@ public class Features implements AutoCloseable {
   volatile boolean isOpen;
 
   public static void main(String[] args) {
-    var health = SpringApplication.run(Features.class, args).getBean(HealthIndicator.class);
+    var health = SpringApplication.run(Features.class, args).getBean("ltsHealthIndicator", HealthIndicator.class);
     for (var lines = new Scanner(System.in); lines.hasNextLine(); ) System.out.println(lines.nextLine() + health.health().getStatus());
   }
 

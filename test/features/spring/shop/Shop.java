@@ -12,6 +12,7 @@ import lts.spring.*;
 import org.slf4j.MDC;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.*;
 import org.springframework.jdbc.support.JdbcTransactionManager;
@@ -70,10 +71,7 @@ public class Shop {
     var transaction = context.getBean(TransactionTemplate.class);
     return switch (command) {
       case "count" -> context.getBean(MeterRegistry.class).get("lts.attempt").tag("lts.type", "charge").timer().count();
-      case "health" -> {
-        var indicator = context.getBean("ltsHealthIndicator");
-        yield indicator.getClass().getInterfaces()[0].getMethod("health").invoke(indicator);
-      }
+      case "health" -> context.getBean("ltsHealthIndicator", HealthIndicator.class).health();
       case "refused" -> transaction.execute(status -> jobs.submitAfterCommit(NewJob.of("no group", "t"))).isCompletedExceptionally();
       case "listen" -> transaction.execute(status -> {
         context.publishEvent(new Placed());

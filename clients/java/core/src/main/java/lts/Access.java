@@ -57,6 +57,7 @@ public final class Access {
   }
 
   ManagedChannel open(String address) {
+    NativeCode.disableUnlessAllowed();
     GrpcProviders.register();
     var builder = Grpc.newChannelBuilder(HostResolver.SCHEME + ":///" + address.replace("[", "%5B").replace("]", "%5D"), credentials);
     if (serverName != null) builder.overrideAuthority(serverName);

@@ -16,13 +16,11 @@ import org.springframework.context.annotation.Import;
 
 /** The beans of the starter. An application may replace the {@link Client} and the {@link Codec} by its own. */
 @AutoConfiguration(afterName = {
-    "org.springframework.boot.autoconfigure.jackson.JacksonAutoConfiguration",
     "org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration",
     "org.springframework.boot.jackson2.autoconfigure.Jackson2AutoConfiguration"})
 @ConditionalOnProperty(name = "lts.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(LtsProperties.class)
-@Import({JacksonCodecs.Jackson3.class, JacksonCodecs.Jackson2.class, HealthIndicators.Boot3.class, HealthIndicators.Boot4.class,
-    SleepCommits.class})
+@Import({JacksonCodecs.Jackson3.class, JacksonCodecs.Jackson2.class, HealthConfiguration.class, SleepCommits.class})
 public class LtsAutoConfiguration {
   @Bean
   Observations ltsObservations(ObjectProvider<ObservationRegistry> registry) {
