@@ -18,7 +18,7 @@ jobs:
     # .ci/run installs the servers that the tests start, which needs root on Debian. The tests also need an init to reap
     # orphaned processes, and the capabilities to mount a small disk and to run strace.
     container:
-      image: node:26-bookworm
+      image: node:26-bookworm # Not Debian 13: the tests have run only with the packages of 12.
       options: --init --cap-add SYS_ADMIN --cap-add SYS_PTRACE --security-opt apparmor=unconfined
     timeout-minutes: 60
     steps:
@@ -54,7 +54,7 @@ jobs:
   # Not part of .ci/run, which must also pass with a registry mirror that serves no advisories.
   audit:
     runs-on: ubuntu-latest
-    container: node:26-bookworm
+    container: node:26-bookworm # Not Debian 13: the tests have run only with the packages of 12.
     timeout-minutes: 10
     steps:
       - uses: actions/checkout@v7

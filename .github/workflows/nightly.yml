@@ -12,7 +12,7 @@ permissions:
 jobs:
   list:
     runs-on: ubuntu-latest
-    container: node:26-bookworm
+    container: node:26-bookworm # Not Debian 13: the tests have run only with the packages of 12.
     timeout-minutes: 15
     outputs:
       parts: ${{ steps.list.outputs.parts }}
@@ -34,7 +34,7 @@ jobs:
         part: ${{ fromJSON(needs.list.outputs.parts) }}
     runs-on: ubuntu-latest
     container:
-      image: node:26-bookworm
+      image: node:26-bookworm # Not Debian 13: the tests have run only with the packages of 12.
       # The last two options let bubblewrap make a root and a network.
       options: --init --cap-add SYS_ADMIN --cap-add SYS_PTRACE --security-opt apparmor=unconfined --cap-add NET_ADMIN --security-opt seccomp=unconfined
     timeout-minutes: 300
@@ -70,7 +70,7 @@ jobs:
         package: [postgresql-14, postgresql]
     runs-on: ubuntu-latest
     container:
-      image: node:26-bookworm
+      image: node:26-bookworm # Not Debian 13: the tests have run only with the packages of 12.
       options: --init --cap-add SYS_ADMIN --cap-add SYS_PTRACE --security-opt apparmor=unconfined
     timeout-minutes: 60
     steps:

@@ -3,7 +3,7 @@ description: Puts the releases that clients/java requires on the PATH. Those of 
 runs:
   using: composite
   steps:
-    - uses: actions/setup-java@v5
+    - uses: actions/setup-java@v6
       with: { distribution: temurin, java-version: 25 }
     # The Maven of the system only fetches the newer one.
     - shell: bash

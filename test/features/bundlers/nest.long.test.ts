@@ -8,6 +8,7 @@ import { eventually } from '../../kit/eventually.js';
 import { lastingPort } from '../../kit/ports.js';
 import { anyPorts, Application, installTimeoutMs, isListening } from '../../harness/deploy/application.js';
 
+// Its package.json stays at TypeScript 6, the newest that ts-jest and Nest's CLI accept.
 const app = new Application('nest');
 beforeAll(async () => {
   await app.install();

@@ -9,6 +9,7 @@ import { openDatabase, type OutboxDatabase } from '../../kit/outbox-database.js'
 import { type Postgres, startPostgres } from '../../kit/postgres.js';
 import { Application, installTimeoutMs } from '../../harness/deploy/application.js';
 
+// Its package.json stays at Prisma's CLI 7, since @prisma/client has no release 8.
 const app = new Application('orms');
 let postgres: Postgres;
 let db: OutboxDatabase;
