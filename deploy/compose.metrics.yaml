@@ -19,7 +19,7 @@ services:
   console: *scraped
 
   prometheus:
-    image: prom/prometheus:v3.5.0
+    image: prom/prometheus:v3.17.0
     networks: [lts]
     restart: unless-stopped
     ports: ["127.0.0.1:9090:9090"]
@@ -29,7 +29,7 @@ services:
       - prometheus-data:/prometheus
 
   grafana:
-    image: grafana/grafana:12.1.0
+    image: grafana/grafana:13.2.3
     networks: [lts]
     restart: unless-stopped
     ports: ["127.0.0.1:3000:3000"]

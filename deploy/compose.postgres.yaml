@@ -65,7 +65,8 @@ x-task-tracker-environment: &task-tracker-environment
 services:
   # fsync, full_page_writes and synchronous_commit are on by default: leave them so, or acked jobs can be lost.
   postgres:
-    image: postgres:17.6-bookworm
+    # Not 19 yet: the tests have not run on it, and our image has pg_dump 18.
+    image: postgres:18.7-trixie
     networks: [lts]
     restart: unless-stopped
     stop_grace_period: 60s
@@ -74,8 +75,8 @@ services:
       POSTGRES_USER: lts
       POSTGRES_DB: lts
       POSTGRES_PASSWORD: *postgres-password
-      POSTGRES_INITDB_ARGS: --data-checksums
-    volumes: ["postgres-data:/var/lib/postgresql/data"]
+    # If this volume holds data of an older PostgreSQL, the image refuses to start. docs/operations/deploy.md has the steps.
+    volumes: ["postgres-data:/var/lib/postgresql"]
     healthcheck:
       test: [CMD, pg_isready, --username, lts, --dbname, lts, --host, 127.0.0.1]
       interval: 5s

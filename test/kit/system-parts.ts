@@ -154,7 +154,7 @@ export const systemParts = {
     title: 'PostgreSQL',
     findIn: (folder) => (['initdb', 'postgres', 'pg_dump'].every((name) => file(name)(folder)) ? folder : undefined),
     folders: ['/usr/lib/postgresql/*/bin', '/usr/pgsql-*/bin', ...inBrew('opt/postgresql*/bin')],
-    packages: { 'apt-get': 'postgresql', dnf: 'postgresql-server', brew: 'postgresql@17' },
+    packages: { 'apt-get': 'postgresql', dnf: 'postgresql-server', brew: 'postgresql@18' },
     service: 'postgresql',
   },
   mariadb: {

@@ -13,9 +13,9 @@ import { ZooKeeperServer } from '../../kit/zookeeper.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-zk-closed-'));
 const sessionMs = 4_000;
-/** The newest 3.9, and two libraries that its server needs but does not bring. */
+/** The newest release, and two libraries that its server needs but does not bring. */
 const artifacts = [
-  ['org.apache.zookeeper', 'zookeeper', '[3.9.3,3.10-alpha)'],
+  ['org.apache.zookeeper', 'zookeeper', '3.10.0'],
   ['io.dropwizard.metrics', 'metrics-core', '4.2.40'],
   ['org.xerial.snappy', 'snappy-java', '1.1.10.13'],
 ];
@@ -61,7 +61,7 @@ afterAll(async () => {
 });
 
 it.each(['/shop', '/teams/shop'])('a standby takes over with rights only in %s', async (chroot) => {
-  expect(await zookeeper.tell('srvr')).toContain('version: 3.9.');
+  expect(await zookeeper.tell('srvr')).toContain('version: 3.10.');
   const env = { LTS_ZOOKEEPER: zookeeper.connect + chroot, LTS_DATA_DIR: mkdtempSync(join(folder, 'data')) };
   const start = (...words: string[]): ServiceProcess => {
     const service = new ServiceProcess(words, env);

@@ -1,7 +1,11 @@
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { JobClient } from '../../../services/job-client/index.js';
 import { Admin } from '../../harness/cluster/admin.js';
 import { eventually } from '../../kit/eventually.js';
+import { administer } from '../../kit/password-postgres.js';
+import { postgresPrograms } from '../../kit/postgres.js';
 import { ComposeHost } from '../../harness/deploy/compose-host.js';
 
 // Tests the commands, settings, health checks, order and stop times of the Compose files without containers.
@@ -85,5 +89,20 @@ describe.each([
         expect([name, await host.down(name)]).toEqual([name, 0]);
     };
     for (const prefix of ['console', 'agent', 'job-client', 'task-tracker', 'job-tracker']) await down(prefix);
+  });
+
+  it('keeps its runs and takes new ones after the dump and restore of a major upgrade', async () => {
+    const server = ['--host', '127.0.0.1', '--port', String(host.postgres.port), '--username', 'postgres'];
+    const dump = execFileSync(join(postgresPrograms(), 'pg_dump'), [...server, '--format', 'custom', 'lts']);
+    await administer(host.postgres, 'DROP DATABASE lts', 'CREATE DATABASE lts OWNER lts');
+    const restore = [...server, '--dbname', 'lts', '--single-transaction'];
+    execFileSync(join(postgresPrograms(), 'pg_restore'), restore, { input: dump });
+    expect(await host.exec('job-tracker-1', ['store', 'adopt'])).toMatchObject({ code: 0 });
+
+    await host.upAll();
+    expect((await client.run({ task_id: 'after', node_group: 'demo', type: 'echo', payload: 'new' })).message).toBe(
+      'new',
+    );
+    expect((await admin.instances()).map(({ instance_id }) => instance_id)).toEqual(expect.arrayContaining(submitted));
   });
 });

@@ -83,6 +83,12 @@ describe.each(composeFiles)('%s', (file) => {
     expect([...new Set(ours.map(([, { image }]) => image))]).toEqual([`light-task-scheduler:${version}`]);
   });
 
+  // The image looks for PG_VERSION of older releases in this folder. With another volume, it would create an empty database.
+  it('mounts the volume of former releases where the image of PostgreSQL refuses older data', () => {
+    expect(compose.services['postgres']?.volumes).toEqual(['postgres-data:/var/lib/postgresql']);
+    expect(compose.services['postgres']?.environment).not.toHaveProperty('PGDATA');
+  });
+
   it('contains no password, and says which one is missing', () => {
     expect(() => readCompose({}, file)).toThrow(/POSTGRES_PASSWORD.*openssl/);
     expect(deployText(file)).not.toMatch(/PASSWORD: (?![&*])\S/);
