@@ -19,6 +19,9 @@ updates:
   - package-ecosystem: maven
     directory: /clients/java
     schedule: { interval: monthly }
+    # It follows Spring Boot: see pom.xml.
+    ignore:
+      - { dependency-name: 'com.google.protobuf:*' }
   - package-ecosystem: github-actions
     directory: /
     schedule: { interval: monthly }

@@ -40,9 +40,8 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>25</maven.compiler.release>
     <grpc.version>1.86.0</grpc.version>
-    <protobuf.version>4.37.1</protobuf.version>
-    <!-- Stubs refuse a protobuf that is older than their generator, and Spring Boot 4.1.0 gives applications this one. -->
-    <protoc.version>4.34.2</protoc.version>
+    <!-- Not newer than the one that Spring Boot sets: stubs fail on a protobuf older than the one that generated or compiled them. -->
+    <protobuf.version>4.36.2</protobuf.version>
   </properties>
 
   <dependencyManagement>

@@ -11,9 +11,7 @@ import { Server } from '../../../harness/libraries/conformance/server.js';
 import { bootVersion, buildTimeoutMs, filesIn, javaProgram, maven } from '../../../harness/libraries/jars.js';
 
 /** Spring Boot 4.0 leaves the versions of protobuf and gRPC to the library. Later releases set their own. */
-const quietBoots = ['4.0.8', bootVersion];
-/** This release sets the oldest protobuf and gRPC of any Spring Boot 4. The JVM warns that they use sun.misc.Unsafe. */
-const bootWithOldestProtobuf = '4.1.0';
+const boots = ['4.0.8', '4.1.4', bootVersion];
 // With TLS, Netty would load a second native library.
 const server = new Server('tls');
 const access = join(server.folder, 'application');
@@ -33,7 +31,6 @@ beforeAll(async () => {
   for (const folder of ['clients/java', 'proto/lts'])
     cpSync(join(packageRoot, folder), join(server.folder, folder), { recursive: true });
   writeProject('plain', 'Plain.java', read('test/features/java/quiet/pom.xml'), 'docs/guides/java.md');
-  const boots = [...quietBoots, bootWithOldestProtobuf];
   for (const boot of boots) {
     const pom = read('test/features/spring/shop/pom.xml')
       .replace('BOOT_VERSION', boot)
@@ -65,11 +62,6 @@ it('a plain application runs a job without a warning', async () => {
   expect(await warningsOf('plain', '-cp', jars.join(delimiter), 'Plain')).toEqual([]);
 });
 
-it.each(quietBoots)('an application of Spring Boot %s runs a job without a warning', async (boot) => {
+it.each(boots)('an application of Spring Boot %s runs a job without a warning', async (boot) => {
   expect(await runBoot(boot)).toEqual([]);
-});
-
-it('the stubs accept the oldest protobuf that a Spring Boot 4 sets', async () => {
-  const warnings = await runBoot(bootWithOldestProtobuf);
-  expect(warnings.filter((line) => !/sun\.misc\.Unsafe|to the maintainers of class/.test(line))).toEqual([]);
 });
