@@ -2,4 +2,4 @@ version: v2
 lint:
   use: [STANDARD, COMMENTS]
 breaking:
-  use: [FILE]
+  use: [WIRE_JSON]
