@@ -72,8 +72,8 @@ const parts = {
     run: testsOf('languages'),
   },
   rolling: {
-    checks: 'clusters of former releases are upgraded node by node, under a load that needs both cores',
-    minutes: 12,
+    checks: 'a cluster of the previous release is upgraded node by node, under a load that needs both cores',
+    minutes: 4,
     run: testsOf('rolling'),
   },
   sizes: {

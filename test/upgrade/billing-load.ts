@@ -59,7 +59,7 @@ async function expectEffects(file: string, customers: readonly number[], client:
   process.stdout.write(`${customers.length} customers, ${lines.length - 1} effects\n`);
 }
 
-/** Load with the features of 0.22.0: each customer has a job in an ordered key, a sleeper, an approval and jobs in Python. */
+/** Load in which each customer has a job in an ordered key, a sleeper, an approval and jobs in Python. */
 export class BillingLoad {
   readonly #cluster: RollingCluster;
   readonly #client: Library.JobClient;

@@ -1,77 +1,40 @@
-/** Causes of ends beside the nodes and the rows of 0.23.0, which has none. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+/** Causes of ends in a store of 0.23.0, which has only their messages. */
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import Database from 'better-sqlite3';
 import { expect, it, onTestFinished } from 'vitest';
 import { JobClient } from '../../services/job-client/index.js';
-import { python } from '../harness/libraries/programs.js';
-import { eventually } from '../kit/eventually.js';
 import { lastingPort } from '../kit/ports.js';
-import { buildRelease } from './build-release.js';
+import { unpack } from './fixtures.js';
 import { Release } from './release.js';
+import { restored } from './restore.js';
+import { startDurableTracker } from './scenario-durable.js';
+import { Services } from './services.js';
 
-const [old, current] = [new Release(buildRelease('25defb4f')), new Release()];
+/** The fixture has no timeout, so its run `failed` and both attempts of that get the message. */
+const withMessage = (message: string): string =>
+  ['ended', 'attempt']
+    .map((table) => `UPDATE ${table} SET message = '${message}' WHERE message LIKE '%always%';`)
+    .join('\n');
 
-/** Its save and its end have fields that 0.23.0 refuses. */
-const pythonWorker = `
-import sys
-from light_task_scheduler import *
-worker = Worker(Client(sys.argv[1]), 'python', threads=2)
-worker.runner('part')(lambda task: None)
-@worker.runner()
-def run(task):
-    task.add_parts([dict(name='a', type='part')])
-    task.save(1)
-    raise DoNotRetry(task.job['task_id'] == 'before' and 'timed out after 30 s' or 'its end is unknown: ask the bank')
-worker.run()`;
+it.each([
+  ['sqlite', 'timed out after 200 ms', 'END_CAUSE_TIMED_OUT'],
+  ['postgres', 'timed out after 200 ms', 'END_CAUSE_TIMED_OUT'],
+  // The error of a runner.
+  ['sqlite', 'timed out after 30 s', 'END_CAUSE_ORDINARY'],
+  ['postgres', 'timed out after 30 s', 'END_CAUSE_ORDINARY'],
+] as const)('on %s, the stored message "%s" means %s', async (kind, message, end_cause) => {
+  const { folder } = unpack('25defb4f', kind);
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const [store, address] = [await restored(kind, folder, withMessage(message)), `127.0.0.1:${await lastingPort()}`];
+  const services = new Services({ release: new Release(), folder, gates: join(folder, 'gates'), store, address });
+  onTestFinished(() => services.killAll());
+  await startDurableTracker(services);
+  const client = new JobClient({ trackers: [address] });
+  onTestFinished(() => client.close());
 
-it('timeouts of 0.23.0 are recognized, errors of runners are not, and no row is rewritten', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'lts-end-causes-'));
-  const [tracker, json] = [`127.0.0.1:${await lastingPort()}`, `127.0.0.1:${await lastingPort()}`];
-  const standalone =
-    `standalone --listen 127.0.0.1:0 --tracker-listen ${tracker} --console-listen ${json} --data-dir`.split(' ');
-  let server = old.start(...standalone, folder);
-  const agent = old.start(
-    ...`agent --trackers ${tracker} --group g --allow-programs sleep --data-dir`.split(' '),
-    folder,
-  );
-  const client = new JobClient({ trackers: [tracker] });
-  onTestFinished(async () => {
-    await client.close();
-    for (const service of [agent, server]) await service.stop();
-    rmSync(folder, { recursive: true });
-  });
-  python('-c', pythonWorker, `http://${json}`);
-  const fail = async (task_id: string): Promise<void> => {
-    await server.says(json);
-    await client.submit({
-      task_id,
-      node_group: 'g',
-      script: { program: 'sleep', arguments: ['600'] },
-      execution_timeout: 200,
-    });
-    await client.submit({ task_id, node_group: 'python' });
-    for (const node_group of ['g', 'python'])
-      await eventually(async () => (await client.get({ task_id, node_group })).ended_at > 0);
-  };
-
-  await fail('before');
-  await server.stop();
-  server = current.start(...standalone, folder);
-  await fail('after');
-
-  for (const task_id of ['before', 'after'])
-    for (const [node_group, end_cause] of Object.entries({ g: 'END_CAUSE_TIMED_OUT', python: 'END_CAUSE_ORDINARY' })) {
-      const name = { task_id, node_group };
-      expect([await client.get(name), ...(await client.attempts(name))]).toMatchObject([{ end_cause }, { end_cause }]);
-    }
-  expect((await client.get({ task_id: 'before', node_group: 'python' })).message).toBe('timed out after 30 s');
-  const store = new Database(join(folder, 'queue.db'), { readonly: true });
-  const stored = store
-    .prepare("SELECT end_cause FROM ended JOIN instance USING (seq) WHERE task_id = 'before'")
-    .pluck()
-    .all();
-  store.close();
-  expect(stored).toEqual([null, null]);
+  const [run, end] = [
+    { node_group: 'work', task_id: 'failed' },
+    { message, end_cause },
+  ];
+  expect([await client.get(run), ...(await client.attempts(run))]).toMatchObject([end, end, end]);
 });

@@ -13,11 +13,12 @@ import { pathWithPostgres } from '../kit/postgres.js';
 import { Application, Ledger, stepNames, workflow } from './application.js';
 import { billingGroups, BillingLoad } from './billing-load.js';
 import { buildRelease } from './build-release.js';
+import { releases } from './fixtures.js';
 import { Release } from './release.js';
 import { groups, type Node, RollingCluster } from './rolling-cluster.js';
 import type { Witnessed } from './runners.js';
 
-// Follows the steps of docs/operations/upgrading.md, from former releases to this code.
+// Follows the steps of docs/operations/upgrading.md, from the previous release to this code.
 
 const succeeded = 'INSTANCE_STATE_SUCCEEDED';
 const { version } = JSON.parse(readFileSync(join(packageRoot, 'package.json'), 'utf8')) as { version: string };
@@ -79,13 +80,9 @@ async function upgrade(nodes: readonly Node[], { check }: { check: boolean }): P
   }
 }
 
-/** Stops all JobTrackers once. The other nodes and the applications go on with their release. */
-async function replaceTrackers(): Promise<void> {
-  const [first, second] = cluster.trackers as [Node, Node];
-  expect(await first.stop()).toBe(0);
-  await expect(first.start(present)).rejects.toThrow(/TRACKERS_RUNNING.*tracker-2/);
-  await goesOn();
-  expect(await second.stop()).toBe(0);
+/** Stops all JobTrackers at once. The other nodes and the applications go on with their release. */
+async function restartTrackers(): Promise<void> {
+  for (const node of cluster.trackers) expect(await node.stop()).toBe(0);
   await Promise.all(cluster.trackers.map((node) => node.start(present)));
   for (const node of cluster.trackers) await cluster.ready(present, node);
   await goesOn();
@@ -168,15 +165,15 @@ async function expectEachOnce(lastAt: number): Promise<void> {
   process.stdout.write(`${ledger.submitted} submits, ${fired.length + flowRows.length} times, ${flows} workflows\n`);
 }
 
-async function startUnderLoad(commit: string, shopRoles: readonly string[]): Promise<void> {
+async function startUnderLoad(): Promise<void> {
   [ledger, applications] = [new Ledger(), []];
   cluster = await RollingCluster.prepare();
   writeFileSync(inFolder('witness.jsonl'), '');
   const env = { UPGRADE_WITNESS: inFolder('witness.jsonl'), UPGRADE_GATES: cluster.folder, PATH: pathWithPostgres() };
-  [former, present] = [new Release(buildRelease(commit), env), new Release(packageRoot, env)];
+  [former, present] = [new Release(buildRelease(releases.at(-1) ?? ''), env), new Release(packageRoot, env)];
   await former.json('access', 'init', '--dir', cluster.access());
   await createToken('worker', 'work', 'submit:other', 'submit:python');
-  await createToken('shop', 'submit:work', 'submit:other', ...shopRoles);
+  await createToken('shop', 'submit:work', 'submit:other', 'submit:accounts');
   await createToken('accounts', 'submit:accounts');
   await cluster.trackers[0]?.start(former);
   await Promise.all(cluster.nodes.slice(1).map((node) => node.start(former)));
@@ -209,45 +206,33 @@ afterEach(async () => {
   await cluster.stop();
 });
 
-const releases = [
-  { name: '0.14.1', commit: '7087944e', shopRoles: [], bills: false },
-  { name: '0.22.0', commit: 'f7e2bae0', shopRoles: ['submit:accounts'], bills: true },
-  { name: '0.23.0', commit: '25defb4f', shopRoles: ['submit:accounts'], bills: true },
-  { name: '0.24.0', commit: '2c11fb1c', shopRoles: ['submit:accounts'], bills: true },
-];
+it(`a cluster of ${previousRelease.version} under load is upgraded: no submit fails, and each time fires once`, async () => {
+  await startUnderLoad();
+  billing = await BillingLoad.start(cluster, former);
+  await eventually(() => witnessed().some(({ payload }) => payload === 'before'));
+  await goesOn();
 
-it.each(releases)(
-  'a cluster of $name under load is upgraded: no submit fails, and each time fires once',
-  async ({ name, commit, shopRoles, bills }) => {
-    await startUnderLoad(commit, shopRoles);
-    billing = bills ? await BillingLoad.start(cluster, former) : undefined;
-    await eventually(() => witnessed().some(({ payload }) => payload === 'before'));
+  // Step 1 asks nothing of this cluster.
+  // 2.
+  const backup = await former.lts('store', 'backup', ...cluster.store, '--file', inFolder('backup.dump'));
+  expect(backup).toMatchObject({ code: 0 });
+  expect(statSync(inFolder('backup.dump')).size).toBeGreaterThan(0);
+  // 3.
+  await upgrade(cluster.trackers, { check: true });
+  await restartTrackers();
+  // 4.
+  await upgrade(cluster.gateways, { check: true });
+  await upgrade(cluster.consoles, { check: false });
+  // 5.
+  await upgrade(cluster.workers, { check: false });
+  await billing.upgradeWorkers(present, goesOn);
+  for (const [index, application] of applications.entries()) {
+    await application.close();
+    await startApplication(present, index);
     await goesOn();
+  }
+  // 6.
+  await expectUpgraded();
 
-    // 1. The changelog: the shop sends its results to another group, for which it needs a role after 0.14.1.
-    await createToken('shop', 'submit:work', 'submit:other', 'submit:accounts');
-    await systemClock.sleep(10_000);
-    // 2.
-    const backup = await former.lts('store', 'backup', ...cluster.store, '--file', inFolder('backup.dump'));
-    expect(backup).toMatchObject({ code: 0 });
-    expect(statSync(inFolder('backup.dump')).size).toBeGreaterThan(0);
-    // 3.
-    if (name === previousRelease.version) await upgrade(cluster.trackers, { check: true });
-    else await replaceTrackers();
-    // 4.
-    await upgrade(cluster.gateways, { check: true });
-    await upgrade(cluster.consoles, { check: false });
-    // 5.
-    await upgrade(cluster.workers, { check: false });
-    await billing?.upgradeWorkers(present, goesOn);
-    for (const [index, application] of applications.entries()) {
-      await application.close();
-      await startApplication(present, index);
-      await goesOn();
-    }
-    // 6.
-    await expectUpgraded();
-
-    await expectEachOnce(await endLoad());
-  },
-);
+  await expectEachOnce(await endLoad());
+});

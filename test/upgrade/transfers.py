@@ -1,4 +1,4 @@
-"""The Python worker of billing-load.ts. It runs with the library of each release from 0.22.0 on."""
+"""The Python worker of billing-load.ts. It runs with the library of this release and of the previous one."""
 
 import sys
 import time

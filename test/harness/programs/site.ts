@@ -46,11 +46,11 @@ export class Site {
   }
 
   /** Kills the server, and starts it again. */
-  async restart({ release = this.release, meanwhile = async (): Promise<void> => undefined } = {}): Promise<void> {
+  async restart({ meanwhile = async (): Promise<void> => undefined } = {}): Promise<void> {
     this.server.kill();
     await this.server.exited();
     await meanwhile();
-    await (this.server = this.#start(release, ...this.#serverLine)).address();
+    await (this.server = this.#start(this.release, ...this.#serverLine)).address();
   }
 
   /** By default all workers have one node id, so that the jobs of a killed one run again at once. */

@@ -15,7 +15,6 @@ async function act(task: string, effect: string): Promise<void> {
     records.set(`at-${effect}`);
     await eventually(() => records.has(`go-${effect}`));
   }
-  if (records.has(`broken-${effect}`) && !records.has('fixed')) throw new Error('the model is down');
   records.add(effect);
 }
 

@@ -6,14 +6,14 @@ import { Site } from '../../../harness/programs/site.js';
 
 const runners = new URL('worker.js', import.meta.url);
 
-/** Runs all programs side by side on a release, undisturbed and with a deployment, and compares their effects. */
-export function describePrograms(root: string, programs: Programs): void {
+/** Runs all programs side by side, undisturbed and with a deployment, and compares their effects. */
+export function describePrograms(programs: Programs): void {
   describe.each(['undisturbed', 'across a deployment'])('%s', (mode) => {
     let site: Site;
     const ends = new Map<string, Promise<void>>();
 
     beforeAll(async () => {
-      site = new Site(root);
+      site = new Site(packageRoot);
       await site.start();
       const deployment = site.recordsOf('deployment');
       if (mode !== 'undisturbed') deployment.set('planned');
@@ -44,9 +44,7 @@ export function describePrograms(root: string, programs: Programs): void {
       expect([...grouped, ...seen], `the run says: ${run.message}`).toEqual(wanted);
       expect(run.state, `the run says: ${run.message}`).toBe(`INSTANCE_STATE_${state}`);
       expect(effects.flat()).toContain(deployAt);
-      // The client of 0.22.0 reads no logs.
-      if (root === packageRoot)
-        expect((await site.warningsOf(name)).filter((text) => !warning?.test(text))).toEqual([]);
+      expect((await site.warningsOf(name)).filter((text) => !warning?.test(text))).toEqual([]);
     });
   });
 }

@@ -1,10 +1,10 @@
-/** The runners of all programs that a release can run, as a module for `lts task-tracker`. */
+/** The runners of all programs, as a module for `lts task-tracker`. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setImmediate } from 'node:timers/promises';
 import type { Runner, Runners } from '../../../../services/task-tracker/index.js';
-import { olderPrograms, programs } from './all.js';
+import { programs } from './all.js';
 import { loadLibrary } from '../../../harness/programs/program.js';
 import { Records } from '../../../harness/programs/records.js';
 
@@ -27,7 +27,7 @@ const watchGrace: Runner = async ({ signal }) => {
   endGrace();
 };
 
-const tables = Object.entries(Object.hasOwn(library, 'durable') ? programs : olderPrograms).map(([name, program]) => {
+const tables = Object.entries(programs).map(([name, program]) => {
   const records = new Records(folder, name);
   const act = async (effect: string): Promise<void> => {
     records.add(effect);
