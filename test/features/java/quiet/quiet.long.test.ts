@@ -27,7 +27,8 @@ beforeAll(async () => {
   await server.start();
   const token = ['--name', 'application', '--role', 'submit', '--role', 'work', '--out', access];
   const authority = join(server.access ?? '', 'authority');
-  expect(await lts(['token', 'create', '--authority', authority, ...token])).toMatchObject({ code: 0 });
+  const { code, err } = await lts(['token', 'create', '--authority', authority, ...token]);
+  if (code !== 0) throw new Error(err);
   for (const folder of ['clients/java', 'proto/lts'])
     cpSync(join(packageRoot, folder), join(server.folder, folder), { recursive: true });
   writeProject('plain', 'Plain.java', read('test/features/java/quiet/pom.xml'), 'docs/guides/java.md');
