@@ -1,8 +1,10 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 
 /** Makes a folder for root file systems. It is on a disk, because they are large, and debootstrap makes devices. */
 export function diskFolder(): { path: string } & Disposable {
   const path = mkdtempSync('/var/tmp/lts-root-');
+  // Programs inside run as other users.
+  chmodSync(path, 0o755);
   return { path, [Symbol.dispose]: () => rmSync(path, { recursive: true, force: true }) };
 }
 
