@@ -1,5 +1,5 @@
 // The packed server on a system like RHEL 8: glibc 2.28, the C++ library of GCC 8, and no libatomic.
-import { cpSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { version } from '../../../../shared/version.js';
@@ -14,6 +14,11 @@ const folder = diskFolder();
 const root = join(folder.path, 'root');
 afterAll(() => folder[Symbol.dispose]());
 
+/** Adds the programs that the launcher needs. They use no library. */
+function addShell(target: string): void {
+  for (const name of ['sh', 'dirname']) cpSync(systemPart('busybox'), join(target, 'bin', name), { dereference: true });
+}
+
 beforeAll(async () => {
   const install = async (name: string, ...packages: string[]): Promise<string> => {
     const prefix = join(folder.path, name);
@@ -25,9 +30,7 @@ beforeAll(async () => {
   const gcc = await install('gcc', 'libstdcxx-ng=8', 'libgcc-ng=8');
   for (const name of ['libstdc++.so.6', 'libgcc_s.so.1'])
     cpSync(join(gcc, 'lib', name), join(root, 'lib64', name), { dereference: true });
-  cpSync(await install('shell', 'bash', 'coreutils'), join(root, 'shell'), { recursive: true, verbatimSymlinks: true });
-  symlinkSync('bash', join(root, 'shell/bin/sh'));
-  symlinkSync('shell/bin', join(root, 'bin'));
+  addShell(root);
 }, 1_800_000);
 
 /** Unpacks an archive in the old system, and starts `lts test-server`, which opens SQLite, for one call. */
@@ -61,7 +64,7 @@ it('without glibc, the launcher says so', async () => {
   const { archive } = await packServer();
   const target = testFolder();
   await runTool('tar', ['-xzf', archive, '--strip-components=1'], { cwd: target });
-  for (const name of ['sh', 'dirname']) cpSync(systemPart('busybox'), join(target, 'bin', name), { dereference: true });
+  addShell(target);
   await expect(runTool(systemPart('bwrap'), [...rootWords(target), '/bin/lts', '--version'])).rejects.toThrow(
     'This server needs Linux with glibc',
   );
