@@ -49,7 +49,7 @@ x-task-tracker: &task-tracker
   <<: *lts
   command: [task-tracker]
   healthcheck: *healthcheck
-  # Runs may go on for LTS_GRACE, then get 3 s to stop, then their results are delivered or stored.
+  # Runs may go on for LTS_SHUTDOWN_GRACE, then get 3 s to stop, then their results are delivered or stored.
   stop_grace_period: 60s
   depends_on: &workers-need
     job-tracker-1: { condition: service_healthy }
@@ -60,7 +60,7 @@ x-task-tracker-environment: &task-tracker-environment
   # Samples such as echo and sleep. Yours: mount a module and name it here.
   LTS_RUNNERS: /app/dist/services/standalone/sample-runners.js
   LTS_TRACKERS: job-tracker-1:7401,job-tracker-2:7401
-  LTS_GRACE: 40s
+  LTS_SHUTDOWN_GRACE: 40s
 
 services:
   # fsync, full_page_writes and synchronous_commit are on by default: leave them so, or acked jobs can be lost.

@@ -54,7 +54,7 @@ x-task-tracker: &task-tracker
   <<: *lts
   command: [task-tracker]
   healthcheck: *healthcheck
-  # Runs may go on for LTS_GRACE, then get 3 s to stop, then their results are delivered or stored.
+  # Runs may go on for LTS_SHUTDOWN_GRACE, then get 3 s to stop, then their results are delivered or stored.
   stop_grace_period: 60s
   depends_on: &workers-need
     job-tracker-1: { condition: service_healthy }
@@ -66,7 +66,7 @@ x-task-tracker-environment: &task-tracker-environment
   LTS_RUNNERS: /app/dist/services/standalone/sample-runners.js
   LTS_TRACKERS: job-tracker-1:7401,job-tracker-2:7401
   LTS_ZOOKEEPER: zookeeper-1:2181,zookeeper-2:2181,zookeeper-3:2181
-  LTS_GRACE: 40s
+  LTS_SHUTDOWN_GRACE: 40s
 
 x-zookeeper: &zookeeper
   image: zookeeper:3.10.0

@@ -5,7 +5,6 @@ import { loadSettings } from '../../shared/config/load-settings.js';
 import { type AnySettings, defineSettings, type SettingFields, type Settings } from '../../shared/config/settings.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { systemClock } from '../../shared/time/clock.js';
-import { aliases, commandNamed } from './aliases.js';
 import { clientExits, configExits, serviceExits, storeExits } from './help/command-exits.js';
 import { clientHeadings, commandHeadings, jobHeadings, serviceHeadings } from './help/headings.js';
 import { optionTexts, setHelp } from './help/layout.js';
@@ -64,7 +63,6 @@ export function createProgram(
       clientCommands.filter(({ path }) => path[0] === noun),
     );
   setNounHelp(store, storeCommands);
-  for (const [alias, name] of aliases) program.commands.find((each) => each.name() === name)?.alias(alias);
   return setHelp(program, {
     examples: firstSteps,
     headings: commandHeadings,
@@ -291,7 +289,7 @@ function addConfig(
     end(
       exitCodes[
         showConfig(
-          name && commandNamed(name),
+          name,
           services,
           { flags: {}, file: config, otherKeys, allowMissing: true },
           new Output(output),

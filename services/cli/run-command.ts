@@ -1,7 +1,6 @@
 import { CommanderError } from 'commander';
 import { messageOf } from '../../shared/errors/lts-error.js';
 import { version } from '../../shared/version.js';
-import { commandNamed } from './aliases.js';
 import { clientCommands, nouns } from './commands/client-commands.js';
 import { exitCodes } from './exit-codes.js';
 import { createProgram } from './program.js';
@@ -12,7 +11,7 @@ import { UsageError } from './usage-error.js';
 /** Runs `lts` with these words. Calls `end` when the command has ended, but not for running services. */
 export async function runCommand(words: readonly string[], end: (code: number) => void): Promise<void> {
   // To build the options of all commands takes longer than most commands. The first word rules out the other nouns.
-  const first = commandNamed(words[0] ?? '');
+  const first = words[0];
   const named = clientCommands.filter(({ path }) => path[0] === first);
   const needed = named.length > 0 || serviceCommands.some(({ name }) => name === first) ? named : clientCommands;
   const program = createProgram(

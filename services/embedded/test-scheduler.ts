@@ -49,7 +49,7 @@ export async function startTestScheduler(
     },
   });
   try {
-    const own = { grace: foreverMs, pingInterval: foreverMs, retention: foreverMs, diskReserve: 0 };
+    const own = { lostAfter: foreverMs, pingInterval: foreverMs, retention: foreverMs, diskReserve: 0 };
     const settings = settingsFor(jobTrackerSettings, configOf(options, known, dataDir, options.settings), own);
     const progress = { calls: 0 };
     const tracker = started.add(

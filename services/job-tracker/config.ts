@@ -130,11 +130,7 @@ export const jobTrackerSettings = defineSettings(
     lostAfter: {
       schema: duration({ min: 100 }),
       description:
-        'How long the attempts of a worker are kept after its stream is lost. Workers abort them after this time without a tracker, so it must cover a takeover. Default: --grace, or else 15s; with a registry, at least 1.5 times --session-timeout.',
-    },
-    grace: {
-      schema: duration({ min: 100 }),
-      description: 'Older name of --lost-after, which takes precedence.',
+        'How long the attempts of a worker are kept after its stream is lost. Workers abort them after this time without a tracker, so it must cover a takeover. Default: 15s; with a registry, at least 1.5 times --session-timeout.',
     },
     pingInterval: {
       schema: duration({ min: 50 }),

@@ -90,13 +90,9 @@ export const standaloneSettings = defineSettings(
     pingInterval: tracker.pingInterval,
     lostAfter: {
       ...tracker.lostAfter,
-      description: 'How long the attempts of a worker are kept after its stream is lost. Default: 15s, or --grace.',
+      description: 'How long the attempts of a worker are kept after its stream is lost. Default: 15s.',
     },
     shutdownGrace: taskTrackerSettings.fields.shutdownGrace,
-    grace: {
-      schema: tracker.grace.schema,
-      description: 'Older name that sets both --lost-after and --shutdown-grace, which take precedence.',
-    },
     stopWait: taskTrackerSettings.fields.stopWait,
     maxBlocked: taskTrackerSettings.fields.maxBlocked,
     submitTimeout: jobClientSettings.fields.submitTimeout,

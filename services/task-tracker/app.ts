@@ -72,7 +72,7 @@ export async function startTaskTracker(config: WorkerConfig, { log }: { log: Log
     dataDir: config.disk && config.dataDir,
     failStoreBytes: config.failStoreSize,
     ...(nodeId === undefined ? {} : { nodeId }),
-    graceMs: config.shutdownGrace ?? config.grace,
+    graceMs: config.shutdownGrace,
     ...(config.stopWait === undefined ? {} : { stopWaitMs: config.stopWait }),
     ...(config.maxBlocked === undefined ? {} : { maxBlockedMs: config.maxBlocked }),
     log,

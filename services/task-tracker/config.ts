@@ -130,12 +130,8 @@ export const taskTrackerSettings = defineSettings(
     },
     shutdownGrace: {
       schema: duration({ min: 0 }),
-      description: 'Maximum time that runs may continue at shutdown before they are aborted. Default: 10s, or --grace.',
-    },
-    grace: {
-      schema: duration({ min: 0 }),
       default: '10s',
-      description: 'Older name of --shutdown-grace, which takes precedence.',
+      description: 'Maximum time that runs may continue at shutdown before they are aborted.',
     },
     stopWait: {
       schema: duration({ min: 0 }),

@@ -119,7 +119,7 @@ function workerOptions(config: XxlBridgeConfig, log: Logger): ExecutorDeps['work
     tags,
     dataDir,
     failStoreBytes: config.failStoreSize,
-    graceMs: config.shutdownGrace ?? config.grace,
+    graceMs: config.shutdownGrace,
     stopWaitMs: config.stopWait,
     logLines: config.logLines,
     log,

@@ -73,7 +73,6 @@ export const xxlBridgeSettings = defineSettings(
     dataDir: worker.dataDir,
     failStoreSize: { ...worker.failStoreSize, description: 'Maximum size of these for each executor.' },
     shutdownGrace: worker.shutdownGrace,
-    grace: worker.grace,
     logLines: worker.logLines,
     answerWait: {
       schema: duration(),

@@ -174,7 +174,7 @@ export class Topology {
           `${partitions}`,
         ],
         ...[...registry, '--session-timeout', `${sessionMs}ms`],
-        ...['--grace', `${graceMs}ms`, '--ping-interval', '1s', ...(await this.#store(name))],
+        ...['--lost-after', `${graceMs}ms`, '--ping-interval', '1s', ...(await this.#store(name))],
       ],
       / serves on /,
     );

@@ -39,7 +39,7 @@ export async function startSuite(folder: string, target: string): Promise<Suite>
       'job-tracker',
       '--listen',
       '127.0.0.1:0',
-      '--grace',
+      '--lost-after',
       grace,
       '--ping-interval',
       '500ms',

@@ -1,7 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize, relative } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { aliases } from '../../services/cli/aliases.js';
 import { clientCommands } from '../../services/cli/commands/client-commands.js';
 import { serviceCommands } from '../../services/cli/commands/service/commands.js';
 import { storeCommands } from '../../services/cli/commands/store/commands.js';
@@ -161,7 +160,6 @@ describe('the commands in the pages', () => {
       ...serviceCommands.map(({ name }) => name),
       'config',
       'test-server',
-      ...aliases.keys(),
     ]);
     const unknown = used.filter((command) => !known.has(command) && !known.has(command.split(' ')[0] ?? ''));
     expect(unknown).toEqual([]);

@@ -96,7 +96,7 @@ describe.each(releases)('workflows, shards, scripts, users and tokens of release
     const [access, address] = [join(folder, 'access'), `127.0.0.1:${await lastingPort()}`];
     const services = new Services({ release: lts, folder, gates: join(folder, 'gates'), store, address, access });
     onTestFinished(() => services.killAll());
-    await services.startTracker('--retention 36500d --audit-retention 36500d --grace 10m');
+    await services.startTracker('--retention 36500d --audit-retention 36500d --lost-after 10m');
     await eventually(() => services.run('job list'), { what: 'the tracker owns its groups' });
 
     await expectWhole(services, printed);

@@ -3,7 +3,7 @@ import { effects, startRecordingWorker } from './scenario-state.js';
 import type { Printed, Services } from './services.js';
 
 export async function startDurableTracker(services: Services): Promise<void> {
-  await services.startTracker('--retention 36500d --grace 10m');
+  await services.startTracker('--retention 36500d --lost-after 10m');
   await eventually(() => services.run('job list'), { everyMs: 200, what: 'the tracker owns its groups' });
 }
 

@@ -106,7 +106,7 @@ async function grantAccess(services: Services): Promise<void> {
     const options = ['--authority', authority, '--name', name, '--role', roles, '--out', join(access, name)];
     await release.json('token', 'create', ...options, ...forLong);
   }
-  await services.startTracker('--grace 10m');
+  await services.startTracker('--lost-after 10m');
   await eventually(() => services.run('job list'), { everyMs: 200, what: 'the tracker owns its groups' });
   await services.run(`token revoke --name revoked --authority ${authority}`);
   const asAdmin = ['--target', services.target, '--access', join(access, 'admin')];

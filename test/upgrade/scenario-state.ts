@@ -92,7 +92,7 @@ export async function startAlertingTracker(services: Services, url: string): Pro
   const [secrets, file] = [join(services.options.gates, 'secrets.yaml'), join(services.options.gates, 'hook')];
   writeFileSync(file, url, { mode: 0o600 });
   writeFileSync(secrets, JSON.stringify({ hook: { file } }));
-  const tracker = await services.startTracker(`--retention 36500d --grace 10m --secrets ${secrets}`);
+  const tracker = await services.startTracker(`--retention 36500d --lost-after 10m --secrets ${secrets}`);
   await eventually(() => services.run('job list'), { everyMs: 200, what: 'the tracker owns its groups' });
   return tracker;
 }

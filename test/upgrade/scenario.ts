@@ -18,8 +18,8 @@ const readings = [
 
 /** Fills a store with jobs in every state and schedules of every kind. Returns the final output of each command. */
 export async function playBasics(services: Services): Promise<Printed> {
-  await loseAndMiss(services, await services.startTracker('--grace 500ms'));
-  const tracker = await services.startTracker('--grace 10m');
+  await loseAndMiss(services, await services.startTracker('--lost-after 500ms'));
+  const tracker = await services.startTracker('--lost-after 10m');
   const worker = services.startWorker('work');
   await fill(services);
   // A paused worker does not confirm the cancel.

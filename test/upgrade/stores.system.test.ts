@@ -121,7 +121,7 @@ async function goOn(release: string, store: 'sqlite' | 'postgres'): Promise<Ende
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const stored = await restored(store, folder);
   // The long grace time keeps the attempts of missing workers during the comparison.
-  const options = '--listen 127.0.0.1:0 --node-id tracker-1 --retention 36500d --grace 10m';
+  const options = '--listen 127.0.0.1:0 --node-id tracker-1 --retention 36500d --lost-after 10m';
   const address = await start(folder, `job-tracker ${options}`, ...stored).address();
   const print: Print = (command) => lts.json(...command.split(' '), '--target', address);
   await eventually(() => print('schedule list'), { timeoutMs: 180_000, what: 'the tracker owns its groups' });

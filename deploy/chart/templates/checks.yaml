@@ -21,7 +21,7 @@
 {{- fail (printf "workers: the name %s is taken or invalid; give the entry a name of up to 52 of a-z 0-9 -" $name) }}
 {{- end }}
 {{- $worker := mergeOverwrite (deepCopy $.Values.workerDefaults) . }}
-{{- range $variable, $value := dict "LTS_GRACE" "graceSeconds" "LTS_SHUTDOWN_GRACE" "graceSeconds" "LTS_WORK_THREADS" "workThreads" "LTS_GROUP" "group" }}
+{{- range $variable, $value := dict "LTS_SHUTDOWN_GRACE" "graceSeconds" "LTS_WORK_THREADS" "workThreads" "LTS_GROUP" "group" }}
 {{- if hasKey $worker.settings $variable }}
 {{- fail (printf "workers: set %s of %s in place of %s, because Kubernetes must know it too" $value $name $variable) }}
 {{- end }}

@@ -32,7 +32,7 @@ spec:
     "LTS_GROUP" .group
     "LTS_RUNNERS" (required "workers: an entry has no runners" .runners)
     "LTS_WORK_THREADS" $worker.workThreads
-    "LTS_GRACE" (printf "%ds" (int $worker.graceSeconds)) }}
+    "LTS_SHUTDOWN_GRACE" (printf "%ds" (int $worker.graceSeconds)) }}
   {{- include "lts.workload" (dict "root" $ "name" $name "command" "task-tracker" "values" $worker
     "access" "worker" "env" $env "stopSeconds" (add $worker.graceSeconds 20)) | nindent 2 }}
 {{- end }}

@@ -53,7 +53,7 @@ export const serviceHeadings: Headings = {
   Outbox: oneOf('outbox.*'),
   'Limits and timeouts': oneOf(
     'backlogLimit|maxParts|readyInMemory|caller.*',
-    'grace|stopWait|answerWait|maxBlocked|pingInterval|submitTimeout',
+    'lostAfter|shutdownGrace|stopWait|answerWait|maxBlocked|pingInterval|submitTimeout',
   ),
   'Scripts and calls': oneOf('allow[A-Z].*|connections|archiveCacheSize|enforceMemory'),
   'Workflows of other workers': oneOf('coordinate|maxCoordinated|crossGroupSteps|cut'),

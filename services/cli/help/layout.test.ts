@@ -86,11 +86,3 @@ it('the examples are valid commands, as a shell splits them', () => {
   expect(lines.length).toBeGreaterThan(clientCommands.length);
   for (const line of lines.filter((each) => !each.endsWith('--help'))) expect(parsed(line.split('\t'))).not.toBe('');
 });
-
-it.each([
-  ['worker', 'lts task-tracker'],
-  ['gateway', 'lts job-client'],
-  ['group list', 'queue list'],
-])('lts %s is %s', (words, name) => {
-  expect(parsed(words.split(' '))).toBe(name);
-});

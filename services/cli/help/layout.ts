@@ -19,7 +19,7 @@ export function setHelp(command: Command, page: HelpPage): Command {
   return command.configureHelp({
     minWidthToWrap: 20,
     groupItems: (_all, visible, plainHeading) => grouped(visible, page.headings ?? {}, plainHeading),
-    subcommandTerm: (each) => [each.name(), ...each.aliases()].join(', '),
+    subcommandTerm: (each) => each.name(),
     formatHelp: (_command, helper) => format(command, helper, page),
   });
 }

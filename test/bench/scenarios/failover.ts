@@ -210,7 +210,7 @@ class Tracker {
       address,
       '--session-timeout',
       `${sessionMs}ms`,
-      '--grace',
+      '--lost-after',
       `${graceMs}ms`,
       ...args,
     ];

@@ -40,7 +40,7 @@ interface Cost {
 export async function sleepers(options: Options): Promise<Report> {
   const { store, jobs, minutes } = options;
   const workflows = Math.ceil(jobs / sleepersPerWorkflow);
-  const trackers = await startTrackers({ parent: storeParent(), store, trackers: 1, args: ['--grace', '2s'] });
+  const trackers = await startTrackers({ parent: storeParent(), store, trackers: 1, args: ['--lost-after', '2s'] });
   const stage = new Stage(trackers, minutes * 60_000);
   try {
     await stage.until(({ workers }) => workers === 1);

@@ -34,7 +34,7 @@ function start(service: string, name: string, ...words: string[]): ServiceProces
 
 const limits = ['--caller-streams', '3', '--caller-jobs-per-second', '2'];
 const startTracker = (): ServiceProcess =>
-  start('job-tracker', 'tracker', '--listen', tracker, ...limits, '--grace', '5m');
+  start('job-tracker', 'tracker', '--listen', tracker, ...limits, '--lost-after', '5m');
 
 beforeAll(async () => {
   const roles = {

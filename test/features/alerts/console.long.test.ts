@@ -191,7 +191,7 @@ it('offers only the buttons that the roles allow', async () => {
 });
 
 it('lists a worker that went without a Goodbye, and does not count it', async () => {
-  const own = await startEmptyCluster({ grace: '1s' });
+  const own = await startEmptyCluster({ lostAfter: '1s', shutdownGrace: '1s' });
   onTestFinished(() => own.stop());
   const [stays, goes] = ['stays', 'goes'].map(
     (id) => new LightWorker(own.suite.trackerAddress, 'etl', 3, async () => undefined, [], id),

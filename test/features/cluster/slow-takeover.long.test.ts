@@ -29,7 +29,7 @@ it('keeps a job running through a takeover that takes longer than 15 s', async (
   test.onTestFinished(() => direct.close());
   const job = await direct.submit({ task_id: 'long', node_group: 'shop', type: 'hold', on_worker_loss: 'FAIL' });
   const second = await start(`${line} --node-id b`).address();
-  start(`worker --trackers ${first},${second} --group shop --runners runners.mjs`);
+  start(`task-tracker --trackers ${first},${second} --group shop --runners runners.mjs`);
   await eventually(() => existsSync(join(folder, 'effects')));
 
   owner.kill();

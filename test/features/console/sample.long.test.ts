@@ -47,7 +47,7 @@ it('has two days of history after a start that was killed, and keeps them over a
   expect(await first.stop()).toBe(0);
   expect(readdirSync(folder)).toEqual(['sample']);
 
-  const target = await start(folder, '--sample', '--grace', '1s').address();
+  const target = await start(folder, '--sample', '--lost-after', '1s', '--shutdown-grace', '1s').address();
   expect((await json<typeof runs>(target, ...hourly)).at(-1)).toEqual(runs.at(-1));
   // The group without a worker is a problem only when the grace time is over, in which gone workers would be found too.
   // On a busy machine the other groups have no worker yet at that time.

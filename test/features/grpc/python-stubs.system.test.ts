@@ -59,7 +59,7 @@ const stateOf = async (group: string, task: string): Promise<string | undefined>
 
 beforeAll(async () => {
   stubs = new PythonStubs();
-  services = await startTrackerAndGateway(['--ping-interval', '200ms', '--grace', '2s']);
+  services = await startTrackerAndGateway(['--ping-interval', '200ms', '--lost-after', '2s']);
   caller = new Caller(services.trackerAddress);
 });
 
@@ -193,7 +193,7 @@ describe('a Python worker', () => {
   it.runIf(sized(false, true))('stops its runs after the grace time without a tracker', async () => {
     const dir = mkdtempSync(join(tmpdir(), 'lts-python-'));
     const address = `127.0.0.1:${await lastingPort()}`;
-    const flags = ['--listen', address, '--data-dir', dir, '--ping-interval', '200ms', '--grace', '500ms'];
+    const flags = ['--listen', address, '--data-dir', dir, '--ping-interval', '200ms', '--lost-after', '500ms'];
     let tracker = new ServiceProcess(['job-tracker', ...flags]);
     const direct = new Caller(await tracker.address());
     onTestFinished(async () => {
@@ -217,7 +217,7 @@ describe('a Python worker', () => {
     // The worker tries once a second.
     await eventually(() => worker.lines.filter((line) => line.startsWith('lost ')).length >= 3);
     // Longer than the worker takes to come back.
-    tracker = new ServiceProcess(['job-tracker', ...flags, '--grace', '10s']);
+    tracker = new ServiceProcess(['job-tracker', ...flags, '--lost-after', '10s']);
     await tracker.address();
     await eventually(async () => (await attempts().catch(() => [])).length === 2);
     expect((await attempts())[0]).toBe('ATTEMPT_OUTCOME_INTERRUPTED');

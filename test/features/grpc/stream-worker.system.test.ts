@@ -19,7 +19,7 @@ let caller: Caller;
 
 beforeAll(async () => {
   stubs = new PythonStubs();
-  await suite.start('sqlite', { settings: { coordinate: 'shared-*', grace: '2m' } });
+  await suite.start('sqlite', { settings: { coordinate: 'shared-*', lostAfter: '2m' } });
   caller = new Caller(suite.address);
 });
 

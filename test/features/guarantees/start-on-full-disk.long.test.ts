@@ -50,7 +50,7 @@ it.for(['bytes', 'inodes'])('starts for the first time without free %s, and stor
   if (lack === 'bytes') disk.fill(0);
   else limitInodes(files - ffree);
   writeFileSync(join(folder, 'runners.mjs'), "export const runners = () => 'done';");
-  const line = `worker --trackers ${address} --data-dir ${disk.folder} --group shop --runners runners.mjs`;
+  const line = `task-tracker --trackers ${address} --data-dir ${disk.folder} --group shop --runners runners.mjs`;
   const [tracker, gateway] = [startTracker(), await startGateway()];
   start(line);
   start(line);

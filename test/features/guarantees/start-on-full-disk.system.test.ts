@@ -24,7 +24,7 @@ it('a gateway and a worker start on a full disk, and send what they have stored'
   const common = `--trackers ${address} --data-dir ${disk.folder}`;
   const trackerLine = `job-tracker --listen ${address} --lost-after 1h`;
   const gatewayLine = `job-client --listen ${through} ${common} --node-id g --submit-timeout 300ms`;
-  const workerLine = `worker ${common} --group shop --runners runners.mjs`;
+  const workerLine = `task-tracker ${common} --group shop --runners runners.mjs`;
   const [tracker, gateway, worker] = [start(trackerLine), start(gatewayLine), start(workerLine)];
   await Promise.all([tracker.address(), gateway.address()]);
   const client = new JobClient({ gateway: through, submitTimeout: 60_000 });

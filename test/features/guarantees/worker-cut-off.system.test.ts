@@ -39,7 +39,7 @@ describe('one of two workers is cut off from its tracker while it runs a job', (
       join(folder, 'store'),
       '--ping-interval',
       '200ms',
-      '--grace',
+      '--lost-after',
       `${graceMs}ms`,
     ]);
     await tracker.address();

@@ -62,7 +62,7 @@ async function startWorker(dataDir: string, tracker: string): Promise<ServicePro
     tracker,
     '--data-dir',
     dataDir,
-    '--grace',
+    '--shutdown-grace',
     '5s',
   ]);
   await worker.says('works as');

@@ -74,7 +74,7 @@ it.each(storesFor('sqlite'))(
         'job-tracker',
         '--listen',
         address,
-        '--grace',
+        '--lost-after',
         '1s',
         ...stored,
         '--max-parts',

@@ -15,7 +15,7 @@ describe(`${count} receivers with groups of their own behind one gateway`, () =>
   beforeAll(async () => {
     // Each receiver is the master of its group. By default its lease is renewed every 2 s, and a busy machine cannot
     // keep up with thousands of them.
-    services = await startTrackerAndGateway(['--ping-interval', '1m', '--grace', '5m']);
+    services = await startTrackerAndGateway(['--ping-interval', '1m', '--lost-after', '5m']);
   });
 
   afterAll(async () => {

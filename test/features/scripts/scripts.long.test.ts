@@ -20,7 +20,7 @@ beforeAll(async () => {
   const tracker = /job tracker \(workers\) +(\S+)\n/;
   await suite.says(tracker);
   const trackers = tracker.exec(suite.output)?.[1] ?? '';
-  const lists = ['--allow-programs', 'sh,true', '--grace', '0s', '--data-dir', join(folder, 'agent')];
+  const lists = ['--allow-programs', 'sh,true', '--shutdown-grace', '0s', '--data-dir', join(folder, 'agent')];
   const args = ['agent', '--group', 'ops', '--trackers', trackers, '--work-threads', '8', ...lists];
   // Scripts inherit TMPDIR. It tells their files and processes from those of other tests.
   agent = new ServiceProcess(args, { TMPDIR: folder });

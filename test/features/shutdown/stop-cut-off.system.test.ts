@@ -72,7 +72,7 @@ it.concurrent.for(faults)('gateway and bridge stop without tracker and ZooKeeper
   const common = `--listen ${free} --zookeeper ${toRegistry.connect} --cluster ${fault}`;
   const gateway = start(`job-client ${common} --submit-timeout 60s`);
   const bridge = start(
-    `xxl-bridge ${common} --token-file token --allow-targets ${at} --executor app=http://${at} --grace 1s`,
+    `xxl-bridge ${common} --token-file token --allow-targets ${at} --executor app=http://${at} --shutdown-grace 1s`,
   );
   const through = await gateway.address();
   await lts(['job', 'submit', '--task-id', 'x', '--group', 'app', '--type', 'handler', '--target', through]);

@@ -68,7 +68,7 @@ it('goes on where a killed worker has stopped, and leaves out nothing', async ()
     services.push(service);
     return service;
   };
-  await start(['job-tracker', '--listen', address, '--grace', '1s'], 'tracker').address();
+  await start(['job-tracker', '--listen', address, '--lost-after', '1s'], 'tracker').address();
   const workers = ['a', 'b'].map((nodeId) =>
     start(['task-tracker', '--group', 'g', '--node-id', nodeId, '--trackers', address, '--runners', module], nodeId),
   );

@@ -239,7 +239,7 @@ describe('with an SDK', () => {
     const file = join(import.meta.dirname, 'traced-runners.js');
     const places = ['--trackers', suite.trackerAddress, '--data-dir', join(suite.folder, 'command')];
     const worker = new ServiceProcess(
-      ['task-tracker', '--group', 'command', '--runners', file, '--grace', '1s', ...places],
+      ['task-tracker', '--group', 'command', '--runners', file, '--shutdown-grace', '1s', ...places],
       { TEST_OTLP_URL: otlpUrl },
     );
     const id = await suite.submit('stuck', { node_group: 'command', type: 'hangs' });

@@ -80,7 +80,7 @@ describe.concurrent('when the bridge', () => {
 
   it('is shut down, runs finish within the grace period and the rest is killed', async (test) => {
     const xxl = await start(test);
-    const bridge = await xxl.startBridge('bridge', ['--grace', '8s']);
+    const bridge = await xxl.startBridge('bridge', ['--shutdown-grace', '8s']);
     const executor = await xxl.startWire('2.3', app, [bridge]);
     const [finished, short] = await xxl.begin(app, executor);
     const [interrupted, long] = await xxl.begin(app, executor);

@@ -185,7 +185,7 @@ export class Cluster {
     const args = [
       '--data-dir',
       this.#options.dataDir ?? join(this.folder, 'store'),
-      '--grace',
+      '--lost-after',
       `${graceMs}ms`,
       '--ping-interval',
       '200ms',
@@ -337,7 +337,7 @@ export class Cluster {
           '--data-dir',
           join(this.folder, 'workers'),
         ],
-        ...['--work-threads', `${workThreads}`, '--trackers', trackers.join(','), '--grace', '5s'],
+        ...['--work-threads', `${workThreads}`, '--trackers', trackers.join(','), '--shutdown-grace', '5s'],
       ],
       env,
     );

@@ -45,5 +45,5 @@ export function startEmptyCluster(flags: Record<string, unknown> = {}): Promise<
 
 /** Starts the shop of `lts standalone --sample`. Its group without a worker is a problem after the grace time. */
 export function startSampleCluster(): Promise<ConsoleCluster> {
-  return startCluster(startSample, { grace: '3s' });
+  return startCluster(startSample, { lostAfter: '3s', shutdownGrace: '3s' });
 }

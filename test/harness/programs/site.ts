@@ -55,7 +55,7 @@ export class Site {
 
   /** By default all workers have one node id, so that the jobs of a killed one run again at once. */
   startWorker(runners: URL, root = this.release.root, nodeId = 'worker', group = 'shop'): ServiceProcess {
-    const options = `--trackers ${this.#tracker} --group ${group} --node-id ${nodeId} --work-threads 200 --grace 100ms`;
+    const options = `--trackers ${this.#tracker} --group ${group} --node-id ${nodeId} --work-threads 200 --shutdown-grace 100ms`;
     return this.#start(
       new Release(root, { TEST_RELEASE: root, TEST_RECORDS: this.folder }),
       `task-tracker ${options} --runners`,

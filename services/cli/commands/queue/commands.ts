@@ -27,7 +27,7 @@ export const queueCommands: CommandSet = {
         'Shows for each group how many jobs wait, are ready and run, and how many results are not delivered yet.',
       arguments: [],
       options: queueOptions,
-      examples: ['lts group list'],
+      examples: ['lts queue list'],
       exits: [],
       handler: async () => (await import('./list-queues.js')).listQueues,
     }),

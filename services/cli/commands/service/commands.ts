@@ -24,7 +24,7 @@ export const serviceCommands: readonly ServiceCommand[] = [
     name: 'job-client',
     description:
       'Runs the gateway, which accepts jobs from applications in any language and stores those that no tracker accepts.',
-    examples: ['lts gateway --trackers 127.0.0.1:7401'],
+    examples: ['lts job-client --trackers 127.0.0.1:7401'],
     settings: jobClientSettings,
     load: async () => (await import('../../../job-client/app.js')).startJobClient,
   }),
@@ -41,7 +41,7 @@ export const serviceCommands: readonly ServiceCommand[] = [
   service({
     name: 'task-tracker',
     description: 'Runs a worker for the jobs of one group, with the runners of a module.',
-    examples: ['lts worker --group mail --runners ./runners.mjs --work-threads 20'],
+    examples: ['lts task-tracker --group mail --runners ./runners.mjs --work-threads 20'],
     settings: taskTrackerSettings,
     verb: 'works as',
     load: async () => (await import('../../../task-tracker/app.js')).startTaskTracker,

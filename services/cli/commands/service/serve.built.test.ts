@@ -100,14 +100,14 @@ describe('lts <service>', () => {
   );
 
   it('exits with 78 and prints every problem when settings are wrong', async () => {
-    writeFileSync(join(folder, 'lts.yaml'), 'graze: 1s\n');
+    writeFileSync(join(folder, 'lts.yaml'), 'lostAfer: 1s\n');
     const service = start(['job-tracker', '--config', 'lts.yaml', '--listen', '0.0.0.0:0', '--partitions', '0'], {
       LTS_RETENTION: '1',
     });
     expect(await service.ended).toBe(78);
     expect(service.out()).toBe('');
     for (const problem of [
-      'did you mean grace?',
+      'did you mean lostAfter?',
       'partitions: "0"',
       'retention: "1" (env LTS_RETENTION)',
       '--insecure',
@@ -157,12 +157,12 @@ describe('lts <service>', () => {
   it('accepts the variables of other services, and lts config shows the values in force', async () => {
     const service = start(['config', 'job-tracker', '-o', 'json'], {
       LTS_WORK_THREADS: '3',
-      LTS_GRACE: '20s',
+      LTS_LOST_AFTER: '20s',
       LTS_TARGET: '127.0.0.1:1',
     });
     expect(await service.ended).toBe(0);
     expect(JSON.parse(service.out())).toMatchObject({
-      'job-tracker': expect.arrayContaining([{ key: 'grace', value: '20s', source: 'env LTS_GRACE' }]),
+      'job-tracker': expect.arrayContaining([{ key: 'lostAfter', value: '20s', source: 'env LTS_LOST_AFTER' }]),
     });
   });
 });

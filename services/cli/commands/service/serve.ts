@@ -38,7 +38,7 @@ export function loadServiceSettings(service: ServiceCommand, given: ServiceFlags
 /** Runs a service until a signal arrives, then drains it and exits the process. */
 export async function serve(service: ServiceCommand, given: ServiceFlags): Promise<void> {
   const { values, foreign, sources } = loadServiceSettings(service, given);
-  if ((values as { watch?: boolean }).watch) return runWatched(sources['grace'] !== 'default');
+  if ((values as { watch?: boolean }).watch) return runWatched(sources['shutdownGrace'] !== 'default');
   const log = createLogger(service.name, (values as { logLevel: LogLevelName }).logLevel);
   if (service.hasAllServices && foreign.length > 0) log.warn('settings.ignored', { variables: foreign });
   const fail = exitOnUncaught(log);

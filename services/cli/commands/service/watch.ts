@@ -7,7 +7,7 @@ const defaultGrace = '1s';
 
 /** Runs this command again under `node --watch`, and exits with it. */
 export async function runWatched(hasGrace: boolean): Promise<never> {
-  const words = [...process.argv.slice(1), '--watch=false', ...(hasGrace ? [] : ['--grace', defaultGrace])];
+  const words = [...process.argv.slice(1), '--watch=false', ...(hasGrace ? [] : ['--shutdown-grace', defaultGrace])];
   const child = spawn(process.execPath, [...process.execArgv, '--watch', '--watch-preserve-output', ...words], {
     stdio: 'inherit',
   });

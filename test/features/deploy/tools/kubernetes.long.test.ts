@@ -59,10 +59,9 @@ it.each([
   [{ gateway: { storage: null } }, 'storage'],
   [{ workers: [{ group: 'a', runners: 'a', grace: 600 }] }, 'grace'],
   [{ workers: [{ group: 'a', runners: 'a', graceSeconds: '10m' }] }, 'graceSeconds'],
-  [{ workerDefaults: { settings: { LTS_GRACE: '10m' } } }, 'set graceSeconds'],
   [{ workerDefaults: { settings: { LTS_SHUTDOWN_GRACE: '10m' } } }, 'set graceSeconds'],
   [{ settings: { LTS_SHUTDOWN_GRACE: '10m' } }, 'set graceSeconds'],
-  [{ settings: { LTS_GRACE: '10m' } }, 'would have no effect'],
+  [{ settings: { LTS_WORK_THREADS: '10' } }, 'would have no effect'],
 ])('the chart refuses %j', (values, why) => {
   expect(() => renderChart(values)).toThrow(why);
 });

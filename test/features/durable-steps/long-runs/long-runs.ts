@@ -10,7 +10,7 @@ export const numbers = (length: number): string[] => Array.from({ length }, (_, 
 export async function startSite(root: string, store?: string): Promise<Site> {
   const site = new Site(root);
   // A worker gives up its attempts if the server is away for longer.
-  await site.start(store, '--grace', '5m');
+  await site.start(store, '--lost-after', '5m');
   onTestFinished(() => site.close());
   return site;
 }

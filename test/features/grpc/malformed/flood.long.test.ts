@@ -30,7 +30,7 @@ let hostile: Caller;
 let quietMiB = 0;
 
 beforeAll(async () => {
-  service = await startTracker(['--ping-interval', '500ms', '--grace', '1s'], capped);
+  service = await startTracker(['--ping-interval', '500ms', '--lost-after', '1s'], capped);
   caller = new Caller(service.address);
   await submitMany('warm-up', 5_000, 1_000);
   await submitMany('warm-up-wide', 100, 512 * 1024);

@@ -23,7 +23,7 @@ let honestRuns = 0;
 
 beforeAll(async () => {
   // The tracker must not take this process for a lost worker while it computes frames on a busy machine.
-  service = await startTracker(['--ping-interval', '10m', '--grace', '1s']);
+  service = await startTracker(['--ping-interval', '10m', '--lost-after', '1s']);
   caller = new Caller(service.address);
   honest = await new WorkStream(caller, { group: 'honest', nodeId: 'honest' }).join(10_000);
 });

@@ -13,18 +13,18 @@ const runners = `export const runners = {
   },
 };`;
 
-it('--lost-after and --shutdown-grace take precedence over --grace', async () => {
+it('a run that hangs goes to the next worker after --lost-after, and after --shutdown-grace', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'lts-grace-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   writeFileSync(join(folder, 'runners.mjs'), runners);
   const start = (name: string, words: string): ServiceProcess => {
-    const service = new ServiceProcess([...words.split(' '), '--grace', '1h', '--data-dir', join(folder, name)]);
+    const service = new ServiceProcess([...words.split(' '), '--data-dir', join(folder, name)]);
     onTestFinished(() => service.kill());
     return service;
   };
   const address = await start('tracker', 'job-tracker --listen 127.0.0.1:0 --lost-after 1s').address();
   const options = `--trackers ${address} --group shop --runners ${join(folder, 'runners.mjs')} --shutdown-grace 0s`;
-  const startWorker = (name: string): ServiceProcess => start(name, `worker ${options} --node-id ${name}`);
+  const startWorker = (name: string): ServiceProcess => start(name, `task-tracker ${options} --node-id ${name}`);
   const client = new JobClient({ trackers: [address], dataDir: join(folder, 'client') });
   onTestFinished(() => client.close());
   const { instance_id } = await client.submit({ task_id: 'a', node_group: 'shop', type: 'hang' });
